@@ -97,10 +97,13 @@ test(
     });
     const missing = await run('verify', 'orders', '--json');
     const why = expect.stringMatching(/is down|does not answer/) as unknown; // nodes learn it in turn
-    expect(JSON.parse(missing.out)).toMatchObject({
-      copies: 2,
+    const report = JSON.parse(missing.out) as { segments: number };
+    // The segment that was open is sealed soon after the death of a member, with or without it.
+    expect([1, 2]).toContain(report.segments);
+    expect(report).toMatchObject({
+      copies: 2 * report.segments,
       badCopies: [],
-      unchecked: [{ nodeId: 3, copies: 1, why }],
+      unchecked: [{ nodeId: 3, copies: expect.any(Number) as unknown, why }],
     });
     expect(missing.code).toBe(4);
   },
