@@ -6,6 +6,7 @@
  * A member is probed for its tail before anything is sent to it, and after a silence. Its state is
  * in follower.ts.
  */
+import { assert } from '../../base/assert.ts';
 import { SharedBytes } from '../../base/bufferPool.ts';
 import type { BufferPool } from '../../base/bufferPool.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
@@ -69,11 +70,24 @@ export class Replicator {
     for (const follower of this.followers) this.#probe(follower);
   }
 
-  /** Takes the batch that was stored last. It is valid during the call only. */
+  /**
+   * Called before a batch is stored. What is deferred first runs first, so the batch leaves before
+   * this node's disk blocks for its sync, and all members sync side by side.
+   */
+  expect(): void {
+    if (this.#isFlushDue || this.followers.length === 0) return;
+    this.#isFlushDue = true;
+    this.#options.clock.defer(() => {
+      this.#isFlushDue = false;
+      this.#flush();
+    });
+  }
+
+  /** Takes the expected batch, once it is stored. It is valid during the call only. */
   add(batch: Uint8Array): void {
     if (this.followers.length === 0) return;
+    assert(this.#isFlushDue, 'A batch is expected before it is added');
     this.#fresh.push(new SharedBytes(this.#options.buffers, batch));
-    this.#flushSoon();
   }
 
   /** Takes a member's answer, and sends what the member needs next. */
@@ -122,15 +136,6 @@ export class Replicator {
   stop(): void {
     this.#isStopped = true;
     this.#committedTick?.cancel();
-  }
-
-  #flushSoon(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    this.#options.clock.defer(() => {
-      this.#isFlushDue = false;
-      this.#flush();
-    });
   }
 
   /**

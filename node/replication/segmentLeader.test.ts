@@ -129,6 +129,19 @@ async function openMembers(): Promise<void> {
 }
 
 describe('append()', () => {
+  test('a batch leaves for the members before the own disk syncs it', async () => {
+    await openMembers();
+    const store = replica.append.bind(replica);
+    let sentBeforeSync: number[] = [];
+    replica.append = (batch, credentials) => {
+      scheduler.schedule(0, () => (sentBeforeSync = sent.map(({ to }) => to)));
+      return store(batch, credentials);
+    };
+    append();
+    await scheduler.run(scheduler.nowMs + 1);
+    expect(sentBeforeSync).toEqual([2, 3]);
+  });
+
   test('the bytes under way to members stay until the transport is done with all of them', async () => {
     await openMembers();
     append();

@@ -163,6 +163,7 @@ export class SegmentLeader {
     const baseOffset = this.#replica.tail;
     setBaseOffset(batch, 0, baseOffset);
     setPartitionLeaderEpoch(batch, 0, leaderEpochOf(this.segment.segmentId));
+    this.#replicator.expect();
     const endOffset = this.#store(batch, done);
     if (endOffset === null) return;
     this.#options.producers.record(facts, baseOffset);
