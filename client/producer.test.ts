@@ -6,7 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import { WalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import { SeededRandom, chance, pick } from '../base/random.ts';
-import { BATCH_FIELD } from '../protocol/recordBatch.ts';
+import { BATCH_FIELD, recordsCountOf } from '../protocol/recordBatch.ts';
 import type { OutgoingRecord } from '../protocol/outgoingRecord.ts';
 import { PIPELINE_WINDOW_MAX } from '../protocol/producerPipeline.ts';
 import { RecordIterator } from '../protocol/recordIterator.ts';
@@ -767,5 +767,47 @@ describe('close', () => {
     for (const index of [0, 1, 2]) cluster.crash(index);
     void producer.sendValue(bytesOf('0'));
     await expect(cluster.until(client.close(), 6000)).rejects.toMatchObject({ code: 'TIMED_OUT' });
+  });
+});
+
+describe('how long a batch lingers', () => {
+  /** For each Produce from now on: when its node got it, and its number of records. */
+  async function warm(options: Parameters<typeof started>[0]) {
+    const { cluster, producer } = await started(options);
+    await cluster.until(producer.deliver({ value: 'first' }));
+    const startMs = cluster.scheduler.nowMs;
+    const batches: [number, number][] = [];
+    cluster.onRequest = ({ call }) => {
+      if (call.name !== 'Produce') return undefined;
+      batches.push([cluster.scheduler.nowMs - startMs, recordsCountOf(call.request.batches)]);
+      return undefined;
+    };
+    return { cluster, producer, batches };
+  }
+
+  // The way to a node takes 1 ms, and so does the way back.
+  test.each([
+    ['deliver', {}, 1],
+    ['deliver', { lingerMs: 5 }, 6],
+    ['send', {}, 6],
+    ['send', { lingerMs: 0 }, 1],
+  ] as const)('two calls of %s with %j arrive together at %d ms', async (call, options, atMs) => {
+    const { cluster, producer, batches } = await warm(options);
+    void producer[call]({ value: 'a' });
+    void producer[call]({ value: 'b' });
+    await cluster.run(100);
+    expect(batches).toEqual([[atMs, 2]]);
+  });
+
+  test('awaited records are collected while a batch is in flight, and follow its answer', async () => {
+    const { cluster, producer, batches } = await warm({});
+    for (const atMs of [0, 0.5, 1.5]) {
+      cluster.scheduler.schedule(atMs, () => void producer.deliver({ value: 'a' }));
+    }
+    await cluster.run(100);
+    expect(batches).toEqual([
+      [1, 1],
+      [3, 2],
+    ]);
   });
 });

@@ -48,6 +48,8 @@ interface Lane {
   timer: Timer | null;
   /** For the batch that is being filled. */
   deadlineMs: number;
+  /** Its linger time ends with the present turn of the event loop. */
+  isDue: boolean;
   /** Its linger time is over, and it waits for room. */
   isHeld: boolean;
 }
@@ -256,6 +258,7 @@ export class Producer {
       outcomes: [],
       timer: null,
       deadlineMs: 0,
+      isDue: false,
       isHeld: false,
     };
     return lane;
@@ -289,6 +292,7 @@ export class Producer {
     if (tell === null) return;
     const index = lane.builder.count - 1;
     lane.outcomes.push((...outcome) => tell(index, ...outcome));
+    this.#sendIfAwaited(lane);
   }
 
   /**
@@ -323,12 +327,33 @@ export class Producer {
 
   #grew(lane: Lane, before: number): void {
     this.#bufferedBytes += lane.builder.sizeBytes - before;
-    if (lane.timer !== null) return;
+    if (lane.timer !== null || lane.isDue) return;
+    const { lingerMs } = this.#options;
     lane.deadlineMs = this.#deadlineMs;
-    lane.timer = this.#context.world.clock.setTimer(this.#options.lingerMs, () => {
-      if (lane.sender.hasRoom) this.#seal(lane);
-      else this.#hold(lane);
+    if (lingerMs === 0) this.#sendSoon(lane);
+    else lane.timer = this.#context.world.clock.setTimer(lingerMs, () => this.#lingered(lane));
+  }
+
+  /** A caller that waits for each record would send nothing more while its batch lingers. */
+  #sendIfAwaited(lane: Lane): void {
+    const isAwaited = this.#options.isPrompt && lane.outcomes.length > 0;
+    if (isAwaited && lane.sender.isIdle) this.#sendSoon(lane);
+  }
+
+  /** Ends the linger time without a timer, which would take at least a millisecond. */
+  #sendSoon(lane: Lane): void {
+    if (lane.isDue) return;
+    lane.isDue = true;
+    this.#context.world.clock.defer(() => {
+      if (lane.isDue) this.#lingered(lane);
     });
+  }
+
+  #lingered(lane: Lane): void {
+    lane.isDue = false;
+    lane.timer?.cancel();
+    if (lane.sender.hasRoom) this.#seal(lane);
+    else this.#hold(lane);
   }
 
   get #deadlineMs(): number {
@@ -350,6 +375,7 @@ export class Producer {
 
   #onRoom(lane: Lane): void {
     if (lane.isHeld) this.#seal(lane);
+    else this.#sendIfAwaited(lane);
     if (this.#laneOf(null).isHeld) this.#moveOn();
   }
 
@@ -374,6 +400,7 @@ export class Producer {
   #seal(lane: Lane): void {
     lane.timer?.cancel();
     lane.timer = null;
+    lane.isDue = false;
     lane.isHeld = false;
     const { outcomes } = lane;
     lane.outcomes = [];

@@ -27,8 +27,9 @@ export interface ProducerOptions {
    */
   readonly partition?: number;
   /**
-   * How long a batch that is not full waits for more records, default 5. It waits longer while its
-   * partition accepts no more.
+   * How long a batch that is not full waits for more records. With 0, it takes those of the present
+   * turn of the event loop. It waits longer while its partition accepts no more. Default: 5, but a
+   * batch that `deliver` waits for leaves as soon as its partition has no other batch in flight.
    */
   readonly lingerMs?: number;
   /**
@@ -50,7 +51,10 @@ export interface ProducerOptions {
 }
 
 /** The options with the defaults. The partition is checked separately. */
-export type ProducerSettings = Required<Omit<ProducerOptions, 'partition'>>;
+export interface ProducerSettings extends Required<Omit<ProducerOptions, 'partition'>> {
+  /** Whether a batch that a caller waits for may leave before `lingerMs` is over. */
+  readonly isPrompt: boolean;
+}
 
 /** A batch cannot be smaller. */
 export const BATCH_BYTES_MIN = 256;
@@ -103,7 +107,7 @@ export function settingsOf(
 ): ProducerSettings {
   const { partition, partitionCount, ...rest } = options;
   if (partition !== undefined) checkPartition(options.topic, partition, partitionCount);
-  return { ...DEFAULTS, ...rest };
+  return { ...DEFAULTS, ...rest, isPrompt: rest.lingerMs === undefined };
 }
 
 function checkPartition(topic: string, partition: number, partitionCount: number): void {
