@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { Latencies, percentile, shortNumber, spreadOf } from './stats.ts';
-import type { Comparison } from './types.ts';
+import type { BenchContext, Comparison } from './types.ts';
 import { compare, measure } from './run.ts';
 import { showResults } from './report.ts';
 import { parseOptions } from './options.ts';
 
-const context = {
+const context: BenchContext = {
   directory: '',
   seconds: 1,
   rounds: 3,
@@ -14,7 +14,10 @@ const context = {
   partitions: 1,
   cluster: () => Promise.reject(new Error('there is none')),
   kafka: () => Promise.reject(new Error('there is none')),
+  nats: () => Promise.reject(new Error('there is none')),
+  quietly: (_, leg) => leg(),
   say: () => undefined,
+  note: () => undefined,
 };
 
 describe('statistics', () => {

@@ -1,7 +1,6 @@
 /** Real node processes on free ports of this machine. */
 import type { ChildProcess } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import net from 'node:net';
@@ -9,7 +8,7 @@ import path from 'node:path';
 import { connect, isWalrusError } from '../client/index.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import type { ClusterStatus } from '../protocol/admin/types.ts';
-import { startNode, waitFor } from './processes.ts';
+import { kill, startNode, waitFor } from './processes.ts';
 
 const HOST = '127.0.0.1';
 /** Below the range from which the system takes ports for outgoing connections. */
@@ -138,9 +137,7 @@ export class Cluster {
     const node = this.#node(id);
     const child = node.process;
     node.process = null;
-    if (child === null || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill('SIGKILL');
-    await once(child, 'exit');
+    if (child !== null) await kill(child);
   }
 
   /** Ends everything and removes the data. */

@@ -15,19 +15,23 @@ import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { KAFKA_ITEMS } from './items/kafka.ts';
 import { LIFE_ITEMS } from './items/life.ts';
 import { MOVE_ITEMS } from './items/moves.ts';
+import { PEER_ITEMS } from './items/peers.ts';
 import { RETENTION_ITEMS } from './items/retention.ts';
 import { STREAM_ITEMS } from './items/stream.ts';
 import { TEXT_GET_ITEMS } from './items/textGet.ts';
 import { TEXT_PUT_ITEMS } from './items/textPut.ts';
 import { TLS_ITEMS } from './items/tls.ts';
 import { parseOptions, usage } from './options.ts';
+import { NatsServers } from './peers/natsServers.ts';
+import { showContests } from './peers/table.ts';
 import { stopAll } from './processes.ts';
+import { QuietMachine } from './quiet.ts';
 import { RAW_RECEIVER, runRawReceiver } from './rawReceiver.ts';
 import { RAW_WRITER, runRawWriter } from './rawWriter.ts';
 import type { BenchOptions } from './options.ts';
 import { showResults } from './report.ts';
-import { compare, measure } from './run.ts';
-import type { ComparisonResult, MeasurementResult } from './run.ts';
+import { compare, contest, measure } from './run.ts';
+import type { ComparisonResult, ContestResult, MeasurementResult } from './run.ts';
 import type { BenchContext, BenchItem } from './types.ts';
 
 /** What runs when nothing is named. */
@@ -42,7 +46,7 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
   ...TLS_ITEMS,
   ...ACCESS_ITEMS,
 ];
-const ITEMS: readonly BenchItem[] = [...DEFAULT_ITEMS, ...KAFKA_ITEMS];
+const ITEMS: readonly BenchItem[] = [...DEFAULT_ITEMS, ...KAFKA_ITEMS, ...PEER_ITEMS];
 
 /** Where and under which conditions the figures came about. */
 function conditions(): Record<string, string | number> {
@@ -57,41 +61,63 @@ function conditions(): Record<string, string | number> {
   };
 }
 
-async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<void> {
+/** What the items of a run share: the clusters, started when the first one asks, and the notes. */
+function share(options: BenchOptions): {
+  readonly context: BenchContext;
+  readonly endClusters: () => Promise<void>;
+  readonly notes: () => string[];
+} {
   const directory = fs.mkdtempSync(path.join(options.dataDir ?? os.tmpdir(), 'walrus-bench-'));
   let shared: Promise<Cluster> | null = null;
   let kafka: Promise<KafkaBrokers> | null = null;
+  let nats: Promise<NatsServers> | null = null;
+  const say = (line: string): void => void process.stderr.write(`bench: ${line}\n`);
+  const notes = new Set<string>();
+  const machine = new QuietMachine(say);
   const context: BenchContext = {
     ...options,
     directory,
     cluster: () => (shared ??= Cluster.start(path.join(directory, 'cluster'), 3)),
     kafka: () => (kafka ??= KafkaBrokers.start(path.join(directory, 'kafka'), 3)),
-    say: (line) => void process.stderr.write(`bench: ${line}\n`),
+    nats: () => (nats ??= NatsServers.start(path.join(directory, 'nats'), 3)),
+    quietly: (what, leg) => machine.run(what, leg),
+    say,
+    note(line) {
+      if (!notes.has(line)) say(line);
+      notes.add(line);
+    },
   };
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.once(signal, () => {
-      stopAll();
-      context.say(`interrupted; data are left in ${directory}`);
-      process.exit(1);
-    });
-  }
-  const end = async (): Promise<void> => {
-    const started = [shared, kafka];
-    [shared, kafka] = [null, null];
+  const endClusters = async (): Promise<void> => {
+    const started = [shared, kafka, nats];
+    [shared, kafka, nats] = [null, null, null];
     // What did not start has ended itself, and the items that need it have failed.
     for (const each of started) await (await each?.catch(() => null))?.end();
   };
+  return { context, endClusters, notes: () => [...machine.summary(), ...notes] };
+}
+
+async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<void> {
+  const { context, endClusters, notes } = share(options);
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.once(signal, () => {
+      stopAll();
+      context.say(`interrupted; data are left in ${context.directory}`);
+      process.exit(1);
+    });
+  }
   const before = conditions();
   const comparisons: ComparisonResult[] = [];
+  const contests: ContestResult[] = [];
   const measurements: MeasurementResult[] = [];
   const failures: string[] = [];
   const runItem = async (item: BenchItem): Promise<void> => {
-    if (item.kind === 'comparison') {
-      comparisons.push(await compare(item, context));
-      return;
+    // Nothing else runs beside what is measured by itself.
+    if (item.kind === 'measurement' || (item.kind === 'contest' && item.isAlone === true)) {
+      await endClusters();
     }
-    await end(); // nothing else runs beside what is measured by itself
-    measurements.push(await measure(item, context));
+    if (item.kind === 'comparison') comparisons.push(await compare(item, context));
+    else if (item.kind === 'contest') contests.push(await contest(item, context));
+    else measurements.push(await measure(item, context));
   };
   try {
     for (const item of items) {
@@ -101,15 +127,16 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
       });
     }
   } finally {
-    await end();
-    fs.rmSync(directory, { recursive: true });
+    await endClusters();
+    fs.rmSync(context.directory, { recursive: true });
   }
-  const loadAverageAfter = conditions()['loadAverage'];
-  const results = { conditions: { ...before, loadAverageAfter }, comparisons, measurements };
+  const all = { ...before, loadAverageAfter: conditions()['loadAverage'] };
+  const results = { conditions: all, comparisons, contests, measurements, notes: notes() };
+  const tables = showResults(comparisons, measurements) + showContests(contests, results.notes);
   process.stdout.write(
     options.json
       ? `${JSON.stringify({ ...results, failures })}\n`
-      : `${JSON.stringify(results.conditions)}\n\n${showResults(comparisons, measurements)}`,
+      : `${JSON.stringify(all)}\n\n${tables}`,
   );
   if (failures.length > 0) process.exitCode = 1;
 }
@@ -137,10 +164,8 @@ async function main(argv: readonly string[]): Promise<void> {
     return;
   }
   await installNativeCrc32c(SILENT);
-  await run(
-    options,
-    only.length === 0 ? DEFAULT_ITEMS : ITEMS.filter(({ name }) => isMeant(name, only)),
-  );
+  const unnamed = options.peers ? PEER_ITEMS : DEFAULT_ITEMS;
+  await run(options, only.length === 0 ? unnamed : ITEMS.filter(({ name }) => isMeant(name, only)));
 }
 
 const [word, ...rest] = process.argv.slice(2);

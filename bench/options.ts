@@ -4,6 +4,10 @@ import { parseArgs } from 'node:util';
 export interface BenchOptions {
   /** Names of items, or the beginnings of names; empty for all. */
   readonly only: readonly string[];
+  /** Whether to run the items `peers-*` when none is named. */
+  readonly peers: boolean;
+  /** Whether the results replace those in the documents. */
+  readonly writesDocuments: boolean;
   readonly seconds: number;
   readonly rounds: number;
   readonly kills: number;
@@ -17,12 +21,14 @@ export interface BenchOptions {
 export function usage(items: readonly string[]): string {
   return `npm run bench -- [options]: each item beside its baseline, by turns, in one run
 
-  --only NAME[,NAME]   only these items, or those whose names begin so; default: all but kafka-*
+  --only NAME[,NAME]   only these items, or those whose names begin so; default: all but kafka-* and peers-*
+  --peers              the items peers-*; writes docs/benchmarks.md and README.md, unless with --only
+  --no-write           with --peers: leaves the documents as they are
   --seconds N          about how long one leg lasts, default 3
-  --rounds N           legs of each side, default 5
+  --rounds N           legs of each side, default 5; 3 for the items peers-*
   --kills N            of the item failover, default 20
   --log-megabytes N    how much log the item restart has, default 1024
-  --partitions N       of each topic of the items kafka-*, default 1
+  --partitions N       of each topic of the items kafka-* and the batched peers-*, default 1
   --data-dir DIR       a directory on the disk to be measured, default: the temporary one
   --json               the results as one JSON object on stdout
 
@@ -38,7 +44,9 @@ export function parseOptions(argv: readonly string[]): BenchOptions | string {
       options: {
         only: { type: 'string', multiple: true, default: [] },
         seconds: { type: 'string', default: '3' },
-        rounds: { type: 'string', default: '5' },
+        rounds: { type: 'string' },
+        peers: { type: 'boolean', default: false },
+        'no-write': { type: 'boolean', default: false },
         kills: { type: 'string', default: '20' },
         'log-megabytes': { type: 'string', default: '1024' },
         partitions: { type: 'string', default: '1' },
@@ -58,10 +66,15 @@ export function parseOptions(argv: readonly string[]): BenchOptions | string {
     problems.push(`--${name} must be a number in ${min}..${max}, not "${given}"\n`);
     return min;
   };
+  const only = values.only.flatMap((list) => list.split(','));
+  const isOfPeers =
+    only.length === 0 ? values.peers : only.every((name) => name.startsWith('peers'));
   const options: BenchOptions = {
-    only: values.only.flatMap((list) => list.split(',')),
+    only,
+    peers: values.peers,
+    writesDocuments: values.peers && only.length === 0 && !values['no-write'],
     seconds: number('seconds', values.seconds, 0.1, 600),
-    rounds: Math.round(number('rounds', values.rounds, 1, 1000)),
+    rounds: Math.round(number('rounds', values.rounds ?? (isOfPeers ? '3' : '5'), 1, 1000)),
     kills: Math.round(number('kills', values.kills, 1, 1000)),
     logMegabytes: Math.round(number('log-megabytes', values['log-megabytes'], 1, 10_000)),
     partitions: Math.round(number('partitions', values.partitions, 1, 1000)),

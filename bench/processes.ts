@@ -53,6 +53,18 @@ function watched(child: ChildProcess, signal: NodeJS.Signals): ChildProcess {
   return child;
 }
 
+/** Whether a process has ended. */
+export function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
+  return exitCode !== null || signalCode !== null;
+}
+
+/** Ends a process at once, and waits for that. */
+export async function kill(child: ChildProcess): Promise<void> {
+  if (hasEnded(child)) return;
+  child.kill('SIGKILL');
+  await once(child, 'exit');
+}
+
 /** Ends all programs that still run: the benchmark was interrupted. */
 export function stopAll(): void {
   for (const [child, signal] of running) child.kill(signal);

@@ -1,7 +1,7 @@
 /**
  * Results as text: tables in Markdown, to be read as they are and to be kept in docs/benchmarks.md.
  */
-import type { ComparisonResult, MeasurementResult } from './run.ts';
+import type { ComparisonResult, MeasurementResult, Side } from './run.ts';
 import { shortNumber } from './stats.ts';
 import type { Spread } from './stats.ts';
 
@@ -52,21 +52,25 @@ function rowsOf({ name, figures }: MeasurementResult): string[] {
   );
 }
 
-function row(cells: readonly string[]): string {
+/** A line of a table. */
+export function row(cells: readonly string[]): string {
   return `| ${cells.join(' | ')} |`;
 }
 
-function show({ median, min, max }: Spread): string {
+/** The median, and the range if there is one. */
+export function show({ median, min, max }: Spread): string {
   const middle = shortNumber(median);
   return min === max ? middle : `${middle} (${shortNumber(min)}-${shortNumber(max)})`;
 }
 
-function latencies(side: { readonly p50Ms: number | null; readonly p99Ms: number | null }): string {
+/** p50 and p99, where a side has them. */
+export function latencies(side: Side): string {
   if (side.p50Ms === null || side.p99Ms === null) return '';
   return `${shortNumber(side.p50Ms)} / ${shortNumber(side.p99Ms)}`;
 }
 
-function verdict(isMet: boolean | null): string {
+/** Whether a target is met, as a cell. */
+export function verdict(isMet: boolean | null): string {
   if (isMet === null) return '';
   return isMet ? 'yes' : 'NO';
 }

@@ -1,10 +1,20 @@
 /** Runs items and judges what comes out. */
-import { percentile, spreadOf } from './stats.ts';
+import { Unavailable } from './peers/fetch.ts';
+import { percentile, shortNumber, spreadOf } from './stats.ts';
 import type { Spread } from './stats.ts';
-import type { BenchContext, Comparison, Figure, Measurement, Sample } from './types.ts';
+import type {
+  Baseline,
+  BenchContext,
+  Comparison,
+  Contest,
+  Figure,
+  Measurement,
+  Sample,
+  Subject,
+} from './types.ts';
 
 /** One side of a comparison over all rounds. All but the rate are the medians of the rounds'. */
-interface Side {
+export interface Side {
   readonly rate: Spread;
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
@@ -21,11 +31,19 @@ export interface ComparisonResult {
   readonly subject: Side;
   /** Of the two legs of each round. */
   readonly ratio: Spread;
+  /** The same of the latencies, where both sides have them: less is better. */
+  readonly p50Ratio: Spread | null;
+  readonly p99Ratio: Spread | null;
   /** Of the rates for each second of processor time, where both sides are this process. */
   readonly processorRatio: number | null;
   readonly target: string;
   /** null where there is no target. */
   readonly isMet: boolean | null;
+}
+
+export interface ContestResult extends Pick<Contest, 'name' | 'title' | 'figure' | 'differences'> {
+  /** One for each peer that could be had. */
+  readonly comparisons: readonly ComparisonResult[];
 }
 
 export interface MeasurementResult {
@@ -38,29 +56,100 @@ export interface MeasurementResult {
   })[];
 }
 
+type Leg = (context: BenchContext) => Promise<Sample>;
+
+/** A leg that does not count lasts at most this long. */
+const WARM_UP_SECONDS_MAX = 2;
+
 /** Runs both sides by turns, the one that comes first changing with every round. */
 export async function compare(item: Comparison, context: BenchContext): Promise<ComparisonResult> {
-  const baselines: Sample[] = [];
-  const subjects: Sample[] = [];
-  const legs = [
-    async () => void baselines.push(await item.baseline(context)),
-    async () => void subjects.push(await item.subject(context)),
+  const legs: Leg[] = [(each) => item.baseline(each), (each) => item.subject(each)];
+  const [baselines = [], subjects = []] = await byTurns(item.name, legs, context);
+  return resultOf(item, item, subjects, baselines);
+}
+
+/** Runs Walrus and the peers that can be had by turns, each leg on a quiet machine. */
+export async function contest(item: Contest, context: BenchContext): Promise<ContestResult> {
+  const { name, title, figure, differences } = item;
+  const peers = await availablePeers(item, context);
+  if (peers.length === 0) return { name, title, figure, differences: [], comparisons: [] };
+  const sides: (readonly [string, Leg])[] = [
+    ...peers.map(
+      (peer) => [peer.baselineName, (each: BenchContext) => peer.baseline(each)] as const,
+    ),
+    ['Walrus', (each) => item.subject(each)],
   ];
-  for (let round = 0; round < context.rounds; round += 1) {
-    context.say(`${item.name}: round ${round + 1} of ${context.rounds}`);
-    for (const leg of round % 2 === 0 ? legs : [...legs].reverse()) await leg();
+  if (item.hasWarmUp) {
+    const seconds = Math.min(context.seconds, WARM_UP_SECONDS_MAX);
+    for (const [, leg] of sides) await leg({ ...context, seconds });
   }
-  const ratio = spreadOf(subjects.map(({ rate }, i) => rate / (baselines[i]?.rate ?? NaN)));
-  const subject = sideOf(subjects);
-  const { name, title, unit, baselineName } = item;
-  const baseline = sideOf(baselines);
+  const legs = sides.map(([side, leg]) => async (): Promise<Sample> => {
+    const sample = await context.quietly(`${name}, ${side}`, () => leg(context));
+    context.say(`${name}, ${side}: ${showSample(sample, item.unit)}`);
+    return sample;
+  });
+  const samples = await byTurns(name, legs, context);
+  const subjects = samples.at(-1) ?? [];
+  const comparisons = peers.map((peer, i) => resultOf(item, peer, subjects, samples[i] ?? []));
+  return { name, title, figure, differences, comparisons };
+}
+
+async function availablePeers(item: Contest, context: BenchContext): Promise<Baseline[]> {
+  const peers: Baseline[] = [];
+  for (const peer of item.peers) {
+    try {
+      await peer.prepare(context);
+      peers.push(peer);
+    } catch (error) {
+      if (!(error instanceof Unavailable)) throw error;
+      context.note(`Skipped: ${error.message}`);
+    }
+  }
+  return peers;
+}
+
+function showSample({ rate, p50Ms = NaN, p99Ms = NaN }: Sample, unit: string): string {
+  return `${shortNumber(rate)} ${unit}, p50 ${shortNumber(p50Ms)} ms, p99 ${shortNumber(p99Ms)} ms`;
+}
+
+/** @returns the samples of each leg. Every other round has the opposite order. */
+async function byTurns(
+  name: string,
+  legs: readonly Leg[],
+  context: BenchContext,
+): Promise<Sample[][]> {
+  const sides = legs.map((leg) => ({ leg, samples: [] as Sample[] }));
+  for (let round = 0; round < context.rounds; round += 1) {
+    context.say(`${name}: round ${round + 1} of ${context.rounds}`);
+    for (const { leg, samples } of round % 2 === 0 ? sides : sides.toReversed()) {
+      samples.push(await leg(context));
+    }
+  }
+  return sides.map(({ samples }) => samples);
+}
+
+function resultOf(
+  { name, title, unit }: Subject,
+  other: Baseline,
+  subjects: readonly Sample[],
+  baselines: readonly Sample[],
+): ComparisonResult {
+  const ratiosOf = (figure: Contest['figure']): number[] =>
+    subjects.map((sample, i) => (sample[figure] ?? NaN) / (baselines[i]?.[figure] ?? NaN));
+  const latencyRatio = (figure: Contest['figure']): Spread | null =>
+    ratiosOf(figure).some(Number.isNaN) ? null : spreadOf(ratiosOf(figure));
+  const [subject, baseline] = [sideOf(subjects), sideOf(baselines)];
+  const figures = {
+    ...{ unit, baseline, subject, ratio: spreadOf(ratiosOf('rate')) },
+    ...{ p50Ratio: latencyRatio('p50Ms'), p99Ratio: latencyRatio('p99Ms') },
+  };
   return {
-    ...{ kind: 'comparison', name, title, unit, baselineName, baseline, subject, ratio },
+    ...{ kind: 'comparison', name, title, baselineName: other.baselineName, ...figures },
     processorRatio:
       subject.processorRate === null || baseline.processorRate === null
         ? null
         : subject.processorRate / baseline.processorRate,
-    ...judge(item, ratio.median, subject.rate.median),
+    ...judge(other, figures),
   };
 }
 
@@ -78,18 +167,38 @@ function sideOf(samples: readonly Sample[]): Side {
 }
 
 function judge(
-  item: Comparison,
-  ratio: number,
-  rate: number,
+  item: Baseline,
+  figures: Pick<ComparisonResult, 'unit' | 'subject' | 'ratio' | 'p50Ratio' | 'p99Ratio'>,
 ): { readonly target: string; readonly isMet: boolean | null } {
-  const { targetRatio, targetRate, unit } = item;
-  const parts: { readonly text: string; readonly isMet: boolean }[] = [];
-  if (targetRatio !== undefined) {
-    parts.push({ text: `ratio ${targetRatio}`, isMet: ratio >= targetRatio });
-  }
-  if (targetRate !== undefined) {
-    parts.push({ text: `${targetRate} ${unit}`, isMet: rate >= targetRate });
-  }
+  const { unit, subject, ratio, p50Ratio, p99Ratio } = figures;
+  const part = (
+    target: number | undefined,
+    text: (target: number) => string,
+    isMet: (target: number) => boolean,
+  ): { readonly text: string; readonly isMet: boolean }[] =>
+    target === undefined ? [] : [{ text: text(target), isMet: isMet(target) }];
+  const parts = [
+    ...part(
+      item.targetRatio,
+      (min) => `ratio ${min}`,
+      (min) => ratio.median >= min,
+    ),
+    ...part(
+      item.targetRate,
+      (min) => `${min} ${unit}`,
+      (min) => subject.rate.median >= min,
+    ),
+    ...part(
+      item.targetP50Ratio,
+      (max) => `p50 ratio at most ${max}`,
+      (max) => p50Ratio !== null && p50Ratio.median <= max,
+    ),
+    ...part(
+      item.targetP99Ratio,
+      (max) => `p99 ratio below ${max}`,
+      (max) => p99Ratio !== null && p99Ratio.median < max,
+    ),
+  ];
   if (parts.length === 0) return { target: '', isMet: null };
   const isEither = item.isEither === true;
   return {

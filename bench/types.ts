@@ -1,6 +1,7 @@
 /** What a benchmark is made of. */
 import type { Cluster } from './cluster.ts';
 import type { KafkaBrokers } from './kafkaBrokers.ts';
+import type { NatsServers } from './peers/natsServers.ts';
 
 /** One leg: one side of a comparison, once. */
 export interface Sample {
@@ -32,16 +33,18 @@ export interface BenchContext {
   cluster(): Promise<Cluster>;
   /** The same of Kafka. */
   kafka(): Promise<KafkaBrokers>;
+  /** The same of NATS, with JetStream. */
+  nats(): Promise<NatsServers>;
+  /** Runs a leg once the machine is quiet, or when it has waited long enough for that. */
+  quietly<Result>(what: string, leg: () => Promise<Result>): Promise<Result>;
   /** Tells whoever waits what is going on. */
   say(line: string): void;
+  /** Says something that belongs to the results, such as what was skipped. */
+  note(line: string): void;
 }
 
-/** Two ways to do the same, by turns. */
-export interface Comparison {
-  readonly kind: 'comparison';
-  readonly name: string;
-  readonly title: string;
-  readonly unit: string;
+/** What Walrus is compared with, and how it should do beside it. */
+export interface Baseline {
   readonly baselineName: string;
   /**
    * What the ratio of the subject to the baseline should be at least; absent where there is no
@@ -54,8 +57,44 @@ export interface Comparison {
    */
   readonly targetRate?: number;
   readonly isEither?: boolean;
+  /** What the ratio of the subject's p50 to the baseline's should be at most. */
+  readonly targetP50Ratio?: number;
+  /** What the ratio of the subject's p99 to the baseline's should be below. */
+  readonly targetP99Ratio?: number;
   baseline(context: BenchContext): Promise<Sample>;
+}
+
+/** Walrus's side of an item. */
+export interface Subject {
+  readonly name: string;
+  readonly title: string;
+  readonly unit: string;
   subject(context: BenchContext): Promise<Sample>;
+}
+
+/** Two ways to do the same, by turns. */
+export interface Comparison extends Subject, Baseline {
+  readonly kind: 'comparison';
+}
+
+/** Another product as a baseline. */
+export interface Peer extends Baseline {
+  /** Fetches and starts what the legs need. @throws {Unavailable} */
+  prepare(context: BenchContext): Promise<unknown>;
+}
+
+/** Walrus and other products by turns. One leg of Walrus serves all peers of a round. */
+export interface Contest extends Subject {
+  readonly kind: 'contest';
+  /** What the item is about. */
+  readonly figure: 'rate' | 'p50Ms' | 'p99Ms';
+  readonly peers: readonly Peer[];
+  /** Whether each side begins with a leg that does not count. */
+  readonly hasWarmUp: boolean;
+  /** Whether the clusters are ended first, because the item needs none. */
+  readonly isAlone?: boolean;
+  /** What is not equal, in sentences. Items may share them. */
+  readonly differences: readonly string[];
 }
 
 /** One figure of something that is not compared. */
@@ -75,4 +114,4 @@ export interface Measurement {
   measure(context: BenchContext): Promise<readonly Figure[]>;
 }
 
-export type BenchItem = Comparison | Measurement;
+export type BenchItem = Comparison | Contest | Measurement;

@@ -1,0 +1,61 @@
+/** Walrus beside JetStream, for callers that await each record. */
+import { JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS } from '../peers/differences.ts';
+import {
+  NATS_CLIENT_VERSION,
+  natsClient,
+  publish,
+  publishWithClient,
+} from '../peers/jetStreamLegs.ts';
+import { JETSTREAM_NAME } from '../peers/natsServers.ts';
+import { deliver, put } from '../peers/walrusLegs.ts';
+import type { Contest } from '../types.ts';
+
+const PAYLOAD = new Uint8Array(100).fill(0x77);
+
+function awaited(connections: number): Contest {
+  const isOne = connections === 1;
+  const load = { connections, depth: 1, recordBytes: PAYLOAD.length, streamsCount: 1 };
+  return {
+    kind: 'contest',
+    name: isOne ? 'peers-one' : `peers-connections-${connections}`,
+    title: isOne ? 'one record at a time' : `${connections} connections, one record each`,
+    unit: 'records/s',
+    figure: isOne ? 'p50Ms' : 'rate',
+    hasWarmUp: true,
+    differences: [JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS],
+    subject: (context) => put(context, PAYLOAD, connections),
+    peers: [
+      {
+        baselineName: JETSTREAM_NAME,
+        ...(isOne ? { targetP50Ratio: 0.7 } : { targetRatio: 3 }),
+        prepare: (context) => context.nats(),
+        baseline: (context) => publish(context, load),
+      },
+    ],
+  };
+}
+
+const withLibraries: Contest = {
+  kind: 'contest',
+  name: 'peers-library',
+  title: 'one record at a time, client libraries',
+  unit: 'records/s',
+  figure: 'p50Ms',
+  hasWarmUp: true,
+  differences: [JETSTREAM_SYNCS, PREPARED_FILES],
+  subject: (context) => deliver(context, PAYLOAD),
+  peers: [
+    {
+      baselineName: `${JETSTREAM_NAME}, nats.js ${NATS_CLIENT_VERSION}`,
+      targetP50Ratio: 0.7,
+      prepare: (context) => context.nats().then(natsClient),
+      baseline: (context) => publishWithClient(context, PAYLOAD),
+    },
+  ],
+};
+
+export const AWAITED_ITEMS: readonly Contest[] = [
+  awaited(1),
+  withLibraries,
+  ...[16, 64, 256].map(awaited),
+];

@@ -1,0 +1,72 @@
+/** The legs of Walrus beside other products. Every one has a new topic. */
+import type { Cluster } from '../cluster.ts';
+import { waitFor } from '../processes.ts';
+import { runTextLoad } from '../textLoad.ts';
+import type { BenchContext, Sample } from '../types.ts';
+import { oneAtATime } from './oneAtATime.ts';
+
+const LEADER_MS_MAX = 30_000;
+
+let topicsCount = 0;
+
+/** @returns the name of a new topic of three copies, of which two are synced before an answer. */
+async function createTopic(cluster: Cluster, partitions: number): Promise<string> {
+  topicsCount += 1;
+  const name = `bench-peers-${topicsCount}`;
+  await cluster.client.admin.createTopic({ name, partitions, replicas: 3, ackQuorum: 2 });
+  return name;
+}
+
+async function withTopic(
+  context: BenchContext,
+  partitions: number,
+  work: (cluster: Cluster, topic: string) => Promise<Sample>,
+): Promise<Sample> {
+  const cluster = await context.cluster();
+  const topic = await createTopic(cluster, partitions);
+  const sample = await work(cluster, topic);
+  await cluster.client.admin.deleteTopic(topic);
+  return sample;
+}
+
+/** The node that leads the first partition. */
+async function leaderOf(cluster: Cluster, topic: string): Promise<number> {
+  let leader = 0;
+  await waitFor(`${topic} has a leader`, LEADER_MS_MAX, async () => {
+    const { partitions } = await cluster.client.admin.describeTopic(topic);
+    leader = partitions[0]?.segments.at(-1)?.leader.nodeId ?? 0;
+    return leader !== 0;
+  });
+  return leader;
+}
+
+/** Text `PUT`s to the leader of a partition, one in flight on each connection. */
+export function put(
+  context: BenchContext,
+  payload: Uint8Array,
+  connections: number,
+): Promise<Sample> {
+  return withTopic(context, 1, async (cluster, topic) => {
+    const leader = await leaderOf(cluster, topic);
+    const sample = await runTextLoad({
+      ...{ addresses: [cluster.addressOf(leader)], connections, depth: 1 },
+      ...{ command: { type: 'PUT', topic, payload }, reply: 'OK', seconds: context.seconds },
+    });
+    if ((await leaderOf(cluster, topic)) !== leader) {
+      context.note(
+        `With ${connections} connections, Walrus's leader changed in a leg, so PUTs were forwarded.`,
+      );
+    }
+    return sample;
+  });
+}
+
+/** Delivers with the client library, and awaits each acknowledgement. */
+export function deliver(context: BenchContext, value: Uint8Array): Promise<Sample> {
+  return withTopic(context, 1, async ({ client }, topic) => {
+    const producer = await client.producer({ topic, lingerMs: 0 });
+    const sample = await oneAtATime(context.seconds, () => producer.deliver({ value }));
+    await producer.close();
+    return sample;
+  });
+}
