@@ -219,6 +219,21 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/verify.ts')).verify,
   },
   {
+    name: 'bench produce',
+    summary: 'Measures how fast the cluster stores records.',
+    load: async () => (await import('./commands/bench.ts')).benchProduce,
+  },
+  {
+    name: 'bench consume',
+    summary: 'Measures how fast a topic is read.',
+    load: async () => (await import('./commands/bench.ts')).benchConsume,
+  },
+  {
+    name: 'bench latency',
+    summary: 'Measures how long the cluster takes to acknowledge a record.',
+    load: async () => (await import('./commands/bench.ts')).benchLatency,
+  },
+  {
     name: 'register',
     summary: 'Creates a topic if it does not exist.',
     load: async () => (await import('./commands/text.ts')).register,

@@ -1,0 +1,68 @@
+/** Reads a topic from its start to its present end, and measures how long that takes. */
+import type { Client, Consumer } from '../../client/index.ts';
+import type { CommandContext } from '../command.ts';
+import { ProgressLine } from '../progress.ts';
+import { unlessAborted } from '../untilAborted.ts';
+import { UsageError } from '../usageError.ts';
+import { progressText } from '../values.ts';
+import { withClients } from './cluster.ts';
+
+/** What was read. `bytes` counts the values. */
+export interface ReadResult {
+  readonly records: number;
+  readonly bytes: number;
+  readonly seconds: number;
+}
+
+/**
+ * Refuses connections that would have nothing to read.
+ * @throws {UsageError}
+ */
+export function checkReaders(connections: number, partitions: number): void {
+  if (connections <= partitions) return;
+  throw new UsageError(
+    `--connections ${connections} needs as many partitions, but the topic has ${partitions}`,
+  );
+}
+
+/** Reads all partitions, which the connections share. Ctrl-C ends it early. */
+export async function read(
+  context: CommandContext,
+  topic: string,
+  connections: number,
+): Promise<ReadResult> {
+  const { partitions } = await (await context.client()).admin.describeTopic(topic);
+  checkReaders(connections, partitions.length);
+  const all = partitions.map((_, partition) => partition);
+  const counts = { records: 0, bytes: 0 };
+  const readShare = async (client: Client, index: number): Promise<void> => {
+    const share = all.filter((partition) => partition % connections === index);
+    await visitAll(await client.consumer({ topic, partitions: share, until: 'latest' }), counts);
+  };
+  return await withClients(context, connections, async (clients) => {
+    const progress = new ProgressLine(
+      context.output.isJson,
+      (seconds) => `reading: ${progressText(counts, seconds)}`,
+    );
+    // A consumer fetches as soon as it exists, so its start is a part of the time.
+    const startMs = performance.now();
+    try {
+      await unlessAborted(Promise.all(clients.map(readShare)), context.signal);
+      return { ...counts, seconds: (performance.now() - startMs) / 1000 };
+    } finally {
+      progress.end();
+    }
+  });
+}
+
+async function visitAll(
+  consumer: Consumer,
+  counts: { records: number; bytes: number },
+): Promise<void> {
+  for await (const batch of consumer.batches()) {
+    batch.forEach((record) => {
+      counts.records += 1;
+      counts.bytes += record.value()?.length ?? 0;
+    });
+  }
+}
