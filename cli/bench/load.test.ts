@@ -32,7 +32,7 @@ interface Scene extends Partial<LoadPlan> {
 }
 
 function connectionOf(clock: CoarseClock, { answerMs = 2, stall = [0, 0], failure }: Scene) {
-  let last: Promise<unknown> = Promise.resolve();
+  let last = Promise.resolve();
   const connection = {
     acknowledgedRecords: 0,
     timedRecords: 0,
@@ -42,16 +42,17 @@ function connectionOf(clock: CoarseClock, { answerMs = 2, stall = [0, 0], failur
       connection.timedRecords += 1;
       return store();
     },
-    flush: async () => void (await last.catch(() => undefined)),
+    flush: () => last.catch(() => undefined),
   } satisfies Connection & { timedRecords: number };
   const store = () =>
     (last = new Promise<void>((resolve, reject) => {
       const nowMs = clock.monotonicMs();
       const waitMs = nowMs >= stall[0] ? Math.max(0, stall[1] - nowMs) : 0;
       clock.after(waitMs + answerMs, () => {
-        if (failure !== undefined) return reject(failure);
-        connection.acknowledgedRecords += 1;
-        resolve();
+        if (failure === undefined) {
+          connection.acknowledgedRecords += 1;
+          resolve();
+        } else reject(failure);
       });
     }));
   return connection;

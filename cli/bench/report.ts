@@ -85,7 +85,7 @@ function latencyLines({ latencyMs, uncorrectedLatencyMs, targetRate }: Report): 
 function timerLines(delayMs: Percentiles | null): string[] {
   if (delayMs === null) return [];
   const [p50, p99] = [delayMs.p50, delayMs.p99].map((ms) => ms.toFixed(2));
-  return [`Corrected values include the delay of this program's timer: p50 ${p50}, p99 ${p99} ms.`];
+  return [`Corrected values include how late the timer here fired: p50 ${p50}, p99 ${p99} ms.`];
 }
 
 function grouped(count: number): string {
