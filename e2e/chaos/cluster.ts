@@ -226,6 +226,13 @@ export class Cluster {
     }
   }
 
+  /** Stores one record. */
+  async append(topic: string, value: string): Promise<void> {
+    const producer = await this.#client.producer({ topic, deliveryTimeoutMs: WHOLE_MS_MAX });
+    await producer.deliver({ value });
+    await producer.close();
+  }
+
   /** Ends all processes and connections. */
   async end(): Promise<void> {
     this.#client.abort();

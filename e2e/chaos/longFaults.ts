@@ -104,9 +104,7 @@ export const shortenRetention: LongFault = async ({ cluster, load }, { choice },
   if (retained === null) throw new Error('there is no topic with retention');
   const settings = SHORT_RETENTION[choice % SHORT_RETENTION.length] ?? {};
   await alter(cluster, settings);
-  const endOffset = await cluster.insist('the end of a topic is known', (admin) =>
-    admin.offsetAt(RETAINED_TOPIC, 0, 'latest'),
-  );
+  const endOffset = await logEnd(cluster);
   await meanwhile();
   const what = `${RETAINED_TOPIC} begins behind ${endOffset} with ${JSON.stringify(settings)}`;
   await waitFor(what, WHOLE_MS_MAX, async () => (await logStart(cluster)) >= endOffset);
@@ -122,6 +120,12 @@ async function alter(
 ): Promise<void> {
   await cluster.insist('a topic is altered', (admin) =>
     admin.alterTopic(RETAINED_TOPIC, { settings }),
+  );
+}
+
+async function logEnd(cluster: Cluster): Promise<number> {
+  return await cluster.insist('the end of a topic is known', (admin) =>
+    admin.offsetAt(RETAINED_TOPIC, 0, 'latest'),
   );
 }
 
@@ -165,8 +169,14 @@ export const fillDisk: LongFault = async (
 export async function checkSpaceReturns(cluster: Cluster, logBytes: number): Promise<string[]> {
   const before = await usedBytes(cluster);
   await alter(cluster, { retentionMs: 1000, segmentMs: 1000 });
+  const endOffset = await logEnd(cluster);
   let after = before;
   try {
+    await waitFor(`all of ${RETAINED_TOPIC} is deleted`, WHOLE_MS_MAX, async () => {
+      return (await logStart(cluster)) >= endOffset;
+    });
+    // The last segment with records keeps its space until a later one is sealed (ADR 0111).
+    await cluster.append(RETAINED_TOPIC, 'one more');
     await waitFor(`${RETAINED_TOPIC} gives its space back`, WHOLE_MS_MAX, async () => {
       after = await usedBytes(cluster);
       return before - after >= COPIES_GONE * logBytes;
