@@ -84,9 +84,9 @@ function echo(stream: ByteStream): StreamHandlers {
   };
 }
 
-for (const canMoveHandles of [true, false]) {
-  describe(`TcpNetwork reading by ${canMoveHandles ? 'its own buffer' : "'data' events"}`, () => {
-    const network = new TcpNetwork({ canMoveHandles, readBufferBytes: 64 * 1024 });
+for (const sharesBuffer of [true, false]) {
+  describe(`TcpNetwork reading by ${sharesBuffer ? 'its own buffer' : "'data' events"}`, () => {
+    const network = new TcpNetwork({ sharesBuffer, readBufferBytes: 64 * 1024 });
 
     test('carries bytes both ways on many connections that share a read buffer', async () => {
       const address = await listen(network, echo);
@@ -109,7 +109,7 @@ for (const canMoveHandles of [true, false]) {
     });
 
     test('close() ends every stream, destroys those that hang, and takes no new ones', async () => {
-      const owned = new TcpNetwork({ canMoveHandles });
+      const owned = new TcpNetwork({ sharesBuffer });
       const accepted = new Recorder();
       const address = await listen(owned, () => accepted);
       // A client that never closes its side.
@@ -247,7 +247,7 @@ for (const canMoveHandles of [true, false]) {
     test('streams over the limit are closed as they come', async () => {
       let refusedCount = 0;
       const onRefused = (): void => void (refusedCount += 1);
-      const small = new TcpNetwork({ canMoveHandles, maxStreams: 1, onRefused });
+      const small = new TcpNetwork({ sharesBuffer, maxStreams: 1, onRefused });
       const server = new Recorder();
       const address = await listen(small, () => server);
       const kept = connect(small, address, new Recorder());
@@ -263,7 +263,7 @@ for (const canMoveHandles of [true, false]) {
       await server.until(() => server.text === 'ab');
     });
 
-    test(`chunks ${canMoveHandles ? 'share one buffer' : 'have buffers of their own'}`, async () => {
+    test(`chunks ${sharesBuffer ? 'share one buffer' : 'have buffers of their own'}`, async () => {
       const buffers = new Set<ArrayBufferLike>();
       const server = new Recorder();
       const address = await listen(network, () => ({
@@ -279,7 +279,7 @@ for (const canMoveHandles of [true, false]) {
         stream.write(new Uint8Array(10_000));
       }
       await server.until(() => server.byteCount === 20_000);
-      expect(buffers.size === 1).toBe(canMoveHandles);
+      expect(buffers.size === 1).toBe(sharesBuffer);
     });
   });
 }
@@ -301,6 +301,29 @@ describe('TcpNetwork', () => {
     await server.until(() => server.text === 'abcd');
     expect(server.events).toEqual(['data']);
     await client.until(() => client.events.includes('drain'));
+  });
+
+  test('small writes lose nothing when the system takes a part of one, or none', async () => {
+    const received = new Recorder();
+    const accepted = Promise.withResolvers<ByteStream>();
+    const address = await listen(network, (stream) => {
+      stream.pause();
+      accepted.resolve(stream);
+      return received;
+    });
+    const sender = new Recorder();
+    const stream = connect(network, address, sender);
+    await sender.until(() => sender.events.includes('open'));
+    const parts: Uint8Array[] = [];
+    while (stream.pendingBytes < 100_000) {
+      parts.push(new Uint8Array(33_333).map((_, at) => at + parts.length));
+      stream.write(parts.at(-1)!);
+      await turn();
+    }
+    (await accepted.promise).resume();
+    const sent = Buffer.concat(parts);
+    await received.until(() => received.byteCount >= sent.length);
+    expect(sent.equals(received.bytes)).toBe(true);
   });
 
   test('keeps the order of small and large parts', async () => {

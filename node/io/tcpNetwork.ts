@@ -4,13 +4,12 @@
  * - Reads go into ONE buffer for all connections: a chunk is valid during `onData` only, and libuv
  *   fills the buffer and calls back in one step, so no two connections can have bytes in it. An
  *   idle connection costs no buffer.
- * - For incoming connections Node has no public way to give a socket such a buffer, so its handle
- *   is moved into a new socket. Where that is not possible any more, 'data' events do the same more
- *   slowly.
+ * - For incoming connections Node has no public way to give a socket such a buffer. Where the other
+ *   way (socketShortcuts.ts) is closed, 'data' events do the same more slowly.
  */
 import dns from 'node:dns';
 import net from 'node:net';
-import type { AddressInfo, OnReadOpts } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
 import { HostAddresses } from '../../base/hostAddresses.ts';
 import { SILENT } from '../../base/log.ts';
@@ -20,6 +19,8 @@ import { KIB } from '../../base/units.ts';
 import { parseAddress } from '../../base/address.ts';
 import { listen } from './listen.ts';
 import { RealClock } from './realClock.ts';
+import { readInto } from './socketShortcuts.ts';
+import type { Reader } from './socketShortcuts.ts';
 import { TcpStream, connectionError } from './tcpStream.ts';
 import type { Certificates } from './tls/certificates.ts';
 import type { Arrival, TlsGate } from './tls/tlsGate.ts';
@@ -36,7 +37,7 @@ export interface TcpNetworkOptions {
   /** Logs failed accepts. */
   readonly logger?: Logger;
   /** If false, reads with 'data' events, for tests of that path. */
-  readonly canMoveHandles?: boolean;
+  readonly sharesBuffer?: boolean;
 }
 
 const DEFAULTS = {
@@ -45,7 +46,7 @@ const DEFAULTS = {
   maxStreams: 10_000,
   onRefused: () => undefined,
   logger: SILENT,
-  canMoveHandles: true,
+  sharesBuffer: true,
 };
 
 /** After this time of silence, TCP checks whether the other end is still there. */
@@ -153,10 +154,8 @@ export class TcpNetwork implements Network {
   ): TcpStream {
     const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
     const stream = new TcpStream(address, arrival);
-    // That of TLS belongs to Node.
-    const canMove = this.#options.canMoveHandles && arrival.security === null;
-    const moved = canMove ? moveHandle(socket, this.#reader(stream)) : undefined;
-    stream.attach(moved ?? socket, { readsByEvents: moved === undefined });
+    const isShared = this.#options.sharesBuffer && readInto(socket, this.#reader(stream));
+    stream.attach(socket, { readsByEvents: !isShared });
     this.#keep(stream);
     stream.own(accept(stream));
     if (arrival.first !== null) stream.receive(arrival.first);
@@ -190,7 +189,7 @@ export class TcpNetwork implements Network {
     stream.onceClosed(() => this.#streams.delete(stream));
   }
 
-  #reader(stream: TcpStream): OnReadOpts {
+  #reader(stream: TcpStream): Reader {
     return {
       buffer: this.#readBuffer,
       callback: (length, buffer) => {
@@ -199,26 +198,6 @@ export class TcpNetwork implements Network {
       },
     };
   }
-}
-
-/** Node's own handle of a socket. It is not public, so it is checked before use. */
-interface HandleOwner {
-  _handle?: { readStart?: unknown } | null;
-}
-
-/**
- * Moves an accepted connection to a socket that reads into a given buffer.
- * @returns undefined, with `socket` unchanged, if this version of Node does not allow it.
- */
-function moveHandle(socket: net.Socket, onread: OnReadOpts): net.Socket | undefined {
-  // `_handle` is not in the types, so check it before use.
-  const owner = socket as unknown as HandleOwner;
-  const handle = owner._handle;
-  if (typeof handle !== 'object' || handle === null || !('readStart' in handle)) return undefined;
-  owner._handle = null;
-  socket.destroy(); // without its handle, this only removes it from the server's count
-  const options = { handle, onread, allowHalfOpen: true, pauseOnCreate: true };
-  return new net.Socket(options as object);
 }
 
 /** The certificate must be signed by a trusted authority, and be for the host of the address. */

@@ -16,6 +16,7 @@ import { tlsProblem } from '../../base/tlsProblem.ts';
 import type { TlsError } from '../../base/tlsProblem.ts';
 import { KIB } from '../../base/units.ts';
 import { errnoOf } from './errno.ts';
+import { writeAtOnce } from './socketShortcuts.ts';
 
 /** Smaller parts are copied together. */
 const SMALL_PART_BYTES = 4 * KIB;
@@ -32,7 +33,13 @@ export interface StreamStart {
 
 const PLAIN: StreamStart = { security: null, refusal: null };
 
+/** Where the parts of a small write are joined. The system has copied them when it returns. */
+const JOINED = new Uint8Array(GATHER_BYTES);
+
 export class TcpStream implements ByteStream {
+  /** The streams with bytes that leave at the end of the present callback. */
+  static #planned: TcpStream[] = [];
+
   readonly remoteAddress: string;
   readonly security: StreamSecurity | null;
   readonly refusal: WalrusError | null;
@@ -127,14 +134,46 @@ export class TcpStream implements ByteStream {
     if (onReleased !== undefined) this.#onReleased.push(onReleased);
     if (this.#isFlushPlanned) return;
     this.#isFlushPlanned = true;
+    if (TcpStream.#planned.push(this) > 1) return;
     // A tick that is requested in a microtask runs after all microtasks, so bytes that promises
     // write are included.
-    queueMicrotask(() => {
-      process.nextTick(() => {
-        this.#isFlushPlanned = false;
-        this.#flush();
-      });
-    });
+    void Promise.resolve().then(() => process.nextTick(() => TcpStream.#flushPlanned()));
+  }
+
+  static #flushPlanned(): void {
+    const streams = TcpStream.#planned;
+    TcpStream.#planned = [];
+    for (const stream of streams) {
+      stream.#isFlushPlanned = false;
+      if (!stream.#flushSmall()) stream.#flush();
+    }
+  }
+
+  /** @returns whether the system has taken all parts. The rest stays queued. */
+  #flushSmall(): boolean {
+    const length = this.#partBytes;
+    if (length === 0 || length > JOINED.length) return false;
+    let at = 0;
+    for (const part of this.#parts) {
+      JOINED.set(part, at);
+      at += part.length;
+    }
+    const count = writeAtOnce(this.#open(), JOINED, length);
+    if (count < length) {
+      if (count > 0) this.#parts = [JOINED.slice(count, length)];
+      return false;
+    }
+    const released = this.#onReleased;
+    this.#parts = [];
+    this.#partBytes = 0;
+    this.#onReleased = [];
+    this.#sent(released);
+    return true;
+  }
+
+  #sent(released: readonly (() => void)[]): void {
+    for (const release of released) release();
+    if (this.#state === 'open' && this.pendingBytes === 0) this.#owner().onDrain();
   }
 
   #flush(): void {
@@ -151,8 +190,7 @@ export class TcpStream implements ByteStream {
     for (let i = 0; i < last; i += 1) socket.write(gathered[i] as Uint8Array);
     socket.write(gathered[last] as Uint8Array, (error) => {
       // After a failure, the system may still be using them.
-      if (!error) for (const release of released) release();
-      if (!error && this.#state === 'open' && this.pendingBytes === 0) this.#owner().onDrain();
+      if (!error) this.#sent(released);
     });
     socket.uncork();
   }
