@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { Latencies, percentile, shortNumber, spreadOf } from './stats.ts';
-import type { BenchContext, Comparison } from './types.ts';
-import { compare, measure } from './run.ts';
+import type { BenchContext, Comparison, Peer, Sample } from './types.ts';
+import { Unavailable } from './peers/fetch.ts';
+import { compare, contest, measure } from './run.ts';
 import { showResults } from './report.ts';
 import { parseOptions } from './options.ts';
 
@@ -87,6 +88,49 @@ describe('comparisons', () => {
   ])('are judged by %j', async (targets, isMet) => {
     expect((await compare(scripted(targets).item, context)).isMet).toBe(isMet);
   });
+});
+
+test('one leg of Walrus serves all peers, and one that cannot be had is skipped', async () => {
+  const order: string[] = [];
+  const notes: string[] = [];
+  const leg = (name: string, sample: Sample) => () => {
+    order.push(name);
+    return Promise.resolve(sample);
+  };
+  const peer = (name: string, extra: Partial<Peer>): Peer => ({
+    baselineName: name,
+    prepare: () => Promise.resolve(),
+    baseline: leg(name, { rate: 10, p50Ms: 2, p99Ms: 4 }),
+    ...extra,
+  });
+  const { comparisons } = await contest(
+    {
+      ...{ kind: 'contest', name: 'a', title: 'A', unit: 'x/s', figure: 'rate' },
+      ...{ hasWarmUp: true, differences: [] },
+      subject: leg('W', { rate: 30, p50Ms: 1, p99Ms: 4 }),
+      peers: [
+        peer('A', { targetRatio: 3, targetP50Ratio: 0.5 }),
+        peer('B', { prepare: () => Promise.reject(new Unavailable('B needs Go')) }),
+        peer('C', { targetP99Ratio: 1 }),
+      ],
+    },
+    { ...context, rounds: 2, note: (line) => notes.push(line) },
+  );
+  expect([order.join(''), notes]).toEqual(['ACWACWWCA', ['Skipped: B needs Go']]);
+  expect(comparisons.map(({ target, isMet }) => [target, isMet])).toEqual([
+    ['ratio 3 and p50 ratio at most 0.5', true],
+    ['p99 ratio below 1', false],
+  ]);
+});
+
+test.each([
+  [['--peers'], true, 3],
+  [['--peers', '--no-write'], false, 3],
+  [['--peers', '--only', 'peers-one'], false, 3],
+  [['--only', 'peers'], false, 3],
+  [[], false, 5],
+])('only a whole run of the peers writes the documents: %j', (args, writesDocuments, rounds) => {
+  expect(parseOptions(args)).toMatchObject({ writesDocuments, rounds });
 });
 
 test('a limit holds for every value of a measurement', async () => {

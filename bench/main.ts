@@ -22,6 +22,7 @@ import { TEXT_GET_ITEMS } from './items/textGet.ts';
 import { TEXT_PUT_ITEMS } from './items/textPut.ts';
 import { TLS_ITEMS } from './items/tls.ts';
 import { parseOptions, usage } from './options.ts';
+import { writeDocuments } from './peers/documents.ts';
 import { NatsServers } from './peers/natsServers.ts';
 import { showContests } from './peers/table.ts';
 import { stopAll } from './processes.ts';
@@ -48,8 +49,12 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
 ];
 const ITEMS: readonly BenchItem[] = [...DEFAULT_ITEMS, ...KAFKA_ITEMS, ...PEER_ITEMS];
 
+type Conditions = Readonly<
+  Record<'date' | 'processor' | 'system' | 'node' | 'loadAverage', string> & { memoryGiB: number }
+>;
+
 /** Where and under which conditions the figures came about. */
-function conditions(): Record<string, string | number> {
+function conditions(): Conditions {
   const [cpu] = os.cpus();
   return {
     date: new Date().toISOString().slice(0, 16),
@@ -59,6 +64,16 @@ function conditions(): Record<string, string | number> {
     node: process.version,
     loadAverage: os.loadavg()[0]?.toFixed(1) ?? '',
   };
+}
+
+/** The same for the documents, with the options that matter. */
+function settingOf(
+  { date, processor, memoryGiB, system, node }: Conditions,
+  options: BenchOptions,
+): string {
+  const { rounds, seconds, partitions } = options;
+  const command = `npm run bench -- --peers --rounds ${rounds} --seconds ${seconds} --partitions ${partitions}`;
+  return `${date.slice(0, 10)}, ${processor}, ${memoryGiB} GiB, ${system}, Node ${node}, \`${command}\``;
 }
 
 /** What the items of a run share: the clusters, started when the first one asks, and the notes. */
@@ -130,7 +145,7 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
     await endClusters();
     fs.rmSync(context.directory, { recursive: true });
   }
-  const all = { ...before, loadAverageAfter: conditions()['loadAverage'] };
+  const all = { ...before, loadAverageAfter: conditions().loadAverage };
   const results = { conditions: all, comparisons, contests, measurements, notes: notes() };
   const tables = showResults(comparisons, measurements) + showContests(contests, results.notes);
   process.stdout.write(
@@ -139,6 +154,14 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
       : `${JSON.stringify(all)}\n\n${tables}`,
   );
   if (failures.length > 0) process.exitCode = 1;
+  if (!options.writesDocuments) return;
+  const failed = failures.map((failure) => `Failed: ${failure.split('\n', 1).join('')}`);
+  const written = writeDocuments(path.resolve(import.meta.dirname, '..'), {
+    contests,
+    notes: [...results.notes, ...failed],
+    setting: settingOf(before, options),
+  });
+  context.say(written.length === 0 ? 'nothing was measured' : `wrote ${written.join(', ')}`);
 }
 
 /** Whether one of the words names an item, or begins its name and names no other item. */

@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '../base/errors.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..');
 /** How the kernel counts processor time: ticks of 10 ms. */
@@ -16,6 +17,7 @@ const TICK_MS = 10;
 const USER_TICKS_AT = 11;
 const KERNEL_TICKS_AT = 12;
 const LOOK_EVERY_MS = 5;
+const SAID_CHARACTERS_MAX = 500;
 
 /** What still runs, and the signal that ends it when the benchmark is interrupted. */
 const running = new Map<ChildProcess, NodeJS.Signals>();
@@ -80,6 +82,24 @@ export async function runNode(
   codes: readonly number[] = [0],
 ): Promise<string> {
   return await outputOf(startNode(script, args, ['ignore', 'pipe', 'inherit']), script, codes);
+}
+
+/** As `runNode`, but its warnings are shown only if it fails. */
+export function runQuietly(script: string, args: readonly string[]): Promise<string> {
+  return quietOutputOf(startNode(script, args, ['ignore', 'pipe', 'pipe']), script);
+}
+
+/** As `outputOf`; the end of what the process says on stderr is a part of the error. */
+export async function quietOutputOf(child: ChildProcess, what: string): Promise<string> {
+  let said = '';
+  child.stderr?.on('data', (chunk: Buffer) => {
+    said = (said + chunk.toString()).slice(-SAID_CHARACTERS_MAX);
+  });
+  try {
+    return await outputOf(child, what);
+  } catch (error) {
+    throw new Error(`${messageOf(error)}: ${said.trim()}`, { cause: error });
+  }
 }
 
 /** What a process prints until its end. @throws {Error} as `closed`. */

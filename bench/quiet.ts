@@ -24,7 +24,7 @@ interface Ticks {
 }
 
 /** Reads the first line of /proc/stat. Waiting for a disk does not count as idle. */
-export function parseTicks(stat: string): Ticks {
+function parseTicks(stat: string): Ticks {
   // user, nice, system, idle, iowait, irq, softirq, steal; those of guests are part of the first.
   const ticks = stat.split(/\s+/, 9).slice(1).map(Number);
   const all = ticks.reduce((sum, each) => sum + each, 0);

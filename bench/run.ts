@@ -109,7 +109,8 @@ async function availablePeers(item: Contest, context: BenchContext): Promise<Bas
 }
 
 function showSample({ rate, p50Ms = NaN, p99Ms = NaN }: Sample, unit: string): string {
-  return `${shortNumber(rate)} ${unit}, p50 ${shortNumber(p50Ms)} ms, p99 ${shortNumber(p99Ms)} ms`;
+  const latencies = `, p50 ${shortNumber(p50Ms)} ms, p99 ${shortNumber(p99Ms)} ms`;
+  return `${shortNumber(rate)} ${unit}${Number.isNaN(p50Ms) ? '' : latencies}`;
 }
 
 /** @returns the samples of each leg. Every other round has the opposite order. */

@@ -9,13 +9,13 @@ import type { EmbeddedStore, EmbeddedTopic } from '../../node/io/embedded.ts';
 import { occupiedMebibytes } from '../processes.ts';
 import { BUFFER_BYTES, UNSYNCED_BYTES_MAX, syncLoop, writeBuffers } from '../rawDisk.ts';
 import { Latencies, startWatch } from '../stats.ts';
-import type { BenchContext, BenchItem, Comparison, Measurement } from '../types.ts';
+import type { BenchContext, BenchItem, Comparison, Measurement, Sample } from '../types.ts';
 
 const MIB = 1024 * 1024;
 const SMALL_BYTES = 100;
 const TOPICS_COUNT = 10_000;
 /** Records of a batched append are accepted in groups of this size, and each group is awaited. */
-const GROUP_BYTES = MIB;
+export const GROUP_BYTES = MIB;
 const SEED = 1;
 
 async function withStore<T>(
@@ -96,8 +96,14 @@ function appendBatched(context: BenchContext, values: readonly Uint8Array[]): Pr
   return withStore(context, 'none', (store) => appendTo(store.topic('bench'), context, values));
 }
 
+/** Appends records of one size without syncs; the rate counts them. */
+export async function appendUnsynced(context: BenchContext, recordBytes: number): Promise<Sample> {
+  const { count, ms } = await appendBatched(context, valuesOf(recordBytes, recordBytes));
+  return { rate: (1000 * count) / ms };
+}
+
 /**
- * The same into blocks that a deleted topic has left: what a store does that keeps a bounded log.
+ * Appends into blocks that a deleted topic has left: what a store does that keeps a bounded log.
  */
 function appendReusing(context: BenchContext, values: readonly Uint8Array[]): Promise<Appended> {
   return withStore(context, 'none', async (store) => {
@@ -153,9 +159,33 @@ function batchedCount(): Comparison {
   };
 }
 
-/** Callers that each await every append. */
-function durable(callers: number, targetRatio: number): Comparison {
+/** Callers that each await every append of 100 B. */
+export function appendDurably(context: BenchContext, callers: number): Promise<Sample> {
   const value = new Uint8Array(SMALL_BYTES).fill(7);
+  return withStore(context, 'always', async (store) => {
+    const topic = store.topic('bench');
+    const latencies = new Latencies();
+    const beginMs = performance.now();
+    // Like the baseline's file, the store's is written before the clock starts: it has just
+    // begun to prepare space.
+    const startMs = beginMs + (1000 * context.seconds) / 6;
+    const endMs = startMs + 1000 * context.seconds;
+    const call = async (): Promise<void> => {
+      for (let nowMs = beginMs; nowMs < endMs;) {
+        const beforeMs = nowMs;
+        await topic.append(value);
+        nowMs = performance.now();
+        if (beforeMs >= startMs) latencies.add(nowMs - beforeMs);
+      }
+    };
+    await Promise.all(Array.from({ length: callers }, call));
+    const { p50, p99 } = latencies.summary();
+    const rate = (1000 * latencies.count) / (performance.now() - startMs);
+    return { rate, p50Ms: p50, p99Ms: p99 };
+  });
+}
+
+function durable(callers: number, targetRatio: number): Comparison {
   return {
     kind: 'comparison',
     name: `durable-${callers}`,
@@ -164,28 +194,7 @@ function durable(callers: number, targetRatio: number): Comparison {
     baselineName: 'write+fdatasync loop',
     targetRatio,
     baseline: (context) => Promise.resolve(syncLoop(context, SMALL_BYTES)),
-    subject: (context) =>
-      withStore(context, 'always', async (store) => {
-        const topic = store.topic('bench');
-        const latencies = new Latencies();
-        const beginMs = performance.now();
-        // Like the baseline's file, the store's is written before the clock starts: it has just
-        // begun to prepare space.
-        const startMs = beginMs + (1000 * context.seconds) / 6;
-        const endMs = startMs + 1000 * context.seconds;
-        const call = async (): Promise<void> => {
-          for (let nowMs = beginMs; nowMs < endMs;) {
-            const beforeMs = nowMs;
-            await topic.append(value);
-            nowMs = performance.now();
-            if (beforeMs >= startMs) latencies.add(nowMs - beforeMs);
-          }
-        };
-        await Promise.all(Array.from({ length: callers }, call));
-        const { p50, p99 } = latencies.summary();
-        const rate = (1000 * latencies.count) / (performance.now() - startMs);
-        return { rate, p50Ms: p50, p99Ms: p99 };
-      }),
+    subject: (context) => appendDurably(context, callers),
   };
 }
 

@@ -6,10 +6,32 @@ export const JETSTREAM_SYNCS =
   "JetStream then writes each record a second time, into the stream's own files, and syncs those later.";
 
 export const PREPARED_FILES =
-  '**Files.** Walrus calls `fdatasync` on space that it has prepared, or that a deleted topic has left. ' +
+  '**Files.** Where it can, Walrus writes into space that it has prepared, or that a deleted topic has left. ' +
   'The peers append to files that grow, so their syncs also write metadata of the file system.';
 
 export const THIN_DRIVERS =
   '**Replies.** The same code drives both sides with their text protocols, connected to the leader. ' +
   "Walrus's client library finds the leader by itself; a client of NATS goes there only when it is given that address. " +
   'Walrus answers `OK`, and JetStream with a message of JSON, whose beginning is checked.';
+
+export const KAFKA_SYNCS =
+  "**Kafka's acknowledgements.** With `acks=all`, Kafka waits for all replicas that are in sync, here three; Walrus waits for two. " +
+  'In the page cache, a record may be gone after a power failure of all machines. ' +
+  'With `flush.messages=1`, a broker syncs after each append to a partition. A Walrus node syncs once for all that has arrived.';
+
+export const KAFKA_CLIENT =
+  "**Clients.** Kafka's Java client runs in one JVM, which stays warm, as do the brokers. " +
+  '`walrus bench` is a new process in each leg: it has one second to warm up before it produces, and none before it consumes. ' +
+  "Kafka's client uses two threads to produce, and Walrus's uses one. The brokers have Kafka's default socket buffers.";
+
+export const JETSTREAM_PIPELINE =
+  '**JetStream has no batches here.** Each record is a publish with its own acknowledgement, with up to 4000 in flight for each stream, and without a linger. ' +
+  'A stream stands for a partition. Beside JetStream at half load, Walrus does not linger either.';
+
+export const CONSUMERS =
+  '**Consumers.** Both read one topic again and again, so it comes from memory. Both join no group, ask for 2 MiB at a time, and take the value of every record.';
+
+export const ROCKSDB_WORK =
+  '**RocksDB is a key-value store.** Beside its write-ahead log, `db_bench fillseq` puts each record into a sorted table in memory, with a key of 8 B, ' +
+  'and other threads write those tables to files. Walrus only appends to its log. Neither compresses. ' +
+  'Without syncs, both write batches of 1 MiB, and at most 1 GiB.';

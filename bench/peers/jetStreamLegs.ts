@@ -67,7 +67,8 @@ export async function publishWithClient(
 ): Promise<Sample> {
   const client = natsClient();
   const servers = await context.nats();
-  return await servers.withStreams(1, async ([{ name = '', leaderAddress = '' } = {}]) => {
+  return await servers.withStreams(1, async (streams) => {
+    const { name = '', leaderAddress = '' } = streams[0] ?? {};
     const connection = await client.connect({ servers: leaderAddress });
     try {
       const stream = client.jetstream(connection);

@@ -74,7 +74,7 @@ export async function openPublisher(
   };
 }
 
-/** Asks JetStream's API on a connection of its own. @throws {Error} when it refuses or is silent. */
+/** Asks JetStream's API on a new connection. @throws {Error} when it refuses or is silent. */
 export async function askJetStream(address: string, api: string, body?: object): Promise<unknown> {
   const { socket, inbox, decoder } = await openWithInbox(address);
   try {

@@ -1,8 +1,10 @@
 /** The legs of Walrus beside other products. Every one has a new topic. */
 import type { Cluster } from '../cluster.ts';
-import { waitFor } from '../processes.ts';
+import { runQuietly, waitFor } from '../processes.ts';
 import { runTextLoad } from '../textLoad.ts';
 import type { BenchContext, Sample } from '../types.ts';
+import { BATCH_BYTES, WARM_UP_MS, parseReport } from './batches.ts';
+import type { Batches, Reader, Report } from './batches.ts';
 import { oneAtATime } from './oneAtATime.ts';
 
 const LEADER_MS_MAX = 30_000;
@@ -69,4 +71,36 @@ export function deliver(context: BenchContext, value: Uint8Array): Promise<Sampl
     await producer.close();
     return sample;
   });
+}
+
+/** `walrus bench produce`, as a process. */
+export function produce(context: BenchContext, batches: Batches): Promise<Sample> {
+  const { recordBytes, lingerMs, rate } = batches;
+  return withTopic(context, context.partitions, (cluster, topic) =>
+    runCommand(cluster, [
+      ...['produce', topic, '--record-bytes', recordBytes, '--batch-bytes', BATCH_BYTES],
+      ...['--duration', `${Math.round(1000 * context.seconds)}ms`, '--warm-up', `${WARM_UP_MS}ms`],
+      ...['--linger', `${lingerMs}ms`, ...(rate === undefined ? [] : ['--rate', rate])],
+    ]),
+  );
+}
+
+/** Fills a topic, which `walrus bench consume` then reads. */
+export async function fill(
+  context: BenchContext,
+  recordBytes: number,
+  records: number,
+): Promise<Reader> {
+  const cluster = await context.cluster();
+  const topic = await createTopic(cluster, context.partitions);
+  await runCommand(cluster, [
+    ...['produce', topic, '--record-bytes', recordBytes, '--batch-bytes', BATCH_BYTES],
+    ...['--records', records, '--warm-up', '0'],
+  ]);
+  return () => runCommand(cluster, ['consume', topic]);
+}
+
+async function runCommand(cluster: Cluster, args: readonly (string | number)[]): Promise<Report> {
+  const all = ['bench', ...args.map(String), '--addr', cluster.addresses.join(','), '--json'];
+  return parseReport(await runQuietly('cli/walrus.mjs', all));
 }

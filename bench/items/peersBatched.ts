@@ -1,0 +1,197 @@
+/** Walrus beside Kafka and JetStream in bulk: producing, consuming, and latency at half load. */
+import { KAFKA_CACHED, KAFKA_SYNCED } from '../kafkaBrokers.ts';
+import type { KafkaDurability } from '../kafkaBrokers.ts';
+import { KAFKA_NAME } from '../kafkaDriver.ts';
+import { LINGER_MS } from '../peers/batches.ts';
+import type { Batches, Reader } from '../peers/batches.ts';
+import {
+  CONSUMERS,
+  JETSTREAM_PIPELINE,
+  JETSTREAM_SYNCS,
+  KAFKA_CLIENT,
+  KAFKA_SYNCS,
+  PREPARED_FILES,
+} from '../peers/differences.ts';
+import { publish } from '../peers/jetStreamLegs.ts';
+import { fillKafka, produceToKafka, warmKafka } from '../peers/kafkaLegs.ts';
+import { JETSTREAM_NAME } from '../peers/natsServers.ts';
+import { fill, produce } from '../peers/walrusLegs.ts';
+import { spreadOf } from '../stats.ts';
+import type { BenchContext, Contest, Peer, Sample } from '../types.ts';
+
+/** Publishes in flight for each stream of JetStream. */
+const PIPELINE_DEPTH = 4000;
+/** What a consumer reads for each second that a leg should last. */
+const CONSUMED_BYTES_PER_SECOND = 300_000_000;
+const CONSUMED_BYTES_MAX = 2_000_000_000;
+/** A side that stays below this part of the rate has not reached it. */
+const REACHED_SHARE = 0.9;
+
+const SIZES = [
+  { name: '100', title: '100 B', recordBytes: 100 },
+  { name: '1k', title: '1 KB', recordBytes: 1000 },
+] as const;
+type Size = (typeof SIZES)[number];
+
+/** A product that takes records in bulk. */
+interface Product {
+  readonly name: string;
+  produce(context: BenchContext, batches: Batches): Promise<Sample>;
+}
+
+interface Rival extends Product, Pick<Peer, 'prepare' | 'targetRatio'> {
+  /** In the names of items. */
+  readonly word: string;
+  readonly lingerMs: number;
+  readonly differences: readonly string[];
+}
+
+function kafka(word: string, durability: KafkaDurability, targetRatio: number): Rival {
+  return {
+    ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
+    differences: [PREPARED_FILES, KAFKA_SYNCS, KAFKA_CLIENT],
+    prepare: warmKafka,
+    produce: (context, batches) => produceToKafka(context, durability, batches),
+  };
+}
+
+const WALRUS: Product = { name: 'Walrus', produce };
+const RIVALS: readonly Rival[] = [
+  kafka('synced', KAFKA_SYNCED, 5),
+  kafka('cached', KAFKA_CACHED, 2),
+  {
+    ...{ word: 'jetstream', name: JETSTREAM_NAME, lingerMs: 0 },
+    differences: [JETSTREAM_SYNCS, PREPARED_FILES, JETSTREAM_PIPELINE],
+    prepare: (context) => context.nats(),
+    async produce(context, { recordBytes, rate }) {
+      const { partitions } = context;
+      const load = { connections: partitions, streamsCount: partitions, depth: PIPELINE_DEPTH };
+      const sample = await publish(context, { ...load, recordBytes, rate });
+      // At full load, a latency only says how long the pipeline is.
+      return rate === undefined ? { rate: sample.rate } : sample;
+    },
+  },
+];
+
+/** The rates of all legs at full load so far, by product and size. */
+const fullRates = new Map<string, number[]>();
+
+function fullRatesOf(product: Product, size: Size): number[] {
+  const key = `${product.name} ${size.name}`;
+  const rates = fullRates.get(key) ?? [];
+  fullRates.set(key, rates);
+  return rates;
+}
+
+async function atFullLoad(context: BenchContext, product: Product, size: Size): Promise<Sample> {
+  const sample = await product.produce(context, {
+    recordBytes: size.recordBytes,
+    lingerMs: LINGER_MS,
+  });
+  fullRatesOf(product, size).push(sample.rate);
+  return sample;
+}
+
+/** Half the rate of the slowest product. One that has had no leg at full load gets one now. */
+async function halfRate(
+  context: BenchContext,
+  products: readonly Product[],
+  size: Size,
+): Promise<number> {
+  let slowest = Infinity;
+  for (const product of products) {
+    const rates = fullRatesOf(product, size);
+    if (rates.length === 0) await atFullLoad(context, product, size);
+    slowest = Math.min(slowest, spreadOf(rates.slice(-context.rounds)).median); // without the warm-up
+  }
+  return Math.ceil(slowest / 2);
+}
+
+function batched(size: Size): Contest {
+  return {
+    ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
+    name: `peers-batched-${size.name}`,
+    title: `batched, ${size.title}`,
+    differences: RIVALS.flatMap(({ differences }) => differences),
+    subject: (context) => atFullLoad(context, WALRUS, size),
+    peers: RIVALS.map((rival) => ({
+      baselineName: rival.name,
+      ...(rival.targetRatio === undefined ? {} : { targetRatio: rival.targetRatio }),
+      prepare: (context) => rival.prepare(context),
+      baseline: (context) => atFullLoad(context, rival, size),
+    })),
+  };
+}
+
+function halfLoad(size: Size, rival: Rival): Contest {
+  const name = `peers-half-${size.name}-${rival.word}`;
+  let rate = 0;
+  const leg = async (context: BenchContext, product: Product): Promise<Sample> => {
+    const sample = await product.produce(context, {
+      recordBytes: size.recordBytes,
+      lingerMs: rival.lingerMs,
+      rate,
+    });
+    if (sample.rate < REACHED_SHARE * rate) {
+      context.note(`In a leg of \`${name}\`, ${product.name} did not reach ${rate} records/s.`);
+    }
+    return sample;
+  };
+  return {
+    ...{ kind: 'contest', name, unit: 'records/s', figure: 'p99Ms', hasWarmUp: false },
+    title: `half load, ${size.title}`,
+    differences: rival.differences,
+    subject: (context) => leg(context, WALRUS),
+    peers: [
+      {
+        baselineName: rival.name,
+        targetP99Ratio: 1,
+        async prepare(context) {
+          await rival.prepare(context);
+          rate = await halfRate(context, [rival, WALRUS], size);
+        },
+        baseline: (context) => leg(context, rival),
+      },
+    ],
+  };
+}
+
+/** The first leg of a side, which does not count, fills the topic that all its legs read. */
+function consuming(size: Size): Contest {
+  let records = 0;
+  const reading = (fillTopic: typeof fill): ((context: BenchContext) => Promise<Sample>) => {
+    let read: Reader | undefined;
+    return async (context) => {
+      read ??= await fillTopic(context, size.recordBytes, records);
+      const report = await read();
+      if (report.records !== records) throw new Error(`${report.records} of ${records} were read`);
+      return report;
+    };
+  };
+  return {
+    ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
+    name: `peers-consume-${size.name}`,
+    title: `consuming, ${size.title}`,
+    differences: [KAFKA_CLIENT, CONSUMERS],
+    subject: reading(fill),
+    peers: [
+      {
+        baselineName: KAFKA_NAME,
+        targetRatio: 2,
+        prepare(context) {
+          const bytes = Math.min(CONSUMED_BYTES_MAX, context.seconds * CONSUMED_BYTES_PER_SECOND);
+          records = Math.ceil(bytes / size.recordBytes);
+          return warmKafka(context);
+        },
+        baseline: reading(fillKafka),
+      },
+    ],
+  };
+}
+
+/** Consumers come last: their topics stay until the clusters end. */
+export const BATCHED_ITEMS: readonly Contest[] = [
+  ...SIZES.map(batched),
+  ...SIZES.flatMap((size) => RIVALS.map((rival) => halfLoad(size, rival))),
+  ...SIZES.map(consuming),
+];

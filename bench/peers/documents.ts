@@ -1,0 +1,100 @@
+/** Writes the results beside other products into docs/benchmarks.md and README.md. */
+import fs from 'node:fs';
+import path from 'node:path';
+import { row } from '../report.ts';
+import type { ContestResult, Side } from '../run.ts';
+import { shortNumber } from '../stats.ts';
+import { barChart } from './plot.ts';
+import type { Bar, BarGroup } from './plot.ts';
+import { ratioOf, showContests } from './table.ts';
+
+const BEGIN = '<!-- peers: begin -->';
+const END = '<!-- peers: end -->';
+const HEADLINE_ITEMS = /^peers-(one|connections-64|batched-1k|half-100-synced|consume-1k)$/;
+const PLOTS = [
+  { file: 'plots/peers-rates.svg', title: 'Records a second: more is better', isOfRates: true },
+  { file: 'plots/peers-latencies.svg', title: 'Latency: less is better', isOfRates: false },
+];
+
+/** What a run has found. */
+export interface PeerResults {
+  readonly contests: readonly ContestResult[];
+  readonly notes: readonly string[];
+  /** The day, the machine and the command. */
+  readonly setting: string;
+}
+
+/** Replaces what is between the markers. @throws {Error} when one is missing. */
+export function replaceMarked(document: string, content: string): string {
+  const begin = document.indexOf(BEGIN);
+  const end = document.indexOf(END, begin);
+  if (begin < 0 || end < 0) throw new Error(`a document lacks ${BEGIN} or ${END}`);
+  return `${document.slice(0, begin)}${BEGIN}\n\n${content.trim()}\n\n${document.slice(end)}`;
+}
+
+/**
+ * @param root - Of the repository.
+ * @returns the files that it has written: none if nothing was measured.
+ */
+export function writeDocuments(root: string, results: PeerResults): string[] {
+  const { notes, setting } = results;
+  const contests = results.contests.filter(({ comparisons }) => comparisons.length > 0);
+  if (contests.length === 0) return [];
+  const files = new Map<string, string>();
+  const pictures: string[] = [];
+  for (const { file, title, isOfRates } of PLOTS) {
+    const groups = contests.filter(({ figure }) => (figure === 'rate') === isOfRates).map(groupOf);
+    if (groups.length === 0) continue;
+    files.set(`docs/${file}`, barChart(`${title}. Each group has its own scale.`, groups));
+    pictures.push(`![${title}](${file})`);
+  }
+  const section = [`${setting}:`, showContests(contests, notes).trim(), ...pictures].join('\n\n');
+  for (const [file, content] of [
+    ['docs/benchmarks.md', section],
+    ['README.md', `${headlineOf(contests)}\n\n${setting}.`],
+  ] as const) {
+    files.set(file, replaceMarked(fs.readFileSync(path.join(root, file), 'utf8'), content));
+  }
+  for (const [file, content] of files) {
+    fs.mkdirSync(path.dirname(path.join(root, file)), { recursive: true });
+    fs.writeFileSync(path.join(root, file), content);
+  }
+  return [...files.keys()];
+}
+
+/** The figure that an item is about. */
+function barOf(label: string, side: Side, figure: ContestResult['figure']): Bar {
+  const value = figure === 'rate' ? side.rate.median : (side[figure] ?? NaN);
+  return { label, value, text: `${shortNumber(value)}${figure === 'rate' ? '/s' : ' ms'}` };
+}
+
+function titleOf({ title, figure }: ContestResult): string {
+  return figure === 'rate' ? title : `${title}, ${figure.replace('Ms', '')}`;
+}
+
+function groupOf(contest: ContestResult): BarGroup {
+  const { comparisons, figure } = contest;
+  return {
+    title: titleOf(contest),
+    bars: [
+      ...comparisons.slice(0, 1).map(({ subject }) => barOf('Walrus', subject, figure)),
+      ...comparisons.map(({ baselineName, baseline }) => barOf(baselineName, baseline, figure)),
+    ],
+  };
+}
+
+function headlineOf(contests: readonly ContestResult[]): string {
+  const rows = contests
+    .filter(({ name }) => HEADLINE_ITEMS.test(name))
+    .flatMap((contest) =>
+      contest.comparisons.map((result) =>
+        row([
+          titleOf(contest),
+          barOf('', result.subject, contest.figure).text,
+          `${result.baselineName}: ${barOf('', result.baseline, contest.figure).text}`,
+          shortNumber(ratioOf(result, contest.figure).median),
+        ]),
+      ),
+    );
+  return ['| records | Walrus | beside | ratio |', '|---|---|---|---|', ...rows].join('\n');
+}

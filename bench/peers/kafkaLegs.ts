@@ -1,0 +1,102 @@
+/** The legs of Kafka, with its own client (KafkaDriver.java). Every one has a new topic. */
+import { KAFKA_CACHED, KAFKA_SYNCED } from '../kafkaBrokers.ts';
+import type { KafkaBrokers, KafkaDurability } from '../kafkaBrokers.ts';
+import type { BenchContext, Sample } from '../types.ts';
+import { BATCH_BYTES, LINGER_MS, WARM_UP_MS, parseReport } from './batches.ts';
+import type { Batches, Reader, Report } from './batches.ts';
+
+type Options = Readonly<Record<string, string | number | undefined>>;
+
+/** As Walrus's client has them. With -1, the system sizes the buffers of sockets. */
+const SOCKETS = { 'send.buffer.bytes': -1, 'receive.buffer.bytes': -1 };
+const PRODUCER = { ...SOCKETS, 'buffer.memory': 16 * 1024 * 1024, 'batch.size': BATCH_BYTES };
+const CONSUMER = { ...SOCKETS, 'max.partition.fetch.bytes': 2 * 1024 * 1024 };
+/**
+ * Java compiles a method after some thousand calls. Large batches make too few requests for that,
+ * so the warm-up uses small ones.
+ */
+const WARM_UP_BATCH_BYTES = 4096;
+/** How long the warm-up lasts with each kind of topic, in legs. */
+const WARM_UP_LEGS = 4;
+
+const warmBrokers = new WeakSet<KafkaBrokers>();
+
+/** Starts the brokers, and lets Java compile them and the client. @throws {Unavailable} */
+export async function warmKafka(context: BenchContext): Promise<void> {
+  const brokers = await context.kafka();
+  if (warmBrokers.has(brokers)) return;
+  context.say('Kafka warms up');
+  const durationMs = Math.round(WARM_UP_LEGS * 1000 * context.seconds);
+  for (const durability of [KAFKA_CACHED, KAFKA_SYNCED]) {
+    await withTopic(context, durability, async (topic) => {
+      const small = { ...PRODUCER, 'batch.size': WARM_UP_BATCH_BYTES, recordBytes: 100 };
+      const { records } = await run(brokers, 'produce', { ...small, topic, durationMs });
+      const fetches = { ...CONSUMER, 'max.partition.fetch.bytes': WARM_UP_BATCH_BYTES };
+      return await run(brokers, 'consume', { ...fetches, topic, records });
+    });
+  }
+  warmBrokers.add(brokers);
+}
+
+/** Produces for the time of a leg. */
+export async function produceToKafka(
+  context: BenchContext,
+  durability: KafkaDurability,
+  { recordBytes, lingerMs, rate }: Batches,
+): Promise<Sample> {
+  const brokers = await context.kafka();
+  const times = { warmUpMs: WARM_UP_MS, durationMs: Math.round(1000 * context.seconds) };
+  return await withTopic(context, durability, (topic) =>
+    run(brokers, 'produce', {
+      ...PRODUCER,
+      'linger.ms': lingerMs,
+      ...times,
+      topic,
+      recordBytes,
+      rate,
+    }),
+  );
+}
+
+/** Fills a topic, which Kafka's consumer then reads. */
+export async function fillKafka(
+  context: BenchContext,
+  recordBytes: number,
+  records: number,
+): Promise<Reader> {
+  const brokers = await context.kafka();
+  const { driver, addresses } = brokers;
+  const topic = await driver.createTopic(addresses, context.partitions, KAFKA_CACHED.settings);
+  await run(brokers, 'produce', {
+    ...PRODUCER,
+    'linger.ms': LINGER_MS,
+    topic,
+    recordBytes,
+    records,
+  });
+  return () => run(brokers, 'consume', { ...CONSUMER, topic, records });
+}
+
+async function withTopic(
+  context: BenchContext,
+  { settings }: KafkaDurability,
+  work: (topic: string) => Promise<Sample>,
+): Promise<Sample> {
+  const { driver, addresses } = await context.kafka();
+  const topic = await driver.createTopic(addresses, context.partitions, settings);
+  const sample = await work(topic);
+  await driver.deleteTopic(addresses, topic);
+  return sample;
+}
+
+async function run(
+  { driver, addresses }: KafkaBrokers,
+  command: 'produce' | 'consume',
+  options: Options,
+): Promise<Report> {
+  const all: Options = { ...options, 'bootstrap.servers': addresses.join(',') };
+  const args = Object.entries(all).flatMap(([name, value]) =>
+    value === undefined ? [] : `${name}=${value}`,
+  );
+  return parseReport(await driver.run(command, args));
+}
