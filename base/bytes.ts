@@ -1,7 +1,7 @@
 /**
  * Bytes without Buffer: comparison, text, and bounds-checked readers and writers (little-endian).
  */
-import { assert } from './assert.ts';
+import { AssertionError, assert } from './assert.ts';
 import { WalrusError } from './errors.ts';
 import { isCount } from './units.ts';
 
@@ -92,15 +92,36 @@ function digitOf(code: number): number {
   return (code & 15) + (code > 57 ? 9 : 0);
 }
 
-/** Writes fields one after the other into a buffer that grows. */
+/** Makes its message only when it fails: this runs for every field. */
+function assertRange(value: number, max: number, rule: string): void {
+  if (!isCount(value) || value > max) throw new AssertionError(`${rule}, is ${value}`);
+}
+
+function writeU32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value;
+  bytes[at + 1] = value >>> 8;
+  bytes[at + 2] = value >>> 16;
+  bytes[at + 3] = value >>> 24;
+}
+
+function readU16(bytes: Uint8Array, at: number): number {
+  return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
+}
+
+function readU32(bytes: Uint8Array, at: number): number {
+  return (readU16(bytes, at) | (readU16(bytes, at + 2) << 16)) >>> 0;
+}
+
+/**
+ * Writes fields one after the other into a buffer that grows. It has no DataView, and nor has the
+ * reader: making one costs more than a small message, and moves a small buffer out of the heap.
+ */
 export class ByteWriter {
   #bytes: Uint8Array<ArrayBuffer>;
-  #view: DataView;
   #length = 0;
 
   constructor(capacity = 256) {
     this.#bytes = new Uint8Array(capacity);
-    this.#view = new DataView(this.#bytes.buffer);
   }
 
   get length(): number {
@@ -114,38 +135,38 @@ export class ByteWriter {
       const grown = new Uint8Array(Math.max(2 * this.#bytes.length, this.#length));
       grown.set(this.#bytes.subarray(0, at));
       this.#bytes = grown;
-      this.#view = new DataView(grown.buffer);
     }
     return at;
   }
 
   u8(value: number): this {
-    assert(isCount(value) && value <= 0xff, `A u8 must be in 0..255, is ${value}`);
-    const at = this.#reserve(1); // may replace #view
-    this.#view.setUint8(at, value);
+    assertRange(value, 0xff, 'A u8 must be in 0..255');
+    const at = this.#reserve(1); // may replace #bytes
+    this.#bytes[at] = value;
     return this;
   }
 
   u16(value: number): this {
-    assert(isCount(value) && value <= 0xffff, `A u16 must be in 0..65535, is ${value}`);
-    const at = this.#reserve(2); // may replace #view
-    this.#view.setUint16(at, value, true);
+    assertRange(value, 0xffff, 'A u16 must be in 0..65535');
+    const at = this.#reserve(2); // may replace #bytes
+    this.#bytes[at] = value;
+    this.#bytes[at + 1] = value >>> 8;
     return this;
   }
 
   u32(value: number): this {
-    assert(isCount(value) && value <= 0xffffffff, `A u32 must be in 0..2^32-1, is ${value}`);
-    const at = this.#reserve(4); // may replace #view
-    this.#view.setUint32(at, value, true);
+    assertRange(value, 0xffffffff, 'A u32 must be in 0..2^32-1');
+    const at = this.#reserve(4); // may replace #bytes
+    writeU32(this.#bytes, at, value);
     return this;
   }
 
   /** A count, offset or index in 0..2^53-1, as eight bytes. */
   u64(value: number): this {
-    assert(isCount(value), `A u64 must be in 0..2^53-1, is ${value}`);
+    assertRange(value, Number.MAX_SAFE_INTEGER, 'A u64 must be in 0..2^53-1');
     const at = this.#reserve(8);
-    this.#view.setUint32(at, value % 2 ** 32, true);
-    this.#view.setUint32(at + 4, Math.floor(value / 2 ** 32), true);
+    writeU32(this.#bytes, at, value >>> 0);
+    writeU32(this.#bytes, at + 4, Math.floor(value / 2 ** 32));
     return this;
   }
 
@@ -187,7 +208,7 @@ export class ByteWriter {
   /** Overwrites a u32 that was written before, for lengths that are only known later. */
   patchU32(at: number, value: number): void {
     assert(at + 4 <= this.#length, 'patchU32() must stay within what was written');
-    this.#view.setUint32(at, value, true);
+    writeU32(this.#bytes, at, value);
   }
 
   /** The bytes so far, copied. */
@@ -208,14 +229,12 @@ export class ByteWriter {
 /** Reads fields one after the other. Input that is too short or invalid throws MALFORMED. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   readonly #what: string;
   #at = 0;
 
   /** @param what - What is read, for messages: "Raft snapshot". */
   constructor(bytes: Uint8Array, what: string) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#what = what;
   }
 
@@ -253,22 +272,22 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#take(1));
+    return this.#bytes[this.#take(1)] as number;
   }
 
   u16(): number {
-    return this.#view.getUint16(this.#take(2), true);
+    return readU16(this.#bytes, this.#take(2));
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return readU32(this.#bytes, this.#take(4));
   }
 
   u64(): number {
     const at = this.#take(8);
-    const high = this.#view.getUint32(at + 4, true);
+    const high = readU32(this.#bytes, at + 4);
     if (high >= 2 ** 21) this.fail(`a number at ${at} is over 2^53-1`);
-    return high * 2 ** 32 + this.#view.getUint32(at, true);
+    return high * 2 ** 32 + readU32(this.#bytes, at);
   }
 
   bool(): boolean {

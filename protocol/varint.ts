@@ -73,8 +73,8 @@ export function writeVarlong(bytes: Uint8Array, at: number, value: number): numb
 }
 
 function zigzagWide(value: number): number {
-  assert(Number.isSafeInteger(value), `A varlong must be an integer, is ${value}`);
-  assert(value >= -MAX_WIDE && value < MAX_WIDE, `A varlong must be in -2^52..2^52-1, is ${value}`);
+  assert(Number.isSafeInteger(value), 'A varlong must be an integer');
+  assert(value >= -MAX_WIDE && value < MAX_WIDE, 'A varlong must be in -2^52..2^52-1');
   return value >= 0 ? value * 2 : -value * 2 - 1;
 }
 

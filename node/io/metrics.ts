@@ -3,12 +3,13 @@
  * Events update the counters and histograms. Gauges are read from a snapshot at the moment of a
  * scrape.
  */
-import { Counter, Gauge, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
+import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { registerGroupGauges } from './groupGauges.ts';
 import type { Metrics, MetricsSnapshot, MetricsSource, Protocol } from '../metrics/metrics.ts';
+import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { SlowedUsers } from './slowedUsers.ts';
 
 /**
@@ -55,22 +56,25 @@ export function addProcessMetrics(registry: Registry): void {
   for (const name of LAG_STATISTICS) registry.removeSingleMetric(`nodejs_eventloop_lag_${name}`);
 }
 
+/** Takes a value of a counter or a histogram. */
+type Note = (value: number) => void;
+
 /** The counters and histograms of a node, in a registry. */
 export class PrometheusMetrics implements Metrics {
-  readonly #appendedRecords: Counter;
-  readonly #appendedBytes: Counter;
-  readonly #readRecords: Counter;
-  readonly #readBytes: Counter;
+  readonly #appendedRecords: Note;
+  readonly #appendedBytes: Note;
+  readonly #readRecords: Note;
+  readonly #readBytes: Note;
   readonly #passedOver: Counter;
-  readonly #syncSeconds: Histogram;
-  readonly #syncBytes: Histogram;
-  readonly #commitSeconds: Histogram;
-  readonly #requestSeconds: Histogram<'protocol'>;
+  readonly #syncSeconds: Note;
+  readonly #syncBytes: Note;
+  readonly #commitSeconds: Note;
+  readonly #requestSeconds: Record<Protocol, Note>;
   readonly #errors: Counter<'protocol' | 'code'>;
   readonly #rolls: Counter<'reason'>;
   readonly #expiredSegments: Counter<'reason'>;
   readonly #expiredBytes: Counter<'reason'>;
-  readonly #recoverySeconds: Histogram;
+  readonly #recoverySeconds: Note;
   readonly #repairs: Counter<'outcome'>;
   readonly #movedBytes: Counter;
   readonly #scrubbedBytes: Counter;
@@ -86,20 +90,16 @@ export class PrometheusMetrics implements Metrics {
       help: string,
       labelNames: L[] = [],
     ): Counter<L> => new Counter({ name, help, labelNames, registers });
-    const seconds = <L extends string = never>(
-      name: string,
-      help: string,
-      labelNames: L[] = [],
-    ): Histogram<L> =>
-      new Histogram({ name, help, labelNames, registers, buckets: SECONDS_BUCKETS });
-
+    const batched = (name: string, help: string): Note => batchedCounter(registry, name, help);
+    const seconds = (name: string, help: string): Note =>
+      new BatchedHistogram({ name, help, registers, buckets: SECONDS_BUCKETS }).series();
     const byReason = (name: string, help: string): Counter<'reason'> =>
       counter(name, help, ['reason']);
 
-    this.#appendedRecords = counter('walrus_appended_records_total', 'Records acknowledged');
-    this.#appendedBytes = counter('walrus_appended_bytes_total', 'Bytes of acknowledged batches');
-    this.#readRecords = counter('walrus_read_records_total', 'Records given to clients');
-    this.#readBytes = counter('walrus_read_bytes_total', 'Bytes given to clients');
+    this.#appendedRecords = batched('walrus_appended_records_total', 'Records acknowledged');
+    this.#appendedBytes = batched('walrus_appended_bytes_total', 'Bytes of acknowledged batches');
+    this.#readRecords = batched('walrus_read_records_total', 'Records given to clients');
+    this.#readBytes = batched('walrus_read_bytes_total', 'Bytes given to clients');
     this.#passedOver = counter(
       'walrus_unreadable_records_total',
       'Stored records that GET skipped because no replica can read them',
@@ -110,7 +110,7 @@ export class PrometheusMetrics implements Metrics {
       'walrus_commit_seconds',
       'Time from accepting a batch to its commit by the ack quorum',
     );
-    this.#requestSeconds = seconds('walrus_request_seconds', 'Time to answer', ['protocol']);
+    this.#requestSeconds = requestSecondsOf(registry);
     this.#errors = counter('walrus_errors_total', 'Failed requests by code', ['protocol', 'code']);
     this.#rolls = byReason('walrus_segment_rolls_total', 'Led segments closed, by reason');
     this.#expiredSegments = byReason(
@@ -154,7 +154,6 @@ export class PrometheusMetrics implements Metrics {
 
   #beginAtZero(): void {
     for (const protocol of CLIENT_PROTOCOLS) {
-      this.#requestSeconds.zero({ protocol });
       for (const code of REFUSAL_CODES) this.#errors.inc({ protocol, code }, 0);
     }
     for (const reason of ROLL_REASONS) this.#rolls.inc({ reason }, 0);
@@ -164,13 +163,13 @@ export class PrometheusMetrics implements Metrics {
   }
 
   appended(records: number, bytes: number): void {
-    this.#appendedRecords.inc(records);
-    this.#appendedBytes.inc(bytes);
+    this.#appendedRecords(records);
+    this.#appendedBytes(bytes);
   }
 
   read(records: number, bytes: number): void {
-    this.#readRecords.inc(records);
-    this.#readBytes.inc(bytes);
+    this.#readRecords(records);
+    this.#readBytes(bytes);
   }
 
   passedOver(records: number): void {
@@ -178,16 +177,16 @@ export class PrometheusMetrics implements Metrics {
   }
 
   synced(durationMs: number, bytes: number): void {
-    this.#syncSeconds.observe(durationMs / 1000);
-    this.#syncBytes.observe(bytes);
+    this.#syncSeconds(durationMs / 1000);
+    this.#syncBytes(bytes);
   }
 
   committed(durationMs: number): void {
-    this.#commitSeconds.observe(durationMs / 1000);
+    this.#commitSeconds(durationMs / 1000);
   }
 
   requested(protocol: Protocol, durationMs: number): void {
-    this.#requestSeconds.observe({ protocol }, durationMs / 1000);
+    this.#requestSeconds[protocol](durationMs / 1000);
   }
 
   failed(protocol: Protocol, code: ErrorCode): void {
@@ -204,7 +203,7 @@ export class PrometheusMetrics implements Metrics {
   }
 
   recovered(durationMs: number): void {
-    this.#recoverySeconds.observe(durationMs / 1000);
+    this.#recoverySeconds(durationMs / 1000);
   }
 
   repaired(outcome: 'done' | 'failed'): void {
@@ -236,13 +235,25 @@ export class PrometheusMetrics implements Metrics {
   }
 }
 
-function groupBytesOf(registry: Registry): Histogram {
-  return new Histogram({
+function requestSecondsOf(registry: Registry): Record<Protocol, Note> {
+  const histogram = new BatchedHistogram({
+    name: 'walrus_request_seconds',
+    help: 'Time to answer',
+    labelNames: ['protocol'],
+    buckets: SECONDS_BUCKETS,
+    registers: [registry],
+  });
+  const of = (protocol: Protocol): Note => histogram.series({ protocol });
+  return { text: of('text'), binary: of('binary'), kafka: of('kafka') };
+}
+
+function groupBytesOf(registry: Registry): Note {
+  return new BatchedHistogram({
     name: 'walrus_sync_group_bytes',
     help: 'Bytes made durable by one fdatasync',
     buckets: GROUP_BYTES_BUCKETS,
     registers: [registry],
-  });
+  }).series();
 }
 
 /**

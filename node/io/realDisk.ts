@@ -38,7 +38,7 @@ class RealFile implements DiskFile {
 
   write(bytes: Uint8Array, position: number): void {
     this.#assertOpen();
-    assert(bytes.length <= MAX_IO_BYTES, `One write takes at most ${MAX_IO_BYTES} bytes`);
+    assert(bytes.length <= MAX_IO_BYTES, 'One write takes less than 2 GiB');
     // A disk that gets full takes a part, and says why with the rest.
     for (let written = 0; written < bytes.length;) {
       const count = guarded('write to', this.#path, () =>

@@ -13,7 +13,7 @@
  * - TCP takes minutes to notice a dead connection, after a cut cable or the loss of a host. So if a
  *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced.
  */
-import { assert } from '../../base/assert.ts';
+import { AssertionError, assert } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { Listener, PeerIdentity, PeerTransport } from '../../base/network.ts';
 import { MIB } from '../../base/units.ts';
@@ -75,10 +75,10 @@ export class StreamPeerTransport implements PeerTransport {
     if (this.#isStopped) return false;
     let bytes = PEER_FRAME_HEADER_BYTES;
     for (const part of parts) bytes += part.length;
-    assert(
-      bytes <= this.#context.maxMessageBytes,
-      `A message between nodes has at most ${this.#context.maxMessageBytes} bytes, has ${bytes}`,
-    );
+    const { maxMessageBytes: max } = this.#context;
+    if (bytes > max) {
+      throw new AssertionError(`A message between nodes has at most ${max} bytes, has ${bytes}`);
+    }
     const isTaken = this.#peer(address, bytes).send(parts, bytes, onReleased);
     if (!isTaken) this.#onDropped();
     return isTaken;

@@ -47,6 +47,7 @@ export class PendingAppends {
     let end = this.#head;
     while (end < this.#items.length && (this.#items[end] as PendingAppend).endOffset <= limit)
       end += 1;
+    if (end === this.#items.length) return this.takeAll();
     const taken = this.#items.slice(this.#head, end);
     this.#head = end;
     if (this.#head > 1024 && this.#head * 2 > this.#items.length) {
@@ -58,7 +59,7 @@ export class PendingAppends {
 
   /** Removes everything that is left. */
   takeAll(): PendingAppend[] {
-    const taken = this.#items.slice(this.#head);
+    const taken = this.#head === 0 ? this.#items : this.#items.slice(this.#head);
     this.#items = [];
     this.#head = 0;
     return taken;

@@ -260,14 +260,16 @@ export class SegmentLeader {
 
   #acknowledge(): void {
     if (this.#state === 'Frozen' || this.#state === 'Ended' || !this.#options.isLeaseHeld()) return;
-    for (const acks of ['leader', 'quorum', 'all'] as const) {
-      const queue = this.#pending[acks];
-      if (queue.size === 0) continue;
-      for (const pending of queue.takeUpTo(this.#reached(acks)))
-        pending.done(null, pending.outcome);
-    }
+    this.#answerReached(this.#pending.leader, 'leader');
+    this.#answerReached(this.#pending.quorum, 'quorum');
+    this.#answerReached(this.#pending.all, 'all');
     const isDrained = this.#committedOffset === this.#replica.tail && this.#pending.all.size === 0;
     if (this.#state === 'Closing' && isDrained) this.#onDrained?.();
+  }
+
+  #answerReached(queue: PendingAppends, acks: AckLevel): void {
+    if (queue.size === 0) return;
+    for (const { done, outcome } of queue.takeUpTo(this.#reached(acks))) done(null, outcome);
   }
 
   #startTimer(): void {

@@ -241,7 +241,7 @@ export class ArenaSet {
 
   #arenaOf(address: number): Arena {
     const arena = this.#arenas.get(arenaOf(address));
-    return assertDefined(arena, `There is no arena for address ${address}`);
+    return assertDefined(arena, 'An address that is used lies in an arena');
   }
 }
 

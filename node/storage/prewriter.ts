@@ -22,7 +22,11 @@ const SLICE_INTERVAL_MS = 2;
 const LARGE_GROUP_BYTES = 256 * KIB;
 const LARGE_GROUP_REST_MS = 50;
 const CHUNKS_AHEAD_MAX = 16;
-const ZEROS = new Uint8Array(SLICE_BYTES);
+/**
+ * The zeros of one write. Linux keeps them in one folio of the page cache, and walks through all of
+ * it for each small append and its sync.
+ */
+const ZEROS = new Uint8Array(64 * KIB);
 
 export interface PrewriterOptions {
   readonly arenas: ArenaSet;
@@ -69,7 +73,7 @@ export class Prewriter {
     const { arenas, allocator } = this.#options;
     while (allocator.freeChunkCount < FRESH_CHUNKS) {
       const chunk = arenas.nextFreshChunk();
-      for (let at = 0; at < CHUNK_BYTES; at += SLICE_BYTES) arenas.writeLazily(ZEROS, chunk + at);
+      this.#writeZeros(chunk, CHUNK_BYTES);
       arenas.takeFreshChunk(chunk);
       allocator.addPreparedChunk(chunk);
     }
@@ -94,7 +98,7 @@ export class Prewriter {
         this.#chunk = arenas.nextFreshChunk();
         this.#done = 0;
       }
-      arenas.writeLazily(ZEROS, this.#chunk + this.#done);
+      this.#writeZeros(this.#chunk + this.#done, SLICE_BYTES);
       this.#isBusy = true;
       arenas.syncAside(this.#chunk, (error) => {
         this.#isBusy = false;
@@ -106,6 +110,11 @@ export class Prewriter {
       // The append that needs the space reports a full disk. This preparation can wait.
       if (!isWalrusError(error, 'DISK_FULL')) onFailure(error);
     }
+  }
+
+  #writeZeros(address: number, sizeBytes: number): void {
+    const { arenas } = this.#options;
+    for (let at = 0; at < sizeBytes; at += ZEROS.length) arenas.writeLazily(ZEROS, address + at);
   }
 
   #advance(): void {

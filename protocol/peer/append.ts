@@ -41,9 +41,10 @@
  * | 51 | 8 | durableTail u64: all below is durable on the member (W3) |
  * | 59 | 8 | committedOffset u64 that the member knows |
  */
-import { ByteReader, ByteWriter, fromHex, toHex } from '../../base/bytes.ts';
-import { offset, segmentId } from '../../base/units.ts';
+import { ByteReader, ByteWriter } from '../../base/bytes.ts';
+import { offset, segmentId as toSegmentId } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
+import { idBytes, readId } from './idCache.ts';
 
 /** The first byte of every replication message. */
 export const REPLICATION_MESSAGE_KIND = 2;
@@ -53,7 +54,8 @@ export const APPEND_ACK_SIZE_BYTES = 67;
 const TYPE_APPEND = 1;
 const TYPE_APPEND_ACK = 2;
 const TYPE_OPEN = 3;
-const ID_SIZE_BYTES = 16;
+/** For the messages of every append. */
+const writer = new ByteWriter();
 
 /** A member's answer to an Append. */
 export const APPEND_STATUS = {
@@ -119,12 +121,13 @@ export type ReplicationMessage = Append | AppendAck | Open;
 
 /** The header of an Append; the batches follow as parts of their own, not copied. */
 export function encodeAppendHeader(header: AppendHeader): Uint8Array {
-  return new ByteWriter(APPEND_HEADER_SIZE_BYTES)
+  writer.clear();
+  return writer
     .u8(REPLICATION_MESSAGE_KIND)
     .u8(TYPE_APPEND)
     .u64(header.segmentId)
-    .raw(fromHex(header.token))
-    .raw(fromHex(header.diskId))
+    .raw(idBytes(header.token))
+    .raw(idBytes(header.diskId))
     .u64(header.committedOffset)
     .u64(header.firstOffset)
     .finish();
@@ -140,19 +143,20 @@ export function encodeOpen(open: Omit<Open, 'type'>): Uint8Array {
     .u8(REPLICATION_MESSAGE_KIND)
     .u8(TYPE_OPEN)
     .u64(open.segmentId)
-    .raw(fromHex(open.token))
-    .raw(fromHex(open.diskId))
+    .raw(idBytes(open.token))
+    .raw(idBytes(open.diskId))
     .raw(open.producerSnapshot)
     .finish();
 }
 
 export function encodeAppendAck(ack: Omit<AppendAck, 'type'>): Uint8Array {
-  return new ByteWriter(APPEND_ACK_SIZE_BYTES)
+  writer.clear();
+  return writer
     .u8(REPLICATION_MESSAGE_KIND)
     .u8(TYPE_APPEND_ACK)
     .u64(ack.segmentId)
-    .raw(fromHex(ack.token))
-    .raw(fromHex(ack.diskId))
+    .raw(idBytes(ack.token))
+    .raw(idBytes(ack.diskId))
     .u8(APPEND_STATUS[ack.status])
     .u64(ack.tail)
     .u64(ack.durableTail)
@@ -166,40 +170,40 @@ export function decodeReplicationMessage(message: Uint8Array): ReplicationMessag
   const kind = reader.u8();
   if (kind !== REPLICATION_MESSAGE_KIND) reader.fail(`its kind is ${kind}`);
   const type = reader.u8();
-  const head = {
-    segmentId: readSegmentId(reader),
-    token: toHex(reader.raw(ID_SIZE_BYTES)),
-    diskId: toHex(reader.raw(ID_SIZE_BYTES)),
-  };
+  const segmentId = readSegmentId(reader);
+  const token = readId(reader, message);
+  const diskId = readId(reader, message);
   if (type === TYPE_APPEND) {
     const committedOffset = offset(reader.u64());
     const firstOffset = offset(reader.u64());
     const batches = reader.raw(reader.remaining);
-    return { type: 'Append', ...head, committedOffset, firstOffset, batches };
+    return { type: 'Append', segmentId, token, diskId, committedOffset, firstOffset, batches };
   }
-  if (type === TYPE_APPEND_ACK) return { type: 'AppendAck', ...head, ...readAckFields(reader) };
-  if (type === TYPE_OPEN)
-    return { type: 'Open', ...head, producerSnapshot: reader.raw(reader.remaining) };
-  return reader.fail(`its type is ${type}`);
-}
-
-function readAckFields(
-  reader: ByteReader,
-): Pick<AppendAck, 'status' | 'tail' | 'durableTail' | 'committedOffset'> {
+  if (type === TYPE_OPEN) {
+    const producerSnapshot = reader.raw(reader.remaining);
+    return { type: 'Open', segmentId, token, diskId, producerSnapshot };
+  }
+  if (type !== TYPE_APPEND_ACK) return reader.fail(`its type is ${type}`);
   const status = STATUS_NAMES[reader.u8()];
   if (status === undefined) return reader.fail('its status is unknown');
-  const fields = {
-    status,
-    tail: offset(reader.u64()),
-    durableTail: offset(reader.u64()),
-    committedOffset: offset(reader.u64()),
-  };
+  const tail = offset(reader.u64());
+  const durableTail = offset(reader.u64());
+  const committedOffset = offset(reader.u64());
   reader.end();
-  return fields;
+  return {
+    type: 'AppendAck',
+    segmentId,
+    token,
+    diskId,
+    status,
+    tail,
+    durableTail,
+    committedOffset,
+  };
 }
 
 function readSegmentId(reader: ByteReader): SegmentId {
   const id = reader.u64();
   if (id === 0) reader.fail('its segment id is 0');
-  return segmentId(id);
+  return toSegmentId(id);
 }

@@ -72,6 +72,7 @@ const CLIENT_PORT_ANSWER = encodeUtf8('ERR ');
 /** The first byte of every message. */
 export const MESSAGE_KIND = { RAFT: 1, REPLICATION: 2, RPC_REQUEST: 3, RPC_RESPONSE: 4 } as const;
 export type MessageKind = (typeof MESSAGE_KIND)[keyof typeof MESSAGE_KIND];
+const MESSAGE_KINDS = Object.values(MESSAGE_KIND);
 
 /** Makes the header of a frame for a payload in parts; the parts follow it unchanged. */
 export function encodePeerFrame(payload: readonly Uint8Array[]): Uint8Array[] {
@@ -84,7 +85,7 @@ export function encodePeerFrame(payload: readonly Uint8Array[]): Uint8Array[] {
     crc = hasBatches && part !== first ? continueOverBatches(part, crc) : crc32c(part, crc);
   }
   const header = new ByteWriter(PEER_FRAME_HEADER_BYTES).u32(CRC_BYTES + length).u32(crc);
-  return [header.view(), ...payload];
+  return [header.finish(), ...payload];
 }
 
 /**
@@ -252,6 +253,6 @@ export function encodeMessage(kind: MessageKind, parts: readonly Uint8Array[]): 
 export function messageKindOf(payload: Uint8Array): MessageKind {
   const reader = new ByteReader(payload, 'peer message');
   const kind = reader.u8();
-  for (const known of Object.values(MESSAGE_KIND)) if (known === kind) return known;
+  for (const known of MESSAGE_KINDS) if (known === kind) return known;
   return reader.fail(`its kind is ${kind}`);
 }
