@@ -160,7 +160,7 @@ public class KafkaDriver {
     }
   }
 
-  /** Reads so many records of all partitions from their start, without a group. */
+  /** Reads all partitions from their start, without a group: so many records, or for so long. */
   private static void consume(Options options) {
     String topic = options.own.get("topic");
     long wanted = options.number("records", 0);
@@ -173,7 +173,8 @@ public class KafkaDriver {
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
       long count = 0;
-      while (count < wanted) {
+      long endNs = startNs + options.number("durationMs", Integer.MAX_VALUE) * TICK_NS;
+      while (count < wanted && System.nanoTime() < endNs) {
         var records = consumer.poll(Duration.ofSeconds(30));
         if (records.isEmpty()) break;
         for (var record : records) if (record.value() != null) count++;

@@ -21,8 +21,9 @@ import type { BenchContext, Contest, Peer, Sample } from '../types.ts';
 
 /** Publishes in flight for each stream of JetStream. */
 const PIPELINE_DEPTH = 4000;
-/** What a consumer reads for each second that a leg should last. */
-const CONSUMED_BYTES_PER_SECOND = 300_000_000;
+/** What a consumer reads for each second that a leg should last: whichever is less. */
+const CONSUMED_BYTES_PER_SECOND = 200_000_000;
+const CONSUMED_RECORDS_PER_SECOND = 1_500_000;
 const CONSUMED_BYTES_MAX = 2_000_000_000;
 /** A side that stays below this part of the rate has not reached it. */
 const REACHED_SHARE = 0.9;
@@ -180,7 +181,9 @@ function consuming(size: Size): Contest {
         targetRatio: 2,
         prepare(context) {
           const bytes = Math.min(CONSUMED_BYTES_MAX, context.seconds * CONSUMED_BYTES_PER_SECOND);
-          records = Math.ceil(bytes / size.recordBytes);
+          records = Math.ceil(
+            Math.min(bytes / size.recordBytes, context.seconds * CONSUMED_RECORDS_PER_SECOND),
+          );
           return warmKafka(context);
         },
         baseline: reading(fillKafka),
@@ -192,6 +195,6 @@ function consuming(size: Size): Contest {
 /** Consumers come last: their topics stay until the clusters end. */
 export const BATCHED_ITEMS: readonly Contest[] = [
   ...SIZES.map(batched),
-  ...SIZES.flatMap((size) => RIVALS.map((rival) => halfLoad(size, rival))),
+  ...RIVALS.map((rival) => halfLoad(SIZES[0], rival)),
   ...SIZES.map(consuming),
 ];

@@ -29,7 +29,7 @@ export const JETSTREAM_PIPELINE =
   'A stream stands for a partition. Beside JetStream at half load, Walrus does not linger either.';
 
 export const CONSUMERS =
-  '**Consumers.** Both read one topic again and again, so it comes from memory. Both join no group, ask for 2 MiB at a time, and take the value of every record.';
+  '**Consumers.** Both read one topic again and again, so it comes from memory. Both join no group, ask for 2 MiB at a time, get all of it in one call, and take the value of every record.';
 
 export const ROCKSDB_WORK =
   '**RocksDB is a key-value store.** Beside its write-ahead log, `db_bench fillseq` puts each record into a sorted table in memory, with a key of 8 B, ' +

@@ -10,13 +10,24 @@ type Options = Readonly<Record<string, string | number | undefined>>;
 /** As Walrus's client has them. With -1, the system sizes the buffers of sockets. */
 const SOCKETS = { 'send.buffer.bytes': -1, 'receive.buffer.bytes': -1 };
 const PRODUCER = { ...SOCKETS, 'buffer.memory': 16 * 1024 * 1024, 'batch.size': BATCH_BYTES };
-const CONSUMER = { ...SOCKETS, 'max.partition.fetch.bytes': 2 * 1024 * 1024 };
+/** A poll returns all that a fetch has brought. */
+const CONSUMER = {
+  ...SOCKETS,
+  'max.poll.records': 1_000_000,
+  'max.partition.fetch.bytes': 2 * 1024 * 1024,
+};
 /**
  * Java compiles a method after some thousand calls. Large batches make too few requests for that,
  * so the warm-up uses small ones.
  */
 const WARM_UP_BATCH_BYTES = 4096;
-/** How long the warm-up lasts with each kind of topic, in legs. */
+/** A large buffer of small batches would take long to empty. */
+const WARM_UP_PRODUCER = {
+  ...SOCKETS,
+  'batch.size': WARM_UP_BATCH_BYTES,
+  'buffer.memory': 64 * WARM_UP_BATCH_BYTES,
+};
+/** How long the warm-up writes to each kind of topic, in legs. It reads for a quarter of that. */
 const WARM_UP_LEGS = 4;
 
 const warmBrokers = new WeakSet<KafkaBrokers>();
@@ -29,10 +40,15 @@ export async function warmKafka(context: BenchContext): Promise<void> {
   const durationMs = Math.round(WARM_UP_LEGS * 1000 * context.seconds);
   for (const durability of [KAFKA_CACHED, KAFKA_SYNCED]) {
     await withTopic(context, durability, async (topic) => {
-      const small = { ...PRODUCER, 'batch.size': WARM_UP_BATCH_BYTES, recordBytes: 100 };
+      const small = { ...WARM_UP_PRODUCER, recordBytes: 100 };
       const { records } = await run(brokers, 'produce', { ...small, topic, durationMs });
       const fetches = { ...CONSUMER, 'max.partition.fetch.bytes': WARM_UP_BATCH_BYTES };
-      return await run(brokers, 'consume', { ...fetches, topic, records });
+      return await run(brokers, 'consume', {
+        ...fetches,
+        topic,
+        records,
+        durationMs: Math.round(durationMs / 4),
+      });
     });
   }
   warmBrokers.add(brokers);
