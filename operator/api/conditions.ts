@@ -47,7 +47,8 @@ export const CONDITION_REASONS = {
       'The volumes grow to spec.storage.size, one node after the other. The message says which, and why one does not.',
     ReplacingVolumes:
       'Nodes get new volumes, one node after the other (spec.storage.replaceVolumes). The message says which node, and how much it still has.',
-    Recovering: 'The operator is waiting for a node that was down, or is replacing a broken pod.',
+    Recovering:
+      'The operator is waiting for a node that was down, or is replacing a broken pod or a lost disk.',
     Waiting: 'An operation is waiting. The message says for what.',
     Deleting: 'The WalrusCluster is being deleted.',
   },

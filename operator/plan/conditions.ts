@@ -7,6 +7,7 @@ import { whatToDo, whyDown, whyNobodyServes } from './causes.ts';
 import { blockedByFullDisks, worstDisk } from './disks.ts';
 import { toldOutside } from './listeners.ts';
 import { monitored } from './monitoring.ts';
+import { isRejoining } from './rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
 import type { Finding } from './step.ts';
@@ -140,7 +141,7 @@ function whoDoesNotServe(situation: Situation, missing: readonly number[]): stri
  * does not serve.
  */
 function isComing(operation: Operation | null, nodeId: number): boolean {
-  if (operation?.kind === 'Bootstrap') return true;
+  if (operation?.kind === 'Bootstrap' || isRejoining(operation, nodeId)) return true;
   const isOfNew = operation?.kind === 'ScaleOut' || operation?.kind === 'ReplaceVolumes';
   return isOfNew && operation.ordinal === nodeId;
 }

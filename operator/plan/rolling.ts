@@ -22,6 +22,7 @@ import {
   waitedMs,
 } from './situation.ts';
 import type { Place, Situation } from './situation.ts';
+import { isRejoining } from './rejoining.ts';
 import { POLL_MS } from './step.ts';
 import type { Finding, Step } from './step.ts';
 import type { Operation } from './types.ts';
@@ -132,7 +133,7 @@ function comingUp(situation: Situation, isRolling: boolean): Step | null {
     operation: {
       kind,
       ordinal: down.ordinal,
-      step: restartOf(situation, down) ?? what,
+      step: lastingStep(situation, down) ?? what,
       // Without a leader, no node counts as healthy, and another node may be the cause.
       blockedBy: why ?? (situation.leader === null ? whyNobodyServes(situation) : null),
     },
@@ -143,9 +144,13 @@ function comingUp(situation: Situation, isRolling: boolean): Step | null {
   };
 }
 
-/** The restart of a node lasts until it serves; null: the operator has not restarted it. */
-function restartOf({ observed }: Situation, { ordinal }: Place): string | null {
+/**
+ * The restart of a node lasts until it serves, and so does its return on a new disk; null: it is
+ * down for another reason.
+ */
+function lastingStep({ observed }: Situation, { ordinal }: Place): string | null {
   const { kind, ordinal: last, step = '' } = observed.cluster.status?.operation ?? {};
+  if (isRejoining({ step }, ordinal)) return step;
   const isSame = kind === 'Roll' && last === ordinal;
   return isSame && step.startsWith(RESTARTING) ? step : null;
 }

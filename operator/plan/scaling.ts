@@ -7,6 +7,7 @@ import { FIRST_ORDINAL } from '../desired/names.ts';
 import { placesKept } from '../observe/types.ts';
 import type { StatefulSetView } from '../observe/types.ts';
 import { whyDown } from './causes.ts';
+import { hadMember, rejoiningStep } from './rejoining.ts';
 import { shrink } from './scaleIn.ts';
 import type { Place, Situation } from './situation.ts';
 import { POLL_MS } from './step.ts';
@@ -107,11 +108,13 @@ function takingBack(statefulSet: StatefulSetView): Step {
 }
 
 /** The wait does not keep the other nodes from being repaired or restarted. */
-function waitingFor(situation: Situation, { ordinal }: Place, what: 'to join' | 'to serve'): Step {
+function waitingFor(situation: Situation, place: Place, what: 'to join' | 'to serve'): Step {
+  const { ordinal } = place;
   const last = situation.observed.cluster.status?.operation;
-  const began = JOINS_DURING.find((kind) => kind === last?.kind) ?? 'ScaleOut';
+  const otherwise = hadMember(situation, place) ? 'Recover' : 'ScaleOut';
+  const began = JOINS_DURING.find((kind) => kind === last?.kind) ?? otherwise;
   const kind = what === 'to join' ? began : 'ScaleOut';
-  const step = `waiting for node ${ordinal} ${what}`;
+  const step = kind === 'Recover' ? rejoiningStep(ordinal) : `waiting for node ${ordinal} ${what}`;
   return {
     operation: { kind, ordinal, step, blockedBy: whyDown(situation, ordinal) },
     requeueAfterMs: POLL_MS,

@@ -162,6 +162,22 @@ test('a lost disk that the cluster does not give up is waited for, and the reaso
   expect(world.breaches).toEqual([]);
 });
 
+test.each([2, 3])('node %i is recovering until it serves on its new disk', async (lost) => {
+  const world = await settled();
+  const told = new Set<string>();
+  world.onWritten = () => {
+    const { Ready, Progressing } = conditionsOf(world);
+    told.add(`${Progressing} / ${Ready}`);
+  };
+  world.kubernetes.loseHost(NAMESPACE, `${NAME}-${lost}`);
+  await world.run(7 * MINUTE_MS);
+  const step = `waiting for node ${lost} to come back on its new disk`;
+  expect([...told].at(-1)).toBe(`Recovering: ${step} / InProgress: ${step}`);
+  expect([...told].join()).not.toContain('ScalingOut');
+  expect(world.isSettled(NAME)).toBe(true);
+  expect(world.breaches).toEqual([]);
+});
+
 test('a host that is off is named, and after five minutes the way out', async () => {
   const world = await settled();
   const lastTransitionTime = new Date(1_700_000_000_000 + world.scheduler.nowMs).toISOString();
