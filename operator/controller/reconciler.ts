@@ -21,7 +21,7 @@ import { AdminRefusal } from '../observe/adminClient.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { Observed } from '../observe/types.ts';
 import { answerOf } from '../plan/answers.ts';
-import { refusal } from '../plan/children.ts';
+import { followsStatefulSet, refusal } from '../plan/children.ts';
 import { isUsable } from '../plan/certificates.ts';
 import { difference } from '../plan/containment.ts';
 import { plan } from '../plan/plan.ts';
@@ -228,13 +228,22 @@ export class Reconciler {
     }
   }
 
-  /** A refused child does not stop the others from being created. */
+  /**
+   * A refused child does not stop the others from being created. But while the StatefulSet is
+   * refused, those that are there stay as they are.
+   */
   async #writeAll(observed: Observed, writes: readonly Write[]): Promise<Written> {
     const refused: Refused[] = [];
     const remarks: Finding[] = [];
+    let isSetRefused = false;
     for (const write of writes) {
-      if (isOptional(write)) remarks.push(...(await this.#tryToWrite(observed, write)));
-      else refused.push(...(await this.#write(observed.cluster, write)));
+      if (isOptional(write)) {
+        remarks.push(...(await this.#tryToWrite(observed, write)));
+      } else if (!isSetRefused || !followsStatefulSet(observed, write)) {
+        const refusals = await this.#write(observed.cluster, write);
+        isSetRefused ||= refusals.length > 0 && childOf(write)?.kind === 'StatefulSet';
+        refused.push(...refusals);
+      }
     }
     return { refused, remarks };
   }

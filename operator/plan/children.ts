@@ -99,6 +99,19 @@ function sized(object: KubernetesObject, observed: Observed): KubernetesObject {
   return { ...unmarked(object), spec: { ...(object['spec'] as object), replicas } };
 }
 
+/** It exists already, and is not the StatefulSet. */
+function isChild(observed: Observed, object: KubernetesObject): boolean {
+  return object.kind !== 'StatefulSet' && existing(observed, object) !== null;
+}
+
+/**
+ * Such a write is left out while the StatefulSet is refused. The pods stay as they are then, and a
+ * Service or a policy that is meant for other pods could lock their clients out.
+ */
+export function followsStatefulSet(observed: Observed, write: Write): boolean {
+  return write.type === 'Delete' || (write.type === 'Apply' && isChild(observed, write.object));
+}
+
 export function childWrites(
   desired: Desired,
   observed: Observed,
@@ -107,12 +120,15 @@ export function childWrites(
   const isDone = (view: ChildView, object: KubernetesObject): boolean =>
     contains(view.object, object) || answers.has(answerOf(object, view.object));
   const wanted = wantedOf(desired, observed);
-  const applied = wanted
-    .filter((object) => {
-      const view = existing(observed, object);
-      return view === null || (isKept(view) && !isDone(view, object));
-    })
-    .map((object) => writeOf(desired, observed, object));
+  const due = wanted.filter((object) => {
+    const view = existing(observed, object);
+    return view === null || (isKept(view) && !isDone(view, object));
+  });
+  // What pods need is made before their StatefulSet. What is there changes only after it.
+  const follows = (object: KubernetesObject): boolean => isChild(observed, object);
+  const applied = [...due.filter((object) => !follows(object)), ...due.filter(follows)].map(
+    (object) => writeOf(desired, observed, object),
+  );
   const keys = new Set(wanted.map(({ kind, metadata: { name } }) => keyOf({ kind, name })));
   const deleted = [...observed.children.values()]
     .filter((view) => isKept(view) && !keys.has(keyOf(view)))

@@ -68,6 +68,27 @@ test.each([400, 403, 422, 500])(
   },
 );
 
+test('while the StatefulSet is refused, no other child changes, and one that is gone comes back', async () => {
+  const hook: Hook = { resource: null };
+  const world = worldWith(hook, 422);
+  const find = (kind: string, name = NAME) => world.server.find(kind, NAMESPACE, name);
+  world.apply(NAME, { networkPolicy: true });
+  await world.settle(NAME, 5 * MINUTE_MS);
+  const before = structuredClone([find('Service'), find('NetworkPolicy')]);
+  hook.resource = 'statefulsets';
+  const listeners = { client: { serviceType: 'LoadBalancer' } } as const;
+  world.apply(NAME, { image: 'better', listeners, networkPolicy: false });
+  world.server.remove('Service', NAMESPACE, `${NAME}-admin`);
+  await world.run(3 * MINUTE_MS);
+  expect([find('Service'), find('NetworkPolicy')]).toEqual(before);
+  expect(find('Service', `${NAME}-admin`)).not.toBeNull();
+  hook.resource = null;
+  await world.settle(NAME, 5 * MINUTE_MS);
+  expect(find('Service')?.['spec']).toMatchObject({ type: 'LoadBalancer' });
+  expect(find('NetworkPolicy')).toBeNull();
+  expect(world.breaches).toEqual([]);
+});
+
 test('an affinity that is none is told in the words of the API server, and done once it is one', async () => {
   const world = new World();
   const watch = world.server.onRequest;
