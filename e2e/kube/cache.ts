@@ -31,7 +31,8 @@ const PROGRAMS = [
 /** Unoptimised, without debug information: a third less to compile, and it starts about as fast. */
 const GO_FLAGS = ['-mod=readonly', '-trimpath', '-gcflags=all=-N -l -dwarf=false'];
 const GO_ENV = { CGO_ENABLED: '0', GOFLAGS: '-buildvcs=false' };
-const GO_MS_MAX = 30 * 60_000;
+/** Only against a build that hangs: on a busy machine, a first one takes over half an hour. */
+const GO_MS_MAX = 120 * 60_000;
 
 const SOURCES = path.join(ROOT, 'e2e', 'kube', 'go');
 const SOURCE_FILES = [

@@ -3,12 +3,13 @@ import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { addressesOf, freeSlots, nodeAddress, podRangeOf, SLOT_COUNT } from './addresses.ts';
 import { cacheDir, cacheKey, kubernetesVersion } from './cache.ts';
 import { ForeignCluster, LocalCluster } from './cluster.ts';
+import { CommandError } from './commands.ts';
 import { argumentsOf } from './controlPlane.ts';
 import { isDefinitionOurs } from './definition.ts';
 import { initialObjects } from './manifests.ts';
 import { nodeFiles, nodeLabels } from './nodeFiles.ts';
 import { parseOptions } from './options.ts';
-import { complaint, missing, packagesOf, requirements } from './requirements.ts';
+import { complaint, missing, packagesOf, requirements, whenUnlocked } from './requirements.ts';
 import type { Machine } from './requirements.ts';
 import { cacheRoot, DEFAULTS, NAME, stateRoot } from './spec.ts';
 import type { ClusterSpec } from './spec.ts';
@@ -116,6 +117,23 @@ describe('requirements', () => {
     expect(text).toMatch(/apt-get install containernetworking-plugins/);
     expect(text).toMatch(/E2E_KUBECONFIG/);
     expect(complaint({ ...bare, platform: 'darwin' }, [])).toMatch(/Linux/);
+  });
+
+  test('whenUnlocked() waits for a lock of apt and says so once, but for no other failure', async () => {
+    const lock = '/var/lib/apt/lists/lock. It is held by process 7 (apt-get)';
+    const locked = `E: Could not get lock ${lock}\nE: Unable to lock directory`;
+    const failures = [locked, locked];
+    const aptGet = (): Promise<void> => {
+      const stderr = failures.shift();
+      if (stderr === undefined) return Promise.resolve();
+      return Promise.reject(new CommandError('apt-get', 'exit code 100', stderr));
+    };
+    const said: string[] = [];
+    const say = (line: string): void => void said.push(line);
+    await whenUnlocked(aptGet, say, 0);
+    expect(said).toEqual([`waiting for the lock ${lock}`]);
+    failures.push('E: Unable to locate package runc');
+    await expect(whenUnlocked(aptGet, say, 0)).rejects.toThrow('Unable to locate');
   });
 
   test('packagesOf() names each package once', () => {

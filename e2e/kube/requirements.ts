@@ -1,7 +1,12 @@
 /** What a machine must have to run a cluster, and how to get it. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { run } from './commands.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { CommandError, run } from './commands.ts';
+
+const LOCK_RETRY_MS = 2000;
+/** Ten minutes. */
+const LOCK_TRIES_MAX = 300;
 
 export interface Requirement {
   /** Programs, or files by their path: one of them is enough. */
@@ -123,14 +128,37 @@ export async function ensureRequirements(
 }
 
 async function install(packages: readonly string[], say: (line: string) => void): Promise<void> {
-  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
+  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive', LC_ALL: 'C' };
   const timeoutMs = 300_000;
   try {
-    await run('apt-get', ['update', '-qq'], { env, timeoutMs });
+    await whenUnlocked(() => run('apt-get', ['update', '-qq'], { env, timeoutMs }), say);
     const args = ['install', '-y', '-qq', '--no-install-recommends', ...packages];
-    await run('apt-get', args, { env, timeoutMs });
+    await whenUnlocked(() => run('apt-get', args, { env, timeoutMs }), say);
   } catch (error) {
     say(`apt-get could not install them: ${String(error)}`); // what is missing is told next
+  }
+}
+
+/**
+ * Runs apt-get again while another process has one of its locks. Its own option for that does not
+ * cover the lock of the package lists.
+ */
+export async function whenUnlocked(
+  aptGet: () => Promise<unknown>,
+  say: (line: string) => void,
+  retryMs = LOCK_RETRY_MS,
+): Promise<void> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      await aptGet();
+      return;
+    } catch (error) {
+      const stderr = error instanceof CommandError ? error.stderr : '';
+      const lock = /Could not get lock (.*)/.exec(stderr)?.[1];
+      if (lock === undefined || tries === LOCK_TRIES_MAX) throw error;
+      if (tries === 1) say(`waiting for the lock ${lock}`);
+      await delay(retryMs);
+    }
   }
 }
 
