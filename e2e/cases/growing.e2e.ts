@@ -38,7 +38,8 @@ describe('a WalrusCluster under load, whose volumes can grow', () => {
   async function walrus(args: readonly string[], input = ''): Promise<string> {
     const { podIP = '' } = (await sea.pod(1)).status;
     const program = path.join(ROOT, 'cli', 'main.ts');
-    return run(process.execPath, [program, ...args, '--addr', `${podIP}:9091`], { input });
+    const options = { input, timeoutMs: MS_MAX };
+    return run(process.execPath, [program, ...args, '--addr', `${podIP}:9091`], options);
   }
 
   /** Writes until the cluster takes no more. */
