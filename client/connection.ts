@@ -24,6 +24,8 @@ import type { ClientWorld } from './world.ts';
 
 /** The largest response: the most that a node may return for a fetch, with room for its header. */
 const RESPONSE_BYTES_MAX = 272 * MIB;
+/** Responses up to this size are not copied while they arrive. */
+const USUAL_RESPONSE_BYTES_MAX = 8 * MIB;
 /** How many requests may wait for an answer on one connection. */
 const IN_FLIGHT_COUNT_MAX = 4096;
 const CORRELATION_MODULUS = 2 ** 32;
@@ -78,6 +80,7 @@ export class Connection {
     this.address = options.address;
     this.#decoder = new FrameDecoder({
       maxFrameBytes: RESPONSE_BYTES_MAX,
+      trustedBytes: USUAL_RESPONSE_BYTES_MAX,
       what: 'response',
       onFrame: (frame, isOwned) => this.#onFrame(frame, isOwned),
     });

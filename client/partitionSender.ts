@@ -36,6 +36,8 @@ export const LEADER_CHECK_MS = 1000;
  * moment, but soon will be.
  */
 export const LEADERLESS_BACK_OFF_MAX_MS = 250;
+/** With so many batches in flight, the producer has the nodes tell it of a new leader. */
+const STREAM_BATCH_COUNT_MIN = 3;
 /** The errors of nodes that have too much already. */
 const BUSY_CODES: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL']);
 
@@ -144,8 +146,10 @@ export class PartitionSender {
     const { pool, metadata } = this.#context;
     metadata.refreshSoon(this.#options.topic, LEADER_CHECK_MS);
     const leader = this.#leader();
-    if (leader !== undefined && !pool.isResting(leader)) return leader;
-    return pool.any().address;
+    if (leader === undefined || pool.isResting(leader)) return pool.any().address;
+    // A stream may fill a segment each second, and would go through the old leader half of the time.
+    if (this.#underWay.size >= STREAM_BATCH_COUNT_MIN) metadata.follow(this.#options.topic, leader);
+    return leader;
   }
 
   #leader(): string | undefined {

@@ -568,6 +568,8 @@ describe('batches', () => {
       if (call.name !== 'Produce') return serve(node, call);
       return new Promise((resolve) => answers.push(() => resolve(serve(node, call))));
     };
+    // The fake nodes would wait for a change with timers of their own.
+    cluster.onRequest = ({ call }) => (call.name === 'AwaitTopic' ? 'Silence' : undefined);
     for (const text of numbered(PIPELINE_WINDOW_MAX + 1)) {
       void producer.sendValue(bytesOf(text));
       await cluster.run(20); // longer than a batch waits for more
@@ -810,4 +812,22 @@ describe('how long a batch lingers', () => {
       [3, 2],
     ]);
   });
+});
+
+test('a stream goes to a new leader at once, although the old one would forward it', async () => {
+  const { cluster, producer } = await started({ lingerMs: 0 });
+  const serve = cluster.serve.bind(cluster);
+  let leader = cluster.node(0);
+  cluster.serve = (node, call) => serve(call.name === 'Produce' ? leader : node, call);
+  const stream = async (durationMs: number): Promise<void> => {
+    for (let atMs = 0; atMs < durationMs; atMs += 0.5) {
+      void producer.sendValue('a');
+      await cluster.run(0.5);
+    }
+  };
+  await stream(30);
+  cluster.setLeader('t', 0, 2);
+  leader = cluster.node(2);
+  await stream(30);
+  expect(cluster.seen.findLast(({ call }) => call.name === 'Produce')?.node).toBe(leader);
 });

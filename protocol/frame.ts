@@ -7,9 +7,9 @@
  * | 4  |      | content |                                                        |
  *
  * Memory: a frame that arrives whole is a view of the chunk. One that is cut is collected in a
- * buffer that grows with what has arrived (up to eight times that, never to what is announced
- * alone), up to the limit for frames. With a pool, large ones are collected in its buffers, which
- * go back when the frame has been handled.
+ * buffer that grows with what has arrived (up to eight times that, and to what is announced
+ * alone only for a trusted sender), up to the limit for frames. With a pool, large ones are
+ * collected in its buffers, which go back when the frame has been handled.
  */
 import { assert } from '../base/assert.ts';
 import type { BufferPool } from '../base/bufferPool.ts';
@@ -36,6 +36,8 @@ export interface FrameDecoderOptions {
    * What to do about a frame that is too large, for the error message: "raise --max-frame-bytes".
    */
   readonly remedy?: string;
+  /** A frame of up to this size gets all its memory at once, because its sender is trusted. */
+  readonly trustedBytes?: number;
   /** Provides the buffers for large frames, so that no frame is ever `isOwned`. */
   readonly pool?: BufferPool;
   /**
@@ -137,7 +139,10 @@ export class FrameDecoder {
 
   #collect(part: Uint8Array, length: number): void {
     const needed = this.#collected + part.length;
-    if (this.#buffer.length < needed) this.#grow(capacityFor(length, needed));
+    if (this.#buffer.length < needed) {
+      const isTrusted = length <= (this.#options.trustedBytes ?? 0);
+      this.#grow(capacityFor(length, isTrusted ? length : needed));
+    }
     this.#buffer.set(part, this.#collected);
     this.#collected = needed;
   }

@@ -1,9 +1,8 @@
 /**
  * A TCP connection to a node as a `ByteStream`. It reads into one reused buffer. The writes of one
- * turn are sent together, without copies.
+ * callback are sent together, without copies.
  */
 import net from 'node:net';
-import process from 'node:process';
 import tls from 'node:tls';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream, StreamHandlers } from '../../base/network.ts';
@@ -72,7 +71,9 @@ export class TcpConnection implements ByteStream {
     if (!this.#isCorked) {
       this.#isCorked = true;
       this.#socket.cork();
-      process.nextTick(() => {
+      // Not in a tick: that comes after all promises, and so after a consumer has gone through the
+      // records that it has. The node is to read the next ones meanwhile.
+      queueMicrotask(() => {
         this.#isCorked = false;
         this.#socket.uncork();
       });

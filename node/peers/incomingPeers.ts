@@ -7,6 +7,7 @@ import { DIALECT_BYTES_MAX, dialectOf, httpRefusal } from '../../protocol/dialec
 import { FrameDecoder } from '../../protocol/frame.ts';
 import {
   HELLO_FRAME_LIMIT_BYTES,
+  LARGE_MESSAGE_BYTES,
   PEER_PROTOCOL_VERSION,
   decodeHello,
   encodeHelloAnswer,
@@ -72,6 +73,7 @@ export class IncomingPeers {
     });
     const decoder = new FrameDecoder({
       maxFrameBytes: HELLO_FRAME_LIMIT_BYTES,
+      trustedBytes: LARGE_MESSAGE_BYTES,
       what: 'peer message',
       pool: this.#context.buffers,
       onFrame: (frame) => {
