@@ -55,11 +55,29 @@ export async function read(
   });
 }
 
+/** Reads the topic, from its start again if it ends, so that the code is compiled. */
+export async function warmUp(
+  context: CommandContext,
+  topic: string,
+  durationMs: number,
+): Promise<void> {
+  const client = await context.client();
+  const endMs = performance.now() + durationMs;
+  const isOver = (): boolean => context.signal.aborted || performance.now() >= endMs;
+  while (!isOver()) {
+    const consumer = await client.consumer({ topic, until: 'latest' });
+    await unlessAborted(visitAll(consumer, { records: 0, bytes: 0 }, isOver), context.signal);
+    consumer.abort();
+  }
+}
+
 async function visitAll(
   consumer: Consumer,
   counts: { records: number; bytes: number },
+  isOver = (): boolean => false,
 ): Promise<void> {
   for await (const batch of consumer.batches()) {
+    if (isOver()) return;
     batch.forEach((record) => {
       counts.records += 1;
       counts.bytes += record.value()?.length ?? 0;

@@ -5,12 +5,12 @@
  */
 import { withTopic } from '../bench/cluster.ts';
 import { FLAGS, optionsOf, refuseWithTopic } from '../bench/options.ts';
-import { checkReaders, read } from '../bench/reading.ts';
+import { checkReaders, read, warmUp } from '../bench/reading.ts';
 import { reportLines, reportOf } from '../bench/report.ts';
 import type { Measurement } from '../bench/report.ts';
 import { write } from '../bench/writing.ts';
 import type { CommandBody, CommandContext, FlagSpec } from '../command.ts';
-import { integerOf } from '../command.ts';
+import { integerOf, textOf } from '../command.ts';
 import { EXIT } from '../output.ts';
 
 /** Without `--records`, `bench consume` fills its topic up to the first of these. */
@@ -72,6 +72,11 @@ export const benchConsume: CommandBody = {
       ...FLAGS.connections,
       description: 'Number of independent clients, which share the partitions.',
     },
+    'warm-up': {
+      ...FLAGS['warm-up'],
+      description: 'How long to read first, which also brings those records into memory.',
+      default: '0',
+    },
     records: {
       ...FLAGS.records,
       description: 'Number of records in the temporary topic.',
@@ -97,6 +102,7 @@ export const benchConsume: CommandBody = {
       if (isTemporary) {
         await write(context, { ...options, ...fill, topic, isOneByOne: false, label: 'filling' });
       }
+      if (textOf(context, 'warm-up') !== undefined) await warmUp(context, topic, options.warmUpMs);
       if (context.signal.aborted) return null;
       const result = await read(context, topic, options.connections);
       return { ...result, mode: 'consume', topic, targetRate: null };
