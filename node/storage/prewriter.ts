@@ -8,12 +8,13 @@
  */
 import type { Clock, Timer } from '../../base/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import { KIB, MIB } from '../../base/units.ts';
+import { KIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import type { BlockAllocator } from './blockAllocator.ts';
 import { CHUNK_BYTES, FRESH_CHUNKS } from './geometry.ts';
 
-const SLICE_BYTES = MIB;
+/** Appends wait for the sync of a slice, since they share its file. */
+const SLICE_BYTES = 256 * KIB;
 const SLICE_INTERVAL_MS = 2;
 /**
  * If this much data is accepted but not durable, groups are large. Checks again when that may be

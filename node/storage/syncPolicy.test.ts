@@ -19,14 +19,14 @@ describe('SyncPolicy', () => {
     expect(new SyncPolicy().blocks(appendCount, bytes, fileCount)).toBe(isBlocking);
   });
 
-  test('rests for a few groups after a stall, for ever more on a slow disk, and forgets it on a fast one', () => {
+  test('rests for one group after a stall, for ever more on a slow disk, and forgets it on a fast one', () => {
     const policy = new SyncPolicy();
     const rest = (elapsedMs: number): number => {
       policy.onBlocked(elapsedMs);
       return backgroundGroups(policy);
     };
-    expect([2, 2.1, 30, 3].map(rest)).toEqual([0, 8, 16, 32]);
-    expect([0.1, 0.1, 3].map(rest)).toEqual([0, 0, 16]);
+    expect([2, 2.1, 30, 3].map(rest)).toEqual([0, 1, 2, 4]);
+    expect([0.1, 0.1, 3].map(rest)).toEqual([0, 0, 2]);
     for (let i = 0; i < 10; i += 1) rest(5);
     expect(rest(5)).toBe(512);
   });

@@ -5,7 +5,7 @@
  * that time, and the thread pool would add 25 to 90 us to about 100 us (docs/adr/0110). A group of
  * several appends is synced in the background, and the next group forms in the meantime. If a
  * blocking sync was slow, the next groups are synced in the background, because heartbeats must go
- * on: only a few groups after a single stall, which every disk has now and then, twice as many each
+ * on: only one group after a single stall, which every disk has now and then, twice as many each
  * time it is slow again, and half as many when it is not.
  */
 import { KIB } from '../../base/units.ts';
@@ -16,7 +16,7 @@ const BLOCKING_SYNC_MS_MAX = 2;
  * How many groups are synced in the background after a slow blocking sync: the first time, and at
  * most.
  */
-const GROUPS_AFTER_SLOW_SYNC_MIN = 8;
+const GROUPS_AFTER_SLOW_SYNC_MIN = 1;
 const GROUPS_AFTER_SLOW_SYNC_MAX = 512;
 
 export class SyncPolicy {
