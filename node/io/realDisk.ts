@@ -10,6 +10,7 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
+import process from 'node:process';
 import { assert } from '../../base/assert.ts';
 import type { Disk, DiskFile, DiskLock } from '../../base/disk.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
@@ -19,6 +20,8 @@ import { lockFile } from './fileLock.ts';
 
 /** The largest pwrite that Linux does in one call (MAX_RW_COUNT, with 4 KiB pages). */
 const MAX_IO_BYTES = 0x7ffff000;
+/** The unit in which Linux counts the reads of a process (`ru_inblock`). */
+const SECTOR_BYTES = 512;
 
 class RealFile implements DiskFile {
   readonly #path: string;
@@ -135,6 +138,7 @@ class RealFile implements DiskFile {
 
 /** The file system below a data directory. */
 export class RealDisk implements Disk {
+  readonly deviceReadBytes = (): number => SECTOR_BYTES * process.resourceUsage().fsRead;
   readonly #root: string;
 
   /**

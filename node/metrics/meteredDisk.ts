@@ -24,6 +24,7 @@ export function meteredDisk(disk: Disk, clock: Clock, metrics: Metrics): Disk {
     syncDirectory: (path) => disk.syncDirectory(path),
     lock: (path) => disk.lock(path),
     freeBytes: () => disk.freeBytes(),
+    deviceReadBytes: disk.deviceReadBytes,
   };
 }
 

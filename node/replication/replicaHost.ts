@@ -94,6 +94,11 @@ export class ReplicaHost {
     return this.#options.storage.problem;
   }
 
+  /** As StorageEngine. */
+  get readAhead(): StorageEngine['readAhead'] {
+    return this.#options.storage.readAhead;
+  }
+
   /** Sets the one listener for every segment's committed offset. */
   onCommitted(listener: CommittedListener): void {
     this.#onCommitted = listener;

@@ -29,7 +29,9 @@ export function serveReplicas(rpc: PeerRpc, host: ReplicaHost, metadata: Metadat
   const service = new ReplicaService(host, metadata);
   rpc.handle(FENCE_SEGMENT, (request) => service.fence(request));
   rpc.handle(COPY_SEGMENT, (request) => service.copy(request));
-  rpc.handle(READ_SEGMENT, (request, _from, buffers) => {
+  rpc.handle(READ_SEGMENT, async (request, _from, buffers) => {
+    const ahead = host.readAhead.pending(request.segmentId, request.from);
+    if (ahead !== null) await ahead;
     const segment = service.segmentFor(request);
     const maxBytes = Math.min(request.maxBytes, READ_BYTES_MAX);
     const { bytes, nextOffset } = host.read(segment, request.from, {

@@ -212,6 +212,11 @@ export class ArenaSet {
     }
   }
 
+  /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */
+  async readAside(into: Uint8Array, address: number): Promise<void> {
+    await this.#arenas.get(arenaOf(address))?.file.readAsync(into, address % ARENA_BYTES);
+  }
+
   /** Makes an arena durable independently of the groups, without taking an error away from them. */
   syncAside(address: number, done: (error: Error | null) => void): void {
     const arena = this.#arenaOf(address);

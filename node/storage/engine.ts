@@ -27,6 +27,7 @@ import {
 } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
 import { Prewriter } from './prewriter.ts';
+import { ReadAhead } from './readAhead.ts';
 import { ReplicaRebuild } from './rebuild.ts';
 import { recoverLog } from './recovery.ts';
 import { StoredReplica } from './replica.ts';
@@ -157,6 +158,7 @@ export class Engine implements StorageEngine {
       catalog,
       commit,
       peeker: new FramePeeker(arenas),
+      readAhead: new ReadAhead(disk, arenas, clock),
       blockIndexes: new Map(),
       runs: new RunPool(),
       frameHeader: { epoch, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 },
@@ -419,10 +421,15 @@ export class Engine implements StorageEngine {
     this.#healthListener = listener;
   }
 
+  get readAhead(): StorageEngine['readAhead'] {
+    return this.#context.readAhead;
+  }
+
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#prewriter.stop();
+    this.#context.readAhead.stop();
     const { commit, arenas } = this.#context;
     if (commit.isFull) {
       this.#logger.log('error', 'Not everything was flushed', { problem: 'the disk is full' });

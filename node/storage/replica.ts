@@ -245,8 +245,11 @@ export class StoredReplica implements Replica {
     const options = { cursor, baseOffset: frame.baseOffset, limit, maxBytes, buffers };
     const result = readBatches(this.#context, log, frame, options);
     if (result.damage) this.#noteDamage(result.damage);
-    if (result.bytes.length > 0) {
-      return { bytes: result.bytes, nextOffset: offset(result.nextOffset) };
+    const { bytes, nextOffset } = result;
+    if (bytes.length > 0) {
+      const ended = { from, nextOffset, sizeBytes: bytes.length, cursor: result.cursor };
+      this.#context.readAhead.after(log.record, ended);
+      return { bytes, nextOffset: offset(nextOffset) };
     }
     if (result.damage) throw result.damage;
     return { bytes: NOTHING, nextOffset: from };

@@ -23,6 +23,8 @@ import type { BlockRef } from './replicaRecord.ts';
 export interface BatchesRead {
   readonly bytes: Uint8Array;
   readonly nextOffset: number;
+  /** Behind the last batch. */
+  readonly cursor: LogCursor;
   /** Why reading stopped early. */
   readonly damage: WalrusError | null;
 }
@@ -79,7 +81,7 @@ class BatchReading {
       if (taken === 0) break;
     }
     const bytes = this.#bytes.subarray(0, this.#length);
-    return { bytes, nextOffset: this.#nextOffset, damage: this.#damage };
+    return { bytes, nextOffset: this.#nextOffset, cursor, damage: this.#damage };
   }
 
   /**

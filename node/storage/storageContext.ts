@@ -6,6 +6,7 @@ import type { CatalogRecord } from './catalogRecord.ts';
 import type { FrameHeader } from './frame.ts';
 import type { FramePeeker } from './framePeeker.ts';
 import type { GroupCommit } from './groupCommit.ts';
+import type { ReadAhead } from './readAhead.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import type { SegmentIndex } from './segmentIndex.ts';
 import type { RunPool } from './writeRun.ts';
@@ -22,6 +23,7 @@ export interface StorageContext {
   readonly commit: GroupCommit;
   readonly runs: RunPool;
   readonly peeker: FramePeeker;
+  readonly readAhead: ReadAhead;
   /** Those of blocks that were written or read last. The one that was used last is at the end. */
   readonly blockIndexes: Map<BlockRef, SegmentIndex>;
   /** Reused for each append, so that it creates no object. */

@@ -195,6 +195,11 @@ export interface StorageEngine {
   readonly health: DiskHealth;
   /** DISK_FAILED or DISK_FULL while accepted data cannot be written; else null. */
   readonly problem: WalrusError | null;
+  /** Lets a reader of old data wait for the disk without blocking the node (readAhead.ts). */
+  readonly readAhead: {
+    readonly isBusy: boolean;
+    pending(segmentId: SegmentId, from: Offset): Promise<void> | null;
+  };
   /**
    * Records durably, before it returns, that the metadata has this boot, so that the next start
    * counts up. Called before anything is served. A repeat does nothing.

@@ -103,6 +103,8 @@ export class FetchService {
       throw new WalrusError('MALFORMED', `A fetch has at most ${PARTITION_COUNT_MAX} partitions`);
     }
     await this.#findUnknown(request);
+    const cached = this.#services.reader.whenCached(request.partitions);
+    if (cached !== null) await cached;
     const { clock } = this.#services.context;
     const deadlineMs = clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
     for (;;) {

@@ -71,6 +71,19 @@ export class LogReader {
     return this.#readSegment(segment, from, { maxBytes, buffers });
   }
 
+  /** Resolves when reads at these offsets need not wait for the disk; null if they need not now. */
+  whenCached(
+    reads: readonly (PartitionName & { readonly offset: Offset })[],
+  ): Promise<unknown> | null {
+    const { readAhead } = this.#context.parts.host;
+    if (!readAhead.isBusy) return null;
+    const pending = reads.flatMap((read) => {
+      const segment = segmentContaining(this.#router.metadata, read, read.offset);
+      return segment === undefined ? [] : (readAhead.pending(segment.segmentId, read.offset) ?? []);
+    });
+    return pending.length === 0 ? null : Promise.all(pending);
+  }
+
   #readSegment(segment: SegmentRecord, from: Offset, range: ReadRange): LocalRead {
     const { host, self } = this.#context.parts;
     if (!isMember(segment, self.diskId)) return { type: 'Elsewhere', segment };
