@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
-import type { Clock } from '../../base/clock.ts';
 import { SILENT } from '../../base/log.ts';
 import { SeededRandom } from '../../base/random.ts';
+import { ManualClock } from '../../base/testing/manualClock.ts';
 import { KubeError } from './api.ts';
 import type { Json, KubeApi, KubeRequest } from './api.ts';
 import { ListWatch } from './listWatch.ts';
@@ -46,42 +46,6 @@ class FakeApi implements KubeApi {
       signal.addEventListener('abort', () => resolve(), { once: true });
     });
     throw new KubeError(0, 'NoAnswer', 'the watch was aborted');
-  }
-}
-
-/** Timers fire only when they are told to. */
-class ManualClock implements Clock {
-  readonly timers: { delayMs: number; callback: () => void; isCancelled: boolean }[] = [];
-  nowMs = 0;
-
-  monotonicMs(): number {
-    return this.nowMs;
-  }
-
-  wallMs(): number {
-    return 0;
-  }
-
-  setTimer(delayMs: number, callback: () => void): { cancel(): void } {
-    const timer = { delayMs, callback, isCancelled: false };
-    this.timers.push(timer);
-    return {
-      cancel: () => {
-        timer.isCancelled = true;
-      },
-    };
-  }
-
-  defer(callback: () => void): void {
-    setImmediate(callback);
-  }
-
-  /** Fires what waits now. */
-  fire(isWanted: (delayMs: number) => boolean): void {
-    for (const timer of this.timers.splice(0)) {
-      if (!timer.isCancelled && isWanted(timer.delayMs)) timer.callback();
-      else if (!timer.isCancelled) this.timers.push(timer);
-    }
   }
 }
 
@@ -156,7 +120,7 @@ describe('a list and watch', () => {
     const { watch, clock } = start(api);
     await settled();
     expect(api.asked).toEqual(['list', 'watch from 5']);
-    clock.fire((delayMs) => delayMs < SILENCE_MS);
+    clock.step();
     await settled();
     expect(api.asked).toEqual(['list', 'watch from 5', 'watch from 7']);
     expect([...watch.objects.keys()]).toEqual(['ocean/a', 'ocean/b']);
@@ -169,7 +133,7 @@ describe('a list and watch', () => {
     api.watches.push([{ type: 'ERROR', object: expired }]);
     const { watch, clock, changes } = start(api);
     await settled();
-    clock.fire((delayMs) => delayMs < SILENCE_MS);
+    clock.step();
     await settled();
     expect(api.asked).toEqual(['list', 'watch from 5', 'list', 'watch from 50']);
     expect([...watch.objects.keys()]).toEqual(['ocean/b']);
@@ -181,9 +145,9 @@ describe('a list and watch', () => {
     api.lists.push(page([], '5'), page([], '7'));
     const { clock } = start(api);
     await settled();
-    clock.fire((delayMs) => delayMs === SILENCE_MS);
+    clock.advance(SILENCE_MS);
     await settled();
-    clock.fire((delayMs) => delayMs < SILENCE_MS);
+    clock.step();
     await settled();
     expect(api.asked).toEqual(['list', 'watch from 5', 'list', 'watch from 7']);
   });
@@ -193,13 +157,12 @@ describe('a list and watch', () => {
     api.lists.push(page([pod('a', '1')], '5'), page([pod('a', '1')], '9'));
     const { watch, clock } = start(api);
     await settled();
-    clock.nowMs = 299_000;
+    clock.advance(299_000); // the silent watch is aborted, but nothing has been read anew
     expect(watch.isSynced).toBe(true);
-    clock.nowMs = 301_000;
+    clock.advance(2000);
     expect(watch.isSynced).toBe(false);
-    clock.fire((delayMs) => delayMs === SILENCE_MS);
     await settled();
-    clock.fire((delayMs) => delayMs < SILENCE_MS);
+    clock.step();
     await settled();
     expect(watch.isSynced).toBe(true);
     expect([...watch.objects.keys()]).toEqual(['ocean/a']);
@@ -213,10 +176,9 @@ describe('a list and watch', () => {
     const delays: number[] = [];
     for (let i = 0; i < 4; i++) {
       await settled();
-      delays.push(
-        ...clock.timers.filter((timer) => !timer.isCancelled).map(({ delayMs }) => delayMs),
-      );
-      clock.fire(() => true);
+      const beforeMs = clock.monotonicMs();
+      clock.step();
+      delays.push(clock.monotonicMs() - beforeMs);
     }
     await settled();
     expect(watch.isSynced).toBe(true);
@@ -236,14 +198,14 @@ describe('a list and watch', () => {
     });
     await settled();
     expect([watch.isSynced, watch.absence]).toEqual([false, null]); // asked once more
-    clock.fire(() => true);
+    clock.step();
     await settled();
     expect(watch.isSynced).toBe(true);
     expect(watch.absence).toContain('has no Pod');
-    clock.fire(() => true);
+    clock.step();
     await settled();
     expect(served).toHaveLength(2); // it has come; its watch is refused
-    clock.fire(() => true);
+    clock.step();
     await settled();
     expect(changes).toEqual(['a@1', 'a@1']); // there, and gone with its API
     expect(served).toEqual([expect.stringContaining('has no Pod'), null, watch.absence]);
@@ -256,7 +218,7 @@ describe('a list and watch', () => {
     api.lists.push(forbidden, forbidden);
     const { watch, clock } = start(api, { isOptional: true });
     await settled();
-    clock.fire(() => true);
+    clock.step();
     await settled();
     expect(watch.absence).toBe('no such permission');
     expect(watch.isSynced).toBe(true);
