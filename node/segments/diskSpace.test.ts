@@ -4,7 +4,7 @@ import { GIB, MIB } from '../../base/units.ts';
 import { Scenario } from '../controller/testing/scenario.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { CRASH_ONLY } from '../sim/simDisk.ts';
-import { marksFor, nextLevel } from './diskSpace.ts';
+import { marksFor, nextLevel, usageText } from './diskSpace.ts';
 import type { SpaceLevel } from './diskSpace.ts';
 import { FillForecast, SAMPLE_COUNT_MAX, SAMPLE_MS } from './fillForecast.ts';
 
@@ -85,6 +85,7 @@ describe('a cluster with full disks', () => {
       details: { node: nodeId, topics: 't' },
     });
     expect(outcome.error?.message).toContain(`The disk of node ${nodeId} is full`);
+    expect(outcome.error?.message).toContain('in whole blocks: t (16.4 kB), free blocks');
     for (const machine of scenario.cluster.machines) machine.disk.faults = CRASH_ONLY;
     await scenario.cluster.run(1000);
     scenario.append(scenario.leader(), 3); // again
@@ -125,4 +126,12 @@ describe('a cluster with full disks', () => {
       expect(told?.message).toContain(`The disk of node ${two!.nodeId} is full`);
     }
   });
+});
+
+test('the figures of a full disk add up', () => {
+  const fillers = [50, 20, 10, 4, 1].map((mb, at) => [`t${at}`, mb * 1e6] as const);
+  expect(usageText(100e6, fillers)).toBe(
+    'its storage files take 100.0 MB, in whole blocks: t0 (50.0 MB), t1 (20.0 MB), t2 (10.0 MB), ' +
+      'other topics (5.0 MB), free blocks and overhead (15.0 MB)',
+  );
 });

@@ -11,6 +11,7 @@ import { GIB, MIB, sizeText } from '../../base/units.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { NodeFacts } from '../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../metadata/types.ts';
+import { replicaBytes } from '../storage/geometry.ts';
 import type { StorageEngine, StorageUsage } from '../storage/types.ts';
 import { FillForecast } from './fillForecast.ts';
 
@@ -91,7 +92,8 @@ export class DiskSpace {
     if (level !== this.#level) {
       this.#level = level;
       const what = level === 'Enough' ? 'the disk has room again' : `the disk is ${NAMES[level]}`;
-      const topics = level === 'Enough' ? '' : this.#fillers().map(describeFiller).join(', ');
+      const named = level === 'Enough' ? [] : this.#fillers().slice(0, NAMED_TOPICS_MAX);
+      const topics = named.map(describeFiller).join(', ');
       logger.log(level === 'Enough' ? 'info' : 'warn', what, { roomBytes, topics });
     }
     if (level !== 'Full') this.#refusal = null;
@@ -116,30 +118,45 @@ export class DiskSpace {
     const { nodeId } = self;
     const fillers = this.#fillers();
     const { roomBytes, allocatedBytes } = storage.usage();
-    const room = `${sizeText(roomBytes)} left for records, which take ${sizeText(allocatedBytes)}`;
-    const topics = fillers.map(describeFiller).join(', ');
-    const most = fillers.length === 0 ? '' : `; the topics that fill it most: ${topics}`;
-    return new WalrusError('DISK_FULL', `The disk of node ${nodeId} is full (${room}${most})`, {
-      details: { node: nodeId, topics: fillers.map(([topic]) => topic).join(',') },
+    const why = `${sizeText(roomBytes)} left for records; ${usageText(allocatedBytes, fillers)}`;
+    const named = fillers.slice(0, NAMED_TOPICS_MAX);
+    return new WalrusError('DISK_FULL', `The disk of node ${nodeId} is full (${why})`, {
+      details: { node: nodeId, topics: named.map(([topic]) => topic).join(',') },
       cause,
     });
   }
 
-  /** The topics with the most bytes on this disk, the largest first. */
-  #fillers(): readonly (readonly [string, number])[] {
+  /** The topics on this disk with the bytes of their blocks, the largest first. */
+  #fillers(): readonly Filler[] {
     const { segments } = this.#options.metadata.metadata;
     const bytesOf = new Map<string, number>();
     for (const { segmentId, sizeBytes } of this.#options.storage.replicas()) {
       const topic = segments.get(segmentId)?.topic;
       if (topic === undefined || sizeBytes === 0) continue;
-      bytesOf.set(topic, (bytesOf.get(topic) ?? 0) + sizeBytes);
+      bytesOf.set(topic, (bytesOf.get(topic) ?? 0) + replicaBytes(sizeBytes));
     }
-    return [...bytesOf].sort((a, b) => b[1] - a[1]).slice(0, NAMED_TOPICS_MAX);
+    return [...bytesOf].sort((a, b) => b[1] - a[1]);
   }
 }
 
 const NAMES = { Low: 'nearly full', Full: 'full: it stores no more records' } as const;
 
-function describeFiller([topic, sizeBytes]: readonly [string, number]): string {
+type Filler = readonly [name: string, sizeBytes: number];
+
+/** What the storage files hold, in parts that add up. @param fillers - The largest first. */
+export function usageText(allocatedBytes: number, fillers: readonly Filler[]): string {
+  const total = `its storage files take ${sizeText(allocatedBytes)}`;
+  if (fillers.length === 0) return total;
+  const sumOf = (some: readonly Filler[]): number => some.reduce((sum, [, n]) => sum + n, 0);
+  const parts: Filler[] = [
+    ...fillers.slice(0, NAMED_TOPICS_MAX),
+    ['other topics', sumOf(fillers.slice(NAMED_TOPICS_MAX))],
+    ['free blocks and overhead', allocatedBytes - sumOf(fillers)],
+  ];
+  const shown = parts.filter(([, sizeBytes]) => sizeBytes > 0);
+  return `${total}, in whole blocks: ${shown.map(describeFiller).join(', ')}`;
+}
+
+function describeFiller([topic, sizeBytes]: Filler): string {
   return `${topic} (${sizeText(sizeBytes)})`;
 }
