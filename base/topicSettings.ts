@@ -24,7 +24,7 @@ export const TOPIC_SETTINGS = {
     min: 1,
     max: 1024 * 1024 * GIB,
     mayBeUnlimited: true,
-    help: 'Deletes the oldest sealed segment of a partition while the later ones have at least this size.',
+    help: 'Deletes the oldest sealed segments of a partition, but keeps at least this many bytes of sealed segments.',
   },
   segmentBytes: {
     flag: 'segment-bytes',

@@ -13,7 +13,7 @@ export const USER_LIMITS = {
     min: 64 * KIB,
     max: 1024 * GIB,
     mayBeUnlimited: true,
-    help: 'What the user may send to a node in a second.',
+    help: 'The maximum number of bytes per second that the user may send to each node.',
   },
   consumeBytesPerSecond: {
     flag: 'consume',
@@ -21,7 +21,7 @@ export const USER_LIMITS = {
     min: 64 * KIB,
     max: 1024 * GIB,
     mayBeUnlimited: true,
-    help: 'What the user may get from a node in a second.',
+    help: 'The maximum number of bytes per second that the user may receive from each node.',
   },
   requestsPerSecond: {
     flag: 'requests',
@@ -29,7 +29,7 @@ export const USER_LIMITS = {
     min: 1,
     max: 1_000_000_000,
     mayBeUnlimited: true,
-    help: 'How many requests the user may send to a node in a second.',
+    help: 'The maximum number of requests per second that the user may send to each node.',
   },
   connections: {
     flag: 'connections',
@@ -37,7 +37,7 @@ export const USER_LIMITS = {
     min: 1,
     max: 1_000_000,
     mayBeUnlimited: true,
-    help: 'On how many connections with a node the user may send requests.',
+    help: 'The maximum number of connections that the user may use on each node.',
   },
 } as const satisfies NumberKinds;
 

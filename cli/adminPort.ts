@@ -1,5 +1,5 @@
 /** Requests of the admin API to a node's http port (docs/admin-api.md). */
-import { ERROR_CODES, WalrusError } from '../base/errors.ts';
+import { ERROR_CODES, WalrusError, isWalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import type { AdminError } from '../protocol/admin/types.ts';
 import { sendAdmin } from './adminRequest.ts';
@@ -7,6 +7,7 @@ import { sendAdmin } from './adminRequest.ts';
 /** The node may have to ask the metadata leader, and to give up on it. */
 const ASK_TIMEOUT_MS = 8000;
 const ROOT = '/admin/v1';
+const NOT_FOUND = 404;
 
 /**
  * Sends a request to a node.
@@ -38,7 +39,9 @@ export async function askForTime(
   const { code, message, reason } = body as Partial<AdminError>;
   if (code === undefined || message === undefined || !isKnown(code)) {
     const why = message ?? 'is it the http port of a node?';
-    throw new WalrusError('UNSUPPORTED_VERSION', `${address} answers ${status}: ${why}`);
+    throw new WalrusError('UNSUPPORTED_VERSION', `${address} answers ${status}: ${why}`, {
+      details: { status },
+    });
   }
   throw new WalrusError(code, message, { details: { reason: reason ?? '' } });
 }
@@ -56,6 +59,11 @@ export async function readAdmin(
   const { status, body } = await sendAdmin(request);
   if (status < 300) return body;
   throw new WalrusError('CONNECTION_FAILED', `${address}${request.path} answers ${status}`);
+}
+
+/** Whether `askAdmin` failed because the node's version has no such route. */
+export function isUnknownRoute(error: unknown): boolean {
+  return isWalrusError(error, 'UNSUPPORTED_VERSION') && error.details['status'] === NOT_FOUND;
 }
 
 function isKnown(code: string): code is ErrorCode {

@@ -27,7 +27,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'node cancel-decommission',
-    summary: 'Keeps a node that was to leave.',
+    summary: 'Cancels the decommission of a node.',
     load: async () => (await import('./commands/nodes.ts')).nodeCancelDecommission,
   },
   {
@@ -42,7 +42,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'kube status',
-    summary: 'Shows on one screen how a cluster on Kubernetes is, and what it waits for.',
+    summary: 'Shows the status of a cluster on Kubernetes, and what the operator is waiting for.',
     load: async () => (await import('./commands/kube.ts')).kubeStatus,
   },
   {
@@ -57,7 +57,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'topic list',
-    summary: 'Lists the topics.',
+    summary: 'Lists the topics with their sizes.',
     load: async () => (await import('./commands/topic.ts')).topicList,
   },
   {
@@ -97,7 +97,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'group describe',
-    summary: 'Shows where a group continues to read, and how far it is behind.',
+    summary: 'Shows the positions of a group and its lag.',
     load: async () => (await import('./commands/group.ts')).groupDescribe,
   },
   {
@@ -137,7 +137,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'user limit',
-    summary: 'Limits how much of each node a user may take.',
+    summary: 'Limits the throughput, request rate and connections of a user on each node.',
     load: async () => (await import('./commands/user.ts')).userLimit,
   },
   {
@@ -147,22 +147,22 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'acl allow',
-    summary: 'Allows a user to do something.',
+    summary: 'Adds a rule that allows a user an operation.',
     load: async () => (await import('./commands/acl.ts')).aclAllow,
   },
   {
     name: 'acl deny',
-    summary: 'Forbids a user to do something, whatever other rules allow.',
+    summary: 'Adds a rule that denies a user an operation, even if other rules allow it.',
     load: async () => (await import('./commands/acl.ts')).aclDeny,
   },
   {
     name: 'acl remove',
-    summary: 'Removes rules about a user.',
+    summary: 'Removes access rules of a user.',
     load: async () => (await import('./commands/acl.ts')).aclRemove,
   },
   {
     name: 'acl list',
-    summary: 'Lists what users may and may not do.',
+    summary: 'Lists the access rules.',
     load: async () => (await import('./commands/acl.ts')).aclList,
   },
   {
@@ -188,7 +188,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'cluster upgrade',
-    summary: 'Shows how far a rolling upgrade is, and makes it final.',
+    summary: 'Shows the progress of a rolling upgrade, or makes it final.',
     load: async () => (await import('./commands/clusterUpgrade.ts')).clusterUpgrade,
   },
   {
@@ -209,7 +209,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'doctor',
-    summary: 'Says what is wrong in the cluster, why, and what to do next.',
+    summary: 'Diagnoses problems in the cluster, and suggests what to do next.',
     load: async () => (await import('./commands/doctor.ts')).doctor,
   },
   {

@@ -58,7 +58,8 @@ const HINTS: Hints = {
   TOPIC_NOT_FOUND: 'create it with `walrus topic create NAME`, or see `walrus topic list`',
   NOT_ENOUGH_REPLICAS: 'too few nodes are up: see `walrus cluster status`',
   METADATA_UNAVAILABLE: 'is a quorum of the nodes up? See `walrus cluster status`',
-  DISK_FULL: 'delete records or topics (`walrus topic`), or give the nodes more space',
+  DISK_FULL:
+    'set a retention (`walrus topic alter TOPIC --retention-bytes SIZE`), delete records or topics, or give the nodes more space',
   DISK_FAILED: 'see `walrus cluster status`, and look at the disk of the node that it names',
   TIMED_OUT: 'is a quorum of the nodes up? See `walrus cluster status`',
 };
@@ -67,6 +68,17 @@ const HINTS: Hints = {
 function describe(error: unknown): { code: ErrorCode | null; details: ErrorDetails } {
   if (isWalrusError(error)) return error;
   return { code: error instanceof UsageError ? 'INVALID_CONFIG' : null, details: {} };
+}
+
+/** How a node of any release refuses a request of another node that it does not know. */
+const PEER_REFUSAL = /^This node does not serve requests \d+$/;
+
+/** The message of an error. The refusal of a peer is reworded: "this node" would mislead. */
+export function explainedMessage(error: unknown): string {
+  if (!isWalrusError(error, 'UNKNOWN_COMMAND') || !PEER_REFUSAL.test(error.message)) {
+    return messageOf(error);
+  }
+  return 'The request was passed on to a node that runs an older version of Walrus and has to be upgraded first: see `walrus cluster upgrade`';
 }
 
 /** Why standard output accepts no more, for people. */
@@ -145,7 +157,7 @@ export class Output {
 
   /** @param hints - Those of the command. They take precedence over the general ones. */
   error(error: unknown, hints: Hints = {}): void {
-    const message = messageOf(error);
+    const message = explainedMessage(error);
     if (this.isJson) {
       const { code, details } = describe(error);
       this.#streams.err(`${JSON.stringify({ error: { code, message, details } })}\n`);

@@ -193,6 +193,15 @@ export class Admin {
     }
   }
 
+  /**
+   * The size of one copy of a topic's sealed segments. A segment counts shortly after its seal.
+   * @throws {WalrusError} TOPIC_NOT_FOUND; FEATURE_UNAVAILABLE from a node of release 0.1.0.
+   */
+  async sealedBytes(topic: string): Promise<number> {
+    checkArgument('The topic of sealedBytes()', topic, STRING);
+    return (await this.#callNew(APIS.DescribeSettings, { topic })).sealedBytes ?? 0;
+  }
+
   /** Nodes, disks and the metadata group, as one node sees them. */
   async describeCluster(): Promise<DescribeClusterResponse> {
     return await this.#pool.call(APIS.DescribeCluster, {}, this.#options);

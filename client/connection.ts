@@ -206,7 +206,7 @@ export class Connection {
     }
     const theirs =
       spoken === undefined
-        ? 'does not know it'
+        ? 'runs an older version of Walrus and has to be upgraded first'
         : `speaks ${spoken.minVersion} to ${spoken.maxVersion}`;
     return new WalrusError(
       'UNSUPPORTED_VERSION',

@@ -166,7 +166,8 @@ spec:
                     produceBytesPerSecond:
                       type: string
                       maxLength: 16
-                      description: What the user may send to a node in a second. From 64KiB to 1024GiB, or unlimited.
+                      description: The maximum number of bytes per second that the user may send to each node. From 64KiB to 1024GiB, or
+                        unlimited.
                       x-kubernetes-validations:
                         - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
                             'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
@@ -175,7 +176,8 @@ spec:
                     consumeBytesPerSecond:
                       type: string
                       maxLength: 16
-                      description: What the user may get from a node in a second. From 64KiB to 1024GiB, or unlimited.
+                      description: The maximum number of bytes per second that the user may receive from each node. From 64KiB to 1024GiB, or
+                        unlimited.
                       x-kubernetes-validations:
                         - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
                             'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
@@ -185,12 +187,12 @@ spec:
                       minimum: 1
                       maximum: 1000000000
                       type: integer
-                      description: How many requests the user may send to a node in a second.
+                      description: The maximum number of requests per second that the user may send to each node.
                     connections:
                       minimum: 1
                       maximum: 1000000
                       type: integer
-                      description: On how many connections with a node the user may send requests.
+                      description: The maximum number of connections that the user may use on each node.
                 deletionPolicy:
                   type: string
                   enum:

@@ -1,9 +1,11 @@
 /** `walrus cluster upgrade`. */
+import { WalrusError } from '../../base/errors.ts';
 import type { UpgradeStatus } from '../../protocol/admin/types.ts';
 import { askAdmin } from '../adminPort.ts';
 import { askAnyNode } from '../anyNode.ts';
 import type { CommandBody } from '../command.ts';
 import { isGiven } from '../command.ts';
+import { findEarlierRelease } from '../earlierRelease.ts';
 
 export const clusterUpgrade: CommandBody = {
   args: [],
@@ -19,27 +21,32 @@ export const clusterUpgrade: CommandBody = {
   ],
   async run(context) {
     const { admin } = await context.client();
-    const method = isGiven(context, 'finish') ? 'POST' : 'GET';
-    const status = (await askAnyNode(admin, (address) =>
-      askAdmin(address, method, '/upgrade'),
-    )) as UpgradeStatus;
+    const isToFinish = isGiven(context, 'finish');
+    const earlier = await findEarlierRelease((await admin.describeCluster()).nodes);
+    if (earlier !== null && isToFinish) {
+      const message = `Cannot finish the upgrade yet: it ${waitText(earlier.status)}`;
+      throw new WalrusError('FEATURE_UNAVAILABLE', message, { details: { reason: 'NodesBehind' } });
+    }
+    const status =
+      earlier?.status ??
+      ((await askAnyNode(admin, (address) =>
+        askAdmin(address, isToFinish ? 'POST' : 'GET', '/upgrade'),
+      )) as UpgradeStatus);
     context.output.result(status, describe(status));
     return undefined;
   },
 };
 
-function describe({
-  featureLevel,
-  featureLevelMax,
-  nodesBehind,
-  finalInMs,
-}: UpgradeStatus): string {
-  if (featureLevel >= featureLevelMax) return `feature level ${featureLevel}: nothing to finish`;
+function describe(status: UpgradeStatus): string {
+  const { featureLevel, featureLevelMax, nodesBehind, finalInMs } = status;
+  if (featureLevel >= featureLevelMax) return `feature level ${featureLevel}: the upgrade is final`;
   const level = `feature level ${featureLevel}, ${featureLevelMax} is possible`;
-  if (nodesBehind.length > 0) {
-    const nodes = nodesBehind.join(', ');
-    return `${level} once these nodes run the new version: ${nodes}`;
-  }
+  if (nodesBehind.length > 0) return `${level}: the upgrade ${waitText(status)}`;
   const when = finalInMs === null ? 'soon' : `in ${Math.ceil(finalInMs / 1000)} s`;
-  return `${level}: the upgrade is final ${when}, or at once with --finish`;
+  return `${level}: the upgrade becomes final ${when}, or at once with --finish`;
+}
+
+function waitText({ nodesBehind }: UpgradeStatus): string {
+  const nodes = `${nodesBehind.length === 1 ? 'node' : 'nodes'} ${nodesBehind.join(', ')}`;
+  return `waits for ${nodes} to run the new version and to answer`;
 }

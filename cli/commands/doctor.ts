@@ -23,7 +23,7 @@ export const doctor: CommandBody = {
     },
   },
   notes: [
-    'Each finding has its cause and the next command to type. The most severe come first: `critical` means that clients cannot write or read, `warning` that something is broken, `notice` that it passes by itself or may be meant so.',
+    'Each finding has its cause and the next command to type. The most severe come first: `critical` means that clients cannot write or read, `warning` that something is broken, `notice` that the condition is temporary or may be intended.',
     'It needs only one node that answers, at its client port or its http port. Exits with 0 if there are at most notices, with 1 after a warning, and with 4 if something is critical.',
   ],
   async run(context) {

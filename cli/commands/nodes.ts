@@ -47,7 +47,7 @@ export const nodeDecommission: CommandBody = {
     wait: { kind: 'switch', description: 'Shows the progress, and ends when the node has left.' },
   },
   hints: {
-    NOT_ENOUGH_REPLICAS: 'add a node first, or delete the topics that want so many copies',
+    NOT_ENOUGH_REPLICAS: 'add a node first, or delete the topics that need this many replicas',
     DISK_FULL: 'see `walrus node list`',
     FEATURE_UNAVAILABLE: 'see `walrus cluster upgrade`',
   },
@@ -71,7 +71,7 @@ export const nodeCancelDecommission: CommandBody = {
   args: [NODE],
   flags: {},
   notes: [
-    'The node stays, with what it still has. Later it gets copies again like any other node.',
+    'The node stays in the cluster and keeps the copies that have not moved yet. It receives new copies like any other node.',
   ],
   async run(context) {
     const nodeId = nodeIdOf(context);
@@ -102,7 +102,10 @@ async function untilLeft(context: CommandContext, nodeId: number): Promise<numbe
       return EXIT.ok;
     }
     if (node.departure === undefined) {
-      context.output.result({ nodeId, hasLeft: false }, `node ${nodeId} stays: it was cancelled`);
+      context.output.result(
+        { nodeId, hasLeft: false },
+        `node ${nodeId} stays: its decommission was cancelled`,
+      );
       return EXIT.failure;
     }
     const text = progressOf(node);
@@ -112,7 +115,7 @@ async function untilLeft(context: CommandContext, nodeId: number): Promise<numbe
   }
 }
 
-/** `node 4 leaves: 120 copies (3.2 GiB) left, about 65 s`. */
+/** `node 4 is leaving: 120 copies (3.2 GiB) left, about 65 s`. */
 function progressOf({ nodeId, usedBytes, isVoter, departure }: NodeDescription): string {
   if (departure === undefined) return `node ${nodeId} stays`;
   const { openCopies, copies, deletions, remainingMs, problem } = departure;
@@ -122,9 +125,9 @@ function progressOf({ nodeId, usedBytes, isVoter, departure }: NodeDescription):
     openCopies + copies > 0
       ? `${counted(openCopies + copies, 'copy', 'copies')}${size} left${time}`
       : deletions > 0
-        ? `it deletes ${counted(deletions, 'copy', 'copies')} that others have made`
+        ? `deleting ${counted(deletions, 'copy', 'copies')} that other nodes now hold`
         : isVoter
-          ? 'another node takes over its vote'
+          ? 'handing its vote over to another node'
           : 'it is empty and is being removed';
-  return `node ${nodeId} leaves: ${left}${problem === '' ? '' : `; ${problem}`}`;
+  return `node ${nodeId} is leaving: ${left}${problem === '' ? '' : `; ${problem}`}`;
 }

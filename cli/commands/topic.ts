@@ -1,6 +1,8 @@
 /** `walrus topic ...`. */
-import { WalrusError } from '../../client/index.ts';
-import type { TopicSettingUpdates, TopicSettingValues } from '../../client/index.ts';
+import { sizeText } from '../../base/units.ts';
+import { WalrusError, isWalrusError } from '../../client/index.ts';
+import type { Admin, TopicSettingUpdates, TopicSettingValues } from '../../client/index.ts';
+import { mapAtOnce } from '../atOnce.ts';
 import type { CommandBody, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import {
@@ -12,6 +14,8 @@ import {
 } from '../topicSettings.ts';
 import { UsageError } from '../usageError.ts';
 import { remarkOnFrames, topicOf } from './topicAlter.ts';
+
+const ASKED_AT_ONCE_MAX = 16;
 
 const NAME = { name: 'TOPIC', description: 'the topic' };
 
@@ -97,18 +101,38 @@ export function replicationOf(
 export const topicList: CommandBody = {
   args: [],
   flags: {},
+  notes: [
+    'SIZE is the size of one copy of the sealed segments. It leaves out open segments, and includes a segment a few seconds after it is sealed. It is `-` if the node that answers runs release 0.1.0.',
+  ],
   async run(context) {
-    const topics = await (await context.client()).admin.listTopics();
+    const { admin } = await context.client();
+    const topics = await mapAtOnce(await admin.listTopics(), ASKED_AT_ONCE_MAX, async (topic) => ({
+      ...topic,
+      sealedBytes: await sealedBytesOf(admin, topic.name),
+    }));
     const rows = topics.map((topic) => [
       topic.name,
       String(topic.partitions.length),
       `${topic.replicas}/${topic.ackQuorum}`,
       topic.partitions.map(({ leader }) => leader ?? '-').join(','),
+      topic.sealedBytes === null ? '-' : sizeText(topic.sealedBytes),
     ]);
-    context.output.table(topics, [['TOPIC', 'PARTITIONS', 'REPLICAS', 'LEADERS'], ...rows]);
+    const head = ['TOPIC', 'PARTITIONS', 'REPLICAS', 'LEADERS', 'SIZE'];
+    context.output.table(topics, [head, ...rows]);
     return undefined;
   },
 };
+
+/** null if it is unknown: a topic that was deleted meanwhile must not fail the whole list. */
+async function sealedBytesOf(admin: Admin, topic: string): Promise<number | null> {
+  try {
+    return await admin.sealedBytes(topic);
+  } catch (error) {
+    if (isWalrusError(error, 'TOPIC_NOT_FOUND', 'FEATURE_UNAVAILABLE', 'NOT_AUTHORIZED'))
+      return null;
+    throw error;
+  }
+}
 
 export const topicDescribe: CommandBody = {
   args: [{ name: 'TOPIC', description: 'the topic; none with --defaults', isOptional: true }],

@@ -98,7 +98,13 @@ function summary(result: Result): string[] {
       : `${countOf('DAMAGED')} damaged, ${countOf('INCOMPLETE')} incomplete`;
   const what = `${counted(copies, 'copy', 'copies')} of ${counted(segments, 'sealed segment')}`;
   const where = `in ${counted(topics, 'topic')}, ${sizeText(bytes)} in ${seconds.toFixed(1)} s`;
-  const lines = [`verified ${what} ${where}: ${outcome}`];
+  const isNothingVerified = copies === 0 && badCopies.length === 0;
+  const none = `${counted(segments, 'sealed segment')} in ${counted(topics, 'topic')}`;
+  const lines = [
+    isNothingVerified
+      ? `nothing was verified: ${segments > 0 ? 'could not read any copy of' : 'found'} ${none}`
+      : `verified ${what} ${where}: ${outcome}`,
+  ];
   if (result.openSegments > 0) {
     const open = counted(result.openSegments, 'open segment');
     const { openRecords } = result;

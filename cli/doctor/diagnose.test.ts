@@ -123,7 +123,9 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
       httpProblem: null,
       waiting: [{ nodeId: 7, httpAddress: '10.0.0.7:9191' }],
     },
-    ['critical: Node 7 runs, but has not entered a cluster | curl http://10.0.0.7:9191/readyz'],
+    [
+      'critical: Node 7 is running, but has not joined a cluster | curl http://10.0.0.7:9191/readyz',
+    ],
   ],
   [
     'only http ports answer',
@@ -152,7 +154,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     { nodes: [node(1), node(2), node(3, DOWN)] },
     [
       'warning: Node 3 is down | walrus node --node-id 3 --join 10.0.0.1:6001,10.0.0.2:6001 ...   # on 10.0.0.3',
-      'warning: If one more voter stops, nobody leads the metadata | walrus node --node-id 3',
+      'warning: If one more voter stops, the metadata loses its quorum | walrus node --node-id 3',
     ],
   ],
   [
@@ -185,8 +187,8 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     'a disk has failed, as its node says or as the leader hears',
     { nodes: [node(1), node(2, { isDiskReadOnly: true }), node(3, {}, { isDiskWritable: false })] },
     [
-      'critical: The disk of node 2 takes no writes | walrus cluster can-restart 2',
-      'critical: The disk of node 3 takes no writes | walrus cluster can-restart 3',
+      'critical: The disk of node 2 accepts no writes | walrus cluster can-restart 2',
+      'critical: The disk of node 3 accepts no writes | walrus cluster can-restart 3',
     ],
   ],
   [
@@ -216,15 +218,15 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     },
     [
       'warning: Node 3 cannot leave the cluster | walrus node decommission 3 --wait',
-      'notice: Node 2 leaves the cluster | walrus node decommission 2 --wait',
+      'notice: Node 2 is leaving the cluster | walrus node decommission 2 --wait',
     ],
   ],
   [
     'segments lack nodes',
     { segments: { ...SEGMENTS, recovering: 1, underReplicated: 2, unavailable: 1 } },
     [
-      'critical: 1 partition takes no records | walrus segment list',
-      'warning: 1 partition waits for a new leader | walrus segment list',
+      'critical: 1 partition accepts no records | walrus segment list',
+      'warning: 1 partition is waiting for a new leader | walrus segment list',
       'warning: 2 segments have fewer replicas than the topic asks for | walrus segment list',
     ],
   ],
@@ -242,8 +244,8 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     'a node catches up, and another one drains',
     { nodes: [node(1), node(2, {}, { incompleteReplicas: 4 }), node(3, {}, { isDraining: true })] },
     [
-      'notice: Node 2 still catches up | walrus cluster can-restart 2',
-      'notice: Node 3 drains: it leads nothing new | walrus drain --undo --http 10.0.0.3:9191',
+      'notice: Node 2 is still catching up | walrus cluster can-restart 2',
+      'notice: Node 3 is draining and takes on no new leadership | walrus drain --undo --http 10.0.0.3:9191',
     ],
   ],
   [
@@ -254,9 +256,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
   [
     'an upgrade can still be taken back',
     { upgrade: { featureLevel: 1, featureLevelMax: 2, nodesBehind: [], finalInMs: 9000 } },
-    [
-      'notice: The cluster does not use all that is new in its version yet | walrus cluster upgrade',
-    ],
+    ['notice: The upgrade is not final yet | walrus cluster upgrade'],
   ],
   [
     'a group is too slow, and another one is stuck',
@@ -280,6 +280,13 @@ describe('diagnose', () => {
     const said = findings.map(({ severity, what, command }) => `${severity}: ${what} | ${command}`);
     expect(said.map((text, at) => matches(text, expected[at]))).toEqual(expected);
     for (const { why } of findings) expect(why).toMatch(/^[A-Z\d].*[^.]$/);
+  });
+
+  test('the cause of a full disk does not repeat the finding', () => {
+    const fullReason = 'The disk of node 1 is full (4.0 MB left for records; t (9.0 MB))';
+    const nodes = [node(1, {}, { disk: { ...DISK, space: 'Full', fullReason } })];
+    const causes = diagnose({ ...WELL, nodes }).map(({ why }) => why);
+    expect(causes).toEqual(['It has 4.0 MB left for records; t (9.0 MB)']);
   });
 
   test('the most severe comes first', () => {

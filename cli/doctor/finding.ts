@@ -4,7 +4,7 @@ import type { Facts, NodeFacts } from './facts.ts';
 
 /**
  * `critical`: clients cannot write or read. `warning`: something is broken, or one more failure
- * would be critical. `notice`: it passes by itself, or may be meant so.
+ * would be critical. `notice`: the condition is temporary, or may be intended.
  */
 export const SEVERITIES = ['critical', 'warning', 'notice'] as const;
 export type Severity = (typeof SEVERITIES)[number];

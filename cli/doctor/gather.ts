@@ -14,6 +14,7 @@ import type {
 } from '../../protocol/admin/types.ts';
 import { askAdmin, askForTime } from '../adminPort.ts';
 import { mapAtOnce } from '../atOnce.ts';
+import { findEarlierRelease } from '../earlierRelease.ts';
 import { isReachable } from '../reachable.ts';
 import type { Facts, GroupFacts, NodeFacts } from './facts.ts';
 import { countSegments } from './segmentCounts.ts';
@@ -38,7 +39,7 @@ export async function gatherFacts(places: Places): Promise<Facts> {
   const described = await attempt(async () => (await places.admin()).describeCluster());
   const cluster = described.value;
   const heard = await askNodes(httpAddressesOf(places, cluster), cluster?.clusterId ?? null);
-  const { status, upgrade } = heard;
+  const { status } = heard;
   const clusterId = clusterIdOf(cluster, status);
   const nodes = await mapAtOnce(knownNodes(cluster, status), ASKED_AT_ONCE_MAX, (node) =>
     lookAt(node, clusterId),
@@ -56,10 +57,18 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     wantedVoters: status?.metadataVoters ?? null,
     nodes,
     waiting: heard.waiting.filter(({ nodeId }) => nodes.every((node) => node.nodeId !== nodeId)),
-    upgrade,
+    upgrade: heard.upgrade ?? (await upgradeFromRelease(nodes)),
     segments: status?.segments ?? null,
     ...records,
   };
+}
+
+/** For when the node that was asked, or the metadata leader, is too old to report an upgrade. */
+async function upgradeFromRelease(nodes: readonly NodeFacts[]): Promise<UpgradeStatus | null> {
+  const earlier = await findEarlierRelease(
+    nodes.map((node) => ({ ...node, isAlive: node.hasAnswered })),
+  );
+  return earlier?.hasUpgradeBegun === true ? earlier.status : null;
 }
 
 /** '' if nobody names it. */

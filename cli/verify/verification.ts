@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isWalrusError } from '../../client/index.ts';
 import type { Admin, SegmentDescription } from '../../client/index.ts';
 import { mapAtOnce } from '../atOnce.ts';
+import { explainedMessage } from '../output.ts';
 
 /** How many nodes read at the same time. */
 const NODES_COUNT_MAX = 16;
@@ -160,7 +161,7 @@ export class Verification {
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       const { nodeId, diskId } = copy;
-      this.unchecked.set(diskId, { nodeId, diskId, why: error.message, copies: 1 });
+      this.unchecked.set(diskId, { nodeId, diskId, why: explainedMessage(error), copies: 1 });
     }
   }
 

@@ -8,6 +8,7 @@ import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { waitFor } from '../chaos/wait.ts';
+import { walrus } from '../cli/walrus.ts';
 import { RELEASES, checkOut, isKnown } from './released.ts';
 
 const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
@@ -68,6 +69,20 @@ async function accessAnswers({ addresses }: Cluster): Promise<string[]> {
   return [...new Set(answers)];
 }
 
+/** What the CLI tells an operator while only the first node runs this version. */
+async function expectToldOfOlderNodes({ addresses }: Cluster): Promise<void> {
+  const [upgraded = '', older = ''] = addresses;
+  for (const address of [upgraded, older]) {
+    expect((await walrus(address, ['cluster', 'upgrade'])).out).toContain('waits for nodes 2, 3');
+  }
+  const finished = await walrus(older, ['cluster', 'upgrade', '--finish']);
+  expect(finished.err).toMatch(/waits for nodes 2, 3.*FEATURE_UNAVAILABLE/);
+  expect((await walrus(older, ['doctor'])).out).toContain('notice: An upgrade is under way');
+  expect((await walrus(older, ['node', 'list'])).err).toContain('has to be upgraded first');
+  const { out } = await walrus(older, ['verify']);
+  expect(out).toContain('nothing was verified');
+}
+
 /** Restarts node after node with a version, as a rolling upgrade does. */
 async function roll(cluster: Cluster, command: readonly string[]): Promise<void> {
   for (const node of cluster.nodes) {
@@ -79,6 +94,7 @@ async function roll(cluster: Cluster, command: readonly string[]): Promise<void>
     await waitFor('its copies are whole', TEST_MS_MAX, async () => {
       return (await cluster.segments([TOPIC]))?.lackingCount === 0;
     });
+    if (command === PRESENT && node === cluster.nodes[0]) await expectToldOfOlderNodes(cluster);
   }
 }
 
@@ -120,6 +136,8 @@ for (const [version, commit] of Object.entries(RELEASES)) {
         return (await finish(cluster)) > 1;
       });
       expect(await accessAnswers(cluster)).toEqual(['done']);
+      const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);
+      expect(told.out).toContain('the upgrade is final');
       stop.abort();
       const count = await sending;
       expect(count).toBeGreaterThan(100);

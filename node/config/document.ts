@@ -67,8 +67,13 @@ Retention deletes whole segments, the oldest first, and never the open one.
   most for as long again as its segment was open. Old records that you import are not deleted at once.
 - **By size**: the sealed segments that are left have at least \`--retention-bytes\`. A partition takes up to this, one more sealed segment and the open one, on
   each of its replicas. With both limits, a segment goes when the first one says so.
-- **Space** is free for new records within seconds; the files of a disk do not shrink. The last sealed segment with records keeps its space until the next one
-  is sealed, although its records cannot be read any more: a topic that nobody writes to keeps the bytes of one segment.
+- **Space** is released within seconds, and USED in \`walrus node list\` falls; the files of a disk do not shrink. FREE, which decides whether a disk is full, counts only
+  chunks of 4 MiB that are entirely free. The first 1.1 MiB of each segment lie in small blocks that share chunks with other segments. New segments reuse such blocks, but
+  FREE rises only once all blocks of a chunk are released, so deleting small segments may leave it unchanged. The last sealed segment with records keeps its space
+  until the next one is sealed, although its records cannot be read any more: a topic that nobody writes to keeps the bytes of one segment.
+- **Small segments** take more space than their records. A copy grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each, so a segment of 256 KiB takes 1.1 MiB, and one
+  of 1.2 MiB takes 5.1 MiB. \`--retention-bytes\` and \`walrus topic list\` count the records; USED and \`DISK_FULL\` count the blocks. With segments of 64 MiB or more,
+  the difference is at most about 6 %.
 - **Clocks**: the time is what most nodes' clocks show. If most of them are wrong, segments go too early or too late by as much.
 - **Consumers** that come too late go on at the oldest record that is left and are told how many they missed ([client.md](client.md#records-that-are-gone-or-cannot-be-read)).
   \`GET\` goes on as well; the node's log says what it skipped.

@@ -352,8 +352,8 @@ const SPACE = {
     min: 0,
     max: 1024 * GIB,
     description:
-      'With less room than this for records, the node refuses them with DISK_FULL until there is half as much ' +
-      'room again. Reads, deletions and metadata still work. 0: a fiftieth of the disk, from 4MiB to 1GiB.',
+      'With less room than this for records, the node refuses them with DISK_FULL until the room is back at 1.5 ' +
+      'times this size. Reads, deletions and metadata still work. 0: a fiftieth of the disk, from 4MiB to 1GiB.',
   }),
 };
 

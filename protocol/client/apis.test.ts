@@ -401,6 +401,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
         }),
       ),
       frameRecordBytes: count,
+      sealedBytes: maybe(count),
     }),
   ],
 };

@@ -1,4 +1,7 @@
-/** DescribeSettings: the settings that hold for a topic, and where each comes from. */
+/**
+ * DescribeSettings: the settings that hold for a topic, where each comes from, and the size that
+ * its retention applies to.
+ */
 import { choice, list, omissible, struct, u64 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { SETTING_NAME } from '../../base/topicSettingFields.ts';
@@ -24,6 +27,8 @@ const RESPONSE = struct({
   ),
   /** The largest record that this node's frames have room for, whatever the settings say. */
   frameRecordBytes: u64,
+  /** Of one copy of the sealed segments whose size is recorded; undefined for the defaults. */
+  sealedBytes: omissible(u64),
 });
 export type DescribeSettingsResponse = ValueOf<typeof RESPONSE>;
 

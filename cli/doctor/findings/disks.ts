@@ -4,7 +4,8 @@ import { ageText } from '../../ageText.ts';
 import { counted } from '../../values.ts';
 import type { Check } from '../finding.ts';
 
-const FREE_SPACE = 'walrus topic list   # then delete old records, set --retention, or add a node';
+const FREE_SPACE =
+  'walrus topic list   # shows sizes; then set --retention, delete old records, or add a node';
 /** For a disk whose reason names the topics that fill it. */
 const SHRINK_TOPIC =
   'walrus topic alter TOPIC --retention-bytes SIZE   # deletes the oldest records; or remove other files, or add a node';
@@ -17,7 +18,7 @@ export const disksFailed: Check = ({ nodes }) =>
     )
     .map(({ nodeId }) => ({
       severity: 'critical',
-      what: `The disk of node ${nodeId} takes no writes`,
+      what: `The disk of node ${nodeId} accepts no writes`,
       why: 'A write or sync has failed, so the node only serves what it has until it is restarted with a healthy disk',
       command: `walrus cluster can-restart ${nodeId}`,
     }));
@@ -48,11 +49,16 @@ export const disksFull: Check = ({ nodes }) =>
       {
         severity: 'warning',
         what: `The disk of node ${nodeId} is ${disk.space === 'Full' ? 'full' : 'nearly full'}`,
-        why: isExplained ? disk.fullReason : filling,
+        why: isExplained ? withoutHeadline(disk.fullReason) : filling,
         command: isExplained ? SHRINK_TOPIC : FREE_SPACE,
       },
     ];
   });
+
+/** A node's reason begins with what the finding has just said. */
+function withoutHeadline(fullReason: string): string {
+  return fullReason.replace(/^The disk of node \d+ is full \((.+)\)$/, 'It has $1');
+}
 
 export const disksSlow: Check = ({ nodes }) =>
   nodes

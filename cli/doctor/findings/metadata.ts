@@ -42,8 +42,8 @@ export const clientPortsSilent: Check = (facts) => {
 export const waitingNodes: Check = ({ waiting, nodes }) =>
   waiting.map(({ nodeId, httpAddress }) => ({
     severity: nodes.length === 0 ? 'critical' : 'warning',
-    what: `Node ${nodeId} runs, but has not entered a cluster`,
-    why: 'It looks for its cluster at the addresses of --join, or the metadata leader has not registered it yet',
+    what: `Node ${nodeId} is running, but has not joined a cluster`,
+    why: 'It is looking for its cluster at the addresses of --join, or the metadata leader has not registered it yet',
     command: `curl http://${httpAddress}/readyz`,
   }));
 
@@ -76,7 +76,7 @@ export const noVoterToSpare: Check = ({ leaderId, nodes }) => {
   return [
     {
       severity: 'warning',
-      what: 'If one more voter stops, nobody leads the metadata',
+      what: 'If one more voter stops, the metadata loses its quorum',
       why: `Of ${voters.length} voters, ${down.length} ${down.length === 1 ? 'is' : 'are'} down`,
       command: startCommand(first, nodes),
     },

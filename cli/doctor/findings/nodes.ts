@@ -46,7 +46,7 @@ export const clocksDiffer: Check = ({ nodes }) => {
       return {
         severity: 'warning',
         what: `The clock of node ${node.nodeId} is ${seconds} s ${side} the others`,
-        why: 'Records get their time from these clocks: reading from a time and deleting by age become wrong',
+        why: 'Record timestamps come from these clocks, so reads by time and retention by age become inaccurate',
         command: commandThere(node, 'timedatectl'),
       };
     });
@@ -75,8 +75,8 @@ export const nodesDraining: Check = ({ nodes }) =>
     .filter(({ isAlive, status }) => isAlive === true && status?.isDraining === true)
     .map(({ nodeId, httpAddress }) => ({
       severity: 'notice',
-      what: `Node ${nodeId} drains: it leads nothing new`,
-      why: 'Somebody has prepared it for a restart, which ends the drain',
+      what: `Node ${nodeId} is draining and takes on no new leadership`,
+      why: 'It was drained in preparation for a restart; the restart ends the drain',
       command: `walrus drain --undo --http ${httpAddress}`,
     }));
 
@@ -87,10 +87,10 @@ export const nodesLeaving: Check = ({ departures }) =>
       severity: isStuck ? 'warning' : 'notice',
       what: isStuck
         ? `Node ${nodeId} cannot leave the cluster`
-        : `Node ${nodeId} leaves the cluster`,
+        : `Node ${nodeId} is leaving the cluster`,
       why: isStuck
-        ? `Its decommission does not get on: ${problem}`
-        : `Somebody has decommissioned it, and ${counted(copies, 'copy', 'copies')} must still move`,
+        ? `Its decommission is stuck: ${problem}`
+        : `It is being decommissioned, and ${counted(copies, 'copy', 'copies')} must still move`,
       command: `walrus node decommission ${nodeId} --wait   # or cancel-decommission`,
     };
   });
@@ -103,11 +103,11 @@ export const nodesBehind: Check = ({ nodes }) => {
   const work =
     copies > 0
       ? `${counted(copies, 'replica')} there must be copied or repaired`
-      : 'The newest records or metadata are still on their way there';
+      : 'The newest records or metadata are still being replicated';
   return [
     {
       severity: 'notice',
-      what: `${nodesText(behind)} still ${behind.length === 1 ? 'catches' : 'catch'} up`,
+      what: `${nodesText(behind)} ${behind.length === 1 ? 'is' : 'are'} still catching up`,
       why: `${work}; restart no other node until that is done`,
       command: `walrus cluster can-restart ${first.nodeId}`,
     },
@@ -127,19 +127,22 @@ export const versionsDiffer: Check = ({ nodes, upgrade }) => {
     return [
       {
         severity: 'notice',
-        what: 'The cluster does not use all that is new in its version yet',
-        why: 'It waits for some minutes after the last node has got the version, so that you can take an upgrade back',
+        what: 'The upgrade is not final yet',
+        why: 'New features stay off for some minutes after the last node is upgraded, so that you can still roll back',
         command,
       },
     ];
   }
   const behind = upgrade?.nodesBehind ?? [];
-  const which = behind.length > 0 ? `: nodes ${listed(behind)} do not, or are down` : '';
+  const which =
+    behind.length > 0
+      ? `; the cluster is waiting for ${behind.length === 1 ? 'node' : 'nodes'} ${listed(behind)}`
+      : '';
   return [
     {
       severity: 'notice',
       what: 'An upgrade is under way',
-      why: `What is new can be used once all nodes run the same version${which}`,
+      why: `New features become available once all nodes are up and run the new version${which}`,
       command,
     },
   ];

@@ -20,7 +20,7 @@ export const segmentsUnavailable: Check = ({ segments }) => {
   return [
     {
       severity: 'critical',
-      what: `${counted(count, 'partition takes', 'partitions take')} no records`,
+      what: `${counted(count, 'partition accepts', 'partitions accept')} no records`,
       why: 'Fewer nodes with their open segment are up than must store a record before it is acknowledged',
       command: SEGMENTS,
     },
@@ -33,7 +33,7 @@ export const segmentsRecovering: Check = ({ segments }) => {
   return [
     {
       severity: 'warning',
-      what: `${counted(count, 'partition waits', 'partitions wait')} for a new leader`,
+      what: `${counted(count, 'partition is waiting', 'partitions are waiting')} for a new leader`,
       why: 'This takes about a second; if it lasts, too few nodes with the segment answer',
       command: SEGMENTS,
     },
@@ -58,7 +58,7 @@ export const groupsBelowStart: Check = ({ groups }) =>
   byGroup((groups ?? []).filter(({ isBelowStart }) => isBelowStart)).map(([group, places]) => ({
     severity: 'warning',
     what: `Group ${group} has missed records`,
-    why: `They were deleted before it had read them, in ${places}: it is too slow, or the topic keeps them too short a time; delete the group if nobody uses it`,
+    why: `They were deleted before it had read them, in ${places}: the group is too slow, or the retention is too short; delete the group if nobody uses it`,
     command: describeCommand(group),
   }));
 

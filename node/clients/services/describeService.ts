@@ -21,7 +21,7 @@ import { clusterView } from '../../controller/clusterView.ts';
 import { addressForClients } from '../../state/queries.ts';
 import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
 import type { Member } from '../../raft/types.ts';
-import type { NodeRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
+import type { Metadata, NodeRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
 import type { Router } from './router.ts';
 import type { ServerContext } from '../serverContext.ts';
 import { describeSettings } from './settingsDescription.ts';
@@ -106,8 +106,11 @@ export class DescribeService {
 
   /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */
   async settings({ topic }: DescribeSettingsRequest): Promise<DescribeSettingsResponse> {
-    const own = topic === undefined ? {} : (await this.#router.findTopic(topic)).settings;
-    return describeSettings(this.#router.metadata, own, this.#context.limits.maxFrameBytes);
+    const found = topic === undefined ? undefined : await this.#router.findTopic(topic);
+    const { metadata } = this.#router;
+    const { maxFrameBytes } = this.#context.limits;
+    const described = describeSettings(metadata, found?.settings ?? {}, maxFrameBytes);
+    return { ...described, sealedBytes: found && sealedBytesOf(metadata, found) };
   }
 
   /** The metadata leader's list, for the clients who ask. */
@@ -158,6 +161,14 @@ function describeSegment(
     openedAtMs: segment.openedAtMs,
     sealedAtMs: segment.sealedAtMs ?? undefined,
   };
+}
+
+function sealedBytesOf({ segments }: Metadata, { partitions }: TopicRecord): number {
+  let bytes = 0;
+  for (const partition of partitions) {
+    for (const id of partition.segments) bytes += segments.get(id)?.sizeBytes ?? 0;
+  }
+  return bytes;
 }
 
 function describeMember({ id }: Member): PlaceDescription {
