@@ -1,35 +1,23 @@
 /** A clock for tests: time stands still until the test lets it run. */
 import type { Clock, Timer } from '../clock.ts';
+import { VirtualTime } from './virtualTime.ts';
 
 const WALL_START_MS = 1_700_000_000_000;
 
-interface Entry {
-  readonly atMs: number;
-  readonly callback: () => void;
-}
-
 /** Runs timers and deferred calls in the order of their time, then of their creation. */
 export class ManualClock implements Clock {
-  #nowMs = 0;
-  /** In the order of their creation. */
-  #entries: Entry[] = [];
+  readonly #time = new VirtualTime();
 
   monotonicMs(): number {
-    return this.#nowMs;
+    return this.#time.nowMs;
   }
 
   wallMs(): number {
-    return WALL_START_MS + this.#nowMs;
+    return WALL_START_MS + this.#time.nowMs;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    const entry = { atMs: this.#nowMs + delayMs, callback };
-    this.#entries.push(entry);
-    return {
-      cancel: () => {
-        this.#entries = this.#entries.filter((other) => other !== entry);
-      },
-    };
+    return this.#time.schedule(delayMs, callback);
   }
 
   defer(callback: () => void): void {
@@ -38,20 +26,12 @@ export class ManualClock implements Clock {
 
   /** Calls that wait for their time. */
   get timerCount(): number {
-    return this.#entries.length;
+    return this.#time.pendingCount;
   }
 
   /** Runs the next call that is due by `untilMs`; false when there is none. */
   step(untilMs = Infinity): boolean {
-    const first = this.#entries.reduce<Entry | undefined>(
-      (best, entry) => (best === undefined || entry.atMs < best.atMs ? entry : best),
-      undefined,
-    );
-    if (first === undefined || first.atMs > untilMs) return false;
-    this.#entries = this.#entries.filter((entry) => entry !== first);
-    this.#nowMs = Math.max(this.#nowMs, first.atMs);
-    first.callback();
-    return true;
+    return this.#time.step(untilMs);
   }
 
   /** Runs until nothing is left to run. */
@@ -62,21 +42,21 @@ export class ManualClock implements Clock {
 
   /** Lets time pass, and runs what is due meanwhile. */
   advance(durationMs: number): void {
-    const endMs = this.#nowMs + durationMs;
+    const endMs = this.#time.nowMs + durationMs;
     while (this.step(endMs));
-    this.#nowMs = endMs;
+    this.#time.skipTo(endMs);
   }
 
   /** The same; promises settle before each call. */
   async advanceSettled(durationMs: number): Promise<void> {
-    const endMs = this.#nowMs + durationMs;
+    const endMs = this.#time.nowMs + durationMs;
     do await new Promise((resolve) => setImmediate(resolve));
     while (this.step(endMs));
-    this.#nowMs = endMs;
+    this.#time.skipTo(endMs);
   }
 
   /** Drops every timer, as the death of the process does. */
   clear(): void {
-    this.#entries = [];
+    this.#time.clear();
   }
 }
