@@ -8,7 +8,13 @@ import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { registerGroupGauges } from './groupGauges.ts';
-import type { Metrics, MetricsSnapshot, MetricsSource, Protocol } from '../metrics/metrics.ts';
+import type {
+  ClientProtocol,
+  Metrics,
+  MetricsSnapshot,
+  MetricsSource,
+  Protocol,
+} from '../metrics/metrics.ts';
 import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { SlowedUsers } from './slowedUsers.ts';
 
@@ -69,7 +75,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #syncSeconds: Note;
   readonly #syncBytes: Note;
   readonly #commitSeconds: Note;
-  readonly #requestSeconds: Record<Protocol, Note>;
+  readonly #requestSeconds: Record<ClientProtocol, Note>;
   readonly #errors: Counter<'protocol' | 'code'>;
   readonly #rolls: Counter<'reason'>;
   readonly #expiredSegments: Counter<'reason'>;
@@ -185,7 +191,7 @@ export class PrometheusMetrics implements Metrics {
     this.#commitSeconds(durationMs / 1000);
   }
 
-  requested(protocol: Protocol, durationMs: number): void {
+  requested(protocol: ClientProtocol, durationMs: number): void {
     this.#requestSeconds[protocol](durationMs / 1000);
   }
 
@@ -235,7 +241,7 @@ export class PrometheusMetrics implements Metrics {
   }
 }
 
-function requestSecondsOf(registry: Registry): Record<Protocol, Note> {
+function requestSecondsOf(registry: Registry): Record<ClientProtocol, Note> {
   const histogram = new BatchedHistogram({
     name: 'walrus_request_seconds',
     help: 'Time to answer',
@@ -243,7 +249,7 @@ function requestSecondsOf(registry: Registry): Record<Protocol, Note> {
     buckets: SECONDS_BUCKETS,
     registers: [registry],
   });
-  const of = (protocol: Protocol): Note => histogram.series({ protocol });
+  const of = (protocol: ClientProtocol): Note => histogram.series({ protocol });
   return { text: of('text'), binary: of('binary'), kafka: of('kafka') };
 }
 

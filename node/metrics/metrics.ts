@@ -24,7 +24,7 @@ export interface Metrics {
   /** The time from when the leader accepts a batch until the ack quorum has committed it. */
   committed(durationMs: number): void;
   /** A request was answered. */
-  requested(protocol: Protocol, durationMs: number): void;
+  requested(protocol: ClientProtocol, durationMs: number): void;
   /** A request failed with this code. */
   failed(protocol: Protocol, code: ErrorCode): void;
   /** A segment that this node led was closed. */

@@ -29,6 +29,7 @@ import type {
 } from '../storage/types.ts';
 import { ProducerFolds } from './producerFolds.ts';
 import { ProducerStates, producerBatchOf } from './producerStates.ts';
+import { appendStatusOf, askAnother, asUnknown } from './replicaErrors.ts';
 import { readSound } from './soundCopy.ts';
 
 /** How often a restarted member asks its leaders what is committed, until they answer. */
@@ -535,30 +536,5 @@ export class ReplicaHost {
   delete(segmentId: SegmentId): void {
     this.#hosted.delete(segmentId);
     this.#options.storage.deleteReplica(segmentId);
-  }
-}
-
-function askAnother(why: string): WalrusError {
-  return new WalrusError('REPLICA_UNKNOWN', `This node ${why}: ask another replica`);
-}
-
-function asUnknown(error: WalrusError): WalrusError {
-  if (error.code === 'FENCED') return error;
-  return new WalrusError('REPLICA_UNKNOWN', error.message, { cause: error });
-}
-
-function appendStatusOf(error: unknown): AppendStatus {
-  if (!isWalrusError(error)) throw error;
-  switch (error.code) {
-    case 'FENCED':
-      return 'FENCED';
-    case 'WRONG_TOKEN':
-      return 'REFUSED';
-    case 'OUT_OF_ORDER_APPEND':
-      return 'GAP';
-    case 'OVERLOADED':
-      return 'BUSY';
-    default:
-      return 'UNAVAILABLE'; // also for CORRUPT_BATCH: the leader would send the same bytes again
   }
 }

@@ -102,9 +102,7 @@ export class FetchService {
     if (request.partitions.length > PARTITION_COUNT_MAX) {
       throw new WalrusError('MALFORMED', `A fetch has at most ${PARTITION_COUNT_MAX} partitions`);
     }
-    await this.#findUnknown(request);
-    const cached = this.#services.reader.whenCached(request.partitions);
-    if (cached !== null) await cached;
+    await this.#prepare(request);
     const { clock } = this.#services.context;
     const deadlineMs = clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
     for (;;) {
@@ -136,11 +134,12 @@ export class FetchService {
     );
   }
 
-  /** One barrier for partitions that this node does not know yet. */
-  async #findUnknown({ partitions }: FetchRequest): Promise<void> {
-    const { router } = this.#services;
-    if (partitions.every((wanted) => router.knowsPartition(wanted))) return;
-    await router.barrier();
+  /** One barrier for partitions that this node does not know yet, and one wait for the disk. */
+  async #prepare({ partitions }: FetchRequest): Promise<void> {
+    const { router, reader } = this.#services;
+    if (!partitions.every((wanted) => router.knowsPartition(wanted))) await router.barrier();
+    const cached = reader.whenCached(partitions);
+    if (cached !== null) await cached;
   }
 
   /**
