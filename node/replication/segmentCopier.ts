@@ -37,6 +37,8 @@ export interface CopySources {
   readonly places: readonly ReplicaPlace[];
   /** Where the copy is to end. */
   readonly end: Offset;
+  /** How large the next piece should be, if not PIECE_BYTES_MAX. */
+  readonly pieceBytes?: () => number;
   /** Told of each that could not give a piece. */
   readonly onFailure?: (place: ReplicaPlace) => void;
 }
@@ -62,11 +64,6 @@ interface Read {
   readonly buffers: ResponseBuffers;
 }
 
-/** Where a piece begins, and where the copy ends. */
-interface ReadPlan extends Pick<Read, 'place' | 'from'> {
-  readonly end: Offset;
-}
-
 export class SegmentCopier {
   readonly #options: SegmentCopierOptions;
 
@@ -81,7 +78,7 @@ export class SegmentCopier {
    *   throws.
    */
   async fill(segment: SegmentRecord, sources: CopySources, target: CopyTarget): Promise<void> {
-    const { places, end, onFailure } = sources;
+    const { places, onFailure } = sources;
     const line = [...places];
     let failures = 0;
     let ahead: Read | null = null;
@@ -90,8 +87,8 @@ export class SegmentCopier {
       if (place === undefined || failures === line.length) throw unreadable(segment, from);
       const isAhead = ahead?.place === place && ahead.from === from;
       const read: Read =
-        isAhead && ahead !== null ? ahead : this.#read(segment, { place, from, end });
-      ahead = await this.#readAhead(segment, read, end);
+        isAhead && ahead !== null ? ahead : this.#read(segment, { place, from }, sources);
+      ahead = await this.#readAhead(segment, read, sources);
       const isTaken = await this.#pass(segment, read, target);
       const next = await target.next();
       if (isTaken && next !== from) failures = 0;
@@ -105,19 +102,25 @@ export class SegmentCopier {
   }
 
   /** Asks for the piece after this one, once that has arrived; null if there is none. */
-  async #readAhead(segment: SegmentRecord, read: Read, end: Offset): Promise<Read | null> {
+  async #readAhead(segment: SegmentRecord, read: Read, sources: CopySources): Promise<Read | null> {
     const piece = await read.piece;
     if (piece instanceof Error) return null;
     const { nextOffset: from } = piece;
-    return from > read.from && from < end ? this.#read(segment, { ...read, from, end }) : null;
+    if (from <= read.from || from >= sources.end) return null;
+    return this.#read(segment, { place: read.place, from }, sources);
   }
 
-  #read({ segmentId }: SegmentRecord, { place, from, end }: ReadPlan): Read {
+  #read(
+    { segmentId }: SegmentRecord,
+    { place, from }: Pick<Read, 'place' | 'from'>,
+    { end, pieceBytes }: CopySources,
+  ): Read {
     const { metadata, rpc } = this.#options;
     const buffers = new ResponseBuffers(this.#options.buffers);
     const address = registeredAddress(metadata.metadata, place);
     const { diskId } = place;
-    const request = { segmentId, diskId, from, limit: end, maxBytes: PIECE_BYTES_MAX };
+    const maxBytes = pieceBytes?.() ?? PIECE_BYTES_MAX;
+    const request = { segmentId, diskId, from, limit: end, maxBytes };
     const piece =
       address === null
         ? Promise.resolve(new WalrusError('REPLICA_UNKNOWN', `Disk ${diskId} is not registered`))

@@ -14,6 +14,7 @@ import type { BufferPool } from '../../base/bufferPool.ts';
 import type { Clock } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
+import { KIB } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { ReplicaHost } from '../replication/replicaHost.ts';
@@ -41,6 +42,8 @@ const MOVE_COUNT_MAX = 1;
 const LOOKED_AT_COUNT_MAX = 10_000;
 /** Clients count as writing for this long after a commit. */
 const CLIENTS_MS = 1000;
+/** Pieces that move while clients write. Their appends wait while a piece is stored and synced. */
+const QUIET_PIECE_BYTES = 128 * KIB;
 /** The pause between two attempts for one segment. It doubles up to the maximum. */
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 16_000;
@@ -243,17 +246,25 @@ export class Repair {
     const { host } = this.#options;
     const { segmentId, baseOffset } = segment;
     const sealed = sealedTail(segment);
-    await this.#copier.fill(segment, this.#others(segment), {
-      next: () => {
-        const replica = host.replica(segmentId);
-        if (replica === undefined) return baseOffset; // also an empty segment has a copy
-        return replica.tail < sealed.tail ? replica.tail : null;
+    const pieceBytes = (): number =>
+      this.#isMove(segmentId) && this.#areClientsWriting(this.#options.clock.monotonicMs())
+        ? QUIET_PIECE_BYTES
+        : PIECE_BYTES_MAX;
+    await this.#copier.fill(
+      segment,
+      { ...this.#others(segment), pieceBytes },
+      {
+        next: () => {
+          const replica = host.replica(segmentId);
+          if (replica === undefined) return baseOffset; // also an empty segment has a copy
+          return replica.tail < sealed.tail ? replica.tail : null;
+        },
+        take: async (piece) => {
+          if (this.#isMove(segmentId)) await this.#move(segmentId, piece);
+          else host.copy(segmentId, { epoch: null, ...piece });
+        },
       },
-      take: async (piece) => {
-        if (this.#isMove(segmentId)) await this.#move(segmentId, piece);
-        else host.copy(segmentId, { epoch: null, ...piece });
-      },
-    });
+    );
     await this.#flushed();
     const digest = host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none';
     if (digest === sealed.digest) return;
