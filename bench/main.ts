@@ -10,7 +10,9 @@ import { SILENT } from '../base/log.ts';
 import { installNativeCrc32c } from '../node/io/nativeCrc32c.ts';
 import { Cluster } from './cluster.ts';
 import { KafkaBrokers } from './kafkaBrokers.ts';
+import { THREADS } from './floor/threads.ts';
 import { ACCESS_ITEMS } from './items/access.ts';
+import { COLD } from './items/cold.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { KAFKA_ITEMS } from './items/kafka.ts';
 import { LIFE_ITEMS } from './items/life.ts';
@@ -44,6 +46,8 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
   ...LIFE_ITEMS,
   ...MOVE_ITEMS,
   ...RETENTION_ITEMS,
+  COLD,
+  THREADS,
   ...TLS_ITEMS,
   ...ACCESS_ITEMS,
 ];

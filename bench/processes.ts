@@ -149,10 +149,10 @@ export function processorMs(pid: number): number {
   return TICK_MS * (Number(fields[USER_TICKS_AT]) + Number(fields[KERNEL_TICKS_AT]));
 }
 
-/** The memory of a process that is in use now, in MiB. */
-export function residentMebibytes(pid: number): number {
+/** The memory of a process that is in use now, or the most that ever was, in MiB. */
+export function residentMebibytes(pid: number, field: 'VmRSS' | 'VmHWM' = 'VmRSS'): number {
   const status = fs.readFileSync(`/proc/${pid}/status`, 'utf8');
-  return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]) / 1024;
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]) / 1024;
 }
 
 /** What a directory occupies on the disk, in MiB. */

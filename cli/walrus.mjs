@@ -16,6 +16,7 @@ const isCheckout = existsSync(source);
 const main = isCheckout ? source : path.join(root, 'dist', 'cli', 'main.js');
 /** Major and minor version; that of a package is also in package.json. */
 const NODE_MIN = isCheckout ? [24, 0] : [22, 19];
+const MOVE_MANY_BYTES = ['node', 'consume', 'bench'];
 
 function isOldNode() {
   const [major, minor] = process.versions.node.split('.').map(Number);
@@ -52,7 +53,7 @@ if (isOldNode()) {
   // Node 24 collects the garbage of the whole heap whenever buffers have taken another 64 MiB,
   // which is several times a second under load (nodejs/node#61967). Newer versions of V8 have this
   // option on.
-  if (process.argv[2] === 'node' && process.versions.node.startsWith('24.'))
+  if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('24.'))
     v8.setFlagsFromString('--external-memory-accounted-in-global-limit');
   // A checkout's TypeScript is stripped and compiled once: later starts take half the time and 20
   // MiB less. (This file is JavaScript so that they do without the stripper.) Where the cache

@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import path from 'node:path';
 import { connectText } from '../../client/index.ts';
 import { Cluster } from '../cluster.ts';
+import { idleFloor } from '../floor/floor.ts';
 import { addSegments } from '../manySegments.ts';
 import {
   closed,
@@ -11,12 +12,15 @@ import {
   processorMs,
   residentMebibytes,
   runNode,
+  runQuietly,
   startProgram,
 } from '../processes.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
 /** A cluster that has just started compiles code and fills its disks' reserve. */
 const SETTLE_MS = 10_000;
+/** Producers, consumers and partitions. */
+const LOADED_CLIENTS = 16;
 const SYNC_MS_MAX = 60_000;
 const HEAP_SAMPLE_COUNT = 40;
 const HEAP_SAMPLE_MS = 250;
@@ -53,10 +57,40 @@ const idle: Measurement = {
         shares.push((100 * (usedMs(cluster) - before)) / (performance.now() - startMs));
       }
       const memory = cluster.ids.map((id) => residentMebibytes(cluster.pidOf(id)));
+      const floor = await idleFloor(context, context.rounds * IDLE_SECONDS_MIN);
       return [
-        { label: 'processor, all three', unit: '% of one core', values: shares, limit: 3 },
+        { label: 'processor, all three', unit: '% of one core', values: shares, limit: 2 },
+        {
+          label: 'three processes that only wake up as often',
+          unit: '% of one core',
+          values: [floor],
+        },
         { label: 'memory of a node', unit: 'MiB', values: memory, limit: 120 },
       ];
+    }),
+};
+
+const loaded: Measurement = {
+  kind: 'measurement',
+  name: 'loaded',
+  title: 'three nodes under more producers and consumers than they can serve',
+  measure: (context) =>
+    withCluster(context, 3, async (cluster) => {
+      await cluster.client.admin.createTopic({ name: 'loaded', partitions: LOADED_CLIENTS });
+      const common = [
+        'loaded',
+        '--addr',
+        cluster.addresses.join(','),
+        '--connections',
+        String(LOADED_CLIENTS),
+      ];
+      const bench = (...args: string[]): Promise<string> =>
+        runQuietly('cli/walrus.mjs', ['bench', ...args, ...common]);
+      const produce = ['produce', '--duration', `${Math.ceil(context.seconds)}s`];
+      await bench(...produce);
+      await Promise.all([bench(...produce), bench('consume')]);
+      const values = cluster.ids.map((id) => residentMebibytes(cluster.pidOf(id), 'VmHWM'));
+      return [{ label: 'most memory of a node', unit: 'MiB', values }];
     }),
 };
 
@@ -243,4 +277,11 @@ const failover: Measurement = {
   },
 };
 
-export const LIFE_ITEMS: readonly Measurement[] = [idle, fresh, restart, segments, failover];
+export const LIFE_ITEMS: readonly Measurement[] = [
+  idle,
+  loaded,
+  fresh,
+  restart,
+  segments,
+  failover,
+];

@@ -1,4 +1,5 @@
 /** Walrus beside JetStream, for callers that await each record. */
+import { floorPeer } from '../floor/floor.ts';
 import { JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS } from '../peers/differences.ts';
 import {
   NATS_CLIENT_VERSION,
@@ -31,6 +32,7 @@ function awaited(connections: number): Contest {
         prepare: (context) => context.nats(),
         baseline: (context) => publish(context, load),
       },
+      floorPeer(PAYLOAD, connections),
     ],
   };
 }

@@ -1,4 +1,5 @@
 /** Walrus beside Kafka and JetStream in bulk: producing, consuming, and latency at half load. */
+import { streamFloorPeer } from '../floor/floor.ts';
 import { KAFKA_CACHED, KAFKA_SYNCED } from '../kafkaBrokers.ts';
 import type { KafkaDurability } from '../kafkaBrokers.ts';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
@@ -115,12 +116,15 @@ function batched(size: Size): Contest {
     title: `batched, ${size.title}`,
     differences: RIVALS.flatMap(({ differences }) => differences),
     subject: (context) => atFullLoad(context, WALRUS, size),
-    peers: RIVALS.map((rival) => ({
-      baselineName: rival.name,
-      ...(rival.targetRatio === undefined ? {} : { targetRatio: rival.targetRatio }),
-      prepare: (context) => rival.prepare(context),
-      baseline: (context) => atFullLoad(context, rival, size),
-    })),
+    peers: [
+      ...RIVALS.map((rival): Peer => ({
+        baselineName: rival.name,
+        ...(rival.targetRatio === undefined ? {} : { targetRatio: rival.targetRatio }),
+        prepare: (context) => rival.prepare(context),
+        baseline: (context) => atFullLoad(context, rival, size),
+      })),
+      streamFloorPeer('produce', size.recordBytes),
+    ],
   };
 }
 
@@ -188,6 +192,7 @@ function consuming(size: Size): Contest {
         },
         baseline: reading(fillKafka),
       },
+      streamFloorPeer('consume', size.recordBytes),
     ],
   };
 }

@@ -21,7 +21,7 @@ export const KAFKA_SYNCS =
 
 export const KAFKA_CLIENT =
   "**Clients.** Kafka's Java client runs in one JVM, which stays warm, as do the brokers. " +
-  '`walrus bench` is a new process in each leg: it has one second to warm up before it produces, and none before it consumes. ' +
+  '`walrus bench` is a new process in each leg: it has one second to warm up. ' +
   "Kafka's client uses two threads to produce, and Walrus's uses one. The brokers have Kafka's default socket buffers.";
 
 export const JETSTREAM_PIPELINE =

@@ -1,6 +1,7 @@
 /** Writes the results beside other products into docs/benchmarks.md and README.md. */
 import fs from 'node:fs';
 import path from 'node:path';
+import { FLOOR_NAME } from '../floor/floor.ts';
 import { row } from '../report.ts';
 import type { ContestResult, Side } from '../run.ts';
 import { shortNumber } from '../stats.ts';
@@ -87,14 +88,16 @@ function headlineOf(contests: readonly ContestResult[]): string {
   const rows = contests
     .filter(({ name }) => HEADLINE_ITEMS.test(name))
     .flatMap((contest) =>
-      contest.comparisons.map((result) =>
-        row([
-          titleOf(contest),
-          barOf('', result.subject, contest.figure).text,
-          `${result.baselineName}: ${barOf('', result.baseline, contest.figure).text}`,
-          shortNumber(ratioOf(result, contest.figure).median),
-        ]),
-      ),
+      contest.comparisons
+        .filter(({ baselineName }) => baselineName !== FLOOR_NAME)
+        .map((result) =>
+          row([
+            titleOf(contest),
+            barOf('', result.subject, contest.figure).text,
+            `${result.baselineName}: ${barOf('', result.baseline, contest.figure).text}`,
+            shortNumber(ratioOf(result, contest.figure).median),
+          ]),
+        ),
     );
   return ['| records | Walrus | beside | ratio |', '|---|---|---|---|', ...rows].join('\n');
 }

@@ -97,7 +97,7 @@ export async function fill(
     ...['produce', topic, '--record-bytes', recordBytes, '--batch-bytes', BATCH_BYTES],
     ...['--records', records, '--warm-up', '0'],
   ]);
-  return () => runCommand(cluster, ['consume', topic]);
+  return () => runCommand(cluster, ['consume', topic, '--warm-up', `${WARM_UP_MS}ms`]);
 }
 
 async function runCommand(cluster: Cluster, args: readonly (string | number)[]): Promise<Report> {

@@ -1,0 +1,94 @@
+/**
+ * A program that does only what a replicated, synced `PUT` cannot do without. It shows how fast
+ * Node.js, the kernel and the disk allow Walrus to be.
+ *
+ * The leader reads commands, sends those of one turn to both followers, writes and syncs them, and
+ * answers when a follower has done the same. There are no offsets, checksums, time-outs or repairs.
+ * It takes each read from a client for one command, so a client sends one at a time.
+ *
+ * Arguments: a file, and for the leader the ports of the followers. It prints its own port.
+ */
+import fs from 'node:fs';
+import net from 'node:net';
+import type { AddressInfo } from 'node:net';
+import process from 'node:process';
+import { encodeTextReply } from '../../protocol/text.ts';
+
+const HOST = '127.0.0.1';
+const PAGE_BYTES = 4096;
+const FILE_BYTES = 32 * 1024 * 1024;
+const GROUP_BYTES_MAX = 1024 * 1024;
+const OK = encodeTextReply({ type: 'OK' });
+
+const [file = '', ...followerPorts] = process.argv.slice(2);
+const log = fs.openSync(file, 'w');
+for (let at = 0; at < FILE_BYTES; at += PAGE_BYTES) fs.writeSync(log, new Uint8Array(PAGE_BYTES));
+fs.fsyncSync(log);
+
+const input = Buffer.alloc(GROUP_BYTES_MAX);
+const group = Buffer.alloc(GROUP_BYTES_MAX);
+let groupBytes = 0;
+let storedBytes = 0;
+/** The clients of the group that is being collected, and of the one that waits for a follower. */
+let collected: number[] = [];
+let waiting: number[] = [];
+
+/** The descriptor of a socket: a write to it skips the streams of Node.js. */
+function descriptorOf(socket: net.Socket): number {
+  return (socket as unknown as { _handle: { fd: number } })._handle.fd;
+}
+
+function store(bytes: Buffer, count: number): void {
+  fs.writeSync(log, bytes, 0, count, storedBytes % (FILE_BYTES - GROUP_BYTES_MAX));
+  fs.fdatasyncSync(log);
+  storedBytes += count;
+}
+
+/** Reads an accepted connection into `input`, without a buffer for each read. */
+function read(accepted: net.Socket, onBytes: (count: number, from: number) => void): void {
+  const from = descriptorOf(accepted);
+  const { _handle: handle } = accepted as unknown as { _handle: unknown };
+  const callback = (count: number): void => onBytes(count, from);
+  const socket = new net.Socket({ handle, onread: { buffer: input, callback } } as object);
+  socket.on('error', () => undefined);
+}
+
+const answer = Buffer.alloc(8);
+
+function follow(count: number, leader: number): void {
+  store(input, count);
+  answer.writeDoubleLE(storedBytes);
+  fs.writeSync(leader, answer);
+}
+
+const followers = followerPorts.map((port) => {
+  const callback = (count: number): boolean => {
+    if (input.readDoubleLE(count - answer.length) < storedBytes) return true;
+    for (const client of waiting) fs.writeSync(client, OK);
+    waiting = [];
+    if (groupBytes > 0) setImmediate(replicate);
+    return true;
+  };
+  const onread = { buffer: input, callback };
+  return net.connect({ host: HOST, port: Number(port), noDelay: true, onread });
+});
+
+function replicate(): void {
+  if (waiting.length > 0 || groupBytes === 0) return;
+  for (const follower of followers) fs.writeSync(descriptorOf(follower), group, 0, groupBytes);
+  store(group, groupBytes);
+  [waiting, collected, groupBytes] = [collected, [], 0];
+}
+
+function lead(count: number, client: number): void {
+  if (groupBytes === 0) setImmediate(replicate);
+  groupBytes += input.copy(group, groupBytes, 0, count);
+  collected.push(client);
+}
+
+const server = net.createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
+  read(socket, followers.length > 0 ? lead : follow);
+});
+server.listen(0, HOST, () => {
+  process.stdout.write(`${(server.address() as AddressInfo).port}\n`);
+});

@@ -1,0 +1,34 @@
+/**
+ * A program that wakes up as often as an idle node with the default time-outs, and does nothing
+ * else: a tick of Raft every 50 ms, its heartbeat every 100 ms, and that of the session every
+ * 200 ms. Each heartbeat is one byte, and is answered.
+ *
+ * Arguments as for floorNode.ts. It prints its own port.
+ */
+import net from 'node:net';
+import type { AddressInfo } from 'node:net';
+import process from 'node:process';
+
+const HOST = '127.0.0.1';
+const TICK_MS = 50;
+const [BEAT, ANSWER] = [Buffer.from('?'), Buffer.from('!')];
+
+const peers: net.Socket[] = [];
+
+function meet(socket: net.Socket): void {
+  peers.push(socket);
+  socket.on('error', () => undefined);
+  socket.on('data', (bytes: Buffer) => bytes.includes(BEAT) && socket.write(ANSWER));
+}
+
+for (const port of process.argv.slice(3)) meet(net.connect(Number(port), HOST).setNoDelay(true));
+const ticksPerBeat = peers.length > 0 ? 2 : 4;
+let ticks = 0;
+setInterval(() => {
+  ticks += 1;
+  if (ticks % ticksPerBeat === 0) for (const peer of peers) peer.write(BEAT);
+}, TICK_MS);
+
+const server = net.createServer({ noDelay: true }, meet).listen(0, HOST, () => {
+  process.stdout.write(`${(server.address() as AddressInfo).port}\n`);
+});

@@ -1,0 +1,87 @@
+/** The clients of streamNode.ts: they only put records into batches, or take them out. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import net from 'node:net';
+import { crc32c } from '@node-rs/crc32';
+import { PIPELINE_WINDOW_MAX } from '../../protocol/producerPipeline.ts';
+import { BATCH_BYTES, WARM_UP_MS } from '../peers/batches.ts';
+import { openSocket } from '../socketLoad.ts';
+import type { Sample } from '../types.ts';
+
+const VALUES_BYTES = 8 * 1024 * 1024;
+const FETCH_BYTES = 2 * 1024 * 1024;
+const READ_BYTES = 256 * 1024;
+/** What a record takes in a batch beside its value. */
+const OVERHEAD_BYTES = 10;
+const COUNT_BYTES = 8;
+
+/** The rate of a count that something else raises, after a warm-up. */
+async function rateOf(count: () => number, seconds: number): Promise<Sample> {
+  await new Promise((resolve) => setTimeout(resolve, WARM_UP_MS));
+  const [before, startMs] = [count(), performance.now()];
+  await new Promise((resolve) => setTimeout(resolve, 1000 * seconds));
+  return { rate: (1000 * (count() - before)) / (performance.now() - startMs) };
+}
+
+/** Copies each value and its time into a batch, with as many batches in flight as Walrus has. */
+export async function produce(
+  address: string,
+  recordBytes: number,
+  seconds: number,
+): Promise<Sample> {
+  const socket = await openSocket(address);
+  socket.write('w');
+  await once(socket, 'data');
+  const values = new Uint8Array(randomBytes(VALUES_BYTES + recordBytes));
+  const batches = Array.from({ length: PIPELINE_WINDOW_MAX }, () => Buffer.alloc(BATCH_BYTES));
+  const storedBytes = recordBytes + OVERHEAD_BYTES;
+  let [sent, acknowledged, from] = [0, 0, 0];
+  const send = (): void => {
+    for (; sent - acknowledged < batches.length; sent += 1) {
+      const batch = batches[sent % batches.length] ?? Buffer.alloc(0);
+      for (let at = 0; at + storedBytes <= BATCH_BYTES; at += storedBytes) {
+        batch[at] = Date.now();
+        batch.set(values.subarray(from, from + recordBytes), at + OVERHEAD_BYTES);
+        from = (from + recordBytes) % VALUES_BYTES;
+      }
+      crc32c(batch);
+      socket.write(batch);
+    }
+  };
+  socket.on('data', (counts: Buffer) => {
+    acknowledged = Math.floor(counts.readDoubleLE(counts.length - COUNT_BYTES) / BATCH_BYTES);
+    send();
+  });
+  send();
+  const sample = await rateOf(() => acknowledged * Math.floor(BATCH_BYTES / storedBytes), seconds);
+  socket.destroy();
+  return sample;
+}
+
+/** Checks the sum of each fetch, which a program may keep, and makes a view of each value. */
+export async function consume(
+  address: string,
+  recordBytes: number,
+  seconds: number,
+): Promise<Sample> {
+  const storedBytes = recordBytes + OVERHEAD_BYTES;
+  let fetch = Buffer.allocUnsafeSlow(FETCH_BYTES + READ_BYTES);
+  let [length, valueBytes] = [0, 0];
+  const callback = (count: number): boolean => {
+    length += count;
+    if (length < FETCH_BYTES) return true;
+    crc32c(fetch.subarray(0, length));
+    for (let at = 0; at + storedBytes <= length; at += storedBytes) {
+      valueBytes += fetch.subarray(at + OVERHEAD_BYTES, at + storedBytes).length;
+    }
+    [fetch, length] = [Buffer.allocUnsafeSlow(FETCH_BYTES + READ_BYTES), 0];
+    return true;
+  };
+  const onread = { buffer: () => fetch.subarray(length, length + READ_BYTES), callback };
+  const [host = '', port = ''] = address.split(':');
+  const socket = net.connect({ host, port: Number(port), onread });
+  socket.write('r');
+  const sample = await rateOf(() => valueBytes / recordBytes, seconds);
+  socket.destroy();
+  return sample;
+}
