@@ -13,6 +13,14 @@ const REMEMBERED_MAX = 1000;
 type Texts = Readonly<Record<string, string>>;
 type Validity = Pick<CertificateView, 'fromMs' | 'untilMs'>;
 
+interface Found extends CertificateView {
+  /** Its extended key usage does not allow a client to show it. */
+  readonly isForServersOnly: boolean;
+}
+
+const CLIENT_PURPOSE = '1.3.6.1.5.5.7.3.2';
+const FOR_SERVERS_ONLY =
+  'it is for servers only, and nodes are also clients of each other. Add the usage client auth';
 const UNKNOWN = { fromMs: 0, untilMs: 0, names: [], isOfAuthority: false, trustsAuthority: false };
 
 /** By a digest of the texts, so that no key stays in memory. */
@@ -36,8 +44,19 @@ function remembered<T>(find: (name: string, texts: Texts, authority: string) => 
 /**
  * @param name - Of the Secret, for messages.
  * @param authority - The operator's own certificate authority in PEM; '' if there is none.
+ * @param isForPeers - Nodes show it to each other.
  */
-export const certificateView = remembered<CertificateView>((name, texts, authority) => {
+export function certificateView(
+  name: string,
+  texts: Texts,
+  { authority, isForPeers }: { readonly authority: string; readonly isForPeers: boolean },
+): CertificateView {
+  const { isForServersOnly, ...view } = foundIn(name, texts, authority);
+  const isRefused = view.problem === null && isForPeers && isForServersOnly;
+  return isRefused ? { ...view, problem: FOR_SERVERS_ONLY } : view;
+}
+
+const foundIn = remembered<Found>((name, texts, authority) => {
   const signer = parsed(authority);
   try {
     const files = { certFile: 'tls.crt', keyFile: 'tls.key', caFile: 'ca.crt' };
@@ -48,15 +67,17 @@ export const certificateView = remembered<CertificateView>((name, texts, authori
     });
     const [own] = chain;
     if (own === undefined) throw new Error(`the Secret ${name} has no certificate`);
+    const purposes = own.keyUsage as readonly string[] | undefined; // undefined: all
     return {
       ...validityOf(own),
+      isForServersOnly: purposes?.includes(CLIENT_PURPOSE) === false,
       names: (own.subjectAltName ?? '').split(', ').flatMap((each) => each.split('DNS:')[1] ?? []),
       problem: isSigned(chain, authorities) ? null : 'no authority in its ca.crt has signed it',
       isOfAuthority: signer !== null && isIssuer(signer, own),
       trustsAuthority: authorities.some(({ raw }) => signer?.raw.equals(raw) === true),
     };
   } catch (error) {
-    return { ...UNKNOWN, problem: messageOf(error) };
+    return { ...UNKNOWN, isForServersOnly: false, problem: messageOf(error) };
   }
 });
 

@@ -108,9 +108,9 @@ export async function readSecrets(
   };
   const signer = own.includes(authority) ? textOf(authority, 'tls.crt') : '';
   const certificate = found.get(wanted);
+  const use = { authority: signer, isForPeers: wantedTls(cluster).nodes !== 'Disabled' };
   const security = {
-    certificate:
-      certificate === undefined ? null : certificateView(wanted, certificate.texts, signer),
+    certificate: certificate === undefined ? null : certificateView(wanted, certificate.texts, use),
     authority: authorityView(signer),
     hasAccess: keys.token !== '' && keys.password !== '',
     foreign: own.filter((name) => found.get(name)?.isOwn === false),

@@ -32,7 +32,7 @@ interface InPlay {
 /**
  * What new pods get now.
  * @param isUsable - Whether the certificate that the spec names can be used. Otherwise, no port
- *   gets more TLS than it has.
+ *   gets more TLS than it has, and none gets less unless the spec asks for less.
  */
 export function tlsStage(seen: Seen, isUsable: boolean): TlsStage {
   const { cluster, statefulSet, pods } = seen;
@@ -72,10 +72,11 @@ interface Change {
 }
 
 function nextTls(change: Change): PodTls {
-  const { wanted, present, inPlay } = change;
+  const { wanted, present, inPlay, isUsable } = change;
   const secretName = nextSecret(change);
   const isShared = inPlay.tls.every((each) => !hasTls(each) || each.secretName === secretName);
-  const isExchanged = secretName !== wanted.secretName || !isShared;
+  // An exchange opens ports, so it does not begin before there is a certificate to end it with.
+  const isExchanged = (isUsable && secretName !== wanted.secretName) || !isShared;
   const modes = Object.fromEntries(
     TLS_PORTS.map((port) => {
       // Clients bring their own authorities.

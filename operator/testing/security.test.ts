@@ -1,6 +1,7 @@
 /** Whole operators that turn TLS and access control on and off in clusters that run. */
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
+import { makeCertificate } from '../../base/testing/certificates.ts';
 import { TLS_PORTS, wantedTls } from '../api/security.ts';
 import type { PodTls, TlsMode } from '../api/security.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
@@ -20,6 +21,13 @@ function allPorts(mode: TlsMode, more: Partial<Tls> = {}): Pick<WalrusClusterSpe
   const modes = { clients: mode, nodes: mode, http: mode };
   const tls = { ...modes, certificateLifetime: '90d', ...more };
   return { security: { tls, accessControl: 'Disabled' } };
+}
+
+function forServersOnly(): Readonly<Record<string, string>> {
+  const issuer = makeCertificate({ name: 'authority' });
+  const hosts = [`${NAME}.${NAMESPACE}.svc`, `*.${NAME}-nodes.${NAMESPACE}.svc`];
+  const own = makeCertificate({ name: NAME, issuer, hosts, purposes: ['server'], validDays: 3650 });
+  return { 'tls.crt': own.certificate, 'tls.key': own.key, 'ca.crt': issuer.certificate };
 }
 
 class SecureWorld extends World {
@@ -50,6 +58,11 @@ class SecureWorld extends World {
 
   get tlsOfPods(): readonly PodTls[] {
     return this.server.all('Pod').map((pod) => tlsOfPod(pod['spec'] as object));
+  }
+
+  putSecret(name: string, texts: Readonly<Record<string, string>>): void {
+    const data = Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, btoa(text)]));
+    this.server.put({ kind: 'Secret', metadata: { namespace: NAMESPACE, name }, data });
   }
 
   textOf(secret: string, key: string): string {
@@ -118,6 +131,39 @@ describe('TLS', () => {
     STORY_MS_MAX,
   );
 
+  test.each<[string, Partial<Tls>]>([
+    [
+      'an issuer that has not issued',
+      { issuerRef: { name: 'typo', kind: 'Issuer', group: 'cert-manager.io' } },
+    ],
+    ['a Secret that is missing', { secretName: 'missing' }],
+    ['a Secret without a certificate', { secretName: 'empty' }],
+    ['a certificate that nodes cannot show each other', { secretName: 'servers' }],
+  ])(
+    'is not lowered for %s',
+    async (_, source) => {
+      const world = await SecureWorld.with(allPorts('Required'));
+      world.putSecret('empty', {});
+      world.putSecret('servers', forServersOnly());
+      const state = (): unknown => [
+        world.tlsOfPods,
+        world.server.all('Pod').map(({ metadata }) => metadata.uid),
+      ];
+      const before = state();
+      world.apply(NAME, allPorts('Required', source));
+      await world.run(120_000);
+      expect(state()).toEqual(before);
+      const { conditions = [] } = world.clusterOf(NAME).status ?? {};
+      expect(conditions.find(({ type }) => type === 'Ready')).toMatchObject({
+        status: 'False',
+        message: expect.stringContaining('CertificateUnusable'),
+      });
+      await world.change(allPorts('Required'));
+      expect(state()).toEqual(before);
+    },
+    STORY_MS_MAX,
+  );
+
   test(
     'certificates are renewed in time, and a new authority is trusted before it signs',
     async () => {
@@ -125,6 +171,7 @@ describe('TLS', () => {
       const shown = (): X509Certificate =>
         new X509Certificate(world.textOf(`${NAME}-tls`, 'tls.crt'));
       const first = shown();
+      expect(first.ca).toBe(false); // the key of a node makes no identities
       expect(first.checkHost(`${NAME}-7.${NAME}-nodes.${NAMESPACE}.svc`)).toBeDefined();
       const pods = world.server.all('Pod').map(({ metadata }) => metadata.uid);
       await world.run(400_000);
