@@ -16,10 +16,15 @@ import type { TlsFiles, TlsMaterial } from '../../../client/io/tlsFiles.ts';
 /** How soon a change of the files is noticed. */
 export const FILE_CHECK_MS = 5_000;
 /**
- * The ciphers of Node, the fastest first: servers choose, and AES with 128 bits takes a quarter
- * less processor time than with 256.
+ * Only AEAD ciphers with forward secrecy, the fastest first: servers choose, and AES with 128 bits
+ * takes a quarter less processor time than with 256.
  */
-const CIPHERS = `TLS_AES_128_GCM_SHA256:${tls.DEFAULT_CIPHERS}`;
+const CIPHERS = [
+  ...['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'],
+  ...['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-RSA-AES128-GCM-SHA256'],
+  ...['ECDHE-ECDSA-AES256-GCM-SHA384', 'ECDHE-RSA-AES256-GCM-SHA384'],
+  ...['ECDHE-ECDSA-CHACHA20-POLY1305', 'ECDHE-RSA-CHACHA20-POLY1305'],
+].join(':');
 
 const DAY_MS = 86_400_000;
 /** Whoever renews certificates in time does so before this part of their life is left. */

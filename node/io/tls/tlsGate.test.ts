@@ -7,6 +7,7 @@ import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import tls from 'node:tls';
 import { SILENT } from '../../../base/log.ts';
+import type { Logger } from '../../../base/log.ts';
 import type { ByteStream, StreamHandlers } from '../../../base/network.ts';
 import { makeCertificate, writeCertificate } from '../../../base/testing/certificates.ts';
 import type { TestCertificate } from '../../../base/testing/certificates.ts';
@@ -131,10 +132,11 @@ describe('TlsGate', () => {
   });
 
   test('lets the owner tell a plain client why it is refused', async () => {
-    const { port } = await serve({ plainRefusal: 'TLS only' });
+    const { port, gate } = await serve({ plainRefusal: 'TLS only' });
     const socket = connectPlain(port);
     socket.write(HELLO);
     expect((await read(socket, 100)).toString()).toBe('TLS only');
+    expect([gate.plainCount, gate.plainTotal]).toEqual([0, 0]);
     expect(await ask(connectTls(port))).toBe(HELLO);
   });
 
@@ -154,11 +156,32 @@ describe('TlsGate', () => {
   ];
   test.each(cases)('takes or refuses certificates of $of', async (each) => {
     const { rule, shown, name = null, refusal } = each;
-    const { port, streams } = await serve({ rule });
+    const reasons: unknown[] = [];
+    const logger: Logger = {
+      log: (_level, _text, fields) => void reasons.push(fields?.['reason']),
+    };
+    const { port, gate, streams } = await serve({ rule, logger });
     const answer = await ask(connectTls(port, shown));
     if (refusal === undefined) expect(answer).toBe(HELLO);
     else expect(streams[0]?.refusal?.message).toMatch(refusal);
     expect(streams[0]?.security).toEqual({ certificateName: name });
+    expect(gate.failureCount).toBe(refusal === undefined ? 0 : 1);
+    expect(reasons).toEqual(refusal === undefined ? [] : [expect.stringMatching(refusal)]);
+  });
+
+  test('offers only AEAD ciphers with TLS 1.2', async () => {
+    const { port } = await serve();
+    const offering = (ciphers: string): tls.TLSSocket => {
+      const to = { port, host: '127.0.0.1', ca: authority.certificate };
+      const socket = tls.connect({ ...to, maxVersion: 'TLSv1.2', ciphers });
+      cleanups.push(() => void socket.destroy());
+      return socket;
+    };
+    const others = offering('ALL:!AESGCM:!CHACHA20');
+    await expect(once(others, 'secureConnect')).rejects.toThrow('handshake failure');
+    for (const cipher of ['AES128-GCM-SHA256', 'AES256-GCM-SHA384', 'CHACHA20-POLY1305']) {
+      expect(await ask(offering(`ECDHE-ECDSA-${cipher}`))).toBe(HELLO);
+    }
   });
 
   test('closes what does not get through in time, and the oldest if there are too many', async () => {

@@ -88,7 +88,7 @@ export class TlsGate {
     return this.#plainTotal;
   }
 
-  /** Handshakes that have failed. */
+  /** Handshakes that have failed, or whose certificate the rule has refused. */
   get failureCount(): number {
     return this.#failureCount;
   }
@@ -145,8 +145,12 @@ export class TlsGate {
     pass(socket, { security: null, refusal, first });
   }
 
-  /** An open connection without TLS is counted until the returned function is called. */
+  /**
+   * An open connection without TLS is counted until the returned function is called. One that is
+   * open only to be told of its refusal is not.
+   */
   countPlain(): () => void {
+    if (this.#options.plainRefusal !== null) return () => undefined;
     this.#plainCount += 1;
     this.#plainTotal += 1;
     return () => {
@@ -164,23 +168,28 @@ export class TlsGate {
     const { rule } = this.#options;
     const shown = rule === null ? null : certificateOf(socket);
     const refusal = rule?.(shown) ?? null;
+    if (refusal !== null) this.#noteFailure(socket, refusal.message);
     const certificateName = shown?.problem === null ? shown.name : null;
     waiting.pass(socket, { security: { certificateName }, refusal, first: null });
   }
 
   #onFailure(error: NodeJS.ErrnoException, socket: tls.TLSSocket): void {
+    this.#noteFailure(socket, tlsProblem(error) ?? error.message.trim());
+    socket.destroy();
+  }
+
+  #noteFailure(socket: tls.TLSSocket, reason: string): void {
     this.#failureCount += 1;
     const nowMs = performance.now();
     if (nowMs - this.#loggedAtMs >= LOG_EVERY_MS) {
       this.#loggedAtMs = nowMs;
       this.#options.logger.log('info', 'The TLS handshake of a connection failed', {
         peer: socket.remoteAddress ?? this.#closedAddress,
-        reason: tlsProblem(error) ?? error.message.trim(),
+        reason,
         failures: this.#failureCount - this.#loggedCount,
       });
       this.#loggedCount = this.#failureCount;
     }
-    socket.destroy();
   }
 }
 
