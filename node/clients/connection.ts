@@ -77,7 +77,9 @@ export class Connection implements StreamHandlers {
     this.#guard = new Guard(services.context, caller, pace);
     this.#options = options;
     const hasName = typeof stream.security?.certificateName === 'string';
-    if (hasName && options.refusal === null) this.#guard.signIn.byCertificate();
+    // A port refuses an encrypted connection only for its certificate.
+    if (caller.isEncrypted && stream.refusal) this.#guard.signIn.certificateRefused(stream.refusal);
+    else if (hasName && options.refusal === null) this.#guard.signIn.byCertificate();
     const withinMs = options.refusal === null ? FIRST_BYTES_MS : REFUSED_FIRST_BYTES_MS;
     this.#firstBytesTimer = services.context.clock.setTimer(withinMs, () => stream.destroy());
   }

@@ -14,7 +14,8 @@ const TEXT_LENGTH_MAX = 2000;
 
 export interface AuditEvent {
   readonly event: 'sign-in' | 'refusal' | 'change';
-  readonly user: string;
+  /** Absent in a failed sign-in that names no user of the cluster. */
+  readonly user?: string;
   /** Of the client: `host:port`. */
   readonly address: string;
   /** 'done', or why not. */
@@ -23,6 +24,8 @@ export interface AuditEvent {
   readonly what: string;
   /** What the request is about: `topic orders`. */
   readonly on?: string;
+  /** Why a certificate is refused. */
+  readonly reason?: string;
 }
 
 export class AuditLog {

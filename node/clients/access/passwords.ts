@@ -33,6 +33,11 @@ export class Passwords {
     this.#metadata = options.metadata;
   }
 
+  /** Whether there is such a user. No client may learn the answer. */
+  hasUser(userName: string): boolean {
+    return userOf(this.#metadata.metadata, userName) !== undefined;
+  }
+
   /** What checks the password of a user. No password fits that of a name that nobody has. */
   verifierOf(userName: string, mechanism: ScramMechanism): ScramVerifier {
     const user = userOf(this.#metadata.metadata, userName);

@@ -19,7 +19,7 @@ import {
 } from '../../../protocol/scram.ts';
 import type { ScramChallenge, ScramMechanism } from '../../../protocol/scram.ts';
 import type { Caller } from './accessControl.ts';
-import type { AuditLog } from './auditLog.ts';
+import type { AuditEvent, AuditLog } from './auditLog.ts';
 import type { Passwords } from './passwords.ts';
 
 const NONCE_BYTES = 18;
@@ -43,7 +43,12 @@ export class SignIn {
 
   /** The connection came with a certificate that names its user. */
   byCertificate(): void {
-    this.#record(this.#caller.user, 'done', 'certificate');
+    this.#record({ user: this.#caller.user, outcome: 'done', what: 'certificate' });
+  }
+
+  /** The port does not take the certificate, or misses one. Anybody may have chosen its name. */
+  certificateRefused({ message }: WalrusError): void {
+    this.#record({ outcome: 'failed', what: 'certificate', reason: message });
   }
 
   /**
@@ -103,19 +108,21 @@ export class SignIn {
   #signedIn(user: string, what: string): void {
     this.#caller.user = user;
     this.#caller.hasPassword = true;
-    this.#record(user, 'done', what);
+    this.#record({ user, outcome: 'done', what });
   }
 
-  #record(user: string, outcome: 'done' | 'failed', what: string): void {
-    const { address } = this.#caller;
-    this.#audit.record({ event: 'sign-in', user, address, outcome, what });
+  #record(attempt: Omit<AuditEvent, 'event' | 'address'>): void {
+    this.#audit.record({ event: 'sign-in', ...attempt, address: this.#caller.address });
   }
 
   async #failed(passwords: Passwords, user: string, what: string): Promise<WalrusError> {
-    this.#record(user, 'failed', what);
+    // The pause begins first, so that its end does not tell whether a line was written.
+    const pause = new Promise<void>((end) => passwords.clock.setTimer(FAILURE_PAUSE_MS, end));
+    // A name that nobody has may be a password in the wrong place.
+    this.#record({ ...(passwords.hasUser(user) ? { user } : {}), outcome: 'failed', what });
     this.#failureCount += 1;
     this.#isBusy = true;
-    await new Promise<void>((resolve) => passwords.clock.setTimer(FAILURE_PAUSE_MS, resolve));
+    await pause;
     this.#isBusy = false;
     return refused('the user name and the password do not belong together');
   }
