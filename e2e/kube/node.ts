@@ -88,6 +88,14 @@ export async function tagImage(
   await ctr(spec, node, ['images', 'tag', '--force', name, other]);
 }
 
+/** Of the manifest of an image that was imported, like `sha256:0a...`. */
+export async function imageDigest(spec: ClusterSpec, node: string, name: string): Promise<string> {
+  const listed = await ctr(spec, node, ['images', 'list', `name==${name}`]);
+  const digest = /sha256:[0-9a-f]{64}/.exec(listed)?.[0];
+  if (digest === undefined) throw new Error(`${node} has no image ${name}`);
+  return digest;
+}
+
 /** Kills what runs in a pod's containers, not in its sandbox. */
 export async function killContainers(
   spec: ClusterSpec,
