@@ -180,6 +180,15 @@ describe('several addresses', () => {
     await cluster.until(client.admin.listTopics(), 9000);
   });
 
+  test('neither does a connection that hangs behind the only address', async () => {
+    const cluster = new FakeCluster(1);
+    const client = cluster.client({ requestTimeoutMs: 10_000 });
+    await cluster.until(client.admin.listTopics());
+    const answers = ['Silence' as const];
+    cluster.onRequest = () => answers.shift();
+    await cluster.until(client.admin.listTopics(), 9000);
+  });
+
   test('a node that comes back is used again', async () => {
     const cluster = new FakeCluster(1);
     const client = cluster.client();

@@ -212,11 +212,14 @@ export class ConnectionPool {
   /**
    * If there are other nodes, one that hangs does not get all of the time, but half of what is
    * left. For requests that every node answers at once, it gets only a short time.
+   * A single address may be that of a Service, where a new connection leads to another node. So
+   * requests that change nothing are tried again there, too.
    */
   #attemptMs({ apiKey }: AnyApi, deadlineMs: number): number {
     const leftMs = Math.max(1, deadlineMs - this.#world.clock.monotonicMs());
-    if (this.#nodes.size === 1 || leftMs <= SHORT_ATTEMPT_MS) return leftMs;
-    if (apiKey === APIS.Metadata.apiKey) return SHORT_ATTEMPT_MS;
+    const isAlone = this.#nodes.size === 1;
+    if ((isAlone && !READS.has(apiKey)) || leftMs <= SHORT_ATTEMPT_MS) return leftMs;
+    if (!isAlone && apiKey === APIS.Metadata.apiKey) return SHORT_ATTEMPT_MS;
     return Math.max(SHORT_ATTEMPT_MS, leftMs / 2);
   }
 
