@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { MIB } from '../../base/units.ts';
 import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import { CopyRate } from './copyRate.ts';
@@ -24,16 +25,16 @@ test('CopyRate lets bytes pass at its rate, after a short burst, and saves up no
 test('CopyRate leaves a busy disk to clients that write', async () => {
   const scheduler = new Scheduler();
   const clock = new SimClock(scheduler, new SimProcess(), { offsetMs: 0 });
-  const rate = new CopyRate(clock, 1e6);
+  const rate = new CopyRate(clock, 10 * MIB);
   const restsMs: number[] = [];
   const rest = async (tookMs: number, areClientsWriting: boolean): Promise<void> => {
     const startMs = clock.monotonicMs();
-    await rate.copied({ bytes: 50_000, tookMs, areClientsWriting });
+    await rate.copied({ bytes: MIB / 2, tookMs, areClientsWriting });
     restsMs.push(clock.monotonicMs() - startMs);
   };
   void rest(25, false)
-    .then(() => rest(2, true))
-    .then(() => rest(12, true))
+    .then(() => rest(1, true))
+    .then(() => rest(4, true))
     .then(() => rest(500, true));
   await scheduler.run(2000, () => false);
   expect(restsMs).toEqual([0, 0, 300, 500]);

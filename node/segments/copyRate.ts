@@ -4,13 +4,14 @@
  * While clients write, a busy disk also gets a rest after each piece, so that they notice little.
  */
 import type { Clock } from '../../base/clock.ts';
+import { MIB } from '../../base/units.ts';
 
 /** How much of the limit is saved up while nothing moves. */
 const BURST_MS = 100;
-/** A piece of 1 MiB is on a disk with room to spare within this time. */
-const CALM_MS = 2;
+/** How long a disk with room to spare takes for each MiB of a piece. */
+const CALM_MS_PER_MIB = 2;
 /** How many times as long as a piece took beyond that, the disk is left to clients. */
-const RESTS = 30;
+const RESTS = 100;
 /** Even so, copies get this part of the limit, or a node could never leave. */
 const RATE_PART_MIN = 0.1;
 
@@ -37,7 +38,8 @@ export class CopyRate {
     const nowMs = this.#clock.monotonicMs();
     const sinceMs = Math.max(this.#paidMs, nowMs - BURST_MS);
     const costMs = (bytes / this.#bytesPerSecond) * 1000;
-    const lateMs = areClientsWriting ? Math.max(0, tookMs - CALM_MS) : 0;
+    const calmMs = (CALM_MS_PER_MIB * bytes) / MIB;
+    const lateMs = areClientsWriting ? Math.max(0, tookMs - calmMs) : 0;
     const restMs = Math.min(RESTS * lateMs, costMs / RATE_PART_MIN);
     this.#paidMs = sinceMs + costMs;
     const waitMs = Math.max(this.#paidMs - nowMs, restMs);
