@@ -27,7 +27,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves records beyond the end of a sealed segment',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 60,
-    knownSeed: 14,
+    knownSeed: 1,
     changes: [
       {
         file: HOST,
@@ -44,7 +44,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 20,
-    knownSeed: 4,
+    knownSeed: 5,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -75,7 +75,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'unfitLeader',
     foundBy: ['SharedCursor'],
     seeds: 80,
-    knownSeed: 7,
+    knownSeed: 20,
     changes: [
       {
         file: RECOVERY,
@@ -91,7 +91,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 51,
+    knownSeed: 22,
     changes: [
       {
         file: CURSORS,
@@ -219,7 +219,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a late commit of positions overwrites a newer one',
     foundBy: ['GroupPositions'],
     seeds: 60,
-    knownSeed: 30,
+    knownSeed: 3,
     changes: [
       {
         file: 'client/groupPositions.ts',

@@ -45,7 +45,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a record is committed with W - 1 durable copies',
     foundBy: LOSS,
     seeds: 100,
-    knownSeed: 4,
+    knownSeed: 5,
     changes: [
       {
         file: LEADER,
@@ -62,7 +62,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: "a member's answer acknowledges everything that was sent to it",
     foundBy: LOSS,
     seeds: 130,
-    knownSeed: 3,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/replication/follower.ts',
@@ -80,7 +80,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a leader still acknowledges after its session has expired',
     foundBy: ['LeaseHeld'],
     seeds: 40,
-    knownSeed: 10,
+    knownSeed: 8,
     changes: [WITHOUT_LEASE],
   },
   {
@@ -90,7 +90,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a restarted node resumes the segments that it led',
     foundBy: LOSS,
     seeds: 20,
-    knownSeed: 2,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/state/queries.ts',
@@ -195,7 +195,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a lease, once granted, never expires',
     foundBy: ['LeaseHeld'],
     seeds: 40,
-    knownSeed: 10,
+    knownSeed: 8,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -231,7 +231,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 5,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/replication/producerStates.ts',
