@@ -5,6 +5,7 @@ import { KAFKA_NAME } from '../kafkaDriver.ts';
 import type { KafkaDriver } from '../kafkaDriver.ts';
 import { parseConsumed, parseProduced } from '../kafkaOutput.ts';
 import type { Produced } from '../kafkaOutput.ts';
+import { warmKafka } from '../peers/kafkaLegs.ts';
 import { processorMs } from '../processes.ts';
 import type { BenchContext, Comparison, Sample } from '../types.ts';
 
@@ -41,6 +42,7 @@ async function alone<Result>(
   work: (side: Side) => Promise<Result>,
 ): Promise<Result> {
   const [brokers, cluster] = [await context.kafka(), await context.cluster()];
+  await warmKafka(context);
   const { driver } = brokers;
   const addresses = peer === 'kafka' ? brokers.addresses : cluster.addresses;
   const settings = peer === 'kafka' ? durability.settings : [];
