@@ -1,22 +1,13 @@
 /** One request again and again on many connections, whatever the protocol is. */
-import { once } from 'node:events';
-import net from 'node:net';
 import { Latencies } from './stats.ts';
 import type { Sample } from './types.ts';
+import type { Wire } from './wire.ts';
 
 /** The part of a leg that is not counted: connections open, code gets compiled. */
 export const WARM_UP_SHARE = 0.2;
 /** How long after the end of a leg its last replies may come. */
 const LAST_REPLY_MS_MAX = 30_000;
 const PACE_EVERY_MS = 1;
-
-/** A connection that is ready for requests. Its replies come in the order of the requests. */
-export interface Wire {
-  readonly socket: net.Socket;
-  readonly request: Uint8Array;
-  /** @returns how many replies the bytes complete. @throws {Error} when one is wrong. */
-  readonly countReplies: (chunk: Buffer) => number;
-}
 
 export interface SocketLoadOptions {
   readonly connections: number;
@@ -38,15 +29,6 @@ export async function runSocketLoad(
   } finally {
     for (const { socket } of wires) socket.destroy();
   }
-}
-
-/** Connects to `host:port`, without Nagle's delay. */
-export async function openSocket(address: string): Promise<net.Socket> {
-  const at = address.lastIndexOf(':');
-  const socket = net.connect({ host: address.slice(0, at), port: Number(address.slice(at + 1)) });
-  socket.setNoDelay(true);
-  await once(socket, 'connect');
-  return socket;
 }
 
 class SocketLoad {

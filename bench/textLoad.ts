@@ -2,8 +2,10 @@
 import { FrameDecoder } from '../protocol/frame.ts';
 import { encodeTextCommand, parseTextReply } from '../protocol/text.ts';
 import type { TextReply } from '../protocol/text.ts';
-import { openSocket, runSocketLoad } from './socketLoad.ts';
-import type { SocketLoadOptions, Wire } from './socketLoad.ts';
+import { runSocketLoad } from './socketLoad.ts';
+import { openSocket } from './wire.ts';
+import type { SocketLoadOptions } from './socketLoad.ts';
+import type { Wire } from './wire.ts';
 import type { Sample } from './types.ts';
 
 const REPLY_BYTES_MAX = 64 * 1024;

@@ -5,7 +5,7 @@ import net from 'node:net';
 import { crc32c } from '@node-rs/crc32';
 import { PIPELINE_WINDOW_MAX } from '../../protocol/producerPipeline.ts';
 import { BATCH_BYTES, WARM_UP_MS } from '../peers/batches.ts';
-import { openSocket } from '../socketLoad.ts';
+import { openSocket } from '../wire.ts';
 import type { Sample } from '../types.ts';
 
 const VALUES_BYTES = 8 * 1024 * 1024;

@@ -4,8 +4,8 @@
  */
 import { on } from 'node:events';
 import type net from 'node:net';
-import { openSocket } from '../socketLoad.ts';
-import type { Wire } from '../socketLoad.ts';
+import { openSocket } from '../wire.ts';
+import type { Wire } from '../wire.ts';
 
 const END = '\r\n';
 const CONNECT = `CONNECT {"verbose":false,"pedantic":false}${END}`;

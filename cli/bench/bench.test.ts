@@ -84,7 +84,10 @@ test('a given topic gets a warning, and stays', async () => {
   await json('topic create orders');
   const { err } = await walrus('bench produce orders --records 50 --warm-up 0');
   expect(err).toContain('writing junk records into orders');
-  expect(await json('bench consume orders --warm-up 20ms')).toMatchObject({ topic: 'orders', records: 50 });
+  expect(await json('bench consume orders --warm-up 20ms')).toMatchObject({
+    topic: 'orders',
+    records: 50,
+  });
   await json('topic delete orders');
   expect((await walrus('bench produce orders')).code).toBe(3);
 });

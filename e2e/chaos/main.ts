@@ -22,7 +22,8 @@ import { releasedCommand } from './upgrade.ts';
 
 const root = path.resolve(import.meta.dirname, '..', '..');
 const walrus = [path.join(root, 'cli', 'walrus.mjs')];
-const present = [...walrus, 'node'];
+/** Under this load, copies move at a tenth of the limit, and a run would mostly wait for them. */
+const present = [...walrus, 'node', '--move-bytes-per-second', '200MiB'];
 /** Whose disk can be filled. */
 const SMALL_DISK_NODE = 2;
 

@@ -11,7 +11,6 @@ import { isWalrusError } from '../../base/errors.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import { BLOCK_SPAN, blockBytes, placeOf } from './geometry.ts';
-import type { LogCursor } from './replicaLog.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
 
 /** Smaller reads are those of readers at the end of a log, whose data was just written. */
@@ -28,7 +27,7 @@ export interface EndedRead {
   readonly nextOffset: number;
   readonly sizeBytes: number;
   /** Behind its last batch. */
-  readonly cursor: LogCursor;
+  readonly cursor: { readonly blockIndex: number; readonly position: number };
 }
 
 /** What is read ahead for the reader that continues at one offset. */

@@ -51,7 +51,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
     what: 'nothing removes the segments without records that changes of leaders leave',
     foundBy: ['Retention'],
     seeds: 30,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/handlers/noteSizes.ts',
