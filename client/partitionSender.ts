@@ -147,7 +147,7 @@ export class PartitionSender {
     metadata.refreshSoon(this.#options.topic, LEADER_CHECK_MS);
     const leader = this.#leader();
     if (leader === undefined || pool.isResting(leader)) return pool.any().address;
-    // A stream may fill a segment each second, and would go through the old leader half of the time.
+    // A stream may fill a segment each second. Half of it would go through the old leader.
     if (this.#underWay.size >= STREAM_BATCH_COUNT_MIN) metadata.follow(this.#options.topic, leader);
     return leader;
   }

@@ -1,9 +1,10 @@
 /**
  * A program that does only what batches cannot do without, as floorNode.ts does for single records.
  *
- * A connection begins with one byte. After `w`, it brings batches: the node checks their sum, passes
- * them to its followers, writes and syncs them, and answers with the number of bytes that it and a
- * follower have synced. After `r`, the node sends its file again and again, and checks its sum, too.
+ * A connection begins with one byte. After `w`, it brings batches: the node checks their sum,
+ * passes them to its followers, writes and syncs them, and answers with the number of bytes that it
+ * and a follower have synced. After `r`, the node sends its file again and again, and checks its
+ * sum, too.
  *
  * Arguments: a file, and for the leader the ports of the followers. It prints its own port.
  */

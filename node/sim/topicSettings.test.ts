@@ -162,9 +162,10 @@ test('new partitions are written and read by who runs already, in both protocols
 
 test('until every node knows settings they are refused, with what to do', async () => {
   const world = new World();
+  const last = world.cluster.machines[2]!;
+  last.isEarlier = true;
   await world.cluster.startAll();
   expect(world.level).toBe(1);
-  const last = world.cluster.machines[2]!;
   world.cluster.kill(last);
   const { admin } = world.client;
   const settings = { retentionMs: 1000 };

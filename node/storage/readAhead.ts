@@ -1,7 +1,7 @@
 /**
  * Keeps a reader of old data from stalling the node. Reads are blocking calls, which is fastest for
- * what the page cache has. While reads go to the device, each large one is followed by a read of the
- * next blocks in the thread pool, and the next request waits for that instead of for the disk.
+ * what the page cache has. While reads go to the device, each large one is followed by a read of
+ * the next blocks in the thread pool, and the next request waits for that instead of for the disk.
  *
  * This only fills the page cache. What it reads is dropped, and the real read finds any failure.
  */
