@@ -20,7 +20,7 @@ export const CONDITION_REASONS = {
     ConfigurationInvalid:
       'Part of the spec cannot be applied. The message and the condition ConfigurationValid say what and why.',
     NodesUnreachable:
-      'No node answers the operator. Look at the pods, and at the network policies between them and the operator.',
+      'No node answers the operator. The message quotes the cause, such as a certificate. Otherwise look at the pods, and at the network policies between them and the operator.',
     Deleting: 'The WalrusCluster is being deleted.',
   },
   Available: {

@@ -4,6 +4,9 @@
  */
 import http from 'node:http';
 import https from 'node:https';
+import { messageOf } from '../../base/errors.ts';
+import { tlsProblem } from '../../base/tlsProblem.ts';
+import type { TlsError } from '../../base/tlsProblem.ts';
 import type {
   AdminError,
   BootstrapRequest,
@@ -37,8 +40,11 @@ export class AdminRefusal extends Error {
   }
 }
 
+type OnFailure = (refusal: AdminRefusal) => void;
+
 export interface AdminClient {
-  node(host: string): Promise<NodeStatus | null>;
+  /** @param onFailure - Is told why the answer is null. */
+  node(host: string, onFailure?: OnFailure): Promise<NodeStatus | null>;
   cluster(host: string): Promise<ClusterStatus | null>;
   canRestart(host: string, nodeId: number): Promise<Verdict | null>;
   /** As the metadata leader has it; null also for nodes of release 0.1.0, which do not know it. */
@@ -107,8 +113,8 @@ export class HttpAdminClient implements AdminClient {
     this.#askTimeoutMs = askTimeoutMs;
   }
 
-  async node(host: string): Promise<NodeStatus | null> {
-    return await this.#ask<NodeStatus>(host, 'node');
+  async node(host: string, onFailure?: OnFailure): Promise<NodeStatus | null> {
+    return await this.#ask<NodeStatus>(host, 'node', onFailure);
   }
 
   async cluster(host: string): Promise<ClusterStatus | null> {
@@ -164,17 +170,19 @@ export class HttpAdminClient implements AdminClient {
     return answer as MarkDiskLostResponse;
   }
 
-  async #ask<T>(host: string, path: string): Promise<T | null> {
+  async #ask<T>(host: string, path: string, onFailure?: OnFailure): Promise<T | null> {
     try {
       return (await this.#send(host, { method: 'GET', path })) as T;
     } catch (error) {
-      if (error instanceof AdminRefusal) return null;
-      throw error;
+      if (!(error instanceof AdminRefusal)) throw error;
+      onFailure?.(error);
+      return null;
     }
   }
 
   async #send(host: string, { method, path, body }: AdminRequest): Promise<unknown> {
-    const signal = AbortSignal.timeout(method === 'GET' ? this.#askTimeoutMs : ACT_TIMEOUT_MS);
+    const timeoutMs = method === 'GET' ? this.#askTimeoutMs : ACT_TIMEOUT_MS;
+    const signal = AbortSignal.timeout(timeoutMs);
     try {
       const { tls, token } = this.#accessOf(host);
       const own = token === '' ? this.#headers() : { 'x-walrus-admin-token': token };
@@ -193,10 +201,23 @@ export class HttpAdminClient implements AdminClient {
       throw new AdminRefusal(reason ?? code, message ?? `${host} answers ${status}`);
     } catch (error) {
       if (error instanceof AdminRefusal) throw error;
-      const why = error instanceof Error ? error.message : String(error);
-      throw new AdminRefusal('NoAnswer', `${host} does not answer: ${why}`, error);
+      throw failureOf(host, error, signal.aborted ? timeoutMs : null);
     }
   }
+}
+
+/** @param waitedMs - null unless the time is over. */
+function failureOf(host: string, error: unknown, waitedMs: number | null): AdminRefusal {
+  // While a request waits to be written, OpenSSL's reason is only in the message of an EPROTO.
+  const words = /:SSL routines:[^:]*:([^:]+)/.exec(messageOf(error))?.[1];
+  const code = `ERR_SSL_${words?.toUpperCase().replaceAll(/\W/g, '_')}`;
+  const problem =
+    words === undefined ? tlsProblem(error as TlsError) : (tlsProblem({ code }) ?? words);
+  if (problem !== null) {
+    return new AdminRefusal('TlsFailed', `no secure connection with ${host}: ${problem}`, error);
+  }
+  const why = waitedMs === null ? `: ${messageOf(error)}` : ` within ${waitedMs} ms`;
+  return new AdminRefusal('NoAnswer', `${host} does not answer${why}`, error);
 }
 
 async function exchange(

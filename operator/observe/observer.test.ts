@@ -11,7 +11,7 @@ import type { Desired } from '../desired/types.ts';
 import { KubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import type { Stored } from '../kube/listWatch.ts';
-import { HttpAdminClient } from './adminClient.ts';
+import { AdminRefusal, HttpAdminClient } from './adminClient.ts';
 import { ClusterAccess } from './clusterAccess.ts';
 import type { AdminClient } from './adminClient.ts';
 import { Observer } from './observer.ts';
@@ -54,11 +54,17 @@ class Nodes implements AdminClient {
   readonly scheduler = new Scheduler();
   readonly hung = new Set<string>();
   readonly verdictsOf: number[] = [];
+  readonly failures = new Map<string, AdminRefusal>();
   clusterId = ID;
   atOnce = 0;
   mostAtOnce = 0;
 
-  async node(host: string): Promise<NodeStatus | null> {
+  async node(host: string, onFailure?: (why: AdminRefusal) => void): Promise<NodeStatus | null> {
+    const failure = this.failures.get(host);
+    if (failure !== undefined) {
+      onFailure?.(failure);
+      return null;
+    }
     const nodeId = Number(host.split('.').at(-1));
     const answer = { nodeId, clusterId: this.clusterId, phase: 'Serving' };
     this.atOnce += 1;
@@ -169,6 +175,17 @@ describe('the observer', () => {
     expect(admin.cluster?.leader.nodeId).toBe(1);
   });
 
+  test.each([
+    ['NoAnswer', 'silence', false],
+    ['TlsFailed', 'expired', true],
+  ])('quotes why no node answers: %s', async (reason, quoted, isReached) => {
+    const nodes = new Nodes();
+    nodes.failures.set('10.0.0.1', new AdminRefusal('NoAnswer', 'silence'));
+    nodes.failures.set('10.0.0.2', new AdminRefusal(reason, quoted));
+    const problem = `No node answers the operator on its admin API (${quoted})`;
+    expect((await observe(nodes, pods(2))).admin).toMatchObject({ problem, isReached });
+  });
+
   test('asks only about pods that are outdated whether they can be restarted', async () => {
     const nodes = new Nodes();
     await observe(nodes, [pod(1, 'new'), pod(2, 'old'), pod(3, 'new')]);
@@ -249,6 +266,19 @@ describe('the admin client', () => {
     const port = await listen((_request, response) => void response.write('{'));
     const client = new HttpAdminClient({ port, askTimeoutMs: 50 });
     expect(await client.cluster('127.0.0.1')).toBeNull();
+  });
+
+  test('a failure of TLS is told as one', async () => {
+    const port = await listen(() => undefined);
+    const accessOf = () => ({ tls: { ca: '', serverName: 'sea' }, token: '' });
+    const failures: AdminRefusal[] = [];
+    const client = new HttpAdminClient({ port, accessOf });
+    expect(await client.node('127.0.0.1', (failure) => failures.push(failure))).toBeNull();
+    expect(failures.map(({ reason, message }) => `${reason} ${message}`)).toEqual([
+      expect.stringMatching(
+        /^TlsFailed no secure connection with 127.0.0.1: it does not speak TLS/,
+      ),
+    ]);
   });
 
   test('a refusal to act has its reason', async () => {

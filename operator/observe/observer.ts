@@ -15,7 +15,7 @@ import type { KubeApi } from '../kube/api.ts';
 import type { Stored } from '../kube/listWatch.ts';
 import { kindOf, objectPath } from '../kube/paths.ts';
 import { keyOf } from '../plan/children.ts';
-import type { AdminClient } from './adminClient.ts';
+import type { AdminClient, AdminRefusal } from './adminClient.ts';
 import type { AdminView, LeavingNode, Observed, PodView } from './types.ts';
 import { expandableClasses } from './claimVolume.ts';
 import { hostAddresses } from './hostAddresses.ts';
@@ -178,24 +178,30 @@ export class Observer {
     const cluster = bestOf(
       answers.flatMap((answer) => (isOf(id, answer.cluster) ? answer.cluster : [])),
     );
-    const problem = nodes.length > 0 ? null : 'No node answers the operator on its admin API';
+    const failures = answers.flatMap(({ failure }) => failure ?? []);
     const leader = cluster?.leader.isFresh === true ? cluster.leader.nodeId : null;
     const host = asked.find(({ ordinal }) => ordinal === leader)?.ip ?? null;
     const [canRestart, leaving] = await Promise.all([
       this.#verdicts(host, outdated),
       this.#leaving(host),
     ]);
-    return { nodes: new Map(nodes), cluster, canRestart, leaving, problem };
+    const silence = nodes.length > 0 ? { problem: null } : silenceOf(failures);
+    return { nodes: new Map(nodes), cluster, canRestart, leaving, ...silence };
   }
 
   async #ask({ ordinal, ip }: Asked): Promise<{
     ordinal: number;
     node: NodeStatus | null;
     cluster: ClusterStatus | null;
+    failure: AdminRefusal | null;
   }> {
     const { admin } = this.#options;
-    const [node, cluster] = await Promise.all([admin.node(ip), admin.cluster(ip)]);
-    return { ordinal, node, cluster };
+    const failures: AdminRefusal[] = [];
+    const [node, cluster] = await Promise.all([
+      admin.node(ip, (failure) => failures.push(failure)),
+      admin.cluster(ip),
+    ]);
+    return { ordinal, node, cluster, failure: failures[0] ?? null };
   }
 
   /**
@@ -218,6 +224,15 @@ export class Observer {
     const answer = host === null ? null : await this.#options.admin.nodes(host);
     return leavingOf(answer);
   }
+}
+
+/** Quotes one failure. That of a node that was reached says more than silence. */
+function silenceOf(failures: readonly AdminRefusal[]): Pick<AdminView, 'problem' | 'isReached'> {
+  const reached = failures.find(({ reason }) => reason !== 'NoAnswer');
+  const quoted = reached ?? failures[0];
+  const cause = quoted === undefined ? '' : ` (${quoted.message})`;
+  const problem = `No node answers the operator on its admin API${cause}`;
+  return { problem, isReached: reached !== undefined };
 }
 
 /** In the order of the items. */

@@ -168,6 +168,8 @@ export interface AdminView {
   readonly leaving: ReadonlyMap<number, LeavingNode>;
   /** Why no node could be reached, for people; null if one was. */
   readonly problem: string | null;
+  /** With a problem: the network is not its cause, but TLS or a node's refusal. */
+  readonly isReached?: boolean;
 }
 
 /** What a node that leaves the cluster still has. */

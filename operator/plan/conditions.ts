@@ -17,6 +17,7 @@ export type PlannedCondition = Omit<Condition, 'lastTransitionTime'>;
 const NOT_BEGUN = 'The cluster has not started yet';
 const UNTOLD = 'Nodes answer, but none of them knows the state of the cluster';
 const LOOK_BETWEEN = 'Look at the pods, and at the network policies between them and the operator';
+const LOOK_AT_ACCESS = 'The network works: look at spec.security and the Secrets of the cluster';
 const IN_PROGRESS = {
   Bootstrap: 'Bootstrapping',
   ScaleOut: 'ScalingOut',
@@ -103,10 +104,10 @@ function notServing(situation: Situation, operation: Operation | null): Judgemen
     .filter((place) => !place.isWhole && !hasLeft(place))
     .map(({ ordinal }) => ordinal);
   if (bootstrapDisk === null || missing.length === 0) return null;
-  const { problem } = observed.admin;
+  const { problem, isReached } = observed.admin;
   if (problem !== null) {
-    const why = whyNobodyServes(situation);
-    return ['False', 'NodesUnreachable', `${problem}. ${why ?? LOOK_BETWEEN}`];
+    const why = whyNobodyServes(situation) ?? (isReached === true ? LOOK_AT_ACCESS : LOOK_BETWEEN);
+    return ['False', 'NodesUnreachable', `${problem}. ${why}`];
   }
   const step = whatIsDone(situation, operation, missing);
   if (step !== null) return ['False', 'InProgress', step];
