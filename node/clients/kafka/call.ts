@@ -15,6 +15,7 @@ import type { ProduceService } from '../services/produceService.ts';
 import type { RecordDeletion } from '../services/recordDeletion.ts';
 import type { Router } from '../services/router.ts';
 import type { TopicAdmin } from '../services/topicAdmin.ts';
+import type { Relay } from './relay.ts';
 import type { TopicIds } from './topicIds.ts';
 
 /** A client may have sent the text that a message repeats. */
@@ -42,6 +43,7 @@ export interface KafkaSessionState {
   mechanism: string | null;
   /** The name of the client's library; '' if it has not said. */
   software: string;
+  readonly relay: Relay;
 }
 
 export interface KafkaCall {

@@ -79,7 +79,7 @@ const HANDLERS: { readonly [Name in KafkaApiName]?: Handler<Name> } = {
   OffsetDelete: { versions: [0, 0], serve: offsetDelete },
 };
 
-/** What a library is called decides about InitProducerId. */
+/** What a library is called decides about InitProducerId and Produce. */
 function apiVersions(
   { clientSoftwareName }: RequestOf<typeof KAFKA_APIS.ApiVersions>,
   { session }: KafkaCall,

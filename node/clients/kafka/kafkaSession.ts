@@ -15,6 +15,7 @@ import type { Guard } from '../access/guard.ts';
 import type { ClientStream } from '../clientStream.ts';
 import { ResponseRoom } from '../responseRoom.ts';
 import type { KafkaServices, KafkaSessionState } from './call.ts';
+import { Relay } from './relay.ts';
 import { receive } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
@@ -46,7 +47,7 @@ export class KafkaSession implements StreamHandlers {
   readonly #guard: Guard;
   readonly #decoder: FrameDecoder;
   readonly #room: ResponseRoom;
-  readonly #state: KafkaSessionState = { mechanism: null, software: '' };
+  readonly #state: KafkaSessionState;
   /** In the order of their arrival. Those that are being served come first. */
   readonly #entries: Entry[] = [];
   #servedCount = 0;
@@ -66,7 +67,8 @@ export class KafkaSession implements StreamHandlers {
     this.#services = services;
     this.#stream = stream;
     this.#guard = guard;
-    const { limits, buffers } = services.context;
+    const { limits, buffers, clock } = services.context;
+    this.#state = { mechanism: null, software: '', relay: new Relay(services, clock) };
     const limitBytes = limits.maxConnectionInFlightBytes;
     this.#room = new ResponseRoom({
       limitBytes,

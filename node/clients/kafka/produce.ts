@@ -8,6 +8,7 @@ import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
 import { OVERLOADED_MESSAGE } from '../serverContext.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
+import type { Relay } from './relay.ts';
 
 type Request = RequestOf<typeof api>;
 type Topic = NonNullable<ResponseOf<typeof api>['responses']>[number];
@@ -67,7 +68,7 @@ async function append(
   try {
     const refusal = call.guard.refusal({ name: 'Produce', request }) ?? refusalOf(request, call);
     if (refusal !== null) throw refusal;
-    const stored = await call.services.produce.produce(request);
+    const stored = await appenderOf(call).produce(request);
     const { logStartOffset } = stored;
     return { index, baseOffset: stored.batches[0]?.baseOffset ?? -1, logStartOffset };
   } catch (error) {
@@ -76,6 +77,14 @@ async function append(
     const logStartOffset = known?.logStartOffset ?? -1;
     return { index, baseOffset: -1, logStartOffset, ...failureOf(call, error) };
   }
+}
+
+/**
+ * Libraries that name themselves take a change of the leader well, and the error makes them go to
+ * the new one, which saves a hop. kafkajs does not name itself.
+ */
+function appenderOf({ session, services }: KafkaCall): Pick<Relay, 'produce'> {
+  return session.software === '' ? session.relay : services.produce;
 }
 
 function refusalOf({ topic, batches }: ProduceRequest, call: KafkaCall): WalrusError | null {
