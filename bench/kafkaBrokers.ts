@@ -1,6 +1,7 @@
 /** Brokers of Kafka on free ports, started as by its own scripts. */
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { freePorts } from './cluster.ts';
@@ -35,6 +36,7 @@ const BROKER = [
 
 interface Broker {
   readonly address: string;
+  readonly command: readonly string[];
   readonly logFile: string;
   readonly process: ChildProcess;
 }
@@ -71,6 +73,16 @@ export class KafkaBrokers {
     return this.#brokers.map((broker) => broker.process.pid ?? 0);
   }
 
+  /** Lets a broker hand its partitions over and end, and starts it again. */
+  async restart(index: number): Promise<void> {
+    const broker = this.#brokers[index];
+    if (broker === undefined) throw new Error(`there is no broker ${index + 1}`);
+    broker.process.kill('SIGTERM');
+    await once(broker.process, 'exit');
+    this.#brokers[index] = startBroker(broker);
+    await this.#allServe();
+  }
+
   /** Ends everything and removes the data. */
   async end(): Promise<void> {
     await this.driver.end();
@@ -92,15 +104,24 @@ export class KafkaBrokers {
         file,
       ]);
       const logFile = file.replace('.properties', '.log');
-      const log = fs.openSync(logFile, 'a');
-      const child = startProgram([...java, ...BROKER, 'kafka.Kafka', file], ['ignore', log, log]);
-      fs.closeSync(log);
-      this.#brokers.push({ address: `${HOST}:${port}`, logFile, process: child });
+      const command = [...java, ...BROKER, 'kafka.Kafka', file];
+      this.#brokers.push(startBroker({ address: `${HOST}:${port}`, command, logFile }));
     }
+    await this.#allServe();
+  }
+
+  async #allServe(): Promise<void> {
     await waitFor('the brokers of Kafka serve', READY_MS_MAX, () =>
       Promise.resolve(this.#brokers.every(hasStarted)),
     );
   }
+}
+
+function startBroker(broker: Omit<Broker, 'process'>): Broker {
+  const log = fs.openSync(broker.logFile, 'w');
+  const child = startProgram(broker.command, ['ignore', log, log]);
+  fs.closeSync(log);
+  return { ...broker, process: child };
 }
 
 /** @throws {Error} when the broker has ended. */
