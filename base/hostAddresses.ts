@@ -35,9 +35,12 @@ interface Host {
 export class HostAddresses {
   readonly #ask: AskSystem;
   readonly #clock: Clock;
+  readonly #patienceMs: number;
   readonly #hosts = new Map<string, Host>();
 
-  constructor(ask: AskSystem, clock: Clock) {
+  /** @param patienceMs - How long to wait for an answer while an earlier one is known. */
+  constructor(ask: AskSystem, clock: Clock, patienceMs = PATIENCE_MS) {
+    this.#patienceMs = patienceMs;
     this.#ask = ask;
     this.#clock = clock;
   }
@@ -60,7 +63,7 @@ export class HostAddresses {
     const nowMs = this.#clock.monotonicMs();
     const isAsked = host.askedAtMs !== null;
     host.askedAtMs ??= nowMs;
-    const restMs = Math.max(0, host.askedAtMs + PATIENCE_MS - nowMs);
+    const restMs = Math.max(0, host.askedAtMs + this.#patienceMs - nowMs);
     const giveKnown = (): void => {
       host.waiting.delete(done);
       done(null, host.known ?? []);

@@ -83,6 +83,8 @@ export class MetadataCache {
     const nowMs = this.#world.clock.monotonicMs();
     if (entry !== undefined && nowMs - entry.atMs < olderThanMs) return;
     if (entry !== undefined) entry.atMs = nowMs;
+    // Only for clients that go on: a look-up keeps a short program from ending.
+    this.#pool.lookUpNames();
     // Callers that need the answer ask again after their next failure.
     this.refresh(topic).catch(() => undefined);
   }

@@ -5,6 +5,7 @@ import { APIS } from '../protocol/client/apis.ts';
 import { SLOWED_MS_MAX } from './connection.ts';
 import { FakeCluster } from './testing/fakeCluster.ts';
 import { bytesOf } from './testing/records.ts';
+import type { ClientWorld } from './world.ts';
 
 describe('the failure that is told', () => {
   test('is what a node answered, not that another one is down', async () => {
@@ -187,6 +188,41 @@ describe('several addresses', () => {
     const answers = ['Silence' as const];
     cluster.onRequest = () => answers.shift();
     await cluster.until(client.admin.listTopics(), 9000);
+  });
+
+  test('another node is asked for metadata meanwhile, and first from then on', async () => {
+    const cluster = new FakeCluster(3);
+    const client = cluster.client();
+    await cluster.until(client.admin.listTopics());
+    const hanging = cluster.seen.at(-1)?.node;
+    cluster.onRequest = ({ node }) => (node === hanging ? 'Silence' : undefined);
+    await cluster.until(client.admin.listTopics(), 600);
+    await cluster.until(client.admin.listTopics(), 100);
+  });
+
+  test('a Service that leads to the node that hangs does not count as another node', async () => {
+    const cluster = new FakeCluster(3);
+    cluster.addTopic('t');
+    const leader = cluster.node(0);
+    const { connect } = cluster.world.network;
+    const lookedUp: string[] = [];
+    const world: ClientWorld = {
+      ...cluster.world,
+      lookUp: (address) => void lookedUp.push(address),
+      network: { connect: (to, on) => connect(to === 'sea:9091' ? leader.address : to, on) },
+    };
+    Object.assign(cluster, { world });
+    const client = cluster.client({ addresses: ['sea:9091'] });
+    const producer = await cluster.until(client.producer({ topic: 't' }));
+    await cluster.until(producer.deliver({ value: bytesOf('0') }));
+    expect(lookedUp).toEqual([]);
+    await cluster.run(1000);
+    await cluster.until(producer.deliver({ value: bytesOf('1') }));
+    await cluster.run(10);
+    expect(lookedUp).toEqual(['sea:9091', 'node1:9091', 'node2:9091', 'node3:9091']);
+    cluster.onRequest = ({ node }) => (node === leader ? 'Silence' : undefined);
+    cluster.setLeader('t', 0, 1);
+    await cluster.until(producer.deliver({ value: bytesOf('2') }), 2500);
   });
 
   test('a node that comes back is used again', async () => {

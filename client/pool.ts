@@ -6,6 +6,7 @@
 import { WalrusError, isWalrusError } from '../base/errors.ts';
 import { lastingFailure, leavesDoubt, toldAtEnd } from '../base/lastingFailure.ts';
 import { between } from '../base/random.ts';
+import type { NodeId } from '../base/units.ts';
 import { APIS } from '../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../protocol/client/codec.ts';
 import { Connection } from './connection.ts';
@@ -17,6 +18,8 @@ import { backOffMs, sleep } from './world.ts';
 export const ANSWER_EXTRA_MS = 2000;
 /** The shortest time that a node gets to answer before another one is asked. */
 const SHORT_ATTEMPT_MS = 2000;
+/** When a node has not answered a request for metadata by then, another one is asked as well. */
+const SECOND_NODE_MS = 500;
 /** How long a node that has refused the password is not asked again. */
 const REFUSED_MS = 5000;
 const READ_NAMES = [
@@ -57,10 +60,16 @@ function rankOf({ connection, retryAtMs }: Node): number {
   return connection?.isOpen === true ? -1 : retryAtMs;
 }
 
+function nodeIdOf(node: Node | undefined): NodeId | undefined {
+  return node?.connection?.node?.nodeId;
+}
+
 export class ConnectionPool {
   readonly #world: ClientWorld;
   readonly #options: PoolOptions;
   readonly #nodes = new Map<string, Node>();
+  /** Addresses that `lookUpNames` has not seen yet. */
+  readonly #toLookUp: string[] = [];
   #clusterId: string | null = null;
   #maxBatchBytes = Infinity;
   #preferred: string;
@@ -100,6 +109,14 @@ export class ConnectionPool {
     }
   }
 
+  /**
+   * Has the names of all nodes looked up, once each. When one of them is needed because a host has
+   * died, a name server may have died with it.
+   */
+  lookUpNames(): void {
+    for (const address of this.#toLookUp.splice(0)) this.#world.lookUp?.(address);
+  }
+
   /** Whether the last attempt at an address has just failed. */
   isResting(address: string): boolean {
     const node = this.#nodes.get(address);
@@ -133,15 +150,18 @@ export class ConnectionPool {
 
   /**
    * A connection to a node other than the given one, unless there is just one: an open connection
-   * if possible. null if the others have just failed.
+   * if possible. null if the others have just failed. Two addresses may lead to the same node, if
+   * one is that of a Service.
    */
   besides(address: string): Connection | null {
     const isAlone = this.#nodes.size === 1;
+    const given = nodeIdOf(this.#nodes.get(address));
     let best: string | null = null;
     let bestRank = isAlone ? Infinity : this.#world.clock.monotonicMs();
     for (const [other, node] of this.#nodes) {
       const rank = rankOf(node);
-      if ((isAlone || other !== address) && rank < bestRank) [best, bestRank] = [other, rank];
+      const isSame = other === address || (given !== undefined && nodeIdOf(node) === given);
+      if ((isAlone || !isSame) && rank < bestRank) [best, bestRank] = [other, rank];
     }
     return best === null ? null : this.to(best);
   }
@@ -165,7 +185,7 @@ export class ConnectionPool {
     for (let failures = 1; ; failures += 1) {
       const connection = this.any();
       try {
-        return await connection.request(api, current, this.#attemptMs(api, deadlineMs));
+        return await this.#attempt(connection, api, { request: current, deadlineMs });
       } catch (error) {
         if (!isWalrusError(error) || !error.retriable || this.#isHopeless) throw error;
         const isSilent = isSilence(error, api, connection);
@@ -182,6 +202,33 @@ export class ConnectionPool {
         await sleep(this.#world, waitMs);
       }
     }
+  }
+
+  /**
+   * A host without power closes no connection, and writers wait until the metadata names a new
+   * leader. So the question for it does not wait for one node's time-out: the first answer counts.
+   */
+  #attempt<Request, Response>(
+    connection: Connection,
+    api: Api<Request, Response>,
+    { request, deadlineMs }: { readonly request: Request; readonly deadlineMs: number },
+  ): Promise<Response> {
+    const timeoutMs = this.#attemptMs(api, deadlineMs);
+    const first = connection.request(api, request, timeoutMs);
+    if (api.apiKey !== APIS.Metadata.apiKey || this.#nodes.size === 1) return first;
+    return new Promise((resolve, reject) => {
+      const timer = this.#world.clock.setTimer(SECOND_NODE_MS, () => {
+        const other = this.#isClosed ? null : this.besides(connection.address);
+        other?.request(api, request, timeoutMs).then(
+          (answer) => {
+            this.#preferred = other.address;
+            resolve(answer);
+          },
+          () => undefined, // the outcome is that of the first node
+        );
+      });
+      void first.then(resolve, reject).finally(() => timer.cancel());
+    });
   }
 
   /**
@@ -241,6 +288,7 @@ export class ConnectionPool {
     if (node === undefined) {
       node = { connection: null, failures: 0, retryAtMs: 0, isInsecure: false, refusedUntilMs: 0 };
       this.#nodes.set(address, node);
+      this.#toLookUp.push(address);
     }
     return node;
   }

@@ -12,6 +12,8 @@ export interface ClientWorld {
   readonly clock: Clock;
   readonly random: Random;
   readonly network: Pick<Network, 'connect'>;
+  /** Looks up the name in an address in the background, for a later connection. */
+  readonly lookUp?: (address: string) => void;
   /** Needed by those who sign in with a password or make one. */
   readonly scram?: ScramMath;
 }

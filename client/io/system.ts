@@ -2,6 +2,7 @@
 import * as crypto from 'node:crypto';
 import * as dns from 'node:dns';
 import * as zlib from 'node:zlib';
+import { parseAddress } from '../../base/address.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { installCrc32c } from '../../base/crc32c.ts';
 import { HostAddresses } from '../../base/hostAddresses.ts';
@@ -18,6 +19,9 @@ installZlib(zlib);
 
 /** The longest delay that setTimeout takes; a longer one would fire at once. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
+
+/** A failover may take two new connections in a row, and writers wait for both. */
+const NAME_PATIENCE_MS = 250;
 
 class SystemClock implements Clock {
   monotonicMs(): number {
@@ -55,11 +59,15 @@ class SystemRandom implements Random {
 export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
   const secure = tls === null ? null : new ClientTls(tls);
   const clock = new SystemClock();
-  const { lookup } = new HostAddresses(dns.lookup, clock);
+  const { lookup } = new HostAddresses(dns.lookup, clock, NAME_PATIENCE_MS);
   return {
     clock,
     random: new SystemRandom(),
     scram: scramMathOf(crypto),
+    lookUp: (address) => {
+      const host = parseAddress(address)?.host;
+      if (host !== undefined) lookup(host, {}, () => undefined);
+    },
     network: {
       connect: (address, handlers) => new TcpConnection(address, handlers, { secure, lookup }),
     },
