@@ -219,7 +219,9 @@ export class ModelKubernetes {
     const { namespace, name } = pod.metadata;
     const host = this.#hostOf(namespace, name);
     const isLost = host !== null && this.#server.find('Node', '', host) === null;
-    if (this.hostless.has(name) || isLost) {
+    const isBare =
+      this.#server.find('PersistentVolumeClaim', namespace, `${DATA}-${name}`) === null;
+    if (this.hostless.has(name) || isLost || isBare) {
       const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }];
       const status = { phase: 'Pending', conditions };
       this.#server.put({ kind: 'Pod', metadata: { namespace, name }, status });

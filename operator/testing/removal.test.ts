@@ -1,8 +1,11 @@
 /** Whole operators that remove nodes, and that replace lost disks. */
 import { expect, test } from '@jest/globals';
-import { hostLost, scaledIn } from './removalStories.ts';
+import { effort } from '../../base/testing/effort.ts';
+import { hostLost, scaledIn, shrunk } from './removalStories.ts';
 
-const STORY_MS_MAX = 60_000;
+const STORY_MS_MAX = 120_000;
+/** An operator is killed after the first write, and after each so many-th from there. */
+const KILLS_EVERY = effort(6, 1);
 
 test(
   'a cluster gets smaller and grows again, each time on new volumes',
@@ -13,6 +16,22 @@ test(
 );
 
 test.each([
-  ['a node whose host is gone for good comes back on a new disk', false],
-  ['the same when the operator ends half-way', true],
-])('%s', (_, isKilled) => hostLost(isKilled), STORY_MS_MAX);
+  ['five nodes become three', (index: number) => shrunk(index)],
+  [
+    'five nodes are wanted again while the fifth is emptied',
+    (index: number) => shrunk(index, ({ leaving }) => leaving.has(5)),
+  ],
+  [
+    'five nodes are wanted again when the fifth has just left',
+    (index: number) => shrunk(index, ({ members }) => !members.includes(5)),
+  ],
+  ['a node whose host is gone for good comes back on a new disk', hostLost],
+])(
+  '%s, also when the operator dies after any of its writes',
+  async (_, story) => {
+    const count = await story(0);
+    expect(count).toBeGreaterThan(3);
+    for (let index = 1; index <= count; index += KILLS_EVERY) await story(index);
+  },
+  STORY_MS_MAX,
+);

@@ -1,7 +1,7 @@
 /** What whole operators do where nodes go, on purpose or with their hosts. As in stories.ts. */
+import type { ModelNodes } from '../plan/testing/nodes.ts';
 import { check } from './stories.ts';
 import { NAMESPACE, World } from './world.ts';
-import type { OperatorProcess } from './world.ts';
 
 const NAME = 'sea';
 const SETTLE_MS = 300_000;
@@ -29,19 +29,53 @@ export async function scaledIn(): Promise<readonly string[]> {
 }
 
 /**
- * The host of a node goes for good. @param isKilled - The operator ends in the midst of what it
- * does about that.
+ * From five nodes to three.
+ * @param killedAfter - The write after which the operator ends; another one is started.
+ * @param isTurning - When five are wanted again.
+ * @returns how many writes there were.
  */
-export async function hostLost(isKilled: boolean): Promise<void> {
+export async function shrunk(
+  killedAfter = 0,
+  isTurning?: (nodes: ModelNodes) => boolean,
+): Promise<number> {
+  const world = new World();
+  world.startOperator('a');
+  world.apply(NAME, { replicas: 5 });
+  await world.settle(NAME, SETTLE_MS);
+  const writes = world.killAfterWrite(killedAfter);
+  world.apply(NAME, { replicas: 3 });
+  const nodes = world.kubernetes.nodesOf(NAMESPACE, NAME);
+  if (isTurning !== undefined) {
+    await world.scheduler.run(world.scheduler.nowMs + SETTLE_MS, () => isTurning(nodes));
+    if (!isTurning(nodes)) world.breach('Converges', 'there was no moment to turn round');
+    world.apply(NAME, { replicas: 5 });
+  }
+  await world.settle(NAME, SETTLE_MS);
+  const { members, leaving } = nodes;
+  const claims = world.server.all('PersistentVolumeClaim');
+  const left = `${members.length} members, ${claims.length} claims, ${leaving.size} leaving`;
+  const { replicas } = world.clusterOf(NAME).spec;
+  if (left !== `${replicas} members, ${replicas} claims, 0 leaving`)
+    world.breach('Converges', left);
+  check(world);
+  return writes.count;
+}
+
+/**
+ * The host of a node goes for good.
+ * @param killedAfter - As for `shrunk`.
+ * @returns how many writes there were.
+ */
+export async function hostLost(killedAfter = 0): Promise<number> {
   const world = new World();
   const { server, kubernetes } = world;
-  const first = world.startOperator('a');
+  world.startOperator('a');
   world.apply(NAME, { replicas: 3 });
   await world.settle(NAME, SETTLE_MS);
   const claim = server.find('PersistentVolumeClaim', NAMESPACE, `data-${NAME}-2`);
   const { volumeName } = claim?.['spec'] as { volumeName: string };
   kubernetes.loseHost(NAMESPACE, `${NAME}-2`);
-  if (isKilled) killOnceLost(world, first);
+  const writes = world.killAfterWrite(killedAfter);
   await world.run(2 * SETTLE_MS);
   await world.settle(NAME, SETTLE_MS);
   const volume = server.find('PersistentVolume', '', volumeName);
@@ -52,15 +86,5 @@ export async function hostLost(isKilled: boolean): Promise<void> {
   if (lostDisks.size !== 1) world.breach('GivesUpOnlyLost', `${lostDisks.size} disks`);
   if (lostDisks.has(disks.get(2)?.diskId ?? '')) world.breach('Converges', 'on the old disk');
   check(world);
-}
-
-/** As soon as the cluster has given up the disk, before its claim is deleted. */
-function killOnceLost(world: World, operator: OperatorProcess): void {
-  const { lostDisks } = world.kubernetes.nodesOf(NAMESPACE, NAME);
-  world.onWritten = () => {
-    if (lostDisks.size === 0) return;
-    world.onWritten = () => undefined;
-    world.kill(operator);
-    world.startOperator('b');
-  };
+  return writes.count;
 }

@@ -1,11 +1,14 @@
 /** Whole operators whose clusters ask for other volumes. */
 import { expect, test } from '@jest/globals';
+import { effort } from '../../base/testing/effort.ts';
 import { KubeError } from '../kube/api.ts';
 import type { Asked } from '../kube/testing/fakeApiServer.ts';
 import { NAMESPACE, World } from './world.ts';
 
 const NAME = 'sea';
 const MINUTE_MS = 60_000;
+/** An operator is killed after the first write, and after each so many-th from there. */
+const KILLS_EVERY = effort(6, 1);
 
 async function begun(size = '10Gi', storageClassName?: string): Promise<World> {
   const world = new World();
@@ -74,6 +77,34 @@ test.each([
   expect(podUids(world)).toEqual(before);
   expect(world.breaches).toEqual([]);
 });
+
+test(
+  'volumes grow, also when the operator dies after any of its writes',
+  async () => {
+    const grown = async (killedAfter: number): Promise<number> => {
+      const world = await begun();
+      const before = podUids(world);
+      const writes = world.killAfterWrite(killedAfter);
+      world.apply(NAME, { storage: { size: '20Gi' } });
+      await world.settle(NAME, 5 * MINUTE_MS);
+      const { volumes } = world.kubernetes;
+      const set = JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME));
+      expect([
+        killedAfter,
+        volumes.sizes(),
+        volumes.atOnceMax,
+        podUids(world),
+        world.breaches,
+      ]).toEqual([killedAfter, sizes('20Gi', '20Gi', '20Gi'), 1, before, []]);
+      expect(set).toContain('{"requests":{"storage":"20Gi"}}');
+      return writes.count;
+    };
+    const count = await grown(0);
+    expect(count).toBeGreaterThan(5);
+    for (let index = 1; index <= count; index += KILLS_EVERY) await grown(index);
+  },
+  MINUTE_MS,
+);
 
 test('where a file system grows only when a pod starts, each pod restarts in its turn', async () => {
   const world = await begun();

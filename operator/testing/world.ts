@@ -37,6 +37,7 @@ const LEASE_NAMESPACE = 'system';
 /** Of an installation, unless another is named. */
 const LEASE_NAME = 'operators';
 const TICK_MS = 1000;
+const RESTART_MS = 3000;
 /** As `walrus operator` and the chart have it. */
 export const RESYNC_S = 15;
 const WALL_MS = 1_700_000_000_000;
@@ -131,6 +132,26 @@ export class World {
   /** As by kill -9. */
   kill({ process }: OperatorProcess): void {
     process.kill();
+  }
+
+  /**
+   * Kills the operator that makes write `index` from now on, before it hears of it, and starts
+   * another one. Renewals of the lease do not count: there are hundreds in a story that waits.
+   * @param index - From 1; 0: nobody is killed.
+   * @returns how many writes there are, as they happen.
+   */
+  killAfterWrite(index: number): { readonly count: number } {
+    const before = this.writes.length;
+    const writes = { count: 0 };
+    let isKilled = index === 0;
+    this.onWritten = (by) => {
+      writes.count = this.writes.length - before;
+      if (isKilled || writes.count < index) return;
+      isKilled = true;
+      this.kill(by);
+      this.scheduler.schedule(RESTART_MS, () => this.startOperator(`${by.name}-again`));
+    };
+    return writes;
   }
 
   /** A user's `kubectl apply`: made, or changed. */
