@@ -7,6 +7,8 @@ const OFF_MS = 15_000;
 /** As docs/kubernetes.md says. */
 const OPERATOR_MS_MAX = 120_000;
 const MS_MAX = 300_000;
+/** As docs/benchmarks.md says. A machine that is busy with other work may miss it. */
+const PAUSE_MS_MAX = 3000;
 
 /** Hosts that lose power say nothing to their peers and clients: no connection is closed. */
 describe('a WalrusCluster under load, while the host of the metadata leader loses power', () => {
@@ -50,6 +52,8 @@ describe('a WalrusCluster under load, while the host of the metadata leader lose
         { insideNode: other },
       );
       expect(report).toMatchObject(WHOLE);
+      expect(report.outside.longestPauseMs).toBeLessThan(PAUSE_MS_MAX);
+      expect(report.inside.longestPauseMs).toBeLessThan(PAUSE_MS_MAX);
     },
     MS_MAX,
   );

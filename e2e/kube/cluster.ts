@@ -124,6 +124,8 @@ export class LocalCluster implements KubeCluster {
 
   /** Cuts a node's power: everything on it dies at once; its disks stay. */
   async powerOff(node: string): Promise<void> {
+    // Else the kernel, which lives on, would close the connections of the killed processes.
+    await setCable(this.spec, node, false);
     await stopNode(this.spec, node);
   }
 

@@ -40,7 +40,7 @@ export class PodNames {
     const system = systemWorld();
     const connect: ClientWorld['network']['connect'] = (address, handlers) =>
       system.network.connect(this.#placeOf(address), handlers);
-    return { ...system, network: { connect } };
+    return { ...system, lookUp: () => undefined, network: { connect } };
   }
 
   #placeOf(address: string): string {
