@@ -2,7 +2,8 @@
  * A WalrusCluster with its operator in a namespace of its own, and what tests ask of it and do to
  * it.
  */
-import { waitFor } from '../chaos/wait.ts';
+import { messageOf } from '../../base/errors.ts';
+import { pause, waitFor } from '../chaos/wait.ts';
 import { loadSuiteImage } from '../image.ts';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import { removeDefinition } from '../kube/definition.ts';
@@ -12,17 +13,21 @@ import path from 'node:path';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
 import { VerifiedLoad, showReport } from '../load/verifiedLoad.ts';
-import type { LoadReport } from '../load/verifiedLoad.ts';
+import type { LoadOptions, LoadReport } from '../load/verifiedLoad.ts';
 
 const READY_MS_MAX = 180_000;
 /** Load alone, before anything is done: what it is compared with. */
 const STEADY_MS = 5000;
-const CHART = path.join(ROOT, 'helm', 'walrus');
+const REST_MS = 1000;
+const WALRUS_MS_MAX = 300_000;
+export const CHART = path.join(ROOT, 'helm', 'walrus');
+export const WALRUS = path.join(ROOT, 'cli', 'walrus.mjs');
 
 interface Condition {
   readonly type: string;
   readonly status: string;
   readonly reason: string;
+  readonly message: string;
 }
 
 export interface Status {
@@ -30,7 +35,12 @@ export interface Status {
   readonly clusterId?: string;
   /** A pod. */
   readonly leader?: string;
-  readonly nodes?: readonly { readonly nodeId: number; readonly role?: string }[];
+  readonly nodes?: readonly {
+    readonly nodeId: number;
+    readonly role?: string;
+    readonly diskId?: string;
+  }[];
+  readonly operation?: { readonly step: string };
 }
 
 export interface Pod {
@@ -61,6 +71,8 @@ interface Written {
   };
 }
 
+type LoadChoices = Pick<LoadOptions, 'insideNode' | 'replication'> & { readonly hosts?: number };
+
 type Spec = Readonly<Record<string, unknown>>;
 
 export class TestedCluster {
@@ -76,9 +88,12 @@ export class TestedCluster {
     this.image = place.image;
   }
 
-  /** Makes the namespace, which takes only pods that are as strict as can be. */
-  static async open(namespace: string, name: string): Promise<TestedCluster> {
-    const kube = await suiteCluster();
+  /**
+   * Makes the namespace, which takes only pods that are as strict as can be.
+   * @param where - Another Kubernetes than that of the suites.
+   */
+  static async open(namespace: string, name: string, where?: LocalCluster): Promise<TestedCluster> {
+    const kube = where ?? (await suiteCluster());
     if (!(kube instanceof LocalCluster))
       throw new Error('E2E_KUBECONFIG: run without e2e/cases, which breaks nodes');
     const image = await loadSuiteImage(kube);
@@ -159,6 +174,43 @@ export class TestedCluster {
     await waitFor(`${type} is ${reason}`, READY_MS_MAX, async () => {
       return (await this.asked(() => this.reason(type))) === reason;
     });
+  }
+
+  /** Waits until the message of a condition matches. @returns The message. */
+  async says(type: string, words: RegExp): Promise<string> {
+    let message = '';
+    try {
+      await this.until(`${type} says ${words.source}`, READY_MS_MAX, async () => {
+        const { conditions = [] } = await this.status();
+        message = conditions.find((condition) => condition.type === type)?.message ?? '';
+        return words.test(message);
+      });
+    } catch (error) {
+      throw new Error(`${messageOf(error)}; it says: ${message}`, { cause: error });
+    }
+    process.stderr.write(`${type}: ${message}\n`);
+    return message;
+  }
+
+  /** For what takes long: kubectl, asked without a rest, takes a whole core. */
+  async until(what: string, msMax: number, isDone: () => Promise<boolean>): Promise<void> {
+    await waitFor(what, msMax, async () => {
+      if (await isDone()) return true;
+      await pause(REST_MS);
+      return false;
+    });
+  }
+
+  /** `walrus` on this machine, with the address of the first pod. */
+  async walrus(args: readonly string[], input = ''): Promise<string> {
+    const { podIP = '' } = (await this.pod(1)).status;
+    const options = { input, timeoutMs: WALRUS_MS_MAX };
+    return run(process.execPath, [WALRUS, ...args, '--addr', `${podIP}:9091`], options);
+  }
+
+  /** Of the nodes, in their order. */
+  async disks(): Promise<readonly string[]> {
+    return ((await this.status()).nodes ?? []).map(({ diskId = '' }) => diskId);
   }
 
   async ready(): Promise<void> {
@@ -308,19 +360,15 @@ export class TestedCluster {
     return name;
   }
 
-  /**
-   * Does something under load, and reads everything back.
-   * @param insideNode - Of the pod with clients; any when absent.
-   */
+  /** Does something under load, and reads everything back. */
   async underLoad(
     title: string,
     disturb: () => Promise<void>,
-    { insideNode, hosts = 3 }: { readonly insideNode?: string; readonly hosts?: number } = {},
+    { hosts = 3, ...rest }: LoadChoices = {},
   ): Promise<LoadReport> {
     const { kube: cluster, namespace, name, image } = this;
-    const options = { cluster, namespace, name, image, title };
     const load = await VerifiedLoad.start(
-      insideNode === undefined ? options : { ...options, insideNode },
+      { cluster, namespace, name, image, title, ...rest },
       hosts,
     );
     try {

@@ -28,6 +28,11 @@ export interface WriterPlan {
   readonly kind: 'binary' | 'text';
 }
 
+export interface Replication {
+  readonly replicas: number;
+  readonly ackQuorum: number;
+}
+
 export interface ClientsPlan {
   readonly addresses: readonly string[];
   readonly topics: readonly string[];
@@ -85,8 +90,7 @@ export class LoadClients {
     return [...this.#writers, ...this.readers].flatMap(({ failure }) => failure ?? []);
   }
 
-  async createTopics(): Promise<void> {
-    const replication = { replicas: 3, ackQuorum: 2 };
+  async createTopics(replication: Replication = { replicas: 3, ackQuorum: 2 }): Promise<void> {
     for (const name of this.plan.topics)
       await this.#admin.admin.createTopic({ name, ...replication, ifNotExists: true });
   }

@@ -8,7 +8,7 @@ import { pause } from '../chaos/wait.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
 import { addressesIn } from '../kube/spec.ts';
 import { LoadClients } from './clients.ts';
-import type { ClientsOutcome, ClientsPlan, WriterPlan } from './clients.ts';
+import type { ClientsOutcome, ClientsPlan, Replication, WriterPlan } from './clients.ts';
 import { InsideClients } from './insideClients.ts';
 import { latencyOf, longestPauseMs, sampleOf, wallMs } from './latency.ts';
 import type { Latency, Sample, Window } from './latency.ts';
@@ -43,6 +43,8 @@ export interface LoadOptions {
   readonly title: string;
   /** The Node of the pod with the clients; any when absent. */
   readonly insideNode?: string;
+  /** Of the topics; three replicas when absent. */
+  readonly replication?: Replication;
 }
 
 /** What clients saw. Latencies and pauses are of idempotent producers. */
@@ -126,7 +128,7 @@ export class VerifiedLoad {
       samples.push(sampleOf(writer, ack)),
     );
     try {
-      await outside.createTopics();
+      await outside.createTopics(options.replication);
       outside.start();
       await outside.served();
       const plan = planOf([`${name}:${CLIENT_PORT}`], INSIDE);
