@@ -111,6 +111,8 @@ export class Nemesis {
       machine.disk.faults = CRASH_ONLY;
       if (this.#undo.has(machine)) continue;
       machine.disk.heal(); // an interrupted scenario may have broken it
+      // A failed sync is final: only a new start writes again.
+      if (machine.parts?.storage.problem?.code === 'DISK_FAILED') this.#cluster.kill(machine);
       if (!machine.isRunning) this.#cluster.start(machine);
       machine.process?.resume();
     }
