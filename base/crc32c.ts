@@ -86,6 +86,9 @@ function multiply(a: number, b: number): number {
   return product;
 }
 
+/** For fewer bytes, reading them is faster than combining checksums. */
+export const COMBINED_BYTES_MIN = 16 * 1024;
+
 /**
  * The CRC-32C of two byte strings one after the other, from the CRC of each and the length of the
  * second (below 2^28), without reading them again. About a microsecond.

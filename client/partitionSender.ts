@@ -10,14 +10,12 @@
 import type { Timer } from '../base/clock.ts';
 import { WalrusError, isWalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
+import { MIB } from '../base/units.ts';
 import { APIS } from '../protocol/client/apis.ts';
 import type { Acks, ProducedBatch } from '../protocol/client/produce.ts';
-import {
-  PIPELINE_WINDOW_MAX,
-  ProducerPipeline,
-  stampProducer,
-} from '../protocol/producerPipeline.ts';
+import { PIPELINE_WINDOW_MAX, ProducerPipeline } from '../protocol/producerPipeline.ts';
 import type { ProducerIdentity, Sending } from '../protocol/producerPipeline.ts';
+import { stampProducer } from '../protocol/producerStamp.ts';
 import type { MetadataCache } from './metadataCache.ts';
 import { ANSWER_EXTRA_MS } from './pool.ts';
 import type { ConnectionPool } from './pool.ts';
@@ -38,6 +36,12 @@ export const LEADER_CHECK_MS = 1000;
 export const LEADERLESS_BACK_OFF_MAX_MS = 250;
 /** With so many batches in flight, the producer has the nodes tell it of a new leader. */
 const STREAM_BATCH_COUNT_MIN = 3;
+/**
+ * What may be in flight if no caller waits for an offset. With five batches, the nodes would run
+ * out of work during each sync.
+ */
+export const WIDE_WINDOW_BYTES = 4 * MIB;
+const WIDE_WINDOW_MAX = 32;
 /** The errors of nodes that have too much already. */
 const BUSY_CODES: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL']);
 
@@ -115,7 +119,7 @@ export class PartitionSender {
   }
 
   add(batch: OutgoingBatch): void {
-    this.#pipeline.add(batch, batch.recordsCount);
+    this.#pipeline.add(batch, batch.recordsCount, windowOf(batch));
     this.#watch();
   }
 
@@ -274,6 +278,11 @@ export class PartitionSender {
     }
     this.#isRouteDeposed = isDeposed;
   }
+}
+
+function windowOf({ done, sizeBytes }: OutgoingBatch): number {
+  const count = done === null ? Math.floor(WIDE_WINDOW_BYTES / sizeBytes) : 0;
+  return Math.max(PIPELINE_WINDOW_MAX, Math.min(count, WIDE_WINDOW_MAX));
 }
 
 function notSent(): WalrusError {

@@ -4,10 +4,8 @@ import { WalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import { SeededRandom, between, chance } from '../base/random.ts';
 import { effort } from '../base/testing/effort.ts';
-import { ProducerPipeline, stampProducer } from './producerPipeline.ts';
+import { ProducerPipeline } from './producerPipeline.ts';
 import type { Sending } from './producerPipeline.ts';
-import { baseSequenceOf, producerEpochOf, producerIdOf, validateBatch } from './recordBatch.ts';
-import { RecordBatchBuilder } from './recordBatchBuilder.ts';
 
 interface Setup {
   readonly pipeline: ProducerPipeline<string, null>;
@@ -166,6 +164,53 @@ describe('ProducerPipeline', () => {
   });
 });
 
+describe('a wide window', () => {
+  const NAMES = 'abcdefgh'.split('');
+
+  /** Eight batches are in flight, and the connection breaks. */
+  function inDoubt(): Setup {
+    const made = setup();
+    for (const batch of NAMES) made.pipeline.add(batch, 1, 8);
+    for (const batch of NAMES) made.fail(batch, 'CONNECTION_FAILED');
+    made.pipeline.resume();
+    return made;
+  }
+
+  test('ends five batches after one that needs its offset', () => {
+    const { pipeline, sent, acknowledge } = setup();
+    for (const batch of NAMES) pipeline.add(batch, 1, batch === 'b' ? undefined : 8);
+    expect(sent.map(({ batch }) => batch).join('')).toBe('abcdef');
+    acknowledge('b');
+    expect(sent).toHaveLength(8);
+  });
+
+  test('batches that the log has forgotten are stored if it knows a later one', () => {
+    const { pipeline, fail, acknowledge, settled, log } = inDoubt();
+    for (const batch of 'abc') fail(batch, 'OUT_OF_ORDER_SEQUENCE');
+    for (const batch of 'defgh') acknowledge(batch);
+    expect(settled.sort()).toEqual(NAMES.map((batch) => `${batch} OK`));
+    pipeline.add('i', 1);
+    expect(log.at(-1)).toBe('i@1:8');
+  });
+
+  test('they keep their producer id while the later ones have no answer', () => {
+    const { pipeline, fail, settled, log } = inDoubt();
+    for (const batch of 'abc') fail(batch, 'OUT_OF_ORDER_SEQUENCE');
+    for (const batch of 'defgh') fail(batch, 'NOT_LEADER');
+    pipeline.resume();
+    expect(settled).toEqual([]);
+    expect(log.at(-8)).toBe('a@1:0');
+  });
+
+  test('if the log refuses all, they have lost their place and their outcome is unknown', () => {
+    const { pipeline, fail, settled, log } = inDoubt();
+    for (const batch of NAMES) fail(batch, 'OUT_OF_ORDER_SEQUENCE');
+    expect(settled).toEqual(NAMES.map((batch) => `${batch} TIMED_OUT`));
+    pipeline.add('i', 1);
+    expect(log.at(-1)).toBe('i@2:0');
+  });
+});
+
 /** Requests and answers overtake each other. */
 function deliverOne(network: (() => void)[], random: SeededRandom): void {
   if (network.length === 0) return;
@@ -179,6 +224,10 @@ function deliverOne(network: (() => void)[], random: SeededRandom): void {
  */
 function runAgainstLog(seed: number): void {
   const random = new SeededRandom(seed);
+  const wideShare = [0, 0.9, 1][seed % 3] ?? 0;
+  const faultsOneIn = chance(random, 0.5) ? 10 : 40;
+  const needsOutcome = new Set<string>();
+  let hasExpired = false;
   const stored: string[] = [];
   const producers = new Map<number, { next: number; recent: number[] }>();
   const settled = new Map<string, string>();
@@ -195,13 +244,13 @@ function runAgainstLog(seed: number): void {
     producers.set(id, known);
     return null;
   };
-  const pipeline: ProducerPipeline<string, null> = new ProducerPipeline<string, null>({
+  const pipeline: ProducerPipeline<string, true> = new ProducerPipeline<string, true>({
     windowMax: 5,
     send: (sending) => {
-      const fate = between(random, 0, 9);
+      const fate = between(random, 0, faultsOneIn - 1);
       const answer = (code: ErrorCode | null): void => {
         network.push(() => {
-          if (code === null) pipeline.acknowledged(sending.attempt, null);
+          if (code === null) pipeline.acknowledged(sending.attempt, true);
           else pipeline.failed(sending.attempt, new WalrusError(code, 'x'));
         });
       };
@@ -214,7 +263,10 @@ function runAgainstLog(seed: number): void {
         });
       }
     },
-    settled: (batch, error) => settled.set(batch, error?.code ?? 'OK'),
+    settled: (batch, error, outcome) => {
+      if (error === null && needsOutcome.has(batch)) expect(outcome).toBe(true);
+      settled.set(batch, error?.code ?? 'OK');
+    },
     needIdentity: () => {
       pipeline.setIdentity({ producerId: nextId, producerEpoch: 0 });
       nextId += 1;
@@ -222,8 +274,13 @@ function runAgainstLog(seed: number): void {
     paused: () => network.push(() => pipeline.resume()),
   });
   for (let i = 0; i < 40; i += 1) {
-    pipeline.add(`b${i}`, 1);
-    if (chance(random, 0.02)) pipeline.expire(() => true);
+    const isWide = chance(random, wideShare);
+    if (!isWide) needsOutcome.add(`b${i}`);
+    pipeline.add(`b${i}`, 1, isWide ? 16 : undefined);
+    if (chance(random, 0.02)) {
+      hasExpired = true;
+      pipeline.expire(() => true);
+    }
     while (chance(random, 0.6)) deliverOne(network, random);
   }
   while (network.length > 0) deliverOne(network, random);
@@ -231,6 +288,7 @@ function runAgainstLog(seed: number): void {
   expect(new Set(stored).size).toBe(stored.length); // none twice
   const acked = [...settled].filter(([, outcome]) => outcome === 'OK').map(([batch]) => batch);
   expect(acked.filter((batch) => !stored.includes(batch))).toEqual([]); // none lost
+  if (!hasExpired) expect(acked).toHaveLength(40); // none given up
   const order = stored.map((batch) => Number(batch.slice(1)));
   expect(order).toEqual([...order].sort((a, b) => a - b)); // in order
 }
@@ -238,15 +296,6 @@ function runAgainstLog(seed: number): void {
 test('a pipeline neither loses, nor repeats, nor reorders over a bad network', () => {
   fc.assert(
     fc.property(fc.nat(), (seed) => runAgainstLog(seed)),
-    { numRuns: effort(60, 300) },
+    { numRuns: effort(150, 1500) },
   );
-});
-
-test('stampProducer() gives a sound batch with the identity', () => {
-  const builder = new RecordBatchBuilder({ maxBytes: 1000 });
-  builder.appendValue(Uint8Array.of(1, 2, 3), 5);
-  const batch = builder.finish();
-  stampProducer(batch, { producerId: 7, producerEpoch: 2 }, 9);
-  expect(validateBatch(batch, 0, batch.length)).toBeNull();
-  expect([producerIdOf(batch), producerEpochOf(batch), baseSequenceOf(batch)]).toEqual([7, 2, 9]);
 });

@@ -6,8 +6,11 @@
  * Invariants:
  * - Batches are sent in the order of `add`. A batch gets its sequence when it is first sent, and
  *   keeps it as long as the producer id stays the same. So the log recognises a repeat.
- * - The oldest batch that is sent but not settled, and all after it, are at most `windowMax`. The
- *   log remembers as many of a producer (KIP-98), so it never takes a repeat for a gap.
+ * - A batch that is sent but not settled, and all sent after it, are at most `windowMax`. The log
+ *   remembers as many of a producer (KIP-98), so it answers a repeat with its offset.
+ * - A batch whose offset nobody needs may have a wider window. The log refuses a repeat of it that
+ *   it has forgotten. But a log has no gaps, so the answer to a later batch proves that it is
+ *   stored (docs/adr/0114).
  * - After a failure, nothing is sent until all batches in flight have been answered. Then every
  *   batch that is not settled is sent again, from the oldest on, with the same sequences.
  * - If a batch is given up, because it failed for good or its time is over, its producer id cannot
@@ -19,8 +22,7 @@ import { assert } from '../base/assert.ts';
 import { WalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import { lastingFailure, nothingStored, outcomeUnknown } from '../base/lastingFailure.ts';
-import { writeInt16, writeInt32, writeInt64 } from './bigEndian.ts';
-import { BATCH_FIELD, SEQUENCE_MODULUS, batchSizeOf, computeBatchCrc } from './recordBatch.ts';
+import { SEQUENCE_MODULUS } from './recordBatch.ts';
 
 /** The most batches in flight for which a log recognises repeats (KIP-98). */
 export const PIPELINE_WINDOW_MAX = 5;
@@ -48,6 +50,7 @@ export interface ProducerPipelineOptions<Batch, Outcome> {
   send(sending: Sending<Batch>): void;
   /**
    * A batch is settled: it is stored, or has failed for good. Called once per batch, in any order.
+   * One with a wide window may be stored without an outcome.
    */
   settled(batch: Batch, error: WalrusError | null, outcome: Outcome | null): void;
   /** Asks for `setIdentity`, once per call. */
@@ -59,6 +62,8 @@ export interface ProducerPipelineOptions<Batch, Outcome> {
 interface Entry<Batch> {
   readonly batch: Batch;
   readonly recordsCount: number;
+  /** How many batches may be sent, from this one on, before it is settled. */
+  readonly windowMax: number;
   /** -1 before the batch is first sent with the present producer id. */
   baseSequence: number;
   /** 0 while the batch is not in flight. */
@@ -71,6 +76,9 @@ interface Entry<Batch> {
   wasBehind: boolean;
   /** The outcome of an earlier attempt is unknown. */
   isInDoubt: boolean;
+  /** Its last attempt was refused with a code of PLACE_LOST. */
+  isMisplaced: boolean;
+  isAcknowledged: boolean;
   isSettled: boolean;
 }
 
@@ -136,21 +144,25 @@ export class ProducerPipeline<Batch, Outcome> {
     return this.#queue.length === 0 && this.#underWay.size === 0;
   }
 
-  /** Whether a batch added now would be sent at once. */
+  /** Whether a batch added now would be sent at once, whatever the windows of the others are. */
   get hasRoom(): boolean {
     return this.#state === 'Flowing' && this.#queue.length < this.#options.windowMax;
   }
 
-  add(batch: Batch, recordsCount: number): void {
+  /** @param windowMax - More than the pipeline's only if the batch needs no outcome. */
+  add(batch: Batch, recordsCount: number, windowMax = this.#options.windowMax): void {
     assert(recordsCount >= 1, 'A batch has at least one record');
     this.#queue.push({
       batch,
       recordsCount,
+      windowMax,
       baseSequence: -1,
       attempt: 0,
       wasSent: false,
       wasBehind: false,
       isInDoubt: false,
+      isMisplaced: false,
+      isAcknowledged: false,
       isSettled: false,
     });
     this.#pump();
@@ -188,6 +200,7 @@ export class ProducerPipeline<Batch, Outcome> {
     const entry = this.#takeBack(attempt);
     if (entry === null) return;
     if (this.#state === 'Flowing') this.#chainFailure = null;
+    entry.isAcknowledged = true;
     this.#settle(entry, null, outcome);
     this.#dropSettled();
     if (this.#state === 'Settling') this.#afterSettling();
@@ -214,11 +227,33 @@ export class ProducerPipeline<Batch, Outcome> {
     if (error.code === 'PRODUCER_FENCED') {
       this.#mustRenew = true;
     } else if (PLACE_LOST.has(error.code)) {
-      if (!entry.wasBehind) this.#mustRenew = true;
+      entry.isMisplaced = true;
+      if (!entry.wasBehind && !this.#mayBeForgotten(entry)) this.#mustRenew = true;
     } else if (!error.retriable) {
       this.#settle(entry, error, null);
       this.#mustRenew = true;
     }
+  }
+
+  /** Whether the log may hold a batch, and so many later ones that it does not recognise it. */
+  #mayBeForgotten(entry: Entry<Batch>): boolean {
+    const later = this.#queue[this.#queue.indexOf(entry) + PIPELINE_WINDOW_MAX];
+    return entry.isInDoubt && later !== undefined && later.baseSequence >= 0;
+  }
+
+  /** Settles the batches that need no outcome, if the log has acknowledged a later one. */
+  #settleProven(): void {
+    const last = this.#queue.findLastIndex((entry) => entry.isAcknowledged);
+    for (const entry of this.#queue.slice(0, Math.max(0, last))) {
+      if (entry.windowMax > this.#options.windowMax) this.#settle(entry, null, null);
+    }
+  }
+
+  /** A log that has only forgotten the oldest batches would recognise or accept a later one. */
+  get #isAllMisplaced(): boolean {
+    const [oldest] = this.#queue;
+    if (oldest === undefined || !oldest.isMisplaced || oldest.wasBehind) return false;
+    return this.#queue.every((entry) => entry.isMisplaced || entry.baseSequence < 0);
   }
 
   /**
@@ -274,6 +309,8 @@ export class ProducerPipeline<Batch, Outcome> {
   /** Once no batch is in flight any more, decides how to continue. */
   #afterSettling(): void {
     if (this.#state !== 'Settling' || this.#underWay.size > 0) return;
+    this.#settleProven();
+    if (this.#isAllMisplaced) this.#mustRenew = true;
     if (this.#mustRenew) this.#renew();
     // Under the same id a settled one behind an older one that is not still takes its place in the
     // log's memory.
@@ -296,6 +333,7 @@ export class ProducerPipeline<Batch, Outcome> {
       if (entry.isSettled) continue;
       if (entry.isInDoubt) this.#settle(entry, this.#givenUp(entry), null);
       entry.baseSequence = -1;
+      entry.isMisplaced = false;
     }
     this.#queue = this.#queue.filter((entry) => !entry.isSettled);
   }
@@ -313,10 +351,12 @@ export class ProducerPipeline<Batch, Outcome> {
   }
 
   #nextToSend(): Entry<Batch> | undefined {
-    const count = Math.min(this.#queue.length, this.#options.windowMax);
-    for (let i = 0; i < count; i += 1) {
+    let end = this.#queue.length;
+    for (let i = 0; i < end; i += 1) {
       const entry = this.#queue[i];
-      if (entry !== undefined && !entry.isSettled && entry.attempt === 0) return entry;
+      if (entry === undefined || entry.isSettled) continue;
+      if (entry.attempt === 0) return entry;
+      end = Math.min(end, i + entry.windowMax);
     }
     return undefined;
   }
@@ -337,20 +377,9 @@ export class ProducerPipeline<Batch, Outcome> {
     this.#nextAttempt += 1;
     entry.attempt = attempt;
     entry.wasSent = true;
+    entry.isMisplaced = false;
     entry.wasBehind = this.#queue.find((other) => !other.isSettled) !== entry;
     this.#underWay.set(attempt, entry);
     this.#options.send({ batch, identity, baseSequence, attempt, isRepeat });
   }
-}
-
-/** Writes a producer's identity and sequence into a finished batch, and computes its CRC again. */
-export function stampProducer(
-  batch: Uint8Array,
-  identity: ProducerIdentity,
-  baseSequence: number,
-): void {
-  writeInt64(batch, BATCH_FIELD.PRODUCER_ID, identity.producerId);
-  writeInt16(batch, BATCH_FIELD.PRODUCER_EPOCH, identity.producerEpoch);
-  writeInt32(batch, BATCH_FIELD.BASE_SEQUENCE, baseSequence);
-  writeInt32(batch, BATCH_FIELD.CRC, computeBatchCrc(batch, 0, batchSizeOf(batch)));
 }

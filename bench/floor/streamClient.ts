@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import net from 'node:net';
 import { crc32c } from '@node-rs/crc32';
-import { PIPELINE_WINDOW_MAX } from '../../protocol/producerPipeline.ts';
+import { WIDE_WINDOW_BYTES } from '../../client/partitionSender.ts';
 import { BATCH_BYTES, WARM_UP_MS } from '../peers/batches.ts';
 import { openSocket } from '../wire.ts';
 import type { Sample } from '../types.ts';
@@ -33,7 +33,8 @@ export async function produce(
   socket.write('w');
   await once(socket, 'data');
   const values = new Uint8Array(randomBytes(VALUES_BYTES + recordBytes));
-  const batches = Array.from({ length: PIPELINE_WINDOW_MAX }, () => Buffer.alloc(BATCH_BYTES));
+  const length = WIDE_WINDOW_BYTES / BATCH_BYTES;
+  const batches = Array.from({ length }, () => Buffer.alloc(BATCH_BYTES));
   const storedBytes = recordBytes + OVERHEAD_BYTES;
   let [sent, acknowledged, from] = [0, 0, 0];
   const send = (): void => {

@@ -151,12 +151,13 @@ export class LibraryUser {
   async #produce({ topic, partition, log }: SimPartition, index: number): Promise<void> {
     const { recordCount, paceMs, random, firstProducerId } = this.#options;
     const producer = await this.#insist(() => this.#client.producer({ topic, partition }));
+    const isStream = chance(random, 0.4);
     let unanswered = 0;
     for (let sequence = 0; sequence < recordCount; sequence += 1) {
       while (unanswered >= UNANSWERED_COUNT_MAX) await this.#sleep(RETRY_MS);
       const operation = this.#append(log, firstProducerId + index, sequence);
       unanswered += 1;
-      this.#guard(this.#deliver(producer, operation).then(() => void (unanswered -= 1)));
+      this.#guard(this.#deliver(producer, operation, isStream).then(() => void (unanswered -= 1)));
       await this.#sleep(between(random, 0, paceMs));
     }
   }
@@ -175,9 +176,12 @@ export class LibraryUser {
     return operation;
   }
 
-  async #deliver(producer: Producer, operation: AppendOperation): Promise<void> {
-    const stored = await producer.deliver({ value: encodeUtf8(operation.value) });
-    operation.offset = stored.offset;
+  /** @param isStream - Asks for no offset, so that more batches are in flight than a log knows. */
+  async #deliver(producer: Producer, operation: AppendOperation, isStream: boolean): Promise<void> {
+    const value = encodeUtf8(operation.value);
+    if (isStream) await Promise.all([producer.sendValue(value), producer.flush()]);
+    // Nobody else writes to the partition.
+    operation.offset = isStream ? operation.sequence : (await producer.deliver({ value })).offset;
     operation.acknowledgedMs = this.#clock.monotonicMs();
     this.#deliveredCount += 1;
     this.#options.history.onAcknowledged();

@@ -42,9 +42,8 @@
  * |      |       | 4: u32 correlationId, u16 errorNumber, body of the api or a failure (failure.ts) |
  */
 import { ByteReader, ByteWriter, encodeUtf8, withArticle } from '../../base/bytes.ts';
-import { combineCrc32c, crc32c } from '../../base/crc32c.ts';
+import { COMBINED_BYTES_MIN, combineCrc32c, crc32c } from '../../base/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
-import { KIB } from '../../base/units.ts';
 import type { NodeId } from '../../base/units.ts';
 import { NODE_ID } from '../client/codec.ts';
 import { NO_ERROR } from '../errorCodes.ts';
@@ -62,8 +61,6 @@ export const LARGE_MESSAGE_BYTES = 2 * 1024 * 1024;
 /** The limit for frames until the hello has been answered, in bytes. */
 export const HELLO_FRAME_LIMIT_BYTES = 4096;
 
-/** For shorter batches, reading them is faster than combining checksums. */
-const COMBINED_BYTES_MIN = 16 * KIB;
 const CRC_BYTES = PEER_FRAME_HEADER_BYTES - FRAME_HEADER_BYTES;
 const HELLO_MAGIC = encodeUtf8('WLRP');
 const ANSWER_MAGIC = encodeUtf8('WLRA');

@@ -7,12 +7,9 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { isLasting } from '../../../base/lastingFailure.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { ProduceRequest } from '../../../protocol/client/produce.ts';
-import {
-  PIPELINE_WINDOW_MAX,
-  ProducerPipeline,
-  stampProducer,
-} from '../../../protocol/producerPipeline.ts';
+import { PIPELINE_WINDOW_MAX, ProducerPipeline } from '../../../protocol/producerPipeline.ts';
 import type { Sending } from '../../../protocol/producerPipeline.ts';
+import { stampProducer } from '../../../protocol/producerStamp.ts';
 import type { ProducerIds } from '../services/producerIds.ts';
 import type { AppendDone, ProduceService } from '../services/produceService.ts';
 import { topicNotFound } from '../services/router.ts';

@@ -278,4 +278,38 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
       },
     ],
   },
+  {
+    name: 'ForgottenTakenForLost',
+    rule: 'client',
+    what: 'the client library sends a batch under a new id because the log has forgotten it',
+    focus: 'lateProposals',
+    foundBy: ['OffsetNeverReused', 'ProducerOrder'],
+    seeds: 40,
+    knownSeed: 7,
+    changes: [
+      {
+        file: 'protocol/producerPipeline.ts',
+        find: 'entry.isMisplaced = true;',
+        replace:
+          'if (this.#mayBeForgotten(entry)) [entry.isInDoubt, this.#mustRenew] = [false, true];',
+      },
+      { file: 'protocol/producerPipeline.ts', find: 'this.#settleProven();', replace: '' },
+    ],
+  },
+  {
+    name: 'ProofTooFar',
+    rule: 'client',
+    what: 'an acknowledged batch also counts as the proof of later ones',
+    focus: 'lateProposals',
+    foundBy: ['OffsetNeverReused', 'AcknowledgedNotLost'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'protocol/producerPipeline.ts',
+        find: 'this.#queue.slice(0, Math.max(0, last))',
+        replace: 'last < 0 ? [] : [...this.#queue]',
+      },
+    ],
+  },
 ];
