@@ -28,6 +28,10 @@ export const NOT_READY_RETRY_MS = 10;
 export const BUSY_RETRY_MS_MIN = 20;
 export const BUSY_RETRY_MS_MAX = 500;
 
+/** Batches for a spare member are held back for this long after its last message, up to a size. */
+export const HOLD_MS_MAX = 4;
+export const HELD_BYTES_MAX = 512 * 1024;
+
 /** What the slowest link and disk that we expect can take in a millisecond. */
 const BYTES_PER_MS_MIN = 16 * 1024;
 /** After this many probes in a row without an answer, a member counts as silent. */
@@ -55,6 +59,12 @@ export class Follower {
   committedSent: Offset;
   /** When the next message may be sent in `Probe`, or when silence is noticed in `Replicate`. */
   deadlineMs = 0;
+  /** Whether the last commit was made without this member. */
+  isSpare = false;
+  /** The size of the batches that are held back for it. */
+  heldBytes = 0;
+  /** When the last message was sent. */
+  sentMs = -Infinity;
   #probeTimeoutMs = PROBE_TIMEOUT_MS_MIN;
   /**
    * A busy member gets nothing before this time, whatever else it answers: those answers were
@@ -102,6 +112,17 @@ export class Follower {
     return this.#sent.length > 0;
   }
 
+  /** Holds new batches back for the next message, if they can wait. @returns whether they can. */
+  hold(sizeBytes: number, nowMs: number): boolean {
+    const canWait =
+      this.isSpare &&
+      this.state === 'Replicate' &&
+      nowMs - this.sentMs < HOLD_MS_MAX &&
+      this.heldBytes + sizeBytes <= HELD_BYTES_MAX;
+    if (canWait) this.heldBytes += sizeBytes;
+    return canWait;
+  }
+
   /** Records that a message was sent. */
   sent(endOffset: Offset, sizeBytes: number, nowMs: number): void {
     const isFirst = !this.hasOutstanding;
@@ -109,6 +130,7 @@ export class Follower {
     this.#inFlightBytes += sizeBytes;
     if (isFirst) this.deadlineMs = nowMs + this.#patienceMs;
     this.nextOffset = endOffset;
+    this.sentMs = nowMs;
   }
 
   /** Takes an answer, which may be an old one. */
@@ -220,5 +242,6 @@ export class Follower {
   #forgetInFlight(): void {
     this.#sent = [];
     this.#inFlightBytes = 0;
+    this.heldBytes = 0;
   }
 }

@@ -3,6 +3,9 @@
  * bounded amount in flight. Batches of one turn leave together at its end; members that lag are
  * served from the log. It also tells the members what is committed.
  *
+ * An acknowledgement needs only W members. While appends stream in, the others get them together
+ * every few milliseconds, which saves most of their messages and syncs (docs/adr/0113).
+ *
  * A member is probed for its tail before anything is sent to it, and after a silence. Its state is
  * in follower.ts.
  */
@@ -14,15 +17,15 @@ import { isWalrusError } from '../../base/errors.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import type { AppendAck, AppendHeader, Open } from '../../protocol/peer/append.ts';
-import { nextOffsetOf } from '../../protocol/recordBatch.ts';
+import { baseOffsetOf, nextOffsetOf } from '../../protocol/recordBatch.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import type { Replica } from '../storage/types.ts';
-import { Follower } from './follower.ts';
+import { Follower, HOLD_MS_MAX } from './follower.ts';
 
 /** Bytes of one Append message, unless a single batch is larger. */
 const APPEND_BYTES_MAX = 1024 * 1024;
-/** How long members may lag behind the committed offset when nothing else is sent to them. */
-const COMMITTED_TICK_MS = 5;
+/** After this time without a message, a member gets what was held back and what is committed. */
+const TICK_MS = HOLD_MS_MAX + 1;
 
 export interface ReplicatorOptions {
   readonly segment: SegmentRecord;
@@ -53,11 +56,14 @@ export class Replicator {
   /** Every member but the leader. */
   readonly followers: readonly Follower[];
   readonly #options: ReplicatorOptions;
-  /** Batches accepted in this turn, to be sent at its end. */
-  #fresh: SharedBytes[] = [];
+  /** The last batches of the log: those that are held back, and those of this turn. */
+  readonly #recent: SharedBytes[] = [];
+  /** Where the batches of this turn begin, and their size. They are sent at its end. */
   #freshFrom: Offset;
+  #freshBytes = 0;
   #isFlushDue = false;
-  #committedTick: Timer | null = null;
+  #isHurried = false;
+  #tick: Timer | null = null;
   #isStopped = false;
 
   constructor(options: ReplicatorOptions) {
@@ -87,7 +93,8 @@ export class Replicator {
   add(batch: Uint8Array): void {
     if (this.followers.length === 0) return;
     assert(this.#isFlushDue, 'A batch is expected before it is added');
-    this.#fresh.push(new SharedBytes(this.#options.buffers, batch));
+    this.#recent.push(new SharedBytes(this.#options.buffers, batch));
+    this.#freshBytes += batch.length;
   }
 
   /** Takes a member's answer, and sends what the member needs next. */
@@ -95,24 +102,46 @@ export class Replicator {
     const now = this.#options.clock.monotonicMs();
     follower.acknowledged(ack, now);
     if (follower.state === 'Probe' && follower.deadlineMs <= now) this.#probe(follower);
-    else this.#pump(follower);
+    else if (follower.heldBytes === 0) this.#pump(follower);
   }
 
-  /** Tells idle members the committed offset soon, unless an append carries it first. */
+  /** Notes which members were needed, and tells them soon, unless an append does it first. */
   committedMoved(): void {
-    if (this.#committedTick !== null || this.followers.length === 0) return;
-    this.#committedTick = this.#options.clock.setTimer(COMMITTED_TICK_MS, () => {
-      this.#committedTick = null;
-      for (const follower of this.followers) {
-        if (
-          follower.state === 'Replicate' &&
-          !follower.isAwaitingLarge &&
-          follower.committedSent < this.#options.committedOffset()
-        ) {
-          this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
-        }
-      }
+    const committedOffset = this.#options.committedOffset();
+    for (const follower of this.followers)
+      follower.isSpare = follower.durableTail < committedOffset;
+    this.#tickIn(TICK_MS);
+  }
+
+  /** Somebody waits for all members, so the spare ones get everything at the end of this turn. */
+  hurry(): void {
+    this.#isHurried = true;
+    this.expect();
+  }
+
+  #tickIn(delayMs: number): void {
+    if (this.#tick !== null || this.followers.length === 0) return;
+    this.#tick = this.#options.clock.setTimer(delayMs, () => {
+      this.#tick = null;
+      this.#serveIdle();
     });
+  }
+
+  /** Sends what was held back, or the committed offset, to members that no append has reached. */
+  #serveIdle(): void {
+    const now = this.#options.clock.monotonicMs();
+    let waitMs = Infinity;
+    for (const follower of this.followers) {
+      if (follower.state !== 'Replicate' || follower.isAwaitingLarge) continue;
+      const isUntold = follower.committedSent < this.#options.committedOffset();
+      if (follower.heldBytes === 0 && !isUntold) continue;
+      const leftMs = Math.floor(follower.sentMs + TICK_MS - now);
+      if (leftMs > 0) waitMs = Math.min(waitMs, leftMs);
+      else if (follower.heldBytes > 0) this.#pump(follower);
+      else this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
+    }
+    this.#dropSent();
+    if (waitMs < Infinity) this.#tickIn(waitMs);
   }
 
   /** Probes members that should have answered. Called now and then. */
@@ -135,59 +164,76 @@ export class Replicator {
   /** Sends nothing more. */
   stop(): void {
     this.#isStopped = true;
-    this.#committedTick?.cancel();
+    this.#tick?.cancel();
+  }
+
+  /** Sends this turn's batches to the members, or holds them back for those that are spare. */
+  #flush(): void {
+    if (this.#isStopped) return;
+    const { clock, replica, segment } = this.#options;
+    const now = clock.monotonicMs();
+    // A lone record goes to all members at once, so that the faster ones decide its latency.
+    const isLone = replica.tail - this.#options.committedOffset() <= 1;
+    const mayHold = !this.#isHurried && !isLone && segment.ackQuorum > 1;
+    const freshBytes = this.#freshBytes;
+    this.#isHurried = false;
+    this.#freshBytes = 0;
+    this.#freshFrom = replica.tail;
+    for (const follower of this.followers) {
+      if (mayHold && follower.hold(freshBytes, now)) this.#tickIn(TICK_MS);
+      else this.#pump(follower);
+    }
+    this.#dropSent();
+  }
+
+  /** Keeps only the batches that are held back, and those of this turn. */
+  #dropSent(): void {
+    let from = this.#freshFrom;
+    for (const { heldBytes, nextOffset } of this.followers) {
+      if (heldBytes > 0 && nextOffset < from) from = nextOffset;
+    }
+    const recent = this.#recent;
+    while (recent[0] !== undefined && baseOffsetOf(recent[0].bytes) < from)
+      recent.shift()?.release();
   }
 
   /**
-   * Sends this turn's batches to every member that keeps up. The others are served from the log,
-   * and so is what follows a large batch.
+   * Sends until the member has everything, or enough is in flight. A member that lags is served
+   * from the log, and so is what follows a large batch.
    */
-  #flush(): void {
-    if (this.#isStopped) return;
-    const fresh = this.#fresh;
-    const from = this.#freshFrom;
-    this.#fresh = [];
-    this.#freshFrom = this.#options.replica.tail;
-    for (const follower of this.followers) {
-      if (follower.state !== 'Replicate') continue;
-      if (follower.nextOffset === from && follower.hasRoom) this.#sendFresh(follower, fresh);
-      this.#pump(follower);
-    }
-    for (const batch of fresh) batch.release();
-  }
-
-  #sendFresh(follower: Follower, fresh: readonly SharedBytes[]): void {
-    let first = 0;
-    while (first < fresh.length && !follower.isAwaitingLarge) {
-      let end = first;
-      let sizeBytes = 0;
-      while (
-        end < fresh.length &&
-        (end === first || sizeBytes + sizeAt(fresh, end) <= APPEND_BYTES_MAX)
-      ) {
-        sizeBytes += sizeAt(fresh, end);
-        end += 1;
-      }
-      const sent = fresh.slice(first, end);
-      const endOffset = nextOffsetOf((sent.at(-1) as SharedBytes).bytes, 0);
-      const batches = sent.map(({ bytes }) => bytes);
-      for (const batch of sent) batch.retain();
-      this.#sendTo(follower, { endOffset, sizeBytes }, batches, () => {
-        for (const batch of sent) batch.release();
-      });
-      first = end;
-    }
-  }
-
-  /** Sends from the log until the member has everything, or enough is in flight. */
   #pump(follower: Follower): void {
+    follower.heldBytes = 0;
     while (
       follower.state === 'Replicate' &&
       follower.hasRoom &&
       follower.nextOffset < this.#freshFrom
     ) {
-      if (!this.#sendFromLog(follower)) return;
+      if (!this.#sendRecent(follower) && !this.#sendFromLog(follower)) return;
     }
+  }
+
+  /** Sends one message. @returns false if the member's next batch is not in memory. */
+  #sendRecent(follower: Follower): boolean {
+    const recent = this.#recent;
+    const first = recent.findLastIndex(({ bytes }) => baseOffsetOf(bytes) === follower.nextOffset);
+    if (first < 0) return false;
+    const sent: SharedBytes[] = [];
+    const batches: Uint8Array[] = [];
+    let sizeBytes = 0;
+    let endOffset = follower.nextOffset;
+    for (let index = first; endOffset < this.#freshFrom; index += 1) {
+      const batch = recent[index] as SharedBytes;
+      if (index > first && sizeBytes + batch.bytes.length > APPEND_BYTES_MAX) break;
+      batch.retain();
+      sent.push(batch);
+      batches.push(batch.bytes);
+      sizeBytes += batch.bytes.length;
+      endOffset = nextOffsetOf(batch.bytes, 0);
+    }
+    this.#sendTo(follower, { endOffset, sizeBytes }, batches, () => {
+      for (const batch of sent) batch.release();
+    });
+    return true;
   }
 
   #sendFromLog(follower: Follower): boolean {
@@ -241,8 +287,4 @@ export class Replicator {
       producerSnapshot: this.#options.replica.producerSnapshot,
     });
   }
-}
-
-function sizeAt(batches: readonly SharedBytes[], index: number): number {
-  return (batches[index] as SharedBytes).bytes.length;
 }

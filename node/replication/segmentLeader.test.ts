@@ -10,7 +10,7 @@ import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { ProducerStates } from './producerStates.ts';
-import { BUSY_RETRY_MS_MAX } from './follower.ts';
+import { BUSY_RETRY_MS_MAX, HOLD_MS_MAX } from './follower.ts';
 import { LEADER_TIMER_MS, SEGMENT_ENTRIES_MAX, SegmentLeader } from './segmentLeader.ts';
 import { FakeReplica } from './testing/fakeReplica.ts';
 
@@ -365,5 +365,88 @@ describe('the end', () => {
     append();
     expect(answers).toEqual(['FENCED']);
     expect(leader.state).toBe('Frozen');
+  });
+});
+
+describe('a member that the last commit did not need', () => {
+  const pass = (ms: number): Promise<unknown> => scheduler.run(scheduler.nowMs + ms);
+  /** The batches sent since the last call. */
+  const news = (): unknown[] =>
+    sent
+      .splice(0)
+      .filter(({ offsets }) => offsets.length > 0)
+      .map(({ to, offsets }) => [to, offsets]);
+
+  beforeEach(async () => {
+    await openMembers();
+    append();
+    await pass(0.5);
+    replica.sync();
+    ack(2);
+    ack(3);
+    sent = [];
+  });
+
+  test('gets the batches of a few milliseconds in one message', async () => {
+    for (let i = 0; i < 2; i += 1) {
+      append();
+      await pass(HOLD_MS_MAX / 2 - 0.1);
+    }
+    expect(news()).toEqual([
+      [2, [102]],
+      [2, [104]],
+    ]);
+    append();
+    await pass(0.1);
+    expect(news()).toEqual([
+      [2, [106]],
+      [3, [102, 104, 106]],
+    ]);
+  });
+
+  test('takes the place of a member that does not answer', async () => {
+    append();
+    replica.sync();
+    await pass(HOLD_MS_MAX + 1);
+    ack(3);
+    expect(answers).toEqual([100, 102]);
+    append();
+    await pass(0.1);
+    sent = [];
+    append();
+    await pass(0.1);
+    expect(news()).toEqual([[3, [106]]]);
+  });
+
+  test.each([
+    ['a producer wants all members', () => append('all', 2)],
+    ['the segment closes', () => leader.beginClose(() => undefined)],
+  ])('gets everything at once when %s', async (_, action) => {
+    append();
+    await pass(0.1);
+    expect(news()).toEqual([[2, [102]]]);
+    action();
+    await pass(0.1);
+    expect(news()).toEqual([[3, [102]]]);
+  });
+
+  test('gets a lone record at once', async () => {
+    const builder = new RecordBatchBuilder({ maxBytes: 1000 });
+    builder.appendValue(encodeUtf8('a'), 1);
+    leader.append(builder.finish(), 'quorum', () => undefined);
+    await pass(0.1);
+    expect(news()).toHaveLength(2);
+  });
+
+  test('keeps the bytes that are held back until they are sent', async () => {
+    append();
+    await pass(0.1);
+    const toNeeded = unreleased.at(-1)!;
+    toNeeded.release();
+    await pass(HOLD_MS_MAX + 1);
+    const toSpare = unreleased.at(-1)!;
+    expect(baseOffsetOf(toSpare.batches[0]!)).toBe(102);
+    toSpare.release();
+    expect(toNeeded.batches[0]![0]).toBe(0xdb); // the pool has it
   });
 });

@@ -207,6 +207,7 @@ export class SegmentLeader {
 
   #await(pending: Parameters<PendingAppends['add']>[0], acks: AckLevel): void {
     this.#pending[acks].add(pending);
+    if (acks === 'all') this.#replicator.hurry();
     if (pending.endOffset <= this.#reached(acks)) this.#acknowledge();
   }
 
@@ -291,6 +292,7 @@ export class SegmentLeader {
     assert(this.#state === 'Open', 'A segment is closed once');
     this.#state = 'Closing';
     this.#onDrained = onDrained;
+    this.#replicator.hurry(); // what a member lacks at the seal would need a repair
     this.#advance();
   }
 
