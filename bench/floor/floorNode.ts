@@ -2,8 +2,9 @@
  * A program that does only what a replicated, synced `PUT` cannot do without. It shows how fast
  * Node.js, the kernel and the disk allow Walrus to be.
  *
- * The leader reads commands, sends those of one turn to both followers, writes and syncs them, and
- * answers when a follower has done the same. There are no offsets, checksums, time-outs or repairs.
+ * The leader reads commands, sends them to both followers, writes and syncs them, and answers when
+ * a follower has done the same. Like Walrus, it waits a moment for the clients that it has just
+ * answered. There are no offsets, checksums or repairs.
  * It takes each read from a client for one command, so a client sends one at a time.
  *
  * Arguments: a file, and for the leader the ports of the followers. It prints its own port.
@@ -18,6 +19,9 @@ const HOST = '127.0.0.1';
 const PAGE_BYTES = 4096;
 const FILE_BYTES = 32 * 1024 * 1024;
 const GROUP_BYTES_MAX = 1024 * 1024;
+const GATHER_MS = 5;
+/** Larger groups gain less than they lose by not overlapping. */
+const GATHER_COUNT_MAX = 128;
 const OK = encodeTextReply({ type: 'OK' });
 
 const [file = '', ...followerPorts] = process.argv.slice(2);
@@ -32,6 +36,12 @@ let storedBytes = 0;
 /** The clients of the group that is being collected, and of the one that waits for a follower. */
 let collected: number[] = [];
 let waiting: number[] = [];
+/** How many clients the next group waits for. */
+let expectedCount = 0;
+const patience = setTimeout(() => {
+  expectedCount = 0;
+  replicate();
+}, GATHER_MS);
 
 /** The descriptor of a socket: a write to it skips the streams of Node.js. */
 function descriptorOf(socket: net.Socket): number {
@@ -64,9 +74,12 @@ function follow(count: number, leader: number): void {
 const followers = followerPorts.map((port) => {
   const callback = (count: number): boolean => {
     if (input.readDoubleLE(count - answer.length) < storedBytes) return true;
+    if (waiting.length === 0) return true; // the other follower was first
     for (const client of waiting) fs.writeSync(client, OK);
+    expectedCount = Math.min(waiting.length + collected.length, GATHER_COUNT_MAX);
+    if (collected.length >= expectedCount) setImmediate(replicate);
     waiting = [];
-    if (groupBytes > 0) setImmediate(replicate);
+    patience.refresh();
     return true;
   };
   const onread = { buffer: input, callback };
@@ -74,16 +87,15 @@ const followers = followerPorts.map((port) => {
 });
 
 function replicate(): void {
-  if (waiting.length > 0 || groupBytes === 0) return;
+  if (waiting.length > 0 || groupBytes === 0 || collected.length < expectedCount) return;
   for (const follower of followers) fs.writeSync(descriptorOf(follower), group, 0, groupBytes);
   store(group, groupBytes);
   [waiting, collected, groupBytes] = [collected, [], 0];
 }
 
 function lead(count: number, client: number): void {
-  if (groupBytes === 0) setImmediate(replicate);
   groupBytes += input.copy(group, groupBytes, 0, count);
-  collected.push(client);
+  if (collected.push(client) === Math.max(1, expectedCount)) setImmediate(replicate);
 }
 
 const server = net.createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {

@@ -28,6 +28,11 @@ export class ClientStream {
     return this.#isOpen;
   }
 
+  /** Whether the client's requests are not read at the moment. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
   get remoteAddress(): string {
     return this.#stream.remoteAddress;
   }

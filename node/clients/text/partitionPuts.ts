@@ -15,6 +15,7 @@ import type { AppendDone, ProduceService } from '../services/produceService.ts';
 import { topicNotFound } from '../services/router.ts';
 import type { PartitionName, Router } from '../services/router.ts';
 import type { ServerContext } from '../serverContext.ts';
+import type { PutHabit } from './gathering.ts';
 
 /** How long to wait for an answer before a batch is sent again. */
 const ATTEMPT_MS_MAX = 5000;
@@ -26,6 +27,7 @@ const EXPIRY_CHECK_MS = 250;
 
 /** The owner of a PUT gets the answer, together with the number that it gave. */
 export interface PutOwner {
+  readonly habit: PutHabit;
   put(slot: number, error: WalrusError | null): void;
 }
 

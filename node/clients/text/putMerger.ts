@@ -2,8 +2,8 @@
  * Merges single PUTs of many connections into record batches, and appends these as an idempotent
  * producer of this node: in order, several in flight, and repeated across rolls, leader changes and
  * lost answers until their time is over. A batch is sent at the end of the turn if nothing is in
- * flight, or when it is full; meanwhile, the next one fills. A single PUT needs no object, promise
- * or closure: a group holds two arrays, of owners and of slots.
+ * flight and nobody is awaited (gathering.ts), or when it is full; meanwhile, the next one fills. A
+ * single PUT needs no object, promise or closure: a group holds two arrays, of owners and of slots.
  */
 import { WalrusError } from '../../../base/errors.ts';
 import { KIB } from '../../../base/units.ts';
@@ -11,6 +11,7 @@ import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { TopicRecord } from '../../state/types.ts';
 import { largerThanTopicTakes, recordLimitOf } from '../services/recordLimit.ts';
+import { Gathering } from './gathering.ts';
 import { PartitionPuts } from './partitionPuts.ts';
 import type { PutGroup, PutOwner, PutServices } from './partitionPuts.ts';
 
@@ -76,6 +77,7 @@ export class TopicPuts {
   readonly name: string;
   readonly #partitions: PartitionPuts[] = [];
   readonly #builder: RecordBatchBuilder;
+  readonly #gathering: Gathering;
   #owners: PutOwner[] = [];
   #slots: number[] = [];
   #deadlineMs = 0;
@@ -94,14 +96,20 @@ export class TopicPuts {
     // A record may be as large as a frame. It then gets its own batch.
     const maxBytes = Math.max(GROUP_BYTES_MAX, context.limits.maxFrameBytes + OVERHEAD_BYTES);
     this.#builder = new RecordBatchBuilder({ maxBytes });
+    this.#gathering = new Gathering(context.clock, () => this.#sendIfIdle());
     this.#addPartitions(topic);
   }
 
   #addPartitions({ name: topic, partitions }: TopicRecord): void {
     const onProgress = (): void => this.#sendIfIdle();
+    const answer = (group: PutGroup, error: WalrusError | null): void => {
+      // With several partitions, a PUT need not wait for the batch of others.
+      if (this.#partitions.length === 1) this.#gathering.answered(group.owners, group.startMs);
+      this.#services.answer(group, error);
+    };
     while (this.#partitions.length < partitions.length) {
       const name = { topic, partition: this.#partitions.length };
-      this.#partitions.push(new PartitionPuts(this.#services, name, onProgress));
+      this.#partitions.push(new PartitionPuts({ ...this.#services, answer }, name, onProgress));
     }
   }
 
@@ -145,6 +153,7 @@ export class TopicPuts {
     if (this.#owners.length === 0) {
       this.#deadlineMs = clock.monotonicMs() + this.#services.context.limits.requestTimeoutMs;
     }
+    this.#gathering.came(to.owner.habit);
     this.#owners.push(to.owner);
     this.#slots.push(to.slot);
     this.#flushSoon();
@@ -168,7 +177,7 @@ export class TopicPuts {
 
   /** Gives the collected records to a partition with nothing in flight. */
   #sendIfIdle(): void {
-    if (this.#owners.length === 0) return;
+    if (this.#owners.length === 0 || this.#gathering.waits()) return;
     for (let i = 0; i < this.#partitions.length; i += 1) {
       if (this.#partitions[this.#nextPartition]?.isIdle === true) {
         this.#close();
@@ -192,6 +201,7 @@ export class TopicPuts {
   }
 
   #take(): PutGroup | null {
+    this.#gathering.end();
     if (this.#owners.length === 0) return null;
     const { clock } = this.#services.context;
     const group: PutGroup = {

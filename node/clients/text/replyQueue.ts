@@ -19,14 +19,16 @@ export class ReplyQueue {
   #replies: (Uint8Array | null)[] = [];
   /** The memory that each command takes until its reply is written. */
   #sizes: number[] = [];
+  /** The slots in use. A connection with one command at a time keeps using the first. */
   #head = 0;
+  #end = 0;
   /** The number of the first slot in `#replies`. */
   #firstSlot = 0;
   #sizeBytes = 0;
 
   /** Commands without a written reply. */
   get size(): number {
-    return this.#replies.length - this.#head;
+    return this.#end - this.#head;
   }
 
   /** The number of the first command without a written reply. */
@@ -41,10 +43,12 @@ export class ReplyQueue {
 
   /** Reserves the place for the next command's reply. Returns its number. */
   reserve(sizeBytes: number): number {
-    this.#replies.push(null);
-    this.#sizes.push(sizeBytes);
+    const at = this.#end;
+    this.#replies[at] = null;
+    this.#sizes[at] = sizeBytes;
     this.#sizeBytes += sizeBytes;
-    return this.#firstSlot + this.#replies.length - 1;
+    this.#end = at + 1;
+    return this.#firstSlot + at;
   }
 
   fill(slot: number, reply: Uint8Array): void {
@@ -59,7 +63,7 @@ export class ReplyQueue {
     let end = from;
     let length = 0;
     let areOks = true;
-    for (; end < this.#replies.length; end += 1) {
+    for (; end < this.#end; end += 1) {
       const reply = this.#replies[end];
       if (reply === null || reply === undefined) break;
       length += reply.length;
@@ -67,8 +71,7 @@ export class ReplyQueue {
       this.#sizeBytes -= this.#sizes[end] ?? 0;
     }
     if (end === from) return null;
-    const bytes =
-      areOks && length <= OKS.length ? OKS.subarray(0, length) : this.#join(from, end, length);
+    const bytes = areOks && length <= OKS.length ? oksOf(length) : this.#join(from, end, length);
     this.#head = end;
     this.#cut();
     return bytes;
@@ -87,16 +90,20 @@ export class ReplyQueue {
   }
 
   #cut(): void {
-    const isEmpty = this.#head === this.#replies.length;
-    if (!isEmpty && this.#head < CUT_COUNT) return;
-    this.#firstSlot += this.#head;
-    if (isEmpty) {
-      this.#replies.length = 0;
-      this.#sizes.length = 0;
+    const head = this.#head;
+    if (head < this.#end && head < CUT_COUNT) return;
+    if (this.#end === 1) {
+      this.#replies[0] = OK_REPLY; // lets go of a large reply
     } else {
-      this.#replies = this.#replies.slice(this.#head);
-      this.#sizes = this.#sizes.slice(this.#head);
+      this.#replies = this.#replies.slice(head, this.#end);
+      this.#sizes = this.#sizes.slice(head, this.#end);
     }
+    this.#firstSlot += head;
+    this.#end -= head;
     this.#head = 0;
   }
+}
+
+function oksOf(length: number): Uint8Array {
+  return length === OK_REPLY.length ? OK_REPLY : OKS.subarray(0, length);
 }

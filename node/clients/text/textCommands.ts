@@ -4,6 +4,7 @@ import { decodeUtf8Lossy } from '../../../base/bytes.ts';
 import { failureText } from '../../../protocol/text.ts';
 import type { TextCommand, TextReply } from '../../../protocol/text.ts';
 import { clusterView } from '../../controller/clusterView.ts';
+import { PutHabit } from './gathering.ts';
 import type { PutOwner } from './partitionPuts.ts';
 import type { PutMerger, TopicPuts } from './putMerger.ts';
 import type { Router } from '../services/router.ts';
@@ -111,6 +112,7 @@ export class TextCommands {
     }
     return await new Promise((resolve, reject) => {
       const owner: PutOwner = {
+        habit: new PutHabit(),
         put: (_slot, error) => {
           if (error === null) resolve(OK);
           else reject(error);

@@ -22,6 +22,7 @@ import { TEXT_FRAME_LIMIT_BYTES } from '../../../protocol/dialect.ts';
 import type { Guard } from '../access/guard.ts';
 import type { ClientStream } from '../clientStream.ts';
 import type { PutOwner } from './partitionPuts.ts';
+import { PutHabit } from './gathering.ts';
 import { LastPut } from './lastPut.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 import { Receipts } from '../cursors/receipts.ts';
@@ -34,6 +35,7 @@ import type { ReplyDone, TextCommands } from './textCommands.ts';
 const SLOT_BYTES = 64;
 /** How many GETs may be pending on one connection. */
 const GET_COUNT_MAX = 1024;
+const NOTHING_HANDED: readonly Handed[] = [];
 
 /**
  * Collects sessions with replies to write, so that the replies of one turn are sent in one write.
@@ -61,6 +63,7 @@ export interface TextServices {
 }
 
 export class TextSession implements StreamHandlers, PutOwner {
+  readonly habit = new PutHabit();
   readonly #services: TextServices;
   readonly #context: ServerContext;
   readonly #stream: ClientStream;
@@ -133,6 +136,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   }
 
   onDrain(): void {
+    if (this.#waiting.length === 0 && !this.#stream.isPaused) return;
     this.#pump();
     this.#services.flusher.flush();
     this.#balance();
@@ -370,7 +374,8 @@ export class TextSession implements StreamHandlers, PutOwner {
   }
 
   /** The records of the slots below `end`. */
-  #takeHanded(end: number): Handed[] {
+  #takeHanded(end: number): readonly Handed[] {
+    if (this.#handed.size === 0) return NOTHING_HANDED;
     const taken: Handed[] = [];
     for (const [slot, handed] of this.#handed) {
       if (slot >= end) continue;

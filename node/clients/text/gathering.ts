@@ -1,0 +1,89 @@
+/**
+ * Lets the next batch of PUTs wait a moment for the clients that were just answered.
+ *
+ * Clients that wait for each answer would otherwise form two halves that take turns. Each half
+ * would wait for the other's batch, and each batch costs messages and syncs. So a batch waits for
+ * the connections that have lately sent their next PUT promptly. It waits for no others.
+ */
+import type { Clock, Timer } from '../../../base/clock.ts';
+
+/** The longest wait, counted from the answers. */
+export const GATHER_MS_MAX = 5;
+/** A timer of one millisecond may fire at once. */
+const TIMER_MS_MIN = 2;
+/** What it takes to write an answer and to read the next PUT. */
+const TURN_AROUND_MS = 0.03;
+/** A connection is waited for after so many prompt PUTs in a row. */
+export const PROMPT_COUNT_MIN = 3;
+
+/** How one connection sends its PUTs. Only `Gathering` uses the fields. */
+export class PutHabit {
+  /** Its next PUT is prompt until then. */
+  dueMs = -Infinity;
+  promptCount = 0;
+  awaitedIn: Round | null = null;
+}
+
+/** The wait after one batch. */
+interface Round {
+  readonly dueMs: number;
+  missingCount: number;
+}
+
+export class Gathering {
+  readonly #clock: Clock;
+  readonly #onOver: () => void;
+  #round: Round | null = null;
+  #timer: Timer | null = null;
+
+  /** @param onOver - Called when the time of a wait is over. */
+  constructor(clock: Clock, onOver: () => void) {
+    this.#clock = clock;
+    this.#onOver = onOver;
+  }
+
+  /** These connections have got their answers to a batch that left at `startMs`. */
+  answered(owners: readonly { readonly habit: PutHabit }[], startMs: number): void {
+    this.end();
+    const nowMs = this.#clock.monotonicMs();
+    // A PUT that misses a batch waits for that one and then for its own.
+    const worthMs = 2 * (nowMs - startMs) + TURN_AROUND_MS * owners.length;
+    const round = { dueMs: nowMs + Math.min(worthMs, GATHER_MS_MAX), missingCount: 0 };
+    for (const { habit } of owners) {
+      habit.dueMs = round.dueMs;
+      if (habit.promptCount < PROMPT_COUNT_MIN || habit.awaitedIn === round) continue;
+      habit.awaitedIn = round;
+      round.missingCount += 1;
+    }
+    this.#round = round;
+  }
+
+  /** A connection has sent a PUT. */
+  came(habit: PutHabit): void {
+    const isPrompt = habit.dueMs !== -Infinity && this.#clock.monotonicMs() <= habit.dueMs;
+    habit.promptCount = isPrompt ? Math.min(habit.promptCount + 1, PROMPT_COUNT_MIN) : 0;
+    habit.dueMs = -Infinity;
+    if (habit.awaitedIn !== null) habit.awaitedIn.missingCount -= 1;
+    habit.awaitedIn = null;
+  }
+
+  /** Whether the batch should wait. If so, `came` or `onOver` follows. */
+  waits(): boolean {
+    const round = this.#round;
+    if (round === null || round.missingCount === 0) return false;
+    const leftMs = round.dueMs - this.#clock.monotonicMs();
+    if (leftMs <= 0) return false;
+    this.#timer ??= this.#clock.setTimer(Math.max(TIMER_MS_MIN, Math.ceil(leftMs)), () => {
+      this.end();
+      this.#onOver();
+    });
+    return true;
+  }
+
+  /** The batch leaves, or fails. */
+  end(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.#round = null;
+  }
+}
