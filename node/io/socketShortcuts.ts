@@ -41,17 +41,37 @@ export function readInto(socket: net.Socket, { buffer, callback }: Reader): bool
   return true;
 }
 
-/**
- * Gives the first `length` bytes to the operating system, which never waits for a socket.
- * @returns how many it took. 0 if the socket has TLS, or older bytes to send, or no room.
- */
-export function writeAtOnce(socket: net.Socket, bytes: Uint8Array, length: number): number {
-  if ('encrypted' in socket || socket.readyState !== 'open' || socket.writableLength > 0) return 0;
-  const fd = (socket as unknown as SocketInside)._handle?.fd;
-  if (typeof fd !== 'number' || fd < 0) return 0; // Windows has none
-  try {
-    return fs.writeSync(fd, bytes, 0, length);
-  } catch {
-    return 0; // the stream waits for room, or reports that the connection is broken
+/** Writes to a socket with one system call. The operating system never waits for a socket. */
+export class DirectWriter {
+  readonly #socket: net.Socket & SocketInside;
+  readonly #isEncrypted: boolean;
+  /** A descriptor is valid while the socket has its handle. Asking for it is a call into C++. */
+  #handle: SocketInside['_handle'] = null;
+  #fd = -1;
+
+  constructor(socket: net.Socket) {
+    this.#socket = socket as net.Socket & SocketInside;
+    this.#isEncrypted = 'encrypted' in socket;
+  }
+
+  /**
+   * Writes the first `length` bytes. The caller has not ended the socket, and has no older bytes
+   * waiting in it.
+   * @returns how many the system took. 0 if the socket has TLS, is not connected, or has no room.
+   */
+  write(bytes: Uint8Array, length: number): number {
+    if (this.#isEncrypted) return 0;
+    const handle = this.#socket._handle;
+    if (handle !== this.#handle) {
+      if (this.#socket.readyState !== 'open') return 0;
+      this.#handle = handle;
+      this.#fd = typeof handle?.fd === 'number' ? handle.fd : -1; // Windows has none
+    }
+    if (this.#fd < 0) return 0;
+    try {
+      return fs.writeSync(this.#fd, bytes, 0, length);
+    } catch {
+      return 0; // the stream waits for room, or reports that the connection is broken
+    }
   }
 }

@@ -16,7 +16,7 @@ import { tlsProblem } from '../../base/tlsProblem.ts';
 import type { TlsError } from '../../base/tlsProblem.ts';
 import { KIB } from '../../base/units.ts';
 import { errnoOf } from './errno.ts';
-import { writeAtOnce } from './socketShortcuts.ts';
+import { DirectWriter } from './socketShortcuts.ts';
 
 /** Smaller parts are copied together. */
 const SMALL_PART_BYTES = 4 * KIB;
@@ -44,11 +44,14 @@ export class TcpStream implements ByteStream {
   readonly security: StreamSecurity | null;
   readonly refusal: WalrusError | null;
   #socket: net.Socket | undefined;
+  #direct: DirectWriter | undefined;
   #handlers: StreamHandlers | undefined;
   #parts: Uint8Array[] = [];
   #partBytes = 0;
   /** Called when the parts are sent. */
-  #onReleased: (() => void)[] = [];
+  #onReleased: (() => void)[] | null = null;
+  /** Writes that were given to the socket and are not complete. */
+  #queuedCount = 0;
   #isFlushPlanned = false;
   #state: 'open' | 'ending' | 'closed' = 'open';
   #isPaused = false;
@@ -69,6 +72,7 @@ export class TcpStream implements ByteStream {
    */
   attach(socket: net.Socket, options: { readsByEvents?: boolean } = {}): void {
     this.#socket = socket;
+    this.#direct = new DirectWriter(socket);
     this.#readsByEvents = options.readsByEvents ?? false;
     socket.on('error', (error) => {
       this.#error ??= connectionError(this.remoteAddress, error.message, error);
@@ -124,14 +128,16 @@ export class TcpStream implements ByteStream {
   }
 
   get pendingBytes(): number {
-    return this.#partBytes + (this.#socket?.writableLength ?? 0);
+    return this.#partBytes + (this.#queuedCount === 0 ? 0 : this.#open().writableLength);
   }
 
   write(bytes: Uint8Array, onReleased?: () => void): void {
     if (this.#state !== 'open' || bytes.length === 0) return;
-    this.#parts.push(bytes);
+    if (this.#partBytes === 0)
+      this.#parts = [bytes]; // a push would reserve room for many
+    else this.#parts.push(bytes);
     this.#partBytes += bytes.length;
-    if (onReleased !== undefined) this.#onReleased.push(onReleased);
+    if (onReleased !== undefined) (this.#onReleased ??= []).push(onReleased);
     if (this.#isFlushPlanned) return;
     this.#isFlushPlanned = true;
     if (TcpStream.#planned.push(this) > 1) return;
@@ -152,13 +158,13 @@ export class TcpStream implements ByteStream {
   /** @returns whether the system has taken all parts. The rest stays queued. */
   #flushSmall(): boolean {
     const length = this.#partBytes;
-    if (length === 0 || length > JOINED.length) return false;
+    if (length === 0 || length > JOINED.length || this.#queuedCount > 0) return false;
     let at = 0;
     for (const part of this.#parts) {
       JOINED.set(part, at);
       at += part.length;
     }
-    const count = writeAtOnce(this.#open(), JOINED, length);
+    const count = this.#direct?.write(JOINED, length) ?? 0;
     if (count < length) {
       if (count > 0) this.#parts = [JOINED.slice(count, length)];
       return false;
@@ -166,13 +172,13 @@ export class TcpStream implements ByteStream {
     const released = this.#onReleased;
     this.#parts = [];
     this.#partBytes = 0;
-    this.#onReleased = [];
+    this.#onReleased = null;
     this.#sent(released);
     return true;
   }
 
-  #sent(released: readonly (() => void)[]): void {
-    for (const release of released) release();
+  #sent(released: readonly (() => void)[] | null): void {
+    if (released !== null) for (const release of released) release();
     if (this.#state === 'open' && this.pendingBytes === 0) this.#owner().onDrain();
   }
 
@@ -183,12 +189,14 @@ export class TcpStream implements ByteStream {
     const released = this.#onReleased;
     this.#parts = [];
     this.#partBytes = 0;
-    this.#onReleased = [];
+    this.#onReleased = null;
     const gathered = gather(parts);
     const last = gathered.length - 1;
+    this.#queuedCount += 1;
     socket.cork();
     for (let i = 0; i < last; i += 1) socket.write(gathered[i] as Uint8Array);
     socket.write(gathered[last] as Uint8Array, (error) => {
+      this.#queuedCount -= 1;
       // After a failure, the system may still be using them.
       if (!error) this.#sent(released);
     });

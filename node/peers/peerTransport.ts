@@ -33,6 +33,7 @@ export class StreamPeerTransport implements PeerTransport {
   readonly #onDropped: () => void;
   /** By address. Those for large messages by `largeKeyOf`. */
   readonly #outgoing = new Map<string, OutgoingPeer>();
+  #hasSentLarge = false;
   readonly #incoming: IncomingPeers;
   #receiver: ((from: PeerIdentity, message: Uint8Array) => void) | undefined;
   #listener: Listener | undefined;
@@ -53,7 +54,7 @@ export class StreamPeerTransport implements PeerTransport {
       },
       onMessage: (from, message) => {
         this.#outgoing.get(from.address)?.heard();
-        this.#outgoing.get(largeKeyOf(from.address))?.heard();
+        if (this.#hasSentLarge) this.#outgoing.get(largeKeyOf(from.address))?.heard();
         this.#receiver?.(from, message);
       },
     });
@@ -117,6 +118,7 @@ export class StreamPeerTransport implements PeerTransport {
   /** The connection for a message of `bytes`. */
   #peer(address: string, bytes: number): OutgoingPeer {
     const key = bytes > LARGE_MESSAGE_BYTES ? largeKeyOf(address) : address;
+    this.#hasSentLarge ||= key !== address;
     const known = this.#outgoing.get(key);
     if (known !== undefined) return known;
     if (this.#outgoing.size >= MAX_PEERS) this.#forgetOne();
