@@ -6,12 +6,17 @@ import type { Router } from './router.ts';
 import type { ServerContext } from '../serverContext.ts';
 
 /** A topic t whose segment the test moves on, and timers that it fires. */
-function world() {
+function world(recoveryEpoch = 1) {
   let current = 1;
   let applied: (change: object) => void = () => undefined;
   const timers = new Set<() => void>();
-  const metadata = { onApplied: (listener: typeof applied) => (applied = listener) };
-  const setTimer = (_delayMs: number, callback: () => void) => {
+  const delays: number[] = [];
+  const metadata = {
+    onApplied: (listener: typeof applied) => (applied = listener),
+    metadata: { segments: new Map([[1, { epoch: recoveryEpoch }]]) },
+  };
+  const setTimer = (delayMs: number, callback: () => void) => {
+    delays.push(delayMs);
     timers.add(callback);
     return { cancel: () => timers.delete(callback) };
   };
@@ -24,6 +29,7 @@ function world() {
     errors.push(error);
   });
   return {
+    delays,
     errors,
     forget,
     timers,
@@ -44,6 +50,16 @@ describe('ForwardedAppends', () => {
     expect([timers.size, errors.length]).toEqual([1, 0]);
     fire();
     expect(errors.map(({ code }) => code)).toEqual(['TIMED_OUT']);
+  });
+
+  test('waits longer for a leader that has closed its segment than for one that was replaced', () => {
+    const waits = [0, 1].flatMap((recoveryEpoch) => {
+      const { apply, moveOn, delays } = world(recoveryEpoch);
+      moveOn();
+      apply('t');
+      return delays;
+    });
+    expect(waits).toEqual([1500, 200]);
   });
 
   test('goes on waiting while the segment is the same, and after changes of other topics', () => {

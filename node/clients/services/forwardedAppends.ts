@@ -12,6 +12,11 @@ import type { ServerContext } from '../serverContext.ts';
 
 /** How long to wait for the old leader's answers after a partition has got another leader. */
 const LATE_ANSWER_MS = 200;
+/**
+ * The same if it has closed its segment itself. Then it is alive, and its answer tells a producer
+ * without idempotence whether it may send again.
+ */
+const HANDED_OVER_ANSWER_MS = 1500;
 
 interface Forwarded {
   readonly name: PartitionName;
@@ -66,7 +71,9 @@ export class ForwardedAppends {
     const { name, segmentId, giveUp } = forwarded;
     if (forwarded.timer !== null) return;
     if (this.#router.leadership(name)?.segment.segmentId === segmentId) return;
-    forwarded.timer = this.#context.clock.setTimer(LATE_ANSWER_MS, () => {
+    const old = this.#context.parts.metadata.metadata.segments.get(segmentId);
+    const delayMs = old?.epoch === 0 ? HANDED_OVER_ANSWER_MS : LATE_ANSWER_MS;
+    forwarded.timer = this.#context.clock.setTimer(delayMs, () => {
       const what = `The leader of ${name.topic}/${name.partition} has changed`;
       giveUp(new WalrusError('TIMED_OUT', `The outcome is unknown: ${what}`));
     });
