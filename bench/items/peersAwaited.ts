@@ -1,6 +1,11 @@
 /** Walrus beside JetStream, for callers that await each record. */
 import { floorPeer } from '../floor/floor.ts';
-import { JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS } from '../peers/differences.ts';
+import {
+  JETSTREAM_SYNCS,
+  PREPARED_FILES,
+  SPARE_MEMBER,
+  THIN_DRIVERS,
+} from '../peers/differences.ts';
 import {
   NATS_CLIENT_VERSION,
   natsClient,
@@ -23,7 +28,7 @@ function awaited(connections: number): Contest {
     unit: 'records/s',
     figure: isOne ? 'p50Ms' : 'rate',
     hasWarmUp: true,
-    differences: [JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS],
+    differences: [JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS, ...(isOne ? [] : [SPARE_MEMBER])],
     subject: (context) => put(context, PAYLOAD, connections),
     peers: [
       {

@@ -22,7 +22,8 @@ export const KAFKA_SYNCS =
 export const KAFKA_CLIENT =
   "**Clients.** Kafka's Java client runs in one JVM, which stays warm, as do the brokers. " +
   '`walrus bench` is a new process in each leg: it has one second to warm up. ' +
-  "Kafka's client uses two threads to produce, and Walrus's uses one. The brokers have Kafka's default socket buffers.";
+  "Kafka's client uses two threads to produce, and Walrus's uses one. " +
+  "Kafka's has five batches in flight, which is its limit for an idempotent producer, and Walrus's has 16. The brokers have Kafka's default socket buffers.";
 
 export const JETSTREAM_PIPELINE =
   '**JetStream has no batches here.** Each record is a publish with its own acknowledgement, with up to 4000 in flight for each stream, and without a linger. ' +
@@ -35,3 +36,7 @@ export const ROCKSDB_WORK =
   '**RocksDB is a key-value store.** Beside its write-ahead log, `db_bench fillseq` puts each record into a sorted table in memory, with a key of 8 B, ' +
   'and other threads write those tables to files. Walrus only appends to its log. Neither compresses. ' +
   'Without syncs, both write batches of 1 MiB, and at most 1 GiB.';
+
+export const SPARE_MEMBER =
+  "**The third copy.** Under load, Walrus's leader sends records at once to one follower, and to the other one together every 4 ms. " +
+  'The floor sends them to both at once.';

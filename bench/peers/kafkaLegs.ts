@@ -5,6 +5,7 @@ import type { BenchContext, Sample } from '../types.ts';
 import { BATCH_BYTES, LINGER_MS, WARM_UP_MS, parseReport } from './batches.ts';
 import type { Batches, Reader, Report } from './batches.ts';
 
+type Side = Pick<KafkaBrokers, 'driver' | 'addresses'>;
 type Options = Readonly<Record<string, string | number | undefined>>;
 
 /** As Walrus's client has them. With -1, the system sizes the buffers of sockets. */
@@ -32,26 +33,40 @@ const WARM_UP_LEGS = 4;
 
 const warmBrokers = new WeakSet<KafkaBrokers>();
 
-/** Starts the brokers, and lets Java compile them and the client. @throws {Unavailable} */
+/**
+ * Starts the brokers, and lets Java compile them and the client. Node.js compiles in the same way,
+ * so the nodes get the same load, for half as long. @throws {Unavailable}
+ */
 export async function warmKafka(context: BenchContext): Promise<void> {
   const brokers = await context.kafka();
   if (warmBrokers.has(brokers)) return;
-  context.say('Kafka warms up');
-  const durationMs = Math.round(WARM_UP_LEGS * 1000 * context.seconds);
-  for (const durability of [KAFKA_CACHED, KAFKA_SYNCED]) {
-    await withTopic(context, durability, async (topic) => {
-      const small = { ...WARM_UP_PRODUCER, recordBytes: 100 };
-      const { records } = await run(brokers, 'produce', { ...small, topic, durationMs });
-      const fetches = { ...CONSUMER, 'max.partition.fetch.bytes': WARM_UP_BATCH_BYTES };
-      return await run(brokers, 'consume', {
-        ...fetches,
-        topic,
-        records,
-        durationMs: Math.round(durationMs / 4),
-      });
-    });
-  }
+  context.say('Kafka and Walrus warm up');
+  const { driver } = brokers;
+  const nodes = { driver, addresses: (await context.cluster()).addresses };
+  await warmUp(context, brokers, KAFKA_CACHED.settings);
+  await warmUp(context, brokers, KAFKA_SYNCED.settings);
+  await warmUp(context, nodes, []);
   warmBrokers.add(brokers);
+}
+
+async function warmUp(
+  context: BenchContext,
+  side: Side,
+  settings: readonly string[],
+): Promise<void> {
+  const { driver, addresses } = side;
+  const durationMs = Math.round(WARM_UP_LEGS * 1000 * context.seconds);
+  const topic = await driver.createTopic(addresses, context.partitions, settings);
+  const small = { ...WARM_UP_PRODUCER, recordBytes: 100 };
+  const { records } = await run(side, 'produce', { ...small, topic, durationMs });
+  const fetches = { ...CONSUMER, 'max.partition.fetch.bytes': WARM_UP_BATCH_BYTES };
+  await run(side, 'consume', {
+    ...fetches,
+    topic,
+    records,
+    durationMs: Math.round(durationMs / 4),
+  });
+  await driver.deleteTopic(addresses, topic);
 }
 
 /** Produces for the time of a leg. */
@@ -106,7 +121,7 @@ async function withTopic(
 }
 
 async function run(
-  { driver, addresses }: KafkaBrokers,
+  { driver, addresses }: Side,
   command: 'produce' | 'consume',
   options: Options,
 ): Promise<Report> {
