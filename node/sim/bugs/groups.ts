@@ -45,7 +45,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['FencedCommits', 'GroupPositions'],
     seeds: 200,
-    knownSeed: 29,
+    knownSeed: 5,
     changes: [
       {
         file: 'node/state/handlers/commitPositions.ts',

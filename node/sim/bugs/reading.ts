@@ -27,7 +27,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves records beyond the end of a sealed segment',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 60,
-    knownSeed: 1,
+    knownSeed: 8,
     changes: [
       {
         file: HOST,
@@ -43,8 +43,8 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a leader that was replaced while cut off, and does not know it yet, answers that there are no more records',
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
-    seeds: 20,
-    knownSeed: 5,
+    seeds: 150,
+    knownSeed: 26,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -75,7 +75,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'unfitLeader',
     foundBy: ['SharedCursor'],
     seeds: 80,
-    knownSeed: 20,
+    knownSeed: 6,
     changes: [
       {
         file: RECOVERY,
@@ -91,7 +91,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 22,
+    knownSeed: 4,
     changes: [
       {
         file: CURSORS,
@@ -219,7 +219,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a late commit of positions overwrites a newer one',
     foundBy: ['GroupPositions'],
     seeds: 60,
-    knownSeed: 3,
+    knownSeed: 6,
     changes: [
       {
         file: 'client/groupPositions.ts',

@@ -62,7 +62,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: "a member's answer acknowledges everything that was sent to it",
     foundBy: LOSS,
     seeds: 130,
-    knownSeed: 4,
+    knownSeed: 84,
     changes: [
       {
         file: 'node/replication/follower.ts',
@@ -90,7 +90,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a restarted node resumes the segments that it led',
     foundBy: LOSS,
     seeds: 20,
-    knownSeed: 3,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/queries.ts',
@@ -231,7 +231,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/replication/producerStates.ts',
@@ -262,7 +262,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     name: 'RetryUnderNewId',
     rule: 'client',
     what: 'the client library retries under a new producer id',
-    foundBy: ['ProducerOrder'],
+    foundBy: ['ProducerOrder', 'OffsetNeverReused'],
     seeds: 20,
     knownSeed: 8,
     changes: [
