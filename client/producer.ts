@@ -118,37 +118,33 @@ export class Producer {
 
   /** The same for a record with only a value. This is the fast way. */
   sendValue(value: string | Uint8Array): Promise<void> | undefined {
-    const bytes = toBytes('The value of a record', value);
-    return this.#sendRange(bytes, 0, bytes.length);
+    return this.#sendValue(toBytes('The value of a record', value));
   }
 
-  /**
-   * The same for `length` bytes of `source` from `start`: for lines of a file, without a view of
-   * each.
-   */
+  /** The same for `length` bytes of `source` from `start`, such as a line of a file. */
   sendRange(source: Uint8Array, start: number, length: number): Promise<void> | undefined {
     checkRange(source, start, length);
-    return this.#sendRange(source, start, length);
+    return this.#sendValue(source.subarray(start, start + length));
   }
 
-  #sendRange(source: Uint8Array, start: number, length: number): Promise<void> | undefined {
+  #sendValue(value: Uint8Array): Promise<void> | undefined {
     this.#check();
-    const record = { length, timestampMs: this.#context.world.clock.wallMs() };
-    let lane = this.#laneOf(null);
-    let before = lane.builder.sizeBytes;
-    try {
-      if (!lane.builder.appendValueRange(source, start, record)) {
-        this.#seal(lane);
-        lane = this.#laneOf(null);
-        if (lane.builder.count > 0) this.#seal(lane);
-        before = lane.builder.sizeBytes;
-        lane.builder.appendValueRange(source, start, record);
-      }
-      this.#grew(lane, before);
-    } catch (error) {
-      this.#sendLarge(lane, error, (builder) => builder.appendValueRange(source, start, record));
+    const timestampMs = this.#context.world.clock.wallMs();
+    const lane = this.#laneOf(null);
+    const before = lane.builder.sizeBytes;
+    // Only an empty batch throws for the size of a record.
+    if (lane.builder.isEmpty || !lane.builder.appendValue(value, timestampMs)) {
+      this.#beginBatch(lane, value, timestampMs);
+    } else {
+      this.#bufferedBytes += lane.builder.sizeBytes - before;
     }
     return this.#pressure();
+  }
+
+  /** Adds a value for which the lane's batch is empty, or too full. */
+  #beginBatch(lane: Lane, value: Uint8Array, timestampMs: number): void {
+    if (!lane.builder.isEmpty) this.#seal(lane);
+    this.#append(this.#laneOf(null), { key: null, value, headers: [], timestampMs }, null);
   }
 
   /**

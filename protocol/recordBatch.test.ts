@@ -32,6 +32,7 @@ import { writeInt16, writeInt32, writeInt64 } from './bigEndian.ts';
 import type { NewRecord } from './recordBatchBuilder.ts';
 import { RecordBatchBuilder } from './recordBatchBuilder.ts';
 import { RecordIterator } from './recordIterator.ts';
+import { VarintCursor } from './varint.ts';
 import { fuzz } from './testing/fuzz.ts';
 
 /** Made by kafkajs 2.2.4 (RecordBatch v0 of its encoder) from the records of `goldenRecords`. */
@@ -120,26 +121,19 @@ describe('RecordBatchBuilder', () => {
     );
   });
 
-  test('gives the same bytes on the fast path', () => {
+  test('gives the same bytes on the fast path, also in the next batch', () => {
+    const later = fc.constantFrom(0, 0, 0, 1, 63, 64, -1, -65, 2 ** 31 - 1, 2 ** 31, -(2 ** 32));
+    const lists = fc.array(fc.tuple(fc.uint8Array({ maxLength: 200 }), later), { minLength: 1 });
     fc.assert(
-      fc.property(
-        fc.array(fc.uint8Array({ maxLength: 200 }), { minLength: 1 }),
-        timestampMs,
-        (values, time) => {
-          const fast = new RecordBatchBuilder({ maxBytes: 2 ** 20, initialBytes: 64 });
-          const ranges = new RecordBatchBuilder({ maxBytes: 2 ** 20 });
-          const source = concatBytes(values);
-          let at = 0;
-          for (const value of values) {
-            fast.appendValue(value, time);
-            ranges.appendValueRange(source, at, { length: value.length, timestampMs: time });
-            at += value.length;
-          }
-          const plain = build(values.map((value) => ({ timestampMs: time, value })));
-          expect(fast.finish()).toEqual(plain);
-          expect(ranges.finish()).toEqual(plain);
-        },
-      ),
+      fc.property(lists, lists, (...batches) => {
+        const fast = new RecordBatchBuilder({ maxBytes: 2 ** 20, initialBytes: 64 });
+        let time = 1_700_000_000_000;
+        for (const list of batches) {
+          const records = list.map(([value, stepMs]) => ({ value, timestampMs: (time += stepMs) }));
+          for (const record of records) fast.appendValue(record.value, record.timestampMs);
+          expect(fast.finish()).toEqual(build(records));
+        }
+      }),
     );
   });
 
@@ -347,6 +341,56 @@ describe('RecordIterator', () => {
       }
     }
     expect(refused).toBeGreaterThan(1000);
+  });
+
+  /** What the general code makes of records without headers; null if they are wrong. */
+  function slowRead(batch: Uint8Array, count: number): unknown[] | null {
+    const cursor = new VarintCursor(batch, BATCH_HEADER_BYTES, batch.length);
+    const part = (): Uint8Array | null => {
+      const length = cursor.varint();
+      return length === -1 ? null : batch.subarray(cursor.skip(length), cursor.at);
+    };
+    const record = (): unknown => {
+      const end = cursor.varint() + cursor.at;
+      cursor.int8();
+      const fields = [cursor.varlong(), cursor.varint(), part(), part()];
+      if (cursor.varint() !== 0 || cursor.at !== end) cursor.fail('it has a rest');
+      return fields;
+    };
+    return unlessCorrupt(() => Array.from({ length: count }, record));
+  }
+
+  function unlessCorrupt<Result>(read: () => Result): Result | null {
+    try {
+      return read();
+    } catch (error) {
+      if (!isWalrusError(error, 'CORRUPT_BATCH')) throw error;
+      return null;
+    }
+  }
+
+  test('reads usual records as the general code does, whichever byte is changed', () => {
+    const sound = build([
+      { timestampMs: 1000, key: new Uint8Array(2), value: new Uint8Array(70) },
+      { timestampMs: 1100, value: new Uint8Array(0) },
+      { timestampMs: 1001, key: new Uint8Array(0), value: new Uint8Array(3) },
+    ]);
+    const read = (batch: Uint8Array): unknown[] => {
+      const records = new RecordIterator(batch);
+      const all = [];
+      while (records.next())
+        all.push([records.timestampMs - 1000, records.offsetDelta, records.key(), records.value()]);
+      return all;
+    };
+    const differing: string[] = [];
+    for (let at = BATCH_HEADER_BYTES; at < sound.length; at += 1) {
+      for (let value = 0; value < 256; value += 1) {
+        const batch = sound.with(at, value);
+        const results = [unlessCorrupt(() => read(batch)), slowRead(batch, 3)];
+        if (JSON.stringify(results[0]) !== JSON.stringify(results[1])) differing.push(`${at}`);
+      }
+    }
+    expect(differing).toEqual([]);
   });
 
   test('survives damaged batches', () => {

@@ -64,10 +64,10 @@ const RECORD_MAX_BYTES = 2 ** 30;
 /** Values up to this size are written by faster code. */
 const SHORT_VALUE_BYTES_MAX = 2 ** 20;
 /**
- * The most that a record with such a value takes in addition to it: four single bytes and three
+ * The most that a record with such a value takes in addition to it: three single bytes and four
  * varints of 32 bits.
  */
-const SHORT_OVERHEAD_BYTES = 4 + 3 * 5;
+const SHORT_OVERHEAD_BYTES = 3 + 4 * 5;
 /** The varint of -1: no key. */
 const ABSENT = 1;
 
@@ -75,6 +75,8 @@ interface EncodedHeader {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 }
+
+const NO_HEADERS: readonly EncodedHeader[] = [];
 
 /** Collects records into a batch, then gives its bytes and starts the next one. */
 export class RecordBatchBuilder {
@@ -86,6 +88,12 @@ export class RecordBatchBuilder {
   #count = 0;
   #baseTimestampMs = 0;
   #maxTimestampMs = 0;
+  /**
+   * The time of the batch's last record, and its distance from the base. The next record with this
+   * time needs no checks. NaN in an empty batch, and if the distance needs more than 32 bits.
+   */
+  #lastTimestampMs = NaN;
+  #lastDelta = 0;
 
   constructor(options: RecordBatchBuilderOptions) {
     assert(options.maxBytes >= 2 * BATCH_HEADER_BYTES, 'A batch must have room for a record');
@@ -117,28 +125,19 @@ export class RecordBatchBuilder {
    */
   appendValue(value: Uint8Array, timestampMs: number): boolean {
     const { length } = value;
-    // The slower code handles the first record of a batch, records with another time, long values
-    // and a full buffer.
     const isPlain =
-      this.#count > 0 && timestampMs === this.#baseTimestampMs && length <= SHORT_VALUE_BYTES_MAX;
-    if (isPlain && this.#length + length + SHORT_OVERHEAD_BYTES <= this.#bytes.length) {
-      this.#appendShort(value);
-      return true;
-    }
-    return this.appendValueRange(value, 0, { length, timestampMs });
-  }
-
-  /** Appends a record with the base time, for which there is room. Nothing is left to check. */
-  #appendShort(value: Uint8Array): void {
+      timestampMs === this.#lastTimestampMs &&
+      length <= SHORT_VALUE_BYTES_MAX &&
+      this.#length + length + SHORT_OVERHEAD_BYTES <= this.#bytes.length;
+    if (!isPlain) return this.append({ value, timestampMs });
     const bytes = this.#bytes;
     const count = this.#count;
-    const { length } = value;
-    // attributes, time delta, no key, no headers: one byte each
-    const bodyBytes = 4 + varintSize(count) + varintSize(length) + length;
+    const delta = this.#lastDelta;
+    // attributes, no key, no headers: one byte each
+    const bodyBytes = 3 + varintSize(delta) + varintSize(count) + varintSize(length) + length;
     let at = writeVarint(bytes, this.#length, bodyBytes);
     bytes[at] = 0; // attributes
-    bytes[at + 1] = 0; // time delta
-    at = writeVarint(bytes, at + 2, count);
+    at = writeVarint(bytes, writeVarint(bytes, at + 1, delta), count);
     bytes[at] = ABSENT;
     at = writeVarint(bytes, at + 1, length);
     bytes.set(value, at);
@@ -146,31 +145,6 @@ export class RecordBatchBuilder {
     bytes[at] = 0; // no headers
     this.#count = count + 1;
     this.#length = at + 1;
-  }
-
-  /**
-   * The same for `length` bytes of `source` from `start`: for lines of a file, without a view of
-   * each.
-   */
-  appendValueRange(
-    source: Uint8Array,
-    start: number,
-    record: { readonly length: number; readonly timestampMs: number },
-  ): boolean {
-    const { length, timestampMs } = record;
-    const delta = this.#timestampDelta(timestampMs);
-    // attributes, no key, no headers: one byte each
-    const bodyBytes =
-      3 + varlongSize(delta) + varintSize(this.#count) + varintSize(length) + length;
-    if (!this.#reserve(bodyBytes)) return false;
-    let at = this.#beginRecord(bodyBytes, delta);
-    const bytes = this.#bytes;
-    bytes[at] = ABSENT;
-    at = writeVarint(bytes, at + 1, length);
-    bytes.set(length === source.length ? source : source.subarray(start, start + length), at);
-    at += length;
-    bytes[at] = 0; // no headers
-    this.#endRecord(at + 1, timestampMs);
     return true;
   }
 
@@ -181,7 +155,7 @@ export class RecordBatchBuilder {
    */
   append(record: NewRecord): boolean {
     const key = record.key ?? null;
-    const headers = (record.headers ?? []).map(encodeHeader);
+    const headers = record.headers?.map(encodeHeader) ?? NO_HEADERS;
     const delta = this.#timestampDelta(record.timestampMs);
     let bodyBytes = 1 + varlongSize(delta) + varintSize(this.#count);
     bodyBytes += nullableSize(key) + nullableSize(record.value) + varintSize(headers.length);
@@ -247,6 +221,7 @@ export class RecordBatchBuilder {
     writeInt32(this.#bytes, BATCH_FIELD.CRC, computeBatchCrc(this.#bytes, 0, sizeBytes));
     this.#length = BATCH_HEADER_BYTES;
     this.#count = 0;
+    this.#lastTimestampMs = NaN;
     return sizeBytes;
   }
 
@@ -301,6 +276,9 @@ export class RecordBatchBuilder {
     const isFirst = this.#count === 0;
     if (isFirst) this.#baseTimestampMs = timestampMs;
     if (isFirst || timestampMs > this.#maxTimestampMs) this.#maxTimestampMs = timestampMs;
+    const delta = timestampMs - this.#baseTimestampMs;
+    this.#lastDelta = delta | 0;
+    this.#lastTimestampMs = this.#lastDelta === delta ? timestampMs : NaN;
     this.#count += 1;
     this.#length = end;
   }

@@ -40,10 +40,12 @@ import {
   validateBatchHeader,
 } from './recordBatch.ts';
 import type { RecordHeader } from './recordBatchBuilder.ts';
-import { VarintCursor } from './varint.ts';
+import { VarintCursor, shortSizeAt, shortVarintAt } from './varint.ts';
 
 /** The length of a missing key or value. */
 export const ABSENT_LENGTH = -1;
+/** The attributes, and four numbers of two bytes: what may come before a key. */
+const USUAL_NUMBERS_BYTES = 9;
 
 /**
  * Reads the records of a batch. After `next()` has returned true, the properties describe the
@@ -123,6 +125,7 @@ export class RecordIterator {
     cursor.limit = this.#end;
     const index = this.#index + 1;
     if (index >= this.#count) return false;
+    if (this.#readUsual(cursor, index)) return true;
     const length = cursor.varint();
     if (length < 0 || length > this.#end - cursor.at) {
       cursor.fail(`it states ${length} bytes and ${this.#end - cursor.at} are left`);
@@ -131,6 +134,46 @@ export class RecordIterator {
     this.#readBody(cursor, index);
     if (cursor.at !== cursor.limit)
       cursor.fail(`it has ${cursor.limit - cursor.at} bytes too many`);
+    this.#index = index;
+    return true;
+  }
+
+  /**
+   * The fast way for a sound record without headers, whose numbers take at most two bytes each.
+   * @returns false, with nothing changed, for any other.
+   */
+  #readUsual(cursor: VarintCursor, index: number): boolean {
+    const { bytes } = this;
+    let at = cursor.at;
+    if (at + USUAL_NUMBERS_BYTES > this.#end) return false;
+    const length = shortVarintAt(bytes, at);
+    at += shortSizeAt(bytes, at);
+    const limit = at + length;
+    if (length < 0 || limit > this.#end) return false;
+    at += 1; // attributes
+    const timeDelta = shortVarintAt(bytes, at);
+    at += shortSizeAt(bytes, at);
+    const offsetDelta = shortVarintAt(bytes, at);
+    at += shortSizeAt(bytes, at);
+    const keyLength = shortVarintAt(bytes, at);
+    const keyStart = at + shortSizeAt(bytes, at);
+    at = keyStart + Math.max(keyLength, 0);
+    if (timeDelta < 0 || offsetDelta < 0 || keyLength < ABSENT_LENGTH || at + 2 > limit)
+      return false;
+    const valueLength = shortVarintAt(bytes, at);
+    const valueStart = at + shortSizeAt(bytes, at);
+    at = valueStart + valueLength;
+    if (valueLength < 0 || at + 1 !== limit || bytes[at] !== 0) return false;
+    this.timestampMs =
+      this.#logAppendTimeMs ?? Math.min(this.#baseTimestampMs + timeDelta, TIMESTAMP_MS_END);
+    this.offsetDelta = offsetDelta;
+    this.offset = (this.#baseOffset + index) as Offset;
+    this.keyLength = keyLength;
+    this.keyStart = keyStart;
+    this.valueLength = valueLength;
+    this.valueStart = valueStart;
+    this.headersCount = 0;
+    this.#headersStart = cursor.at = cursor.limit = limit;
     this.#index = index;
     return true;
   }

@@ -1,5 +1,5 @@
 /** Writes random records with real clients: the warm-up, the measured run, and their limits. */
-import { randomBytes } from 'node:crypto';
+import { randomFillSync } from 'node:crypto';
 import { KIB, MIB, sizeText } from '../../base/units.ts';
 import type { Client } from '../../client/index.ts';
 import { systemWorld } from '../../client/io/system.ts';
@@ -108,7 +108,7 @@ async function connectionsOf(clients: readonly Client[], writing: Writing): Prom
       client.producer({ ...options, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS }),
     ),
   );
-  const random = randomBytes(RANDOM_BYTES + recordBytes);
+  const random = randomFillSync(new Uint8Array(RANDOM_BYTES + recordBytes));
   let start = 0;
   const nextStart = (): number => (start = (start + recordBytes) % RANDOM_BYTES);
   return producers.map((producer) => ({

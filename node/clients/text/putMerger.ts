@@ -147,9 +147,8 @@ export class TopicPuts {
     to: { owner: PutOwner; slot: number },
   ): void {
     const { clock } = this.#services.context;
-    const record = { length, timestampMs: clock.wallMs() };
     if (this.#isFull(length)) this.#close();
-    this.#builder.appendValueRange(source, start, record);
+    this.#builder.appendValue(source.subarray(start, start + length), clock.wallMs());
     if (this.#owners.length === 0) {
       this.#deadlineMs = clock.monotonicMs() + this.#services.context.limits.requestTimeoutMs;
     }
