@@ -293,6 +293,7 @@ export class WalrusNode {
     const host = new ReplicaHost({
       storage,
       clock,
+      logger,
       metadata: () => metadata.metadata,
       sendAck: (address, ack) => {
         this.#world.transport.send(address, [encodeAppendAck(ack)]);

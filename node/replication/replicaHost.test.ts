@@ -1,5 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
+import { SILENT } from '../../base/log.ts';
 import { nodeId, offset } from '../../base/units.ts';
 import type { AppendStatus } from '../../protocol/peer/append.ts';
 import {
@@ -28,6 +29,7 @@ function spareOf(epoch: number) {
   const host = new ReplicaHost({
     storage: world.engine,
     clock: world.clock,
+    logger: SILENT,
     metadata: () => cluster.state,
     sendAck: () => undefined,
   });
@@ -120,7 +122,13 @@ describe('ReplicaHost.producersAt()', () => {
     world.crash();
     const metadata = () => ({ segments: new Map() }) as never;
     const { clock, engine: storage } = world;
-    const again = new ReplicaHost({ storage, clock, metadata, sendAck: () => undefined });
+    const again = new ReplicaHost({
+      storage,
+      clock,
+      metadata,
+      logger: SILENT,
+      sendAck: () => undefined,
+    });
     const replica = world.replica(segment.segmentId);
     const read = replica.read.bind(replica);
     const reads: number[] = [];
@@ -163,7 +171,9 @@ describe('ReplicaHost.handleAppend()', () => {
     const cluster = new TestCluster(3).ok(registration(own, 1), createTopic('t', first));
     const segment = cluster.segment(1);
     const statuses: AppendStatus[] = [];
+    const logged: string[] = [];
     const host = new ReplicaHost({
+      logger: { log: (_, message) => logged.push(message) },
       storage: world.engine,
       clock: world.clock,
       metadata: () => cluster.state,
@@ -177,7 +187,7 @@ describe('ReplicaHost.handleAppend()', () => {
       const at = { committedOffset: offset(0), firstOffset: offset(0) };
       host.handleAppend('one:1', { type: 'Append', ...header, ...at, batches });
     };
-    return { append, statuses, replica: host.replica(segment.segmentId)! };
+    return { append, statuses, logged, replica: host.replica(segment.segmentId)! };
   }
 
   test('a disk that has too much to write is BUSY, not a gap to be filled at once', () => {
@@ -191,10 +201,12 @@ describe('ReplicaHost.handleAppend()', () => {
   });
 
   test('a batch that arrives damaged is UNAVAILABLE: to ask for it again at once would never end', () => {
-    const { append, statuses } = member();
+    const { append, statuses, logged, replica } = member();
     const batch = makeBatch(0);
     batch[batch.length - 1]! ^= 1;
     append(batch);
     expect(statuses).toEqual(['UNAVAILABLE']);
+    expect(replica.tail).toBe(0);
+    expect(logged).toEqual([expect.stringContaining('arrived damaged')]);
   });
 });

@@ -14,6 +14,7 @@ import { assert } from '../../base/assert.ts';
 import type { BufferSource } from '../../base/bufferPool.ts';
 import type { Clock } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { Logger } from '../../base/log.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import type { Append, AppendAck, AppendStatus, Open } from '../../protocol/peer/append.ts';
@@ -38,6 +39,7 @@ export const ANNOUNCE_INTERVAL_MS = 500;
 export interface ReplicaHostOptions {
   readonly storage: StorageEngine;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly metadata: () => Metadata;
   /** Sends an answer to a leader at its peer address. */
   sendAck(address: string, ack: Omit<AppendAck, 'type'>): void;
@@ -295,6 +297,12 @@ export class ReplicaHost {
         this.#appendOne(hosted, batch, credentials);
       return 'OK';
     } catch (error) {
+      if (isWalrusError(error, 'CORRUPT_BATCH')) {
+        this.#options.logger.log('warn', 'A batch arrived damaged; its leader will send it again', {
+          segmentId: message.segmentId,
+          reason: error.message,
+        });
+      }
       return appendStatusOf(error);
     }
   }

@@ -5,7 +5,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { nodeId, offset, segmentId } from '../../base/units.ts';
 import { APIS } from '../client/apis.ts';
 import { FrameDecoder } from '../frame.ts';
-import { setBaseOffset } from '../recordBatch.ts';
+import { BATCH_FIELD, setBaseOffset, validateBatch } from '../recordBatch.ts';
 import { RecordBatchBuilder } from '../recordBatchBuilder.ts';
 import { fuzz } from '../testing/fuzz.ts';
 import { encodeAppendHeader } from './append.ts';
@@ -95,15 +95,26 @@ describe('the frame of an Append', () => {
     expectSame(openPeerFrame(frame.subarray(4)), concatBytes(parts));
   });
 
-  test('finds every damaged byte of a batch and of its header', () => {
-    const batch = batchOf(40_000);
+  /** Changes a byte of a batch in its frame. @returns the check that finds it. */
+  function finderOf(batch: Uint8Array, at: number): string | undefined {
     const frame = concatBytes(encodePeerFrame([header, batch])).subarray(4);
     const start = frame.length - batch.length;
-    for (const at of [0, 7, 8, 12, 16, 17, 21, 30, 60, 61, 20_000, batch.length - 1]) {
-      const damaged = frame.slice();
-      damaged[start + at] = (damaged[start + at] ?? 0) ^ 4;
-      expect([at, codeOf(() => openPeerFrame(damaged))]).toEqual([at, 'CONNECTION_FAILED']);
+    frame[start + at] = (frame[start + at] ?? 0) ^ 4;
+    if (codeOf(() => openPeerFrame(frame)) === 'CONNECTION_FAILED') return 'frame';
+    return validateBatch(frame, start, frame.length)?.kind;
+  }
+
+  test('finds every damaged byte that the checksum of a large batch does not cover', () => {
+    for (let at = -header.length; at < BATCH_FIELD.ATTRIBUTES; at += 1)
+      expect([at, finderOf(batchOf(40_000), at)]).toEqual([at, 'frame']);
+  });
+
+  test("leaves the rest of a large batch to the batch's checksum, but not of a small one", () => {
+    const [large, small] = [batchOf(40_000), batchOf(4000)];
+    for (const at of [21, 30, 61, 2000]) {
+      expect([at, finderOf(large, at), finderOf(small, at)]).toEqual([at, 'CRC', 'frame']);
     }
+    expect(finderOf(large, large.length - 1)).toBe('CRC');
   });
 
   test('is made of bytes that are no batches, too', () => {

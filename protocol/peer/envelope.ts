@@ -42,7 +42,7 @@
  * |      |       | 4: u32 correlationId, u16 errorNumber, body of the api or a failure (failure.ts) |
  */
 import { ByteReader, ByteWriter, encodeUtf8, withArticle } from '../../base/bytes.ts';
-import { COMBINED_BYTES_MIN, combineCrc32c, crc32c } from '../../base/crc32c.ts';
+import { COMBINED_BYTES_MIN, combineCrc32c, crc32c, crc32cOfPart } from '../../base/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import { NODE_ID } from '../client/codec.ts';
@@ -50,7 +50,7 @@ import { NO_ERROR } from '../errorCodes.ts';
 import { readFailureBody, writeFailure } from '../failure.ts';
 import { FRAME_HEADER_BYTES } from '../frame.ts';
 import { BATCH_FIELD, batchSizeOf, crcOf } from '../recordBatch.ts';
-import { isAppendHeader } from './append.ts';
+import { APPEND_HEADER_SIZE_BYTES, isAppendHeader } from './append.ts';
 
 /** The version of all messages in this folder. Both sides must use the same. */
 export const PEER_PROTOCOL_VERSION = 1;
@@ -87,7 +87,7 @@ export function encodePeerFrame(payload: readonly Uint8Array[]): Uint8Array[] {
 
 /**
  * Continues a checksum over batches, using the checksum that each of them has. So a batch that goes
- * to several members is not read again for each of them.
+ * to several members is not read again for each of them, or twice by each.
  */
 function continueOverBatches(batches: Uint8Array, seed: number): number {
   let crc = seed;
@@ -104,7 +104,9 @@ function continueOverBatches(batches: Uint8Array, seed: number): number {
 }
 
 /**
- * Checks the content of a frame (without the length) and returns its payload as a view.
+ * Checks the content of a frame (without the length) and returns its payload as a view. Of the
+ * large batches of an Append, it checks only the header with the batch's own checksum. The replica
+ * checks the rest against that before it stores them, so they are read once.
  * @throws {WalrusError} CONNECTION_FAILED if it is damaged: close the connection, because nothing
  *   in it can be trusted.
  */
@@ -112,9 +114,15 @@ export function openPeerFrame(frame: Uint8Array): Uint8Array {
   if (frame.length < CRC_BYTES) throw damaged(`it has ${frame.length} bytes`);
   const stored = new ByteReader(frame, 'peer frame').u32();
   const payload = frame.subarray(CRC_BYTES);
-  const computed = crc32c(payload);
+  const computed = isAppendHeader(payload) ? checksumOfAppend(payload) : crc32c(payload);
   if (computed !== stored) throw damaged(`its CRC-32C is ${computed}, not ${stored}`);
   return payload;
+}
+
+function checksumOfAppend(payload: Uint8Array): number {
+  if (payload.length < COMBINED_BYTES_MIN) return crc32c(payload);
+  const headerCrc = crc32cOfPart(payload, 0, APPEND_HEADER_SIZE_BYTES);
+  return continueOverBatches(payload.subarray(APPEND_HEADER_SIZE_BYTES), headerCrc);
 }
 
 function damaged(problem: string): WalrusError {
