@@ -1,4 +1,5 @@
 /** One request again and again on many connections, whatever the protocol is. */
+import { DirectWriter, readInto } from '../node/io/socketShortcuts.ts';
 import { Latencies } from './stats.ts';
 import type { Sample } from './types.ts';
 import type { Wire } from './wire.ts';
@@ -8,6 +9,8 @@ export const WARM_UP_SHARE = 0.2;
 /** How long after the end of a leg its last replies may come. */
 const LAST_REPLY_MS_MAX = 30_000;
 const PACE_EVERY_MS = 1;
+/** All connections read into this. Streams would make the load cost as much as a server. */
+const INPUT = Buffer.alloc(64 * 1024);
 
 export interface SocketLoadOptions {
   readonly connections: number;
@@ -29,6 +32,16 @@ export async function runSocketLoad(
   } finally {
     for (const { socket } of wires) socket.destroy();
   }
+}
+
+/** Passes on what arrives. A chunk is valid during the call only. */
+function readEach(socket: Wire['socket'], onChunk: (chunk: Buffer) => void): void {
+  const callback = (length: number): boolean => {
+    onChunk(INPUT.subarray(0, length));
+    return true;
+  };
+  if (readInto(socket, { buffer: INPUT, callback })) socket.resume();
+  else socket.on('data', onChunk);
 }
 
 class SocketLoad {
@@ -79,6 +92,11 @@ class SocketLoad {
     const requests = Buffer.concat(Array<Uint8Array>(depth).fill(request));
     /** When the request of each place was sent, or due. */
     const sentMs = new Float64Array(depth);
+    const direct = new DirectWriter(socket);
+    const write = (length: number): void => {
+      const taken = socket.writableLength === 0 ? direct.write(requests, length) : 0;
+      if (taken < length) socket.write(requests.subarray(taken, length));
+    };
     let sent = 0;
     let answered = 0;
     return new Promise((resolve, reject) => {
@@ -93,9 +111,9 @@ class SocketLoad {
         for (let i = 0; i < count; i += 1, sent += 1) {
           sentMs[sent % depth] = intervalMs === 0 ? nowMs : this.#startMs + sent * intervalMs;
         }
-        if (count > 0) socket.write(requests.subarray(0, count * request.length));
+        if (count > 0) write(count * request.length);
       };
-      socket.on('data', (chunk: Buffer) => {
+      readEach(socket, (chunk) => {
         try {
           const end = answered + countReplies(chunk);
           const nowMs = performance.now();

@@ -12,6 +12,7 @@ import {
   KAFKA_CLIENT,
   KAFKA_SYNCS,
   PREPARED_FILES,
+  SPARE_MEMBER,
 } from '../peers/differences.ts';
 import { publish } from '../peers/jetStreamLegs.ts';
 import { fillKafka, produceToKafka, warmKafka } from '../peers/kafkaLegs.ts';
@@ -51,7 +52,7 @@ interface Rival extends Product, Pick<Peer, 'prepare' | 'targetRatio'> {
 function kafka(word: string, durability: KafkaDurability, targetRatio: number): Rival {
   return {
     ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
-    differences: [PREPARED_FILES, KAFKA_SYNCS, KAFKA_CLIENT],
+    differences: [PREPARED_FILES, SPARE_MEMBER, KAFKA_SYNCS, KAFKA_CLIENT],
     prepare: warmKafka,
     produce: (context, batches) => produceToKafka(context, durability, batches),
   };
@@ -63,7 +64,7 @@ const RIVALS: readonly Rival[] = [
   kafka('cached', KAFKA_CACHED, 2),
   {
     ...{ word: 'jetstream', name: JETSTREAM_NAME, lingerMs: 0 },
-    differences: [JETSTREAM_SYNCS, PREPARED_FILES, JETSTREAM_PIPELINE],
+    differences: [JETSTREAM_SYNCS, PREPARED_FILES, SPARE_MEMBER, JETSTREAM_PIPELINE],
     prepare: (context) => context.nats(),
     async produce(context, { recordBytes, rate }) {
       const { partitions } = context;
