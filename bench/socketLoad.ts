@@ -1,4 +1,5 @@
 /** One request again and again on many connections, whatever the protocol is. */
+import { assert } from '../base/assert.ts';
 import { DirectWriter, readInto } from '../node/io/socketShortcuts.ts';
 import { Latencies } from './stats.ts';
 import type { Sample } from './types.ts';
@@ -32,16 +33,6 @@ export async function runSocketLoad(
   } finally {
     for (const { socket } of wires) socket.destroy();
   }
-}
-
-/** Passes on what arrives. A chunk is valid during the call only. */
-function readEach(socket: Wire['socket'], onChunk: (chunk: Buffer) => void): void {
-  const callback = (length: number): boolean => {
-    onChunk(INPUT.subarray(0, length));
-    return true;
-  };
-  if (readInto(socket, { buffer: INPUT, callback })) socket.resume();
-  else socket.on('data', onChunk);
 }
 
 class SocketLoad {
@@ -100,8 +91,7 @@ class SocketLoad {
     let sent = 0;
     let answered = 0;
     return new Promise((resolve, reject) => {
-      const send = (): void => {
-        const nowMs = performance.now();
+      const send = (nowMs = performance.now()): void => {
         if (nowMs >= this.#endMs) {
           if (answered === sent) resolve();
           return;
@@ -113,16 +103,19 @@ class SocketLoad {
         }
         if (count > 0) write(count * request.length);
       };
-      readEach(socket, (chunk) => {
+      const callback = (length: number): boolean => {
         try {
-          const end = answered + countReplies(chunk);
+          const end = answered + countReplies(INPUT, length);
           const nowMs = performance.now();
           for (; answered < end; answered += 1) this.#count(nowMs, sentMs[answered % depth] ?? 0);
-          send();
+          send(nowMs);
         } catch (error) {
           socket.destroy(error as Error);
         }
-      });
+        return true;
+      };
+      assert(readInto(socket, { buffer: INPUT, callback }), 'A socket reads into a given buffer');
+      socket.resume();
       socket.on('error', reject);
       socket.on('close', () => reject(new Error('a connection was closed')));
       this.#senders.push(send);

@@ -1,6 +1,6 @@
 /** Text commands on many connections, each with several under way. */
 import { FrameDecoder } from '../protocol/frame.ts';
-import { encodeTextCommand, parseTextReply } from '../protocol/text.ts';
+import { encodeTextCommand, encodeTextReply, parseTextReply } from '../protocol/text.ts';
 import type { TextReply } from '../protocol/text.ts';
 import { runSocketLoad } from './socketLoad.ts';
 import { openSocket } from './wire.ts';
@@ -9,6 +9,7 @@ import type { Wire } from './wire.ts';
 import type { Sample } from './types.ts';
 
 const REPLY_BYTES_MAX = 64 * 1024;
+const OK = [...encodeTextReply({ type: 'OK' })];
 
 export interface TextLoadOptions extends SocketLoadOptions {
   readonly addresses: readonly string[];
@@ -40,9 +41,11 @@ function replyCounter({ command, reply: wanted }: TextLoadOptions): Wire['countR
       count += 1;
     },
   });
-  return (chunk) => {
+  return (input, length) => {
+    const isOneOk = length === OK.length && OK.every((byte, at) => input[at] === byte);
+    if (isOneOk && wanted === 'OK' && decoder.pendingBytes === 0) return 1;
     count = 0;
-    const problem = decoder.push(chunk);
+    const problem = decoder.push(input.subarray(0, length));
     if (problem !== null) throw problem;
     return count;
   };

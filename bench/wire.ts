@@ -6,8 +6,11 @@ import net from 'node:net';
 export interface Wire {
   readonly socket: net.Socket;
   readonly request: Uint8Array;
-  /** @returns how many replies the bytes complete. @throws {Error} when one is wrong. */
-  readonly countReplies: (chunk: Buffer) => number;
+  /**
+   * Takes the first `length` bytes of `input`, which are valid during the call only.
+   * @returns how many replies they complete. @throws {Error} when one is wrong.
+   */
+  readonly countReplies: (input: Buffer, length: number) => number;
 }
 
 /** Connects to `host:port`, without Nagle's delay. */

@@ -13,7 +13,7 @@ import {
   publishWithClient,
 } from '../peers/jetStreamLegs.ts';
 import { JETSTREAM_NAME } from '../peers/natsServers.ts';
-import { deliver, put } from '../peers/walrusLegs.ts';
+import { deliver, put, warmLeaders } from '../peers/walrusLegs.ts';
 import type { Contest } from '../types.ts';
 
 const PAYLOAD = new Uint8Array(100).fill(0x77);
@@ -34,7 +34,7 @@ function awaited(connections: number): Contest {
       {
         baselineName: JETSTREAM_NAME,
         ...(isOne ? { targetP50Ratio: 0.7 } : { targetRatio: 3 }),
-        prepare: (context) => context.nats(),
+        prepare: (context) => context.nats().then(() => warmLeaders(context, PAYLOAD)),
         baseline: (context) => publish(context, load),
       },
       floorPeer(PAYLOAD, connections),

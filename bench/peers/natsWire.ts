@@ -26,8 +26,8 @@ export class NatsDecoder {
   }
 
   /** @returns the payloads that the bytes complete. @throws {Error} when the server says `-ERR`. */
-  push(chunk: Buffer): string[] {
-    const text = this.#rest + chunk.toString('latin1');
+  push(chunk: Buffer, length = chunk.length): string[] {
+    const text = this.#rest + chunk.toString('latin1', 0, length);
     const payloads: string[] = [];
     let at = 0;
     for (let end = text.indexOf(END); end >= 0; end = text.indexOf(END, at)) {
@@ -66,8 +66,8 @@ export async function openPublisher(
   return {
     socket,
     request: Buffer.from(publish(stream, inbox, payload)),
-    countReplies(chunk) {
-      const acks = decoder.push(chunk);
+    countReplies(input, length) {
+      const acks = decoder.push(input, length);
       for (const ack of acks) checkPubAck(ack, stream);
       return acks.length;
     },

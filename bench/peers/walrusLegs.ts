@@ -9,7 +9,12 @@ import { oneAtATime } from './oneAtATime.ts';
 
 const LEADER_MS_MAX = 30_000;
 
+/** How long each node leads during the warm-up, in legs, and for how many connections. */
+const WARM_UP_LEGS = 3;
+const WARM_UP_CONNECTIONS = 8;
+
 let topicsCount = 0;
+const warmClusters = new WeakSet<Cluster>();
 
 /** @returns the name of a new topic of three copies, of which two are synced before an answer. */
 async function createTopic(cluster: Cluster, partitions: number): Promise<string> {
@@ -42,6 +47,33 @@ async function leaderOf(cluster: Cluster, topic: string): Promise<number> {
   return leader;
 }
 
+/**
+ * Node.js compiles a function after some thousand calls, and most of a leader's run only once for
+ * each sync. So each node leads a topic for a while, as it would have in a cluster that is in use.
+ */
+export async function warmLeaders(context: BenchContext, payload: Uint8Array): Promise<void> {
+  const cluster = await context.cluster();
+  if (warmClusters.has(cluster)) return;
+  warmClusters.add(cluster);
+  context.say('Walrus warms up');
+  const topics: string[] = [];
+  while (topics.length < cluster.ids.length) topics.push(await createTopic(cluster, 1));
+  const load = { connections: WARM_UP_CONNECTIONS, seconds: WARM_UP_LEGS * context.seconds };
+  for (const topic of topics) await putTo(cluster, topic, payload, load);
+  for (const topic of topics) await cluster.client.admin.deleteTopic(topic);
+}
+
+async function putTo(
+  cluster: Cluster,
+  topic: string,
+  payload: Uint8Array,
+  load: { readonly connections: number; readonly seconds: number },
+): Promise<Sample> {
+  const addresses = [cluster.addressOf(await leaderOf(cluster, topic))];
+  const command = { type: 'PUT', topic, payload } as const;
+  return await runTextLoad({ ...load, addresses, command, depth: 1, reply: 'OK' });
+}
+
 /** Text `PUT`s to the leader of a partition, one in flight on each connection. */
 export function put(
   context: BenchContext,
@@ -50,10 +82,7 @@ export function put(
 ): Promise<Sample> {
   return withTopic(context, 1, async (cluster, topic) => {
     const leader = await leaderOf(cluster, topic);
-    const sample = await runTextLoad({
-      ...{ addresses: [cluster.addressOf(leader)], connections, depth: 1 },
-      ...{ command: { type: 'PUT', topic, payload }, reply: 'OK', seconds: context.seconds },
-    });
+    const sample = await putTo(cluster, topic, payload, { connections, seconds: context.seconds });
     if ((await leaderOf(cluster, topic)) !== leader) {
       context.note(
         `With ${connections} connections, Walrus's leader changed in a leg, so PUTs were forwarded.`,
