@@ -67,6 +67,11 @@ export class Gathering {
     habit.awaitedIn = null;
   }
 
+  /** Whether `waits` has begun a wait, and somebody is still missing. */
+  get isWaiting(): boolean {
+    return this.#timer !== null && this.#round?.missingCount !== 0;
+  }
+
   /** Whether the batch should wait. If so, `came` or `onOver` follows. */
   waits(): boolean {
     const round = this.#round;

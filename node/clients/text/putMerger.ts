@@ -155,7 +155,7 @@ export class TopicPuts {
     this.#gathering.came(to.owner.habit);
     this.#owners.push(to.owner);
     this.#slots.push(to.slot);
-    this.#flushSoon();
+    if (!this.#gathering.isWaiting) this.#flushSoon();
   }
 
   #isFull(length: number): boolean {
