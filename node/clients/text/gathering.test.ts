@@ -1,6 +1,12 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
-import { GATHER_MS_MAX, Gathering, PROMPT_COUNT_MIN, PutHabit } from './gathering.ts';
+import {
+  GATHER_MS_MAX,
+  Gathering,
+  PROMPT_COUNT_MIN,
+  PutHabit,
+  TURN_AROUNDS_MS_MAX,
+} from './gathering.ts';
 
 let clock: ManualClock;
 let gathering: Gathering;
@@ -50,11 +56,36 @@ describe('a batch of PUTs', () => {
     repeat(() => batch([a, b], 100));
     gathering.came(a);
     expect(gathering.waits()).toBe(true);
-    clock.advance(GATHER_MS_MAX);
+    clock.advance(GATHER_MS_MAX + 1);
     expect([overCount, gathering.waits()]).toEqual([1, false]);
     clock.advance(1);
     batch([a, b], 100);
     expect(gathering.waits()).toBe(false);
+  });
+
+  test('waits longer for many connections, whose answers take time, but within a bound', () => {
+    const many = Array.from({ length: 2000 }, () => new PutHabit());
+    repeat(() => batch(many, 100));
+    clock.advance(GATHER_MS_MAX + TURN_AROUNDS_MS_MAX - 1);
+    expect(gathering.waits()).toBe(true);
+    clock.advance(2);
+    expect([overCount, gathering.waits()]).toEqual([1, false]);
+  });
+
+  test('does not wait longer for many PUTs of one connection', () => {
+    repeat(() => batch([a, ...Array<PutHabit>(2000).fill(b)]));
+    expect(gathering.waits()).toBe(true);
+    clock.advance(3);
+    expect(gathering.waits()).toBe(false);
+  });
+
+  test('needs no look at each PUT while it waits for more', () => {
+    repeat(() => batch([a, b]));
+    expect([gathering.isWaiting, gathering.waits()]).toEqual([false, true]);
+    gathering.came(a);
+    expect(gathering.isWaiting).toBe(true);
+    gathering.came(b);
+    expect(gathering.isWaiting).toBe(false);
   });
 
   test('does not wait for a connection that takes longer than two batches would', () => {

@@ -7,12 +7,13 @@
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 
-/** The longest wait, counted from the answers. */
+/** The longest wait, counted from the answers, apart from the time that they take themselves. */
 export const GATHER_MS_MAX = 5;
 /** A timer of one millisecond may fire at once. */
 const TIMER_MS_MIN = 2;
-/** What it takes to write an answer and to read the next PUT. */
+/** What it takes to write an answer and to read the next PUT, and the most for all of them. */
 const TURN_AROUND_MS = 0.03;
+export const TURN_AROUNDS_MS_MAX = 10;
 /** A connection is waited for after so many prompt PUTs in a row. */
 export const PROMPT_COUNT_MIN = 3;
 
@@ -47,8 +48,9 @@ export class Gathering {
     this.end();
     const nowMs = this.#clock.monotonicMs();
     // A PUT that misses a batch waits for that one and then for its own.
-    const worthMs = 2 * (nowMs - startMs) + TURN_AROUND_MS * owners.length;
-    const round = { dueMs: nowMs + Math.min(worthMs, GATHER_MS_MAX), missingCount: 0 };
+    const worthMs = Math.min(2 * (nowMs - startMs), GATHER_MS_MAX);
+    const turnsMs = Math.min(TURN_AROUND_MS * connectionsOf(owners), TURN_AROUNDS_MS_MAX);
+    const round = { dueMs: nowMs + worthMs + turnsMs, missingCount: 0 };
     for (const { habit } of owners) {
       habit.dueMs = round.dueMs;
       if (habit.promptCount < PROMPT_COUNT_MIN || habit.awaitedIn === round) continue;
@@ -91,4 +93,12 @@ export class Gathering {
     this.#timer = null;
     this.#round = null;
   }
+}
+
+/** PUTs of one connection that follow each other are answered in one write. */
+function connectionsOf(owners: readonly { readonly habit: PutHabit }[]): number {
+  let count = 0;
+  for (let i = 0; i < owners.length; i += 1)
+    if (i === 0 || owners[i]?.habit !== owners[i - 1]?.habit) count += 1;
+  return count;
 }
