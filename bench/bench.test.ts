@@ -16,7 +16,7 @@ const context: BenchContext = {
   cluster: () => Promise.reject(new Error('there is none')),
   kafka: () => Promise.reject(new Error('there is none')),
   nats: () => Promise.reject(new Error('there is none')),
-  quietly: (_, leg) => leg(),
+  quietly: (_item, _side, leg) => leg(),
   say: () => undefined,
   note: () => undefined,
 };

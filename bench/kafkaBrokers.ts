@@ -34,6 +34,12 @@ const BROKER = [
   ...['-XX:InitiatingHeapOccupancyPercent=35', '-XX:+ExplicitGCInvokesConcurrent'],
 ];
 
+/** With these settings, brokers that were suspended go on without an election. */
+export const PATIENT = [
+  'controller.quorum.fetch.timeout.ms=600000',
+  'broker.session.timeout.ms=600000',
+];
+
 interface Broker {
   readonly address: string;
   readonly command: readonly string[];
@@ -52,12 +58,16 @@ export class KafkaBrokers {
   }
 
   /** Starts brokers with empty disks, each of which is a controller, too. @throws {Unavailable} */
-  static async start(directory: string, count: number): Promise<KafkaBrokers> {
+  static async start(
+    directory: string,
+    count: number,
+    settings: readonly string[] = [],
+  ): Promise<KafkaBrokers> {
     const java = javaWithKafka();
     fs.mkdirSync(directory, { recursive: true });
     const started = new KafkaBrokers(new KafkaDriver(java), directory);
     try {
-      await started.#startBrokers(java, await freePorts(2 * count));
+      await started.#startBrokers(java, await freePorts(2 * count), settings);
     } catch (error) {
       await started.end();
       throw error;
@@ -71,6 +81,16 @@ export class KafkaBrokers {
 
   get pids(): number[] {
     return this.#brokers.map((broker) => broker.process.pid ?? 0);
+  }
+
+  /** Suspends `PATIENT` brokers during other work: idle, they take a quarter of a core. */
+  async suspendedFor<Result>(work: () => Promise<Result>): Promise<Result> {
+    for (const broker of this.#brokers) broker.process.kill('SIGSTOP');
+    try {
+      return await work();
+    } finally {
+      for (const broker of this.#brokers) broker.process.kill('SIGCONT');
+    }
   }
 
   /** Lets a broker hand its partitions over and end, and starts it again. */
@@ -90,12 +110,16 @@ export class KafkaBrokers {
     fs.rmSync(this.#directory, { recursive: true });
   }
 
-  async #startBrokers(java: readonly string[], ports: readonly number[]): Promise<void> {
+  async #startBrokers(
+    java: readonly string[],
+    ports: readonly number[],
+    settings: readonly string[],
+  ): Promise<void> {
     // It begins with a digit: the tool would take a leading hyphen for an option.
     const clusterId = `0${randomBytes(16).toString('base64url').slice(1)}`;
     for (const [index, port] of ports.slice(0, ports.length / 2).entries()) {
       const file = path.join(this.#directory, `broker-${index + 1}.properties`);
-      fs.writeFileSync(file, settingsOf(index, ports, this.#directory));
+      fs.writeFileSync(file, settingsOf(index, ports, this.#directory) + settings.join('\n'));
       await this.driver.run('kafka.tools.StorageTool', [
         'format',
         '--cluster-id',

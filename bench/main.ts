@@ -9,7 +9,8 @@ import { messageOf } from '../base/errors.ts';
 import { SILENT } from '../base/log.ts';
 import { installNativeCrc32c } from '../node/io/nativeCrc32c.ts';
 import { Cluster } from './cluster.ts';
-import { KafkaBrokers } from './kafkaBrokers.ts';
+import { KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
+import { KAFKA_NAME } from './kafkaDriver.ts';
 import { THREADS } from './floor/threads.ts';
 import { ACCESS_ITEMS } from './items/access.ts';
 import { COLD } from './items/cold.ts';
@@ -97,9 +98,12 @@ function share(options: BenchOptions): {
     ...options,
     directory,
     cluster: () => (shared ??= Cluster.start(path.join(directory, 'cluster'), 3)),
-    kafka: () => (kafka ??= KafkaBrokers.start(path.join(directory, 'kafka'), 3)),
+    kafka: () => (kafka ??= KafkaBrokers.start(path.join(directory, 'kafka'), 3, PATIENT)),
     nats: () => (nats ??= NatsServers.start(path.join(directory, 'nats'), 3)),
-    quietly: (what, leg) => machine.run(what, leg),
+    async quietly(item, side, leg) {
+      const idle = side.startsWith(KAFKA_NAME) ? null : await kafka?.catch(() => null);
+      return await machine.run(`${item}, ${side}`, () => idle?.suspendedFor(leg) ?? leg());
+    },
     say,
     note(line) {
       if (!notes.has(line)) say(line);

@@ -84,7 +84,7 @@ export async function contest(item: Contest, context: BenchContext): Promise<Con
     for (const [, leg] of sides) await leg({ ...context, seconds });
   }
   const legs = sides.map(([side, leg]) => async (): Promise<Sample> => {
-    const sample = await context.quietly(`${name}, ${side}`, () => leg(context));
+    const sample = await context.quietly(name, side, () => leg(context));
     context.say(`${name}, ${side}: ${showSample(sample, item.unit)}`);
     return sample;
   });

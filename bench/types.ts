@@ -35,8 +35,11 @@ export interface BenchContext {
   kafka(): Promise<KafkaBrokers>;
   /** The same of NATS, with JetStream. */
   nats(): Promise<NatsServers>;
-  /** Runs a leg once the machine is quiet, or when it has waited long enough for that. */
-  quietly<Result>(what: string, leg: () => Promise<Result>): Promise<Result>;
+  /**
+   * Runs a leg once the machine is quiet, or when it has waited long enough for that. Kafka's
+   * brokers are suspended meanwhile, unless the side's name begins with theirs.
+   */
+  quietly<Result>(item: string, side: string, leg: () => Promise<Result>): Promise<Result>;
   /** Tells whoever waits what is going on. */
   say(line: string): void;
   /** Says something that belongs to the results, such as what was skipped. */

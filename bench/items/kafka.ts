@@ -50,7 +50,8 @@ async function alone<Result>(
     driver.createTopic(addresses, context.partitions, settings);
   const others = peer === 'kafka' ? cluster.ids.map((id) => cluster.pidOf(id)) : brokers.pids;
   const othersMs = (): number => others.reduce((sum, pid) => sum + processorMs(pid), 0);
-  return await context.quietly(`Kafka's tools, ${peer}`, async () => {
+  const side = peer === 'kafka' ? KAFKA_NAME : 'Walrus';
+  return await context.quietly("Kafka's tools", side, async () => {
     const [startMs, beforeMs] = [performance.now(), othersMs()];
     const result = await work({ driver, addresses, createTopic });
     const percent = (100 * (othersMs() - beforeMs)) / (performance.now() - startMs);

@@ -5,6 +5,7 @@ import {
   PREPARED_FILES,
   SPARE_MEMBER,
   THIN_DRIVERS,
+  WARM_LEADERS,
 } from '../peers/differences.ts';
 import {
   NATS_CLIENT_VERSION,
@@ -13,7 +14,7 @@ import {
   publishWithClient,
 } from '../peers/jetStreamLegs.ts';
 import { JETSTREAM_NAME } from '../peers/natsServers.ts';
-import { deliver, put, warmLeaders } from '../peers/walrusLegs.ts';
+import { deliver, put, warmDeliveries, warmPuts } from '../peers/walrusLegs.ts';
 import type { Contest } from '../types.ts';
 
 const PAYLOAD = new Uint8Array(100).fill(0x77);
@@ -28,13 +29,19 @@ function awaited(connections: number): Contest {
     unit: 'records/s',
     figure: isOne ? 'p50Ms' : 'rate',
     hasWarmUp: true,
-    differences: [JETSTREAM_SYNCS, PREPARED_FILES, THIN_DRIVERS, ...(isOne ? [] : [SPARE_MEMBER])],
+    differences: [
+      JETSTREAM_SYNCS,
+      PREPARED_FILES,
+      WARM_LEADERS,
+      THIN_DRIVERS,
+      ...(isOne ? [] : [SPARE_MEMBER]),
+    ],
     subject: (context) => put(context, PAYLOAD, connections),
     peers: [
       {
         baselineName: JETSTREAM_NAME,
         ...(isOne ? { targetP50Ratio: 0.7 } : { targetRatio: 3 }),
-        prepare: (context) => context.nats().then(() => warmLeaders(context, PAYLOAD)),
+        prepare: (context) => context.nats().then(() => warmPuts(context, PAYLOAD)),
         baseline: (context) => publish(context, load),
       },
       floorPeer(PAYLOAD, connections),
@@ -49,13 +56,17 @@ const withLibraries: Contest = {
   unit: 'records/s',
   figure: 'p50Ms',
   hasWarmUp: true,
-  differences: [JETSTREAM_SYNCS, PREPARED_FILES],
+  differences: [JETSTREAM_SYNCS, PREPARED_FILES, WARM_LEADERS],
   subject: (context) => deliver(context, PAYLOAD),
   peers: [
     {
       baselineName: `${JETSTREAM_NAME}, nats.js ${NATS_CLIENT_VERSION}`,
       targetP50Ratio: 0.7,
-      prepare: (context) => context.nats().then(natsClient),
+      async prepare(context) {
+        await context.nats().then(natsClient);
+        const seconds = await warmDeliveries(context, PAYLOAD);
+        await publishWithClient({ ...context, seconds }, PAYLOAD);
+      },
       baseline: (context) => publishWithClient(context, PAYLOAD),
     },
   ],

@@ -7,6 +7,7 @@ import { LINGER_MS } from '../peers/batches.ts';
 import type { Batches, Reader } from '../peers/batches.ts';
 import {
   CONSUMERS,
+  IDLE_CLUSTERS,
   JETSTREAM_PIPELINE,
   JETSTREAM_SYNCS,
   KAFKA_CLIENT,
@@ -52,7 +53,7 @@ interface Rival extends Product, Pick<Peer, 'prepare' | 'targetRatio'> {
 function kafka(word: string, durability: KafkaDurability, targetRatio: number): Rival {
   return {
     ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
-    differences: [PREPARED_FILES, SPARE_MEMBER, KAFKA_SYNCS, KAFKA_CLIENT],
+    differences: [PREPARED_FILES, SPARE_MEMBER, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
     prepare: warmKafka,
     produce: (context, batches) => produceToKafka(context, durability, batches),
   };
@@ -178,7 +179,7 @@ function consuming(size: Size): Contest {
     ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
     name: `peers-consume-${size.name}`,
     title: `consuming, ${size.title}`,
-    differences: [KAFKA_CLIENT, CONSUMERS],
+    differences: [KAFKA_CLIENT, IDLE_CLUSTERS, CONSUMERS],
     subject: reading(fill),
     peers: [
       {

@@ -40,3 +40,11 @@ export const ROCKSDB_WORK =
 export const SPARE_MEMBER =
   "**The third copy.** Under load, Walrus's leader sends records at once to one follower, and to the other one together every 4 ms. " +
   'The floor sends them to both at once.';
+
+export const IDLE_CLUSTERS =
+  "**Idle clusters.** Kafka's brokers take a quarter of a core when they are idle, so they are suspended during the legs of others. " +
+  "Walrus's nodes and NATS would begin their next leg with elections, so they keep running. During Kafka's legs, they take about a tenth of a core together.";
+
+export const WARM_LEADERS =
+  '**Warm-up.** Node.js compiles code while it runs, so each Walrus node leads a topic for a while before these items. ' +
+  "JetStream's server is compiled in advance. Both client libraries get the same warm-up.";

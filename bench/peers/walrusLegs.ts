@@ -10,7 +10,7 @@ import { oneAtATime } from './oneAtATime.ts';
 const LEADER_MS_MAX = 30_000;
 
 /** How long each node leads during the warm-up, in legs, and for how many connections. */
-const WARM_UP_LEGS = 3;
+const WARM_UP_LEGS = 2;
 const WARM_UP_CONNECTIONS = 8;
 
 let topicsCount = 0;
@@ -50,17 +50,37 @@ async function leaderOf(cluster: Cluster, topic: string): Promise<number> {
 /**
  * Node.js compiles a function after some thousand calls, and most of a leader's run only once for
  * each sync. So each node leads a topic for a while, as it would have in a cluster that is in use.
+ * @returns the seconds of all nodes together.
  */
-export async function warmLeaders(context: BenchContext, payload: Uint8Array): Promise<void> {
-  const cluster = await context.cluster();
-  if (warmClusters.has(cluster)) return;
-  warmClusters.add(cluster);
+async function warmLeaders(
+  context: BenchContext,
+  work: (cluster: Cluster, topic: string, seconds: number) => Promise<Sample>,
+): Promise<number> {
   context.say('Walrus warms up');
+  const cluster = await context.cluster();
+  const seconds = WARM_UP_LEGS * context.seconds;
   const topics: string[] = [];
   while (topics.length < cluster.ids.length) topics.push(await createTopic(cluster, 1));
-  const load = { connections: WARM_UP_CONNECTIONS, seconds: WARM_UP_LEGS * context.seconds };
-  for (const topic of topics) await putTo(cluster, topic, payload, load);
+  for (const topic of topics) await work(cluster, topic, seconds);
   for (const topic of topics) await cluster.client.admin.deleteTopic(topic);
+  return topics.length * seconds;
+}
+
+/** Warms the nodes up for `put`, once. */
+export async function warmPuts(context: BenchContext, payload: Uint8Array): Promise<void> {
+  const shared = await context.cluster();
+  if (warmClusters.has(shared)) return;
+  warmClusters.add(shared);
+  await warmLeaders(context, (cluster, topic, seconds) =>
+    putTo(cluster, topic, payload, { connections: WARM_UP_CONNECTIONS, seconds }),
+  );
+}
+
+/** Warms the nodes and the library up for `deliver`. @returns for how many seconds. */
+export function warmDeliveries(context: BenchContext, value: Uint8Array): Promise<number> {
+  return warmLeaders(context, (cluster, topic, seconds) =>
+    deliverTo(cluster, topic, value, seconds),
+  );
 }
 
 async function putTo(
@@ -94,12 +114,21 @@ export function put(
 
 /** Delivers with the client library, and awaits each acknowledgement. */
 export function deliver(context: BenchContext, value: Uint8Array): Promise<Sample> {
-  return withTopic(context, 1, async ({ client }, topic) => {
-    const producer = await client.producer({ topic, lingerMs: 0 });
-    const sample = await oneAtATime(context.seconds, () => producer.deliver({ value }));
-    await producer.close();
-    return sample;
-  });
+  return withTopic(context, 1, (cluster, topic) =>
+    deliverTo(cluster, topic, value, context.seconds),
+  );
+}
+
+async function deliverTo(
+  { client }: Cluster,
+  topic: string,
+  value: Uint8Array,
+  seconds: number,
+): Promise<Sample> {
+  const producer = await client.producer({ topic, lingerMs: 0 });
+  const sample = await oneAtATime(seconds, () => producer.deliver({ value }));
+  await producer.close();
+  return sample;
 }
 
 /** `walrus bench produce`, as a process. */
