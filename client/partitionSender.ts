@@ -240,11 +240,27 @@ export class PartitionSender {
     const failures = isMoved ? Math.max(1, this.#failures - 2) : this.#failures;
     const maxMs = BUSY_CODES.has(error.code) ? undefined : LEADERLESS_BACK_OFF_MAX_MS;
     const delayMs = backOffMs(world, failures, maxMs);
-    world.clock.setTimer(delayMs, () => {
-      if (this.#isStopped) return;
+    let isOver = false;
+    const resume = (): void => {
+      if (isOver || this.#isStopped) return;
+      isOver = true;
+      timer.cancel();
       this.#pipeline.resume();
       this.#tellRoom();
-    });
+    };
+    const timer = world.clock.setTimer(delayMs, resume);
+    if (isMoved && this.#failures === 1) this.#whenLeaderIsNew(resume);
+  }
+
+  /** After a rollover there is no reason to wait. Never calls back if the leader is the same. */
+  #whenLeaderIsNew(callback: () => void): void {
+    const old = this.#route;
+    this.#context.metadata.refresh(this.#options.topic).then(
+      () => {
+        if ((this.#leader() ?? old) !== old) callback();
+      },
+      () => undefined, // the pause ends by itself
+    );
   }
 
   /** Checks from time to time for batches whose time is over, as long as there are any. */

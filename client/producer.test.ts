@@ -125,6 +125,24 @@ describe('the leader', () => {
     expect(cluster.log('t').values()).toEqual(['0', '1']);
   });
 
+  test.each([
+    ['at once if it has a successor', 2, true],
+    ['after a pause if it has none yet', 0, false],
+  ])('a batch that it refuses is sent again %s', async (_, successor, isPrompt) => {
+    const { cluster, producer } = await started();
+    await cluster.until(producer.deliver({ value: bytesOf('0') }));
+    const atMs: number[] = [];
+    cluster.onRequest = ({ call }) => {
+      if (call.name !== 'Produce' || atMs.push(cluster.scheduler.nowMs) > 1) return undefined;
+      cluster.setLeader('t', 0, successor);
+      return failure('NOT_LEADER');
+    };
+    await cluster.until(producer.deliver({ value: bytesOf('1') }));
+    const shortestPauseMs = 10;
+    expect(atMs).toHaveLength(2);
+    expect(atMs[1]! - atMs[0]! < shortestPauseMs).toBe(isPrompt);
+  });
+
   test('batches that wait for the route to change never go before one that failed', async () => {
     const { cluster, producer } = await started({ lingerMs: 0 });
     await cluster.until(producer.deliver({ value: bytesOf('0') }));
