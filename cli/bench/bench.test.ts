@@ -62,6 +62,7 @@ test('each mode measures a temporary topic, and deletes it', async () => {
     uncorrectedLatencyMs: PERCENTILES,
     targetRate: 1000,
     isRateReached: expect.any(Boolean),
+    warmUpRecords: 0,
   });
   expect(
     await json('bench consume --records 301 --record-bytes 1kB --partitions 3 --connections 2'),
@@ -69,6 +70,7 @@ test('each mode measures a temporary topic, and deletes it', async () => {
   // The warm-up takes a quarter of the limit, and does not count.
   const limited = await walrus('bench produce --record-bytes 90 --max-bytes 40kB --warm-up 1h');
   expect(limited.out).toMatch(/^Wrote 300 records \(27.0 kB\) in /);
+  expect(limited.out).toContain('The warm-up wrote 100 more');
   expect(limited.err).toContain('ended early, at the limit of 40.0 kB');
   expect(await json('topic list')).toEqual([]);
 });
@@ -82,11 +84,11 @@ test('the temporary topic is deleted after Ctrl-C and after a failure', async ()
 
 test('a given topic gets a warning, and stays', async () => {
   await json('topic create orders');
-  const { err } = await walrus('bench produce orders --records 50 --warm-up 0');
+  const { err } = await walrus('bench produce orders --records 50');
   expect(err).toContain('writing junk records into orders');
   expect(await json('bench consume orders --warm-up 20ms')).toMatchObject({
     topic: 'orders',
-    records: 50,
+    records: 100, // the warm-up wrote as many
   });
   await json('topic delete orders');
   expect((await walrus('bench produce orders')).code).toBe(3);

@@ -35,7 +35,8 @@ export const FLAGS = {
   'warm-up': {
     kind: 'text',
     value: 'TIME',
-    description: 'How long to write before the measurement begins; 0 for not at all.',
+    description:
+      'How long to write before the measurement begins; 0 for not at all. It writes no more than --records.',
     default: '2s',
   },
   'record-bytes': {

@@ -11,6 +11,8 @@ export interface Measurement extends Partial<LoadResult> {
   readonly bytes: number;
   readonly seconds: number;
   readonly targetRate: number | null;
+  /** Written before the measurement. */
+  readonly warmUpRecords?: number;
 }
 
 /** What `--json` prints. `bytes` counts the values, and a megabyte is 1,000,000 of them. */
@@ -38,6 +40,7 @@ export function reportOf(measurement: Measurement): Report {
     uncorrectedLatencyMs: measurement.uncorrectedLatencyMs ?? null,
     targetRate,
     isRateReached: measurement.isRateReached ?? null,
+    warmUpRecords: measurement.warmUpRecords ?? 0,
   };
 }
 
@@ -49,10 +52,17 @@ export function reportLines(measurement: Measurement): string[] {
   const speed = `${grouped(recordsPerSecond)} records/s, ${megabytesPerSecond.toFixed(2)} MB/s`;
   return [
     `${mode === 'consume' ? 'Read' : 'Wrote'} ${amount} in ${seconds.toFixed(2)} s: ${speed}`,
+    ...warmUpLines(report),
     ...rateLines(report),
     ...latencyLines(report),
     ...timerLines(measurement.timerDelayMs ?? null),
   ];
+}
+
+function warmUpLines({ warmUpRecords }: Report): string[] {
+  return warmUpRecords === 0
+    ? []
+    : [`The warm-up wrote ${grouped(warmUpRecords)} more before that.`];
 }
 
 function rateLines({ targetRate, isRateReached }: Report): string[] {

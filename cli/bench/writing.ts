@@ -34,11 +34,15 @@ export interface Writing extends BenchOptions {
   readonly label: string;
 }
 
+interface Written extends LoadResult {
+  readonly warmUpRecords: number;
+}
+
 /**
  * Warms up, then measures.
  * @returns null if it was interrupted before the measurement.
  */
-export function write(context: CommandContext, writing: Writing): Promise<LoadResult | null> {
+export function write(context: CommandContext, writing: Writing): Promise<Written | null> {
   return withClients(context, writing.connections, async (clients) => {
     const connections = await unlessAborted(connectionsOf(clients, writing), context.signal);
     return connections === null ? null : await warmUpAndMeasure(context, connections, writing);
@@ -49,7 +53,7 @@ async function warmUpAndMeasure(
   context: CommandContext,
   connections: readonly Connection[],
   writing: Writing,
-): Promise<LoadResult | null> {
+): Promise<Written | null> {
   const { isOneByOne, rate, records, recordBytes, maxBytes, warmUpMs, durationMs } = writing;
   const storedBytes = recordBytes + RECORD_OVERHEAD_BYTES;
   const limitBytes = maxBytes ?? WRITTEN_BYTES_DEFAULT;
@@ -61,20 +65,22 @@ async function warmUpAndMeasure(
     });
 
   let room = Math.max(1, Math.floor(limitBytes / storedBytes));
+  const wanted = records ?? Infinity;
+  let warmUpRecords = 0;
   if (warmUpMs > 0) {
-    const recordsMax = Math.floor(room * WARM_UP_SHARE);
-    room -= (await run('warming up', { durationMs: warmUpMs, recordsMax })).records;
+    const recordsMax = Math.min(Math.floor(room * WARM_UP_SHARE), wanted);
+    warmUpRecords = (await run('warming up', { durationMs: warmUpMs, recordsMax })).records;
+    room -= warmUpRecords;
   }
   if (context.signal.aborted) return null;
   if (maxBytes === null && records !== null) room = records;
-  const wanted = records ?? Infinity;
   const result = await run(writing.label, { durationMs, recordsMax: Math.min(room, wanted) });
   if (result.records === room && room < wanted) {
     context.output.warn(
       `ended early, at the limit of ${sizeText(limitBytes)}: raise --max-bytes for a longer run`,
     );
   }
-  return result;
+  return { ...result, warmUpRecords };
 }
 
 async function runLoad(

@@ -32,7 +32,7 @@ const SCHEDULE_NOTE =
 const TIMER_NOTE =
   'Timers count whole milliseconds. So a record goes out up to 1 ms early, and then counts from when it was sent. If the timer fires late, as on a busy machine, that delay stays in the corrected latencies. The result says how large it was.';
 const JSON_NOTE =
-  '`--json` prints one object with `mode`, `topic`, `records`, `bytes`, `seconds`, `recordsPerSecond`, `megabytesPerSecond`, `latencyMs`, `uncorrectedLatencyMs`, `targetRate` and `isRateReached`. Latencies have `p50`, `p90`, `p99`, `p999` and `max`. What does not apply is null. Only values count as bytes, and a megabyte is 1,000,000 bytes.';
+  '`--json` prints one object with `mode`, `topic`, `records`, `bytes`, `seconds`, `recordsPerSecond`, `megabytesPerSecond`, `latencyMs`, `uncorrectedLatencyMs`, `targetRate`, `isRateReached` and `warmUpRecords`. Latencies have `p50`, `p90`, `p99`, `p999` and `max`. What does not apply is null. Only values count as bytes, and a megabyte is 1,000,000 bytes.';
 
 export const benchProduce: CommandBody = {
   endsBySignal: true,
