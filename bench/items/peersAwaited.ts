@@ -15,7 +15,7 @@ import {
 } from '../peers/jetStreamLegs.ts';
 import { JETSTREAM_NAME } from '../peers/natsServers.ts';
 import { deliver, put, warmDeliveries, warmPuts } from '../peers/walrusLegs.ts';
-import type { Contest } from '../types.ts';
+import type { BenchContext, Contest } from '../types.ts';
 
 const PAYLOAD = new Uint8Array(100).fill(0x77);
 
@@ -25,7 +25,9 @@ function awaited(connections: number): Contest {
   return {
     kind: 'contest',
     name: isOne ? 'peers-one' : `peers-connections-${connections}`,
-    title: isOne ? 'one record at a time' : `${connections} connections, one record each`,
+    title: isOne
+      ? 'one record at a time, text protocols'
+      : `${connections} connections, one record each`,
     unit: 'records/s',
     figure: isOne ? 'p50Ms' : 'rate',
     hasWarmUp: true,
@@ -49,6 +51,12 @@ function awaited(connections: number): Contest {
   };
 }
 
+async function warmLibraries(context: BenchContext): Promise<void> {
+  await context.nats().then(natsClient);
+  const seconds = await warmDeliveries(context, PAYLOAD);
+  await publishWithClient({ ...context, seconds }, PAYLOAD);
+}
+
 const withLibraries: Contest = {
   kind: 'contest',
   name: 'peers-library',
@@ -62,11 +70,7 @@ const withLibraries: Contest = {
     {
       baselineName: `${JETSTREAM_NAME}, nats.js ${NATS_CLIENT_VERSION}`,
       targetP50Ratio: 0.7,
-      async prepare(context) {
-        await context.nats().then(natsClient);
-        const seconds = await warmDeliveries(context, PAYLOAD);
-        await publishWithClient({ ...context, seconds }, PAYLOAD);
-      },
+      prepare: warmLibraries,
       baseline: (context) => publishWithClient(context, PAYLOAD),
     },
   ],

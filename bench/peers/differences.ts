@@ -30,7 +30,8 @@ export const JETSTREAM_PIPELINE =
   'A stream stands for a partition. Beside JetStream at half load, Walrus does not linger either.';
 
 export const CONSUMERS =
-  '**Consumers.** Both read one topic again and again, so it comes from memory. Both join no group, ask for 2 MiB at a time, get all of it in one call, and take the value of every record.';
+  '**Consumers.** Both read one topic again and again, so it comes from memory. Both join no group, ask for 2 MiB at a time, get all of it in one call, and take the value of every record. ' +
+  "Kafka's client copies each value, and Walrus's returns a view of what it has fetched. Walrus's fetches up to 16 MiB ahead.";
 
 export const ROCKSDB_WORK =
   '**RocksDB is a key-value store.** Beside its write-ahead log, `db_bench fillseq` puts each record into a sorted table in memory, with a key of 8 B, ' +
@@ -47,4 +48,4 @@ export const IDLE_CLUSTERS =
 
 export const WARM_LEADERS =
   '**Warm-up.** Node.js compiles code while it runs, so each Walrus node leads a topic for a while before these items. ' +
-  "JetStream's server is compiled in advance. Both client libraries get the same warm-up.";
+  "JetStream's server is compiled in advance. Both client libraries get the same warm-up. The floor is small, and has new processes and one second in each leg.";

@@ -11,7 +11,7 @@ import { ratioOf, showContests } from './table.ts';
 
 const BEGIN = '<!-- peers: begin -->';
 const END = '<!-- peers: end -->';
-const HEADLINE_ITEMS = /^peers-(one|connections-64|batched-1k|half-100-synced|consume-1k)$/;
+const HEADLINE_ITEMS = /^peers-(one|library|connections-64|batched-1k|half-100-cached|consume-1k)$/;
 const PLOTS = [
   { file: 'plots/peers-rates.svg', title: 'Records a second: more is better', isOfRates: true },
   { file: 'plots/peers-latencies.svg', title: 'Latency: less is better', isOfRates: false },
@@ -99,5 +99,9 @@ function headlineOf(contests: readonly ContestResult[]): string {
           ]),
         ),
     );
-  return ['| records | Walrus | beside | ratio |', '|---|---|---|---|', ...rows].join('\n');
+  return [
+    '| records | Walrus | beside | ratio, median of the rounds |',
+    '|---|---|---|---|',
+    ...rows,
+  ].join('\n');
 }
