@@ -18,3 +18,8 @@ export interface Clock {
    */
   defer(callback: () => void): void;
 }
+
+/** Resolves `delayMs` from now. */
+export function sleep(clock: Pick<Clock, 'setTimer'>, delayMs: number): Promise<void> {
+  return new Promise((resolve) => clock.setTimer(delayMs, resolve));
+}

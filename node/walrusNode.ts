@@ -311,6 +311,7 @@ export class WalrusNode {
       confirm: () => this.#entry.confirm({ identity, metadata }),
       onRefused: (error) => this.#refused(error),
     });
+    raft.onChange(() => session.followLeader());
     const space = new DiskSpace({ ...this.#world, ...core, marks: this.#options.space });
     const segments = new SegmentManager({
       space,

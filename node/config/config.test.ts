@@ -161,6 +161,14 @@ describe('resolveConfig()', () => {
     });
   });
 
+  test.each([
+    [[], 2],
+    [['--raft-election-ticks', '5'], 1],
+    [['--raft-election-ticks', '30'], 2],
+  ])('gives %j a default for raftHeartbeatTicks that fits', (argv, ticks) => {
+    expect(resolve(argv)).toMatchObject({ settings: { raftHeartbeatTicks: ticks }, errors: [] });
+  });
+
   test('refuses values that contradict each other', () => {
     expect(
       problems(
@@ -171,7 +179,7 @@ describe('resolveConfig()', () => {
       ),
     ).toEqual([
       'Invalid peerHost "0.0.0.0": others need a host to connect to, give --peer-advertise-host',
-      'Invalid raftHeartbeatTicks "4": it must be at most a third of raftElectionTicks (5)',
+      'Invalid raftHeartbeatTicks "4": it must be at most a third of raftElectionTicks (6)',
       'Invalid maxConnectionInFlightBytes "8MiB": it must be at least maxFrameBytes (16MiB), ' +
         'raise --max-connection-in-flight-bytes as well',
       'Invalid maxNodeInFlightBytes "1MiB": it must be at least maxConnectionInFlightBytes (8MiB), ' +

@@ -14,6 +14,9 @@ import type { CommandFlags, Given, Source } from './sources.ts';
 export type { NodeSettings, SettingName } from './settings.ts';
 export type { CommandFlags } from './sources.ts';
 
+/** At least this many of Raft's heartbeats fall into the shortest wait for an election. */
+const ELECTION_HEARTBEATS_MIN = 3;
+
 export interface ConfigInput {
   /** The arguments after `walrus node`. */
   readonly argv: readonly string[];
@@ -65,6 +68,10 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
     if (sources[larger] === 'default')
       values[larger] = Math.max(Number(values[larger]), Number(values[smaller]));
   }
+  if (sources.raftHeartbeatTicks === 'default') {
+    const most = Math.floor(Number(values.raftElectionTicks) / ELECTION_HEARTBEATS_MIN);
+    values.raftHeartbeatTicks = Math.min(Number(values.raftHeartbeatTicks), most);
+  }
   const settings = values as NodeSettings;
   problems.push(...contradictions(settings));
   return {
@@ -86,7 +93,7 @@ function parse(name: SettingName, given: Given | undefined): Parsed<unknown> {
 /** Checks values that are valid alone, but not together. */
 function contradictions(settings: NodeSettings): string[] {
   const problems = [...portProblems(settings), ...missingCertificates(settings)];
-  if (settings.raftHeartbeatTicks * 3 > settings.raftElectionTicks) {
+  if (settings.raftHeartbeatTicks * ELECTION_HEARTBEATS_MIN > settings.raftElectionTicks) {
     problems.push(
       `Invalid raftHeartbeatTicks "${settings.raftHeartbeatTicks}": it must be at most a third of ` +
         `raftElectionTicks (${settings.raftElectionTicks})`,

@@ -206,7 +206,7 @@ const TIMING = {
       "The length of a tick, the unit of time of the metadata's Raft group. It must be the same on all nodes.",
   }),
   raftElectionTicks: integer({
-    default: 5,
+    default: 6,
     min: 4,
     max: 1000,
     description:
@@ -214,11 +214,12 @@ const TIMING = {
       'is random, up to twice as long.',
   }),
   raftHeartbeatTicks: integer({
-    default: 1,
+    default: 2,
     min: 1,
     max: 100,
     description:
-      'Ticks between two heartbeats of the metadata leader. At most a third of `raftElectionTicks`.',
+      'Ticks between two heartbeats of the metadata leader. At most a third of `raftElectionTicks`; the ' +
+      'default is lowered to that.',
   }),
   upgradeHold: duration({
     default: 10 * MINUTE,

@@ -25,11 +25,11 @@ export interface NodeTiming {
  * acknowledges nothing.
  */
 const LEASE_SHARE = 0.8;
-/** At least this many heartbeats are sent within one session time-out. */
+/** A session time-out is at least this many intervals between heartbeats. */
 const HEARTBEATS_PER_SESSION = 5;
 /**
- * The longest interval between heartbeats, however long the time-out is: a new metadata leader
- * gives a node segments only once it has heard from it.
+ * The longest interval between heartbeats, however long the time-out is: they tell the metadata
+ * leader about full disks, drains and damage.
  */
 const HEARTBEAT_INTERVAL_MS_MAX = 200;
 

@@ -5,7 +5,7 @@
  * the metadata, so two nodes that both believe that they lead do no harm.
  */
 import type { BufferPool } from '../../base/bufferPool.ts';
-import type { Clock, Timer } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
 import type { Random } from '../../base/random.ts';
@@ -33,6 +33,7 @@ import { nextMembershipChange } from './membership.ts';
 import { Recovery } from './recovery.ts';
 import type { UncleanEnd } from './recovery.ts';
 import { PacedBarrier } from '../metadata/pacedBarrier.ts';
+import { PASS_INTERVAL_MS, PassTimer } from './passTimer.ts';
 import { Planner } from './planner.ts';
 import { nextCopies } from './replicationPlan.ts';
 import { RetentionRounds } from './retentionRounds.ts';
@@ -44,16 +45,12 @@ import { TopicPlacement } from './topicPlacement.ts';
 import type { MetadataService, Propose } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 
-/** How often the leader checks everything that has no event of its own. */
-export const PASS_INTERVAL_MS = 100;
-/**
- * If a pass is later than this, this node has stalled: it was paused, a sync on a full disk took
- * long, or a large garbage collection ran.
- */
-const STALL_MS_MIN = 50;
 /** Recoveries under way at once. */
 export const RECOVERY_COUNT_MAX = 64;
-/** Heartbeats that arrive closer together than this share one round of messages to the voters. */
+/**
+ * Heartbeats that arrive closer together than this share one round of messages to the voters. Those
+ * that arrive this shortly before Raft's own heartbeat share that.
+ */
 export const HEARTBEAT_ROUND_MS = 20;
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 2000;
@@ -90,6 +87,7 @@ export class Controller {
   readonly #sizes: SegmentSizes;
   readonly #retention: RetentionRounds;
   readonly #recovery: Recovery;
+  readonly #passes: PassTimer;
   /** For heartbeats. */
   readonly #barrier: PacedBarrier;
   readonly #recovering = new Set<SegmentId>();
@@ -101,7 +99,6 @@ export class Controller {
   readonly #checkedBoots = new Map<number, string>();
   #isChangingMembership = false;
   #isLeader = false;
-  #timer: Timer | null = null;
 
   constructor(options: ControllerOptions) {
     this.#options = options;
@@ -148,6 +145,12 @@ export class Controller {
         this.sessions.mayStillLead(segment, index, metadata.metadata),
       withhold: (segment, index) => this.sessions.withhold(segment, index),
     });
+    this.#passes = new PassTimer({
+      ...options,
+      sessions: this.sessions,
+      isBusy: () => this.#recovering.size + this.#retries.size > 0,
+      pass: () => this.#pass(),
+    });
     metadata.onLeadership((isLeader) => this.#onLeadership(isLeader));
     rpc.handle(REGISTER_NODE, async (request) => {
       await this.#register(request);
@@ -165,7 +168,7 @@ export class Controller {
   /** Stops acting. Nothing is handed over. */
   stop(): void {
     this.#isLeader = false;
-    this.#timer?.cancel();
+    this.#passes.stop();
   }
 
   /** @throws {WalrusError} NOT_LEADER, so that the caller finds the leader. */
@@ -183,7 +186,7 @@ export class Controller {
   async #heartbeat(beat: HeartbeatRequest): Promise<HeartbeatResponse> {
     const { metadata, raft } = this.#options;
     this.#checkLeads();
-    const { currentTerm } = raft.status();
+    const { currentTerm } = raft.standing;
     const isRegistered = this.sessions.heard(beat, metadata.metadata);
     if (this.sessions.isWithheld(beat)) {
       throw new WalrusError(
@@ -191,10 +194,11 @@ export class Controller {
         'This node has been replaced in a segment and has not applied that change yet: it gets no lease until then',
       );
     }
-    await this.#barrier.wait();
+    const sharesHeartbeat = raft.untilHeartbeatMs <= HEARTBEAT_ROUND_MS;
+    await (sharesHeartbeat ? metadata.barrier(HEARTBEAT_ROUND_MS) : this.#barrier.wait());
     // If this server has been deposed in the meantime, the next leader has answered the barrier.
     this.#checkLeads();
-    if (raft.status().currentTerm !== currentTerm) {
+    if (raft.standing.currentTerm !== currentTerm) {
       throw new WalrusError(
         'NOT_LEADER',
         'This node lost the metadata leadership while it answered, and has it again: repeat the request',
@@ -205,13 +209,13 @@ export class Controller {
       aliveNodeIds: this.sessions.aliveNodeIds(),
       drainingNodeIds: this.sessions.drainingNodeIds(),
       damagedCopies: this.sessions.damagedCopiesTold(),
-      appliedIndex: raft.status().lastApplied,
+      appliedIndex: raft.standing.lastApplied,
     };
   }
 
   #onLeadership(isLeader: boolean): void {
     this.#isLeader = isLeader;
-    this.#timer?.cancel();
+    this.#passes.stop();
     if (!isLeader) return;
     const { progress } = this.#options.raft.status();
     const raftPeers = new Set(progress.map(({ id }) => id));
@@ -225,20 +229,7 @@ export class Controller {
     this.facts.begin();
     this.disks.begin();
     this.levels.begin();
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    const { clock } = this.#options;
-    const dueMs = clock.monotonicMs() + PASS_INTERVAL_MS;
-    this.#timer = clock.setTimer(PASS_INTERVAL_MS, () => {
-      if (!this.#isLeader) return;
-      const lateMs = clock.monotonicMs() - dueMs;
-      // The heartbeats of that time have not been read yet.
-      if (lateMs > STALL_MS_MIN) this.sessions.stalled(lateMs);
-      this.#pass();
-      this.#schedule();
-    });
+    this.#passes.start();
   }
 
   /** Checks everything once. Starts what needs to be done, and waits for none of it. */

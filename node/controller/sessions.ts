@@ -50,6 +50,10 @@ function unheard(atMs: number, timeoutMs: number): SessionState {
   return { beat: null, atMs, timeoutMs, isSilent: false, dueIndex: logIndex(0), dueMs: atMs };
 }
 
+function leftMsOf({ isSilent, timeoutMs, atMs }: SessionState, nowMs: number): number {
+  return (isSilent ? leaseMsOf(timeoutMs) : timeoutMs) - (nowMs - atMs);
+}
+
 function timeoutMsOf({ disks }: IndexedMetadata, diskId: string): number {
   const disk = disks.get(diskId);
   assert(disk !== undefined, 'Nodes and segments are only on disks that are known');
@@ -207,9 +211,18 @@ export class Sessions {
 
   isAlive(id: NodeId): boolean {
     const session = this.#sessions.get(id);
-    if (session === undefined) return false;
-    const timeoutMs = session.isSilent ? leaseMsOf(session.timeoutMs) : session.timeoutMs;
-    return this.#clock.monotonicMs() - session.atMs < timeoutMs;
+    return session !== undefined && leftMsOf(session, this.#clock.monotonicMs()) > 0;
+  }
+
+  /** How soon a live node would count as dead if no more heartbeats came. */
+  leastLeftMs(): number {
+    const nowMs = this.#clock.monotonicMs();
+    let leastMs = Number.POSITIVE_INFINITY;
+    for (const session of this.#sessions.values()) {
+      const leftMs = leftMsOf(session, nowMs);
+      if (leftMs > 0) leastMs = Math.min(leastMs, leftMs);
+    }
+    return leastMs;
   }
 
   /**

@@ -96,12 +96,12 @@ export class RaftMetadata implements MetadataService {
   }
 
   get isLeader(): boolean {
-    return this.#attached().status().role === 'Leader';
+    return this.#attached().standing.role === 'Leader';
   }
 
   get leaderAddress(): string | null {
-    const { leaderId, configuration } = this.#attached().status();
-    return leaderId === null ? null : this.#addressOf(leaderId, configuration);
+    const { leaderId } = this.#attached().standing;
+    return leaderId === null ? null : this.#addressOf(leaderId);
   }
 
   /**
@@ -109,11 +109,12 @@ export class RaftMetadata implements MetadataService {
    * none can register before it has found the leader. The registered address comes next. It is
    * newer than the one in the Raft configuration.
    */
-  #addressOf(id: ServerId, configuration: RaftStatus['configuration']): string | null {
+  #addressOf(id: ServerId): string | null {
     const heard = this.#attached().heardAddressOf(id);
     if (heard !== null) return heard;
     const node = this.metadata.nodes.get(nodeId(nodeOfServer(id)));
     if (node !== undefined) return node.peerAddress;
+    const { configuration } = this.#attached().status();
     const members = [...configuration.voters, ...configuration.learners];
     return members.find((member) => member.id === id)?.address ?? null;
   }
@@ -202,7 +203,7 @@ export class RaftMetadata implements MetadataService {
   }
 
   applied(index: LogIndex, timeoutMs: number): Promise<void> {
-    if (this.#attached().status().lastApplied >= index) return Promise.resolve();
+    if (this.#attached().standing.lastApplied >= index) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const timer = this.#options.clock.setTimer(timeoutMs, () => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
@@ -221,9 +222,9 @@ export class RaftMetadata implements MetadataService {
     });
   }
 
-  async barrier(): Promise<void> {
+  async barrier(mayWaitMs?: number): Promise<void> {
     try {
-      await this.#attached().readBarrier();
+      await this.#attached().readBarrier(mayWaitMs);
     } catch (cause) {
       if (!isWalrusError(cause)) throw cause;
       throw new WalrusError('METADATA_UNAVAILABLE', `Cannot read the metadata: ${cause.message}`, {

@@ -1,8 +1,9 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { HEARTBEAT } from '../../protocol/peer/requests.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 import { HEARTBEAT_ROUND_MS } from '../controller/controller.ts';
+import { SIM_TIMING } from '../sim/simCluster.ts';
 import { PacedBarrier } from './pacedBarrier.ts';
 import { Scenario } from '../controller/testing/scenario.ts';
 
@@ -58,12 +59,8 @@ test('the heartbeats of a hundred nodes share their read rounds', async () => {
   const scenario = await Scenario.start({});
   const { parts, address } = scenario.metadataLeader();
   const { raft, rpc } = parts!;
-  const readBarrier = raft.readBarrier.bind(raft);
-  let rounds = 0;
-  raft.readBarrier = () => {
-    rounds += 1;
-    return readBarrier();
-  };
+  const follower = scenario.running().find((machine) => machine.parts!.raft !== raft)!;
+  const receive = jest.spyOn(follower.parts!.raft, 'receive');
   const beat = { ...parts!.controller.sessions.beatOf(parts!.self.nodeId)! };
   let answered = 0;
   for (let sent = 0; sent < 500; sent += 1) {
@@ -72,5 +69,6 @@ test('the heartbeats of a hundred nodes share their read rounds', async () => {
   }
   await scenario.cluster.run(100);
   expect(answered).toBe(500);
-  expect(rounds).toBeLessThanOrEqual(1100 / HEARTBEAT_ROUND_MS);
+  const heartbeats = Math.ceil(1100 / (SIM_TIMING.heartbeatTicks * SIM_TIMING.raftTickMs));
+  expect(receive.mock.calls.length).toBeLessThanOrEqual(1100 / HEARTBEAT_ROUND_MS + heartbeats);
 });

@@ -33,9 +33,10 @@ export interface MetadataService {
   asLeader(): Propose;
   /**
    * Resolves once everything committed before the call is applied here.
+   * @param mayWaitMs - As for Raft's `readBarrier`.
    * @throws {WalrusError} METADATA_UNAVAILABLE
    */
-  barrier(): Promise<void>;
+  barrier(mayWaitMs?: number): Promise<void>;
   /**
    * Resolves once everything up to an index is applied here.
    * @throws {WalrusError} TIMED_OUT

@@ -36,9 +36,9 @@ export type RaftEvent =
   | { readonly type: 'Applied'; readonly index: LogIndex }
   /**
    * A read wants to know which index it must wait for. `context` is unique over all lives of this
-   * server.
+   * server. With `waitsForHeartbeat`, a leader starts no round for it before its next heartbeat.
    */
-  | { readonly type: 'ReadIndex'; readonly context: number }
+  | { readonly type: 'ReadIndex'; readonly context: number; readonly waitsForHeartbeat?: boolean }
   | { readonly type: 'ProposeMembership'; readonly change: MembershipChange }
   | { readonly type: 'TransferLeadership'; readonly to: ServerId }
   /** A message to this peer could not be sent. */

@@ -6,6 +6,7 @@ import { majority } from './configuration.ts';
 import { isActive } from './progress.ts';
 import { latestConfiguration } from './raft.ts';
 import type { Raft } from './raft.ts';
+import { advanceReads } from './readIndex.ts';
 import { heartbeat } from './replication.ts';
 import { sendChunk } from './snapshot.ts';
 import { becomeFollower } from './terms.ts';
@@ -24,6 +25,8 @@ export function tickLeader(raft: Raft): void {
   tickTransfer(raft);
   tickSnapshots(raft);
   raft.heartbeatElapsedTicks += 1;
+  // A round for waiting reads is a heartbeat, too.
+  if (raft.heartbeatElapsedTicks >= raft.options.heartbeatTicks) advanceReads(raft);
   if (raft.heartbeatElapsedTicks >= raft.options.heartbeatTicks) heartbeat(raft);
 }
 

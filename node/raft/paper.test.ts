@@ -661,6 +661,25 @@ describe('Reads (§8, thesis §6.4)', () => {
     expect(answers(story.receive(1, 2, message))).toEqual([2]);
   });
 
+  test('a read that waits for the heartbeat is confirmed by it, and by no earlier round', () => {
+    const story = new Story();
+    story.elect(1);
+    const { round, options } = story.raft(1);
+    const { packets } = story.cluster;
+    const output = story.run(1, { type: 'ReadIndex', context: 1, waitsForHeartbeat: true });
+    expect([answers(output), packets]).toEqual([[], []]);
+    for (let tick = 0; tick < options.heartbeatTicks; tick += 1) story.run(1, { type: 'Tick' });
+    expect(story.between(1, 2)).toMatchObject([{ type: 'AppendEntries', round: round + 1 }]);
+    const { currentTerm, commitIndex } = story.raft(1);
+    const answer = {
+      type: 'AppendEntriesResponse',
+      term: currentTerm,
+      outcome: { type: 'Match', matchIndex: commitIndex },
+    } as const;
+    expect(answers(story.receive(1, 2, { ...answer, round }))).toEqual([]);
+    expect(answers(story.receive(1, 2, { ...answer, round: round + 1 }))).toEqual([2]);
+  });
+
   test('"A leader must have the latest information on which entries are committed": none before an own-term commit', () => {
     const story = new Story();
     story.run(1, { type: 'Campaign' });

@@ -14,7 +14,10 @@ import { heartbeat } from './replication.ts';
 import { send } from './send.ts';
 import type { ServerId } from './types.ts';
 
-/** Starts a read of this server (`from` null) or of a follower. */
+/**
+ * Takes a read of this server (`from` null) or of a follower. On a leader, it begins with the next
+ * `advanceReads`.
+ */
 export function requestRead(raft: Raft, context: number, from: ServerId | null): void {
   if (raft.role === 'Leader') {
     leaderRead(raft, context, from);
@@ -32,7 +35,6 @@ function leaderRead(raft: Raft, context: number, from: ServerId | null): void {
     return;
   }
   raft.reads.push(read);
-  advanceReads(raft);
 }
 
 /**

@@ -11,7 +11,7 @@ import type { RaftEvent, RaftOutput } from './events.ts';
 import { proposeMembership } from './membership.ts';
 import { propose } from './propose.ts';
 import type { Raft } from './raft.ts';
-import { requestRead } from './readIndex.ts';
+import { advanceReads, requestRead } from './readIndex.ts';
 import { receive } from './recv/receive.ts';
 import { advanceCommit } from './commit.ts';
 import { tickLeader } from './leader.ts';
@@ -70,6 +70,7 @@ function dispatch(raft: Raft, event: RaftEvent): void {
       return;
     case 'ReadIndex':
       requestRead(raft, event.context, null);
+      if (event.waitsForHeartbeat !== true) advanceReads(raft);
       return;
     case 'ProposeMembership':
       proposeMembership(raft, event.change);

@@ -116,8 +116,14 @@ export interface RaftNode {
   /**
    * Resolves once this node has applied everything that was committed when the call was made (read
    * index, thesis §6.4), on any server: followers ask the leader.
+   * @param mayWaitMs - If a leader's next heartbeat is due within this time, it serves as the round
+   *   of messages that confirms the leadership.
    */
-  readBarrier(): Promise<LogIndex>;
+  readBarrier(mayWaitMs?: number): Promise<LogIndex>;
+  /** How long until this server, as the leader, sends its next heartbeat; infinite on others. */
+  readonly untilHeartbeatMs: number;
+  /** The parts of `status` that are asked for all the time. */
+  readonly standing: Pick<RaftStatus, 'role' | 'currentTerm' | 'leaderId' | 'lastApplied'>;
   changeMembership(change: MembershipChange): Promise<LogIndex>;
   /**
    * Transfers leadership to another voter (thesis §3.10). Resolves when this node no longer leads.

@@ -81,7 +81,7 @@ export class DiskSpace {
   }
 
   /** Looks at the disk again. Called with each heartbeat. */
-  look(): void {
+  look(): StorageUsage {
     const { clock, storage, marks, logger } = this.#options;
     const usage = storage.usage();
     const { roomBytes } = usage;
@@ -100,6 +100,7 @@ export class DiskSpace {
     else if (this.#refusal === null || nowMs - this.#refusal.atMs >= REASON_MS) {
       this.#refusal = { error: this.#fullError(), atMs: nowMs };
     }
+    return usage;
   }
 
   /** Why this node stores no more records; null while it does. */

@@ -10,7 +10,7 @@
  * that was paused could say that its segments have no more records, while others already lead the
  * successors.
  */
-import type { Clock } from '../../base/clock.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
 import type { LogIndex, NodeId, SegmentId } from '../../base/units.ts';
@@ -23,6 +23,14 @@ import type {
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import type { Session } from './types.ts';
+
+/**
+ * The next heartbeat is sent this share of the interval sooner than one interval after the answer.
+ * So heartbeats drift until they arrive just before Raft's own heartbeat. The leader answers those
+ * with that round of messages (controller.ts), which keeps them there, and all nodes are woken up
+ * together. Without an answer, the next one is later by the same share.
+ */
+const EARLY_SHARE = 0.025;
 
 export interface HeartbeatOptions {
   readonly clock: Clock;
@@ -67,6 +75,9 @@ export class Heartbeat implements Session {
   #isStopped = false;
   /** The leader that the present heartbeat was sent to. */
   #underWayTo: string | null = null;
+  /** The leader that was known at the last heartbeat. */
+  #leaderAddress: string | null = null;
+  #next: { readonly timer: Timer; readonly dueMs: number } | null = null;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
@@ -97,6 +108,13 @@ export class Heartbeat implements Session {
     this.#beat();
   }
 
+  /** A new metadata leader hears from this node at once: its lease may be about to end. */
+  followLeader(): void {
+    const address = this.#options.metadata.leaderAddress;
+    if (this.#next !== null && address !== null && address !== this.#leaderAddress)
+      this.#beatWithin(0);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#freshUntilMs = Number.NEGATIVE_INFINITY;
@@ -104,13 +122,23 @@ export class Heartbeat implements Session {
 
   #beat(): void {
     if (this.#isStopped) return;
+    this.#next = null;
+    this.#beatWithin((1 + EARLY_SHARE) * this.#options.intervalMs);
     void this.#send();
-    this.#options.clock.setTimer(this.#options.intervalMs, () => this.#beat());
+  }
+
+  #beatWithin(delayMs: number): void {
+    const { clock } = this.#options;
+    const dueMs = clock.monotonicMs() + delayMs;
+    if (this.#next !== null && this.#next.dueMs <= dueMs) return;
+    this.#next?.timer.cancel();
+    this.#next = { timer: clock.setTimer(delayMs, () => this.#beat()), dueMs };
   }
 
   async #send(): Promise<void> {
     const { clock, rpc, metadata, leaseMs, logger } = this.#options;
     const address = metadata.leaderAddress;
+    this.#leaderAddress = address;
     // One at a time to each leader: one that has died must not keep this node from its successor.
     if (address === null || address === this.#underWayTo) return;
     this.#underWayTo = address;
@@ -118,6 +146,7 @@ export class Heartbeat implements Session {
     const sentMs = clock.monotonicMs();
     try {
       const answer = await rpc.call(address, HEARTBEAT, this.#options.describe(), leaseMs);
+      this.#beatWithin((1 - EARLY_SHARE) * this.#options.intervalMs);
       if (answer.isRegistered) this.#heard(sentMs + leaseMs, answer);
       else await this.#checkRefusal();
     } catch (error) {

@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { untilNextMultiple } from '../../base/timeGrid.ts';
 import type { NodeId } from '../../base/units.ts';
 import { NODE_FACTS } from '../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../metadata/types.ts';
@@ -88,7 +89,8 @@ export class MemberDisks {
   }
 
   #schedule(): void {
-    this.#options.clock.setTimer(ASK_INTERVAL_MS, () => {
+    const { clock } = this.#options;
+    clock.setTimer(untilNextMultiple(clock, ASK_INTERVAL_MS), () => {
       if (this.#isStopped) return;
       for (const nodeId of this.#suspects()) void this.#ask(nodeId);
       this.#schedule();

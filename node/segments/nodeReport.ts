@@ -30,13 +30,12 @@ export interface Reporter {
 export function nodeReport(reporter: Reporter, isDraining: boolean): HeartbeatRequest {
   const { identity, storage, raft, metadata, segments, repair, space } = reporter;
   const health = storage.checkDisk();
-  space.look();
-  const usage = storage.usage();
+  const usage = space.look();
   return {
     nodeId: identity.nodeId,
     diskId: identity.diskId,
     bootEpoch: identity.bootEpoch,
-    appliedIndex: raft.status().lastApplied,
+    appliedIndex: raft.standing.lastApplied,
     isDiskWritable: health.state === 'HEALTHY',
     isDiskFull: space.level === 'Full',
     usedBytes: usage.usedBytes,

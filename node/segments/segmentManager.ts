@@ -5,9 +5,11 @@
  * Invariant: a SegmentLeader exists only for a segment whose record names this disk and this boot
  * (W1), and at most one per partition accepts appends.
  */
+import { sleep } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { lastingFailure } from '../../base/lastingFailure.ts';
 import type { Logger } from '../../base/log.ts';
+import { untilNextMultiple } from '../../base/timeGrid.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { AppendAck } from '../../protocol/peer/append.ts';
 import { ROLL_SEGMENT } from '../../protocol/peer/replicas.ts';
@@ -336,7 +338,7 @@ export class SegmentManager implements SegmentAppender {
           why: error.message,
         });
       }
-      await this.#sleep(OPEN_RETRY_MS);
+      await sleep(this.#options.clock, OPEN_RETRY_MS);
       const current = this.#options.metadata.metadata.segments.get(segment.segmentId);
       if (this.#isStopped || current === undefined || !this.#isMine(current)) return null;
     }
@@ -425,7 +427,7 @@ export class SegmentManager implements SegmentAppender {
           code: error.code,
         });
       }
-      await this.#sleep(CLOSE_RETRY_MS);
+      await sleep(this.#options.clock, CLOSE_RETRY_MS);
     }
   }
 
@@ -448,11 +450,12 @@ export class SegmentManager implements SegmentAppender {
   async #runBeforeClose(segment: SegmentRecord): Promise<void> {
     if (this.#beforeClose.length === 0) return;
     const hooks = Promise.allSettled(this.#beforeClose.map((hook) => hook(segment)));
-    await Promise.race([hooks, this.#sleep(BEFORE_CLOSE_MS_MAX)]);
+    await Promise.race([hooks, sleep(this.#options.clock, BEFORE_CLOSE_MS_MAX)]);
   }
 
   #checkAges(): void {
-    this.#options.clock.setTimer(AGE_CHECK_MS, () => {
+    const { clock } = this.#options;
+    clock.setTimer(untilNextMultiple(clock, AGE_CHECK_MS), () => {
       if (this.#isStopped) return;
       for (const leader of this.#leaders.values()) {
         if (leader.state !== 'Open' || leader.tail === leader.segment.baseOffset) continue;
@@ -462,10 +465,6 @@ export class SegmentManager implements SegmentAppender {
       }
       this.#checkAges();
     });
-  }
-
-  #sleep(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.setTimer(delayMs, resolve));
   }
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { segmentId } from '../../base/units.ts';
 import { FENCE_SEGMENT } from '../../protocol/peer/replicas.ts';
-import { SimCluster } from './simCluster.ts';
+import { SIM_TIMING, SimCluster } from './simCluster.ts';
 import type { Machine } from './simCluster.ts';
 
 const CONFIG = {
@@ -138,7 +138,9 @@ test('a restarted node is admitted within a round trip, or an election time-out 
   expect(await admittedAfterMs(third)).toBeLessThan(5);
   await cluster.runUntil(() => third.isServing, 10_000);
   cluster.kill(first);
-  expect(await admittedAfterMs(third)).toBeLessThanOrEqual(510);
+  expect(await admittedAfterMs(third)).toBeLessThanOrEqual(
+    SIM_TIMING.electionTicks * SIM_TIMING.raftTickMs + 10,
+  );
   await cluster.runUntil(() => second.isServing && third.isServing, 10_000);
 });
 

@@ -496,6 +496,7 @@ describe('settings', () => {
     }));
     const resources = [{ resourceType, resourceName, configs }];
     const answer = await wait(kafka(1).call(IncrementalAlterConfigs, 1, { resources }));
+    await cluster.run(10); // another node describes the settings once it has applied the change
     return answer.responses[0]!.errorCode;
   };
   const valueOf = async (resourceType: number, resourceName: string, name: string) => {

@@ -11,7 +11,6 @@
  * nothing is sent any more.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import type { Timer } from '../../../base/clock.ts';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { randomHex } from '../../../base/random.ts';
 import { logIndex } from '../../../base/units.ts';
@@ -44,6 +43,7 @@ import { PeerMessages } from './peerMessages.ts';
 import { PendingReads } from './pendingReads.ts';
 import { SnapshotKeeper } from './snapshotKeeper.ts';
 import { statusOf } from './status.ts';
+import { Ticker } from './ticker.ts';
 import type { Caller, TransferWaiter } from './waiters.ts';
 
 /**
@@ -71,13 +71,13 @@ export class RaftDriver implements RaftNode {
   readonly #proposals = new PendingProposals();
   readonly #reads: PendingReads;
   readonly #snapshots: SnapshotKeeper;
+  readonly #ticker: Ticker;
   readonly #listeners: ((status: RaftStatus) => void)[] = [];
   readonly #events: { readonly event: RaftEvent; readonly caller?: Caller | undefined }[] = [];
   #isPumping = false;
   #isStopped = false;
   #isFlushScheduled = false;
   #hasChanged = false;
-  #timer: Timer | null = null;
   #transfer: TransferWaiter | null = null;
   /** The newest write to the log, and whether a sync is in progress. */
   #writtenId = 0;
@@ -113,8 +113,15 @@ export class RaftDriver implements RaftNode {
       onTaken: (snapshot) => this.#handle({ type: 'SnapshotTaken', snapshot }),
       onFailed: (error) => this.#fail(error),
     });
+    this.#ticker = new Ticker({
+      clock: options.clock,
+      tickMs: settings.tickMs,
+      raft: this.#raft,
+      hasReads: () => this.#reads.count > 0,
+      tick: () => this.#tick(),
+    });
     this.#handle({ type: 'SetAdmitted', isAdmitted: false });
-    this.#armTimer();
+    this.#ticker.plan();
   }
 
   propose(
@@ -152,16 +159,20 @@ export class RaftDriver implements RaftNode {
     return isFull ? overloaded('propose: too many proposals are waiting') : null;
   }
 
-  readBarrier(): Promise<LogIndex> {
+  readBarrier(mayWaitMs = 0): Promise<LogIndex> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped) reject(shuttingDown());
       else if (this.#reads.count >= this.#settings.readsMax)
         reject(overloaded('read: too many reads are waiting'));
       else {
         this.#reads.gather({ resolve, reject });
-        this.#scheduleFlush();
+        if (mayWaitMs === 0 || this.untilHeartbeatMs > mayWaitMs) this.#scheduleFlush();
       }
     });
+  }
+
+  get untilHeartbeatMs(): number {
+    return this.#ticker.untilHeartbeatMs;
   }
 
   changeMembership(change: MembershipChange): Promise<LogIndex> {
@@ -195,6 +206,8 @@ export class RaftDriver implements RaftNode {
 
   receive(from: ServerId, bytes: Uint8Array): void {
     if (this.#isStopped) return;
+    this.#ticker.catchUp();
+    if (this.#hasFailed()) return;
     // A call from within `send` has to wait, and the bytes are only valid during the call.
     const message = this.#peers.decode(from, this.#isPumping ? bytes.slice() : bytes);
     if (message !== null) this.#handle({ type: 'Receive', from, message });
@@ -252,6 +265,10 @@ export class RaftDriver implements RaftNode {
     return latestConfiguration(this.#raft);
   }
 
+  get standing(): RaftNode['standing'] {
+    return this.#raft;
+  }
+
   status(): RaftStatus {
     return statusOf(this.#raft);
   }
@@ -263,7 +280,7 @@ export class RaftDriver implements RaftNode {
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#ticker.stop();
     for (const { caller } of this.#events.splice(0)) caller?.reject(shuttingDown());
     this.#proposals.failAll(shuttingDown);
     this.#reads.failAll(shuttingDown());
@@ -274,15 +291,8 @@ export class RaftDriver implements RaftNode {
     this.#boots.close();
   }
 
-  #armTimer(): void {
-    this.#timer = this.#options.clock.setTimer(this.#settings.tickMs, () => {
-      if (this.#isStopped) return;
-      this.#armTimer();
-      this.#tick();
-    });
-  }
-
   #tick(): void {
+    this.#startReads({ waitsForHeartbeat: true });
     this.#handle({ type: 'Tick' });
     for (const context of this.#reads.tick(this.#options.clock.monotonicMs()))
       this.#handle({ type: 'ReadIndex', context });
@@ -296,11 +306,16 @@ export class RaftDriver implements RaftNode {
     this.#options.clock.defer(() => {
       this.#isFlushScheduled = false;
       if (this.#isStopped) return;
-      const nowMs = this.#options.clock.monotonicMs();
-      const context = this.#reads.startGroup(nowMs + this.#settings.readTimeoutMs);
-      if (context !== null) this.#handle({ type: 'ReadIndex', context });
+      this.#startReads({ waitsForHeartbeat: false });
+      if (this.#reads.count > 0) this.#ticker.hurry();
       this.#flushProposals();
     });
+  }
+
+  #startReads({ waitsForHeartbeat }: { readonly waitsForHeartbeat: boolean }): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const context = this.#reads.startGroup(nowMs + this.#settings.readTimeoutMs);
+    if (context !== null) this.#handle({ type: 'ReadIndex', context, waitsForHeartbeat });
   }
 
   /** Proposes the queued commands. During a sync, they wait for the next batch. */
@@ -447,6 +462,7 @@ export class RaftDriver implements RaftNode {
       this.#transfer = null;
     }
     if (roleChange === null) return;
+    this.#ticker.plan();
     this.#hasChanged = true;
     const { role, leaderId, currentTerm } = roleChange;
     this.#options.logger.log('info', 'Raft role', { role, leader: leaderId, term: currentTerm });

@@ -1,7 +1,7 @@
 /** Checks the term of a message, then calls the function for its type. */
 import type { Message } from '../messages.ts';
 import type { Raft } from '../raft.ts';
-import { requestRead } from '../readIndex.ts';
+import { advanceReads, requestRead } from '../readIndex.ts';
 import { admitTerm } from '../terms.ts';
 import type { ServerId } from '../types.ts';
 import { recvAppendEntries } from './appendEntries.ts';
@@ -39,6 +39,7 @@ export function receive(raft: Raft, from: ServerId, message: Message): void {
       return;
     case 'ReadIndexRequest':
       requestRead(raft, message.context, from);
+      advanceReads(raft);
       return;
     case 'ReadIndexResponse':
       raft.output.readStates.push({ context: message.context, index: message.index });

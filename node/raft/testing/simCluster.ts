@@ -230,7 +230,8 @@ export class SimCluster {
 
   read(id: ServerId): void {
     this.nextContext += 1;
-    this.run(id, { type: 'ReadIndex', context: this.nextContext });
+    const waitsForHeartbeat = this.nextContext % 3 === 0;
+    this.run(id, { type: 'ReadIndex', context: this.nextContext, waitsForHeartbeat });
   }
 
   /** Stops a server; `survivingWrites` of the writes that were not synced are there later. */

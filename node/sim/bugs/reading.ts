@@ -63,7 +63,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/controller/controller.ts',
-        find: 'await this.#barrier.wait();',
+        find: 'await (sharesHeartbeat ? metadata.barrier(HEARTBEAT_ROUND_MS) : this.#barrier.wait());',
         replace: 'await Promise.resolve();',
       },
     ],

@@ -1,0 +1,44 @@
+/** What an idle cluster sends, and that its nodes keep their leases with so little. */
+import { expect, jest, test } from '@jest/globals';
+import { SIM_TIMING } from '../sim/simCluster.ts';
+import { Scenario } from './testing/scenario.ts';
+
+/** Heartbeats drift by 5 ms each, so they have found Raft's after this time. */
+const IN_STEP_MS = 10_000;
+
+test.each([3, 7])('%i idle nodes need one round of Raft for each heartbeat', async (nodeCount) => {
+  const scenario = await Scenario.start({ nodeCount });
+  const { cluster } = scenario;
+  await cluster.run(IN_STEP_MS);
+  const { raft } = cluster.machines.find((one) => one !== scenario.metadataLeader())!.parts!;
+  const receive = jest.spyOn(raft, 'receive');
+  const { sessions } = scenario.metadataLeader().parts!.controller;
+  let leastLeftMs = Infinity;
+  for (let step = 0; step < 1000; step += 1) {
+    await cluster.run(10);
+    leastLeftMs = Math.min(leastLeftMs, sessions.leastLeftMs());
+    expect(cluster.machines.filter(({ parts }) => !parts!.session.isFresh)).toEqual([]);
+  }
+  const { sessionTimeoutMs, heartbeatIntervalMs } = SIM_TIMING;
+  expect(receive).toHaveBeenCalledTimes(10_000 / heartbeatIntervalMs);
+  expect(leastLeftMs).toBeGreaterThan(sessionTimeoutMs - 1.1 * heartbeatIntervalMs);
+});
+
+test('a new metadata leader hears from the nodes at once', async () => {
+  const scenario = await Scenario.start({});
+  const { cluster } = scenario;
+  for (let round = 0; round < 3; round += 1) {
+    await cluster.run(IN_STEP_MS);
+    const former = scenario.metadataLeader();
+    cluster.kill(former);
+    await cluster.runUntil(
+      () => scenario.running().some(({ parts }) => parts!.metadata.isLeader),
+      5000,
+    );
+    await cluster.run(20);
+    const { sessions } = scenario.metadataLeader().parts!.controller;
+    const unheard = scenario.running().filter(({ nodeId }) => sessions.beatOf(nodeId) === null);
+    expect(unheard.map(({ nodeId }) => nodeId)).toEqual([]);
+    cluster.start(former);
+  }
+});

@@ -1,0 +1,75 @@
+/** When the metadata leader checks everything that has no event of its own. */
+import type { Clock, Timer } from '../../base/clock.ts';
+import { untilNextMultiple } from '../../base/timeGrid.ts';
+import type { RaftStatus } from '../raft/types.ts';
+import type { Sessions } from './sessions.ts';
+
+export const PASS_INTERVAL_MS = 100;
+/** In a calm cluster, a pass shares its wake-up with Raft's heartbeat. */
+const CALM_PASS_INTERVAL_MS = 2 * PASS_INTERVAL_MS;
+/** A cluster is calm when its metadata has not changed for this long. */
+export const CALM_AFTER_MS = 2000;
+/** It is not calm while a session ends sooner than this, so a dead node is noticed no later. */
+const CALM_SESSION_LEFT_MS = 3 * CALM_PASS_INTERVAL_MS;
+/**
+ * If a pass is later than this, this node has stalled: it was paused, a sync on a full disk took
+ * long, or a large garbage collection ran.
+ */
+const STALL_MS_MIN = 50;
+
+export interface PassTimerOptions {
+  readonly clock: Clock;
+  readonly raft: { status(): Pick<RaftStatus, 'lastIndex' | 'lastApplied'> };
+  readonly sessions: Pick<Sessions, 'leastLeftMs' | 'stalled'>;
+  /** Whether something is under way that has not changed the metadata yet. */
+  isBusy(): boolean;
+  pass(): void;
+}
+
+export class PassTimer {
+  readonly #options: PassTimerOptions;
+  #timer: Timer | null = null;
+  /** What was applied at the last pass, and when Raft's log was last seen to have more. */
+  #appliedIndex = 0;
+  #changedMs = 0;
+
+  constructor(options: PassTimerOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.stop();
+    this.#changedMs = this.#options.clock.monotonicMs();
+    this.#schedule();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #schedule(): void {
+    const { clock, sessions } = this.#options;
+    const intervalMs = this.#isCalm() ? CALM_PASS_INTERVAL_MS : PASS_INTERVAL_MS;
+    const delayMs = untilNextMultiple(clock, intervalMs);
+    const dueMs = clock.monotonicMs() + delayMs;
+    const timer = clock.setTimer(delayMs, () => {
+      const lateMs = clock.monotonicMs() - dueMs;
+      // The heartbeats of that time have not been read yet.
+      if (lateMs > STALL_MS_MIN) sessions.stalled(lateMs);
+      this.#options.pass();
+      if (this.#timer === timer) this.#schedule(); // the pass may have ended the leadership
+    });
+    this.#timer = timer;
+  }
+
+  #isCalm(): boolean {
+    const { clock, raft, sessions } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const { lastIndex, lastApplied } = raft.status();
+    if (lastIndex !== this.#appliedIndex || this.#options.isBusy()) this.#changedMs = nowMs;
+    this.#appliedIndex = lastApplied;
+    const isQuiet = nowMs - this.#changedMs >= CALM_AFTER_MS;
+    return isQuiet && sessions.leastLeftMs() >= CALM_SESSION_LEFT_MS;
+  }
+}
