@@ -51,6 +51,11 @@ export interface ByteStream {
    *   bytes, so they may change. Not called if the stream closes before that.
    */
   write(bytes: Uint8Array, onReleased?: () => void): void;
+  /**
+   * As `write`, when nothing more follows in this turn, so the bytes may be sent at once. Then they
+   * are never pending, and no `onDrain` follows.
+   */
+  writeLast?(bytes: Uint8Array): void;
   /** Stops and restarts `onData` (back-pressure to the sender). */
   pause(): void;
   resume(): void;

@@ -50,6 +50,8 @@ export interface FrameDecoderOptions {
 /** Turns chunks into frames. One for each connection and direction. */
 export class FrameDecoder {
   readonly #options: FrameDecoderOptions;
+  readonly #isBigEndian: boolean;
+  readonly #onFrame: FrameDecoderOptions['onFrame'];
   #maxFrameBytes: number;
   /** The length field that is being read: its bytes so far and their count. */
   #header = 0;
@@ -63,6 +65,8 @@ export class FrameDecoder {
 
   constructor(options: FrameDecoderOptions) {
     this.#options = options;
+    this.#isBigEndian = options.isBigEndian === true;
+    this.#onFrame = options.onFrame;
     this.#maxFrameBytes = options.maxFrameBytes;
   }
 
@@ -107,8 +111,7 @@ export class FrameDecoder {
   #readHeader(chunk: Uint8Array, from: number): number {
     let at = from;
     while (this.#headerLength < FRAME_HEADER_BYTES && at < chunk.length) {
-      const place =
-        this.#options.isBigEndian === true ? 3 - this.#headerLength : this.#headerLength;
+      const place = this.#isBigEndian ? 3 - this.#headerLength : this.#headerLength;
       this.#header |= (chunk[at] as number) << (8 * place);
       this.#headerLength += 1;
       at += 1;
@@ -178,7 +181,7 @@ export class FrameDecoder {
     this.#headerLength = 0;
     this.#collected = 0;
     this.#buffer = this.#kept;
-    this.#options.onFrame(frame, isOwned);
+    this.#onFrame(frame, isOwned);
   }
 
   #tooLarge(length: number): WalrusError {

@@ -82,6 +82,14 @@ export class ClientStream {
     this.#stream.write(bytes, onReleased);
   }
 
+  /** As `write`, for the reply to the only request that was pending. */
+  writeLast(bytes: Uint8Array): void {
+    if (!this.#isOpen) return;
+    this.#pace.take('consumeBytesPerSecond', bytes.length);
+    if (this.#stream.writeLast === undefined) this.#stream.write(bytes);
+    else this.#stream.writeLast(bytes);
+  }
+
   /** Pauses or resumes reading, depending on how much is pending and how fast the user is. */
   balance(inFlightBytes: number, inFlightCount: number): void {
     if (!this.#isOpen) return;

@@ -108,6 +108,39 @@ for (const sharesBuffer of [true, false]) {
       }
     });
 
+    test('writeLast() keeps the order, also of what the system does not take at once', async () => {
+      const large = new Uint8Array(20_000_000).map((_byte, i) => i % 251);
+      const [a, b, c] = [encodeUtf8('a'), encodeUtf8('b'), encodeUtf8('c')];
+      const pending: number[] = [];
+      const answers = [
+        (stream: ByteStream) => stream.writeLast?.(a),
+        (stream: ByteStream) => {
+          stream.write(b);
+          stream.writeLast?.(c);
+        },
+        (stream: ByteStream) => {
+          stream.writeLast?.(large);
+          stream.writeLast?.(a);
+        },
+      ];
+      const address = await listen(network, (stream) => ({
+        ...echo(stream),
+        onData: () => {
+          answers.shift()?.(stream);
+          pending.push(stream.pendingBytes);
+        },
+      }));
+      const recorder = new Recorder();
+      const stream = connect(network, address, recorder);
+      for (const byteCount of [1, 3, 4 + large.length]) {
+        stream.write(a);
+        await recorder.until(() => recorder.byteCount === byteCount);
+      }
+      expect(pending.slice(0, 2)).toEqual([0, 2]);
+      expect(pending[2]).toBeGreaterThan(1);
+      expect(Buffer.compare(recorder.bytes, concatBytes([a, b, c, large, a]))).toBe(0);
+    });
+
     test('close() ends every stream, destroys those that hang, and takes no new ones', async () => {
       const owned = new TcpNetwork({ sharesBuffer });
       const accepted = new Recorder();

@@ -146,6 +146,12 @@ export class TcpStream implements ByteStream {
     void Promise.resolve().then(() => process.nextTick(() => TcpStream.#flushPlanned()));
   }
 
+  writeLast(bytes: Uint8Array): void {
+    const isIdle = this.#state === 'open' && this.#partBytes === 0 && this.#queuedCount === 0;
+    const count = isIdle ? (this.#direct?.write(bytes, bytes.length) ?? 0) : 0;
+    if (count < bytes.length) this.write(count === 0 ? bytes : bytes.subarray(count));
+  }
+
   static #flushPlanned(): void {
     const streams = TcpStream.#planned;
     TcpStream.#planned = [];

@@ -32,6 +32,8 @@ export class Receipts {
   readonly #clock: Clock;
   /** In the order in which they were written. */
   #groups: Group[] = [];
+  /** Most connections never get a record, and need not look at `#groups` for each command. */
+  #hasHanded = false;
   #cameCount = 0;
   #repliedCount = 0;
   #unansweredMax = 1;
@@ -49,7 +51,8 @@ export class Receipts {
     this.#cameCount += count;
     const unanswered = this.#cameCount - this.#repliedCount;
     this.#unansweredMax = Math.max(this.#unansweredMax, unanswered);
-    if (this.#groups.length > 0) this.#settleUpTo(this.#cameCount - this.#unansweredMax);
+    if (this.#hasHanded && this.#groups.length > 0)
+      this.#settleUpTo(this.#cameCount - this.#unansweredMax);
   }
 
   /**
@@ -62,6 +65,7 @@ export class Receipts {
     if (handed.length === 0) return undefined;
     const group: Group = { end: this.#repliedCount, handed, releasedAtMs: null };
     this.#groups.push(group);
+    this.#hasHanded = true;
     return () => {
       group.releasedAtMs = this.#clock.monotonicMs();
       this.#planTimer();

@@ -30,6 +30,8 @@ export class ConnectionPace {
   /** null before the first request that needs to know who sends it. */
   #user: UserPace | null = null;
   #hasEnded = false;
+  /** Most connections never wait, and need not look at their waits for each request. */
+  #hasWaited = false;
   /** What was taken before. */
   readonly #early: Record<Rate, number> = {
     produceBytesPerSecond: 0,
@@ -50,12 +52,12 @@ export class ConnectionPace {
 
   /** Whether more may be read. */
   get mayRead(): boolean {
-    return !this.#reading.isOn;
+    return !this.#hasWaited || !this.#reading.isOn;
   }
 
   /** Whether large answers may be made. */
   get mayAnswer(): boolean {
-    return !this.#answering.isOn;
+    return !this.#hasWaited || !this.#answering.isOn;
   }
 
   /** The most that one answer should have: what the user may get in a second. */
@@ -94,6 +96,7 @@ export class ConnectionPace {
     if (waitMs <= 0) return;
     const wait = rate === 'consumeBytesPerSecond' ? this.#answering : this.#reading;
     if (wait.isOn) return; // it has a new look at the debt afterwards, with the next bytes
+    this.#hasWaited = true;
     wait.begin(waitMs);
     this.#user.waits(rate, waitMs);
   }

@@ -19,10 +19,9 @@ export const PROMPT_COUNT_MIN = 3;
 
 /** How one connection sends its PUTs. Only `Gathering` uses the fields. */
 export class PutHabit {
-  /** Its next PUT is prompt until then. */
-  dueMs = -Infinity;
+  /** The wait after its last answer, until it sends its next PUT. */
+  round: Round | null = null;
   promptCount = 0;
-  awaitedIn: Round | null = null;
 }
 
 /** The wait after one batch. */
@@ -52,21 +51,19 @@ export class Gathering {
     const turnsMs = Math.min(TURN_AROUND_MS * connectionsOf(owners), TURN_AROUNDS_MS_MAX);
     const round = { dueMs: nowMs + worthMs + turnsMs, missingCount: 0 };
     for (const { habit } of owners) {
-      habit.dueMs = round.dueMs;
-      if (habit.promptCount < PROMPT_COUNT_MIN || habit.awaitedIn === round) continue;
-      habit.awaitedIn = round;
-      round.missingCount += 1;
+      if (habit.round !== round && habit.promptCount >= PROMPT_COUNT_MIN) round.missingCount += 1;
+      habit.round = round;
     }
     this.#round = round;
   }
 
   /** A connection has sent a PUT. */
   came(habit: PutHabit): void {
-    const isPrompt = habit.dueMs !== -Infinity && this.#clock.monotonicMs() <= habit.dueMs;
+    const { round } = habit;
+    if (round !== null && habit.promptCount >= PROMPT_COUNT_MIN) round.missingCount -= 1;
+    const isPrompt = round !== null && this.#clock.monotonicMs() <= round.dueMs;
     habit.promptCount = isPrompt ? Math.min(habit.promptCount + 1, PROMPT_COUNT_MIN) : 0;
-    habit.dueMs = -Infinity;
-    if (habit.awaitedIn !== null) habit.awaitedIn.missingCount -= 1;
-    habit.awaitedIn = null;
+    habit.round = null;
   }
 
   /** Whether `waits` has begun a wait, and somebody is still missing. */

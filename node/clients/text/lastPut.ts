@@ -16,7 +16,6 @@ const NO_PAYLOAD = new Uint8Array(0);
 export class LastPut {
   readonly #commands: TextCommands;
   readonly #guard: Guard;
-  #topicBytes = new Uint8Array(0);
   #puts: TopicPuts | null = null;
   #refusal: WalrusError | null = null;
   /** The version by which PUTs to that topic are allowed; null if they are not. */
@@ -34,7 +33,7 @@ export class LastPut {
 
   /** Where its record begins in the command. */
   get recordStart(): number {
-    return PREFIX.length + this.#topicBytes.length + 1;
+    return PREFIX.length + (this.#puts?.nameBytes.length ?? 0) + 1;
   }
 
   /** Takes the next command. @returns null unless it is a PUT to a topic that is known here. */
@@ -42,30 +41,28 @@ export class LastPut {
     for (let i = 0; i < PREFIX.length; i += 1) if (frame[i] !== PREFIX[i]) return null;
     const known = this.#puts;
     const isAllowed = this.#version === this.#guard.version;
-    if (isAllowed && known?.isGone === false && this.#isSameTopic(frame)) return known;
+    if (isAllowed && known?.isGone === false && hasTopic(frame, known.nameBytes)) return known;
     const topicEnd = frame.indexOf(SPACE, PREFIX.length);
     if (topicEnd < 0) return null;
     const topic = frame.subarray(PREFIX.length, topicEnd);
     const puts = this.#commands.putsOf(topic);
     this.#puts = puts;
     if (puts === null) return null;
-    this.#topicBytes = topic.slice();
     this.#refusal = this.#guard.refusal({ type: 'PUT', topic: puts.name, payload: NO_PAYLOAD });
     this.#version = this.#guard.allowedAt;
     return puts;
-  }
-
-  #isSameTopic(frame: Uint8Array): boolean {
-    const topic = this.#topicBytes;
-    if (frame[PREFIX.length + topic.length] !== SPACE) return false;
-    for (let i = 0; i < topic.length; i += 1) {
-      if (frame[PREFIX.length + i] !== topic[i]) return false;
-    }
-    return true;
   }
 
   /** The client is somebody else now. */
   forget(): void {
     this.#puts = null;
   }
+}
+
+function hasTopic(frame: Uint8Array, topic: Uint8Array): boolean {
+  if (frame[PREFIX.length + topic.length] !== SPACE) return false;
+  for (let i = 0; i < topic.length; i += 1) {
+    if (frame[PREFIX.length + i] !== topic[i]) return false;
+  }
+  return true;
 }

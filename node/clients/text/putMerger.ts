@@ -5,6 +5,7 @@
  * flight and nobody is awaited (gathering.ts), or when it is full; meanwhile, the next one fills. A
  * single PUT needs no object, promise or closure: a group holds two arrays, of owners and of slots.
  */
+import { encodeUtf8 } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KIB } from '../../../base/units.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
@@ -75,6 +76,7 @@ export class TopicPuts {
   readonly topicId: number;
   readonly #services: PutServices;
   readonly name: string;
+  readonly nameBytes: Uint8Array;
   readonly #partitions: PartitionPuts[] = [];
   readonly #builder: RecordBatchBuilder;
   readonly #gathering: Gathering;
@@ -92,6 +94,7 @@ export class TopicPuts {
     const { context } = services;
     this.topicId = topic.topicId;
     this.name = topic.name;
+    this.nameBytes = encodeUtf8(topic.name);
     this.#services = services;
     // A record may be as large as a frame. It then gets its own batch.
     const maxBytes = Math.max(GROUP_BYTES_MAX, context.limits.maxFrameBytes + OVERHEAD_BYTES);

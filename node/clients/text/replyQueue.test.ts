@@ -26,3 +26,29 @@ test('replies leave in the order of their commands, whatever the order in which 
     }),
   );
 });
+
+test('commands may come alone or while others wait, and their memory is counted until they leave', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(8), { maxLength: 80 }), (steps) => {
+      const queue = new ReplyQueue();
+      const model: { slot: number; sizeBytes: number; reply: Uint8Array | null }[] = [];
+      for (const [index, step] of steps.entries()) {
+        const open = model.filter(({ reply }) => reply === null);
+        const next = open[step % Math.max(1, open.length)];
+        if (step < 3) {
+          model.push({ slot: queue.reserve(index + 1), sizeBytes: index + 1, reply: null });
+        } else if (step < 6 && next !== undefined) {
+          next.reply = step < 5 ? OK_REPLY : encodeTextReply({ type: 'ERR', message: `${index}` });
+          queue.fill(next.slot, next.reply);
+        } else {
+          const ready: Uint8Array[] = [];
+          while (model[0]?.reply) ready.push(model.shift()!.reply!);
+          expect(queue.takeReady()).toEqual(ready.length === 0 ? null : concatBytes(ready));
+        }
+        const sizeBytes = model.reduce((sum, each) => sum + each.sizeBytes, 0);
+        expect([queue.size, queue.sizeBytes]).toEqual([model.length, sizeBytes]);
+        if (model[0] !== undefined) expect(queue.firstUnwritten).toBe(model[0].slot);
+      }
+    }),
+  );
+});

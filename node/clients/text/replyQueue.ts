@@ -19,7 +19,12 @@ export class ReplyQueue {
   #replies: (Uint8Array | null)[] = [];
   /** The memory that each command takes until its reply is written. */
   #sizes: number[] = [];
-  /** The slots in use. A connection with one command at a time keeps using the first. */
+  /**
+   * The reply of a command that is alone, as above; undefined if there is no such command. With
+   * hundreds of connections, each array that a PUT touches is a miss in the processor's caches.
+   */
+  #lone: Uint8Array | null | undefined = undefined;
+  /** The slots in use. */
   #head = 0;
   #end = 0;
   /** The number of the first slot in `#replies`. */
@@ -44,8 +49,17 @@ export class ReplyQueue {
   /** Reserves the place for the next command's reply. Returns its number. */
   reserve(sizeBytes: number): number {
     const at = this.#end;
-    this.#replies[at] = null;
-    this.#sizes[at] = sizeBytes;
+    if (at === 0) {
+      this.#lone = null;
+    } else {
+      if (this.#lone !== undefined) {
+        this.#replies = [this.#lone];
+        this.#sizes = [this.#sizeBytes];
+        this.#lone = undefined;
+      }
+      this.#replies[at] = null;
+      this.#sizes[at] = sizeBytes;
+    }
     this.#sizeBytes += sizeBytes;
     this.#end = at + 1;
     return this.#firstSlot + at;
@@ -53,12 +67,17 @@ export class ReplyQueue {
 
   fill(slot: number, reply: Uint8Array): void {
     const at = slot - this.#firstSlot;
+    if (at === 0 && this.#lone === null) {
+      this.#lone = reply;
+      return;
+    }
     assert(this.#replies[at] === null, 'A command has one reply');
     this.#replies[at] = reply;
   }
 
   /** Removes the replies at the front that are ready, as bytes to write; null if there are none. */
   takeReady(): Uint8Array | null {
+    if (this.#lone !== undefined) return this.#takeLone(this.#lone);
     const from = this.#head;
     let end = from;
     let length = 0;
@@ -77,6 +96,15 @@ export class ReplyQueue {
     return bytes;
   }
 
+  #takeLone(reply: Uint8Array | null): Uint8Array | null {
+    if (reply === null) return null;
+    this.#lone = undefined;
+    this.#firstSlot += 1;
+    this.#end = 0;
+    this.#sizeBytes = 0;
+    return reply;
+  }
+
   #join(from: number, end: number, length: number): Uint8Array {
     const joined = new Uint8Array(length);
     let at = 0;
@@ -92,12 +120,8 @@ export class ReplyQueue {
   #cut(): void {
     const head = this.#head;
     if (head < this.#end && head < CUT_COUNT) return;
-    if (this.#end === 1) {
-      this.#replies[0] = OK_REPLY; // lets go of a large reply
-    } else {
-      this.#replies = this.#replies.slice(head, this.#end);
-      this.#sizes = this.#sizes.slice(head, this.#end);
-    }
+    this.#replies = this.#replies.slice(head, this.#end);
+    this.#sizes = this.#sizes.slice(head, this.#end);
     this.#firstSlot += head;
     this.#end -= head;
     this.#head = 0;

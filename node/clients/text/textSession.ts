@@ -84,7 +84,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   /** The topic of the pending GETs; null if something else is pending. */
   #getTopic: string | null = null;
   /** The records of GETs whose replies are not written yet, by their slots. */
-  readonly #handed = new Map<number, Handed>();
+  #handed: Map<number, Handed> | null = null;
   readonly #receipts: Receipts;
   /** Commands of the chunk that is being read. */
   #cameCount = 0;
@@ -136,7 +136,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   }
 
   onDrain(): void {
-    if (this.#waiting.length === 0 && !this.#stream.isPaused) return;
+    if (this.#waitingBytes === 0 && !this.#stream.isPaused) return;
     this.#pump();
     this.#services.flusher.flush();
     this.#balance();
@@ -179,13 +179,13 @@ export class TextSession implements StreamHandlers, PutOwner {
   }
 
   #balance(): void {
-    const count = this.#replies.size + this.#waiting.length;
+    const count = this.#replies.size + (this.#waitingBytes === 0 ? 0 : this.#waiting.length);
     this.#stream.balance(this.#replies.sizeBytes + this.#waitingBytes, count);
   }
 
   #onFrame(frame: Uint8Array): void {
     this.#cameCount += 1;
-    if (this.#waiting.length > 0 || !this.#tryRun(frame)) this.#wait(frame);
+    if (this.#waitingBytes > 0 || !this.#tryRun(frame)) this.#wait(frame);
   }
 
   #wait(frame: Uint8Array): void {
@@ -240,7 +240,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     const startMs = this.#context.clock.monotonicMs();
     const done: ReplyDone = (reply, handed) => {
       this.#context.metrics.requested('text', this.#context.clock.monotonicMs() - startMs);
-      if (handed !== null) this.#handed.set(slot, handed);
+      if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
       const bytes = this.#encode(reply);
       this.#getBytes = Math.max(this.#getBytes ?? 0, bytes.length);
       this.#answer(slot, bytes);
@@ -295,7 +295,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     const done: ReplyDone = (reply, handed) => {
       this.#isBusy = false;
       if (refusal === null) this.#guard.served(command, outcomeOf(reply));
-      if (handed !== null) this.#handed.set(slot, handed);
+      if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
       this.#context.metrics.requested('text', this.#context.clock.monotonicMs() - startMs);
       this.#answer(slot, this.#encode(reply));
       this.#services.flusher.flush();
@@ -366,7 +366,10 @@ export class TextSession implements StreamHandlers, PutOwner {
       for (const each of handed) each.settle(false);
       return;
     }
-    this.#stream.write(replies, this.#receipts.wrote(count, handed));
+    const onReleased = this.#receipts.wrote(count, handed);
+    const isLast = onReleased === undefined && this.#replies.size === 0 && this.#waitingBytes === 0;
+    if (isLast) this.#stream.writeLast(replies);
+    else this.#stream.write(replies, onReleased);
     if (handed.length === 0) return;
     let bytes = 0;
     for (const { value } of handed) bytes += value.length;
@@ -375,7 +378,7 @@ export class TextSession implements StreamHandlers, PutOwner {
 
   /** The records of the slots below `end`. */
   #takeHanded(end: number): readonly Handed[] {
-    if (this.#handed.size === 0) return NOTHING_HANDED;
+    if (this.#handed === null || this.#handed.size === 0) return NOTHING_HANDED;
     const taken: Handed[] = [];
     for (const [slot, handed] of this.#handed) {
       if (slot >= end) continue;
@@ -387,7 +390,7 @@ export class TextSession implements StreamHandlers, PutOwner {
 
   /** Runs the waiting commands that may run now. */
   #pump(): void {
-    if (this.#isPumping) return;
+    if (this.#isPumping || this.#waitingBytes === 0) return;
     this.#isPumping = true;
     let count = 0;
     while (count < this.#waiting.length && this.#stream.isOpen) {
