@@ -17,7 +17,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
-import type { Append, AppendAck, AppendStatus, Open } from '../../protocol/peer/append.ts';
+import type { Append, AppendStatus, Open } from '../../protocol/peer/append.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
 import type { Metadata, SegmentRecord } from '../state/types.ts';
 import type {
@@ -28,6 +28,8 @@ import type {
   ReplicaTail,
   StorageEngine,
 } from '../storage/types.ts';
+import { answerOf, refusalOf } from './memberAnswers.ts';
+import type { MemberAnswer } from './memberAnswers.ts';
 import { ProducerFolds } from './producerFolds.ts';
 import { ProducerStates, producerBatchOf } from './producerStates.ts';
 import { appendStatusOf, askAnother, asUnknown } from './replicaErrors.ts';
@@ -36,13 +38,18 @@ import { readSound } from './soundCopy.ts';
 /** How often a restarted member asks its leaders what is committed, until they answer. */
 export const ANNOUNCE_INTERVAL_MS = 500;
 
+/** A copy counts as read for this long after a client has read it. */
+export const READ_MS = 1000;
+/** The feature level from which every leader knows the answer UNREAD. */
+const UNREAD_LEVEL = 2;
+
 export interface ReplicaHostOptions {
   readonly storage: StorageEngine;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metadata: () => Metadata;
   /** Sends an answer to a leader at its peer address. */
-  sendAck(address: string, ack: Omit<AppendAck, 'type'>): void;
+  sendAck(address: string, ack: MemberAnswer): void;
 }
 
 /** A hosted replica, and what is known about it in addition to its bytes. */
@@ -55,6 +62,9 @@ interface Hosted {
   /** The leaders that get an answer when `durableTail` moves. */
   leaderAddress: string | null;
   isAckDue: boolean;
+  /** Until when the copy counts as read, and whether the last answer said that it is not. */
+  readUntilMs: number;
+  isToldUnread: boolean;
 }
 
 /** A piece of a segment that is being copied to another disk. */
@@ -126,6 +136,14 @@ export class ReplicaHost {
     return offset(Math.min(bound, hosted.replica.tail));
   }
 
+  /** A client reads an open segment here, so its leader must not let this copy lag. */
+  noteReader(segmentId: SegmentId): void {
+    const hosted = this.#find(segmentId);
+    if (hosted?.replica.damage !== null) return;
+    hosted.readUntilMs = this.#options.clock.monotonicMs() + READ_MS;
+    if (hosted.isToldUnread) this.#acknowledge(hosted, 'OK');
+  }
+
   /** How often records of clients were committed here since the start. */
   get commitCount(): number {
     return this.#commitCount;
@@ -193,6 +211,8 @@ export class ReplicaHost {
       committedOffset: replica.baseOffset,
       leaderAddress: null,
       isAckDue: false,
+      readUntilMs: -Infinity,
+      isToldUnread: false,
     };
     this.#hosted.set(replica.segmentId, hosted);
     replica.onDurable(() => this.#acknowledge(hosted, 'OK'));
@@ -214,7 +234,7 @@ export class ReplicaHost {
       const hosted = this.#find(segmentId);
       if (address === undefined || hosted?.leaderAddress !== null) continue;
       isAnyoneSilent = true;
-      this.#options.sendAck(address, this.#ackOf(hosted, 'RESTARTED'));
+      this.#options.sendAck(address, answerOf(this.diskId, hosted, 'RESTARTED'));
     }
     if (isAnyoneSilent) this.#options.clock.setTimer(ANNOUNCE_INTERVAL_MS, () => this.announce());
   }
@@ -316,32 +336,17 @@ export class ReplicaHost {
 
   #acknowledge(hosted: Hosted, status: AppendStatus): void {
     if (hosted.leaderAddress === null) return;
-    this.#options.sendAck(hosted.leaderAddress, this.#ackOf(hosted, status));
-  }
-
-  #ackOf({ replica, committedOffset }: Hosted, status: AppendStatus): Omit<AppendAck, 'type'> {
-    return {
-      segmentId: replica.segmentId,
-      token: replica.token,
-      diskId: this.diskId,
-      status,
-      tail: replica.tail,
-      durableTail: replica.durableTail,
-      committedOffset,
-    };
+    const { clock, metadata } = this.#options;
+    hosted.isToldUnread =
+      status === 'OK' &&
+      clock.monotonicMs() >= hosted.readUntilMs &&
+      metadata().featureLevel >= UNREAD_LEVEL;
+    const told = hosted.isToldUnread ? 'UNREAD' : status;
+    this.#options.sendAck(hosted.leaderAddress, answerOf(this.diskId, hosted, told));
   }
 
   #refuse(address: string, message: Append | Open, status: AppendStatus): void {
-    const nothing = offset(0);
-    this.#options.sendAck(address, {
-      segmentId: message.segmentId,
-      token: message.token,
-      diskId: this.diskId,
-      status,
-      tail: nothing,
-      durableTail: nothing,
-      committedOffset: nothing,
-    });
+    this.#options.sendAck(address, refusalOf(this.diskId, message, status));
   }
 
   /**

@@ -4,7 +4,7 @@
  * served from the log. It also tells the members what is committed.
  *
  * An acknowledgement needs only W members. While appends stream in, the others get them together
- * every few milliseconds, which saves most of their messages and syncs (docs/adr/0113).
+ * after some milliseconds, which saves most of their messages and syncs (docs/adr/0113).
  *
  * A member is probed for its tail before anything is sent to it, and after a silence. Its state is
  * in follower.ts.
@@ -20,6 +20,7 @@ import type { AppendAck, AppendHeader, Open } from '../../protocol/peer/append.t
 import { baseOffsetOf, nextOffsetOf } from '../../protocol/recordBatch.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import type { Replica } from '../storage/types.ts';
+import { AppendFlow } from './appendFlow.ts';
 import { Follower, HOLD_MS_MAX } from './follower.ts';
 
 /** Bytes of one Append message, unless a single batch is larger. */
@@ -56,6 +57,7 @@ export class Replicator {
   /** Every member but the leader. */
   readonly followers: readonly Follower[];
   readonly #options: ReplicatorOptions;
+  readonly #flow = new AppendFlow();
   /** The last batches of the log: those that are held back, and those of this turn. */
   readonly #recent: SharedBytes[] = [];
   /** Where the batches of this turn begin, and their size. They are sent at its end. */
@@ -110,6 +112,8 @@ export class Replicator {
     const committedOffset = this.#options.committedOffset();
     for (const follower of this.followers)
       follower.isSpare = follower.durableTail < committedOffset;
+    const { clock, replica } = this.#options;
+    this.#flow.committed(clock.monotonicMs(), committedOffset === replica.tail);
     this.#tickIn(TICK_MS);
   }
 
@@ -135,13 +139,23 @@ export class Replicator {
       if (follower.state !== 'Replicate' || follower.isAwaitingLarge) continue;
       const isUntold = follower.committedSent < this.#options.committedOffset();
       if (follower.heldBytes === 0 && !isUntold) continue;
-      const leftMs = Math.floor(follower.sentMs + TICK_MS - now);
+      const flowEndMs = follower.isUnread ? this.#flow.endMs(now) : -Infinity;
+      const leftMs = Math.floor(Math.max(follower.sentMs + TICK_MS, flowEndMs) - now);
       if (leftMs > 0) waitMs = Math.min(waitMs, leftMs);
       else if (follower.heldBytes > 0) this.#pump(follower);
       else this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
     }
     this.#dropSent();
     if (waitMs < Infinity) this.#tickIn(waitMs);
+  }
+
+  /** Whether every member has every record, and knows that it is committed. */
+  get isSettled(): boolean {
+    const { tail } = this.#options.replica;
+    return this.followers.every(
+      ({ state, hasOutstanding, nextOffset, committedKnown }) =>
+        state === 'Replicate' && !hasOutstanding && Math.min(nextOffset, committedKnown) >= tail,
+    );
   }
 
   /** Probes members that should have answered. Called now and then. */
@@ -179,8 +193,10 @@ export class Replicator {
     this.#isHurried = false;
     this.#freshBytes = 0;
     this.#freshFrom = replica.tail;
+    this.#flow.appended(now, mayHold);
+    const isFlowing = now < this.#flow.endMs(now);
     for (const follower of this.followers) {
-      if (mayHold && follower.hold(freshBytes, now)) this.#tickIn(TICK_MS);
+      if (mayHold && follower.hold(freshBytes, now, isFlowing)) this.#tickIn(TICK_MS);
       else this.#pump(follower);
     }
     this.#dropSent();

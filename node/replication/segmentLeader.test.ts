@@ -10,7 +10,8 @@ import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { ProducerStates } from './producerStates.ts';
-import { BUSY_RETRY_MS_MAX, HOLD_MS_MAX } from './follower.ts';
+import { COMMIT_WAIT_MS_MAX, STREAM_GAP_MS_MAX } from './appendFlow.ts';
+import { BUSY_RETRY_MS_MAX, HOLD_MS_MAX, UNREAD_HOLD_MS_MAX } from './follower.ts';
 import { LEADER_TIMER_MS, SEGMENT_ENTRIES_MAX, SegmentLeader } from './segmentLeader.ts';
 import { FakeReplica } from './testing/fakeReplica.ts';
 
@@ -53,6 +54,7 @@ interface Sent {
 }
 
 let scheduler: Scheduler;
+let node: SimProcess;
 let replica: FakeReplica;
 let leader: SegmentLeader;
 let sent: Sent[];
@@ -67,6 +69,7 @@ let unreleased: { readonly batches: readonly Uint8Array[]; readonly release: () 
 
 beforeEach(() => {
   scheduler = new Scheduler();
+  node = new SimProcess();
   replica = new FakeReplica(SEGMENT.segmentId, TOKEN, BASE);
   sent = [];
   opened = [];
@@ -81,7 +84,7 @@ beforeEach(() => {
     self: places[0]!,
     replica,
     producers: new ProducerStates(),
-    clock: new SimClock(scheduler, new SimProcess(), { offsetMs: 0 }),
+    clock: new SimClock(scheduler, node, { offsetMs: 0 }),
     buffers: new BufferPool({ maxFreeBytes: MIB, spoils: true }),
     sendAppend: (to, header, batches, onReleased) => {
       if (onReleased !== undefined) unreleased.push({ batches, release: onReleased });
@@ -438,6 +441,58 @@ describe('a member that the last commit did not need', () => {
     expect(news()).toHaveLength(2);
   });
 
+  describe('and whose copy nobody reads', () => {
+    /** Appends every 2 ms. @returns after how many ms member 3 first got batches; null if not. */
+    async function stream(forMs: number, isAnswered = true): Promise<number | null> {
+      for (let atMs = 0; atMs < forMs; atMs += 2) {
+        append();
+        await pass(1);
+        replica.sync();
+        if (isAnswered) ack(2);
+        await pass(1);
+        if (sent.splice(0).some(({ to }) => to === 3)) return atMs;
+      }
+      return null;
+    }
+
+    beforeEach(() => ack(3, { status: 'UNREAD' }));
+
+    test('waits longer while appends flow, but not for ever', async () => {
+      expect(await stream(100)).toBe(UNREAD_HOLD_MS_MAX);
+    });
+
+    test('gets the rest soon after the last append', async () => {
+      expect(await stream(12)).toBeNull();
+      await pass(STREAM_GAP_MS_MAX - 2);
+      expect(news()).toEqual([[3, [102, 104, 106, 108, 110, 112]]]);
+    });
+
+    test('takes the place of a member that does not answer, although appends go on', async () => {
+      expect(await stream(12)).toBeNull();
+      expect(await stream(100, false)).toBeLessThanOrEqual(COMMIT_WAIT_MS_MAX);
+      ack(3, { status: 'UNREAD', tail: offset(116) });
+      expect(answers).toContain(114);
+    });
+
+    test('gets everything soon once it has a reader', async () => {
+      expect(await stream(12)).toBeNull();
+      ack(3, { tail: offset(102) });
+      expect(await stream(100)).toBe(0);
+    });
+
+    test('gets appends that are far apart at once', async () => {
+      for (const baseOffset of [102, 104]) {
+        await pass(2 * STREAM_GAP_MS_MAX);
+        append();
+        await pass(0.1);
+        expect(news()).toContainEqual([3, [baseOffset]]);
+        replica.sync();
+        ack(2);
+        ack(3, { status: 'UNREAD' });
+      }
+    });
+  });
+
   test('keeps the bytes that are held back until they are sent', async () => {
     append();
     await pass(0.1);
@@ -448,5 +503,49 @@ describe('a member that the last commit did not need', () => {
     expect(baseOffsetOf(toSpare.batches[0]!)).toBe(102);
     toSpare.release();
     expect(toNeeded.batches[0]![0]).toBe(0xdb); // the pool has it
+  });
+});
+
+describe('a leader with nothing unanswered', () => {
+  const pass = (ms: number): Promise<unknown> => scheduler.run(scheduler.nowMs + ms);
+
+  beforeEach(async () => {
+    await openMembers();
+    append();
+    await pass(1);
+    replica.sync();
+    for (const member of [2, 3]) ack(member, { committedOffset: leader.tail });
+    await pass(LEADER_TIMER_MS);
+    sent = [];
+  });
+
+  test('has no timer', () => {
+    expect(node.timerCount).toBe(0);
+  });
+
+  test('asks again when the next append is not answered', async () => {
+    append();
+    await pass(10);
+    sent = [];
+    await pass(5 * LEADER_TIMER_MS);
+    expect(new Set(sent.map(({ to }) => to))).toEqual(new Set([2, 3]));
+  });
+
+  test('asks again when a member that has restarted does not answer', async () => {
+    ack(3, { status: 'RESTARTED' });
+    sent = [];
+    await pass(5 * LEADER_TIMER_MS);
+    expect(new Set(sent.map(({ to }) => to))).toEqual(new Set([3]));
+  });
+
+  test('ends a close once its lease is back', async () => {
+    let isDrained = false;
+    isLeaseHeld = false;
+    leader.beginClose(() => (isDrained = true));
+    await pass(3 * LEADER_TIMER_MS);
+    expect(isDrained).toBe(false);
+    isLeaseHeld = true;
+    await pass(LEADER_TIMER_MS);
+    expect(isDrained).toBe(true);
   });
 });

@@ -40,7 +40,7 @@ import type { ReplicatorOptions } from './replicator.ts';
 export const SEGMENT_ENTRIES_MAX = 2 ** 32;
 /** How many appends of one segment may wait for their acknowledgement. */
 export const PENDING_APPEND_COUNT_MAX = 65_536;
-/** How often silent members are checked. */
+/** How often silent members are checked, while anything is unanswered. */
 export const LEADER_TIMER_MS = 100;
 
 /**
@@ -184,7 +184,7 @@ export class SegmentLeader {
       const why = 'this node has lost contact with the metadata leader';
       return new WalrusError('NOT_LEADER', `Cannot append to segment ${id}: ${why}`);
     }
-    const waiting = this.#pending.leader.size + this.#pending.quorum.size + this.#pending.all.size;
+    const waiting = this.#waitingCount;
     if (waiting >= PENDING_APPEND_COUNT_MAX) {
       const why = `${waiting} appends are waiting for their acknowledgement`;
       return new WalrusError('OVERLOADED', `Cannot append to segment ${id}: ${why}`);
@@ -207,6 +207,7 @@ export class SegmentLeader {
 
   #await(pending: Parameters<PendingAppends['add']>[0], acks: AckLevel): void {
     this.#pending[acks].add(pending);
+    this.#startTimer();
     if (acks === 'all') this.#replicator.hurry();
     if (pending.endOffset <= this.#reached(acks)) this.#acknowledge();
   }
@@ -222,6 +223,7 @@ export class SegmentLeader {
       return;
     }
     assert(ack.durableTail <= this.#replica.tail, 'A member never holds more than its leader');
+    this.#startTimer();
     this.#replicator.acknowledged(follower, ack);
     this.#advance();
   }
@@ -273,14 +275,23 @@ export class SegmentLeader {
     for (const { done, outcome } of queue.takeUpTo(this.#reached(acks))) done(null, outcome);
   }
 
+  /** Whether only an append, an answer or a close can give the timer something to do. */
+  get #isSettled(): boolean {
+    return this.#state === 'Open' && this.#waitingCount === 0 && this.#replicator.isSettled;
+  }
+
+  get #waitingCount(): number {
+    return this.#pending.leader.size + this.#pending.quorum.size + this.#pending.all.size;
+  }
+
   #startTimer(): void {
-    if (this.followers.length === 0) return;
+    if (this.#timer !== null || this.#state === 'Ended' || this.followers.length === 0) return;
     this.#timer = this.#options.clock.setTimer(LEADER_TIMER_MS, () => {
       this.#timer = null;
       if (this.#state === 'Ended') return;
       this.#replicator.checkSilence();
       this.#advance(); // if the lease is back, acknowledgements continue
-      this.#startTimer();
+      if (!this.#isSettled) this.#startTimer();
     });
   }
 
@@ -292,6 +303,7 @@ export class SegmentLeader {
     assert(this.#state === 'Open', 'A segment is closed once');
     this.#state = 'Closing';
     this.#onDrained = onDrained;
+    this.#startTimer();
     this.#replicator.hurry(); // what a member lacks at the seal would need a repair
     this.#advance();
   }

@@ -28,8 +28,10 @@ export class LeaderReport {
     // A loop over thousands of entries would make an array of each.
     leaders.forEach((leader, segmentId) => {
       const before = committed.get(segmentId) ?? leader.segment.baseOffset;
-      for (const { place, durableTail } of leader.followers) {
-        if (durableTail < before) behind.add(place.nodeId);
+      for (const { place, durableTail, heldBytes, nextOffset } of leader.followers) {
+        // What the leader holds back is not the member's fault.
+        const dueOffset = heldBytes > 0 ? Math.min(before, nextOffset) : before;
+        if (durableTail < dueOffset) behind.add(place.nodeId);
       }
       committed.set(segmentId, leader.committedOffset);
     });

@@ -8,7 +8,7 @@
  * | level | adds                                                                             |
  * |------:|----------------------------------------------------------------------------------|
  * |     1 | release 0.1.0                                                                    |
- * |     2 | topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners; snapshot 4 |
+ * |     2 | topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners, unread copies; snapshot 4 |
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { CommandType } from './commands.ts';

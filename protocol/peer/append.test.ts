@@ -60,7 +60,7 @@ test('decodeReplicationMessage() refuses every truncation and unknown types as M
   for (const [at, value] of [
     [0, 9],
     [1, 9],
-    [42, 9],
+    [42, 10],
   ] as const) {
     const damaged = valid.slice();
     damaged[at] = value;

@@ -77,6 +77,8 @@ export const APPEND_STATUS = {
   RESTARTED: 7,
   /** The member's disk has too much to write: send from `tail`, later. */
   BUSY: 8,
+  /** As OK, and no client reads this copy, so it may lag a little. From feature level 2. */
+  UNREAD: 9,
 } as const;
 
 export type AppendStatus = keyof typeof APPEND_STATUS;

@@ -94,6 +94,7 @@ export class LogReader {
       return { type: 'End', segment, committedOffset: segment.baseOffset };
     }
     if (segment.endOffset === null) {
+      host.noteReader(segment.segmentId);
       const committedOffset = host.committedOffset(segment);
       // A damaged copy cannot tell its end: it may have lost committed records.
       const isDamaged = host.replica(segment.segmentId)?.damage !== null;

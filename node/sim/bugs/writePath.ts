@@ -27,9 +27,9 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
         replace: 'const tails: Offset[] = [this.#replica.tail];',
       },
       {
-        file: HOST,
-        find: 'durableTail: replica.durableTail,',
-        replace: 'durableTail: replica.tail,',
+        file: 'node/replication/memberAnswers.ts',
+        find: 'status, tail, durableTail, committedOffset',
+        replace: 'status, tail, durableTail: tail, committedOffset',
       },
       {
         file: HOST,
@@ -68,7 +68,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
         file: 'node/replication/follower.ts',
         find: 'if (ack.durableTail > this.durableTail) this.durableTail = ack.durableTail;',
         replace:
-          "const held = ack.status === 'OK' ? this.nextOffset : ack.durableTail;\n" +
+          "const held = ack.status === 'OK' || ack.status === 'UNREAD' ? this.nextOffset : ack.durableTail;\n" +
           '    if (held > this.durableTail) this.durableTail = held;',
       },
     ],
