@@ -88,7 +88,8 @@ export async function contest(item: Contest, context: BenchContext): Promise<Con
     context.say(`${name}, ${side}: ${showSample(sample, item.unit)}`);
     return sample;
   });
-  const samples = await byTurns(name, legs, context);
+  const rounds = context.rounds * (item.roundsFactor ?? 1);
+  const samples = await byTurns(name, legs, { ...context, rounds });
   const subjects = samples.at(-1) ?? [];
   const comparisons = peers.map((peer, i) => resultOf(item, peer, subjects, samples[i] ?? []));
   return { name, title, figure, differences, comparisons };

@@ -94,6 +94,8 @@ export interface Contest extends Subject {
   readonly peers: readonly Peer[];
   /** Whether each side begins with a leg that does not count. */
   readonly hasWarmUp: boolean;
+  /** For items whose rounds are short and differ much: how many times the usual rounds they run. */
+  readonly roundsFactor?: number;
   /** Whether the clusters are ended first, because the item needs none. */
   readonly isAlone?: boolean;
   /** What is not equal, in sentences. Items may share them. */

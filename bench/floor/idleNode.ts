@@ -1,7 +1,7 @@
 /**
  * A program that wakes up as often as an idle node must with the default time-outs, and does
- * nothing else: a tick of Raft with its heartbeat every 100 ms, and the heartbeat of the session
- * every 200 ms. Each heartbeat is one byte, and is answered.
+ * nothing else: the heartbeat of Raft and that of the session,
+ * each every 200 ms. Each heartbeat is one byte, and is answered.
  *
  * Arguments as for floorNode.ts. It prints its own port.
  */
@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import process from 'node:process';
 
 const HOST = '127.0.0.1';
-const TICK_MS = 100;
+const BEAT_MS = 200;
 const [BEAT, ANSWER] = [Buffer.from('?'), Buffer.from('!')];
 
 const peers: net.Socket[] = [];
@@ -22,12 +22,7 @@ function meet(socket: net.Socket): void {
 }
 
 for (const port of process.argv.slice(3)) meet(net.connect(Number(port), HOST).setNoDelay(true));
-const ticksPerBeat = peers.length > 0 ? 1 : 2;
-let ticks = 0;
-setInterval(() => {
-  ticks += 1;
-  if (ticks % ticksPerBeat === 0) for (const peer of peers) peer.write(BEAT);
-}, TICK_MS);
+setInterval(() => peers.forEach((peer) => peer.write(BEAT)), BEAT_MS);
 
 const server = net.createServer({ noDelay: true }, meet).listen(0, HOST, () => {
   process.stdout.write(`${(server.address() as AddressInfo).port}\n`);

@@ -25,7 +25,10 @@ const SYNC_MS_MAX = 60_000;
 const HEAP_SAMPLE_COUNT = 40;
 const HEAP_SAMPLE_MS = 250;
 /** Processor time is counted in steps of 10 ms. */
-const IDLE_SECONDS_MIN = 10;
+const IDLE_SECONDS_MIN = 20;
+/** Node.js compiles code that runs five times a second only after minutes. */
+const IDLE_WARM_UP_SECONDS = 170;
+const IDLE_PARTITIONS = 12;
 const RECORD = new Uint8Array(100).fill(7);
 const TOPIC = 'bench-restart';
 
@@ -42,24 +45,51 @@ async function withCluster<T>(
   }
 }
 
+/** An idle cluster has topics that were written to. */
+async function fillIdleTopic(cluster: Cluster): Promise<void> {
+  await cluster.client.admin.createTopic({ name: 'idle', partitions: IDLE_PARTITIONS });
+  const producer = await cluster.client.producer({ topic: 'idle' });
+  for (let key = 0; key < 10 * IDLE_PARTITIONS; key += 1) {
+    await producer.send({ key: String(key), value: RECORD });
+  }
+  await producer.close();
+}
+
+/** What the nodes take in that time, in % of one core. */
+async function idleShare(cluster: Cluster, seconds: number): Promise<number> {
+  const startMs = performance.now();
+  const before = usedMs(cluster);
+  await delay(1000 * seconds);
+  return (100 * (usedMs(cluster) - before)) / (performance.now() - startMs);
+}
+
 const idle: Measurement = {
   kind: 'measurement',
   name: 'idle',
   title: 'three idle nodes',
   measure: (context) =>
     withCluster(context, 3, async (cluster) => {
+      await fillIdleTopic(cluster);
       await delay(SETTLE_MS);
+      const early = await idleShare(cluster, IDLE_WARM_UP_SECONDS);
       const shares: number[] = [];
       for (let round = 0; round < context.rounds; round += 1) {
-        const startMs = performance.now();
-        const before = usedMs(cluster);
-        await delay(1000 * Math.max(IDLE_SECONDS_MIN, context.seconds));
-        shares.push((100 * (usedMs(cluster) - before)) / (performance.now() - startMs));
+        shares.push(await idleShare(cluster, Math.max(IDLE_SECONDS_MIN, context.seconds)));
       }
       const memory = cluster.ids.map((id) => residentMebibytes(cluster.pidOf(id)));
       const floor = await idleFloor(context, context.rounds * IDLE_SECONDS_MIN);
       return [
-        { label: 'processor, all three', unit: '% of one core', values: shares, limit: 2 },
+        {
+          label: 'processor, all three, in their first three minutes',
+          unit: '% of one core',
+          values: [early],
+        },
+        {
+          label: 'processor, all three, after that',
+          unit: '% of one core',
+          values: shares,
+          limit: 2,
+        },
         {
           label: 'three processes that only wake up as often',
           unit: '% of one core',

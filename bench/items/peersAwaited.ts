@@ -18,6 +18,8 @@ import { deliver, put, warmDeliveries, warmPuts } from '../peers/walrusLegs.ts';
 import type { BenchContext, Contest } from '../types.ts';
 
 const PAYLOAD = new Uint8Array(100).fill(0x77);
+/** The ratios of single rounds differ by half, so the median of three says little. */
+const CONNECTIONS_ROUNDS_FACTOR = 3;
 
 function awaited(connections: number): Contest {
   const isOne = connections === 1;
@@ -31,6 +33,7 @@ function awaited(connections: number): Contest {
     unit: 'records/s',
     figure: isOne ? 'p50Ms' : 'rate',
     hasWarmUp: true,
+    roundsFactor: isOne ? 1 : CONNECTIONS_ROUNDS_FACTOR,
     differences: [
       JETSTREAM_SYNCS,
       PREPARED_FILES,

@@ -39,12 +39,12 @@ export const ROCKSDB_WORK =
   'Without syncs, both write batches of 1 MiB, and at most 1 GiB.';
 
 export const SPARE_MEMBER =
-  "**The third copy.** Under load, Walrus's leader sends records at once to one follower, and to the other one together every 4 ms. " +
+  "**The third copy.** Under load, Walrus's leader sends records at once to one follower, and to the other one together every 40 ms, since no client reads there. " +
   'The floor sends them to both at once.';
 
 export const IDLE_CLUSTERS =
   "**Idle clusters.** Kafka's brokers take a quarter of a core when they are idle, so they are suspended during the legs of others. " +
-  "Walrus's nodes and NATS would begin their next leg with elections, so they keep running. During Kafka's legs, they take about a tenth of a core together.";
+  "Walrus's nodes and NATS would begin their next leg with elections, so they keep running. During Kafka's legs, they take a few hundredths of a core together.";
 
 export const WARM_LEADERS =
   '**Warm-up.** Node.js compiles code while it runs, so each Walrus node leads a topic for a while before these items. ' +
