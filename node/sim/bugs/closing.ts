@@ -41,7 +41,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a member reports its tail before it is fenced',
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 5,
+    knownSeed: 2,
     changes: [
       {
         file: HOST,
@@ -87,7 +87,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'recovery continues with fewer than F answers',
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 26,
+    knownSeed: 5,
     changes: [
       {
         file: EVIDENCE,
@@ -165,7 +165,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "a leader still acknowledges after it has proposed the segment's end",
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 2,
+    knownSeed: 13,
     changes: [
       {
         file: LEADER,
@@ -187,7 +187,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a seal is applied whatever state the segment is in',
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 35,
+    knownSeed: 11,
     changes: [
       {
         file: 'node/state/handlers/sealAndOpen.ts',

@@ -45,7 +45,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['FencedCommits', 'GroupPositions'],
     seeds: 200,
-    knownSeed: 5,
+    knownSeed: 29,
     changes: [
       {
         file: 'node/state/handlers/commitPositions.ts',
@@ -61,7 +61,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['GroupPositions'],
     seeds: 150,
-    knownSeed: 8,
+    knownSeed: 19,
     changes: [
       {
         file: 'node/clients/groups/groupCoordinator.ts',

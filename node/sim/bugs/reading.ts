@@ -27,7 +27,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves records beyond the end of a sealed segment',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 60,
-    knownSeed: 8,
+    knownSeed: 13,
     changes: [
       {
         file: HOST,
@@ -44,7 +44,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 150,
-    knownSeed: 26,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -91,7 +91,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 4,
+    knownSeed: 1,
     changes: [
       {
         file: CURSORS,
@@ -219,7 +219,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a late commit of positions overwrites a newer one',
     foundBy: ['GroupPositions'],
     seeds: 60,
-    knownSeed: 6,
+    knownSeed: 26,
     changes: [
       {
         file: 'client/groupPositions.ts',
