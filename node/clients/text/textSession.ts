@@ -367,8 +367,8 @@ export class TextSession implements StreamHandlers, PutOwner {
       return;
     }
     const onReleased = this.#receipts.wrote(count, handed);
-    const isLast = onReleased === undefined && this.#replies.size === 0 && this.#waitingBytes === 0;
-    if (isLast) this.#stream.writeLast(replies);
+    const isLast = this.#cameCount === 0 && this.#replies.size === 0 && this.#waitingBytes === 0;
+    if (isLast && onReleased === undefined) this.#stream.writeLast(replies);
     else this.#stream.write(replies, onReleased);
     if (handed.length === 0) return;
     let bytes = 0;
