@@ -292,7 +292,8 @@ export class RaftDriver implements RaftNode {
   }
 
   #tick(): void {
-    this.#startReads({ waitsForHeartbeat: true });
+    // Without space, the tick is dropped, and no heartbeat follows.
+    this.#startReads({ waitsForHeartbeat: !this.#log.isOutOfSpace });
     this.#handle({ type: 'Tick' });
     for (const context of this.#reads.tick(this.#options.clock.monotonicMs()))
       this.#handle({ type: 'ReadIndex', context });
