@@ -122,7 +122,7 @@ export interface RaftNode {
   readBarrier(mayWaitMs?: number): Promise<LogIndex>;
   /** How long until this server, as the leader, sends its next heartbeat; infinite on others. */
   readonly untilHeartbeatMs: number;
-  /** The parts of `status` that are asked for all the time. */
+  /** The parts of `status` that are needed all the time. It is no copy: read it at once. */
   readonly standing: Pick<RaftStatus, 'role' | 'currentTerm' | 'leaderId' | 'lastApplied'>;
   changeMembership(change: MembershipChange): Promise<LogIndex>;
   /**
