@@ -230,7 +230,7 @@ export class SimCluster {
 
   read(id: ServerId): void {
     this.nextContext += 1;
-    const waitsForHeartbeat = this.nextContext % 3 === 0;
+    const waitsForHeartbeat = this.nextContext % 5 === 0;
     this.run(id, { type: 'ReadIndex', context: this.nextContext, waitsForHeartbeat });
   }
 
