@@ -95,7 +95,11 @@ export class ConsumedBatch implements FetchedBatch {
    */
   forEach(visit: (record: VisitedRecord) => void): void {
     const records = this.#open(this.#records);
-    while (this.#next(records)) visit(records);
+    const isRestWanted = this.#reader.sinceMs === -Infinity;
+    while (this.#next(records)) {
+      visit(records);
+      if (isRestWanted) RecordIterator.visitUsual(records, visit);
+    }
   }
 
   /** The records as objects. */

@@ -156,7 +156,7 @@ export class RecordIterator {
     cursor.limit = this.#end;
     const index = this.#index + 1;
     if (index >= this.#count) return false;
-    if (this.#readUsual(cursor, index)) return true;
+    if (this.#readUsual(null)) return true;
     const length = cursor.varint();
     if (length < 0 || length > this.#end - cursor.at) {
       cursor.fail(`it states ${length} bytes and ${this.#end - cursor.at} are left`);
@@ -170,42 +170,59 @@ export class RecordIterator {
   }
 
   /**
-   * The fast way for a sound record without headers, whose numbers take at most two bytes each.
-   * @returns false, with nothing changed, for any other.
+   * Moves on as long as the records are usual ones, and calls `visit` for each. `next()` continues
+   * with the first other record, so every error that this throws is one of `visit`.
    */
-  #readUsual(cursor: VarintCursor, index: number): boolean {
+  static visitUsual<T extends RecordIterator>(records: T, visit: (record: T) => void): void {
+    records.#readUsual(visit);
+  }
+
+  /**
+   * The fast way for a usual record: a sound one without headers, whose numbers take at most two
+   * bytes each. The loop is in here because V8 inlines no function of this size, but inlines
+   * `visit` into it.
+   * @param visit - null: reads one record.
+   * @returns false at any other record, of which nothing is read.
+   */
+  #readUsual(visit: ((record: this) => void) | null): boolean {
     const { bytes } = this;
-    let at = cursor.at;
-    if (at + USUAL_NUMBERS_BYTES > this.#end) return false;
-    const length = wordAt(bytes, at);
-    at = after(length, at);
-    const limit = at + numberOf(length);
-    const timeDelta = wordAt(bytes, at + 1); // behind the attributes
-    at = after(timeDelta, at + 1);
-    const offsetDelta = wordAt(bytes, at);
-    at = after(offsetDelta, at);
-    const key = wordAt(bytes, at);
-    const keyStart = after(key, at);
-    const hasKey = key !== ABSENT_WORD;
-    at = hasKey ? keyStart + numberOf(key) : keyStart;
-    if (limit > this.#end || at + 2 > limit) return false;
-    const value = wordAt(bytes, at);
-    const valueStart = after(value, at);
-    const valueLength = numberOf(value);
-    const words = length | timeDelta | offsetDelta | (hasKey ? key : 0) | value;
-    if ((words & UNUSUAL_BITS) !== 0) return false;
-    if (valueStart + valueLength + 1 !== limit || bytes[limit - 1] !== 0) return false;
-    this.#setTime(numberOf(timeDelta));
-    this.offsetDelta = numberOf(offsetDelta);
-    this.offset = (this.#baseOffset + index) as Offset;
-    this.keyLength = hasKey ? numberOf(key) : ABSENT_LENGTH;
-    this.keyStart = keyStart;
-    this.valueLength = valueLength;
-    this.valueStart = valueStart;
-    this.headersCount = 0;
-    this.#headersStart = cursor.at = cursor.limit = limit;
-    this.#index = index;
-    return true;
+    const cursor = this.#cursor;
+    const end = this.#end;
+    for (;;) {
+      const index = this.#index + 1;
+      let at = cursor.at;
+      if (index >= this.#count || at + USUAL_NUMBERS_BYTES > end) return false;
+      const length = wordAt(bytes, at);
+      at = after(length, at);
+      const limit = at + numberOf(length);
+      const timeDelta = wordAt(bytes, at + 1); // behind the attributes
+      at = after(timeDelta, at + 1);
+      const offsetDelta = wordAt(bytes, at);
+      at = after(offsetDelta, at);
+      const key = wordAt(bytes, at);
+      const keyStart = after(key, at);
+      const hasKey = key !== ABSENT_WORD;
+      at = keyStart + numberOf(key); // that of ABSENT_WORD is 0
+      if (limit > end || at + 2 > limit) return false;
+      const value = wordAt(bytes, at);
+      const valueStart = after(value, at);
+      const valueLength = numberOf(value);
+      const words = length | timeDelta | offsetDelta | (hasKey ? key : 0) | value;
+      if ((words & UNUSUAL_BITS) !== 0) return false;
+      if (valueStart + valueLength + 1 !== limit || bytes[limit - 1] !== 0) return false;
+      this.#setTime(numberOf(timeDelta));
+      this.offsetDelta = numberOf(offsetDelta);
+      this.offset = (this.#baseOffset + index) as Offset;
+      this.keyLength = hasKey ? numberOf(key) : ABSENT_LENGTH;
+      this.keyStart = keyStart;
+      this.valueLength = valueLength;
+      this.valueStart = valueStart;
+      this.headersCount = 0;
+      this.#headersStart = cursor.at = cursor.limit = limit;
+      this.#index = index;
+      if (visit === null) return true;
+      visit(this);
+    }
   }
 
   #readBody(cursor: VarintCursor, index: number): void {
