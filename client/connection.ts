@@ -98,6 +98,7 @@ export class Connection {
     this.#decoder = new FrameDecoder({
       maxFrameBytes: RESPONSE_BYTES_MAX,
       trustedBytes: USUAL_RESPONSE_BYTES_MAX,
+      allocate: world.allocate,
       what: 'response',
       onFrame: (frame, isOwned) => this.#onFrame(frame, isOwned),
     });

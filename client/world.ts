@@ -14,6 +14,8 @@ export interface ClientWorld {
   readonly network: Pick<Network, 'connect'>;
   /** Looks up the name in an address in the background, for a later connection. */
   readonly lookUp?: (address: string) => void;
+  /** Makes a buffer of exactly this size without clearing it, for a large response. */
+  readonly allocate?: (sizeBytes: number) => Uint8Array<ArrayBuffer>;
   /** Needed by those who sign in with a password or make one. */
   readonly scram?: ScramMath;
 }

@@ -28,6 +28,7 @@ function decode(chunks: readonly Uint8Array[], maxFrameBytes: number) {
   const decoder = new FrameDecoder({
     maxFrameBytes,
     what: 'command',
+    allocate: (sizeBytes) => new Uint8Array(sizeBytes).fill(0xdd),
     onFrame(content, isOwned) {
       frames.push(content.slice());
       if (isOwned) owned.push(content);
@@ -81,7 +82,9 @@ describe('FrameDecoder', () => {
       got.length === wanted.length &&
       got.every((bytes, i) => bytesEqual(bytes, wanted[i] ?? bytes));
     expect(same(result.frames, [a, small, b, small])).toBe(true);
-    expect(same(result.owned, [a, b])).toBe(true);
+    // Nothing of the memory that was not cleared is left around them.
+    const buffers = result.owned.map(({ buffer }) => new Uint8Array(buffer));
+    expect(same(buffers, [a, b])).toBe(true);
   });
 
   test('refuses an oversize frame, naming size and limit, and reads nothing after it', () => {

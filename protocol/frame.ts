@@ -41,6 +41,11 @@ export interface FrameDecoderOptions {
   /** Provides the buffers for large frames, so that no frame is ever `isOwned`. */
   readonly pool?: BufferPool;
   /**
+   * Without a pool, makes the buffers for large frames. They need not be cleared: a frame fills all
+   * of its buffer before it is passed on.
+   */
+  readonly allocate?: ((sizeBytes: number) => Uint8Array<ArrayBuffer>) | undefined;
+  /**
    * Called with the content of a frame. The view is only valid during the call, unless `isOwned` is
    * set: then the buffer belongs to the receiver.
    */
@@ -164,10 +169,11 @@ export class FrameDecoder {
   }
 
   #grow(capacity: number): void {
-    const { pool } = this.#options;
+    const { pool, allocate } = this.#options;
     const old = this.#buffer;
     const isLarge = capacity > KEPT_BUFFER_BYTES;
-    this.#buffer = isLarge && pool !== undefined ? pool.take(capacity) : new Uint8Array(capacity);
+    const large = isLarge ? (pool?.take(capacity) ?? allocate?.(capacity)) : undefined;
+    this.#buffer = large ?? new Uint8Array(capacity);
     this.#buffer.set(old.subarray(0, this.#collected));
     if (old !== this.#kept) pool?.give(old);
   }

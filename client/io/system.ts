@@ -64,6 +64,7 @@ export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
     clock,
     random: new SystemRandom(),
     scram: scramMathOf(crypto),
+    allocate: (sizeBytes) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer),
     lookUp: (address) => {
       const host = parseAddress(address)?.host;
       if (host !== undefined) lookup(host, {}, () => undefined);
