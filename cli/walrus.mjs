@@ -16,7 +16,8 @@ const isCheckout = existsSync(source);
 const main = isCheckout ? source : path.join(root, 'dist', 'cli', 'main.js');
 /** Major and minor version; that of a package is also in package.json. */
 const NODE_MIN = isCheckout ? [24, 0] : [22, 19];
-const MOVE_MANY_BYTES = ['node', 'consume', 'bench'];
+const READ_MANY_BYTES = ['consume', 'bench'];
+const MOVE_MANY_BYTES = ['node', ...READ_MANY_BYTES];
 
 function isOldNode() {
   const [major, minor] = process.versions.node.split('.').map(Number);
@@ -55,6 +56,10 @@ if (isOldNode()) {
   // option on.
   if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('24.'))
     v8.setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // A reader's heap is small. After a full collection, V8 may set a limit that the next few
+  // responses exceed, and then collects everything again and again. That halves the rate.
+  if (READ_MANY_BYTES.includes(process.argv[2]))
+    v8.setFlagsFromString('--heap-growing-percent=300');
   // A checkout's TypeScript is stripped and compiled once: later starts take half the time and 20
   // MiB less. (This file is JavaScript so that they do without the stripper.) Where the cache
   // cannot be written all works without it.
