@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { WalrusError, isWalrusError } from '../base/errors.ts';
 import { offset } from '../base/units.ts';
-import { BATCH_HEADER_BYTES } from '../protocol/recordBatch.ts';
+import { writeInt32 } from '../protocol/bigEndian.ts';
+import { BATCH_FIELD, BATCH_HEADER_BYTES } from '../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../protocol/recordBatchBuilder.ts';
 import type { NewRecord } from '../protocol/recordBatchBuilder.ts';
 import { ConsumedBatch } from './consumedBatch.ts';
@@ -75,4 +76,14 @@ test("an error of the program in forEach is the program's own, and the batch sta
   const offsets: number[] = [];
   batch.forEach((record) => offsets.push(record.offset));
   expect(offsets).toEqual([0, 1, 2, 3]);
+});
+
+test('forEach ends at the number of records that the batch states', () => {
+  const records = Array.from({ length: 4 }, () => ({ timestampMs: 1, value: new Uint8Array(9) }));
+  const bytes = build(records);
+  writeInt32(bytes, BATCH_FIELD.RECORDS_COUNT, 3);
+  writeInt32(bytes, BATCH_FIELD.LAST_OFFSET_DELTA, 2);
+  const offsets: number[] = [];
+  batchOf(bytes, 0, 3).batch.forEach((record) => offsets.push(record.offset));
+  expect(offsets).toEqual([0, 1, 2]);
 });
