@@ -78,6 +78,16 @@ test("an error of the program in forEach is the program's own, and the batch sta
   expect(offsets).toEqual([0, 1, 2, 3]);
 });
 
+test('a program that moves on in forEach is not given that record again', () => {
+  const records = Array.from({ length: 6 }, () => ({ timestampMs: 1, value: new Uint8Array(9) }));
+  const offsets: number[] = [];
+  batchOf(build(records), 0, 6).batch.forEach((record) => {
+    offsets.push(record.offset);
+    if (record.offset === 2) record.next();
+  });
+  expect(offsets).toEqual([0, 1, 2, 4, 5]);
+});
+
 test('forEach ends at the number of records that the batch states', () => {
   const records = Array.from({ length: 4 }, () => ({ timestampMs: 1, value: new Uint8Array(9) }));
   const bytes = build(records);

@@ -47,23 +47,21 @@ export const ABSENT_LENGTH = -1;
 /** The attributes, and four numbers of two bytes: what may come before a key. */
 const USUAL_NUMBERS_BYTES = 9;
 
-/** A _word_ is the first one or two bytes of a varint, still encoded. This one stands for -1. */
-const ABSENT_WORD = 0x01;
-/** In a word: the varint has a third byte, or is negative. */
-const UNUSUAL_BITS = 0x8001;
+/** The zigzag form of -1. */
+const ABSENT_ZIGZAG = 1;
+/** In a zigzag form of two bytes: the varint has a third byte, or is negative. */
+const UNUSUAL_BITS = 0x4001;
 
 // These are not in varint.ts, because V8 checks an imported function at each call.
-function wordAt(bytes: Uint8Array, at: number): number {
+/** The zigzag form in the first one or two bytes of a varint. */
+function zigzagAt(bytes: Uint8Array, at: number): number {
   const first = bytes[at] as number;
-  return first < 0x80 ? first : first | ((bytes[at + 1] as number) << 8);
+  return first < 0x80 ? first : (first & 0x7f) | ((bytes[(at + 1) | 0] as number) << 7);
 }
 
-function after(word: number, at: number): number {
-  return word < 0x80 ? at + 1 : at + 2;
-}
-
-function numberOf(word: number): number {
-  return ((word & 0x7f) >> 1) | ((word >> 8) << 6);
+/** Where that form ends. `| 0` spares V8 its check for an overflow, also in `#readUsual`. */
+function after(bytes: Uint8Array, at: number): number {
+  return (bytes[at] as number) < 0x80 ? (at + 1) | 0 : (at + 2) | 0;
 }
 
 /** `subarray` looks these up for each view. That takes more than half of its time. */
@@ -182,47 +180,51 @@ export class RecordIterator {
    * bytes each. The loop is in here because V8 inlines no function of this size, but inlines
    * `visit` into it.
    * @param visit - null: reads one record.
-   * @returns false at any other record, of which nothing is read.
+   * @returns whether that one was read. Of any other record, nothing is read.
    */
   #readUsual(visit: ((record: this) => void) | null): boolean {
     const { bytes } = this;
     const cursor = this.#cursor;
-    const end = this.#end;
-    for (;;) {
-      const index = this.#index + 1;
-      let at = cursor.at;
-      if (index >= this.#count || at + USUAL_NUMBERS_BYTES > end) return false;
-      const length = wordAt(bytes, at);
-      at = after(length, at);
-      const limit = at + numberOf(length);
-      const timeDelta = wordAt(bytes, at + 1); // behind the attributes
-      at = after(timeDelta, at + 1);
-      const offsetDelta = wordAt(bytes, at);
-      at = after(offsetDelta, at);
-      const key = wordAt(bytes, at);
-      const keyStart = after(key, at);
-      const hasKey = key !== ABSENT_WORD;
-      at = keyStart + numberOf(key); // that of ABSENT_WORD is 0
-      if (limit > end || at + 2 > limit) return false;
-      const value = wordAt(bytes, at);
-      const valueStart = after(value, at);
-      const valueLength = numberOf(value);
-      const words = length | timeDelta | offsetDelta | (hasKey ? key : 0) | value;
-      if ((words & UNUSUAL_BITS) !== 0) return false;
-      if (valueStart + valueLength + 1 !== limit || bytes[limit - 1] !== 0) return false;
-      this.#setTime(numberOf(timeDelta));
-      this.offsetDelta = numberOf(offsetDelta);
-      this.offset = (this.#baseOffset + index) as Offset;
-      this.keyLength = hasKey ? numberOf(key) : ABSENT_LENGTH;
+    const lastAt = (this.#end - USUAL_NUMBERS_BYTES) | 0;
+    const end = this.#end | 0;
+    const count = this.#count | 0;
+    const baseOffset = this.#baseOffset;
+    let at = cursor.at | 0;
+    let lastTimeDelta = -1;
+    for (let index = this.#index + 1; index < count && at <= lastAt; index += 1) {
+      const length = zigzagAt(bytes, at);
+      at = after(bytes, at);
+      const limit = (at + (length >> 1)) | 0;
+      at = (at + 1) | 0; // the attributes
+      const timeDelta = zigzagAt(bytes, at);
+      at = after(bytes, at);
+      const offsetDelta = zigzagAt(bytes, at);
+      at = after(bytes, at);
+      const key = zigzagAt(bytes, at);
+      const keyStart = after(bytes, at);
+      at = (keyStart + (key >> 1)) | 0;
+      if (limit > end || ((at + 2) | 0) > limit) return false;
+      const value = zigzagAt(bytes, at);
+      const valueStart = after(bytes, at);
+      at = (valueStart + (value >> 1)) | 0;
+      const forms = length | timeDelta | offsetDelta | (key === ABSENT_ZIGZAG ? 0 : key) | value;
+      if ((forms & UNUSUAL_BITS) !== 0 || ((at + 1) | 0) !== limit || bytes[at] !== 0) return false;
+      if (timeDelta !== lastTimeDelta) this.#setTime(timeDelta >> 1);
+      lastTimeDelta = timeDelta;
+      this.offsetDelta = offsetDelta >> 1;
+      this.offset = (baseOffset + index) as Offset;
+      this.keyLength = (key >> 1) - (key & 1); // ABSENT_LENGTH for ABSENT_ZIGZAG
       this.keyStart = keyStart;
-      this.valueLength = valueLength;
+      this.valueLength = value >> 1;
       this.valueStart = valueStart;
       this.headersCount = 0;
-      this.#headersStart = cursor.at = cursor.limit = limit;
+      this.#headersStart = cursor.at = cursor.limit = at = limit;
       this.#index = index;
       if (visit === null) return true;
       visit(this);
+      if (this.#index !== index) return false; // it has called `next`
     }
+    return false;
   }
 
   #readBody(cursor: VarintCursor, index: number): void {
