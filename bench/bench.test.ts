@@ -112,14 +112,21 @@ test('one leg of Walrus serves all peers, and one that cannot be had is skipped'
         peer('A', { targetRatio: 3, targetP50Ratio: 0.5 }),
         peer('B', { prepare: () => Promise.reject(new Unavailable('B needs Go')) }),
         peer('C', { targetP99Ratio: 1 }),
+        peer('F', { isFloor: true, baseline: leg('F', { rate: 25, p50Ms: 1, p99Ms: 1 }) }),
       ],
     },
     { ...context, rounds: 2, note: (line) => notes.push(line) },
   );
-  expect([order.join(''), notes]).toEqual(['ACWACWWCA', ['Skipped: B needs Go']]);
+  expect([order.join(''), notes]).toEqual(['ACFWACFWWFCA', ['Skipped: B needs Go']]);
   expect(comparisons.map(({ target, isMet }) => [target, isMet])).toEqual([
     ['ratio 3 and p50 ratio at most 0.5', true],
     ['p99 ratio below 1', false],
+    ['', null],
+  ]);
+  expect(comparisons.map(({ floor }) => floor && [floor.ratio.median, floor.isMet])).toEqual([
+    [2.5, false],
+    [2.5, true],
+    undefined,
   ]);
 });
 

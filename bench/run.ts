@@ -9,6 +9,7 @@ import type {
   Contest,
   Figure,
   Measurement,
+  Peer,
   Sample,
   Subject,
 } from './types.ts';
@@ -39,6 +40,8 @@ export interface ComparisonResult {
   readonly target: string;
   /** null where there is no target. */
   readonly isMet: boolean | null;
+  /** The floor in Walrus's place, in the same rounds. Only in a contest that has one. */
+  readonly floor?: ComparisonResult;
 }
 
 export interface ContestResult extends Pick<Contest, 'name' | 'title' | 'figure' | 'differences'> {
@@ -91,12 +94,18 @@ export async function contest(item: Contest, context: BenchContext): Promise<Con
   const rounds = context.rounds * (item.roundsFactor ?? 1);
   const samples = await byTurns(name, legs, { ...context, rounds });
   const subjects = samples.at(-1) ?? [];
-  const comparisons = peers.map((peer, i) => resultOf(item, peer, subjects, samples[i] ?? []));
+  const floors = samples[peers.findIndex((peer) => peer.isFloor === true)];
+  const comparisons = peers.map((peer, i) => {
+    const baselines = samples[i] ?? [];
+    const result = resultOf(item, peer, subjects, baselines);
+    if (floors === undefined || peer.isFloor === true) return result;
+    return { ...result, floor: resultOf(item, peer, floors, baselines) };
+  });
   return { name, title, figure, differences, comparisons };
 }
 
-async function availablePeers(item: Contest, context: BenchContext): Promise<Baseline[]> {
-  const peers: Baseline[] = [];
+async function availablePeers(item: Contest, context: BenchContext): Promise<Peer[]> {
+  const peers: Peer[] = [];
   for (const peer of item.peers) {
     try {
       await peer.prepare(context);

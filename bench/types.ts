@@ -84,6 +84,8 @@ export interface Comparison extends Subject, Baseline {
 export interface Peer extends Baseline {
   /** Fetches and starts what the legs need. @throws {Unavailable} */
   prepare(context: BenchContext): Promise<unknown>;
+  /** It is no product, but does only what is necessary: it shows how far a target is in reach. */
+  readonly isFloor?: boolean;
 }
 
 /** Walrus and other products by turns. One leg of Walrus serves all peers of a round. */

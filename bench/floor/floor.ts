@@ -39,6 +39,7 @@ async function withNodes<Result>(
 export function floorPeer(payload: Uint8Array, connections: number): Peer {
   return {
     baselineName: FLOOR_NAME,
+    isFloor: true,
     prepare: () => Promise.resolve(),
     baseline: (context) =>
       withNodes('floorNode.ts', context, async (address) => {
@@ -54,6 +55,7 @@ export function floorPeer(payload: Uint8Array, connections: number): Peer {
 export function streamFloorPeer(load: 'produce' | 'consume', recordBytes: number): Peer {
   return {
     baselineName: FLOOR_NAME,
+    isFloor: true,
     prepare: () => Promise.resolve(),
     baseline: (context) =>
       withNodes('streamNode.ts', context, async (address) => {

@@ -9,6 +9,7 @@ import { parseDbBench } from './dbBenchOutput.ts';
 import { replaceMarked, writeDocuments } from './documents.ts';
 import { NatsDecoder, checkPubAck } from './natsWire.ts';
 import { barChart } from './plot.ts';
+import { showContests } from './table.ts';
 
 describe('what tools print', () => {
   test('db_bench has latencies only with its histogram', () => {
@@ -74,6 +75,17 @@ describe('the documents', () => {
     ],
   };
 
+  test.each([
+    [false, false, 'NO, nor by the floor'],
+    [false, true, 'NO'],
+    [true, false, 'yes'],
+  ])('a row has the ratio of the floor (met: %s, by the floor: %s)', (isMet, byFloor, verdict) => {
+    const result = one.comparisons[0]!;
+    const floor = { ...result, p50Ratio: spreadOf([0.25]), isMet: byFloor };
+    const table = showContests([{ ...one, comparisons: [{ ...result, isMet, floor }] }], []);
+    expect(table).toContain(`| p50: 0.500 | p50: 0.250 | T | ${verdict} |`);
+  });
+
   test('only what is between the markers is replaced', () => {
     expect(replaceMarked(marked('old'), '$& new\n')).toBe(marked('\n\n$& new\n\n'));
     expect(() => replaceMarked('<!-- peers: begin -->', '')).toThrow('a document lacks');
@@ -100,7 +112,7 @@ describe('the documents', () => {
       );
       expect(plot).toContain('>one, p50<');
       expect(page).toContain(
-        '| B | 200 x/s | 1.00 / 9.00 | 100 x/s | 2.00 / 9.00 | p50: 0.500 | T | yes |',
+        '| B | 200 x/s | 1.00 / 9.00 | 100 x/s | 2.00 / 9.00 | p50: 0.500 |  | T | yes |',
       );
       expect(page).toMatch(
         /- It was quiet\.[^]*- Syncs differ\.[^]*\(plots\/peers-latencies\.svg\)/,

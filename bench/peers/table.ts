@@ -7,8 +7,8 @@ import type { Spread } from '../stats.ts';
 type FigureName = ContestResult['figure'];
 
 const HEAD = [
-  '| item | beside | Walrus | p50 / p99 ms | the peer | p50 / p99 ms | ratio | target | met |',
-  '|---|---|---|---|---|---|---|---|---|',
+  "| item | beside | Walrus | p50 / p99 ms | the peer | p50 / p99 ms | ratio | the floor's ratio | target | met |",
+  '|---|---|---|---|---|---|---|---|---|---|',
 ];
 const LABELS = { rate: '', p50Ms: 'p50: ', p99Ms: 'p99: ' } as const;
 
@@ -38,13 +38,17 @@ function rowOf(result: ComparisonResult, figure: FigureName): string {
     `${shortNumber(side.rate.median)} ${result.unit}`,
     latencies(side),
   ];
+  const ratio = (of: ComparisonResult): string => `${LABELS[figure]}${show(ratioOf(of, figure))}`;
   return row([
     `\`${result.name}\`: ${result.title}`,
     result.baselineName,
     ...cells(result.subject),
     ...cells(result.baseline),
-    `${LABELS[figure]}${show(ratioOf(result, figure))}`,
+    ratio(result),
+    result.floor === undefined ? '' : ratio(result.floor),
     result.target,
-    verdict(result.isMet),
+    result.isMet === false && result.floor?.isMet === false
+      ? 'NO, nor by the floor'
+      : verdict(result.isMet),
   ]);
 }
