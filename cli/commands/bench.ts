@@ -24,7 +24,7 @@ const TARGET = {
 };
 
 const TEMPORARY_NOTE =
-  'Without TOPIC, the command creates a topic `walrus-bench-...` and deletes it at the end. It never deletes another topic. After Ctrl-C it prints what it has measured so far, deletes its topic too, and exits with 130.';
+  'Without TOPIC, the command creates a topic `walrus-bench-...` and deletes it at the end. The nodes reuse its space, but their files do not shrink. It never deletes another topic. After Ctrl-C it prints what it has measured so far, deletes its topic too, and exits with 130.';
 const WRITING_NOTE =
   'The values are random bytes. Each replica stores all of them, so `--max-bytes` limits what one disk has to hold. The warm-up takes at most a quarter of it. A record that is not acknowledged within 30 s ends the command with an error.';
 const SCHEDULE_NOTE =
@@ -88,7 +88,7 @@ export const benchConsume: CommandBody = {
     replicas: FLAGS.replicas,
   },
   notes: [
-    'The command reads from the start of the topic to its present end, and takes the value of every record. It joins no group and saves no position. Filling the temporary topic is not timed. The nodes may still have these records in memory: to measure their disks, give an older TOPIC.',
+    'The command reads from the start of the topic to its present end, and takes the value of every record. It joins no group and saves no position. Filling the temporary topic is not timed. Its records may come from memory or from the disks, which is several times slower. To measure reads from memory, read a TOPIC twice. To measure the disks, give an older TOPIC.',
     ...[TEMPORARY_NOTE, JSON_NOTE],
   ],
   async run(context) {
