@@ -84,7 +84,7 @@ export interface Comparison extends Subject, Baseline {
 export interface Peer extends Baseline {
   /** Fetches and starts what the legs need. @throws {Unavailable} */
   prepare(context: BenchContext): Promise<unknown>;
-  /** It is no product, but does only what is necessary: it shows how far a target is in reach. */
+  /** A program that does only what is necessary. It shows whether a target is within reach. */
   readonly isFloor?: boolean;
 }
 

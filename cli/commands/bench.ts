@@ -88,7 +88,7 @@ export const benchConsume: CommandBody = {
     replicas: FLAGS.replicas,
   },
   notes: [
-    'The command reads from the start of the topic to its present end, and takes the value of every record. It joins no group and saves no position. Filling the temporary topic is not timed. Its records may come from memory or from the disks, which is several times slower. To measure reads from memory, read a TOPIC twice. To measure the disks, give an older TOPIC.',
+    'The command reads from the start of the topic to its present end, and takes the value of every record. It joins no group and saves no position. Filling the temporary topic is not timed. The nodes may read its records from memory or from their disks. A read from the disks can be several times slower. To measure reads from memory, read a TOPIC twice. To measure the disks, give an older TOPIC.',
     ...[TEMPORARY_NOTE, JSON_NOTE],
   ],
   async run(context) {
