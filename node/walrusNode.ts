@@ -244,7 +244,7 @@ export class WalrusNode {
 
   #open(isCreator: boolean): NodeParts {
     const { clock, disk, logger, random } = this.#world;
-    const { nodeId, clusterId, addresses, directWrites } = this.#options;
+    const { nodeId, clusterId, addresses, directWrites, timing } = this.#options;
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
     const storage = openStorage({ disk, clock, random, logger, expected, directWrites });
     const { identity } = storage;
@@ -274,11 +274,12 @@ export class WalrusNode {
         this.#world.transport.send(to.address, [encodeRaftEnvelope(id, to.id), ...parts]);
       },
       onFatal: (error) => this.#world.onFatal(error),
-      settings: { ...this.#options.raft, tickMs: this.#options.timing.raftTickMs },
+      isIdle: () => timing.savesRaftHeartbeats && this.#parts?.session.isIdle === true,
+      settings: { ...this.#options.raft, tickMs: timing.raftTickMs },
       raftOptions: {
-        electionTicksMin: this.#options.timing.electionTicks,
-        electionTicksMax: 2 * this.#options.timing.electionTicks,
-        heartbeatTicks: this.#options.timing.heartbeatTicks,
+        electionTicksMin: timing.electionTicks,
+        electionTicksMax: 2 * timing.electionTicks,
+        heartbeatTicks: timing.heartbeatTicks,
       },
     });
     metadata.attach(raft);
@@ -332,7 +333,7 @@ export class WalrusNode {
     const { metrics, buffers } = this.#world;
     const { moves } = this.#options;
     const leading = { clock, random, logger, rpc, metadata, raft, metrics, buffers, timing, moves };
-    const controller = new Controller(leading);
+    const controller = new Controller({ ...leading, session });
     const repairing = { self, clock, logger, metadata, host, rpc, metrics, buffers };
     const repair = new Repair({ ...repairing, moveBytesPerSecond: moves.bytesPerSecond });
     const { diskId } = self;

@@ -219,7 +219,7 @@ const TIMING = {
     max: 100,
     description:
       'Ticks between two heartbeats of the metadata leader. At most a third of `raftElectionTicks`; the ' +
-      'default is lowered to that.',
+      'default is lowered to that. An idle leader may send half as many; idle followers then wait longer.',
   }),
   upgradeHold: duration({
     default: 10 * MINUTE,

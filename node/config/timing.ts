@@ -17,6 +17,11 @@ export interface NodeTiming {
    */
   readonly savesHeartbeats: boolean;
   /**
+   * Whether an idle metadata leader does the same with Raft's heartbeats. A follower that is not
+   * idle then relies on the rounds that its session causes, so those must be as frequent.
+   */
+  readonly savesRaftHeartbeats: boolean;
+  /**
    * How long a node without a lease still expects a metadata leader: an election may be in
    * progress.
    */
@@ -66,6 +71,8 @@ export function timingOf(settings: NodeSettings): NodeTiming {
       sessionTimeout / HEARTBEATS_PER_SESSION,
     ),
     savesHeartbeats: sessionTimeout >= HEARTBEATS_PER_SESSION * HEARTBEAT_INTERVAL_MS_MAX,
+    savesRaftHeartbeats:
+      settings.raftHeartbeatTicks * settings.raftTickInterval >= HEARTBEAT_INTERVAL_MS_MAX,
     // The longest time that voters wait before they stand for election. After that, the winner
     // still has to hear from this node.
     leaderlessMs: 2 * settings.raftElectionTicks * settings.raftTickInterval + sessionTimeout,

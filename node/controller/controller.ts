@@ -62,6 +62,8 @@ export interface ControllerOptions {
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
   readonly raft: RaftNode;
+  /** Of this node. */
+  readonly session: { readonly isIdle: boolean };
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs' | 'upgradeHoldMs'>;

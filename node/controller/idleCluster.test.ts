@@ -3,8 +3,8 @@ import { expect, jest, test } from '@jest/globals';
 import { SIM_TIMING } from '../sim/simCluster.ts';
 import { Scenario } from './testing/scenario.ts';
 
-/** Heartbeats drift by 10 ms each, so they have found Raft's after this time. */
-const IN_STEP_MS = 10_000;
+/** Idle heartbeats drift by 10 ms each, so they have found Raft's after this time. */
+const IN_STEP_MS = 16_000;
 
 test.each([3, 7])('%i idle nodes need one round of Raft for each heartbeat', async (nodeCount) => {
   const scenario = await Scenario.start({ nodeCount });
@@ -21,10 +21,49 @@ test.each([3, 7])('%i idle nodes need one round of Raft for each heartbeat', asy
     expect(cluster.machines.filter(({ parts }) => !parts!.session.isFresh)).toEqual([]);
   }
   const { sessionTimeoutMs, heartbeatIntervalMs } = SIM_TIMING;
-  expect(receive).toHaveBeenCalledTimes(10_000 / heartbeatIntervalMs);
+  expect(receive).toHaveBeenCalledTimes(10_000 / (2 * heartbeatIntervalMs));
   expect(leastLeftMs).toBeGreaterThan(sessionTimeoutMs - 2.1 * heartbeatIntervalMs);
   expect(heard).toHaveBeenCalledTimes((nodeCount * 10_000) / (2 * heartbeatIntervalMs));
 });
+
+// It takes several seeds to get a follower with the shortest election time-out.
+test.each([1, 2, 3])(
+  'an idle leader that pauses for 0.29 s keeps its followers, seed %i',
+  async (seed) => {
+    const scenario = await Scenario.start({ nodeCount: 7, seed });
+    const { cluster } = scenario;
+    const leader = scenario.metadataLeader();
+    await cluster.run(IN_STEP_MS);
+    for (let pause = 0; pause < 20; pause += 1) {
+      await cluster.run(2030);
+      leader.process!.pause();
+      await cluster.run(290);
+      const lost = cluster.machines.filter(({ parts }) => parts!.metadata.leaderAddress === null);
+      expect(lost.map(({ nodeId }) => nodeId)).toEqual([]);
+      leader.process!.resume();
+    }
+  },
+);
+
+test.each(['Follower', 'Learner'])(
+  'a %s that is not idle hears an idle leader in every interval',
+  async (role) => {
+    const scenario = await Scenario.start({ nodeCount: 7 });
+    const { cluster } = scenario;
+    const leader = scenario.metadataLeader();
+    await cluster.run(IN_STEP_MS);
+    const { raft, session } = cluster.machines.find(
+      ({ parts }) => parts!.raft.standing.role === role,
+    )!.parts!;
+    const receive = jest.spyOn(raft, 'receive');
+    for (let step = 0; step < 100; step += 1) {
+      session.endIdle();
+      receive.mockClear();
+      await cluster.run(1.1 * SIM_TIMING.heartbeatIntervalMs);
+      expect([leader.parts!.session.isIdle, receive.mock.calls.length > 0]).toEqual([true, true]);
+    }
+  },
+);
 
 test.each([0, 100, 200, 300])(
   'the leader hears of a drain within an interval, phase %i ms',

@@ -5,12 +5,13 @@ import type { RaftStatus } from '../raft/types.ts';
 import type { Sessions } from './sessions.ts';
 
 export const PASS_INTERVAL_MS = 100;
-/** In a calm cluster, a pass shares its wake-up with Raft's heartbeat. */
+/** In a calm cluster, a pass shares its wake-up with Raft's heartbeat, also on an idle leader. */
 const CALM_PASS_INTERVAL_MS = 2 * PASS_INTERVAL_MS;
+const IDLE_PASS_INTERVAL_MS = 2 * CALM_PASS_INTERVAL_MS;
 /** A cluster is calm when its metadata has not changed for this long. */
 export const CALM_AFTER_MS = 2000;
-/** It is not calm while a session ends sooner than this, so a dead node is noticed no later. */
-const CALM_SESSION_LEFT_MS = 2 * CALM_PASS_INTERVAL_MS;
+/** An interval must fit this often into each session, so that a dead node is noticed no later. */
+const INTERVALS_LEFT_MIN = 2;
 /**
  * If a pass is later than this, this node has stalled: it was paused, a sync on a full disk took
  * long, or a large garbage collection ran.
@@ -21,6 +22,8 @@ export interface PassTimerOptions {
   readonly clock: Clock;
   readonly raft: { status(): Pick<RaftStatus, 'lastIndex' | 'lastApplied'> };
   readonly sessions: Pick<Sessions, 'leastLeftMs' | 'stalled'>;
+  /** Of this node. */
+  readonly session: { readonly isIdle: boolean };
   /** Whether something is under way that has not changed the metadata yet. */
   isBusy(): boolean;
   pass(): void;
@@ -50,8 +53,7 @@ export class PassTimer {
 
   #schedule(): void {
     const { clock, sessions } = this.#options;
-    const intervalMs = this.#isCalm() ? CALM_PASS_INTERVAL_MS : PASS_INTERVAL_MS;
-    const delayMs = untilNextMultiple(clock, intervalMs);
+    const delayMs = untilNextMultiple(clock, this.#intervalMs());
     const dueMs = clock.monotonicMs() + delayMs;
     const timer = clock.setTimer(delayMs, () => {
       const lateMs = clock.monotonicMs() - dueMs;
@@ -63,13 +65,19 @@ export class PassTimer {
     this.#timer = timer;
   }
 
+  #intervalMs(): number {
+    const { sessions, session } = this.#options;
+    const mostMs = this.#isCalm() ? sessions.leastLeftMs() / INTERVALS_LEFT_MIN : 0;
+    if (session.isIdle && mostMs >= IDLE_PASS_INTERVAL_MS) return IDLE_PASS_INTERVAL_MS;
+    return mostMs >= CALM_PASS_INTERVAL_MS ? CALM_PASS_INTERVAL_MS : PASS_INTERVAL_MS;
+  }
+
   #isCalm(): boolean {
-    const { clock, raft, sessions } = this.#options;
+    const { clock, raft } = this.#options;
     const nowMs = clock.monotonicMs();
     const { lastIndex, lastApplied } = raft.status();
     if (lastIndex !== this.#appliedIndex || this.#options.isBusy()) this.#changedMs = nowMs;
     this.#appliedIndex = lastApplied;
-    const isQuiet = nowMs - this.#changedMs >= CALM_AFTER_MS;
-    return isQuiet && sessions.leastLeftMs() >= CALM_SESSION_LEFT_MS;
+    return nowMs - this.#changedMs >= CALM_AFTER_MS;
   }
 }

@@ -105,6 +105,10 @@ export class Heartbeat implements Session {
     return this.#options.clock.monotonicMs() < this.#freshUntilMs;
   }
 
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
   get aliveNodeIds(): ReadonlySet<NodeId> {
     return this.#alive;
   }

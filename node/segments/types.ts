@@ -39,6 +39,8 @@ export interface Session {
    * can tell, no other node has taken its place without its knowledge.
    */
   readonly isFresh: boolean;
+  /** Whether nothing has happened on this node for a while, so that it leaves out heartbeats. */
+  readonly isIdle: boolean;
   /** This node has news, so it leaves out no heartbeat for a while. */
   endIdle(): void;
   /** Nodes that are alive, according to the metadata leader's last answer. */

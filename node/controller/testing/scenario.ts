@@ -22,6 +22,7 @@ export interface Outcome {
 }
 
 export interface ScenarioOptions {
+  readonly seed?: number;
   readonly nodeCount?: number;
   readonly maxSegmentEntries?: number;
   readonly replication?: Replication;
@@ -42,7 +43,7 @@ export class Scenario {
       maxSegmentAgeMs: 3_600_000,
     };
     const timing = timingWith(options.sessionTimeout ?? '1s');
-    this.cluster = new SimCluster({ seed: 42, nodeCount, config, timing });
+    this.cluster = new SimCluster({ seed: options.seed ?? 42, nodeCount, config, timing });
   }
 
   /** A cluster that serves, with one topic of one partition. */

@@ -63,6 +63,8 @@ export interface RaftDriverOptions {
   readonly send: (to: Member, parts: readonly Uint8Array[]) => void;
   /** The disk has failed or is damaged, and the server has stopped for good. */
   readonly onFatal: (error: WalrusError) => void;
+  /** Whether this server may do with half of the heartbeats (ticker.ts). Default: never. */
+  readonly isIdle?: () => boolean;
   readonly settings?: Partial<RaftDriverSettings>;
   readonly raftOptions?: Partial<RaftOptions>;
 }

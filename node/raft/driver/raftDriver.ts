@@ -118,6 +118,7 @@ export class RaftDriver implements RaftNode {
       tickMs: settings.tickMs,
       raft: this.#raft,
       hasReads: () => this.#reads.count > 0,
+      isIdle: options.isIdle ?? (() => false),
       tick: () => this.#tick(),
     });
     this.#handle({ type: 'SetAdmitted', isAdmitted: false });
