@@ -55,7 +55,7 @@ interface Rival extends Product, Pick<Peer, 'prepare' | 'targetRatio'> {
 function kafka(word: string, durability: KafkaDurability, targetRatio: number): Rival {
   return {
     ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
-    differences: [PREPARED_FILES, SPARE_MEMBER, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
+    differences: [PREPARED_FILES, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
     prepare: warmKafka,
     produce: (context, batches) => produceToKafka(context, durability, batches),
   };

@@ -40,7 +40,7 @@ export const ROCKSDB_WORK =
   'Without syncs, both write batches of 1 MiB, and at most 1 GiB.';
 
 export const SPARE_MEMBER =
-  "**The third copy.** Under load, Walrus's leader sends records at once to one follower, and to the other one together every 40 ms, since no client reads there. " +
+  "**The third copy.** With many single records, Walrus's leader sends them at once to one follower, and to the other one together every 40 ms, since no client reads there. " +
   'The floor sends them to both at once.';
 
 export const IDLE_CLUSTERS =

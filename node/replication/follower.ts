@@ -33,6 +33,11 @@ export const HOLD_MS_MAX = 4;
 /** The same while appends flow (appendFlow.ts) and no client reads the member's copy. */
 export const UNREAD_HOLD_MS_MAX = 40;
 export const HELD_BYTES_MAX = 512 * 1024;
+/**
+ * The batches of a turn that has more are not held back. It would save little, and the large
+ * message that follows would delay other records.
+ */
+export const HELD_TURN_BYTES_MAX = 32 * 1024;
 
 /** What the slowest link and disk that we expect can take in a millisecond. */
 const BYTES_PER_MS_MIN = 16 * 1024;
@@ -123,6 +128,7 @@ export class Follower {
       this.isSpare &&
       this.state === 'Replicate' &&
       nowMs - this.sentMs < holdMs &&
+      sizeBytes <= HELD_TURN_BYTES_MAX &&
       this.heldBytes + sizeBytes <= HELD_BYTES_MAX;
     if (canWait) this.heldBytes += sizeBytes;
     return canWait;

@@ -195,7 +195,10 @@ export class Replicator {
     this.#freshFrom = replica.tail;
     this.#flow.appended(now, mayHold);
     const isFlowing = now < this.#flow.endMs(now);
+    // Needed members come first: a spare one may have a large message due.
+    for (const follower of this.followers) if (!follower.isSpare) this.#pump(follower);
     for (const follower of this.followers) {
+      if (!follower.isSpare) continue;
       if (mayHold && follower.hold(freshBytes, now, isFlowing)) this.#tickIn(TICK_MS);
       else this.#pump(follower);
     }

@@ -11,7 +11,12 @@ import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { ProducerStates } from './producerStates.ts';
 import { COMMIT_WAIT_MS_MAX, STREAM_GAP_MS_MAX } from './appendFlow.ts';
-import { BUSY_RETRY_MS_MAX, HOLD_MS_MAX, UNREAD_HOLD_MS_MAX } from './follower.ts';
+import {
+  BUSY_RETRY_MS_MAX,
+  HELD_TURN_BYTES_MAX,
+  HOLD_MS_MAX,
+  UNREAD_HOLD_MS_MAX,
+} from './follower.ts';
 import { LEADER_TIMER_MS, SEGMENT_ENTRIES_MAX, SegmentLeader } from './segmentLeader.ts';
 import { FakeReplica } from './testing/fakeReplica.ts';
 
@@ -407,7 +412,7 @@ describe('a member that the last commit did not need', () => {
     ]);
   });
 
-  test('takes the place of a member that does not answer', async () => {
+  test('takes the place of a member that does not answer, and is then served first', async () => {
     append();
     replica.sync();
     await pass(HOLD_MS_MAX + 1);
@@ -419,6 +424,13 @@ describe('a member that the last commit did not need', () => {
     append();
     await pass(0.1);
     expect(news()).toEqual([[3, [106]]]);
+    await pass(HOLD_MS_MAX - 0.1);
+    append();
+    await pass(0.1);
+    expect(news()).toEqual([
+      [3, [108]],
+      [2, [106, 108]],
+    ]);
   });
 
   test.each([
@@ -436,6 +448,14 @@ describe('a member that the last commit did not need', () => {
   test('gets a lone record at once', async () => {
     const builder = new RecordBatchBuilder({ maxBytes: 1000 });
     builder.appendValue(encodeUtf8('a'), 1);
+    leader.append(builder.finish(), 'quorum', () => undefined);
+    await pass(0.1);
+    expect(news()).toHaveLength(2);
+  });
+
+  test('gets a large batch at once', async () => {
+    const builder = new RecordBatchBuilder({ maxBytes: MIB });
+    for (let i = 0; i < 2; i += 1) builder.appendValue(new Uint8Array(HELD_TURN_BYTES_MAX / 2), 1);
     leader.append(builder.finish(), 'quorum', () => undefined);
     await pass(0.1);
     expect(news()).toHaveLength(2);
