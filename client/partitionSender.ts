@@ -40,7 +40,7 @@ const STREAM_BATCH_COUNT_MIN = 3;
  * What may be in flight if no caller waits for an offset. With five batches, the nodes would run
  * out of work during each sync.
  */
-export const WIDE_WINDOW_BYTES = 4 * MIB;
+export const WIDE_WINDOW_BYTES = 8 * MIB;
 const WIDE_WINDOW_MAX = 32;
 /** The errors of nodes that have too much already. */
 const BUSY_CODES: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL']);
