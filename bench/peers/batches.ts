@@ -4,7 +4,7 @@ import type { Sample } from '../types.ts';
 export const BATCH_BYTES = 256 * 1024;
 export const LINGER_MS = 5;
 /** Before the time of a leg, in the same client. */
-export const WARM_UP_MS = 1000;
+export const WARM_UP_MS = 2000;
 
 /** What a producer writes. */
 export interface Batches {

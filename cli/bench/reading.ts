@@ -55,19 +55,24 @@ export async function read(
   });
 }
 
-/** Reads the topic, from its start again if it ends, so that the code is compiled. */
+/**
+ * Reads the topic, from its start again if it ends, so that the code is compiled. That takes some
+ * thousand calls, so the first half of the time fetches one batch at a time.
+ */
 export async function warmUp(
   context: CommandContext,
   topic: string,
   durationMs: number,
 ): Promise<void> {
   const client = await context.client();
-  const endMs = performance.now() + durationMs;
-  const isOver = (): boolean => context.signal.aborted || performance.now() >= endMs;
-  while (!isOver()) {
-    const consumer = await client.consumer({ topic, until: 'latest' });
-    await unlessAborted(visitAll(consumer, { records: 0, bytes: 0 }, isOver), context.signal);
-    consumer.abort();
+  for (const size of [{ fetchBytes: 1 }, {}]) {
+    const endMs = performance.now() + durationMs / 2;
+    const isOver = (): boolean => context.signal.aborted || performance.now() >= endMs;
+    while (!isOver()) {
+      const consumer = await client.consumer({ topic, until: 'latest', ...size });
+      await unlessAborted(visitAll(consumer, { records: 0, bytes: 0 }, isOver), context.signal);
+      consumer.abort();
+    }
   }
 }
 

@@ -23,6 +23,13 @@ const DELIVERY_TIMEOUT_MS = 30_000;
 const WRITTEN_BYTES_DEFAULT = 4e9;
 /** The part of the limit of bytes that the warm-up may take. */
 const WARM_UP_SHARE = 0.25;
+/**
+ * Node.js compiles a function after some thousand calls. Large batches are too few for that, so the
+ * warm-up begins with small ones.
+ */
+const WARM_UP_BATCH_BYTES = 4 * KIB;
+/** A large buffer of small batches would take long to empty. */
+const WARM_UP_BUFFER_BYTES = MIB;
 /** About what a record takes in a batch beside its value. */
 const RECORD_OVERHEAD_BYTES = 10;
 
@@ -34,6 +41,8 @@ export interface Writing extends BenchOptions {
   readonly label: string;
 }
 
+type Limits = Pick<LoadPlan, 'durationMs' | 'recordsMax'>;
+
 interface Written extends LoadResult {
   readonly warmUpRecords: number;
 }
@@ -44,50 +53,70 @@ interface Written extends LoadResult {
  */
 export function write(context: CommandContext, writing: Writing): Promise<Written | null> {
   return withClients(context, writing.connections, async (clients) => {
+    const { recordBytes, records, maxBytes, durationMs } = writing;
     const connections = await unlessAborted(connectionsOf(clients, writing), context.signal);
-    return connections === null ? null : await warmUpAndMeasure(context, connections, writing);
+    if (connections === null) return null;
+
+    const limitBytes = maxBytes ?? WRITTEN_BYTES_DEFAULT;
+    let room = Math.max(1, Math.floor(limitBytes / (recordBytes + RECORD_OVERHEAD_BYTES)));
+    const wanted = records ?? Infinity;
+    const recordsMax = Math.min(Math.floor(room * WARM_UP_SHARE), wanted);
+    const warmUpRecords = await warmUp(context, { clients, connections }, writing, recordsMax);
+    room -= warmUpRecords;
+    if (context.signal.aborted) return null;
+    if (maxBytes === null && records !== null) room = records;
+    const limits = { durationMs, recordsMax: Math.min(room, wanted) };
+    const result = await runLoad(context, connections, writing, limits);
+    if (result.records === room && room < wanted) {
+      context.output.warn(
+        `ended early, at the limit of ${sizeText(limitBytes)}: raise --max-bytes for a longer run`,
+      );
+    }
+    return { ...result, warmUpRecords };
   });
 }
 
-async function warmUpAndMeasure(
+/**
+ * Writes small batches for the first half of the time, and then with the connections that are
+ * measured. @returns the number of records.
+ */
+async function warmUp(
   context: CommandContext,
-  connections: readonly Connection[],
+  {
+    clients,
+    connections,
+  }: { readonly clients: readonly Client[]; readonly connections: readonly Connection[] },
   writing: Writing,
-): Promise<Written | null> {
-  const { isOneByOne, rate, records, recordBytes, maxBytes, warmUpMs, durationMs } = writing;
-  const storedBytes = recordBytes + RECORD_OVERHEAD_BYTES;
-  const limitBytes = maxBytes ?? WRITTEN_BYTES_DEFAULT;
-  const plan = { isOneByOne, rate, burstRecords: Math.ceil(BURST_BYTES / storedBytes) };
-  const run = (label: string, limits: Pick<LoadPlan, 'durationMs' | 'recordsMax'>) =>
-    runLoad(context, new Load(systemWorld().clock, connections, { ...plan, ...limits }), {
-      label,
-      recordBytes,
-    });
-
-  let room = Math.max(1, Math.floor(limitBytes / storedBytes));
-  const wanted = records ?? Infinity;
-  let warmUpRecords = 0;
-  if (warmUpMs > 0) {
-    const recordsMax = Math.min(Math.floor(room * WARM_UP_SHARE), wanted);
-    warmUpRecords = (await run('warming up', { durationMs: warmUpMs, recordsMax })).records;
-    room -= warmUpRecords;
+  recordsMax: number,
+): Promise<number> {
+  const { warmUpMs, isOneByOne, batchBytes, recordBytes } = writing;
+  if (warmUpMs === 0) return 0;
+  const run = async (used: readonly Connection[] | null, limits: Limits): Promise<number> => {
+    if (used === null || context.signal.aborted) return 0;
+    return (await runLoad(context, used, { ...writing, label: 'warming up' }, limits)).records;
+  };
+  const small = { ...writing, batchBytes: WARM_UP_BATCH_BYTES + recordBytes };
+  if (isOneByOne || batchBytes <= small.batchBytes) {
+    return await run(connections, { durationMs: warmUpMs, recordsMax });
   }
-  if (context.signal.aborted) return null;
-  if (maxBytes === null && records !== null) room = records;
-  const result = await run(writing.label, { durationMs, recordsMax: Math.min(room, wanted) });
-  if (result.records === room && room < wanted) {
-    context.output.warn(
-      `ended early, at the limit of ${sizeText(limitBytes)}: raise --max-bytes for a longer run`,
-    );
-  }
-  return { ...result, warmUpRecords };
+  const durationMs = warmUpMs / 2;
+  const connecting = connectionsOf(clients, small, WARM_UP_BUFFER_BYTES);
+  const first = await run(await unlessAborted(connecting, context.signal), {
+    durationMs,
+    recordsMax: Math.floor(recordsMax / 2),
+  });
+  return first + (await run(connections, { durationMs, recordsMax: recordsMax - first }));
 }
 
 async function runLoad(
   { output, signal }: CommandContext,
-  load: Load,
-  { label, recordBytes }: Pick<Writing, 'label' | 'recordBytes'>,
+  connections: readonly Connection[],
+  { label, recordBytes, isOneByOne, rate }: Writing,
+  limits: Limits,
 ): Promise<LoadResult> {
+  const burstRecords = Math.ceil(BURST_BYTES / (recordBytes + RECORD_OVERHEAD_BYTES));
+  const plan = { isOneByOne, rate, burstRecords, ...limits };
+  const load = new Load(systemWorld().clock, connections, plan);
   const progress = new ProgressLine(output.isJson, (seconds) => {
     const { records } = load;
     return `${label}: ${progressText({ records, bytes: records * recordBytes }, seconds)}`;
@@ -103,9 +132,13 @@ async function runLoad(
   return load.end();
 }
 
-async function connectionsOf(clients: readonly Client[], writing: Writing): Promise<Connection[]> {
+async function connectionsOf(
+  clients: readonly Client[],
+  writing: Writing,
+  bufferBytes = BUFFER_BYTES_MAX,
+): Promise<Connection[]> {
   const { topic, acks, batchBytes, recordBytes } = writing;
-  const shareBytes = Math.min(BUFFER_BYTES_MAX, Math.floor(BUFFERS_BYTES_MAX / clients.length));
+  const shareBytes = Math.min(bufferBytes, Math.floor(BUFFERS_BYTES_MAX / clients.length));
   const maxBufferedBytes = Math.max(shareBytes, 2 * batchBytes);
   const lingerMs = writing.isOneByOne ? 0 : writing.lingerMs;
   const options = { topic, acks, batchBytes, lingerMs, maxBufferedBytes };

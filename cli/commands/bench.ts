@@ -39,6 +39,7 @@ export const benchProduce: CommandBody = {
   args: [TARGET],
   flags: FLAGS,
   notes: [
+    'The first half of the warm-up writes small batches, so that Node.js compiles the code that runs once for each batch.',
     'Only acknowledged records count. Without `--rate`, the buffers are always full, so the command reports no latency. With it, the command times up to 5000 records a second, evenly spread, including their wait for `--linger`. All connections share one thread: to load a large cluster, run the command on several machines.',
     ...[TEMPORARY_NOTE, WRITING_NOTE, SCHEDULE_NOTE, TIMER_NOTE, JSON_NOTE],
   ],
