@@ -30,6 +30,9 @@ const CONSUMED_RECORDS_PER_SECOND = 1_500_000;
 const CONSUMED_BYTES_MAX = 2_000_000_000;
 /** A side that stays below this part of the rate has not reached it. */
 const REACHED_SHARE = 0.9;
+const SPREAD_PARTITIONS = 6;
+/** In records a second: what a busy application writes. */
+const STEADY_RATE = 10_000;
 /** For the items that are close to their targets: single rounds differ by half. */
 const CLOSE_ROUNDS_FACTOR = 3;
 
@@ -62,9 +65,10 @@ function kafka(word: string, durability: KafkaDurability, targetRatio: number): 
 }
 
 const WALRUS: Product = { name: 'Walrus', produce };
+const SYNCED = kafka('synced', KAFKA_SYNCED, 5);
+const KAFKAS = [SYNCED, kafka('cached', KAFKA_CACHED, 2)];
 const RIVALS: readonly Rival[] = [
-  kafka('synced', KAFKA_SYNCED, 5),
-  kafka('cached', KAFKA_CACHED, 2),
+  ...KAFKAS,
   {
     ...{ word: 'jetstream', name: JETSTREAM_NAME, lingerMs: 0 },
     differences: [JETSTREAM_SYNCS, PREPARED_FILES, SPARE_MEMBER, JETSTREAM_PIPELINE],
@@ -113,6 +117,15 @@ async function halfRate(
   return Math.ceil(slowest / 2);
 }
 
+function ratePeer(rival: Rival, baseline: Peer['baseline']): Peer {
+  return {
+    baselineName: rival.name,
+    ...(rival.targetRatio === undefined ? {} : { targetRatio: rival.targetRatio }),
+    prepare: (context) => rival.prepare(context),
+    baseline,
+  };
+}
+
 function batched(size: Size): Contest {
   return {
     ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
@@ -122,13 +135,44 @@ function batched(size: Size): Contest {
     differences: RIVALS.flatMap(({ differences }) => differences),
     subject: (context) => atFullLoad(context, WALRUS, size),
     peers: [
-      ...RIVALS.map((rival): Peer => ({
-        baselineName: rival.name,
-        ...(rival.targetRatio === undefined ? {} : { targetRatio: rival.targetRatio }),
-        prepare: (context) => rival.prepare(context),
-        baseline: (context) => atFullLoad(context, rival, size),
-      })),
+      ...RIVALS.map((rival) => ratePeer(rival, (context) => atFullLoad(context, rival, size))),
       streamFloorPeer('produce', size.recordBytes),
+    ],
+  };
+}
+
+/** As `batched`, with several partitions, so that all nodes lead. */
+function spread({ name, title, recordBytes }: Size): Contest {
+  const leg = (context: BenchContext, product: Product): Promise<Sample> =>
+    product.produce(
+      { ...context, partitions: SPREAD_PARTITIONS },
+      { recordBytes, lingerMs: LINGER_MS },
+    );
+  return {
+    ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
+    name: `peers-spread-${name}`,
+    title: `batched, ${title}, ${SPREAD_PARTITIONS} partitions`,
+    roundsFactor: name === '1k' ? CLOSE_ROUNDS_FACTOR : 1,
+    differences: SYNCED.differences,
+    subject: (context) => leg(context, WALRUS),
+    peers: KAFKAS.map((rival) => ratePeer(rival, (context) => leg(context, rival))),
+  };
+}
+
+function steady({ name, title, recordBytes }: Size): Contest {
+  const batches = { recordBytes, lingerMs: LINGER_MS, rate: STEADY_RATE };
+  return {
+    ...{ kind: 'contest', unit: 'records/s', figure: 'p99Ms', hasWarmUp: false },
+    name: `peers-steady-${name}`,
+    title: `${STEADY_RATE.toLocaleString('en-US')} records/s, ${title}`,
+    differences: SYNCED.differences,
+    subject: (context) => WALRUS.produce(context, batches),
+    peers: [
+      {
+        baselineName: SYNCED.name,
+        prepare: (context) => SYNCED.prepare(context),
+        baseline: (context) => SYNCED.produce(context, batches),
+      },
     ],
   };
 }
@@ -207,6 +251,8 @@ function consuming(size: Size): Contest {
 /** Consumers come last: their topics stay until the clusters end. */
 export const BATCHED_ITEMS: readonly Contest[] = [
   ...SIZES.map(batched),
+  ...SIZES.map(spread),
   ...RIVALS.map((rival) => halfLoad(SIZES[0], rival)),
+  steady(SIZES[0]),
   ...SIZES.map(consuming),
 ];

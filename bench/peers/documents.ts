@@ -75,8 +75,10 @@ function titleOf({ title, figure }: ContestResult): string {
 
 function groupOf(contest: ContestResult): BarGroup {
   const { comparisons, figure } = contest;
+  const [only, second] = comparisons;
   return {
-    title: titleOf(contest),
+    // Several items may have the same load, each beside one peer.
+    title: only && !second ? `${titleOf(contest)}, beside ${only.baselineName}` : titleOf(contest),
     bars: [
       ...comparisons.slice(0, 1).map(({ subject }) => barOf('Walrus', subject, figure)),
       ...comparisons.map(({ baselineName, baseline }) => barOf(baselineName, baseline, figure)),

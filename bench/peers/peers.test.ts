@@ -110,7 +110,7 @@ describe('the documents', () => {
       const [plot, page, readme] = files.map((file) =>
         fs.readFileSync(path.join(root, file), 'utf8'),
       );
-      expect(plot).toContain('>one, p50<');
+      expect(plot).toContain('>one, p50, beside B<');
       expect(page).toContain(
         '| B | 200 x/s | 1.00 / 9.00 | 100 x/s | 2.00 / 9.00 | p50: 0.500 |  | T | yes |',
       );
