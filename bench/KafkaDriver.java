@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -24,6 +25,7 @@ import org.apache.kafka.common.utils.internals.Exit;
  * CLASS ARGUMENT...        the main method of a tool
  * produce NAME=VALUE...    as `walrus bench produce`
  * consume NAME=VALUE...    as `walrus bench consume`
+ * await NAME=VALUE...      waits until each partition of a new topic has its leader
  * </pre>
  *
  * Names with a point are settings of Kafka's client. The output of a command ends with the line
@@ -59,7 +61,23 @@ public class KafkaDriver {
     switch (name) {
       case "produce" -> new Producing(new Options(args)).run();
       case "consume" -> consume(new Options(args));
+      case "await" -> awaitLeaders(new Options(args));
       default -> Class.forName(name).getMethod("main", String[].class).invoke(null, (Object) args);
+    }
+  }
+
+  /**
+   * A broker may refuse a producer's first batch because it does not lead yet, and accept the
+   * second one. The producer then repeats the first one until its time is over.
+   */
+  private static void awaitLeaders(Options options) {
+    List<TopicPartition> partitions = IntStream.range(0, (int) options.number("partitions", 1))
+        .mapToObj(partition -> new TopicPartition(options.own.get("topic"), partition))
+        .toList();
+    options.client.put("allow.auto.create.topics", "false");
+    var deserializer = new ByteArrayDeserializer();
+    try (var consumer = new KafkaConsumer<>(options.client, deserializer, deserializer)) {
+      consumer.endOffsets(partitions); // only a leader answers this
     }
   }
 

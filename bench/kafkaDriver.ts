@@ -43,7 +43,7 @@ export class KafkaDriver {
   }
 
   /**
-   * @param name - The class of a tool, or `produce` or `consume`.
+   * @param name - The class of a tool, or a command of KafkaDriver.java.
    * @returns what it printed. @throws {Error} when it fails.
    */
   async run(name: string, args: readonly string[]): Promise<string> {
@@ -71,7 +71,7 @@ export class KafkaDriver {
     return this.run(`org.apache.kafka.tools.${name}`, all);
   }
 
-  /** @returns the name of a new topic of three copies. */
+  /** @returns the name of a new topic of three copies, once its partitions have leaders. */
   async createTopic(
     addresses: readonly string[],
     partitions: number,
@@ -83,6 +83,8 @@ export class KafkaDriver {
       ...['--create', '--topic', topic, '--partitions', String(partitions)],
       ...['--replication-factor', '3', ...settings.flatMap((setting) => ['--config', setting])],
     ]);
+    const servers = `bootstrap.servers=${addresses.join(',')}`;
+    await this.run('await', [`topic=${topic}`, `partitions=${partitions}`, servers]);
     return topic;
   }
 

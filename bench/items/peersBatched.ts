@@ -155,7 +155,10 @@ function spread({ name, title, recordBytes }: Size): Contest {
     roundsFactor: name === '1k' ? CLOSE_ROUNDS_FACTOR : 1,
     differences: SYNCED.differences,
     subject: (context) => leg(context, WALRUS),
-    peers: KAFKAS.map((rival) => ratePeer(rival, (context) => leg(context, rival))),
+    peers: [
+      ...KAFKAS.map((rival) => ratePeer(rival, (context) => leg(context, rival))),
+      streamFloorPeer('produce', recordBytes),
+    ],
   };
 }
 

@@ -11,7 +11,8 @@ import { ratioOf, showContests } from './table.ts';
 
 const BEGIN = '<!-- peers: begin -->';
 const END = '<!-- peers: end -->';
-const HEADLINE_ITEMS = /^peers-(one|library|connections-64|batched-1k|half-100-cached|consume-1k)$/;
+const HEADLINE_ITEMS =
+  /^peers-(one|library|connections-64|batched-1k|spread-1k|half-100-cached|consume-1k)$/;
 const PLOTS = [
   { file: 'plots/peers-rates.svg', title: 'Records a second: more is better', isOfRates: true },
   { file: 'plots/peers-latencies.svg', title: 'Latency: less is better', isOfRates: false },
