@@ -849,3 +849,17 @@ test('a stream goes to a new leader at once, although the old one would forward 
   await stream(30);
   expect(cluster.seen.findLast(({ call }) => call.name === 'Produce')?.node).toBe(leader);
 });
+
+test.each([
+  [500_000, 16],
+  [50_000, 32],
+])('a stream of batches of %i bytes has %i in flight', async (valueBytes, count) => {
+  const { cluster, producer } = await started({ batchBytes: valueBytes + 100 });
+  await cluster.until(producer.deliver({ value: 'first' }));
+  const before = cluster.seen.length;
+  cluster.onRequest = ({ call }) => (call.name === 'Produce' ? 'Silence' : undefined);
+  for (let i = 0; i < count + 4; i += 1) void producer.sendValue(new Uint8Array(valueBytes));
+  await cluster.run(100);
+  const sent = cluster.seen.slice(before).filter(({ call }) => call.name === 'Produce');
+  expect(sent).toHaveLength(count);
+});

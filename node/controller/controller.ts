@@ -34,6 +34,7 @@ import { Recovery } from './recovery.ts';
 import type { UncleanEnd } from './recovery.ts';
 import { PacedBarrier } from '../metadata/pacedBarrier.ts';
 import { PASS_INTERVAL_MS, PassTimer } from './passTimer.ts';
+import type { PassTimerOptions } from './passTimer.ts';
 import { Planner } from './planner.ts';
 import { nextCopies } from './replicationPlan.ts';
 import { RetentionRounds } from './retentionRounds.ts';
@@ -62,8 +63,7 @@ export interface ControllerOptions {
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
   readonly raft: RaftNode;
-  /** Of this node. */
-  readonly session: { readonly isIdle: boolean };
+  readonly session: PassTimerOptions['session'];
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs' | 'upgradeHoldMs'>;

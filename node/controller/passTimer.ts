@@ -10,7 +10,7 @@ const CALM_PASS_INTERVAL_MS = 2 * PASS_INTERVAL_MS;
 const IDLE_PASS_INTERVAL_MS = 2 * CALM_PASS_INTERVAL_MS;
 /** A cluster is calm when its metadata has not changed for this long. */
 export const CALM_AFTER_MS = 2000;
-/** An interval must fit this often into each session, so that a dead node is noticed no later. */
+/** Each session must have this many intervals left, so that a dead node is noticed no later. */
 const INTERVALS_LEFT_MIN = 2;
 /**
  * If a pass is later than this, this node has stalled: it was paused, a sync on a full disk took
@@ -22,7 +22,7 @@ export interface PassTimerOptions {
   readonly clock: Clock;
   readonly raft: { status(): Pick<RaftStatus, 'lastIndex' | 'lastApplied'> };
   readonly sessions: Pick<Sessions, 'leastLeftMs' | 'stalled'>;
-  /** Of this node. */
+  /** This node's own session. */
   readonly session: { readonly isIdle: boolean };
   /** Whether something is under way that has not changed the metadata yet. */
   isBusy(): boolean;

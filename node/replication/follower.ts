@@ -34,8 +34,8 @@ export const HOLD_MS_MAX = 4;
 export const UNREAD_HOLD_MS_MAX = 40;
 export const HELD_BYTES_MAX = 512 * 1024;
 /**
- * The batches of a turn that has more are not held back. It would save little, and the large
- * message that follows would delay other records.
+ * If more than this arrives in one turn, the leader sends it at once. Holding it back would save
+ * little, and the large message that follows would delay other records.
  */
 export const HELD_TURN_BYTES_MAX = 32 * 1024;
 

@@ -63,7 +63,7 @@ export interface RaftDriverOptions {
   readonly send: (to: Member, parts: readonly Uint8Array[]) => void;
   /** The disk has failed or is damaged, and the server has stopped for good. */
   readonly onFatal: (error: WalrusError) => void;
-  /** Whether this server may do with half of the heartbeats (ticker.ts). Default: never. */
+  /** Whether this server sends or expects only every second heartbeat (ticker.ts). Default: no. */
   readonly isIdle?: () => boolean;
   readonly settings?: Partial<RaftDriverSettings>;
   readonly raftOptions?: Partial<RaftOptions>;
