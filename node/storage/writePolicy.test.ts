@@ -24,7 +24,11 @@ test('a slow page cache is bypassed, and tried now and then', () => {
   expect(count).toBeLessThan(235);
 });
 
-test('a device that is slower still gets only the trials', () => {
+test('a slow page cache is also bypassed for a device that takes twice as long', () => {
+  expect(directCount(new WritePolicy(), { cached: 2, direct: 4 })).toBeGreaterThan(220);
+});
+
+test('a device that is much slower still gets only the trials', () => {
   expect(directCount(new WritePolicy(), { cached: 2, direct: 8 })).toBeLessThanOrEqual(11);
 });
 

@@ -3,14 +3,20 @@
  *
  * Both ways block the event loop. The page cache is much quicker while it has the pages, or can get
  * them cheaply. It is slower than the device where it must first take them from a virtual machine's
- * host (docs/adr/0115). So the policy measures both, takes the quicker way, and tries the other one
+ * host (docs/adr/0115). So the policy measures both, takes the cheaper way, and tries the other one
  * now and then. It never tries the device while the page cache is quick.
  */
 import { MIB } from '../../base/units.ts';
 
 /** No device is expected to beat a page cache that takes less than this. */
 const QUICK_MS_PER_MIB = 1;
-/** One block of this many is written the slower way. */
+/**
+ * How many times more a millisecond counts in the page cache than in a direct write. The cache
+ * takes a processor all that time, and leaves the write to the device to the sync. A trial of the
+ * device also waits behind such syncs, so it seems slower than it is.
+ */
+const CACHED_WEIGHT = 3;
+/** One block of this many is written the other way. */
 const TRIAL_EVERY_BLOCKS = 24;
 /** How much the last block counts in the cost of its way. */
 const LAST_WEIGHT = 0.4;
@@ -30,8 +36,8 @@ export class WritePolicy {
     if (this.#cachedCost < QUICK_MS_PER_MIB) return 'cached';
     const isTrial = this.#blocksCount % TRIAL_EVERY_BLOCKS === 0;
     this.#blocksCount += 1;
-    if (this.#directCost < this.#cachedCost) return isTrial ? 'cached' : 'direct';
-    return isTrial ? 'direct' : 'cached';
+    const isDirectCheaper = this.#directCost < CACHED_WEIGHT * this.#cachedCost;
+    return isDirectCheaper === isTrial ? 'cached' : 'direct';
   }
 
   /** Learns from the writes of a block. */

@@ -9,8 +9,11 @@ import { BLOCK_SPAN } from './geometry.ts';
 /** The usual buffer of a busy replica. replicaLog.ts decides when its bytes are written. */
 export const RUN_BYTES_MAX = 512 * KIB;
 const BUFFER_CLASS_BYTES = [4 * KIB, 32 * KIB, RUN_BYTES_MAX, 2 * MIB, BLOCK_SPAN] as const;
-/** How many free buffers of each class are kept. */
-const POOL_COUNT_MAX = [64, 32, 16, 2, 2] as const;
+/**
+ * How many free buffers of each class are kept. Each replica that is written directly needs one of
+ * 2 MiB at the same time, and V8 answers many new ones with full garbage collections.
+ */
+const POOL_COUNT_MAX = [64, 32, 16, 16, 2] as const;
 
 /** Free staging buffers by size. */
 export class RunPool {
