@@ -38,7 +38,10 @@ async function produce(address: string, recordBytes: number, seconds: number): P
   const socket = await openSocket(address);
   socket.write('w');
   await once(socket, 'data');
-  const values = new Uint8Array(randomBytes(VALUES_BYTES + recordBytes));
+  const random = new Uint8Array(randomBytes(VALUES_BYTES));
+  const values = Array.from({ length: VALUES_BYTES / recordBytes }, (_, i) =>
+    random.subarray(i * recordBytes, (i + 1) * recordBytes),
+  );
   const length = WIDE_WINDOW_BYTES / BATCH_BYTES;
   const batches = Array.from({ length }, () => Buffer.alloc(BATCH_BYTES));
   const storedBytes = recordBytes + OVERHEAD_BYTES;
@@ -48,8 +51,8 @@ async function produce(address: string, recordBytes: number, seconds: number): P
       const batch = batches[sent % batches.length] ?? Buffer.alloc(0);
       for (let at = 0; at + storedBytes <= BATCH_BYTES; at += storedBytes) {
         batch[at] = Date.now();
-        batch.set(values.subarray(from, from + recordBytes), at + OVERHEAD_BYTES);
-        from = (from + recordBytes) % VALUES_BYTES;
+        batch.set(values[from] ?? random, at + OVERHEAD_BYTES);
+        from = (from + 1) % values.length;
       }
       crc32c(batch);
       socket.write(batch);

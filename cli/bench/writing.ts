@@ -14,6 +14,7 @@ import type { BenchOptions } from './options.ts';
 
 /** The values are cut from this many random bytes, so that they repeat only after many batches. */
 const RANDOM_BYTES = 8 * MIB;
+const VALUES_COUNT_MAX = 100_000;
 const BURST_BYTES = 256 * KIB;
 /** The buffer of one producer, and those of all together, unless their batches need more. */
 const BUFFER_BYTES_MAX = 16 * MIB;
@@ -147,9 +148,7 @@ async function connectionsOf(
       client.producer({ ...options, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS }),
     ),
   );
-  const random = randomFillSync(new Uint8Array(RANDOM_BYTES + recordBytes));
-  let start = 0;
-  const nextStart = (): number => (start = (start + recordBytes) % RANDOM_BYTES);
+  const nextValue = randomValues(recordBytes);
   return producers.map((producer) => ({
     get acknowledgedRecords() {
       return producer.counts.acknowledgedRecords;
@@ -157,11 +156,22 @@ async function connectionsOf(
     get isFull() {
       return producer.bufferedBytes >= maxBufferedBytes;
     },
-    send: () => producer.sendRange(random, nextStart(), recordBytes),
-    deliver: () => {
-      const at = nextStart();
-      return producer.deliver({ value: random.subarray(at, at + recordBytes) });
-    },
+    send: () => producer.sendValue(nextValue()),
+    deliver: () => producer.deliver({ value: nextValue() }),
     flush: () => producer.flush(),
   }));
+}
+
+/** Gives values by turns. They are made in advance, so that the run does not measure that. */
+function randomValues(recordBytes: number): () => Uint8Array {
+  const count = Math.min(VALUES_COUNT_MAX, Math.ceil(RANDOM_BYTES / recordBytes));
+  const random = randomFillSync(new Uint8Array(count * recordBytes));
+  const values = Array.from({ length: count }, (_, i) =>
+    random.subarray(i * recordBytes, (i + 1) * recordBytes),
+  );
+  let index = 0;
+  return () => {
+    index = index + 1 < count ? index + 1 : 0;
+    return values[index] as Uint8Array;
+  };
 }
