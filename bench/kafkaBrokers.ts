@@ -24,6 +24,9 @@ export const KAFKA_SYNCED: KafkaDurability = {
   settings: [QUORUM, 'flush.messages=1'],
 };
 
+/** What three idle brokers take of a core. */
+export const KAFKA_IDLE_PERCENT = 25;
+
 const HOST = '127.0.0.1';
 const READY_MS_MAX = 300_000;
 /** What a broker logs once it serves. */
@@ -83,7 +86,7 @@ export class KafkaBrokers {
     return this.#brokers.map((broker) => broker.process.pid ?? 0);
   }
 
-  /** Suspends `PATIENT` brokers during other work: idle, they take a quarter of a core. */
+  /** Suspends `PATIENT` brokers during other work. */
   async suspendedFor<Result>(work: () => Promise<Result>): Promise<Result> {
     for (const broker of this.#brokers) broker.process.kill('SIGSTOP');
     try {

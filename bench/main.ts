@@ -9,7 +9,7 @@ import { messageOf } from '../base/errors.ts';
 import { SILENT } from '../base/log.ts';
 import { installNativeCrc32c } from '../node/io/nativeCrc32c.ts';
 import { Cluster } from './cluster.ts';
-import { KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
+import { KAFKA_IDLE_PERCENT, KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
 import { THREADS } from './floor/threads.ts';
 import { ACCESS_ITEMS } from './items/access.ts';
@@ -101,8 +101,11 @@ function share(options: BenchOptions): {
     kafka: () => (kafka ??= KafkaBrokers.start(path.join(directory, 'kafka'), 3, PATIENT)),
     nats: () => (nats ??= NatsServers.start(path.join(directory, 'nats'), 3)),
     async quietly(item, side, leg) {
-      const idle = side.startsWith(KAFKA_NAME) ? null : await kafka?.catch(() => null);
-      return await machine.run(`${item}, ${side}`, () => idle?.suspendedFor(leg) ?? leg());
+      const what = `${item}, ${side}`;
+      if (side.startsWith(KAFKA_NAME)) return await machine.run(what, leg, KAFKA_IDLE_PERCENT);
+      const brokers = await kafka?.catch(() => null);
+      const run = (): ReturnType<typeof leg> => machine.run(what, leg);
+      return await (brokers?.suspendedFor(run) ?? run());
     },
     say,
     note(line) {

@@ -1,4 +1,7 @@
-/** Waits for a quiet machine before a leg, and remembers how quiet it was. Needs Linux. */
+/**
+ * Waits for a quiet machine before a leg, repeats a leg that the host has disturbed, and remembers
+ * how quiet it was. Needs Linux.
+ */
 import fs from 'node:fs';
 import os from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,6 +15,11 @@ const QUIET_PERCENT_MAX = 25;
 const WAIT_MS_MAX = 4000;
 /** Of all legs together: a machine that is never quiet does not make the run much longer. */
 const ALL_WAITS_MS_MAX = 90_000;
+/** Of all processors. The host takes time only from a busy machine, so no wait can show it. */
+const STOLEN_PERCENT_MAX = 5;
+const ATTEMPTS_MAX = 3;
+/** Of all repeated legs together. */
+const ALL_REPEATS_MS_MAX = 360_000;
 /** So many legs that were not quiet are named in the summary. */
 const NAMED_COUNT_MAX = 8;
 
@@ -31,69 +39,112 @@ function parseTicks(stat: string): Ticks {
   return { all, idle: ticks[3] ?? 0, stolen: ticks[7] ?? 0 };
 }
 
-function readTicks(): Ticks {
-  return parseTicks(fs.readFileSync('/proc/stat', 'utf8'));
+/** What is needed of the system. */
+export interface Machine {
+  ticks(): Ticks;
+  nowMs(): number;
+  sleep(ms: number): Promise<void>;
+  /** Writes what is left in the page cache. */
+  sync(): Promise<unknown>;
 }
 
-/** How busy the machine is for a moment, in percent of one core. */
-async function busyPercent(): Promise<number> {
-  const before = readTicks();
-  await delay(LOOK_MS);
-  const after = readTicks();
-  const idleShare = (after.idle - before.idle) / Math.max(1, after.all - before.all);
-  return 100 * os.cpus().length * (1 - idleShare);
+const LINUX: Machine = {
+  ticks: () => parseTicks(fs.readFileSync('/proc/stat', 'utf8')),
+  nowMs: () => performance.now(),
+  sleep: (ms) => delay(ms),
+  sync: () => closed(startProgram(['sync'], 'ignore', SYNC_MS_MAX), 'sync'),
+};
+
+interface Attempt<Result> {
+  readonly result: Result;
+  /** Before it, in percent of one core, without what its own idle cluster may take. */
+  readonly busy: number;
+  /** During it, in percent of all processors. */
+  readonly stolen: number;
 }
 
 export class QuietMachine {
   readonly #say: (line: string) => void;
-  readonly #legs: { readonly what: string; readonly busy: number; readonly stolen: number }[] = [];
+  readonly #machine: Machine;
+  readonly #legs: (Attempt<unknown> & { readonly what: string })[] = [];
   #waitedMs = 0;
+  #repeatedMs = 0;
+  #repeatsCount = 0;
 
-  constructor(say: (line: string) => void) {
+  constructor(say: (line: string) => void, machine = LINUX) {
     this.#say = say;
+    this.#machine = machine;
   }
 
-  /** Writes what earlier legs left in the page cache, waits for quiet, and runs the leg. */
-  async run<Result>(what: string, leg: () => Promise<Result>): Promise<Result> {
-    await closed(startProgram(['sync'], 'ignore', SYNC_MS_MAX), 'sync');
-    const busy = await this.#wait();
-    if (busy > QUIET_PERCENT_MAX) {
-      this.#say(`${what}: the machine is not quiet, ${busy.toFixed(0)} % of a core are in use`);
+  /**
+   * @param idlePercent - What the leg's own cluster takes of a core while it is idle.
+   * @returns the result of the attempt from which the host took least, whatever that result is.
+   */
+  async run<Result>(what: string, leg: () => Promise<Result>, idlePercent = 0): Promise<Result> {
+    let best = await this.#attempt(leg, idlePercent);
+    for (let count = 1; count < ATTEMPTS_MAX && this.#wantsRepeat(best); count += 1) {
+      this.#say(`${what}: the host took ${best.stolen.toFixed(0)} % of the processors; repeating`);
+      const startMs = this.#machine.nowMs();
+      const attempt = await this.#attempt(leg, idlePercent);
+      this.#repeatedMs += this.#machine.nowMs() - startMs;
+      this.#repeatsCount += 1;
+      if (attempt.stolen < best.stolen) best = attempt;
     }
-    const before = readTicks();
-    const result = await leg();
-    const after = readTicks();
-    const stolen = (100 * (after.stolen - before.stolen)) / Math.max(1, after.all - before.all);
-    this.#legs.push({ what, busy, stolen });
-    return result;
+    if (isNoisy(best)) this.#say(`${what}: the machine was not quiet`);
+    this.#legs.push({ what, ...best });
+    return best.result;
   }
 
   /** Sentences for the results; none if there was no leg. */
   summary(): string[] {
     const legs = this.#legs;
     if (legs.length === 0) return [];
-    const busy = spreadOf(legs.map((leg) => leg.busy)).median.toFixed(0);
     const stolen = spreadOf(legs.map((leg) => leg.stolen));
-    const noisy = legs.filter((leg) => leg.busy > QUIET_PERCENT_MAX).map(({ what }) => what);
+    const noisy = legs.filter(isNoisy).map(({ what }) => what);
     const names = [...new Set(noisy)];
     const more = names.length > NAMED_COUNT_MAX ? '; and others' : '';
     const named = `${names.slice(0, NAMED_COUNT_MAX).join('; ')}${more}`;
     return [
       noisy.length === 0
-        ? `The machine was quiet before all ${legs.length} legs.`
-        : `The machine was NOT quiet before ${noisy.length} of ${legs.length} legs (${named}).`,
-      `Before a leg, ${busy} % of a core were in use (median), idle clusters included.`,
-      `During a leg, the host gave ${stolen.median.toFixed(0)} % of the processors to other machines (median; at most ${stolen.max.toFixed(0)} %).`,
+        ? `The machine was quiet for all ${legs.length} legs.`
+        : `The machine was NOT quiet for ${noisy.length} of ${legs.length} legs (${named}).`,
+      `During a leg, the host gave ${stolen.median.toFixed(0)} % of the processors to other machines (median; at most ${stolen.max.toFixed(0)} %). ` +
+        `Attempts that were discarded for that reason: ${this.#repeatsCount}.`,
     ];
   }
 
-  async #wait(): Promise<number> {
-    const endMs = this.#waitedMs + WAIT_MS_MAX;
-    let busy = await busyPercent();
-    while (busy > QUIET_PERCENT_MAX && this.#waitedMs < Math.min(endMs, ALL_WAITS_MS_MAX)) {
-      busy = await busyPercent();
+  #wantsRepeat({ stolen }: Attempt<unknown>): boolean {
+    return stolen > STOLEN_PERCENT_MAX && this.#repeatedMs < ALL_REPEATS_MS_MAX;
+  }
+
+  async #attempt<Result>(
+    leg: () => Promise<Result>,
+    idlePercent: number,
+  ): Promise<Attempt<Result>> {
+    await this.#machine.sync();
+    const busy = await this.#wait(idlePercent);
+    const before = this.#machine.ticks();
+    const result = await leg();
+    return { result, busy, stolen: 100 * shareOf('stolen', before, this.#machine.ticks()) };
+  }
+
+  async #wait(idlePercent: number): Promise<number> {
+    const endMs = Math.min(this.#waitedMs + WAIT_MS_MAX, ALL_WAITS_MS_MAX);
+    while (true) {
+      const before = this.#machine.ticks();
+      await this.#machine.sleep(LOOK_MS);
+      const busyShare = 1 - shareOf('idle', before, this.#machine.ticks());
+      const busy = 100 * os.cpus().length * busyShare - idlePercent;
+      if (busy <= QUIET_PERCENT_MAX || this.#waitedMs >= endMs) return busy;
       this.#waitedMs += LOOK_MS;
     }
-    return busy;
   }
+}
+
+function shareOf(kind: 'idle' | 'stolen', before: Ticks, after: Ticks): number {
+  return (after[kind] - before[kind]) / Math.max(1, after.all - before.all);
+}
+
+function isNoisy({ busy, stolen }: Attempt<unknown>): boolean {
+  return busy > QUIET_PERCENT_MAX || stolen > STOLEN_PERCENT_MAX;
 }

@@ -36,7 +36,7 @@ export interface BenchContext {
   /** The same of NATS, with JetStream. */
   nats(): Promise<NatsServers>;
   /**
-   * Runs a leg once the machine is quiet, or when it has waited long enough for that. Kafka's
+   * Runs a leg once the machine is quiet, and again if the host disturbs it (quiet.ts). Kafka's
    * brokers are suspended meanwhile, unless the side's name begins with theirs.
    */
   quietly<Result>(item: string, side: string, leg: () => Promise<Result>): Promise<Result>;

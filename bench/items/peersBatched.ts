@@ -19,7 +19,7 @@ import { publish } from '../peers/jetStreamLegs.ts';
 import { fillKafka, produceToKafka, warmKafka } from '../peers/kafkaLegs.ts';
 import { JETSTREAM_NAME } from '../peers/natsServers.ts';
 import { fill, produce } from '../peers/walrusLegs.ts';
-import { spreadOf } from '../stats.ts';
+import { shortNumber, spreadOf } from '../stats.ts';
 import type { BenchContext, Contest, Peer, Sample } from '../types.ts';
 
 /** Publishes in flight for each stream of JetStream. */
@@ -33,8 +33,15 @@ const REACHED_SHARE = 0.9;
 const SPREAD_PARTITIONS = 6;
 /** In records a second: what a busy application writes. */
 const STEADY_RATE = 10_000;
-/** For the items that are close to their targets: single rounds differ by half. */
-const CLOSE_ROUNDS_FACTOR = 3;
+/** Single rounds differ by half. Those of consumers are short. */
+const BATCHED_ROUNDS_FACTOR = 2;
+const CONSUMING_ROUNDS_FACTOR = 3;
+
+/**
+ * How often Kafka takes each kind of load before anything counts. On two processors, its brokers
+ * get faster for about twenty legs, and end at twice their first rate.
+ */
+const WARM_UP_ROUNDS = 6;
 
 const SIZES = [
   { name: '100', title: '100 B', recordBytes: 100 },
@@ -59,7 +66,7 @@ function kafka(word: string, durability: KafkaDurability, targetRatio: number): 
   return {
     ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
     differences: [PREPARED_FILES, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
-    prepare: warmKafka,
+    prepare: warmUp,
     produce: (context, batches) => produceToKafka(context, durability, batches),
   };
 }
@@ -83,11 +90,29 @@ const RIVALS: readonly Rival[] = [
   },
 ];
 
-/** The rates of all legs at full load so far, by product and size. */
+let warming: Promise<void> | undefined;
+
+/** Warms the brokers and the nodes up, once. @throws {Unavailable} */
+function warmUp(context: BenchContext): Promise<void> {
+  const run = async (): Promise<void> => {
+    await warmKafka(context);
+    const spread = { ...context, partitions: SPREAD_PARTITIONS };
+    const products = [...Array.from({ length: WARM_UP_ROUNDS }, () => KAFKAS).flat(), WALRUS];
+    for (const product of products) {
+      for (const { title, recordBytes } of SIZES) {
+        const { rate } = await product.produce(spread, { recordBytes, lingerMs: LINGER_MS });
+        context.say(`warm-up, ${title}, ${product.name}: ${shortNumber(rate)} records/s`);
+      }
+    }
+  };
+  return (warming ??= run());
+}
+
+/** The rates of all legs at full load so far, by product, size and partitions. */
 const fullRates = new Map<string, number[]>();
 
-function fullRatesOf(product: Product, size: Size): number[] {
-  const key = `${product.name} ${size.name}`;
+function fullRatesOf({ partitions }: BenchContext, product: Product, size: Size): number[] {
+  const key = `${product.name} ${size.name} ${partitions}`;
   const rates = fullRates.get(key) ?? [];
   fullRates.set(key, rates);
   return rates;
@@ -98,7 +123,7 @@ async function atFullLoad(context: BenchContext, product: Product, size: Size): 
     recordBytes: size.recordBytes,
     lingerMs: LINGER_MS,
   });
-  fullRatesOf(product, size).push(sample.rate);
+  fullRatesOf(context, product, size).push(sample.rate);
   return sample;
 }
 
@@ -110,55 +135,31 @@ async function halfRate(
 ): Promise<number> {
   let slowest = Infinity;
   for (const product of products) {
-    const rates = fullRatesOf(product, size);
+    const rates = fullRatesOf(context, product, size);
     if (rates.length === 0) await atFullLoad(context, product, size);
     slowest = Math.min(slowest, spreadOf(rates.slice(-context.rounds)).median); // without the warm-up
   }
   return Math.ceil(slowest / 2);
 }
 
-function ratePeer(rival: Rival, baseline: Peer['baseline']): Peer {
-  return {
+/** @param partitions - Instead of those of the run, so that all nodes lead. */
+function batched(size: Size, rivals: readonly Rival[], partitions?: number): Contest {
+  const leg = (context: BenchContext, product: Product): Promise<Sample> =>
+    atFullLoad({ ...context, partitions: partitions ?? context.partitions }, product, size);
+  const peerOf = (rival: Rival): Peer => ({
     baselineName: rival.name,
     ...(rival.targetRatio === undefined ? {} : { targetRatio: rival.targetRatio }),
     prepare: (context) => rival.prepare(context),
-    baseline,
-  };
-}
-
-function batched(size: Size): Contest {
+    baseline: (context) => leg(context, rival),
+  });
   return {
     ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
-    name: `peers-batched-${size.name}`,
-    title: `batched, ${size.title}`,
-    roundsFactor: size.name === '1k' ? CLOSE_ROUNDS_FACTOR : 1,
-    differences: RIVALS.flatMap(({ differences }) => differences),
-    subject: (context) => atFullLoad(context, WALRUS, size),
-    peers: [
-      ...RIVALS.map((rival) => ratePeer(rival, (context) => atFullLoad(context, rival, size))),
-      streamFloorPeer('produce', size.recordBytes),
-    ],
-  };
-}
-
-/** As `batched`, with several partitions, so that all nodes lead. */
-function spread({ name, title, recordBytes }: Size): Contest {
-  const leg = (context: BenchContext, product: Product): Promise<Sample> =>
-    product.produce(
-      { ...context, partitions: SPREAD_PARTITIONS },
-      { recordBytes, lingerMs: LINGER_MS },
-    );
-  return {
-    ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
-    name: `peers-spread-${name}`,
-    title: `batched, ${title}, ${SPREAD_PARTITIONS} partitions`,
-    roundsFactor: name === '1k' ? CLOSE_ROUNDS_FACTOR : 1,
-    differences: SYNCED.differences,
+    name: `peers-${partitions === undefined ? 'batched' : 'spread'}-${size.name}`,
+    title: `batched, ${size.title}${partitions === undefined ? '' : `, ${partitions} partitions`}`,
+    roundsFactor: BATCHED_ROUNDS_FACTOR,
+    differences: rivals.flatMap(({ differences }) => differences),
     subject: (context) => leg(context, WALRUS),
-    peers: [
-      ...KAFKAS.map((rival) => ratePeer(rival, (context) => leg(context, rival))),
-      streamFloorPeer('produce', recordBytes),
-    ],
+    peers: [...rivals.map(peerOf), streamFloorPeer('produce', size.recordBytes)],
   };
 }
 
@@ -230,7 +231,7 @@ function consuming(size: Size): Contest {
     ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
     name: `peers-consume-${size.name}`,
     title: `consuming, ${size.title}`,
-    roundsFactor: CLOSE_ROUNDS_FACTOR,
+    roundsFactor: CONSUMING_ROUNDS_FACTOR,
     differences: [KAFKA_CLIENT, IDLE_CLUSTERS, CONSUMERS],
     subject: reading(fill),
     peers: [
@@ -242,7 +243,7 @@ function consuming(size: Size): Contest {
           records = Math.ceil(
             Math.min(bytes / size.recordBytes, context.seconds * CONSUMED_RECORDS_PER_SECOND),
           );
-          return warmKafka(context);
+          return warmUp(context);
         },
         baseline: reading(fillKafka),
       },
@@ -253,8 +254,8 @@ function consuming(size: Size): Contest {
 
 /** Consumers come last: their topics stay until the clusters end. */
 export const BATCHED_ITEMS: readonly Contest[] = [
-  ...SIZES.map(batched),
-  ...SIZES.map(spread),
+  ...SIZES.map((size) => batched(size, RIVALS)),
+  ...SIZES.map((size) => batched(size, KAFKAS, SPREAD_PARTITIONS)),
   ...RIVALS.map((rival) => halfLoad(SIZES[0], rival)),
   steady(SIZES[0]),
   ...SIZES.map(consuming),
