@@ -1,6 +1,6 @@
 /**
  * Writes the frames of replicas to their blocks: into the page cache, or directly to the device
- * while that is quicker (writePolicy.ts).
+ * while that is cheaper (writePolicy.ts).
  *
  * Only a stream that nobody reads bypasses the cache: the replica's last block was a whole chunk,
  * was filled with large writes, and was not read. A block may go from direct writes to the cache at

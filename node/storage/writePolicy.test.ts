@@ -3,6 +3,8 @@ import { MIB } from '../../base/units.ts';
 import { WritePolicy } from './writePolicy.ts';
 import type { WriteWay } from './writePolicy.ts';
 
+const SLOW_CACHE = { cached: 3, direct: 1.5 };
+
 /** Writes 240 blocks at these costs, in ms for each MiB. @returns how many were direct. */
 function directCount(policy: WritePolicy, costs: Record<WriteWay, number>): number {
   let count = 0;
@@ -18,10 +20,11 @@ test('a quick page cache takes everything, however quick the device is', () => {
   expect(directCount(new WritePolicy(), { cached: 0.8, direct: 0.1 })).toBe(0);
 });
 
-test('a slow page cache is bypassed, and tried now and then', () => {
-  const count = directCount(new WritePolicy(), { cached: 3, direct: 1.5 });
-  expect(count).toBeGreaterThan(220);
-  expect(count).toBeLessThan(235);
+test('a slow page cache is bypassed, and tried less and less often, but never given up', () => {
+  const policy = new WritePolicy();
+  const trials = Array.from({ length: 8 }, () => 240 - directCount(policy, SLOW_CACHE));
+  expect(trials[0]).toBeGreaterThan(3);
+  for (const count of trials.slice(1)) expect([1, 2]).toContain(count);
 });
 
 test('a slow page cache is also bypassed for a device that takes twice as long', () => {
@@ -29,14 +32,20 @@ test('a slow page cache is also bypassed for a device that takes twice as long',
 });
 
 test('a device that is much slower still gets only the trials', () => {
-  expect(directCount(new WritePolicy(), { cached: 2, direct: 8 })).toBeLessThanOrEqual(11);
+  expect(directCount(new WritePolicy(), { cached: 2, direct: 8 })).toBeLessThanOrEqual(5);
 });
 
-test('the page cache is used again when it has become quick', () => {
+test('the page cache is used again a few trials after it has become quick', () => {
   const policy = new WritePolicy();
-  directCount(policy, { cached: 3, direct: 1.5 });
-  expect(directCount(policy, { cached: 0.3, direct: 1.5 })).toBeLessThan(50);
-  expect(directCount(policy, { cached: 0.3, direct: 1.5 })).toBe(0);
+  directCount(policy, SLOW_CACHE);
+  const counts = Array.from({ length: 5 }, () => directCount(policy, { cached: 0.3, direct: 1.5 }));
+  expect(counts.slice(3)).toEqual([0, 0]);
+});
+
+test('a device that has become slow is left at once, and soon tried again', () => {
+  const policy = new WritePolicy();
+  for (let turn = 0; turn < 3; turn += 1) directCount(policy, SLOW_CACHE);
+  expect([4, 5]).toContain(directCount(policy, { cached: 3, direct: 40 }));
 });
 
 test('one stall does not make a quick page cache seem slow', () => {

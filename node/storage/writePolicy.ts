@@ -16,8 +16,12 @@ const QUICK_MS_PER_MIB = 1;
  * device also waits behind such syncs, so it seems slower than it is.
  */
 const CACHED_WEIGHT = 3;
-/** One block of this many is written the other way. */
-const TRIAL_EVERY_BLOCKS = 24;
+/**
+ * One block of this many is written the other way. A trial is expensive, so the distance doubles
+ * while the usual way stays the same.
+ */
+const TRIAL_EVERY_BLOCKS_MIN = 24;
+const TRIAL_EVERY_BLOCKS_MAX = 192;
 /** How much the last block counts in the cost of its way. */
 const LAST_WEIGHT = 0.4;
 /** A cached block counts at most this many times the usual cost, as the process may stall. */
@@ -29,15 +33,23 @@ export class WritePolicy {
   /** In ms for each MiB. The device counts as slow until it has been tried. */
   #cachedCost = 0;
   #directCost = Infinity;
-  #blocksCount = 0;
+  #usualWay: WriteWay = 'cached';
+  #trialEveryBlocks = TRIAL_EVERY_BLOCKS_MIN;
+  #blocksBeforeTrial = 0;
 
   /** The way of the next block. */
   choose(): WriteWay {
     if (this.#cachedCost < QUICK_MS_PER_MIB) return 'cached';
-    const isTrial = this.#blocksCount % TRIAL_EVERY_BLOCKS === 0;
-    this.#blocksCount += 1;
-    const isDirectCheaper = this.#directCost < CACHED_WEIGHT * this.#cachedCost;
-    return isDirectCheaper === isTrial ? 'cached' : 'direct';
+    const way = this.#directCost < CACHED_WEIGHT * this.#cachedCost ? 'direct' : 'cached';
+    if (way !== this.#usualWay) {
+      this.#usualWay = way;
+      this.#trialEveryBlocks = this.#blocksBeforeTrial = TRIAL_EVERY_BLOCKS_MIN;
+    }
+    this.#blocksBeforeTrial -= 1;
+    if (this.#blocksBeforeTrial > 0) return way;
+    this.#blocksBeforeTrial = this.#trialEveryBlocks;
+    this.#trialEveryBlocks = Math.min(2 * this.#trialEveryBlocks, TRIAL_EVERY_BLOCKS_MAX);
+    return way === 'direct' ? 'cached' : 'direct';
   }
 
   /** Learns from the writes of a block. */
