@@ -55,18 +55,22 @@ const LINUX: Machine = {
   sync: () => closed(startProgram(['sync'], 'ignore', SYNC_MS_MAX), 'sync'),
 };
 
-interface Attempt<Result> {
-  readonly result: Result;
+/** Of an attempt. */
+interface Disturbance {
   /** Before it, in percent of one core, without what its own idle cluster may take. */
   readonly busy: number;
   /** During it, in percent of all processors. */
   readonly stolen: number;
 }
 
+interface Attempt<Result> extends Disturbance {
+  readonly result: Result;
+}
+
 export class QuietMachine {
   readonly #say: (line: string) => void;
   readonly #machine: Machine;
-  readonly #legs: (Attempt<unknown> & { readonly what: string })[] = [];
+  readonly #legs: (Disturbance & { readonly what: string })[] = [];
   #waitedMs = 0;
   #repeatedMs = 0;
   #repeatsCount = 0;
@@ -91,7 +95,7 @@ export class QuietMachine {
       if (attempt.stolen < best.stolen) best = attempt;
     }
     if (isNoisy(best)) this.#say(`${what}: the machine was not quiet`);
-    this.#legs.push({ what, ...best });
+    this.#legs.push({ what, busy: best.busy, stolen: best.stolen });
     return best.result;
   }
 
@@ -113,7 +117,7 @@ export class QuietMachine {
     ];
   }
 
-  #wantsRepeat({ stolen }: Attempt<unknown>): boolean {
+  #wantsRepeat({ stolen }: Disturbance): boolean {
     return stolen > STOLEN_PERCENT_MAX && this.#repeatedMs < ALL_REPEATS_MS_MAX;
   }
 
@@ -145,6 +149,6 @@ function shareOf(kind: 'idle' | 'stolen', before: Ticks, after: Ticks): number {
   return (after[kind] - before[kind]) / Math.max(1, after.all - before.all);
 }
 
-function isNoisy({ busy, stolen }: Attempt<unknown>): boolean {
+function isNoisy({ busy, stolen }: Disturbance): boolean {
   return busy > QUIET_PERCENT_MAX || stolen > STOLEN_PERCENT_MAX;
 }

@@ -14,6 +14,7 @@ import type { BenchOptions } from './options.ts';
 
 /** The values are cut from this many random bytes, so that they repeat only after many batches. */
 const RANDOM_BYTES = 8 * MIB;
+/** Each value is an object on the heap, so tiny values use fewer of those bytes. */
 const VALUES_COUNT_MAX = 100_000;
 const BURST_BYTES = 256 * KIB;
 /** The buffer of one producer, and those of all together, unless their batches need more. */

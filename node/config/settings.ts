@@ -312,7 +312,7 @@ const UPKEEP = {
   directWrites: toggle({
     default: true,
     description:
-      'Whether the node may bypass the page cache (O_DIRECT), on ext4 and XFS. If the page cache is slow, the node writes to the disk, unless that is much slower still. ' +
+      'Whether the node may bypass the page cache (O_DIRECT), on ext4 and XFS. If the page cache is slow, the node bypasses it, unless direct writes are much slower still. ' +
       'This applies only to partitions that get large appends and that nobody reads at the moment.',
   }),
   scrubInterval: duration({
