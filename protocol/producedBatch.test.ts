@@ -83,6 +83,17 @@ describe('checkProducedBatch()', () => {
     },
   );
 
+  test.each([0, 1, 2, 3])('checks record %d of those without headers', (index) => {
+    const builder = new RecordBatchBuilder({ maxBytes: 1000 });
+    for (let i = 0; i < 4; i += 1) {
+      builder.appendValue(new Uint8Array(i === index ? 30 : 10), i === index ? 9 : 5);
+    }
+    const bytes = patched(builder.finish(), (b) => writeInt64(b, BATCH_FIELD.MAX_TIMESTAMP, 0));
+    expect([checkProducedBatch(bytes, 0), maxTimestampOf(bytes)]).toEqual([30, 9]);
+    bytes[BATCH_HEADER_BYTES + 17 * index + 3] = 2 * 7; // its offsetDelta
+    expect(refusalOf(bytes)).toContain(`has the offsetDelta 7 in record ${index}`);
+  });
+
   test('gives Buffers to who gives a Buffer', () => {
     for (const [, batch] of FOREIGN_BATCHES) {
       const records = new RecordIterator(Buffer.from(batch));

@@ -32,27 +32,37 @@ export function checkProducedBatch(bytes: Uint8Array, at: number): number {
     const why = 'there are no transactions here, so readers would see its records before a commit';
     throw new WalrusError('UNSUPPORTED_VERSION', `Cannot append a transactional batch: ${why}`);
   }
-  const { latestMs, largestBytes } = checkRecords(new RecordIterator(bytes, at));
+  const { latestMs, largestBytes } = checkRecords(new CheckedRecords(bytes, at));
   const isLogTime = (attributesOf(bytes, at) & BATCH_ATTRIBUTE.LOG_APPEND_TIME) !== 0;
   if (!isLogTime && latestMs !== maxTimestampOf(bytes, at)) setMaxTimestamp(bytes, at, latestMs);
   return largestBytes;
 }
 
-/** `latestMs` is -1 if the records have none. */
-function checkRecords(records: RecordIterator): { latestMs: number; largestBytes: number } {
-  let latestMs = -1;
-  let largestBytes = 0;
-  for (let index = 0; records.next(); index += 1) {
-    const { offsetDelta, timestampMs } = records;
-    if (offsetDelta !== index) fail(`has the offsetDelta ${offsetDelta} in record ${index}`);
-    if (timestampMs > latestMs) latestMs = timestampMs;
-    const { sizeBytes } = records;
-    if (sizeBytes > largestBytes) largestBytes = sizeBytes;
+/** An iterator with what the check has found so far. */
+class CheckedRecords extends RecordIterator {
+  checkedCount = 0;
+  /** -1 if the records have no time. */
+  latestMs = -1;
+  largestBytes = 0;
+}
+
+function checkRecords(records: CheckedRecords): CheckedRecords {
+  while (records.next()) {
+    checkRecord(records);
+    RecordIterator.visitUsual(records, checkRecord);
   }
+  const { latestMs, bytesLeft, count } = records;
   if (latestMs >= TIMESTAMP_MS_END) fail('has a record with a timestamp beyond 2^52 ms');
-  const { bytesLeft, count } = records;
   if (bytesLeft > 0) fail(`has ${bytesLeft} bytes behind its ${count} records`);
-  return { latestMs, largestBytes };
+  return records;
+}
+
+function checkRecord(records: CheckedRecords): void {
+  const { checkedCount: index, offsetDelta, timestampMs, sizeBytes } = records;
+  if (offsetDelta !== index) fail(`has the offsetDelta ${offsetDelta} in record ${index}`);
+  if (timestampMs > records.latestMs) records.latestMs = timestampMs;
+  if (sizeBytes > records.largestBytes) records.largestBytes = sizeBytes;
+  records.checkedCount = index + 1;
 }
 
 function fail(message: string): never {
