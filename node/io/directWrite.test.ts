@@ -84,9 +84,30 @@ test('a file gets no direct write while the thread pool reads it', async () => {
   expect(file.writeDirect([new Uint8Array(10)], 0)).toBe(hasDirect);
 });
 
+test('a new file with the descriptor of a closed one gets its own direct writes', () => {
+  file.writeDirect([Uint8Array.of(1)], 0);
+  file.close();
+  file = disk.create('next');
+  expect(file.writeDirect([Uint8Array.of(2)], 0)).toBe(hasDirect);
+  const firstBytes = ['file', 'next'].map((name) => fs.readFileSync(`${root}/data/${name}`)[0]);
+  expect(firstBytes).toEqual(hasDirect ? [1, 2] : [undefined, undefined]);
+});
+
+test('only the last few files keep a second descriptor', () => {
+  const files = Array.from({ length: 30 }, (_, i) => disk.create(`file-${i}`));
+  const [opened, closed] = [jest.spyOn(fs, 'openSync'), jest.spyOn(fs, 'closeSync')];
+  for (const each of files)
+    for (const at of [0, PAGE_BYTES]) each.writeDirect([Uint8Array.of(1)], at);
+  expect([opened.mock.calls.length, closed.mock.calls.length]).toEqual(
+    hasDirect ? [30, 22] : [0, 0],
+  );
+  for (const each of files) each.close();
+  expect(closed).toHaveBeenCalledTimes(hasDirect ? 60 : 30);
+});
+
 test('a short direct write does not count', () => {
   jest.spyOn(fs, 'writeSync').mockReturnValueOnce(PAGE_BYTES).mockReturnValueOnce(PAGE_BYTES);
-  expect(file.writeDirect([new Uint8Array(2 * MIB)], 0)).toBe(false);
+  expect(file.writeDirect([new Uint8Array(3 * MIB)], 0)).toBe(false);
   expect(file.writeDirect([new Uint8Array(2 * PAGE_BYTES)], 0)).toBe(false);
 });
 

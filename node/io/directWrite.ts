@@ -13,12 +13,17 @@ import { MIB } from '../../base/units.ts';
 import { errnoOf } from './errno.ts';
 
 /** The most bytes in one write. */
-const ALIGNED_BYTES = MIB;
+const ALIGNED_BYTES = 2 * MIB;
 
 /** The types of ext4 and XFS in statfs(2). */
 const FILE_SYSTEMS: readonly number[] = [0xef53, 0x58465342];
 
+/** A node has thousands of files, so only the last few keep their second descriptor. */
+const DESCRIPTORS_MAX = 8;
+
 let aligned: Uint8Array | undefined;
+/** The descriptors for direct writes by those of their files, oldest first. */
+const descriptors = new Map<number, number>();
 
 /** Whether the files of a directory may be written directly. */
 export function allowsDirectWrites(directory: string): boolean {
@@ -35,26 +40,32 @@ export function allowsDirectWrites(directory: string): boolean {
  */
 export function writeDirect(fd: number, parts: readonly Uint8Array[], position: number): boolean {
   assert(position % PAGE_BYTES === 0, 'A direct write begins with a page');
-  const direct = reopen(fd);
+  const direct = descriptors.get(fd) ?? reopen(fd);
   if (direct === null) return false;
   try {
     return writeParts(direct, parts, position);
   } catch (error) {
     if (errnoOf(error) === 'EINVAL') return false; // the file system wants another alignment
     throw error;
-  } finally {
-    fs.closeSync(direct);
   }
 }
 
-/**
- * Opens the same file again, whatever has become of its name. This takes a few microseconds, and a
- * node has thousands of files, so the descriptor is not kept.
- */
+/** Must be called before a file is closed, since its descriptor may then mean another file. */
+export function endDirectWrites(fd: number): void {
+  const direct = descriptors.get(fd);
+  descriptors.delete(fd);
+  if (direct !== undefined) fs.closeSync(direct);
+}
+
+/** Opens the same file again, whatever has become of its name. */
 function reopen(fd: number): number | null {
   const { O_DIRECT, O_WRONLY } = fs.constants;
+  const [oldest] = descriptors.keys();
+  if (oldest !== undefined && descriptors.size >= DESCRIPTORS_MAX) endDirectWrites(oldest);
   try {
-    return fs.openSync(`/proc/self/fd/${fd}`, O_WRONLY | O_DIRECT);
+    const direct = fs.openSync(`/proc/self/fd/${fd}`, O_WRONLY | O_DIRECT);
+    descriptors.set(fd, direct);
+    return direct;
   } catch {
     return null;
   }

@@ -14,7 +14,7 @@ import process from 'node:process';
 import { assert } from '../../base/assert.ts';
 import type { Disk, DiskFile, DiskLock } from '../../base/disk.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
-import { allowsDirectWrites, writeDirect } from './directWrite.ts';
+import { allowsDirectWrites, endDirectWrites, writeDirect } from './directWrite.ts';
 import { diskError, guarded } from './diskErrors.ts';
 import { errnoOf } from './errno.ts';
 import { lockFile } from './fileLock.ts';
@@ -141,7 +141,10 @@ class RealFile implements DiskFile {
   }
 
   #closeNow(): void {
-    guarded('close', this.#path, () => fs.closeSync(this.#fd));
+    guarded('close', this.#path, () => {
+      endDirectWrites(this.#fd);
+      fs.closeSync(this.#fd);
+    });
   }
 
   #assertOpen(): void {

@@ -155,7 +155,9 @@ export class ReplicaLog implements CommitMember {
   }
 
   #stage(block: BlockRef, size: number, batch: Uint8Array): void {
-    const run = this.#runAt(block.address + block.end, size);
+    // A buffer that grows is copied.
+    const expectedBytes = this.#context.writer.isDirect(block) ? EARLY_DIRECT_BYTES : 0;
+    const run = this.#runAt(block.address + block.end, Math.max(size, expectedBytes));
     const at = run.reserve(size);
     const header = this.#context.frameHeader;
     header.epoch = block;
@@ -225,10 +227,13 @@ export class ReplicaLog implements CommitMember {
 
   /**
    * Writes many staged bytes up to the last multiple of EARLY_WRITE_BYTES in the file. The rest
-   * stays staged.
+   * stays staged. A direct write takes all of them.
    */
   #writeEarly(run: WriteRun, block: BlockRef): void {
-    if (run.length < EARLY_DIRECT_BYTES && this.#context.writer.isDirect(block)) return;
+    if (this.#context.writer.isDirect(block)) {
+      if (run.length >= EARLY_DIRECT_BYTES) this.writeStaged();
+      return;
+    }
     const end = run.address + run.length;
     const count = end - (end % EARLY_WRITE_BYTES) - run.address;
     if (this.#write(run, count)) run.drop(count);
