@@ -7,7 +7,6 @@ import type { Timer } from '../base/clock.ts';
 import { toBytes } from '../base/arguments.ts';
 import { assert, assertDefined } from '../base/assert.ts';
 import { WalrusError, isWalrusError } from '../base/errors.ts';
-import { sizeAdvice } from '../base/frameLimit.ts';
 import type { Offset } from '../base/units.ts';
 import { KIB } from '../base/units.ts';
 import type { ProducedBatch } from '../protocol/client/produce.ts';
@@ -26,6 +25,7 @@ import type { ProducerOptions, ProducerSettings } from './producerOptions.ts';
 import { PartitionSender } from './partitionSender.ts';
 import type { OutgoingBatch, SenderContext } from './partitionSender.ts';
 import { closed } from './pool.ts';
+import { checkValues, recordTooLarge } from './values.ts';
 
 /** Where a record is stored. */
 export interface StoredRecord {
@@ -116,7 +116,7 @@ export class Producer {
     return this.#pressure();
   }
 
-  /** The same for a record with only a value. This is the fast way. */
+  /** The same for a record with only a value. This is faster. */
   sendValue(value: string | Uint8Array): Promise<void> | undefined {
     return this.#sendValue(toBytes('The value of a record', value));
   }
@@ -127,9 +127,31 @@ export class Producer {
     return this.#sendValue(source.subarray(start, start + length));
   }
 
+  /**
+   * The same for several values, which all get the present time. This is the fastest way. If one of
+   * them is refused, none is added.
+   */
+  sendValues(values: readonly (string | Uint8Array)[]): Promise<void> | undefined {
+    this.#check();
+    const checked = checkValues(values, this.maxValueBytes);
+    const timestampMs = this.#context.world.clock.wallMs();
+    for (let index = 0; index < checked.length;) {
+      this.#addValue(checked[index] as Uint8Array, timestampMs);
+      const { builder } = this.#laneOf(null);
+      const before = builder.sizeBytes;
+      index = builder.appendValues(checked, index + 1, timestampMs);
+      this.#bufferedBytes += builder.sizeBytes - before;
+    }
+    return this.#pressure();
+  }
+
   #sendValue(value: Uint8Array): Promise<void> | undefined {
     this.#check();
-    const timestampMs = this.#context.world.clock.wallMs();
+    this.#addValue(value, this.#context.world.clock.wallMs());
+    return this.#pressure();
+  }
+
+  #addValue(value: Uint8Array, timestampMs: number): void {
     const lane = this.#laneOf(null);
     const before = lane.builder.sizeBytes;
     // Only an empty batch throws for the size of a record.
@@ -138,7 +160,6 @@ export class Producer {
     } else {
       this.#bufferedBytes += lane.builder.sizeBytes - before;
     }
-    return this.#pressure();
   }
 
   /** Adds a value for which the lane's batch is empty, or too full. */
@@ -308,7 +329,8 @@ export class Producer {
     try {
       append(builder);
     } catch (error) {
-      throw isWalrusError(error, 'TOO_LARGE') ? recordTooLarge(error, this.maxValueBytes) : error;
+      if (!isWalrusError(error, 'TOO_LARGE')) throw error;
+      throw recordTooLarge(Number(error.details['recordBytes']), this.maxValueBytes, error);
     }
     this.#bufferedBytes += builder.sizeBytes - BATCH_HEADER_BYTES;
     this.#hand(lane, builder, outcomes);
@@ -441,12 +463,4 @@ export class Producer {
     if (this.#isClosed || this.#closing !== null) throw closed();
     this.#deliveries.throwFailure();
   }
-}
-
-function recordTooLarge(cause: WalrusError, maxValueBytes: number): WalrusError {
-  const { recordBytes = 0 } = cause.details;
-  const message =
-    `Cannot send a record of ${recordBytes} bytes: the nodes take up to ${maxValueBytes}; ` +
-    sizeAdvice('split it', maxValueBytes);
-  return new WalrusError('TOO_LARGE', message, { details: { recordBytes, maxValueBytes }, cause });
 }

@@ -137,6 +137,26 @@ describe('RecordBatchBuilder', () => {
     );
   });
 
+  test.each([
+    ['every length', 0, Array.from({ length: 140 }, (_, length) => length)],
+    ['long values', 63, Array.from({ length: 40 }, (_, i) => 8160 + i)],
+    ['many values', 64, new Array<number>(8200).fill(1)],
+    ['the last time of two bytes', 8191, [1, 2, 3]],
+    ['a later time', 8192, [1, 2, 3]],
+    ['an earlier time', -1, [1, 2, 3]],
+  ])('gives the same bytes for a list: %s', (_, stepMs, lengths) => {
+    const values = lengths.map((length) => new Uint8Array(length).fill(length));
+    const records = values.map((value) => ({ value, timestampMs: 5 + stepMs }));
+    const builder = new RecordBatchBuilder({ maxBytes: 2 ** 20, initialBytes: 64 });
+    builder.appendValue(new Uint8Array(1), 5);
+    for (let index = 0; index < values.length; index += 1) {
+      index = builder.appendValues(values, index, 5 + stepMs);
+      if (index < values.length) builder.appendValue(values[index]!, 5 + stepMs);
+    }
+    const expected = build([{ value: new Uint8Array(1), timestampMs: 5 }, ...records]);
+    expect(Buffer.compare(builder.finish(), expected)).toBe(0);
+  });
+
   test('says when it is full, never goes over its limit, and refuses what never fits', () => {
     const builder = new RecordBatchBuilder({ maxBytes: 200 });
     const value = new Uint8Array(40);

@@ -68,6 +68,8 @@ const SHORT_VALUE_BYTES_MAX = 2 ** 20;
  * varints of 32 bits.
  */
 const SHORT_OVERHEAD_BYTES = 3 + 4 * 5;
+/** The first number whose varint takes three bytes. */
+const TWO_BYTES_END = 2 ** 13;
 /** The varint of -1: no key. */
 const ABSENT = 1;
 
@@ -146,6 +148,39 @@ export class RecordBatchBuilder {
     this.#count = count + 1;
     this.#length = at + 1;
     return true;
+  }
+
+  /**
+   * Appends values from the index `from` on, as long as that is simple: they are small, fit into
+   * the buffer, and have the time of the batch's last record. This is the fastest way.
+   * @returns the index of the first value that is left for `appendValue`.
+   */
+  appendValues(values: readonly Uint8Array[], from: number, timestampMs: number): number {
+    const delta = this.#lastDelta | 0;
+    if (timestampMs !== this.#lastTimestampMs || delta < 0 || delta >= TWO_BYTES_END) return from;
+    const bytes = this.#bytes;
+    const room = (bytes.length - SHORT_OVERHEAD_BYTES) | 0;
+    const fixedBytes = 3 + smallSize(delta);
+    let count = this.#count | 0;
+    let at = this.#length | 0;
+    let index = from | 0;
+    for (; index < values.length; index += 1, count += 1) {
+      const value = values[index] as Uint8Array;
+      const { length } = value;
+      if (length + SHORT_OVERHEAD_BYTES > TWO_BYTES_END || count >= TWO_BYTES_END) break;
+      if (at + length > room) break;
+      at = writeSmall(bytes, at, fixedBytes + smallSize(count) + smallSize(length) + length);
+      bytes[at] = 0; // attributes
+      at = writeSmall(bytes, writeSmall(bytes, at + 1, delta), count);
+      bytes[at] = ABSENT;
+      at = writeSmall(bytes, at + 1, length);
+      bytes.set(value, at);
+      bytes[at + length] = 0; // no headers
+      at = (at + length + 1) | 0;
+    }
+    this.#count = count;
+    this.#length = at;
+    return index;
   }
 
   /**
@@ -282,6 +317,22 @@ export class RecordBatchBuilder {
     this.#count += 1;
     this.#length = end;
   }
+}
+
+/** As `varintSize`, for a number from 0 to below TWO_BYTES_END. */
+function smallSize(value: number): number {
+  return value < 64 ? 1 : 2;
+}
+
+/** As `writeVarint`, for such a number. V8 inlines this one. */
+function writeSmall(bytes: Uint8Array, at: number, value: number): number {
+  if (value < 64) {
+    bytes[at] = value << 1;
+    return (at + 1) | 0;
+  }
+  bytes[at] = (value << 1) | 0x80;
+  bytes[at + 1] = value >> 6;
+  return (at + 2) | 0;
 }
 
 function isTimestampMs(value: number): boolean {

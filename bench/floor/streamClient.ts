@@ -33,7 +33,7 @@ async function rateOf(count: () => number, seconds: number): Promise<Sample> {
   return { rate: (1000 * (count() - before)) / (performance.now() - startMs) };
 }
 
-/** Copies each value and its time into a batch, with as many batches in flight as Walrus has. */
+/** Copies each value into a batch, with as many batches in flight as Walrus has. */
 async function produce(address: string, recordBytes: number, seconds: number): Promise<Sample> {
   const socket = await openSocket(address);
   socket.write('w');
@@ -49,8 +49,8 @@ async function produce(address: string, recordBytes: number, seconds: number): P
   const send = (): void => {
     for (; sent - acknowledged < batches.length; sent += 1) {
       const batch = batches[sent % batches.length] ?? Buffer.alloc(0);
+      batch[0] = Date.now();
       for (let at = 0; at + storedBytes <= BATCH_BYTES; at += storedBytes) {
-        batch[at] = Date.now();
         batch.set(values[from] ?? random, at + OVERHEAD_BYTES);
         from = (from + 1) % values.length;
       }

@@ -23,6 +23,7 @@ export const KAFKA_SYNCS =
 export const KAFKA_CLIENT =
   "**Clients.** Kafka's Java client runs in one JVM, which stays warm, as do the brokers. " +
   "`walrus bench` is a new process in each leg: it warms up for two seconds, the first with small batches or fetches, as Kafka's client did at its start. " +
+  "Kafka's client takes one record in each call. Walrus's takes a list (`sendValues`), and reads the clock once for it. " +
   "Kafka's client uses two threads to produce, and Walrus's uses one. " +
   "Kafka's has five batches in flight, which is its limit for an idempotent producer, and Walrus's has 32. The brokers have Kafka's default socket buffers.";
 

@@ -33,19 +33,27 @@ interface Scene extends Partial<LoadPlan> {
 
 function connectionOf(clock: CoarseClock, { answerMs = 2, stall = [0, 0], failure }: Scene) {
   let last = Promise.resolve();
+  let sentRecords = 0;
+  const sendings: { atMs: number; count: number; sentRecords: number }[] = [];
   const connection = {
+    sendings,
     acknowledgedRecords: 0,
     timedRecords: 0,
     isFull: false,
-    send: () => void store(),
+    send: (count: number) => {
+      for (let i = 0; i < count; i += 1) void store();
+      sendings.push({ atMs: clock.monotonicMs(), count, sentRecords });
+      return undefined;
+    },
     deliver: () => {
       connection.timedRecords += 1;
       return store();
     },
     flush: () => last.catch(() => undefined),
-  } satisfies Connection & { timedRecords: number };
+  } satisfies Connection & { timedRecords: number; sendings: unknown };
   const store = () =>
     (last = new Promise<void>((resolve, reject) => {
+      sentRecords += 1;
       const nowMs = clock.monotonicMs();
       const waitMs = nowMs >= stall[0] ? Math.max(0, stall[1] - nowMs) : 0;
       clock.after(waitMs + answerMs, () => {
@@ -74,7 +82,8 @@ async function measure(scene: Scene) {
   do await new Promise((resolve) => setImmediate(resolve));
   while (!state.isOver && clock.step());
   if (scene.interruptMs === undefined) await running;
-  return { ...load.end(), timedRecords: connections[0]!.timedRecords };
+  const { timedRecords, sendings } = connections[0]!;
+  return { ...load.end(), timedRecords, sendings };
 }
 
 describe('Load, one record at a time', () => {
@@ -137,6 +146,16 @@ describe('Load, without waiting for answers', () => {
     const result = await measure({ isOneByOne: false, rate: 20_000, durationMs: 30 });
     expect(result).toMatchObject({ records: 600, timedRecords: 150, isRateReached: true });
     expect(result.latencyMs!.max).toBe(2);
+  });
+
+  test('sends a record at most a tick early, and no more than a burst at once', async () => {
+    const scene = { isOneByOne: false, rate: 150_000, durationMs: 10, connections: 2 };
+    const { records, sendings } = await measure({ ...scene, burstRecords: 20 });
+    expect(records).toBe(1500);
+    expect(Math.max(...sendings.map(({ count }) => count))).toBe(20);
+    for (const { atMs, sentRecords } of sendings) {
+      expect(sentRecords).toBeLessThanOrEqual(1 + 75 * (atMs + 1));
+    }
   });
 
   test('fails if the last record fails', async () => {

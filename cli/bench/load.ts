@@ -20,8 +20,8 @@ export interface Connection {
   readonly acknowledgedRecords: number;
   /** Whether its buffer is full. */
   readonly isFull: boolean;
-  /** Sends a record. @returns a promise to wait for if the buffer is full. */
-  send(): Promise<void> | undefined;
+  /** Sends records. @returns a promise to wait for if the buffer is full. */
+  send(count: number): Promise<void> | undefined;
   /** Sends a record, and resolves when it is acknowledged. */
   deliver(): Promise<unknown>;
   /** Resolves when all records are acknowledged. */
@@ -163,11 +163,7 @@ export class Load {
         await this.#deliver(connection, Infinity);
         continue;
       }
-      for (let i = 0; i < burstRecords && this.#hasMore(lane); i += 1) {
-        lane.next += step;
-        const room = connection.send();
-        if (room !== undefined) await room;
-      }
+      await this.#send(lane, burstRecords);
       await this.#yield();
     }
   }
@@ -191,20 +187,31 @@ export class Load {
     const { connection } = lane;
     const step = this.#lanes.length;
     const untilMs = this.#nowMs + TICK_MS;
-    for (let i = 0; i < this.#plan.burstRecords; i += 1) {
+    const end = lane.next + this.#plan.burstRecords * step;
+    while (lane.next < end) {
       const dueMs = this.#dueMs(lane.next);
       if (dueMs > untilMs || !this.#hasMore(lane)) return;
-      const isTimed = Math.floor(lane.next / step) % this.#stride === 0;
-      lane.next += step;
-      if (isTimed) {
+      const sinceTimed = Math.floor(lane.next / step) % this.#stride;
+      if (sinceTimed === 0) {
+        lane.next += step;
         const delivery = this.#deliver(connection, dueMs).catch(fail);
         if (connection.isFull) await delivery;
       } else {
-        const room = connection.send();
+        const dueCount = 1 + Math.floor((untilMs - dueMs) / this.#dueMs(step));
+        const count = Math.min(dueCount, this.#stride - sinceTimed, (end - lane.next) / step);
+        const room = this.#send(lane, count);
         if (room !== undefined) await room;
       }
     }
     await this.#yield();
+  }
+
+  /** Sends up to so many records, and does not time them. */
+  #send(lane: Lane, countMax: number): Promise<void> | undefined {
+    const step = this.#lanes.length;
+    const count = Math.min(countMax, Math.ceil((this.#recordsCount - lane.next) / step));
+    lane.next += count * step;
+    return lane.connection.send(count);
   }
 
   async #deliver(connection: Connection, dueMs: number): Promise<void> {

@@ -1,5 +1,6 @@
 /** Writes random records with real clients: the warm-up, the measured run, and their limits. */
 import { randomFillSync } from 'node:crypto';
+import { assert } from '../../base/assert.ts';
 import { KIB, MIB, sizeText } from '../../base/units.ts';
 import type { Client } from '../../client/index.ts';
 import { systemWorld } from '../../client/io/system.ts';
@@ -149,7 +150,7 @@ async function connectionsOf(
       client.producer({ ...options, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS }),
     ),
   );
-  const nextValue = randomValues(recordBytes);
+  const values = randomValues(recordBytes);
   return producers.map((producer) => ({
     get acknowledgedRecords() {
       return producer.counts.acknowledgedRecords;
@@ -157,22 +158,23 @@ async function connectionsOf(
     get isFull() {
       return producer.bufferedBytes >= maxBufferedBytes;
     },
-    send: () => producer.sendValue(nextValue()),
-    deliver: () => producer.deliver({ value: nextValue() }),
+    send: (count) => producer.sendValues(values(count)),
+    deliver: () => producer.deliver({ value: values(1)[0] ?? null }),
     flush: () => producer.flush(),
   }));
 }
 
 /** Gives values by turns. They are made in advance, so that the run does not measure that. */
-function randomValues(recordBytes: number): () => Uint8Array {
+function randomValues(recordBytes: number): (wanted: number) => Uint8Array[] {
   const count = Math.min(VALUES_COUNT_MAX, Math.ceil(RANDOM_BYTES / recordBytes));
   const random = randomFillSync(new Uint8Array(count * recordBytes));
   const values = Array.from({ length: count }, (_, i) =>
     random.subarray(i * recordBytes, (i + 1) * recordBytes),
   );
   let index = 0;
-  return () => {
-    index = index + 1 < count ? index + 1 : 0;
-    return values[index] as Uint8Array;
+  return (wanted) => {
+    assert(wanted <= count, 'There are more values than a burst has');
+    index = index + wanted <= count ? index + wanted : wanted;
+    return values.slice(index - wanted, index);
   };
 }
