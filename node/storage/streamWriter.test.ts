@@ -76,6 +76,23 @@ test('a large group is written directly in few pieces', () => {
   streaming.expectWholeAfterCrash();
 });
 
+test.each([
+  [200_000, true],
+  [30_000, false],
+])('batches of %d bytes: the first chunk of the next segment is direct: %p', (bytes, isDirect) => {
+  const streaming = new Streaming();
+  const { world, cache } = streaming;
+  streaming.untilDirect();
+  streaming.stream(5 * MIB);
+  world.create(2);
+  const before = cache.directBytes;
+  for (let count = 0; count * bytes < 3 * MIB; count += 1) {
+    world.replica(2).append(makeBatch(count, { bytes }), LEADER);
+    world.clock.advance(2);
+  }
+  expect(cache.directBytes > before).toBe(isDirect);
+});
+
 test.each([{ directWrites: false }, { sync: 'none' as const }])('not with %j', (options) => {
   expect(new Streaming(1, options).stream(14 * MIB)).toBe(0);
 });

@@ -2,9 +2,9 @@
  * Writes the frames of replicas to their blocks: into the page cache, or directly to the device
  * while that is cheaper (writePolicy.ts).
  *
- * Only a stream that nobody reads bypasses the cache: the replica's last block was a whole chunk,
- * was filled with large writes, and was not read. A block may go from direct writes to the cache at
- * any time, but never back.
+ * Only the chunks of a stream that nobody reads bypass the cache: the replica's last block had at
+ * least 1 MiB, was filled with large writes, and was not read. A block may go from direct writes to
+ * the cache at any time, but never back.
  *
  * A direct write has whole pages. So it begins with what the block already has of its first page,
  * and ends with zeros. The page cache writes the same pages to the device.
@@ -12,14 +12,15 @@
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
 import { PAGE_BYTES } from '../../base/disk.ts';
+import { KIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
-import { CHUNK_BYTES, CHUNK_CLASS } from './geometry.ts';
+import { blockBytes, CHUNK_BYTES, CHUNK_CLASS } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import { WritePolicy } from './writePolicy.ts';
 import type { WriteWay } from './writePolicy.ts';
 
-/** A chunk that takes more writes than this is not part of a stream. */
-const STREAM_WRITES_MAX = 64;
+/** A block whose writes are smaller than this on average is not part of a stream. */
+const STREAM_WRITE_BYTES_MIN = 64 * KIB;
 /** How many blocks are followed. The oldest one then continues in the page cache. */
 const STREAMS_MAX = 64;
 /** Fewer bytes of a block say too little about the cost of its way. */
@@ -55,8 +56,9 @@ export class StreamWriter {
     if (policy === null) return;
     const isStream = before !== undefined && this.#streams.has(before);
     if (before) this.leave(before);
-    if (block.blockClass !== CHUNK_CLASS) return;
-    const way = isStream ? policy.choose() : 'cached';
+    const isChunk = block.blockClass === CHUNK_CLASS;
+    if (!isChunk && block.blockClass !== CHUNK_CLASS - 1) return;
+    const way = isStream && isChunk ? policy.choose() : 'cached';
     this.#streams.set(block, { way, writesCount: 0, bytes: 0, elapsedMs: 0, lastPage: NO_BYTES });
     const [oldest] = this.#streams.keys();
     if (oldest && this.#streams.size > STREAMS_MAX) this.leave(oldest);
@@ -96,7 +98,8 @@ export class StreamWriter {
     stream.elapsedMs += this.#clock.monotonicMs() - startMs;
     stream.bytes += bytes.length;
     stream.writesCount += 1;
-    if (stream.writesCount > STREAM_WRITES_MAX) this.leave(block);
+    if (stream.writesCount * STREAM_WRITE_BYTES_MIN > blockBytes(block.blockClass))
+      this.leave(block);
   }
 
   #writeDirect(stream: Stream, bytes: Uint8Array, address: number): boolean {
