@@ -42,10 +42,10 @@ test('the page cache is used again a few trials after it has become quick', () =
   expect(counts.slice(3)).toEqual([0, 0]);
 });
 
-test('a device that has become slow is left at once, and soon tried again', () => {
+test('a device that has become slow is left after a few blocks, and soon tried again', () => {
   const policy = new WritePolicy();
   for (let turn = 0; turn < 3; turn += 1) directCount(policy, SLOW_CACHE);
-  expect([4, 5]).toContain(directCount(policy, { cached: 3, direct: 40 }));
+  expect([9, 10]).toContain(directCount(policy, { cached: 3, direct: 40 })); // 6, and the trials
 });
 
 test('one stall does not make a quick page cache seem slow', () => {
@@ -53,6 +53,13 @@ test('one stall does not make a quick page cache seem slow', () => {
   directCount(policy, { cached: 0.3, direct: 3 });
   policy.onWritten('cached', 4 * MIB, 1000);
   expect(directCount(policy, { cached: 0.3, direct: 3 })).toBe(0);
+});
+
+test('one stall does not make the device seem slow', () => {
+  const policy = new WritePolicy();
+  directCount(policy, SLOW_CACHE);
+  policy.onWritten('direct', 4 * MIB, 1000);
+  expect(directCount(policy, SLOW_CACHE)).toBeGreaterThan(237);
 });
 
 test('of many streams, few try a device whose cost is unknown', () => {

@@ -24,8 +24,8 @@ const TRIAL_EVERY_BLOCKS_MIN = 24;
 const TRIAL_EVERY_BLOCKS_MAX = 192;
 /** How much the last block counts in the cost of its way. */
 const LAST_WEIGHT = 0.4;
-/** A cached block counts at most this many times the usual cost, as the process may stall. */
-const CACHED_RISE_MAX = 2;
+/** A block counts at most this many times the usual cost, as the process or the disk may stall. */
+const RISE_MAX = 2;
 
 export type WriteWay = 'cached' | 'direct';
 
@@ -58,12 +58,12 @@ export class WritePolicy {
     if (way === 'direct') {
       this.#directCost = this.#directCost === Infinity ? cost : mixed(this.#directCost, cost);
     } else {
-      const costMax = CACHED_RISE_MAX * Math.max(this.#cachedCost, QUICK_MS_PER_MIB);
-      this.#cachedCost = mixed(this.#cachedCost, Math.min(cost, costMax));
+      this.#cachedCost = mixed(this.#cachedCost, cost);
     }
   }
 }
 
 function mixed(usual: number, last: number): number {
-  return usual + LAST_WEIGHT * (last - usual);
+  const lastMax = RISE_MAX * Math.max(usual, QUICK_MS_PER_MIB);
+  return usual + LAST_WEIGHT * (Math.min(last, lastMax) - usual);
 }
