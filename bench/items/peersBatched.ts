@@ -38,8 +38,8 @@ const BATCHED_ROUNDS_FACTOR = 2;
 const CONSUMING_ROUNDS_FACTOR = 3;
 
 /**
- * How often Kafka takes each kind of load before anything counts. On two processors, its brokers
- * get faster for about twenty legs, and end at twice their first rate.
+ * How often each product takes each kind of load before anything counts. On two processors, Kafka's
+ * brokers get faster for about twenty legs, and end at twice their first rate. Walrus needs ten.
  */
 const WARM_UP_ROUNDS = 6;
 
@@ -90,22 +90,21 @@ const RIVALS: readonly Rival[] = [
   },
 ];
 
-let warming: Promise<void> | undefined;
+let isWarm = false;
 
 /** Warms the brokers and the nodes up, once. @throws {Unavailable} */
-function warmUp(context: BenchContext): Promise<void> {
-  const run = async (): Promise<void> => {
-    await warmKafka(context);
-    const spread = { ...context, partitions: SPREAD_PARTITIONS };
-    const products = [...Array.from({ length: WARM_UP_ROUNDS }, () => KAFKAS).flat(), WALRUS];
-    for (const product of products) {
-      for (const { title, recordBytes } of SIZES) {
-        const { rate } = await product.produce(spread, { recordBytes, lingerMs: LINGER_MS });
-        context.say(`warm-up, ${title}, ${product.name}: ${shortNumber(rate)} records/s`);
-      }
+async function warmUp(context: BenchContext): Promise<void> {
+  if (isWarm) return;
+  await warmKafka(context);
+  const spread = { ...context, partitions: SPREAD_PARTITIONS };
+  const products = Array.from({ length: WARM_UP_ROUNDS }, () => [...KAFKAS, WALRUS]).flat();
+  for (const product of products) {
+    for (const { title, recordBytes } of SIZES) {
+      const { rate } = await product.produce(spread, { recordBytes, lingerMs: LINGER_MS });
+      context.say(`warm-up, ${title}, ${product.name}: ${shortNumber(rate)} records/s`);
     }
-  };
-  return (warming ??= run());
+  }
+  isWarm = true;
 }
 
 /** The rates of all legs at full load so far, by product, size and partitions. */
