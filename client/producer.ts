@@ -13,6 +13,7 @@ import type { ProducedBatch } from '../protocol/client/produce.ts';
 import { recordRoom } from '../protocol/client/recordRoom.ts';
 import { BATCH_HEADER_BYTES } from '../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../protocol/recordBatchBuilder.ts';
+import { SpareBuffers } from '../protocol/spareBuffers.ts';
 import { checkRange, toNewRecord } from '../protocol/outgoingRecord.ts';
 import type { OutgoingRecord, WholeRecord } from '../protocol/outgoingRecord.ts';
 import { notAcknowledged, timeoutMsOf } from './closing.ts';
@@ -26,6 +27,9 @@ import { PartitionSender } from './partitionSender.ts';
 import type { OutgoingBatch, SenderContext } from './partitionSender.ts';
 import { closed } from './pool.ts';
 import { checkValues, recordTooLarge } from './values.ts';
+
+/** How many buffers of stored batches are kept, unless `maxBufferedBytes` is less. */
+const SPARES_MAX = 64;
 
 /** Where a record is stored. */
 export interface StoredRecord {
@@ -58,6 +62,7 @@ export class Producer {
   readonly #context: SenderContext;
   readonly #options: ProducerSettings;
   readonly #lanes: Lane[] = [];
+  readonly #spares: SpareBuffers;
   readonly #onClose: () => void;
   readonly #unwatch: () => void;
   /** The partition for records without a key, until its batch is sent or waits for room. */
@@ -79,6 +84,8 @@ export class Producer {
     this.#context = context;
     const { partition, partitionCount } = options;
     this.#options = settingsOf(options);
+    const { maxBufferedBytes, batchBytes } = this.#options;
+    this.#spares = new SpareBuffers(Math.min(SPARES_MAX, Math.ceil(maxBufferedBytes / batchBytes)));
     this.#onClose = onClose;
     this.#fixed = partition ?? null;
     this.#addLanes(partitionCount);
@@ -260,7 +267,7 @@ export class Producer {
       if (error === null && batch.sendingsCount === 1) builder.reuse(batch.bytes);
     };
     const maxBytes = Math.min(this.#options.batchBytes, this.#maxBatchBytes);
-    const builder = new RecordBatchBuilder({ maxBytes, initialBytes: KIB });
+    const builder = new RecordBatchBuilder({ maxBytes, initialBytes: KIB, spares: this.#spares });
     const lane: Lane = {
       partition,
       builder,

@@ -32,6 +32,7 @@ import { writeInt16, writeInt32, writeInt64 } from './bigEndian.ts';
 import type { NewRecord } from './recordBatchBuilder.ts';
 import { RecordBatchBuilder } from './recordBatchBuilder.ts';
 import { RecordIterator } from './recordIterator.ts';
+import { SpareBuffers } from './spareBuffers.ts';
 import { VarintCursor } from './varint.ts';
 import { fuzz } from './testing/fuzz.ts';
 
@@ -185,7 +186,11 @@ describe('RecordBatchBuilder', () => {
   });
 
   test('builds in a buffer that came back, and takes each back once', () => {
-    const builder = new RecordBatchBuilder({ maxBytes: 1000, initialBytes: 1000 });
+    const builder = new RecordBatchBuilder({
+      maxBytes: 1000,
+      initialBytes: 1000,
+      spares: new SpareBuffers(4),
+    });
     const value = new Uint8Array(700);
     builder.appendValue(value.fill(1), 0);
     const first = builder.finish();
@@ -201,6 +206,24 @@ describe('RecordBatchBuilder', () => {
     const again = builder.finish();
     expect([again.buffer, again]).toEqual([first.buffer, copy]);
     expect(second).toEqual(copy);
+  });
+
+  test('shares a limited number of spares with builders whose buffer is as large', () => {
+    const spares = new SpareBuffers(2);
+    const builderOf = (initialBytes: number) =>
+      new RecordBatchBuilder({ maxBytes: 1000, initialBytes, spares });
+    const batchesOf = (builder: RecordBatchBuilder, valueBytes: number) =>
+      Array.from({ length: 4 }, () => {
+        builder.appendValue(new Uint8Array(valueBytes), 0);
+        return builder.finish();
+      });
+    const first = builderOf(1000);
+    const given = batchesOf(first, 700);
+    for (const batch of given) first.reuse(batch);
+    const reusedCount = (batches: Uint8Array[]) =>
+      batches.filter(({ buffer }) => given.some((batch) => batch.buffer === buffer)).length;
+    expect(reusedCount(batchesOf(builderOf(128), 50))).toBe(0);
+    expect(reusedCount(batchesOf(builderOf(1000), 700))).toBe(2);
   });
 
   test('gives a view with the same bytes, and uses the buffer again', () => {

@@ -19,6 +19,7 @@ import {
   SEQUENCE_MODULUS,
   computeBatchCrc,
 } from './recordBatch.ts';
+import type { SpareBuffers } from './spareBuffers.ts';
 import { varintSize, varlongSize, writeVarint, writeVarlong } from './varint.ts';
 
 /** A header: a named value that belongs to a record. */
@@ -52,13 +53,13 @@ export interface RecordBatchBuilderOptions {
   readonly maxBytes: number;
   /** The first size of the buffer, in bytes. It grows up to `maxBytes`. */
   readonly initialBytes?: number;
+  /** Where `reuse` keeps buffers. Without it, none are kept. */
+  readonly spares?: SpareBuffers;
 }
 
 /** The latest time of a record. */
 export const TIMESTAMP_MS_MAX = 2 ** 51;
 const INITIAL_BYTES = 16 * 1024;
-/** How many returned buffers are kept. */
-const SPARES_MAX = 16;
 /** Larger records do not fit the 32-bit lengths of the format. */
 const RECORD_MAX_BYTES = 2 ** 30;
 /** Values up to this size are written by faster code. */
@@ -84,8 +85,7 @@ const NO_HEADERS: readonly EncodedHeader[] = [];
 export class RecordBatchBuilder {
   readonly #maxBytes: number;
   #bytes: Uint8Array<ArrayBuffer>;
-  /** Buffers of `maxBytes` for the batches to come. */
-  readonly #spares: Uint8Array<ArrayBuffer>[] = [];
+  readonly #spares: SpareBuffers | undefined;
   #length = BATCH_HEADER_BYTES;
   #count = 0;
   #baseTimestampMs = 0;
@@ -101,6 +101,7 @@ export class RecordBatchBuilder {
     assert(options.maxBytes >= 2 * BATCH_HEADER_BYTES, 'A batch must have room for a record');
     assert(options.maxBytes <= RECORD_MAX_BYTES, 'A batch can have at most 2^30 bytes');
     this.#maxBytes = options.maxBytes;
+    this.#spares = options.spares;
     this.#bytes = new Uint8Array(
       Math.max(BATCH_HEADER_BYTES, Math.min(options.initialBytes ?? INITIAL_BYTES, this.#maxBytes)),
     );
@@ -220,20 +221,15 @@ export class RecordBatchBuilder {
     // If a buffer is mostly empty, only the content is copied and the buffer kept, because the
     // batch may live long.
     if (sizeBytes < bytes.length / 2) return bytes.slice(0, sizeBytes);
-    this.#bytes = this.#spares.pop() ?? new Uint8Array(bytes.length);
+    this.#bytes = this.#spares?.take(bytes.length) ?? new Uint8Array(bytes.length);
     return bytes.subarray(0, sizeBytes);
   }
 
   /** Takes back the bytes of a finished batch to reuse them. Nothing may read them any more. */
   reuse(batch: Uint8Array<ArrayBuffer>): void {
     const isWhole = batch.byteOffset === 0 && batch.buffer.byteLength === this.#maxBytes;
-    if (!isWhole || this.#spares.length >= SPARES_MAX) return;
-    assert(
-      !this.#spares.some(({ buffer }) => buffer === batch.buffer) &&
-        batch.buffer !== this.#bytes.buffer,
-      'The bytes of a batch come back once',
-    );
-    this.#spares.push(new Uint8Array(batch.buffer));
+    assert(batch.buffer !== this.#bytes.buffer, 'The bytes of a batch come back once');
+    if (isWhole) this.#spares?.give(batch.buffer);
   }
 
   /**
