@@ -28,6 +28,7 @@ import { parseOptions, usage } from './options.ts';
 import { writeDocuments } from './peers/documents.ts';
 import { NatsServers } from './peers/natsServers.ts';
 import { showContests } from './peers/table.ts';
+import { SEGMENTS_AS_KAFKA } from './peers/walrusLegs.ts';
 import { stopAll } from './processes.ts';
 import { QuietMachine } from './quiet.ts';
 import { RAW_RECEIVER, runRawReceiver } from './rawReceiver.ts';
@@ -82,7 +83,10 @@ function settingOf(
 }
 
 /** What the items of a run share: the clusters, started when the first one asks, and the notes. */
-function share(options: BenchOptions): {
+function share(
+  options: BenchOptions,
+  settings: readonly string[],
+): {
   readonly context: BenchContext;
   readonly endClusters: () => Promise<void>;
   readonly notes: () => string[];
@@ -97,7 +101,7 @@ function share(options: BenchOptions): {
   const context: BenchContext = {
     ...options,
     directory,
-    cluster: () => (shared ??= Cluster.start(path.join(directory, 'cluster'), 3)),
+    cluster: () => (shared ??= Cluster.start(path.join(directory, 'cluster'), 3, settings)),
     kafka: () => (kafka ??= KafkaBrokers.start(path.join(directory, 'kafka'), 3, PATIENT)),
     nats: () => (nats ??= NatsServers.start(path.join(directory, 'nats'), 3)),
     async quietly(item, side, leg) {
@@ -123,7 +127,8 @@ function share(options: BenchOptions): {
 }
 
 async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<void> {
-  const { context, endClusters, notes } = share(options);
+  const hasPeers = items.some((item) => PEER_ITEMS.includes(item));
+  const { context, endClusters, notes } = share(options, hasPeers ? SEGMENTS_AS_KAFKA : []);
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
       stopAll();

@@ -13,6 +13,7 @@ import {
   KAFKA_CLIENT,
   KAFKA_SYNCS,
   PREPARED_FILES,
+  SEGMENTS,
   SPARE_MEMBER,
 } from '../peers/differences.ts';
 import { publish } from '../peers/jetStreamLegs.ts';
@@ -65,7 +66,7 @@ interface Rival extends Product, Pick<Peer, 'prepare' | 'targetRatio'> {
 function kafka(word: string, durability: KafkaDurability, targetRatio: number): Rival {
   return {
     ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
-    differences: [PREPARED_FILES, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
+    differences: [PREPARED_FILES, SEGMENTS, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
     prepare: warmUp,
     produce: (context, batches) => produceToKafka(context, durability, batches),
   };
@@ -231,7 +232,7 @@ function consuming(size: Size): Contest {
     name: `peers-consume-${size.name}`,
     title: `consuming, ${size.title}`,
     roundsFactor: CONSUMING_ROUNDS_FACTOR,
-    differences: [KAFKA_CLIENT, IDLE_CLUSTERS, CONSUMERS],
+    differences: [SEGMENTS, KAFKA_CLIENT, IDLE_CLUSTERS, CONSUMERS],
     subject: reading(fill),
     peers: [
       {

@@ -10,6 +10,10 @@ export const PREPARED_FILES =
   'The peers append to files that grow, so their syncs also write metadata of the file system. ' +
   'Walrus bypasses the page cache for batches while new pages are slow. The floor overwrites the same cached pages again and again.';
 
+export const SEGMENTS =
+  "**Segments.** Both sides have segments of 1 GiB, which is Kafka's default. For that, Walrus runs with `--max-segment-entries 1000000000`. " +
+  'By default, it also ends a segment after a million records, which lowers its rate with small ones.';
+
 export const THIN_DRIVERS =
   '**Replies.** The same code drives both sides with their text protocols, connected to the leader. ' +
   "Walrus's client library finds the leader by itself; a client of NATS goes there only when it is given that address. " +

@@ -7,6 +7,9 @@ import { BATCH_BYTES, WARM_UP_MS, parseReport } from './batches.ts';
 import type { Batches, Reader, Report } from './batches.ts';
 import { oneAtATime } from './oneAtATime.ts';
 
+/** Settings of the nodes: only their size of 1 GiB ends segments, as it does in Kafka. */
+export const SEGMENTS_AS_KAFKA = ['--max-segment-entries', '1000000000'];
+
 const LEADER_MS_MAX = 30_000;
 
 /** How long each node leads during the warm-up, in legs, and for how many connections. */
