@@ -127,7 +127,7 @@ function share(
 }
 
 async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<void> {
-  const hasPeers = items.some((item) => PEER_ITEMS.includes(item));
+  const hasPeers = PEER_ITEMS.some((item) => items.includes(item));
   const { context, endClusters, notes } = share(options, hasPeers ? SEGMENTS_AS_KAFKA : []);
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
