@@ -1,20 +1,15 @@
 /** Real node processes on free ports of this machine. */
 import type { ChildProcess } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import fs from 'node:fs';
 import http from 'node:http';
-import net from 'node:net';
 import path from 'node:path';
+import { freePorts } from '../base/testing/ports.ts';
 import { connect, isWalrusError } from '../client/index.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import type { ClusterStatus } from '../protocol/admin/types.ts';
 import { kill, startNode, waitFor } from './processes.ts';
 
 const HOST = '127.0.0.1';
-/** Below the range from which the system takes ports for outgoing connections. */
-const PORT_MIN = 12_000;
-const PORT_MAX = 32_000;
-const PORT_TRIES_MAX = 1000;
 const READY_MS_MAX = 60_000;
 const LEVEL_MS_MAX = 60_000;
 const ASK_MS = 1000;
@@ -190,24 +185,5 @@ function isReady(port: number): Promise<boolean> {
     request.on('timeout', () => request.destroy());
     request.on('error', () => resolve(false));
     request.on('close', () => resolve(false));
-  });
-}
-
-/** Ports of this machine on which nobody listens. */
-export async function freePorts(count: number): Promise<number[]> {
-  const found = new Set<number>();
-  for (let tries = 0; found.size < count; tries += 1) {
-    if (tries >= PORT_TRIES_MAX) throw new Error(`cannot find ${count} free ports`);
-    const port = randomInt(PORT_MIN, PORT_MAX);
-    if (!found.has(port) && (await isFree(port))) found.add(port);
-  }
-  return [...found];
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = net.createServer();
-    server.on('error', () => resolve(false));
-    server.listen(port, HOST, () => server.close(() => resolve(true)));
   });
 }

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
-import { freePorts } from './cluster.ts';
+import { freePorts } from '../base/testing/ports.ts';
 import { KAFKA_NAME, KafkaDriver, javaWithKafka } from './kafkaDriver.ts';
 import { hasEnded, kill, startProgram, waitFor } from './processes.ts';
 

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { freePorts } from '../cluster.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { hasEnded, kill, startProgram } from '../processes.ts';
 import { fetched, problemOf } from './fetch.ts';
 import { askJetStream } from './natsWire.ts';

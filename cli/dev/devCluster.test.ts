@@ -6,7 +6,7 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
@@ -14,8 +14,8 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freeBasePort } from '../../base/testing/ports.ts';
 import { testInFull } from '../../base/testing/testInFull.ts';
-import { isFree } from './ports.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
 const LINE = `${'0123456789abcdef'.repeat(63)}....`;
@@ -49,15 +49,6 @@ async function until(what: string, isDone: () => boolean | Promise<boolean>): Pr
   while (!(await isDone())) {
     if (performance.now() > deadlineMs) throw new Error(`In vain waited for: ${what}`);
     await sleep(20);
-  }
-}
-
-async function freeBasePort(): Promise<number> {
-  for (;;) {
-    const base = randomInt(12_000, 31_000);
-    const ports = [1, 2, 3, 11, 12, 13, 21, 22, 23].map((each) => base + each);
-    const free = await Promise.all(ports.map((port) => isFree(port)));
-    if (free.every(Boolean)) return base;
   }
 }
 

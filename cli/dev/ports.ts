@@ -78,7 +78,7 @@ async function freePorts(
 }
 
 /** Whether a port is free now. */
-export function isFree(port: number): Promise<boolean> {
+function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = net.createServer();
     server.once('error', () => resolve(false));

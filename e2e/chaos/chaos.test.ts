@@ -14,7 +14,7 @@ import { NodeProcess } from './nodeProcess.ts';
 import { parseOptions } from './options.ts';
 import { EXTRAS, SHORT_KINDS, extrasOf, planFaults } from './plan.ts';
 import type { Extra } from './plan.ts';
-import { freePorts } from './ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { decodeRecord, encodeRecord } from '../load/record.ts';
 import { makeReport, showReport } from './report.ts';
 import { RetainedReader } from './retained.ts';

@@ -5,7 +5,7 @@ import { connect, isWalrusError } from '../../client/index.ts';
 import type { Admin, Client } from '../../client/index.ts';
 import { messageOf } from '../../base/errors.ts';
 import { NodeProcess } from './nodeProcess.ts';
-import { freePorts } from './ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { DeadlineError, pause, waitFor } from './wait.ts';
 
 /** How long the cluster may take to be whole again after a fault. */
@@ -83,7 +83,7 @@ export class Cluster {
       await cluster.waitUntilReady();
     } catch (error) {
       await cluster.end();
-      throw error;
+      throw new Error([messageOf(error), ...failures].join('; '), { cause: error });
     }
     return cluster;
   }

@@ -1,7 +1,7 @@
 /** One node for a test that needs no cluster. */
 import path from 'node:path';
 import { NodeProcess } from './nodeProcess.ts';
-import { freePorts } from './ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 
 const COMMAND = [path.resolve('cli', 'walrus.mjs'), 'node'];
 

@@ -15,7 +15,7 @@ import type {
   VotersStatus,
 } from '../../protocol/admin/types.ts';
 import { NodeProcess } from '../chaos/nodeProcess.ts';
-import { freePorts } from '../chaos/ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../chaos/wait.ts';
 import { walrus } from './walrus.ts';
 

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import { NodeProcess } from '../chaos/nodeProcess.ts';
-import { freePorts } from '../chaos/ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../chaos/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { freePorts } from '../chaos/ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../chaos/wait.ts';
 import { LocalCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { stringify } from 'yaml';
-import { freePorts } from '../chaos/ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../chaos/wait.ts';
 import { ROOT } from '../kube/root.ts';
 import { prometheusDir } from './prometheus.ts';

@@ -11,7 +11,7 @@ import { connect, connectText, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { NodeProcess } from '../chaos/nodeProcess.ts';
-import { freePorts } from '../chaos/ports.ts';
+import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../chaos/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { freeBasePort } from '../../base/testing/ports.ts';
 
 const ROOT = process.cwd();
 const READY = /walrus cluster ready: (\S+)/;
@@ -37,25 +37,6 @@ function stepsOf(readme: string): Step[] {
         return { command, output: lines.join('\n') };
       }),
   );
-}
-
-/** A port P such that P+1..P+23 were free a moment ago. */
-async function freeBasePort(): Promise<number> {
-  for (let tries = 0; tries < 50; tries += 1) {
-    const base = 20_000 + Math.floor(Math.random() * 30_000);
-    const wanted = [1, 2, 3, 11, 12, 13, 21, 22, 23].map((step) => base + step);
-    const isFree = await Promise.all(wanted.map(canListen));
-    if (isFree.every(Boolean)) return base;
-  }
-  throw new Error('No free ports');
-}
-
-function canListen(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
 }
 
 const steps = stepsOf(readFileSync(path.join(ROOT, 'README.md'), 'utf8'));
