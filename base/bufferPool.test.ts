@@ -23,6 +23,13 @@ describe('BufferPool', () => {
     expect(pool.freeBytes).toBe(2 * (buffers[0]?.length ?? 0));
   });
 
+  test('lends the buffer of a fetch of 4 MiB again', () => {
+    const pool = new BufferPool({ maxFreeBytes: 8 * MIB });
+    const buffer = pool.take(4 * MIB);
+    pool.give(buffer);
+    expect(pool.take(3 * MIB) === buffer).toBe(true);
+  });
+
   test('a buffer that comes back twice is a bug', () => {
     const pool = new BufferPool({ maxFreeBytes: MIB });
     const buffer = pool.take(64 * KIB);

@@ -21,7 +21,8 @@ const SMALLEST_BYTES = 64 * KIB;
  */
 const POOLED_BYTES_MIN = SMALLEST_BYTES / 2;
 const MARGIN_BYTES = 4 * KIB;
-const CLASS_COUNT = 6;
+/** Up to 4 MiB, the default of `maxFetchBytes`. */
+const CLASS_COUNT = 7;
 const CLASS_BYTES = Array.from(
   { length: CLASS_COUNT },
   (_, index) => SMALLEST_BYTES * 2 ** index + MARGIN_BYTES,
