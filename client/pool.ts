@@ -338,6 +338,6 @@ function isSilence({ code }: WalrusError, api: AnyApi, { node }: Connection): bo
 }
 
 /** The error for calls after the client was closed. */
-export function closed(): WalrusError {
-  return new WalrusError('SHUTTING_DOWN', 'The client is closed');
+export function closed(what: 'client' | 'producer' = 'client'): WalrusError {
+  return new WalrusError('SHUTTING_DOWN', `The ${what} is closed`);
 }

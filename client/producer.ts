@@ -135,8 +135,8 @@ export class Producer {
   }
 
   /**
-   * The same for several values, which all get the present time. This is the fastest way. If one of
-   * them is refused, none is added.
+   * The same for several values, which all get the present time. This is the fastest way. If it
+   * throws, none is added.
    */
   sendValues(values: readonly (string | Uint8Array)[]): Promise<void> | undefined {
     this.#check();
@@ -467,7 +467,7 @@ export class Producer {
   }
 
   #check(): void {
-    if (this.#isClosed || this.#closing !== null) throw closed();
+    if (this.#isClosed || this.#closing !== null) throw closed('producer');
     this.#deliveries.throwFailure();
   }
 }

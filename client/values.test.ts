@@ -35,7 +35,7 @@ describe('lists of values', () => {
     const logs = [0, 1, 2].map((partition) => cluster.log('t', partition).values());
     expect(Math.min(...logs.map(({ length }) => length))).toBeGreaterThan(100);
     expect(logs.flat().sort()).toEqual(numbered(500).sort());
-    expect(() => producer.sendValues(['late'])).toThrow('closed');
+    expect(() => producer.sendValues(['late'])).toThrow('The producer is closed');
   });
 
   test.each([
@@ -43,6 +43,7 @@ describe('lists of values', () => {
     [bytesOf('abc'), 'must be a list of strings or bytes'],
     [['a', { b: 1 }], 'write JSON.stringify(value)'],
     [['a', null], 'not null'],
+    [['a', 'b', 3], 'At index 2 of the list'],
     [new Array<string>(2).fill('a', 0, 1), 'not undefined'],
     [['a', '\ud800'], 'half a character'],
     [['a', new Uint8Array(2 ** 27)], `Cannot send a record of ${2 ** 27} bytes`],

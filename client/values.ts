@@ -1,25 +1,35 @@
 /** Checks the values that a producer gets. */
 import { checkArgument, toBytes } from '../base/arguments.ts';
 import type { Kind } from '../base/arguments.ts';
-import { WalrusError } from '../base/errors.ts';
+import { WalrusError, isWalrusError } from '../base/errors.ts';
 import { sizeAdvice } from '../base/frameLimit.ts';
 
 const VALUES: Kind = { wanted: 'a list of strings or bytes', accepts: Array.isArray };
 
 /**
  * The bytes of each value.
- * @throws {WalrusError} INVALID_CONFIG, TOO_LARGE
+ * @throws {WalrusError} INVALID_CONFIG, TOO_LARGE; `details.index` names the value.
  */
 export function checkValues(values: readonly unknown[], maxValueBytes: number): Uint8Array[] {
   checkArgument('The argument of sendValues()', values, VALUES);
   const checked = values.slice();
   for (let index = 0; index < checked.length; index += 1) {
     const value = checked[index];
-    const bytes = toBytes('The value of a record', value);
-    if (bytes.length > maxValueBytes) throw recordTooLarge(bytes.length, maxValueBytes);
-    if (bytes !== value) checked[index] = bytes;
+    try {
+      const bytes = toBytes('The value of a record', value);
+      if (bytes.length > maxValueBytes) throw recordTooLarge(bytes.length, maxValueBytes);
+      if (bytes !== value) checked[index] = bytes;
+    } catch (error) {
+      throw isWalrusError(error) ? atIndex(error, index) : error;
+    }
   }
   return checked as Uint8Array[];
+}
+
+function atIndex({ code, message, details }: WalrusError, index: number): WalrusError {
+  return new WalrusError(code, `At index ${index} of the list: ${message}`, {
+    details: { ...details, index },
+  });
 }
 
 export function recordTooLarge(
