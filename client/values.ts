@@ -13,15 +13,16 @@ const VALUES: Kind = { wanted: 'a list of strings or bytes', accepts: Array.isAr
 export function checkValues(values: readonly unknown[], maxValueBytes: number): Uint8Array[] {
   checkArgument('The argument of sendValues()', values, VALUES);
   const checked = values.slice();
-  for (let index = 0; index < checked.length; index += 1) {
-    const value = checked[index];
-    try {
+  let index = 0;
+  try {
+    for (; index < checked.length; index += 1) {
+      const value = checked[index];
       const bytes = toBytes('The value of a record', value);
       if (bytes.length > maxValueBytes) throw recordTooLarge(bytes.length, maxValueBytes);
       if (bytes !== value) checked[index] = bytes;
-    } catch (error) {
-      throw isWalrusError(error) ? atIndex(error, index) : error;
     }
+  } catch (error) {
+    throw isWalrusError(error) ? atIndex(error, index) : error;
   }
   return checked as Uint8Array[];
 }
