@@ -337,7 +337,7 @@ function isSilence({ code }: WalrusError, api: AnyApi, { node }: Connection): bo
   return code === 'TIMED_OUT' && READS.has(api.apiKey);
 }
 
-/** The error for calls after the client was closed. */
+/** The error for calls after the client or a producer was closed. */
 export function closed(what: 'client' | 'producer' = 'client'): WalrusError {
   return new WalrusError('SHUTTING_DOWN', `The ${what} is closed`);
 }

@@ -187,7 +187,7 @@ export class Producer {
     const lane = this.#laneOf(whole.key);
     return await new Promise<StoredRecord>((resolve, reject) => {
       this.#append(lane, whole, (index, error, outcome) => {
-        if (outcome === null) reject(error ?? closed());
+        if (outcome === null) reject(error ?? closed('producer'));
         else resolve({ partition: lane.partition, offset: (outcome.baseOffset + index) as Offset });
       });
     });
@@ -231,7 +231,7 @@ export class Producer {
       if (!isWalrusError(error)) throw error;
       failure = error;
     }
-    this.abort(closed());
+    this.abort(closed('producer'));
     const failedRecords = this.counts.failedRecords - failedBefore;
     if (this.#isHurried && failedRecords > 0) failure ??= this.#deliveries.lastFailure;
     if (failedRecords > 0 && failure !== null) throw notAcknowledged(failedRecords, failure);
@@ -239,7 +239,7 @@ export class Producer {
   }
 
   /** Ends at once. Records that are not stored fail with `error`. */
-  abort(error = closed()): void {
+  abort(error = closed('producer')): void {
     if (this.#isClosed) return;
     for (const lane of this.#lanes) if (!lane.builder.isEmpty) this.#seal(lane);
     this.#isClosed = true;

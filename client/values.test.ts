@@ -43,7 +43,6 @@ describe('lists of values', () => {
     [bytesOf('abc'), 'must be a list of strings or bytes'],
     [['a', { b: 1 }], 'write JSON.stringify(value)'],
     [['a', null], 'not null'],
-    [['a', 'b', 3], 'At index 2 of the list'],
     [new Array<string>(2).fill('a', 0, 1), 'not undefined'],
     [['a', '\ud800'], 'half a character'],
     [['a', new Uint8Array(2 ** 27)], `Cannot send a record of ${2 ** 27} bytes`],
@@ -52,5 +51,21 @@ describe('lists of values', () => {
     expect(() => producer.sendValues(values as string[])).toThrow(message);
     await cluster.until(producer.close());
     expect(cluster.log('t').values()).toEqual([]);
+  });
+
+  test('name the value that is refused', async () => {
+    const { producer } = await started();
+    const send = (): unknown => producer.sendValues(['a', 'b', new Uint8Array(2 ** 27)]);
+    expect(send).toThrow('At index 2 of the list');
+    const details = expect.objectContaining({ index: 2, recordBytes: 2 ** 27 });
+    expect(send).toThrow(expect.objectContaining({ code: 'TOO_LARGE', details }));
+  });
+
+  test('are refused with the reason after an abort', async () => {
+    const { cluster, producer } = await started();
+    const delivered = producer.deliver({ value: 'a' }).catch(String);
+    producer.abort();
+    expect(await cluster.until(delivered)).toContain('The producer is closed');
+    expect(() => producer.sendValues(['b'])).toThrow('The producer is closed');
   });
 });

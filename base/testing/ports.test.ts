@@ -1,25 +1,20 @@
 import { expect, test } from '@jest/globals';
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import net from 'node:net';
 import { freeBasePort, freePorts } from './ports.ts';
 
-const blockOf = (base: number): number => (base - 12_000) / 32;
-
-/** Chooses this block first, and others afterwards. */
-function beginningWith(block: number): () => number {
-  const wanted = [block];
-  return () => wanted.pop() ?? randomInt(625);
-}
-
 test('a block is not given out again, although nobody uses its ports yet', async () => {
   const base = await freeBasePort();
-  expect(await freeBasePort(beginningWith(blockOf(base)))).not.toBe(base);
+  await expect(freeBasePort(() => base)).rejects.toThrow('found no block');
 });
 
-test('gives up when each block that it tries is held', async () => {
+test('a block is not given out if a server listens on one of its ports', async () => {
   const base = await freeBasePort();
-  await expect(freeBasePort(() => blockOf(base))).rejects.toThrow('found no block');
+  const server = net.createServer().listen(base + 2, '127.0.0.1');
+  await once(server, 'listening');
+  let tries = 0;
+  const choose = (): number => (tries++ === 0 ? base + 1 : base);
+  await expect(freeBasePort(choose).finally(() => server.close())).rejects.toThrow('no block');
 });
 
 test('a server can listen on each port, also of several blocks', async () => {

@@ -21,17 +21,19 @@ export async function freePorts(count: number): Promise<number[]> {
 }
 
 /** Reserves the 31 ports after the one that it returns, until this process ends. */
-export async function freeBasePort(
-  chooseBlock: () => number = () => randomInt(BLOCKS_COUNT),
-): Promise<number> {
+export async function freeBasePort(choose = randomBasePort): Promise<number> {
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-    const base = PORT_MIN + BLOCK_PORTS * chooseBlock();
+    const base = choose();
     const holder = await listen(base);
     if (holder === null) continue;
     if ((await Promise.all(portsAfter(base).map(isFree))).every(Boolean)) return base;
     holder.close();
   }
   throw new Error(`found no block of ${BLOCK_PORTS} free ports in ${TRIES_MAX} tries`);
+}
+
+function randomBasePort(): number {
+  return PORT_MIN + BLOCK_PORTS * randomInt(BLOCKS_COUNT);
 }
 
 function portsAfter(base: number): number[] {

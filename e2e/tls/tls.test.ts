@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import tls from 'node:tls';
-import { isFull } from '../../base/testing/effort.ts';
+import { testInFull } from '../../base/testing/testInFull.ts';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import type { CertificateFiles } from '../../base/testing/certificates.ts';
 import { connect, connectText, isWalrusError } from '../../client/index.ts';
@@ -171,9 +171,7 @@ async function showsStatus(addresses: readonly string[], caFile: string): Promis
   expect([code, nodes.map(({ space }) => typeof space)]).toEqual([0, nodes.map(() => 'object')]);
 }
 
-/** Six restarts take long, and the test above has TLS between nodes, too. */
-const testInFull = isFull ? test : test.skip;
-
+// Six restarts take long, and the test above has TLS between nodes, too.
 testInFull(
   'a running cluster gets TLS between its nodes by two rolling restarts under load',
   async () => {
