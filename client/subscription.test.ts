@@ -11,6 +11,7 @@ import { SimKafkaClient } from '../node/sim/simKafkaClient.ts';
 import { SimClock, SimProcess } from '../node/sim/simProcess.ts';
 import { KAFKA_ERROR } from '../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../protocol/kafka/messages/index.ts';
+import { FEATURE_LEVEL_MAX } from '../node/state/featureLevel.ts';
 import { Client } from './client.ts';
 import type { Subscription } from './subscription.ts';
 import type { SubscriptionOptions } from './subscriptionOptions.ts';
@@ -123,7 +124,8 @@ beforeEach(async () => {
   sentCount = 0;
   await cluster.startAll();
   const isReady = ({ parts }: Machine): boolean =>
-    parts?.session.stayingNodeIds.size === 3 && parts.metadata.metadata.featureLevel === 2;
+    parts?.session.stayingNodeIds.size === 3 &&
+    parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
   await cluster.runUntil(() => cluster.machines.every(isReady), 60_000);
   writer = newClient(new SimProcess(), 'writer');
   await wait(writer.admin.createTopic({ name: 't', partitions: PARTITIONS }));

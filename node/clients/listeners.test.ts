@@ -10,6 +10,7 @@ import { SimCluster } from '../sim/simCluster.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { SimKafkaClient } from '../sim/simKafkaClient.ts';
 import { announceListeners } from '../start/ownListeners.ts';
+import { FEATURE_LEVEL_MAX } from '../state/featureLevel.ts';
 
 const CONFIG = {
   metadataVoters: 3,
@@ -30,7 +31,8 @@ beforeAll(async () => {
   clients = new SimClients(cluster);
   await cluster.startAll();
   const knowsAll = ({ parts }: Machine): boolean =>
-    parts?.session.aliveNodeIds.size === 3 && parts.metadata.metadata.featureLevel === 2;
+    parts?.session.aliveNodeIds.size === 3 &&
+    parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
   await cluster.runUntil(() => cluster.machines.every(knowsAll), 10_000);
   for (const machine of cluster.machines) {
     clients.streams.listen(outsideOf(machine), machine.process!, (stream) =>

@@ -42,37 +42,37 @@ function levelsOf(world: World, holdMs: number) {
 }
 
 test('the level rises once every node has run a version that knows it for long enough', () => {
-  const { clock, levels } = levelsOf(world(2, 2, 2), 1000);
+  const { clock, levels } = levelsOf(world(3, 3, 3), 1000);
   expect(levels.next()).toBeNull();
   clock.advance(400);
   expect(levels.status()).toEqual({
     featureLevel: 1,
-    featureLevelMax: 2,
+    featureLevelMax: 3,
     nodesBehind: [],
     finalInMs: 600,
   });
   clock.advance(600);
-  expect(levels.next()).toMatchObject({ level: 2 });
+  expect(levels.next()).toMatchObject({ level: 3 });
 });
 
 test.each([
-  [1, 2, 2],
-  [2, 2, 0],
+  [1, 3, 3],
+  [3, 3, 0],
 ])('a node with an earlier version, or a silent one, keeps the level: %j %j %j', (...known) => {
   const { clock, levels } = levelsOf(world(...known), 0);
   clock.advance(10_000);
   expect(levels.next()).toBeNull();
-  const nodesBehind = [known.findIndex((level) => level < 2) + 1];
+  const nodesBehind = [known.findIndex((level) => level < 3) + 1];
   expect(levels.status()).toMatchObject({ nodesBehind, finalInMs: null });
 });
 
 test('the time begins anew when a node goes back to its earlier version', () => {
-  const { clock, current, levels } = levelsOf(world(2, 2, 2), 1000);
+  const { clock, current, levels } = levelsOf(world(3, 3, 3), 1000);
   levels.next();
   clock.advance(900);
   current.factsOf = world(2, 1, 2).factsOf;
   expect(levels.next()).toBeNull();
-  current.factsOf = world(2, 2, 2).factsOf;
+  current.factsOf = world(3, 3, 3).factsOf;
   clock.advance(200);
   expect(levels.next()).toBeNull();
   clock.advance(1000);
@@ -80,6 +80,6 @@ test('the time begins anew when a node goes back to its earlier version', () => 
 });
 
 test('a cluster that is new has no earlier version to go back to', () => {
-  const { levels } = levelsOf(newWorld(2, 2, 2), 1000);
-  expect(levels.next()).toMatchObject({ level: 2 });
+  const { levels } = levelsOf(newWorld(3, 3, 3), 1000);
+  expect(levels.next()).toMatchObject({ level: 3 });
 });

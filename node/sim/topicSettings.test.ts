@@ -3,6 +3,7 @@ import { expect, jest, test } from '@jest/globals';
 import { SeededRandom } from '../../base/random.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import { Client } from '../../client/client.ts';
+import { FEATURE_LEVEL_MAX } from '../state/featureLevel.ts';
 import { SimClients, clientAddressOf } from './simClients.ts';
 import { SimCluster } from './simCluster.ts';
 import { SimClock, SimProcess } from './simProcess.ts';
@@ -55,7 +56,7 @@ class World {
 async function started(): Promise<World> {
   const world = new World();
   await world.cluster.startAll();
-  await world.cluster.runUntil(() => world.level === 2, 20_000);
+  await world.cluster.runUntil(() => world.level === FEATURE_LEVEL_MAX, 20_000);
   return world;
 }
 

@@ -8,13 +8,14 @@
  * | level | adds                                                                             |
  * |------:|----------------------------------------------------------------------------------|
  * |     1 | release 0.1.0                                                                    |
- * |     2 | topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners, unread copies; snapshot 4 |
+ * |     2 | release 0.2.0: topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners, unread copies; snapshot 4 |
+ * |     3 | the creation index of users; snapshot 5                                          |
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { CommandType } from './commands.ts';
 
 /** The highest level that this version understands. */
-export const FEATURE_LEVEL_MAX = 2;
+export const FEATURE_LEVEL_MAX = 3;
 /** The level from which every leader of a segment knows the answer UNREAD. */
 export const UNREAD_LEVEL = 2;
 

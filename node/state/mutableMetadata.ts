@@ -310,7 +310,9 @@ export class MutableMetadata implements IndexedMetadata {
   }
 
   putUser(user: UserRecord): void {
-    this.users.set(user.name, { ...user, changedAt: this.lastApplied });
+    const now = this.featureLevel >= 3 ? this.lastApplied : logIndex(0);
+    const createdAt = this.users.get(user.name)?.createdAt ?? now;
+    this.users.set(user.name, { ...user, changedAt: this.lastApplied, createdAt });
     this.accessVersion += 1;
   }
 

@@ -186,6 +186,8 @@ export interface CopyMove {
 export interface StoredUser extends UserRecord {
   /** The index of the command that set it last. */
   readonly changedAt: LogIndex;
+  /** The index of the command that created it; 0 if that was below feature level 3. */
+  readonly createdAt: LogIndex;
 }
 
 /** The whole state, read-only for everyone but `apply`. */

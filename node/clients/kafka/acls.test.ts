@@ -4,6 +4,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { sortedRules } from '../../state/accessRules.ts';
 import { SecuredNode } from '../testing/securedNode.ts';
+import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
 
 const { CreateAcls, DeleteAcls, DescribeAcls } = KAFKA_APIS;
 const VERSIONS = [1, 2, 3];
@@ -24,7 +25,7 @@ let node: SecuredNode;
 beforeAll(async () => {
   node = await new SecuredNode('on').start();
   await node.run(LEVEL_MS_MAX);
-  expect(node.metadata.featureLevel).toBe(2);
+  expect(node.metadata.featureLevel).toBe(FEATURE_LEVEL_MAX);
 });
 beforeEach(() => node.allow('nobody', []));
 

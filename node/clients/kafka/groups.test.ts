@@ -10,6 +10,7 @@ import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
+import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
 
 const K = KAFKA_ERROR;
 const { FindCoordinator, JoinGroup, SyncGroup, Heartbeat, LeaveGroup } = KAFKA_APIS;
@@ -33,7 +34,8 @@ beforeEach(async () => {
   clients = new SimClients(cluster);
   await cluster.startAll();
   const isReady = ({ parts }: Machine): boolean =>
-    parts?.session.stayingNodeIds.size === 3 && parts.metadata.metadata.featureLevel === 2;
+    parts?.session.stayingNodeIds.size === 3 &&
+    parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
   await cluster.runUntil(() => cluster.machines.every(isReady), 60_000);
   const topic = { name: 't', partitions: 2, ifNotExists: true };
   await wait(binary().call(APIS.CreateTopic, topic));

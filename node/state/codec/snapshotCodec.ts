@@ -5,7 +5,7 @@
  * | at      | size | field                                               |
  * |--------:|-----:|-----------------------------------------------------|
  * |       0 |    4 | magic, 0x534d5257 ("WRMS")                          |
- * |       4 |    2 | snapshot version: 3, or 4 from feature level 2 on   |
+ * |       4 |    2 | snapshot version: 3, 4, 5 at feature levels 1, 2, 3 |
  * |       6 |      | sections in order: docs/metadata-format.md          |
  * | end - 4 |    4 | CRC-32C of everything before                        |
  *
@@ -20,6 +20,7 @@ import { checkRecords } from '../invariants.ts';
 import { MutableMetadata } from '../mutableMetadata.ts';
 import {
   LEVEL_2_VERSION,
+  LEVEL_3_VERSION,
   RELEASED_VERSION,
   readSections,
   sectionSlices,
@@ -29,14 +30,16 @@ import {
 export const SNAPSHOT_MAGIC = 0x534d5257;
 const CRC_BYTES = 4;
 const HEADER_BYTES = 6;
+/** The version of each feature level, from level 1. */
+const VERSIONS = [RELEASED_VERSION, LEVEL_2_VERSION, LEVEL_3_VERSION];
 
 /**
  * The whole state at the moment of the call, as slices that are encoded one by one, so that other
  * work can be done in between.
  */
 export function snapshotSlices(state: MutableMetadata): Generator<Uint8Array> {
-  // Until the level is raised, nodes of the first release also read it.
-  const version = state.featureLevel === 1 ? RELEASED_VERSION : LEVEL_2_VERSION;
+  // Until the level is raised, nodes of earlier releases also read it.
+  const version = VERSIONS[state.featureLevel - 1] ?? LEVEL_3_VERSION;
   return framed(sectionSlices(state, version), version);
 }
 
@@ -66,11 +69,11 @@ export function decodeSnapshot(bytes: Uint8Array): MutableMetadata {
   if (bytes.length < HEADER_BYTES + CRC_BYTES) header.fail('it is too short');
   if (header.u32() !== SNAPSHOT_MAGIC) header.fail('it does not begin like one');
   const version = header.u16();
-  if (version !== RELEASED_VERSION && version !== LEVEL_2_VERSION) {
+  if (!VERSIONS.includes(version)) {
     throw new WalrusError(
       'UNSUPPORTED_VERSION',
       `Cannot read a metadata snapshot of version ${version}: this build knows ` +
-        `${RELEASED_VERSION} and ${LEVEL_2_VERSION}; run the version that the other nodes run`,
+        `${RELEASED_VERSION} to ${LEVEL_3_VERSION}; run the version that the other nodes run`,
     );
   }
   const end = bytes.length - CRC_BYTES;

@@ -39,9 +39,10 @@ import {
   SEGMENT_ID,
 } from './fields.ts';
 
-/** What release 0.1.0 reads, and what is written from feature level 2 on. */
+/** What release 0.1.0 reads, and what is written at feature levels 2 and 3. */
 export const RELEASED_VERSION = 3;
 export const LEVEL_2_VERSION = 4;
+export const LEVEL_3_VERSION = 5;
 
 const DISK: Field<DiskRecord> = struct({
   diskId: IDENTIFIER,
@@ -71,7 +72,11 @@ const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 const MOVE = struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE });
 
-const USER: Field<StoredUser> = struct({ ...USER_FIELDS, changedAt: LOG_INDEX });
+const USER: Field<StoredUser> = struct({
+  ...USER_FIELDS,
+  changedAt: LOG_INDEX,
+  createdAt: since(LEVEL_3_VERSION, LOG_INDEX, logIndex(0)),
+});
 const USER_LIMITS = struct({ principal: text, limits: LIMITS });
 const COORDINATOR = struct({ group: text, nodeId: NODE_ID, epoch: LOG_INDEX });
 const STORED_RULE = struct({ rule: RULE, changedAt: LOG_INDEX });
@@ -133,7 +138,7 @@ function* slicesOf(
   yield* listSlices(groups, (writer, group) => writeGroup(writer, group, layout.version));
   if (layout.version < LEVEL_2_VERSION) return;
   yield* listSlices(moves, (writer, move) => MOVE.write(writer, move));
-  yield* listSlices(users, (writer, user) => USER.write(writer, user));
+  yield* listSlices(users, (writer, user) => USER.write(writer, user, layout.version));
   yield* listSlices(rules, (writer, rule) => STORED_RULE.write(writer, rule));
   yield* listSlices(userLimits, (writer, [principal, limits]) =>
     USER_LIMITS.write(writer, { principal, limits }),
@@ -199,7 +204,7 @@ export function readSections(reader: ByteReader, state: MutableMetadata, version
   reader.list((r) => readGroup(r, state, version));
   if (version < LEVEL_2_VERSION) return;
   for (const move of list(MOVE).read(reader)) state.putMove(move);
-  for (const user of list(USER).read(reader)) state.users.set(user.name, user);
+  for (const user of list(USER).read(reader, version)) state.users.set(user.name, user);
   for (const { rule, changedAt } of list(STORED_RULE).read(reader))
     state.rules.add(rule, changedAt);
   for (const { principal, limits } of list(USER_LIMITS).read(reader))
