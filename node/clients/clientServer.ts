@@ -101,6 +101,7 @@ export class ClientServer {
     const shared = {
       ...{ context, router, produce, topics, producerIds },
       ...{ fetch, offsets, describe, deletion, groups, access },
+      ...{ cluster: new ClusterAdmin(context), nodes: new NodesAdmin(context) },
     };
     const members = new DescribedMembers(context, router, this.coordinator);
     this.groupLag = new GroupLag({ ...reading, members });
@@ -123,9 +124,7 @@ export class ClientServer {
         membership: new Membership(router, this.coordinator),
         lag: this.groupLag,
         watch: new TopicWatch(context),
-        cluster: new ClusterAdmin(context),
         verification: new CopyVerification(context, router),
-        nodes: new NodesAdmin(context),
       },
       kafka: { ...shared, coordinator: this.coordinator, topicIds: new TopicIds(router) },
     };

@@ -1,6 +1,5 @@
 /** Who may do what, through the real server: every request of every protocol. */
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import type { Access } from '../../../base/access.ts';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { nodeId, offset, segmentId } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
@@ -8,11 +7,11 @@ import type { ApiName } from '../../../protocol/client/apis.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { AnyKafkaApi } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
 import { startScram } from '../../../protocol/scram.ts';
 import { TEXT_COMMANDS, parseTextCommand } from '../../../protocol/text.ts';
 import type { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { SERVED } from '../kafka/handlers.ts';
+import { KAFKA_SAMPLES } from '../testing/kafkaSamples/index.ts';
 import { ANN, MECHANISM, SecuredNode } from '../testing/securedNode.ts';
 import { needsOf } from './requirements.ts';
 import { FAILURE_COUNT_MAX, FAILURE_PAUSE_MS } from './signIn.ts';
@@ -68,111 +67,6 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
 const CALLS = Object.entries(SAMPLES).map(([name, request]) => ({ name, request }) as AnyRequest);
 const OPEN = ['Handshake', 'Authenticate', 'InitProducer', 'ListGroups'];
 
-interface KafkaSample {
-  readonly request: object;
-  /** Empty: for everybody. */
-  readonly needs: readonly Access[];
-}
-
-function onOrders(operation: Access['operation']): readonly Access[] {
-  return [{ operation, resource: 'topic', name: 'orders' }];
-}
-
-/** One of each request of Kafka's protocol, harmless. */
-const KAFKA_SAMPLES: { readonly [Name in KafkaApiName]?: KafkaSample } = {
-  ApiVersions: { request: {}, needs: [] },
-  InitProducerId: { request: { transactionalId: null }, needs: [] },
-  Metadata: { request: { topics: [{ name: 'orders' }] }, needs: onOrders('Describe') },
-  Produce: {
-    request: { acks: 1, topicData: [{ name: 'orders', partitionData: [{ records: null }] }] },
-    needs: onOrders('Write'),
-  },
-  Fetch: {
-    request: { topics: [{ topic: 'orders', partitions: [{ fetchOffset: 0 }] }] },
-    needs: onOrders('Read'),
-  },
-  ListOffsets: {
-    request: { topics: [{ name: 'orders', partitions: [{ timestamp: -1 }] }] },
-    needs: onOrders('Describe'),
-  },
-  CreateTopics: {
-    request: { topics: [{ name: 'orders', numPartitions: 1, replicationFactor: 1 }] },
-    needs: onOrders('Create'),
-  },
-  DeleteTopics: {
-    request: { topicNames: ['none'] },
-    needs: [{ operation: 'Delete', resource: 'topic', name: 'none' }],
-  },
-  DescribeCluster: { request: {}, needs: [] },
-  SaslHandshake: { request: { mechanism: MECHANISM }, needs: [] },
-  SaslAuthenticate: { request: {}, needs: [] },
-  DeleteRecords: {
-    request: { topics: [{ name: 'orders', partitions: [{ offset: 0 }] }] },
-    needs: onOrders('Delete'),
-  },
-  CreatePartitions: {
-    request: { topics: [{ name: 'orders', count: 1 }] },
-    needs: onOrders('Alter'),
-  },
-  DescribeConfigs: {
-    request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
-    needs: onOrders('Describe'),
-  },
-  IncrementalAlterConfigs: {
-    request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
-    needs: onOrders('Alter'),
-  },
-};
-
-/** For and from everybody. */
-const ACL = { principal: 'User:carl', host: '*', operation: 3, permissionType: 3 };
-
-/** Those of access rules. */
-const KAFKA_RULE_SAMPLES: typeof KAFKA_SAMPLES = {
-  DescribeAcls: {
-    request: { resourceTypeFilter: 1, operation: 1, permissionType: 1 },
-    needs: [{ operation: 'Describe', resource: 'cluster', name: '' }],
-  },
-  CreateAcls: {
-    request: { creations: [{ resourceType: 2, resourceName: 'orders', ...ACL }] },
-    needs: [{ operation: 'Alter', resource: 'cluster', name: '' }],
-  },
-  DeleteAcls: {
-    request: { filters: [{ resourceTypeFilter: 5, operation: 1, permissionType: 1 }] },
-    needs: [{ operation: 'Alter', resource: 'cluster', name: '' }],
-  },
-};
-
-function onReaders(operation: Access['operation']): readonly Access[] {
-  return [{ operation, resource: 'group', name: 'readers' }];
-}
-
-/** Those of groups. */
-const KAFKA_GROUP_SAMPLES: typeof KAFKA_SAMPLES = {
-  OffsetCommit: {
-    request: { groupId: 'readers', topics: [{ name: 'orders', partitions: [{}] }] },
-    needs: [...onReaders('Read'), ...onOrders('Read')],
-  },
-  OffsetFetch: {
-    request: { groupId: 'readers', topics: [{ name: 'orders', partitionIndexes: [0] }] },
-    needs: onReaders('Describe'),
-  },
-  FindCoordinator: { request: { key: 'readers' }, needs: onReaders('Describe') },
-  JoinGroup: {
-    request: {
-      ...{ groupId: 'readers', sessionTimeoutMs: 6000, protocolType: 'consumer' },
-      protocols: [{ name: 'range' }],
-    },
-    needs: onReaders('Read'),
-  },
-  Heartbeat: { request: { groupId: 'readers' }, needs: onReaders('Read') },
-  LeaveGroup: { request: { groupId: 'readers' }, needs: onReaders('Read') },
-  SyncGroup: { request: { groupId: 'readers' }, needs: onReaders('Read') },
-  DescribeGroups: { request: { groups: ['readers'] }, needs: onReaders('Describe') },
-  ListGroups: { request: {}, needs: [] },
-  DeleteGroups: { request: { groupsNames: ['readers'] }, needs: onReaders('Delete') },
-  OffsetDelete: { request: { groupId: 'readers' }, needs: onReaders('Delete') },
-};
 const KAFKA_REFUSALS: readonly unknown[] = [
   KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED,
   KAFKA_ERROR.GROUP_AUTHORIZATION_FAILED,
@@ -196,7 +90,7 @@ describe('with access control on', () => {
   test.each([...SERVED.values()])(
     "Kafka's $name needs it, too",
     async ({ name, api, versions }) => {
-      const sample = { ...KAFKA_SAMPLES, ...KAFKA_RULE_SAMPLES, ...KAFKA_GROUP_SAMPLES }[name];
+      const sample = KAFKA_SAMPLES[name];
       if (sample === undefined) throw new Error(`${name} needs a sample here`);
       const { request, needs } = sample;
       const ask = async (user?: string) =>

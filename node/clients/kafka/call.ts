@@ -1,21 +1,23 @@
 /** What the handler of a Kafka request gets beside the request. */
 import { isWalrusError } from '../../../base/errors.ts';
 import { kafkaErrorOf } from '../../../protocol/kafka/errors.ts';
+import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
 import type { Guard } from '../access/guard.ts';
 import type { Reservation } from '../responseRoom.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { AccessAdmin } from '../services/accessAdmin.ts';
+import type { ClusterAdmin } from '../services/clusterAdmin.ts';
+import type { NodesAdmin } from '../services/nodesAdmin.ts';
 import type { DescribeService } from '../services/describeService.ts';
 import type { GroupCoordinator } from '../groups/groupCoordinator.ts';
 import type { FetchService } from '../services/fetchService.ts';
 import type { GroupsService } from '../services/groupsService.ts';
 import type { OffsetsService } from '../services/offsetsService.ts';
 import type { ProducerIds } from '../services/producerIds.ts';
-import type { ProduceService } from '../services/produceService.ts';
+import type { Appender, ProduceService } from '../services/produceService.ts';
 import type { RecordDeletion } from '../services/recordDeletion.ts';
 import type { Router } from '../services/router.ts';
 import type { TopicAdmin } from '../services/topicAdmin.ts';
-import type { Relay } from './relay.ts';
 import type { TopicIds } from './topicIds.ts';
 
 /** A client may have sent the text that a message repeats. */
@@ -35,15 +37,15 @@ export interface KafkaServices {
   readonly coordinator: GroupCoordinator;
   readonly topicIds: TopicIds;
   readonly access: AccessAdmin;
+  readonly cluster: ClusterAdmin;
+  readonly nodes: NodesAdmin;
 }
 
 /** What a connection remembers from one request to the next. */
 export interface KafkaSessionState {
   /** How the client wants to sign in; null before it has said so. */
   mechanism: string | null;
-  /** The name of the client's library; '' if it has not said. */
-  software: string;
-  readonly relay: Relay;
+  readonly appender: Appender;
 }
 
 export interface KafkaCall {
@@ -53,6 +55,7 @@ export interface KafkaCall {
   readonly session: KafkaSessionState;
   /** Room for the response. */
   readonly reservation: Reservation;
+  readonly api: KafkaApiName;
   readonly version: number;
   /** For people. */
   readonly client: { readonly id: string; readonly address: string };

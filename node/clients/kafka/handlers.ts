@@ -2,89 +2,28 @@
  * The requests of Kafka's protocol that this node serves: with which versions, and by whom. Clients
  * choose what they do by this list, so a request is added when it works.
  */
-import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import type { ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
-import { createAcls, deleteAcls, describeAcls } from './acls.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
-import { describeConfigs, incrementalAlterConfigs } from './alterConfigs.ts';
-import { fetch } from './fetch.ts';
-import {
-  deleteGroups,
-  describeGroups,
-  findCoordinator,
-  listGroups,
-  offsetDelete,
-} from './groupAdmin.ts';
-import { heartbeat, joinGroup, leaveGroup, syncGroup } from './groupMembers.ts';
-import { offsetCommit, offsetFetch } from './groupPositions.ts';
-import { initProducerId } from './initProducerId.ts';
-import { listOffsets } from './listOffsets.ts';
-import { describeCluster, metadata } from './metadata.ts';
-import { createPartitions, deleteRecords } from './partitions.ts';
-import { isReady, produce } from './produce.ts';
-import { saslAuthenticate, saslHandshake } from './sasl.ts';
-import { createTopics, deleteTopics } from './topics.ts';
+import { CLUSTER_HANDLERS } from './handlers/cluster.ts';
+import { GROUP_HANDLERS } from './handlers/groups.ts';
+import { PRODUCER_HANDLERS } from './handlers/producers.ts';
+import { SECURITY_HANDLERS } from './handlers/security.ts';
+import { TOPIC_HANDLERS } from './handlers/topics.ts';
+import type { Handlers } from './handlers/types.ts';
 
-const SOFTWARE_LENGTH_MAX = 100;
-
-interface Handler<Name extends KafkaApiName> {
-  /** The first and the last version. */
-  readonly versions: readonly [number, number];
-  /** Whether a request may begin while others like it are being served. Without it: never. */
-  readonly isConcurrent?: (
-    request: RequestOf<(typeof KAFKA_APIS)[Name]>,
-    services: KafkaServices,
-  ) => boolean;
-  /**
-   * Answers a request. Its byte fields are valid until the first await only.
-   * @returns null if the request has no response.
-   */
-  serve(
-    request: RequestOf<(typeof KAFKA_APIS)[Name]>,
-    call: KafkaCall,
-  ): Promise<ResponseOf<(typeof KAFKA_APIS)[Name]> | null>;
-}
-
-const HANDLERS: { readonly [Name in KafkaApiName]?: Handler<Name> } = {
-  Produce: { versions: [3, 11], isConcurrent: isReady, serve: produce },
-  Fetch: { versions: [4, 17], serve: fetch },
-  ListOffsets: { versions: [1, 7], serve: listOffsets },
-  Metadata: { versions: [0, 12], serve: metadata },
-  SaslHandshake: { versions: [0, 1], serve: saslHandshake },
-  OffsetCommit: { versions: [2, 9], serve: offsetCommit },
-  OffsetFetch: { versions: [1, 9], serve: offsetFetch },
-  FindCoordinator: { versions: [0, 5], serve: findCoordinator },
-  JoinGroup: { versions: [0, 9], serve: joinGroup },
-  Heartbeat: { versions: [0, 4], serve: heartbeat },
-  LeaveGroup: { versions: [0, 5], serve: leaveGroup },
-  SyncGroup: { versions: [0, 5], serve: syncGroup },
-  DescribeGroups: { versions: [0, 5], serve: describeGroups },
-  ListGroups: { versions: [0, 5], serve: listGroups },
+const HANDLERS: Handlers = {
   ApiVersions: { versions: [0, 4], serve: apiVersions },
-  CreateTopics: { versions: [2, 7], serve: createTopics },
-  DeleteTopics: { versions: [1, 6], serve: deleteTopics },
-  DeleteRecords: { versions: [0, 2], serve: deleteRecords },
-  InitProducerId: { versions: [0, 4], serve: initProducerId },
-  DescribeAcls: { versions: [1, 3], serve: describeAcls },
-  CreateAcls: { versions: [1, 3], serve: createAcls },
-  DeleteAcls: { versions: [1, 3], serve: deleteAcls },
-  DescribeConfigs: { versions: [1, 4], serve: describeConfigs },
-  SaslAuthenticate: { versions: [0, 2], serve: saslAuthenticate },
-  CreatePartitions: { versions: [0, 3], serve: createPartitions },
-  IncrementalAlterConfigs: { versions: [0, 1], serve: incrementalAlterConfigs },
-  DescribeCluster: { versions: [0, 1], serve: describeCluster },
-  DeleteGroups: { versions: [0, 2], serve: deleteGroups },
-  OffsetDelete: { versions: [0, 0], serve: offsetDelete },
+  ...CLUSTER_HANDLERS,
+  ...GROUP_HANDLERS,
+  ...PRODUCER_HANDLERS,
+  ...SECURITY_HANDLERS,
+  ...TOPIC_HANDLERS,
 };
 
-/** What a library is called decides about InitProducerId and Produce. */
-function apiVersions(
-  { clientSoftwareName }: RequestOf<typeof KAFKA_APIS.ApiVersions>,
-  { session }: KafkaCall,
-): Promise<ResponseOf<typeof KAFKA_APIS.ApiVersions>> {
-  session.software = clientSoftwareName.slice(0, SOFTWARE_LENGTH_MAX);
+function apiVersions(): Promise<ResponseOf<typeof KAFKA_APIS.ApiVersions>> {
   return Promise.resolve({ apiKeys: SPOKEN });
 }
 

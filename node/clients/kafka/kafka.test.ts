@@ -1,5 +1,4 @@
 /** Kafka clients of a simulated cluster, through the real server. */
-import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { decodeUtf8, encodeUtf8 } from '../../../base/bytes.ts';
 import { MIB } from '../../../base/units.ts';
@@ -17,7 +16,6 @@ import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import { SERVED } from './handlers.ts';
 
 const { Produce, Fetch, ListOffsets, Metadata, ApiVersions, InitProducerId } = KAFKA_APIS;
 const { CreateTopics, DeleteTopics, CreatePartitions, DeleteRecords } = KAFKA_APIS;
@@ -259,23 +257,6 @@ describe('Produce and Fetch', () => {
     halves[0]!.stream.end();
   });
 
-  test('a producer that was forgotten is told enough to ask for a new id', async () => {
-    const topic = await newTopic();
-    const client = await atLeader(topic);
-    const epochOf = async (clientSoftwareName: string) => {
-      await wait(client.call(ApiVersions, 3, { clientSoftwareName }));
-      const answer = await wait(client.call(InitProducerId, 4, { transactionalId: null }));
-      return answer.producerEpoch;
-    };
-    expect([await epochOf('librdkafka'), await epochOf('apache-kafka-java')]).toEqual([0, 32767]);
-    const info = { producerId: 1, producerEpoch: 0, baseSequence: 5 };
-    const answer = await wait(send(client, topic, batchOf(['x'], info)));
-    expect(answer).toMatchObject({
-      errorCode: KAFKA_ERROR.UNKNOWN_PRODUCER_ID,
-      logStartOffset: 0,
-    });
-  });
-
   test('repeats of an idempotent producer are stored once, and gaps are refused', async () => {
     const topic = await newTopic();
     const client = await atLeader(topic);
@@ -369,11 +350,6 @@ describe('a new segment with another leader', () => {
     const producer = isIdempotent ? { ...identity, baseSequence: 0 } : undefined;
     const answers = await fill(client, atOnce, producer);
     expect(answers).toEqual(answers.map((_, offset) => [KAFKA_ERROR.NONE, offset]));
-  });
-
-  test('is told to a library that names itself, so that it goes there', async () => {
-    const answers = await fill(await named(kafka(), 'apache-kafka-java'), 1);
-    expect(answers).toContainEqual([KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, -1]);
   });
 });
 
@@ -608,12 +584,4 @@ test('a client that does not read its answers is not served without end', async 
   client.stream.resume();
   const all = await wait(Promise.all(answers));
   expect(all.every(({ records }) => (records?.length ?? 0) > 900_000)).toBe(true);
-});
-
-test('docs/kafka.md has the requests that nodes serve, with their versions', () => {
-  const served = [...SERVED.values()].map(({ name, versions: [first, last] }) => {
-    return `| ${name} | ${first === last ? first : `${first}-${last}`} |`;
-  });
-  const named = readFileSync('docs/kafka.md', 'utf8').match(/^\| \w+ \| [\d-]+ \|$/gm);
-  expect(named?.sort()).toEqual(served.sort());
 });

@@ -15,7 +15,6 @@ import type { Guard } from '../access/guard.ts';
 import type { ClientStream } from '../clientStream.ts';
 import { ResponseRoom } from '../responseRoom.ts';
 import type { KafkaServices, KafkaSessionState } from './call.ts';
-import { Relay } from './relay.ts';
 import { receive } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
@@ -67,8 +66,8 @@ export class KafkaSession implements StreamHandlers {
     this.#services = services;
     this.#stream = stream;
     this.#guard = guard;
-    const { limits, buffers, clock } = services.context;
-    this.#state = { mechanism: null, software: '', relay: new Relay(services, clock) };
+    const { limits, buffers } = services.context;
+    this.#state = { mechanism: null, appender: services.produce.appender() };
     const limitBytes = limits.maxConnectionInFlightBytes;
     this.#room = new ResponseRoom({
       limitBytes,
@@ -236,6 +235,7 @@ export class KafkaSession implements StreamHandlers {
         guard: this.#guard,
         session: this.#state,
         reservation,
+        api: served.name,
         version: header.version,
         client: { id: header.clientId, address: this.#stream.remoteAddress },
         isOverloaded: entry.isOverloaded,

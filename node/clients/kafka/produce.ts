@@ -3,12 +3,11 @@ import { WalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
-import { BATCH_LOG_OVERHEAD_BYTES } from '../../../protocol/recordBatch.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
 import { OVERLOADED_MESSAGE } from '../serverContext.ts';
+import { batchLimitOf } from '../services/topicPolicy.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
-import type { Relay } from './relay.ts';
 
 type Request = RequestOf<typeof api>;
 type Topic = NonNullable<ResponseOf<typeof api>['responses']>[number];
@@ -68,7 +67,7 @@ async function append(
   try {
     const refusal = call.guard.refusal({ name: 'Produce', request }) ?? refusalOf(request, call);
     if (refusal !== null) throw refusal;
-    const stored = await appenderOf(call).produce(request);
+    const stored = await call.session.appender.produce(request);
     const { logStartOffset } = stored;
     return { index, baseOffset: stored.batches[0]?.baseOffset ?? -1, logStartOffset };
   } catch (error) {
@@ -79,18 +78,9 @@ async function append(
   }
 }
 
-/**
- * Libraries that name themselves take a change of the leader well, and the error makes them go to
- * the new one, which saves a hop. kafkajs does not name itself.
- */
-function appenderOf({ session, services }: KafkaCall): Pick<Relay, 'produce'> {
-  return session.software === '' ? session.relay : services.produce;
-}
-
 function refusalOf({ topic, batches }: ProduceRequest, call: KafkaCall): WalrusError | null {
   if (call.isOverloaded) return new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
-  // With the default limit, this is Kafka's own default: 1,048,588 bytes.
-  const limitBytes = call.services.context.limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES;
+  const limitBytes = batchLimitOf(call.services.context, topic);
   if (batches.length <= limitBytes) return null;
   const message = `Cannot append ${batches.length} bytes at once to topic ${topic}`;
   return new WalrusError('TOO_LARGE', `${message}: the limit is ${limitBytes}, by maxFrameBytes`);

@@ -17,6 +17,7 @@ import { checkProducedBatch } from '../../../protocol/producedBatch.ts';
 import { batchError, recordsCountOf, walkBatches } from '../../../protocol/recordBatch.ts';
 import type { AckLevel, AppendOutcome } from '../../replication/pendingAppends.ts';
 import type { SegmentRecord } from '../../state/types.ts';
+import { Relay } from '../kafka/relay.ts';
 import { ForwardedAppends } from './forwardedAppends.ts';
 import { largerThanTopicTakes, recordLimitOf } from './recordLimit.ts';
 import { topicNotFound } from './router.ts';
@@ -30,6 +31,9 @@ const ANSWER_EXTRA_MS = 500;
 
 export type AppendDone = (error: WalrusError | null, batches: readonly ProducedBatch[]) => void;
 
+/** Appends the batches of one connection, in order within each partition. */
+export type Appender = Pick<ProduceService, 'produce'>;
+
 export class ProduceService {
   readonly #context: ServerContext;
   readonly #router: Router;
@@ -40,6 +44,11 @@ export class ProduceService {
     this.#router = router;
     this.#forwarded = new ForwardedAppends(context, router);
     context.parts.rpc.handle(APIS.Produce, (request) => this.#promise(request, 'node'));
+  }
+
+  /** For a new connection. */
+  appender(): Appender {
+    return new Relay({ produce: this, router: this.#router }, this.#context.clock);
   }
 
   /**

@@ -1,0 +1,9 @@
+/** Kafka's requests about producers. */
+import { initProducerId } from '../initProducerId.ts';
+import { isReady, produce } from '../produce.ts';
+import type { Handlers } from './types.ts';
+
+export const PRODUCER_HANDLERS: Handlers = {
+  Produce: { versions: [3, 11], isConcurrent: isReady, serve: produce },
+  InitProducerId: { versions: [0, 4], serve: initProducerId },
+};

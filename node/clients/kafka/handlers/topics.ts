@@ -1,0 +1,14 @@
+/** Kafka's requests about topics and their configs. */
+import { describeConfigs, incrementalAlterConfigs } from '../alterConfigs.ts';
+import { createPartitions, deleteRecords } from '../partitions.ts';
+import { createTopics, deleteTopics } from '../topics.ts';
+import type { Handlers } from './types.ts';
+
+export const TOPIC_HANDLERS: Handlers = {
+  CreateTopics: { versions: [2, 7], serve: createTopics },
+  DeleteTopics: { versions: [1, 6], serve: deleteTopics },
+  DeleteRecords: { versions: [0, 2], serve: deleteRecords },
+  DescribeConfigs: { versions: [1, 4], serve: describeConfigs },
+  CreatePartitions: { versions: [0, 3], serve: createPartitions },
+  IncrementalAlterConfigs: { versions: [0, 1], serve: incrementalAlterConfigs },
+};
