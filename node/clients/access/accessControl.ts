@@ -91,10 +91,9 @@ export class AccessControl {
     return isRefused ? notAuthorized(caller, missing) : null;
   }
 
-  /** Whether a list for the caller may name something. */
-  shows(caller: Caller, resource: 'topic' | 'group', name: string): boolean {
-    const { mode } = this.#options;
-    return mode !== 'on' || this.#allows(caller, { operation: 'Describe', resource, name });
+  /** Whether a request that needs this would be served. */
+  permits(caller: Caller, access: Access): boolean {
+    return this.#options.mode !== 'on' || this.#allows(caller, access);
   }
 
   #allows({ user, hasPassword }: Caller, access: Access): boolean {

@@ -1,4 +1,5 @@
 /** One connection: who is at its other end, and what the requests may do. */
+import type { Access } from '../../../base/access.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { WalrusError } from '../../../base/errors.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
@@ -109,7 +110,12 @@ export class Guard {
   }
 
   #shows(resource: 'topic' | 'group', name: string): boolean {
-    return this.#access.shows(this.#caller, resource, name);
+    return this.permits({ operation: 'Describe', resource, name });
+  }
+
+  /** Whether a request that needs this would be served. Nothing is audited. */
+  permits(access: Access): boolean {
+    return this.#access.permits(this.#caller, access);
   }
 
   /**

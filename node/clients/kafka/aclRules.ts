@@ -34,7 +34,8 @@ const TEXT_LENGTH_MAX = 100;
 const RESOURCES = { topic: 2, group: 3, cluster: 4 } as const;
 const PATTERNS = { literal: 3, prefix: 4 } as const;
 const EFFECTS = { deny: 2, allow: 3 } as const;
-const OPERATIONS = {
+/** Kafka's code of each operation. */
+export const OPERATION_CODES = {
   All: 2,
   Read: 3,
   Write: 4,
@@ -68,7 +69,7 @@ export function bindingOf(rule: AccessRule): AclBinding {
     patternType: PATTERNS[rule.pattern],
     principal: USER + rule.principal,
     host: ANY,
-    operation: OPERATIONS[rule.operation],
+    operation: OPERATION_CODES[rule.operation],
     permissionType: EFFECTS[rule.effect],
   };
 }
@@ -77,7 +78,7 @@ export function bindingOf(rule: AccessRule): AclBinding {
 export function ruleOf(binding: AclBinding): AccessRule {
   const { resourceType, resourceName } = binding;
   const resource = keyOf(RESOURCES, resourceType);
-  const operation = keyOf(OPERATIONS, binding.operation);
+  const operation = keyOf(OPERATION_CODES, binding.operation);
   const pattern = keyOf(PATTERNS, binding.patternType);
   const effect = keyOf(EFFECTS, binding.permissionType);
   if (resource === undefined) {
