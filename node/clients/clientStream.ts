@@ -1,5 +1,5 @@
 /**
- * What both protocols do with a connection: they stop reading from it while it has too many
+ * What all protocols do with a connection: they stop reading from it while it has too many
  * requests pending or reads its replies too slowly, and end it once everything has been sent.
  */
 import type { ByteStream } from '../../base/network.ts';
@@ -67,9 +67,12 @@ export class ClientStream {
     this.#pace.take('produceBytesPerSecond', bytes);
   }
 
-  /** Requests have come. Every protocol tells, once for all that came together. */
-  requested(count: number): void {
-    this.#pace.take('requestsPerSecond', count);
+  /**
+   * Requests have come. Every protocol tells, once for all that came together.
+   * @param isUrgent - Membership in a group depends on them.
+   */
+  requested(count: number, isUrgent = false): void {
+    this.#pace.take('requestsPerSecond', count, isUrgent);
   }
 
   /**
@@ -82,6 +85,11 @@ export class ClientStream {
     this.#stream.write(bytes, onReleased);
   }
 
+  /** As `write`, for bytes that count against no quota. */
+  writeUncounted(bytes: Uint8Array, onReleased?: () => void): void {
+    if (this.#isOpen) this.#stream.write(bytes, onReleased);
+  }
+
   /** As `write`, for replies after which no request is pending. */
   writeLast(bytes: Uint8Array): void {
     if (!this.#isOpen) return;
@@ -90,14 +98,17 @@ export class ClientStream {
     else this.#stream.writeLast(bytes);
   }
 
-  /** Pauses or resumes reading, depending on how much is pending and how fast the user is. */
-  balance(inFlightBytes: number, inFlightCount: number): void {
+  /**
+   * Pauses or resumes reading, depending on how much is pending and how fast the user is.
+   * @param isHeld - The session has a reason of its own to pause.
+   */
+  balance(inFlightBytes: number, inFlightCount: number, isHeld = false): void {
     if (!this.#isOpen) return;
     const { maxConnectionInFlightBytes: max } = this.#context.limits;
     const bytes = inFlightBytes + this.#stream.pendingBytes;
     if (bytes >= max || inFlightCount >= IN_FLIGHT_COUNT_MAX) this.#isFull = true;
     else if (bytes <= max / 2 && inFlightCount <= IN_FLIGHT_COUNT_MAX / 2) this.#isFull = false;
-    const isPaused = this.#isFull || !this.#pace.mayRead;
+    const isPaused = isHeld || this.#isFull || !this.#pace.mayRead;
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.#stream.pause();

@@ -53,6 +53,8 @@ type Session = StreamHandlers & {
   finish(): void;
   /** The user exceeds a limit, so the client has to wait. Tells it, if the protocol can. */
   onSlowed?(): void;
+  /** For a session that outlives its stream: calls back once it has served all its requests. */
+  whenServed?(callback: () => void): void;
 };
 
 export class Connection implements StreamHandlers {
@@ -111,9 +113,14 @@ export class Connection implements StreamHandlers {
   }
 
   onData(chunk: Uint8Array): void {
-    this.#stream.received(chunk.length);
-    if (this.#session !== null) this.#session.onData(chunk);
+    if (this.#session !== null) this.#pass(this.#session, chunk);
     else if (!this.#isRefused) this.#sniff(chunk);
+  }
+
+  #pass(session: Session, chunk: Uint8Array): void {
+    // A Kafka session counts only the bytes of Produce requests.
+    if (this.#dialect !== 'KAFKA') this.#stream.received(chunk.length);
+    session.onData(chunk);
   }
 
   onDrain(): void {
@@ -129,7 +136,9 @@ export class Connection implements StreamHandlers {
     this.#firstBytesTimer.cancel();
     this.#stream.closed();
     this.#session?.onClose(error);
-    this.#options.onClosed(this);
+    const release = (): void => this.#options.onClosed(this);
+    if (this.#session?.whenServed === undefined) release();
+    else this.#session.whenServed(release);
   }
 
   #sniff(chunk: Uint8Array): void {
@@ -156,17 +165,17 @@ export class Connection implements StreamHandlers {
     switch (dialect) {
       case 'TEXT':
         this.#session = new TextSession(this.#services.text, this.#stream, this.#guard);
-        this.#session.onData(bytes);
+        this.#pass(this.#session, bytes);
         break;
       case 'BINARY':
         this.#session = new BinarySession(this.#services.binary, this.#stream, this.#guard);
         if (bytes.length > CLIENT_MAGIC.length) {
-          this.#session.onData(bytes.subarray(CLIENT_MAGIC.length));
+          this.#pass(this.#session, bytes.subarray(CLIENT_MAGIC.length));
         }
         break;
       case 'KAFKA':
         this.#session = new KafkaSession(this.#services.kafka, this.#stream, this.#guard);
-        this.#session.onData(bytes);
+        this.#pass(this.#session, bytes);
         break;
       case 'HTTP':
         this.#refuse(HTTP_REFUSAL, dialect);

@@ -4,7 +4,8 @@
  * which follow each other are served together: their appends begin in order.
  *
  * A client that has many requests under way, or does not read its responses, is not read from until
- * there is room again.
+ * there is room again. Every request that has arrived whole is served, also after the connection
+ * has closed and while the node stops: a producer with `acks=0` never sends it again.
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { StreamHandlers } from '../../../base/network.ts';
@@ -15,6 +16,7 @@ import type { Guard } from '../access/guard.ts';
 import type { ClientStream } from '../clientStream.ts';
 import { ResponseRoom } from '../responseRoom.ts';
 import type { KafkaServices, KafkaSessionState } from './call.ts';
+import { RequestMeter, isConsuming } from './metering.ts';
 import { receive } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
@@ -23,6 +25,8 @@ import type { Served } from './handlers.ts';
 const REQUEST_BYTES = 512;
 /** Lengths are signed. */
 const FRAME_BYTES_MAX = 2 ** 31 - 1;
+/** How often a paused large request checks whether the node has memory for it again. */
+const BUDGET_CHECK_MS = 10;
 const NOTHING = new Uint8Array(0);
 
 /** A request from its arrival until its response is written. */
@@ -36,6 +40,8 @@ interface Entry {
   received: ReceivedRequest | null;
   /** null: not answered yet. */
   response: readonly Uint8Array[] | null;
+  /** The response counts against the consume quota. */
+  isCounted: boolean;
   /** The operating system has taken the answer. */
   onSent: (() => void) | undefined;
 }
@@ -55,12 +61,13 @@ export class KafkaSession implements StreamHandlers {
   #inFlightBytes = 0;
   /** What a request that has not come whole takes beyond the memory of a connection. */
   #excessBytes = 0;
-  /** Requests of the chunk that is being read. */
-  #cameCount = 0;
-  /** The client sends no more. What it has sent is served. */
-  #hasEnded = false;
-  /** Nothing more is begun. */
+  readonly #meter = new RequestMeter();
+  #isBudgetCheckPlanned = false;
+  /** Nothing more is read. */
   #isEnding = false;
+  /** The node is stopping, so requests no longer wait for quotas. */
+  #isStopping = false;
+  #onServed: (() => void) | null = null;
 
   constructor(services: KafkaServices, stream: ClientStream, guard: Guard) {
     this.#services = services;
@@ -92,39 +99,42 @@ export class KafkaSession implements StreamHandlers {
     return this.#servedCount === 0;
   }
 
-  /**
-   * The node is stopping. Requests that have not begun are dropped, as if the connection had broken
-   * before them, and long polls are answered with what there is.
-   */
+  /** The node is stopping. Long polls are answered with what there is. */
   finish(): void {
-    this.#end();
+    this.#isStopping = true;
+    this.#stopReading();
     this.#room.endWaits();
-    this.#endIfDone();
+    this.#advance();
   }
 
   onData(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     const error = this.#decoder.push(chunk) ?? this.#excess();
-    this.#stream.requested(this.#cameCount);
-    this.#cameCount = 0;
-    if (error !== null) this.#refuse(error);
+    this.#meter.charge(this.#stream, this.#decoder.begun);
+    if (error !== null) this.#closeFor(error);
     this.#balance();
   }
 
   onDrain(): void {
-    this.#beginNext();
-    this.#balance();
+    this.#advance();
   }
 
   onEnd(): void {
-    this.#hasEnded = true;
+    this.#stopReading();
     this.#endIfDone();
   }
 
   onClose(): void {
     this.#stream.closed();
-    this.#end();
+    this.#stopReading();
     this.#room.close();
+    this.#advance();
+  }
+
+  /** After `onClose`: calls back once all requests are served. */
+  whenServed(callback: () => void): void {
+    this.#onServed = callback;
+    this.#endIfDone();
   }
 
   /** An error when large requests that have not come whole take too much, on all connections. */
@@ -139,21 +149,45 @@ export class KafkaSession implements StreamHandlers {
     return new WalrusError('OVERLOADED', `${message}: too many large ones come at once`);
   }
 
-  #end(): void {
+  #stopReading(): void {
     this.#isEnding = true;
     this.#decoder.stop();
     this.#excess();
-    for (const { sizeBytes } of this.#entries.splice(this.#servedCount)) this.#add(-sizeBytes);
+  }
+
+  #advance(): void {
+    this.#beginNext();
+    this.#balance();
+    this.#endIfDone();
   }
 
   #endIfDone(): void {
-    const isDone = this.#entries.length === 0;
-    if (isDone && (this.#isEnding || this.#hasEnded)) this.#stream.end();
+    if (!this.#isEnding || this.#entries.length > 0) return;
+    this.#stream.end();
+    this.#onServed?.();
+    this.#onServed = null;
   }
 
+  /**
+   * A node that is short of memory applies backpressure, because a rejected Produce would be lost
+   * or overtaken. Each connection still gets one request of ordinary size through at a time.
+   */
   #balance(): void {
     this.#room.changed();
-    this.#stream.balance(this.#inFlightBytes + this.#room.takenBytes, this.#entries.length);
+    const { length } = this.#entries;
+    const isHeld =
+      this.#services.context.budget.isExhausted && (length > 0 || this.#excessBytes > 0);
+    if (isHeld && length === 0) this.#planBudgetCheck();
+    this.#stream.balance(this.#inFlightBytes + this.#room.takenBytes, length, isHeld);
+  }
+
+  #planBudgetCheck(): void {
+    if (this.#isBudgetCheckPlanned) return;
+    this.#isBudgetCheckPlanned = true;
+    this.#services.context.clock.setTimer(BUDGET_CHECK_MS, () => {
+      this.#isBudgetCheckPlanned = false;
+      this.#balance();
+    });
   }
 
   #add(bytes: number): void {
@@ -161,15 +195,21 @@ export class KafkaSession implements StreamHandlers {
     this.#services.context.budget.inFlightBytes += bytes;
   }
 
-  /** Ends the connection: the protocol has no answer to a request that cannot be served at all. */
+  /** The protocol has no response to a request that cannot be served. Later ones are dropped. */
   #refuse(error: WalrusError): void {
+    for (const { sizeBytes } of this.#entries.splice(this.#servedCount)) this.#add(-sizeBytes);
+    this.#closeFor(error);
+  }
+
+  /** Closes the connection after the pending requests. */
+  #closeFor(error: WalrusError): void {
     const { logger, metrics } = this.#services.context;
     metrics.failed('kafka', error.code);
     logger.log('info', 'the connection of a Kafka client is closed', {
       peer: this.#stream.remoteAddress,
       reason: error.message,
     });
-    this.#end();
+    this.#stopReading();
     this.#endIfDone();
   }
 
@@ -182,11 +222,12 @@ export class KafkaSession implements StreamHandlers {
       frame,
       received: null,
       response: null,
+      isCounted: false,
       onSent: undefined,
     };
     const isNext = this.#entries.length === this.#servedCount;
     this.#entries.push(entry);
-    this.#cameCount += 1;
+    this.#meter.add(frame);
     this.#add(sizeBytes);
     if (isNext && this.#begin(entry)) return;
     entry.frame = frame.slice(); // it is valid during this call only
@@ -203,11 +244,11 @@ export class KafkaSession implements StreamHandlers {
 
   /** @returns false if the request has to wait for its turn. */
   #begin(entry: Entry): boolean {
-    if (this.#isAlone || this.#stream.isCongested) return false;
+    if (this.#isAlone) return false;
     try {
       const received = (entry.received ??= receive(entry.frame));
       const isAlone = received.served.isConcurrent?.(received.request, this.#services) !== true;
-      if (isAlone && (this.#servedCount > 0 || this.#stream.isSlowed)) return false;
+      if (this.#mustWait(received, isAlone)) return false;
       const overload = received.served.isSigningIn
         ? null
         : this.#guard.overload(received.served.name);
@@ -222,6 +263,14 @@ export class KafkaSession implements StreamHandlers {
       this.#refuse(error);
     }
     return true;
+  }
+
+  #mustWait({ header }: ReceivedRequest, isAlone: boolean): boolean {
+    const { isOpen, isCongested, isSlowed } = this.#stream;
+    if (isAlone && this.#servedCount > 0) return true;
+    if (!isOpen) return false;
+    if (this.#isStopping) return isAlone && isCongested;
+    return isCongested || (isSlowed && isConsuming(header.key));
   }
 
   async #serve(entry: Entry, { header, served, request }: ReceivedRequest): Promise<void> {
@@ -246,19 +295,18 @@ export class KafkaSession implements StreamHandlers {
       else context.onBug(error);
     }
     entry.response = answer;
+    entry.isCounted = isConsuming(header.key);
     entry.onSent = () => reservation.buffers.release();
     this.#writeReady();
     reservation.end();
     context.metrics.requested('kafka', context.clock.monotonicMs() - startMs);
-    this.#beginNext();
-    this.#balance();
-    this.#endIfDone();
+    this.#advance();
   }
 
   /** A client whose user takes too much is told how long it has to wait. */
   #encode({ api }: Served, header: KafkaHeader, response: object): readonly Uint8Array[] {
     const parts = encodeResponse(api, header, response);
-    const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+    const bytes = isConsuming(header.key) ? parts.reduce((sum, { length }) => sum + length, 0) : 0;
     const throttleTimeMs = Math.ceil(this.#stream.waitMsAfter(bytes));
     if (throttleTimeMs === 0) return parts;
     return encodeResponse(api, header, { ...response, throttleTimeMs });
@@ -274,8 +322,11 @@ export class KafkaSession implements StreamHandlers {
       this.#servedCount -= 1;
       this.#add(-first.sizeBytes);
       const last = response.length - 1;
-      for (const [index, part] of response.entries())
-        this.#stream.write(part, index === last ? first.onSent : undefined);
+      for (const [index, part] of response.entries()) {
+        const onSent = index === last ? first.onSent : undefined;
+        if (first.isCounted) this.#stream.write(part, onSent);
+        else this.#stream.writeUncounted(part, onSent);
+      }
     }
     if (this.#servedCount === 0) this.#isAlone = false;
   }

@@ -2,9 +2,8 @@
  * Slows one connection down when its user exceeds a limit: what it sent too fast delays the next
  * read, what it got too fast delays the next answers. It is never an error to be fast.
  *
- * Bytes are counted for every protocol (connection.ts, clientStream.ts). A session says how many
- * requests came (`ClientStream.requested`), and asks the guard about each of them, which counts the
- * connection.
+ * Bytes and requests are counted through ClientStream; for Kafka, see kafka/metering.ts. A session
+ * asks the guard about each request, which counts the connection.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
@@ -14,6 +13,8 @@ import type { Rate, UserPace } from './userPaces.ts';
 
 /** How often a client that waits is told so. */
 const TELL_EVERY_MS = 1000;
+/** How long urgent requests wait for the debts of the user's other connections. */
+const URGENT_WAIT_MS_MAX = 1000;
 
 export interface PaceOwner {
   /** A wait is over. */
@@ -24,7 +25,7 @@ export interface PaceOwner {
 
 export class ConnectionPace {
   readonly #context: Pick<ServerContext, 'clock' | 'paces'>;
-  readonly #caller: Pick<Caller, 'user'>;
+  readonly #caller: Pick<Caller, 'user' | 'address'>;
   readonly #reading: Wait;
   readonly #answering: Wait;
   /** null before the first request that needs to know who sends it. */
@@ -41,7 +42,7 @@ export class ConnectionPace {
 
   constructor(
     context: Pick<ServerContext, 'clock' | 'paces'>,
-    caller: Pick<Caller, 'user'>,
+    caller: Pick<Caller, 'user' | 'address'>,
     owner: PaceOwner,
   ) {
     this.#context = context;
@@ -65,9 +66,11 @@ export class ConnectionPace {
     return this.#user?.limitOf('consumeBytesPerSecond') ?? Infinity;
   }
 
-  /** How long the client will have to wait after an answer of this size. */
-  waitMsAfter(answerBytes: number): number {
-    return this.#user?.waitMsAfter(answerBytes) ?? 0;
+  /** How long the client will have to wait after a response of which so many bytes count. */
+  waitMsAfter(countedBytes: number): number {
+    const readingMs = this.#reading.remainingMs;
+    if (countedBytes === 0 || this.#user === null) return readingMs;
+    return Math.max(readingMs, this.#user.waitMsAfter('consumeBytesPerSecond', countedBytes));
   }
 
   /** Counts the connection at its first request; an error if the user has too many. */
@@ -81,24 +84,29 @@ export class ConnectionPace {
     if (this.#user !== null) paces.leave(this.#user);
     this.#user = user;
     for (const rate of Object.keys(this.#early) as Rate[]) {
-      this.take(rate, this.#early[rate]);
+      this.take(rate, this.#early[rate], rate === 'requestsPerSecond');
       this.#early[rate] = 0;
     }
     return null;
   }
 
-  take(rate: Rate, amount: number): void {
+  /** @param isUrgent - The connection pays for this amount, but hardly waits for older debts. */
+  take(rate: Rate, amount: number, isUrgent = false): void {
+    if (amount === 0) return;
     if (this.#user === null) {
       this.#early[rate] += amount;
       return;
     }
-    const waitMs = this.#user.take(rate, amount);
-    if (waitMs <= 0) return;
+    const debtMs = this.#user.take(rate, amount);
+    if (debtMs <= 0) return;
+    const ownMs = (1000 * amount) / this.#user.limitOf(rate);
+    const waitMs = isUrgent ? Math.min(debtMs, Math.max(ownMs, URGENT_WAIT_MS_MAX)) : debtMs;
     const wait = rate === 'consumeBytesPerSecond' ? this.#answering : this.#reading;
     if (wait.isOn) return; // it has a new look at the debt afterwards, with the next bytes
     this.#hasWaited = true;
     wait.begin(waitMs);
     this.#user.waits(rate, waitMs);
+    this.#context.paces.throttles(this.#caller.address, waitMs);
   }
 
   /** The connection has ended. */
@@ -106,6 +114,7 @@ export class ConnectionPace {
     this.#hasEnded = true;
     this.#reading.end();
     this.#answering.end();
+    if (this.#hasWaited) this.#context.paces.closed(this.#caller.address);
     if (this.#user !== null) this.#context.paces.leave(this.#user);
     this.#user = null;
   }
@@ -115,6 +124,9 @@ class Wait {
   readonly #clock: Clock;
   readonly #owner: PaceOwner;
   #timer: Timer | null = null;
+  #untilMs = 0;
+  /** Waiting since the client was last told: many short waits delay a backlog like a long one. */
+  #untoldMs = 0;
 
   constructor(clock: Clock, owner: PaceOwner) {
     this.#clock = clock;
@@ -125,9 +137,18 @@ class Wait {
     return this.#timer !== null;
   }
 
+  get remainingMs(): number {
+    return this.isOn ? Math.max(0, this.#untilMs - this.#clock.monotonicMs()) : 0;
+  }
+
   begin(waitMs: number): void {
-    // Not at once: a response may be half written.
-    if (waitMs > TELL_EVERY_MS) this.#clock.defer(() => this.#owner.slowed());
+    this.#untilMs = this.#clock.monotonicMs() + waitMs;
+    this.#untoldMs += waitMs;
+    if (this.#untoldMs > TELL_EVERY_MS) {
+      this.#untoldMs = Math.min(waitMs, TELL_EVERY_MS);
+      // Not at once: a response may be half written.
+      this.#clock.defer(() => this.#owner.slowed());
+    }
     this.#timer = this.#clock.setTimer(Math.min(waitMs, TELL_EVERY_MS), () => {
       this.#timer = null;
       if (waitMs > TELL_EVERY_MS) this.begin(waitMs - TELL_EVERY_MS);

@@ -176,7 +176,8 @@ test('a request that outlives its connection does not count it again', () => {
   const clock = new SimClock(new Scheduler(), new SimProcess(), { offsetMs: 0 });
   const paces = new UserPaces({ clock, metrics: NO_METRICS, metadata: { metadata } });
   const owner = { resumed: () => undefined, slowed: () => undefined };
-  const connect = () => new ConnectionPace({ clock, paces }, { user: 'bob' }, owner);
+  const connect = () =>
+    new ConnectionPace({ clock, paces }, { user: 'bob', address: 'client:1' }, owner);
   const closed = connect();
   expect(closed.refusal()).toBeNull();
   closed.end();

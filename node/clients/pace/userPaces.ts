@@ -10,6 +10,9 @@ import type { Metrics } from '../../metrics/metrics.ts';
 import { userLimitOf } from '../../state/access.ts';
 import { DEBT_MS_MAX, TokenBucket } from './tokenBucket.ts';
 
+/** How long after a wait a connection still counts as throttled: its backlog is being read. */
+const THROTTLE_GRACE_MS = 2000;
+
 /** What is limited for a second. */
 export type Rate = Exclude<UserLimitName, 'connections'>;
 
@@ -23,6 +26,8 @@ export class UserPaces {
   readonly #options: UserPacesOptions;
   /** Users with connections, and those who have just closed the last one. */
   readonly #users = new Map<string, UserPace>();
+  /** Open connections that have been throttled, by client address: when their last wait ends. */
+  readonly #throttledUntilMs = new Map<string, number>();
 
   constructor(options: UserPacesOptions) {
     this.#options = options;
@@ -45,6 +50,24 @@ export class UserPaces {
     if (user.connectionCount > 0) return;
     const forget = (): void => void this.#users.delete(user.name);
     user.forgotten = this.#options.clock.setTimer(DEBT_MS_MAX, forget);
+  }
+
+  /** The connection from this address begins to wait. */
+  throttles(address: string, waitMs: number): void {
+    const untilMs = this.#options.clock.monotonicMs() + waitMs;
+    const before = this.#throttledUntilMs.get(address) ?? untilMs;
+    this.#throttledUntilMs.set(address, Math.max(before, untilMs));
+  }
+
+  /** The connection from this address has closed. */
+  closed(address: string): void {
+    this.#throttledUntilMs.delete(address);
+  }
+
+  /** Whether a quota may be the reason why a client (`host:port`) has not been heard from. */
+  isThrottled(address: string): boolean {
+    const untilMs = this.#throttledUntilMs.get(address) ?? Number.NEGATIVE_INFINITY;
+    return this.#options.clock.monotonicMs() < untilMs + THROTTLE_GRACE_MS;
   }
 }
 
@@ -78,16 +101,11 @@ export class UserPace {
     return this.#buckets[rate].take(amount, perSecond, this.#options.clock.monotonicMs());
   }
 
-  /** How long the user will have to wait after an answer of this size. */
-  waitMsAfter(answerBytes: number): number {
-    const nowMs = this.#options.clock.monotonicMs();
-    const waits = (Object.keys(this.#buckets) as Rate[]).map((rate) => {
-      const perSecond = this.limitOf(rate);
-      if (perSecond === Infinity) return 0;
-      const amount = rate === 'consumeBytesPerSecond' ? answerBytes : 0;
-      return this.#buckets[rate].waitMsAfter(amount, perSecond, nowMs);
-    });
-    return Math.max(...waits);
+  /** What `take` would return. */
+  waitMsAfter(rate: Rate, amount: number): number {
+    const perSecond = this.limitOf(rate);
+    if (perSecond === Infinity) return 0;
+    return this.#buckets[rate].waitMsAfter(amount, perSecond, this.#options.clock.monotonicMs());
   }
 
   /** A connection waits because of a limit. */

@@ -1,0 +1,59 @@
+/**
+ * What a Kafka client's requests count against its quotas. As on Kafka, the byte rates apply to
+ * Produce requests and Fetch responses only, so they never delay a connection to the group
+ * coordinator. The request rate applies to all, but throttles such a connection only briefly.
+ */
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import type { ClientStream } from '../clientStream.ts';
+
+/** What a member sends to its coordinator to stay in a group. */
+const URGENT_KEYS: ReadonlySet<number> = new Set(
+  [
+    ...(['ApiVersions', 'Metadata', 'FindCoordinator', 'JoinGroup', 'SyncGroup'] as const),
+    ...(['Heartbeat', 'LeaveGroup', 'OffsetCommit', 'OffsetFetch'] as const),
+  ].map((name) => KAFKA_APIS[name].key),
+);
+const NO_KEY = -1;
+
+function keyOf(frame: Uint8Array): number {
+  const high = frame[0];
+  const low = frame[1];
+  return high === undefined || low === undefined ? NO_KEY : (high << 8) | low;
+}
+
+function producedBytesOf(frame: Uint8Array): number {
+  return keyOf(frame) === KAFKA_APIS.Produce.key ? frame.length : 0;
+}
+
+/** Whether the response to a request with this key counts against the consume quota. */
+export function isConsuming(key: number): boolean {
+  return key === KAFKA_APIS.Fetch.key;
+}
+
+/** Adds up the requests of each chunk that a connection reads. */
+export class RequestMeter {
+  #count = 0;
+  #isUrgent = true;
+  #bytes = 0;
+  /** Of the incomplete request, so that a large one is throttled while it arrives. */
+  #chargedBytes = 0;
+
+  /** A request is complete. */
+  add(frame: Uint8Array): void {
+    this.#count += 1;
+    this.#isUrgent &&= URGENT_KEYS.has(keyOf(frame));
+    this.#bytes += producedBytesOf(frame) - this.#chargedBytes;
+    this.#chargedBytes = 0;
+  }
+
+  /** The chunk has been read. @param begun - What has arrived of the next request. */
+  charge(stream: Pick<ClientStream, 'received' | 'requested'>, begun: Uint8Array): void {
+    const begunBytes = producedBytesOf(begun);
+    stream.received(this.#bytes + begunBytes - this.#chargedBytes);
+    stream.requested(this.#count, this.#isUrgent);
+    this.#count = 0;
+    this.#isUrgent = true;
+    this.#bytes = 0;
+    this.#chargedBytes = begunBytes;
+  }
+}
