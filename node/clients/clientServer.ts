@@ -12,6 +12,7 @@ import { AccessAdmin } from './services/accessAdmin.ts';
 import { AccessControl } from './access/accessControl.ts';
 import { AuditLog } from './access/auditLog.ts';
 import { Passwords } from './access/passwords.ts';
+import { AppendQueues } from './append/appendQueues.ts';
 import { ClusterAdmin } from './services/clusterAdmin.ts';
 import { CopyVerification } from './services/copyVerification.ts';
 import { NodesAdmin } from './services/nodesAdmin.ts';
@@ -27,8 +28,9 @@ import { GroupsService } from './services/groupsService.ts';
 import { GroupLag } from './lag/groupLag.ts';
 import { LogReader } from './services/logReader.ts';
 import { OffsetsService } from './services/offsetsService.ts';
+import { LeaderPins } from './kafka/leaderPins.ts';
 import { TopicIds } from './kafka/topicIds.ts';
-import type { PutGroup } from './text/partitionPuts.ts';
+import type { PutGroup } from './text/putProducer.ts';
 import { UserPaces } from './pace/userPaces.ts';
 import { PositionCommitter } from './services/positionCommitter.ts';
 import { ProducerIds } from './services/producerIds.ts';
@@ -53,6 +55,7 @@ export class ClientServer {
   readonly #services: ConnectionServices;
   /** The same for those of further listeners, by name. */
   readonly #listenerServices = new Map<string, ConnectionServices>();
+  readonly #queues: AppendQueues;
   readonly #merger: PutMerger;
   readonly #cursors: SharedCursors;
   readonly #connections = new Set<Connection>();
@@ -89,7 +92,9 @@ export class ClientServer {
     const groups = new GroupsService(context, router, committer);
     this.coordinator = coordinatorOf(context);
     const producerIds = new ProducerIds(parts.metadata);
-    const produce = new ProduceService(context, router);
+    const queues = new AppendQueues(context, router);
+    this.#queues = queues;
+    const produce = new ProduceService(context, router, queues);
     const topics = new TopicAdmin(context, router);
     const reading = { context, router, reader, progress };
     const offsets = new OffsetsService(reading);
@@ -112,7 +117,7 @@ export class ClientServer {
       answerGroup(context, group, error);
       flusher.flush();
     };
-    this.#merger = new PutMerger({ context, router, producerIds, produce, answer });
+    this.#merger = new PutMerger({ context, router, producerIds, queues, answer });
     this.#cursors = cursors;
     const commands = new TextCommands({ context, router, merger: this.#merger, cursors, topics });
     this.#services = {
@@ -126,7 +131,12 @@ export class ClientServer {
         watch: new TopicWatch(context),
         verification: new CopyVerification(context, router),
       },
-      kafka: { ...shared, coordinator: this.coordinator, topicIds: new TopicIds(router) },
+      kafka: {
+        ...shared,
+        coordinator: this.coordinator,
+        topicIds: new TopicIds(router),
+        pins: new LeaderPins(context),
+      },
     };
   }
 
@@ -195,7 +205,7 @@ export class ClientServer {
   }
 
   #isIdle(): boolean {
-    if (!this.#merger.isIdle) return false;
+    if (!this.#merger.isIdle || !this.#queues.isIdle) return false;
     for (const connection of this.#connections) if (!connection.isIdle) return false;
     return true;
   }
@@ -204,6 +214,8 @@ export class ClientServer {
   stop(): void {
     this.#isStopped = true;
     this.#merger.stop();
+    this.#queues.stop();
+    this.#services.kafka.pins.stop();
     this.#cursors.stop();
     this.coordinator.stop();
     this.groupLag.stop();

@@ -87,6 +87,8 @@ export class SegmentLeader {
   #timer: Timer | null = null;
   #state: LeaderState = 'Open';
   #committedOffset: Offset;
+  /** The end of the last batch that was acknowledged. */
+  #acknowledgedOffset = 0;
   #onDrained: (() => void) | null = null;
 
   constructor(options: SegmentLeaderOptions) {
@@ -113,6 +115,11 @@ export class SegmentLeader {
 
   get committedOffset(): Offset {
     return this.#committedOffset;
+  }
+
+  /** Whether a seal would now cut off batches that were acknowledged by the leader alone. */
+  get hasUncommittedAcks(): boolean {
+    return this.#acknowledgedOffset > this.#committedOffset;
   }
 
   get tail(): Offset {
@@ -253,7 +260,8 @@ export class SegmentLeader {
   #reached(acks: AckLevel): Offset {
     switch (acks) {
       case 'leader':
-        return this.#replica.durableTail;
+        // A closing segment promises nothing that its seal might cut off.
+        return this.#state === 'Open' ? this.#replica.durableTail : this.#committedOffset;
       case 'quorum':
         return this.#committedOffset;
       case 'all':
@@ -272,7 +280,10 @@ export class SegmentLeader {
 
   #answerReached(queue: PendingAppends, acks: AckLevel): void {
     if (queue.size === 0) return;
-    for (const { done, outcome } of queue.takeUpTo(this.#reached(acks))) done(null, outcome);
+    for (const { done, outcome, endOffset } of queue.takeUpTo(this.#reached(acks))) {
+      this.#acknowledgedOffset = Math.max(this.#acknowledgedOffset, endOffset);
+      done(null, outcome);
+    }
   }
 
   /** Whether only an append, an answer or a close can give the timer something to do. */

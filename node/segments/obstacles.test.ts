@@ -6,7 +6,6 @@ import { nodeId, segmentId } from '../../base/units.ts';
 import { TestCluster, createTopic, plan } from '../state/testing/fixture.ts';
 import { recoveryObstacle } from './obstacles.ts';
 import { Scenario, TOPIC } from '../controller/testing/scenario.ts';
-import { WAIT_MS_MAX } from './waitingAppends.ts';
 
 const PARTITION = { topic: TOPIC, partition: 0 };
 
@@ -41,7 +40,7 @@ describe('what keeps a record from being stored', () => {
     expect(message).toContain(`node ${away!.nodeId} does not answer`);
   });
 
-  test('is named by a leader that cannot begin, as soon as an append has waited its time', async () => {
+  test('is named by a leader that cannot begin', async () => {
     const scenario = await Scenario.start({
       nodeCount: 1,
       replication: { replicas: 1, ackQuorum: 1 },
@@ -53,9 +52,7 @@ describe('what keeps a record from being stored', () => {
     fill(leader);
     scenario.append(leader); // the last of its segment: the next one finds no space
     await scenario.cluster.run(1000);
-    const outcome = scenario.append(leader);
-    await scenario.cluster.run(WAIT_MS_MAX + 100);
-    expect(outcome.error).toMatchObject({ code: 'DISK_FULL' });
+    expect(leader.parts!.segments.obstacleOf(PARTITION)).toMatchObject({ code: 'DISK_FULL' });
   });
 });
 

@@ -31,19 +31,17 @@ import {
 } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { ReplicaTail } from '../storage/types.ts';
+import { drainLeader } from './drainLeader.ts';
 import { LeaderReport } from './leaderReport.ts';
 import { ProducerLoader } from './producerLoader.ts';
 import { segmentAgeMaxMs, segmentLimits, whyFull } from './rollReason.ts';
 import type { RollReason } from './rollReason.ts';
 import type { DiskSpace } from './diskSpace.ts';
 import { MemberDisks } from './memberDisks.ts';
-import type { BeforeClose, SegmentAppender, Session } from './types.ts';
+import type { BeforeClose, LeaderStage, SegmentAppender, Session } from './types.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
-import { WaitingAppends } from './waitingAppends.ts';
 
-/** How long a close waits for pending appends to commit. Then it seals what is committed. */
-export const DRAIN_MS_MAX = 500;
 /** How long a close waits for the shared cursors to be handed over. */
 export const BEFORE_CLOSE_MS_MAX = 1000;
 /**
@@ -82,14 +80,13 @@ export class SegmentManager implements SegmentAppender {
   /** Why the leader of a segment could not begin, or cannot continue. */
   readonly #failures = new Map<SegmentId, WalrusError>();
   readonly #report: LeaderReport;
-  readonly #waiting: WaitingAppends;
+  readonly #onLeading: (() => void)[] = [];
   readonly #beforeClose: BeforeClose[] = [];
   readonly #disks: MemberDisks;
   #isStopped = false;
 
   constructor(options: SegmentManagerOptions) {
     this.#options = options;
-    this.#waiting = new WaitingAppends(options.clock);
     this.#report = new LeaderReport(options.clock);
     this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
     this.#producers = new ProducerLoader(options);
@@ -160,37 +157,45 @@ export class SegmentManager implements SegmentAppender {
     }
   }
 
+  onLeading(listener: () => void): void {
+    this.#onLeading.push(listener);
+  }
+
+  stageOf(segmentId: SegmentId): LeaderStage {
+    const leader = this.#leaders.get(segmentId);
+    if (leader !== undefined) return leader.state === 'Open' ? 'Open' : 'Closed';
+    const { segments, nextSegmentId } = this.#options.metadata.metadata;
+    const segment = segments.get(segmentId);
+    const isMine = segment?.state === 'OPEN' && this.#isMine(segment);
+    return isMine || segmentId >= nextSegmentId ? 'Opening' : 'Closed';
+  }
+
   append(
     partition: { readonly topic: string; readonly partition: number },
     batch: Uint8Array,
     acks: AckLevel,
     done: AppendCallback,
   ): void {
-    const key = keyOf(partition);
     const segment = unsealedSegment(
       this.#options.metadata.metadata,
       partition.topic,
       partition.partition,
     );
     if (segment === undefined) {
-      done(new WalrusError('TOPIC_NOT_FOUND', `There is no topic partition ${key}`), null);
+      done(
+        new WalrusError('TOPIC_NOT_FOUND', `There is no topic partition ${keyOf(partition)}`),
+        null,
+      );
       return;
     }
     const leader = this.#leaders.get(segment.segmentId);
-    if (leader?.state === 'Open' && !this.#waiting.has(key)) {
+    if (leader?.state === 'Open') {
       leader.append(batch, acks, done);
       const reason = this.#whyFull(leader);
       if (reason !== null) this.#close(leader, reason);
       return;
     }
-    if (leader === undefined && segment.state === 'OPEN' && !this.#isMine(segment)) {
-      done(notLeader(segment), null);
-      return;
-    }
-    const { topic } = segment;
-    const whyNot = (): WalrusError | null =>
-      this.obstacleOf({ topic, partition: segment.partition });
-    this.#waiting.add(key, { batch, acks, done, whyNot });
+    done(this.obstacleOf(partition) ?? notLeader(segment), null);
   }
 
   obstacleOf(partition: {
@@ -268,9 +273,7 @@ export class SegmentManager implements SegmentAppender {
         this.#followSealed(segment, leader);
         break;
       case 'OPEN':
-        if (leader !== undefined) break;
-        if (this.#isMine(segment)) void this.#open(segment);
-        else this.#release(segment);
+        if (leader === undefined && this.#isMine(segment)) void this.#open(segment);
         break;
     }
   }
@@ -286,11 +289,6 @@ export class SegmentManager implements SegmentAppender {
     this.#closing.delete(leader.segment.segmentId);
     this.#sealing.delete(leader.segment.segmentId);
     leader.end(endOffset, isLossy);
-  }
-
-  /** Another node leads now: forward the appends that waited here. */
-  #release(segment: SegmentRecord): void {
-    for (const { done } of this.#waiting.take(keyOf(segment))) done(notLeader(segment), null);
   }
 
   async #open(segment: SegmentRecord): Promise<void> {
@@ -377,9 +375,7 @@ export class SegmentManager implements SegmentAppender {
     });
     this.#leaders.set(segmentId, leader);
     this.#failures.delete(segmentId);
-    for (const { batch, acks, done } of this.#waiting.take(keyOf(segment))) {
-      this.append(segment, batch, acks, done);
-    }
+    for (const listener of this.#onLeading) listener();
   }
 
   #close(leader: SegmentLeader, reason: RollReason): void {
@@ -388,19 +384,11 @@ export class SegmentManager implements SegmentAppender {
     this.#closing.add(segmentId);
     this.#options.logger.log('info', 'closing a segment', { segmentId, reason });
     this.#options.metrics.rolled(reason);
-    let isDrained = false;
-    const drained = (): void => {
-      if (isDrained) return;
-      isDrained = true;
-      timer.cancel();
-      void this.#seal(leader);
-    };
-    const timer = this.#options.clock.setTimer(DRAIN_MS_MAX, drained);
     // In a turn of its own: the drain may finish at once, while the caller is in the middle of an
     // append.
     this.#options.clock.defer(() => {
-      if (leader.state === 'Open') leader.beginClose(drained);
-      else timer.cancel();
+      if (leader.state === 'Open')
+        drainLeader(leader, this.#options, () => void this.#seal(leader));
     });
   }
 
@@ -474,6 +462,6 @@ function keyOf({ topic, partition }: Pick<SegmentRecord, 'topic' | 'partition'>)
 
 function notLeader(segment: SegmentRecord): WalrusError {
   const { nodeId } = segment.leader;
-  const message = `This node does not lead ${keyOf(segment)}: node ${nodeId} does`;
+  const message = `This node has no open segment of ${keyOf(segment)}`;
   return new WalrusError('NOT_LEADER', message, { details: { leader: nodeId } });
 }

@@ -4,12 +4,14 @@ import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { AckLevel, AppendCallback } from '../replication/pendingAppends.ts';
 import type { SegmentRecord } from '../state/types.ts';
 
+/** `Opening` includes a segment that this node's metadata does not have yet. */
+export type LeaderStage = 'Opening' | 'Open' | 'Closed';
+
 /** The leader's side of this node's segments, as the server sees it. */
 export interface SegmentAppender {
   /**
-   * Appends a record batch to an open segment that this node leads. While the segment is being
-   * opened or closed, this waits for a bounded time. The batch is changed in place and valid during
-   * the call only; if it has to wait, it is copied.
+   * Appends a record batch to an open segment that this node leads. The batch is changed in place
+   * and valid during the call only.
    * @param done - Called once. NOT_LEADER names the leader in `details.leader` (node id) if it is
    *   known. Retriable errors mean that this call did not append the batch; after TIMED_OUT, it is
    *   unknown.
@@ -20,6 +22,10 @@ export interface SegmentAppender {
     acks: AckLevel,
     done: AppendCallback,
   ): void;
+  /** Whether a segment that this process is to lead accepts appends. */
+  stageOf(segmentId: SegmentId): LeaderStage;
+  /** Calls back whenever a segment has become `Open`. */
+  onLeading(listener: () => void): void;
   /** What keeps a partition from storing what was appended here; null if nothing is known. */
   obstacleOf(partition: { readonly topic: string; readonly partition: number }): WalrusError | null;
   /** Segments that this node leads at the moment. */

@@ -14,10 +14,12 @@ import type { FetchService } from '../services/fetchService.ts';
 import type { GroupsService } from '../services/groupsService.ts';
 import type { OffsetsService } from '../services/offsetsService.ts';
 import type { ProducerIds } from '../services/producerIds.ts';
-import type { Appender, ProduceService } from '../services/produceService.ts';
+import type { ProduceService } from '../services/produceService.ts';
 import type { RecordDeletion } from '../services/recordDeletion.ts';
 import type { Router } from '../services/router.ts';
 import type { TopicAdmin } from '../services/topicAdmin.ts';
+import type { LeaderPins, PinHolder } from './leaderPins.ts';
+import type { Redirects } from './redirects.ts';
 import type { TopicIds } from './topicIds.ts';
 
 /** A client may have sent the text that a message repeats. */
@@ -35,6 +37,7 @@ export interface KafkaServices {
   readonly deletion: RecordDeletion;
   readonly groups: GroupsService;
   readonly coordinator: GroupCoordinator;
+  readonly pins: LeaderPins;
   readonly topicIds: TopicIds;
   readonly access: AccessAdmin;
   readonly cluster: ClusterAdmin;
@@ -45,7 +48,8 @@ export interface KafkaServices {
 export interface KafkaSessionState {
   /** How the client wants to sign in; null before it has said so. */
   mechanism: string | null;
-  readonly appender: Appender;
+  readonly connection: PinHolder;
+  readonly redirects: Redirects;
 }
 
 export interface KafkaCall {
@@ -60,7 +64,7 @@ export interface KafkaCall {
   /** For people. */
   readonly client: { readonly id: string; readonly address: string };
   /** The node had too many requests under way when this one came. */
-  readonly isOverloaded: boolean;
+  readonly isOverloaded?: boolean;
 }
 
 /** Kafka's answer to a failure, which is counted. Throws a bug again. */

@@ -1,5 +1,5 @@
 /** Kafka clients of a simulated cluster, through the real server. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { decodeUtf8, encodeUtf8 } from '../../../base/bytes.ts';
 import { MIB } from '../../../base/units.ts';
 import { writeInt32 } from '../../../protocol/bigEndian.ts';
@@ -44,12 +44,6 @@ function machine(index: number): Machine {
 
 function kafka(index = 0): SimKafkaClient {
   return new SimKafkaClient(clients.streams, clientAddressOf(machine(index)));
-}
-
-/** Lets a client say what its library is called; '' is as if it had not. */
-async function named(client: SimKafkaClient, clientSoftwareName: string): Promise<SimKafkaClient> {
-  await wait(client.call(ApiVersions, 3, { clientSoftwareName }));
-  return client;
 }
 
 /** A client of the node that leads partition 0. */
@@ -184,9 +178,9 @@ describe('Produce and Fetch', () => {
     expect(partitionLeaderEpochOf(first!)).toBe(topics[0]!.partitions[0]!.leaderEpoch);
   });
 
-  test.each(['', 'kgo'])('answer "%s" in order, and acks 0 has no answer', async (software) => {
+  test('answer in order, and acks 0 has no answer', async () => {
     const topic = await newTopic();
-    const client = await named(await atLeader(topic), software);
+    const client = await atLeader(topic);
     const answers = Array.from({ length: 20 }, (_, i) => send(client, topic, batchOf([`${i}`])));
     client.send(Produce, 9, produced(topic, batchOf(['silent']), 0));
     const versions = client.call(ApiVersions, 0, {});
@@ -310,46 +304,6 @@ describe('Produce and Fetch', () => {
     expect((await wait(client.call(Fetch, 11, inSession))).errorCode).toBe(
       KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND,
     );
-  });
-});
-
-describe('a new segment with another leader', () => {
-  const SMALL_SEGMENTS = [{ name: 'segment.bytes', value: '65536' }];
-  const FILLING = ['x'.repeat(20_000)];
-
-  // Messages between nodes keep their order, as they do on a connection.
-  let faults: SimCluster['network']['faults'];
-  beforeAll(() => {
-    ({ faults } = cluster.network);
-    cluster.network.faults = { ...faults, delayMs: { min: 0.2, max: 0.2 } };
-  });
-  afterAll(() => void (cluster.network.faults = faults));
-
-  /** Sends 30 batches, which fill 7 segments, `atOnce` of them at a time. */
-  async function fill(client: SimKafkaClient, atOnce: number, producer?: ProducerInfo) {
-    const topic = await newTopic(1, SMALL_SEGMENTS);
-    const answers: { errorCode: number; baseOffset: number }[] = [];
-    while (answers.length < 30) {
-      const sent = Array.from({ length: atOnce }, (_, i) => {
-        const info = producer && { ...producer, baseSequence: answers.length + i };
-        return send(client, topic, batchOf(FILLING, info));
-      });
-      answers.push(...(await wait(Promise.all(sent))));
-    }
-    return answers.map(({ errorCode, baseOffset }) => [errorCode, baseOffset]);
-  }
-
-  test.each([
-    [1, true],
-    [5, true],
-    [1, false],
-    [15, false],
-  ])('is hidden from kafkajs: %d at once, idempotent: %s', async (atOnce, isIdempotent) => {
-    const client = kafka();
-    const identity = await wait(client.call(InitProducerId, 1, { transactionalId: null }));
-    const producer = isIdempotent ? { ...identity, baseSequence: 0 } : undefined;
-    const answers = await fill(client, atOnce, producer);
-    expect(answers).toEqual(answers.map((_, offset) => [KAFKA_ERROR.NONE, offset]));
   });
 });
 

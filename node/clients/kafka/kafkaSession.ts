@@ -17,6 +17,7 @@ import type { ClientStream } from '../clientStream.ts';
 import { ResponseRoom } from '../responseRoom.ts';
 import type { KafkaServices, KafkaSessionState } from './call.ts';
 import { RequestMeter, isConsuming } from './metering.ts';
+import { Redirects } from './redirects.ts';
 import { receive } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
@@ -74,7 +75,7 @@ export class KafkaSession implements StreamHandlers {
     this.#stream = stream;
     this.#guard = guard;
     const { limits, buffers } = services.context;
-    this.#state = { mechanism: null, appender: services.produce.appender() };
+    this.#state = { mechanism: null, connection: stream, redirects: new Redirects() };
     const limitBytes = limits.maxConnectionInFlightBytes;
     this.#room = new ResponseRoom({
       limitBytes,

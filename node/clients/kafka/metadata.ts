@@ -60,7 +60,7 @@ interface Broker {
 }
 
 /** The nodes that clients can connect to. */
-function brokersOf(
+export function brokersOf(
   answer: MetadataResponse,
   { services }: KafkaCall,
 ): { readonly brokers: readonly Broker[]; readonly aliveIds: ReadonlySet<number> } {

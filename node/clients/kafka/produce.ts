@@ -1,20 +1,29 @@
 /** Produce: each partition's batches go into the log as they are. */
+import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
-import { OVERLOADED_MESSAGE } from '../serverContext.ts';
+import { BATCH_HEADER_BYTES, leaderEpochOf, producerIdOf } from '../../../protocol/recordBatch.ts';
 import { batchLimitOf } from '../services/topicPolicy.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
+import { brokersOf } from './metadata.ts';
 
 type Request = RequestOf<typeof api>;
 type Topic = NonNullable<ResponseOf<typeof api>['responses']>[number];
 type Partition = NonNullable<Topic['partitionResponses']>[number];
 
-/** `acks=all` means all that count for the commit, as it does for Kafka's in-sync replicas. */
-const ACKS: Readonly<Record<number, Acks>> = { 0: 'leader', 1: 'leader', [-1]: 'quorum' };
+/**
+ * `acks=all` means all that count for the commit, as it does for Kafka's in-sync replicas. Nobody
+ * waits for `acks=0`, so its batches stay queued until they are safe.
+ */
+const ACKS: Readonly<Record<number, Acks>> = { 0: 'quorum', 1: 'leader', [-1]: 'quorum' };
+/** Kafka applies a request's timeout only with `acks=all`. Other batches wait at least this long. */
+const TIMEOUT_MS_MIN = 30_000;
+/** From this version on, a response can name the leader and its address (KIP-951). */
+const FIRST_WITH_LEADER = 10;
 
 /** Whether the partitions are known here, so that the batches can be appended at once. */
 export function isReady({ topicData }: Request, { router }: KafkaServices): boolean {
@@ -39,11 +48,19 @@ export async function produce(
       ),
     })),
   );
+  if (responses.some((topic) => topic.partitionResponses.some(isRedirected))) {
+    const { brokers } = brokersOf(await call.services.describe.metadata({ topics: [] }), call);
+    return { responses, nodeEndpoints: brokers };
+  }
   if (request.acks !== 0) return { responses };
   const failed = responses.flatMap((topic) => topic.partitionResponses).find(isFailed);
   // The only way to tell the producer is to close the connection, as Kafka does.
   if (failed !== undefined) throw new WalrusError('CONNECTION_FAILED', failed.errorMessage ?? '');
   return null;
+}
+
+function isRedirected({ currentLeader }: Partition): boolean {
+  return currentLeader !== undefined;
 }
 
 function isFailed({ errorCode = KAFKA_ERROR.NONE }: Partition): boolean {
@@ -62,14 +79,12 @@ async function append(
   const index = partition.partition;
   const acks = ACKS[acksNumber];
   if (acks === undefined) return { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
-  const timeoutMs = Math.max(0, askedMs);
+  const timeoutMs = Math.max(askedMs, acksNumber === -1 ? 0 : TIMEOUT_MS_MIN);
   const request = { ...partition, acks, timeoutMs, batches: batches ?? new Uint8Array(0) };
   try {
     const refusal = call.guard.refusal({ name: 'Produce', request }) ?? refusalOf(request, call);
     if (refusal !== null) throw refusal;
-    const stored = await call.session.appender.produce(request);
-    const { logStartOffset } = stored;
-    return { index, baseOffset: stored.batches[0]?.baseOffset ?? -1, logStartOffset };
+    return route(request, call, acksNumber !== 0) ?? (await store(request, call));
   } catch (error) {
     const known = call.services.router.knownTopic(partition.topic)?.partitions[index];
     // Without it, Kafka's client only repeats what an unknown producer has sent.
@@ -78,8 +93,39 @@ async function append(
   }
 }
 
+/**
+ * Pins a producer without idempotence to this node, and sends a busy idempotent one to the leader.
+ * @returns the response that redirects the producer, or null if this node takes the batch.
+ */
+function route(request: ProduceRequest, call: KafkaCall, hasResponse: boolean): Partition | null {
+  const {
+    services: { router, pins },
+    session,
+    version,
+  } = call;
+  const { batches, partition: index } = request;
+  const leadership = router.leadership(request);
+  if (leadership === undefined || batches.length < BATCH_HEADER_BYTES) return null;
+  const { segmentId, topicId, leader } = leadership.segment;
+  if (producerIdOf(batches, 0) < 0) {
+    pins.hold(leadership.segment, session.connection);
+    return null;
+  }
+  const mayRedirect = hasResponse && version >= FIRST_WITH_LEADER && leadership.type === 'There';
+  // Metadata would send the producer back to a pinned node.
+  if (!mayRedirect || pins.nodeOf(topicId, index) !== undefined) return null;
+  if (!session.redirects.isDue(segmentId, batches)) return null;
+  const currentLeader = { leaderId: leader.nodeId, leaderEpoch: leaderEpochOf(segmentId) };
+  return { index, baseOffset: -1, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, currentLeader };
+}
+
+async function store(request: ProduceRequest, { services }: KafkaCall): Promise<Partition> {
+  const { batches, logStartOffset } = await services.produce.produce(request);
+  const { baseOffset, appendTimeMs } = assertDefined(batches[0], 'A request has a batch');
+  return { index: request.partition, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
+}
+
 function refusalOf({ topic, batches }: ProduceRequest, call: KafkaCall): WalrusError | null {
-  if (call.isOverloaded) return new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
   const limitBytes = batchLimitOf(call.services.context, topic);
   if (batches.length <= limitBytes) return null;
   const message = `Cannot append ${batches.length} bytes at once to topic ${topic}`;

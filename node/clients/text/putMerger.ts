@@ -12,9 +12,10 @@ import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { TopicRecord } from '../../state/types.ts';
 import { largerThanTopicTakes, recordLimitOf } from '../services/recordLimit.ts';
+import { conformBatch } from '../services/topicPolicy.ts';
 import { Gathering } from './gathering.ts';
-import { PartitionPuts } from './partitionPuts.ts';
-import type { PutGroup, PutOwner, PutServices } from './partitionPuts.ts';
+import { PutProducer } from './putProducer.ts';
+import type { PutGroup, PutOwner, PutServices } from './putProducer.ts';
 
 /** The size of a batch of merged PUTs. A single larger record gets its own batch. */
 const GROUP_BYTES_MAX = 256 * KIB;
@@ -77,7 +78,7 @@ export class TopicPuts {
   readonly #services: PutServices;
   readonly name: string;
   readonly nameBytes: Uint8Array;
-  readonly #partitions: PartitionPuts[] = [];
+  readonly #partitions: PutProducer[] = [];
   readonly #builder: RecordBatchBuilder;
   readonly #gathering: Gathering;
   #owners: PutOwner[] = [];
@@ -112,7 +113,7 @@ export class TopicPuts {
     };
     while (this.#partitions.length < partitions.length) {
       const name = { topic, partition: this.#partitions.length };
-      this.#partitions.push(new PartitionPuts({ ...this.#services, answer }, name, onProgress));
+      this.#partitions.push(new PutProducer({ ...this.#services, answer }, name, onProgress));
     }
   }
 
@@ -207,7 +208,7 @@ export class TopicPuts {
     if (this.#owners.length === 0) return null;
     const { clock } = this.#services.context;
     const group: PutGroup = {
-      bytes: this.#builder.finish(),
+      bytes: conformBatch(this.#services.context, this.name, this.#builder.finish()),
       owners: this.#owners,
       slots: this.#slots,
       startMs: clock.monotonicMs(),
@@ -218,10 +219,9 @@ export class TopicPuts {
     return group;
   }
 
-  /** The topic has other segments, or more partitions. */
+  /** The topic may have more partitions. */
   topicChanged(topic: TopicRecord): void {
     this.#addPartitions(topic);
-    for (const partition of this.#partitions) partition.topicChanged();
   }
 
   /** Fails everything. */

@@ -5,7 +5,7 @@ import { failureText } from '../../../protocol/text.ts';
 import type { TextCommand, TextReply } from '../../../protocol/text.ts';
 import { clusterView } from '../../controller/clusterView.ts';
 import { PutHabit } from './gathering.ts';
-import type { PutOwner } from './partitionPuts.ts';
+import type { PutOwner } from './putProducer.ts';
 import type { PutMerger, TopicPuts } from './putMerger.ts';
 import type { Router } from '../services/router.ts';
 import type { ServerContext } from '../serverContext.ts';

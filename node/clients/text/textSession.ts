@@ -21,7 +21,7 @@ import type { TextCommand, TextReply } from '../../../protocol/text.ts';
 import { TEXT_FRAME_LIMIT_BYTES } from '../../../protocol/dialect.ts';
 import type { Guard } from '../access/guard.ts';
 import type { ClientStream } from '../clientStream.ts';
-import type { PutOwner } from './partitionPuts.ts';
+import type { PutOwner } from './putProducer.ts';
 import { PutHabit } from './gathering.ts';
 import { LastPut } from './lastPut.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';

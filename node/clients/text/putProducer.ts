@@ -1,26 +1,22 @@
 /**
- * The merged PUTs of one partition that are in flight: a producer pipeline with this node's clock
- * and its ways to send.
+ * The idempotent producer with which this node writes the merged PUTs of one partition. It numbers
+ * the batches and retries them until their timeout; the append queue finds the leader.
  */
 import type { Timer } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { isLasting } from '../../../base/lastingFailure.ts';
-import type { SegmentId } from '../../../base/units.ts';
-import type { ProduceRequest } from '../../../protocol/client/produce.ts';
 import { PIPELINE_WINDOW_MAX, ProducerPipeline } from '../../../protocol/producerPipeline.ts';
 import type { Sending } from '../../../protocol/producerPipeline.ts';
 import { stampProducer } from '../../../protocol/producerStamp.ts';
 import type { ProducerIds } from '../services/producerIds.ts';
-import type { AppendDone, ProduceService } from '../services/produceService.ts';
-import { topicNotFound } from '../services/router.ts';
+import type { AppendQueues } from '../append/appendQueues.ts';
+import { ackLevelOf } from '../services/topicPolicy.ts';
 import type { PartitionName, Router } from '../services/router.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { PutHabit } from './gathering.ts';
 
 /** How long to wait for an answer before a batch is sent again. */
 const ATTEMPT_MS_MAX = 5000;
-/** How long to wait for the old leader's answers after a partition has got another leader. */
-const LATE_ANSWER_MS = 100;
 const RETRY_MS_MIN = 5;
 const RETRY_MS_MAX = 200;
 const EXPIRY_CHECK_MS = 250;
@@ -33,8 +29,7 @@ export interface PutOwner {
 
 /** Records that are sent together. */
 export interface PutGroup {
-  /** Replaced by a copy before it is changed, while an earlier attempt may still use it. */
-  bytes: Uint8Array;
+  readonly bytes: Uint8Array;
   readonly owners: readonly PutOwner[];
   readonly slots: readonly number[];
   readonly startMs: number;
@@ -45,22 +40,16 @@ export interface PutServices {
   readonly context: ServerContext;
   readonly router: Router;
   readonly producerIds: ProducerIds;
-  readonly produce: ProduceService;
+  readonly queues: AppendQueues;
   /** Tells the owners of a group the outcome. */
   answer(group: PutGroup, error: WalrusError | null): void;
 }
 
-interface Attempt {
-  readonly segmentId: SegmentId;
-  readonly timer: Timer | null;
-}
-
-export class PartitionPuts {
+export class PutProducer {
   readonly #services: PutServices;
   readonly #name: PartitionName;
   readonly #pipeline: ProducerPipeline<PutGroup, null>;
   readonly #onProgress: () => void;
-  readonly #attempts = new Map<number, Attempt>();
   #retryMs = RETRY_MS_MIN;
   #retryTimer: Timer | null = null;
   #expiryTimer: Timer | null = null;
@@ -107,8 +96,6 @@ export class PartitionPuts {
     this.#isStopped = true;
     this.#retryTimer?.cancel();
     this.#expiryTimer?.cancel();
-    for (const { timer } of this.#attempts.values()) timer?.cancel();
-    this.#attempts.clear();
     this.#pipeline.stop(error);
   }
 
@@ -122,37 +109,18 @@ export class PartitionPuts {
     }
   }
 
-  #send({ batch: group, identity, baseSequence, attempt, isRepeat }: Sending<PutGroup>): void {
-    if (isRepeat) group.bytes = group.bytes.slice();
+  #send({ batch: group, identity, baseSequence, attempt }: Sending<PutGroup>): void {
     stampProducer(group.bytes, identity, baseSequence);
-    const { clock } = this.#services.context;
-    const leftMs = Math.max(1, Math.ceil(group.deadlineMs - clock.monotonicMs()));
+    const { context, queues } = this.#services;
+    const leftMs = Math.max(1, Math.ceil(group.deadlineMs - context.clock.monotonicMs()));
     const timeoutMs = Math.min(leftMs, ATTEMPT_MS_MAX);
-    const request: ProduceRequest = {
-      ...this.#name,
-      acks: 'quorum',
-      timeoutMs,
-      batches: group.bytes,
-    };
-    const leadership = this.#services.router.leadership(this.#name);
-    if (leadership === undefined) {
-      this.#pipeline.failed(attempt, topicNotFound(this.#name.topic));
-      return;
-    }
-    this.#attempts.set(attempt, { segmentId: leadership.segment.segmentId, timer: null });
-    const done: AppendDone = (error) => this.#answered(attempt, error);
-    if (leadership.type === 'There') {
-      this.#services.produce.appendThere(leadership.address, request, done);
-    } else {
-      this.#services.produce.appendHere(request, done, { isChecked: true });
-    }
+    const acks = ackLevelOf(context, this.#name.topic, 'quorum');
+    const done = (error: WalrusError | null): void => this.#answered(attempt, error);
+    queues.append(this.#name, { batch: group.bytes, acks, timeoutMs, done });
   }
 
   #answered(attempt: number, error: WalrusError | null): void {
-    const known = this.#attempts.get(attempt);
-    if (known === undefined) return; // it was given up
-    this.#attempts.delete(attempt);
-    known.timer?.cancel();
+    if (this.#isStopped) return;
     if (error === null) {
       this.#retryMs = RETRY_MS_MIN;
       this.#pipeline.acknowledged(attempt, null);
@@ -160,23 +128,6 @@ export class PartitionPuts {
       this.#pipeline.failed(attempt, error);
     }
     if (this.#pipeline.isIdle) this.#onProgress();
-  }
-
-  /**
-   * The partition may have another leader. It is useless to wait long for the answers of the old
-   * one, which may be dead. Batches that were paused may continue.
-   */
-  topicChanged(): void {
-    const segmentId = this.#services.router.leadership(this.#name)?.segment.segmentId;
-    for (const [attempt, { segmentId: asked, timer }] of this.#attempts) {
-      if (asked === segmentId || timer !== null) continue;
-      const error = new WalrusError('TIMED_OUT', `The leader of ${this.#name.topic} has changed`);
-      const giveUp = this.#services.context.clock.setTimer(LATE_ANSWER_MS, () => {
-        this.#answered(attempt, error);
-      });
-      this.#attempts.set(attempt, { segmentId: asked, timer: giveUp });
-    }
-    this.#resume();
   }
 
   #rest(): void {
@@ -187,7 +138,6 @@ export class PartitionPuts {
   }
 
   #resume(): void {
-    this.#retryTimer?.cancel();
     this.#retryTimer = null;
     this.#pipeline.resume();
   }

@@ -1,0 +1,64 @@
+/** A batch from its arrival at a node until its producer gets the result. */
+import type { BufferPool } from '../../../base/bufferPool.ts';
+import type { WalrusError } from '../../../base/errors.ts';
+import { toldAtEnd } from '../../../base/lastingFailure.ts';
+import type { Acks } from '../../../protocol/client/produce.ts';
+import type { StoredBatch } from '../../../protocol/peer/forwarding.ts';
+import { producerIdOf } from '../../../protocol/recordBatch.ts';
+
+/** Called once. After TIMED_OUT the batch may be stored; after any other error it is not. */
+export type AppendDone = (error: WalrusError | null, stored: StoredBatch | null) => void;
+
+export interface Append {
+  /** One validated batch. It is copied. */
+  readonly batch: Uint8Array;
+  readonly acks: Acks;
+  readonly timeoutMs: number;
+  readonly done: AppendDone;
+}
+
+export class QueuedBatch {
+  readonly bytes: Uint8Array;
+  readonly acks: Acks;
+  readonly producerId: number;
+  readonly arrivedMs: number;
+  readonly deadlineMs: number;
+  /** An attempt without a verdict may have stored it. */
+  isInDoubt = false;
+  /** Requests without a response, whose bytes a socket may still be sending. */
+  unansweredCount = 0;
+  readonly #pool: BufferPool;
+  readonly #buffer: Uint8Array<ArrayBuffer>;
+  readonly #done: AppendDone;
+
+  constructor({ batch, acks, timeoutMs, done }: Append, pool: BufferPool, nowMs: number) {
+    this.#pool = pool;
+    this.#buffer = pool.take(batch.length);
+    this.#buffer.set(batch);
+    this.#done = done;
+    this.bytes = this.#buffer.subarray(0, batch.length);
+    this.acks = acks;
+    this.producerId = producerIdOf(batch, 0);
+    this.arrivedMs = nowMs;
+    this.deadlineMs = nowMs + timeoutMs;
+  }
+
+  /** Whether the log recognises a duplicate of it. */
+  get isIdempotent(): boolean {
+    return this.producerId >= 0;
+  }
+
+  succeed(stored: StoredBatch): void {
+    this.#release();
+    this.#done(null, stored);
+  }
+
+  fail(error: WalrusError): void {
+    this.#release();
+    this.#done(toldAtEnd(error, this.isInDoubt), null);
+  }
+
+  #release(): void {
+    if (this.unansweredCount === 0) this.#pool.give(this.#buffer);
+  }
+}

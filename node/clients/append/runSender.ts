@@ -1,0 +1,191 @@
+/**
+ * The sender's end of a run: pipelines batches to the leader of one segment and collects their
+ * verdicts. What the leader cuts off goes back to the queue, in order.
+ *
+ * Invariant (O3): a batch without a producer id goes back only if it is certainly not stored.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { hasRoomFor } from '../../../base/room.ts';
+import { MIB } from '../../../base/units.ts';
+import type { Boot, OrderedAppend, Verdict } from '../../../protocol/peer/forwarding.ts';
+import { recordsCountOf } from '../../../protocol/recordBatch.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import { RESPONSE_EXTRA_MS } from './leaderLink.ts';
+import type { LeaderLink } from './leaderLink.ts';
+import type { QueuedBatch } from './queuedBatch.ts';
+
+/** What a run may have in flight. */
+const WINDOW_COUNT_MAX = 1024;
+const WINDOW_BYTES_MAX = 16 * MIB;
+/** After this time without a verdict, the request or its response may be lost. */
+const PROBE_AFTER_MS = 250;
+const NO_BATCH = new Uint8Array(0);
+
+interface Sent {
+  readonly batch: QueuedBatch;
+  readonly index: number;
+  readonly sentMs: number;
+  isSettled: boolean;
+}
+
+export interface RunSenderOptions {
+  readonly clock: Clock;
+  readonly link: LeaderLink;
+  readonly segment: SegmentRecord;
+  readonly sender: Boot;
+  readonly run: number;
+  /** The segment has cut off the previous run, so one batch tries it before others follow. */
+  readonly isTrial: boolean;
+  /** A verdict has arrived. */
+  readonly onVerdict: (verdict: Verdict) => void;
+}
+
+export class RunSender {
+  readonly segment: SegmentRecord;
+  readonly link: LeaderLink;
+  readonly #options: RunSenderOptions;
+  readonly #leader: Boot;
+  /** In order. The first one is not settled. */
+  #sent: Sent[] = [];
+  #nextIndex = 0;
+  #sizeBytes = 0;
+  #isTrial: boolean;
+  /** The lowest index that was cut off. */
+  #cutAt = Infinity;
+  /** Batches in flight can only be stored at or above this offset. */
+  #floor: number;
+
+  constructor(options: RunSenderOptions) {
+    const { segment } = options;
+    this.#options = options;
+    this.segment = segment;
+    this.link = options.link;
+    this.#leader = { diskId: segment.leader.diskId, bootEpoch: segment.leaderBootEpoch };
+    this.#isTrial = options.isTrial;
+    this.#floor = segment.baseOffset;
+  }
+
+  get isCutOff(): boolean {
+    return this.#cutAt !== Infinity;
+  }
+
+  /** Whether the verdict on some batch is still unknown. */
+  get isUndecided(): boolean {
+    return (this.#sent[0]?.index ?? Infinity) < this.#cutAt;
+  }
+
+  get isAllIdempotent(): boolean {
+    return this.#sent.every(({ batch }) => batch.isIdempotent);
+  }
+
+  accepts(batch: QueuedBatch): boolean {
+    const first = this.#sent[0];
+    if (this.isCutOff) return false;
+    if (first === undefined) return true;
+    const staysInOrder = this.link.keepsOrder || (first.batch.isIdempotent && batch.isIdempotent);
+    if (this.#isTrial || !staysInOrder || this.#sent.length >= WINDOW_COUNT_MAX) return false;
+    return hasRoomFor(batch.bytes.length, this.#sizeBytes, WINDOW_BYTES_MAX);
+  }
+
+  send(batch: QueuedBatch): void {
+    const sentMs = this.#options.clock.monotonicMs();
+    const sent: Sent = { batch, index: this.#nextIndex, sentMs, isSettled: false };
+    this.#nextIndex += 1;
+    this.#sent.push(sent);
+    this.#sizeBytes += batch.bytes.length;
+    this.link.send(this.#requestOf(sent, batch.bytes), batch, (verdict) =>
+      this.#decide(sent, verdict),
+    );
+  }
+
+  #requestOf({ batch, index, sentMs }: Sent, bytes: Uint8Array): OrderedAppend {
+    const { topic, partition, segmentId } = this.segment;
+    return {
+      sender: this.#options.sender,
+      leader: this.#leader,
+      topic,
+      partition,
+      segmentId,
+      run: this.#options.run,
+      index,
+      settledBelow: this.#sent[0]?.index ?? index,
+      acks: batch.acks,
+      timeoutMs: Math.max(1, Math.round(batch.deadlineMs - sentMs)),
+      batch: bytes,
+    };
+  }
+
+  #decide(sent: Sent, verdict: Verdict): void {
+    if (sent.isSettled) return;
+    const { batch } = sent;
+    if (verdict.type === 'CutOff') {
+      this.#cutAt = Math.min(this.#cutAt, sent.index);
+    } else if (verdict.type === 'Failed') {
+      this.#remove(sent);
+      batch.fail(verdict.error);
+    } else {
+      const end = verdict.baseOffset + recordsCountOf(batch.bytes);
+      if (sent === this.#sent[0] && !verdict.isDuplicate) this.#floor = end;
+      this.#isTrial = false;
+      this.#remove(sent);
+      batch.succeed(verdict);
+    }
+    this.#options.onVerdict(verdict);
+  }
+
+  #remove(sent: Sent): void {
+    sent.isSettled = true;
+    this.#sizeBytes -= sent.batch.bytes.length;
+    while (this.#sent[0]?.isSettled === true) this.#sent.shift();
+  }
+
+  /** Fails the batches whose timeout has passed, and probes for an overdue verdict. */
+  tick(nowMs: number): void {
+    const isOverdue = ({ batch, isSettled }: Sent): boolean =>
+      !isSettled && nowMs >= batch.deadlineMs + RESPONSE_EXTRA_MS;
+    for (const sent of this.#sent.filter(isOverdue)) this.#giveUp(sent);
+    this.#probe();
+  }
+
+  #probe(): void {
+    const first = this.#sent[0];
+    if (first === undefined || this.#options.clock.monotonicMs() - first.sentMs < PROBE_AFTER_MS)
+      return;
+    this.link.probe(this.#requestOf(first, NO_BATCH), (verdict) => {
+      this.#decide(first, verdict);
+      if (this.isUndecided) this.#probe();
+    });
+  }
+
+  #giveUp(sent: Sent): void {
+    const { topic, partition, leader } = this.segment;
+    const why = `node ${leader.nodeId} did not respond as the leader of ${topic}/${partition}`;
+    const error = new WalrusError('TIMED_OUT', `The outcome is unknown: ${why}`);
+    this.#decide(sent, { type: 'Failed', error });
+  }
+
+  /** If the seal leaves no room for the batches in flight, their leader need not say so. */
+  sealedAt(endOffset: number): void {
+    if (this.link.keepsOrder && endOffset <= this.#floor) this.#cutAt = 0;
+  }
+
+  /** Stops waiting for the leader of a segment that has ended. */
+  abandon(): void {
+    const undecided = this.#sent.filter(({ index }) => index < this.#cutAt);
+    for (const { batch } of undecided) batch.isInDoubt = true;
+    for (const sent of undecided) if (!sent.batch.isIdempotent) this.#giveUp(sent);
+    this.#cutAt = 0;
+  }
+
+  /** Ends the run. @returns the batches that are not settled, in order. */
+  end(): QueuedBatch[] {
+    const rest = this.#sent.filter(({ isSettled }) => !isSettled);
+    this.#sent = [];
+    for (const sent of rest) {
+      sent.isSettled = true;
+      sent.batch.isInDoubt ||= sent.index < this.#cutAt;
+    }
+    return rest.map(({ batch }) => batch);
+  }
+}

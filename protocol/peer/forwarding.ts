@@ -1,0 +1,91 @@
+/** The requests with which nodes forward their clients' batches to a leader (docs/adr/0190). */
+import type { WalrusError } from '../../base/errors.ts';
+import { choice, field, list, struct, text, u32, u64 } from '../../base/fields.ts';
+import type { ValueOf } from '../../base/fields.ts';
+import { INTERNAL_API_KEY_MIN } from '../client/apis.ts';
+import { LAST_BYTES, NOTHING, SEGMENT_ID, apiOf, readOffset } from '../client/codec.ts';
+import { ACKS } from '../client/produce.ts';
+import type { ProducedBatch } from '../client/produce.ts';
+import { readFailureBody, writeFailure } from '../failure.ts';
+
+/** One process of a node. */
+const BOOT = struct({ diskId: text, bootEpoch: u64 });
+export type Boot = ValueOf<typeof BOOT>;
+
+const ORDERED_APPEND_REQUEST = struct({
+  sender: BOOT,
+  /** Only this process knows what became of earlier requests for the segment. */
+  leader: BOOT,
+  topic: text,
+  partition: u32,
+  segmentId: SEGMENT_ID,
+  /** Rises within the sender's process. A run replaces its earlier ones for the partition. */
+  run: u64,
+  /** The position of the batch in its run, from 0. */
+  index: u64,
+  /** The sender needs no more verdicts below this index. */
+  settledBelow: u64,
+  acks: choice(ACKS, 'acks'),
+  timeoutMs: u32,
+  /** One validated batch. Empty in a probe, which only requests the verdict again. */
+  batch: LAST_BYTES,
+});
+export type OrderedAppend = ValueOf<typeof ORDERED_APPEND_REQUEST>;
+
+export interface StoredBatch extends ProducedBatch {
+  /** The log append time; -1 if the batch keeps its producer's timestamps. */
+  readonly appendTimeMs: number;
+}
+
+/** What became of a batch. */
+export type Verdict =
+  | ({ readonly type: 'Stored' } & StoredBatch)
+  /** The producer gets this error. The run continues. */
+  | { readonly type: 'Failed'; readonly error: WalrusError }
+  /** Neither this batch nor a later one of its run is stored, or ever will be. */
+  | { readonly type: 'CutOff'; readonly error: WalrusError };
+
+const VERDICT_TYPE = choice({ Stored: 1, Failed: 2, CutOff: 3 }, 'a verdict');
+
+const VERDICT = field<Verdict>(
+  'u8 type, then (u64 baseOffset, bool isDuplicate, u64 appendTimeMs + 1) or a failure',
+  (writer, verdict) => {
+    VERDICT_TYPE.write(writer, verdict.type);
+    if (verdict.type !== 'Stored') writeFailure(writer, verdict.error);
+    else
+      writer
+        .u64(verdict.baseOffset)
+        .bool(verdict.isDuplicate)
+        .u64(verdict.appendTimeMs + 1);
+  },
+  (reader) => {
+    const type = VERDICT_TYPE.read(reader);
+    if (type !== 'Stored') return { type, error: readFailureBody(reader, reader.u16()) };
+    const baseOffset = readOffset(reader);
+    return { type, baseOffset, isDuplicate: reader.bool(), appendTimeMs: reader.u64() - 1 };
+  },
+);
+
+/** OrderedAppend: one batch of a run. An error response says nothing about the batch. */
+export const ORDERED_APPEND = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 33,
+  name: 'OrderedAppend',
+  request: ORDERED_APPEND_REQUEST,
+  response: VERDICT,
+});
+
+const PIN = struct({
+  topicId: u64,
+  partition: u32,
+  /** The open segment when the pin was set, which orders the pins of different nodes. */
+  since: SEGMENT_ID,
+});
+export type Pin = ValueOf<typeof PIN>;
+
+/** AnnouncePins: all partitions that non-idempotent Kafka producers write through the sender. */
+export const ANNOUNCE_PINS = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 34,
+  name: 'AnnouncePins',
+  request: struct({ pins: list(PIN) }),
+  response: NOTHING,
+});
