@@ -61,6 +61,8 @@ export interface RunPlan {
   readonly putCount: number;
   /** Of each producer of the client library; 0 for none. */
   readonly libraryCount: number;
+  /** Batches of the Kafka producer without idempotence; 0 for none. */
+  readonly pipelinedCount: number;
   /** Members of a group share the partitions of the first topic. */
   readonly hasGroup: boolean;
   readonly streams: StreamFaults;
@@ -91,6 +93,7 @@ const FOCUSED: Partial<RunPlan> = {
   faults: [],
   putCount: 0,
   libraryCount: 0,
+  pipelinedCount: 0,
   hasGroup: false,
   retentionMs: 0,
   topicCount: 1,
@@ -179,6 +182,16 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     recordsPerProducer: 400,
     paceMs: 100,
   },
+  plannedHandover: {
+    pipelinedCount: 300,
+    partitionsPerTopic: 1,
+    recordsPerProducer: 20,
+    config: { ...LONG_SEGMENTS, maxSegmentEntries: 15 },
+    network: { ...CALM_NETWORK, duplicateProbability: 0.02 },
+    streams: CALM_STREAMS,
+    endsWithPowerFailure: false,
+  },
+  starvedLeader: { pipelinedCount: 400, partitionsPerTopic: 1, recordsPerProducer: 20 },
   replacedCoordinator: {
     hasGroup: true,
     isFiveFold: false,
@@ -197,6 +210,8 @@ const SPECIAL: readonly ScenarioKind[] = [
   'calmDeparture',
   'rollingVersion',
   'replacedCoordinator',
+  'plannedHandover',
+  'starvedLeader',
 ];
 
 /** How likely a run has a group with members. */
@@ -246,6 +261,7 @@ function drawAny(random: SeededRandom): RunPlan {
     endsWithPowerFailure: chance(random, 0.5),
     libraryCount: sometimes(random, { min: 30, max: 200 }),
     hasGroup: false,
+    pipelinedCount: 0,
     config: drawConfig(random, nodeCount),
     raft: chance(random, 0.5)
       ? { segmentBytes: 64 * 1024, snapshotThresholdEntries: between(random, 10, 60) }
@@ -265,6 +281,11 @@ function drawAny(random: SeededRandom): RunPlan {
     faultIntervalMs: { min: 100, max: between(random, 500, 4000) },
     faultDurationMs: { min: 50, max: between(random, 500, 4000) },
   };
+  const special = withSpecial(plan, ofScenarios);
+  return { ...special, pipelinedCount: sometimes(ofScenarios, { min: 100, max: 300 }) };
+}
+
+function withSpecial(plan: RunPlan, ofScenarios: Random): RunPlan {
   if (mayLeave(plan) && chance(ofScenarios, LEAVING_PROBABILITY)) {
     return { ...plan, scenarios: ['replaceNode'] };
   }

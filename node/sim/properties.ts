@@ -10,6 +10,8 @@ export const PROPERTIES = [
   'OffsetsDense',
   'ProducerOrder',
   'ProducerKnown',
+  'AppendOrder',
+  'HandoverUnnoticed',
   'SharedCursor',
   'MetadataLinearizable',
   'StateMachineSafety',

@@ -21,6 +21,7 @@ import { History, TEXT_TOPIC, TextHistory, Violation } from './history.ts';
 import { isAnyLeaving } from './leavingScenarios.ts';
 import { LibraryUser } from './libraryUser.ts';
 import { Nemesis } from './nemesis.ts';
+import { PipeliningUser } from './pipeliningUser.ts';
 import { drawPlan } from './plan.ts';
 import type { RunPlan } from './plan.ts';
 import { SimProducer } from './producer.ts';
@@ -187,7 +188,8 @@ class SimRun {
     for (const client of [...producers, ...readers]) client.start();
     this.#nemesis.start();
     const [textUser, library] = [this.#textUser(), this.#libraryUser()];
-    const users = { textUser, library, retention: this.#retention, group: this.#group };
+    const pipelining = this.#pipeliningUser();
+    const users = { textUser, library, pipelining, retention: this.#retention, group: this.#group };
     for (const user of Object.values(users)) user?.start();
     const unfinished = (): string[] => [
       ...producers.filter((producer) => !producer.isDone).map(({ name }) => name),
@@ -201,6 +203,7 @@ class SimRun {
     for (const reader of readers) reader.stop();
     if (this.#plan.endsWithPowerFailure) await this.#failPower();
     await this.#checkLogs([...partitions, ...(library === null ? [] : this.#ofLibrary)]);
+    await pipelining.check();
     // This comes last, because a loss is often the reason why a producer cannot continue.
     await this.#finishText(textUser);
     if (!isDone()) {
@@ -289,6 +292,12 @@ class SimRun {
       recordCount: RETENTION_RECORDS,
       areClocksRight: !faults.includes('clockJump'),
     });
+  }
+
+  #pipeliningUser(): PipeliningUser {
+    const world = { cluster: this.#cluster, clients: this.#clients, plan: this.#plan };
+    const createTopic = (topic: string): void => this.#createTopic(topic);
+    return new PipeliningUser({ ...world, seed: this.#seed, createTopic });
   }
 
   #groupUser(): GroupUser | null {

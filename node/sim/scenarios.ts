@@ -14,6 +14,7 @@ import {
   unfitLeader,
 } from './clientScenarios.ts';
 import { fullDisks, fullLeader } from './diskScenarios.ts';
+import { plannedHandover, starvedLeader } from './handoverScenarios.ts';
 import { replaceNode } from './leavingScenarios.ts';
 import { emptyWitness, failedSync, hangingSyncs, lonelyTail } from './recoveryScenarios.ts';
 import { rotAndLose, rotCopy, rotEveryCopy } from './rotScenarios.ts';
@@ -175,6 +176,10 @@ export const SCENARIOS = {
   rollingVersion,
   /** Members of a group share partitions while they and their coordinator fail. */
   replacedCoordinator,
+  /** Segments roll over and nodes drain while replication is slow. Nothing fails. */
+  plannedHandover,
+  /** A leader is paused until its lease lapses, or until it is replaced. */
+  starvedLeader,
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 export type ScenarioKind = keyof typeof SCENARIOS;

@@ -14,13 +14,13 @@ import type { SegmentRecord } from '../../state/types.ts';
 import type { ServerContext } from '../serverContext.ts';
 
 /** An unused pin lasts twice the clients' default `metadata.max.age.ms`, so all have seen it. */
-export const PIN_IDLE_MS_MAX = 600_000;
-/** How long changes are collected before they are announced. */
-const ANNOUNCE_DELAY_MS = 10;
+const PIN_IDLE_MS_MAX = 600_000;
+/** The least time between two announcements. */
+const ANNOUNCE_GAP_MS = 10;
 /** How often pins are announced again, for lost messages and restarted nodes. */
 const ANNOUNCE_INTERVAL_MS = 2000;
 /** How long an announcement holds. */
-export const ANNOUNCEMENT_MS_MAX = 30_000;
+const ANNOUNCEMENT_MS_MAX = 30_000;
 
 /** By topic id and partition. */
 type Pins<Each> = Map<number, Map<number, Each>>;
@@ -41,6 +41,7 @@ export class LeaderPins {
   readonly #announced = new Map<NodeId, { readonly pins: Pins<Pin>; readonly heardMs: number }>();
   #timer: Timer | null = null;
   #isChanged = false;
+  #sentMs = -Infinity;
 
   constructor(context: ServerContext) {
     this.#context = context;
@@ -69,7 +70,7 @@ export class LeaderPins {
       usedMs,
       holders: new Set([holder]),
     });
-    if (!this.#isChanged) this.#announceIn(ANNOUNCE_DELAY_MS);
+    if (!this.#isChanged) this.#announceIn(Math.max(0, this.#sentMs + ANNOUNCE_GAP_MS - usedMs));
     this.#isChanged = true;
   }
 
@@ -104,6 +105,7 @@ export class LeaderPins {
   #announce(): void {
     const { rpc, self, metadata } = this.#context.parts;
     this.#isChanged = false;
+    this.#sentMs = this.#context.clock.monotonicMs();
     this.#dropUnused();
     const pins = [...this.#own.values()].flatMap((partitions) => [...partitions.values()]);
     for (const { nodeId, peerAddress } of metadata.metadata.nodes.values()) {

@@ -5,6 +5,7 @@
  * become ineffective.
  */
 import { ADMISSION_BUGS } from './admission.ts';
+import { APPEND_ORDER_BUGS } from './appendOrder.ts';
 import { BEGINNING_BUGS } from './beginning.ts';
 import { CLOSING_BUGS } from './closing.ts';
 import { DAMAGE_BUGS } from './damage.ts';
@@ -19,6 +20,7 @@ import type { PlantedBug } from './types.ts';
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...WRITE_PATH_BUGS,
+  ...APPEND_ORDER_BUGS,
   ...CLOSING_BUGS,
   ...READING_BUGS,
   ...METADATA_BUGS,

@@ -1,0 +1,101 @@
+/** Planted bugs in the order of appends (O1-O6). */
+import type { PlantedBug } from './types.ts';
+
+const RECEIVER = 'node/clients/append/runReceiver.ts';
+const SENDER = 'node/clients/append/runSender.ts';
+const QUEUE = 'node/clients/append/partitionQueue.ts';
+
+export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
+  {
+    name: 'ArrivalOrderAppended',
+    rule: 'O1',
+    what: 'a leader appends forwarded batches in the order in which they arrive',
+    changes: [
+      {
+        file: RECEIVER,
+        find: 'const slot = this.#slots.get(this.#next);',
+        replace: 'const slot = [...this.#slots.values()].find(({ held }) => held !== null);',
+      },
+      { file: RECEIVER, find: 'index < this.#next) {', replace: 'index < this.#settledBelow) {' },
+    ],
+    foundBy: ['AppendOrder', 'HandoverUnnoticed'],
+    focus: 'plannedHandover',
+    seeds: 10,
+  },
+  {
+    name: 'LapsedLeaseRejects',
+    rule: 'O2',
+    what: 'a leader rejects batches while its lease has lapsed, and accepts the following ones',
+    changes: [
+      {
+        file: RECEIVER,
+        find: 'const verdict = verdictOf(error);',
+        replace:
+          "const verdict = error.code === 'NOT_LEADER' ? { type: 'Failed', error } : verdictOf(error);",
+      },
+    ],
+    foundBy: ['AppendOrder'],
+    focus: 'starvedLeader',
+    seeds: 20,
+  },
+  {
+    name: 'UnknownOutcomeResent',
+    rule: 'O3',
+    what: 'a batch without a producer id goes to the next leader although the last may have stored it',
+    changes: [
+      {
+        file: SENDER,
+        find: 'if (!sent.batch.isIdempotent) this.#giveUp(sent);',
+        replace: 'void sent;',
+      },
+    ],
+    foundBy: ['AppendOrder'],
+    focus: 'starvedLeader',
+    seeds: 40,
+  },
+  {
+    name: 'WaitingOvertakesCutOff',
+    rule: 'O4',
+    what: 'batches that waited for the next segment go before those that the seal cut off',
+    changes: [
+      {
+        file: QUEUE,
+        find: 'cutOff.concat(this.#waiting)',
+        replace: 'this.#waiting.concat(cutOff)',
+      },
+    ],
+    foundBy: ['AppendOrder'],
+    focus: 'plannedHandover',
+    seeds: 10,
+  },
+  {
+    name: 'MetadataMovesProducer',
+    rule: 'O5',
+    what: 'Metadata sends a producer without idempotence to the new leader while it has batches in flight',
+    changes: [
+      {
+        file: 'node/clients/kafka/leaderPins.ts',
+        find: 'return found[0]?.nodeId;',
+        replace: 'return undefined;',
+      },
+    ],
+    foundBy: ['HandoverUnnoticed'],
+    focus: 'plannedHandover',
+    seeds: 20,
+  },
+  {
+    name: 'CloseCutsAcknowledged',
+    rule: 'O6',
+    what: 'a close does not wait for records that the leader alone has acknowledged',
+    changes: [
+      {
+        file: 'node/segments/drainLeader.ts',
+        find: 'leader.hasUncommittedAcks &&',
+        replace: 'false &&',
+      },
+    ],
+    foundBy: ['HandoverUnnoticed'],
+    focus: 'plannedHandover',
+    seeds: 30,
+  },
+];

@@ -1,0 +1,71 @@
+/** AppendOrder and HandoverUnnoticed: what a producer without idempotence can rely on (O1-O6). */
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { Violation } from '../history.ts';
+
+/** The timeout of the producer's requests. */
+export const PIPELINED_TIMEOUT_MS = 30_000;
+
+/** A batch of one record, sent once. */
+export interface PipelinedBatch {
+  readonly value: string;
+  readonly acks: -1 | 0 | 1;
+  readonly connection: object;
+  response: {
+    readonly errorCode: number;
+    readonly baseOffset: number;
+    readonly afterMs: number;
+  } | null;
+}
+
+/**
+ * Under any faults: nothing is stored twice, each connection's order holds, and responses are true.
+ * @param log - The values in the partition, from offset 0.
+ */
+export function checkAppendOrder(sent: readonly PipelinedBatch[], log: readonly string[]): void {
+  const lastOffsets = new Map<object, number>();
+  for (const batch of sent) {
+    const { value, connection } = batch;
+    const offset = log.indexOf(value);
+    const fail = (what: string): never => {
+      throw new Violation('AppendOrder', `batch ${value} with acks=${batch.acks} ${what}`);
+    };
+    const problem = responseProblem(batch, offset);
+    if (problem !== null) fail(problem);
+    if (offset < 0) continue;
+    if (log.lastIndexOf(value) !== offset) fail('is stored twice');
+    if (offset < (lastOffsets.get(connection) ?? -1)) fail('has overtaken an earlier one');
+    lastOffsets.set(connection, offset);
+  }
+}
+
+function responseProblem({ response, acks }: PipelinedBatch, offset: number): string | null {
+  if (response === null || response.errorCode === KAFKA_ERROR.REQUEST_TIMED_OUT) return null;
+  const { errorCode, baseOffset, afterMs } = response;
+  if (errorCode === KAFKA_ERROR.NONE) {
+    const mayBeLost = acks === 1 && offset < 0;
+    return mayBeLost || offset === baseOffset ? null : `is not at its offset ${baseOffset}`;
+  }
+  if (offset >= 0) return `is stored, but got error ${errorCode}`;
+  const isEarly =
+    errorCode === KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER && afterMs < PIPELINED_TIMEOUT_MS;
+  return isEarly ? 'is rejected before its timeout, so a retry would reorder it' : null;
+}
+
+/** With planned handovers only: no error, and the log has exactly what was sent. */
+export function checkHandoverUnnoticed(
+  sent: readonly PipelinedBatch[],
+  log: readonly string[],
+): void {
+  for (const [offset, { value, acks, response }] of sent.entries()) {
+    const what = `batch ${value} with acks=${acks}`;
+    if (acks !== 0 && response?.errorCode !== KAFKA_ERROR.NONE) {
+      throw new Violation(
+        'HandoverUnnoticed',
+        `${what} got ${response?.errorCode ?? 'no response'}`,
+      );
+    }
+    if (log[offset] !== value) {
+      throw new Violation('HandoverUnnoticed', `${what} is at offset ${log.indexOf(value)}`);
+    }
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * A Kafka producer without idempotence that has many batches in flight, as librdkafka has by
+ * default. It never retries, so the log shows exactly what the nodes did.
+ */
+import { assertDefined } from '../../base/assert.ts';
+import { encodeUtf8 } from '../../base/bytes.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import { between, chance, pick } from '../../base/random.ts';
+import type { Random } from '../../base/random.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
+import { PIPELINED_TIMEOUT_MS } from './checkers/appendOrder.ts';
+import type { PipelinedBatch } from './checkers/appendOrder.ts';
+import { clientAddressOf } from './simClients.ts';
+import type { SimClients } from './simClients.ts';
+import type { Machine, SimCluster } from './simCluster.ts';
+import { SimKafkaClient } from './simKafkaClient.ts';
+import { machineOf } from './stage.ts';
+
+const BURST_COUNT_MAX = 8;
+const PAUSE_MS_MAX = 300;
+const REFRESH_PROBABILITY = 0.3;
+
+export interface PipeliningProducerOptions {
+  readonly cluster: SimCluster;
+  readonly clients: SimClients;
+  readonly random: Random;
+  readonly topic: string;
+  readonly acks: PipelinedBatch['acks'];
+  readonly batchCount: number;
+}
+
+export class PipeliningProducer {
+  readonly sent: PipelinedBatch[] = [];
+  readonly #options: PipeliningProducerOptions;
+  readonly #connections = new Map<Machine, SimKafkaClient>();
+  /** The leader according to Metadata. */
+  #leader: Machine | undefined;
+  #pendingCount = 0;
+
+  constructor(options: PipeliningProducerOptions) {
+    this.#options = options;
+  }
+
+  get isDone(): boolean {
+    return this.sent.length === this.#options.batchCount && this.#pendingCount === 0;
+  }
+
+  /** Sends bursts of batches until all are sent. */
+  start(): void {
+    const { cluster, random, batchCount } = this.#options;
+    const leader = this.#leader;
+    if (leader !== undefined) {
+      const count = Math.min(between(random, 1, BURST_COUNT_MAX), batchCount - this.sent.length);
+      for (let i = 0; i < count; i += 1) this.#send(this.#connectionTo(leader));
+    }
+    if (this.sent.length === batchCount) return;
+    cluster.scheduler.schedule(between(random, 20, PAUSE_MS_MAX), () => {
+      // O5 holds from the first batch on.
+      const isDue = this.sent.length > 0 && chance(random, REFRESH_PROBABILITY);
+      if (this.#leader === undefined || isDue) this.#await(this.#refresh());
+      this.start();
+    });
+  }
+
+  #connectionTo(machine: Machine): SimKafkaClient {
+    const known = this.#connections.get(machine);
+    if (known?.isClosed === false) return known;
+    const connection = new SimKafkaClient(this.#options.clients.streams, clientAddressOf(machine));
+    this.#connections.set(machine, connection);
+    return connection;
+  }
+
+  async #refresh(): Promise<void> {
+    const { cluster, random, topic } = this.#options;
+    const connection = this.#connectionTo(pick(random, cluster.machines));
+    const { topics } = await connection.call(KAFKA_APIS.Metadata, 1, { topics: [{ name: topic }] });
+    this.#leader = machineOf(cluster, topics[0]?.partitions[0]?.leaderId ?? 0);
+  }
+
+  #send(connection: SimKafkaClient): void {
+    const { cluster, topic, acks } = this.#options;
+    const sentMs = cluster.scheduler.nowMs;
+    const batch: PipelinedBatch = {
+      value: `${this.sent.length}`,
+      acks,
+      connection,
+      response: null,
+    };
+    this.sent.push(batch);
+    const builder = new RecordBatchBuilder({ maxBytes: 1024 });
+    builder.appendValue(encodeUtf8(batch.value), 0);
+    const topicData = [{ name: topic, partitionData: [{ index: 0, records: builder.finish() }] }];
+    const request = { acks, timeoutMs: PIPELINED_TIMEOUT_MS, topicData };
+    if (acks === 0) {
+      connection.send(KAFKA_APIS.Produce, 10, request);
+      return;
+    }
+    const answered = connection.call(KAFKA_APIS.Produce, 10, request).then(({ responses }) => {
+      const partition = assertDefined(
+        responses[0]?.partitionResponses[0],
+        'A batch has a response',
+      );
+      batch.response = { ...partition, afterMs: cluster.scheduler.nowMs - sentMs };
+    });
+    this.#await(answered);
+  }
+
+  #await(request: Promise<void>): void {
+    this.#pendingCount += 1;
+    void request
+      .catch((error: unknown) => {
+        if (isWalrusError(error)) this.#leader = undefined;
+        else this.#options.cluster.bugs.push(error);
+      })
+      .finally(() => (this.#pendingCount -= 1));
+  }
+}
