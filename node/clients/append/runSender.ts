@@ -27,6 +27,8 @@ interface Sent {
   readonly index: number;
   readonly sentMs: number;
   isSettled: boolean;
+  /** 0 unless it is stored. */
+  endOffset: number;
 }
 
 export interface RunSenderOptions {
@@ -90,7 +92,7 @@ export class RunSender {
 
   send(batch: QueuedBatch): void {
     const sentMs = this.#options.clock.monotonicMs();
-    const sent: Sent = { batch, index: this.#nextIndex, sentMs, isSettled: false };
+    const sent: Sent = { batch, index: this.#nextIndex, sentMs, isSettled: false, endOffset: 0 };
     this.#nextIndex += 1;
     this.#sent.push(sent);
     this.#sizeBytes += batch.bytes.length;
@@ -125,8 +127,7 @@ export class RunSender {
       this.#remove(sent);
       batch.fail(verdict.error);
     } else {
-      const end = verdict.baseOffset + recordsCountOf(batch.bytes);
-      if (sent === this.#sent[0] && !verdict.isDuplicate) this.#floor = end;
+      sent.endOffset = verdict.baseOffset + recordsCountOf(batch.bytes);
       this.#isTrial = false;
       this.#remove(sent);
       batch.succeed(verdict);
@@ -137,7 +138,10 @@ export class RunSender {
   #remove(sent: Sent): void {
     sent.isSettled = true;
     this.#sizeBytes -= sent.batch.bytes.length;
-    while (this.#sent[0]?.isSettled === true) this.#sent.shift();
+    while (this.#sent[0]?.isSettled === true) {
+      this.#floor = Math.max(this.#floor, this.#sent[0].endOffset);
+      this.#sent.shift();
+    }
   }
 
   /** Fails the batches whose timeout has passed, and probes for an overdue verdict. */
