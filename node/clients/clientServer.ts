@@ -68,18 +68,7 @@ export class ClientServer {
 
   /** Registers the requests of other nodes. Must be called before the node is registered. */
   constructor(parts: NodeParts, options: ServerOptions) {
-    const context: ServerContext = {
-      ...options,
-      parts,
-      ...securityOf(parts, options),
-      paces: new UserPaces({ ...options, metadata: parts.metadata }),
-      budget: new Budget(options.limits.maxNodeInFlightBytes),
-      onBug: (bug) => {
-        options.clock.defer(() => {
-          throw bug;
-        });
-      },
-    };
+    const context = contextOf(parts, options);
     this.#context = context;
     this.#limit = new ConnectionLimit({ ...options, ...options.limits });
     const flusher = new Flusher();
@@ -228,6 +217,21 @@ function coordinatorOf(context: ServerContext): GroupCoordinator {
     ...{ type: 'CommitAsCoordinator', commits },
   }));
   return new GroupCoordinator({ context, committer });
+}
+
+function contextOf(parts: NodeParts, options: ServerOptions): ServerContext {
+  return {
+    ...options,
+    parts,
+    ...securityOf(parts, options),
+    paces: new UserPaces({ ...options, metadata: parts.metadata }),
+    budget: new Budget(options.limits.maxNodeInFlightBytes),
+    onBug: (bug) => {
+      options.clock.defer(() => {
+        throw bug;
+      });
+    },
+  };
 }
 
 function securityOf(

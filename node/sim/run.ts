@@ -20,6 +20,7 @@ import { GroupUser } from './groupUser.ts';
 import { History, TEXT_TOPIC, TextHistory, Violation } from './history.ts';
 import { isAnyLeaving } from './leavingScenarios.ts';
 import { LibraryUser } from './libraryUser.ts';
+import { keepLookingUp } from './lookups.ts';
 import { Nemesis } from './nemesis.ts';
 import { PipeliningUser } from './pipeliningUser.ts';
 import { drawPlan } from './plan.ts';
@@ -182,7 +183,10 @@ class SimRun {
     this.#clients.streams.faults = this.#plan.streams;
     for (const topic of topics) this.#createTopic(topic);
     this.#createTopic(TEXT_TOPIC);
-    this.#lookupNow(topics);
+    keepLookingUp(
+      { cluster, random: this.#random, history: this.#history, portOf: this.#ports.portOf },
+      topics,
+    );
     const producers = partitions.flatMap((partition, at) => this.#producersOf(partition, at));
     const readers = partitions.map((partition) => new SimReader(this.#readerOf(partition)));
     for (const client of [...producers, ...readers]) client.start();
@@ -455,18 +459,5 @@ class SimRun {
       const returnedMs = this.#cluster.scheduler.nowMs;
       this.#history.metadata.push({ type: 'Create', topic, invokedMs, returnedMs, exists: true });
     });
-  }
-
-  /** Looks up topics now and then, through any node, until the run ends. */
-  #lookupNow(topics: readonly string[]): void {
-    const invokedMs = this.#cluster.scheduler.nowMs;
-    const topic = pick(this.#random, topics);
-    const port = this.#ports.portOf(pick(this.#random, this.#cluster.machines));
-    port.lookup(topic, (error, exists) => {
-      if (error !== null || exists === null) return;
-      const returnedMs = this.#cluster.scheduler.nowMs;
-      this.#history.metadata.push({ type: 'Lookup', topic, invokedMs, returnedMs, exists });
-    });
-    this.#cluster.scheduler.schedule(150, () => this.#lookupNow(topics));
   }
 }
