@@ -14,9 +14,22 @@ export interface ScramVerifier {
   readonly serverKey: Uint8Array;
 }
 
+/** Stands for a mechanism that a user has no password for (feature level 3). */
+export const NO_VERIFIER: ScramVerifier = {
+  salt: new Uint8Array(0),
+  iterations: 0,
+  storedKey: new Uint8Array(0),
+  serverKey: new Uint8Array(0),
+};
+
+/** Whether a verifier equals NO_VERIFIER. */
+export function isAbsent({ salt, iterations, storedKey, serverKey }: ScramVerifier): boolean {
+  return iterations + salt.length + storedKey.length + serverKey.length === 0;
+}
+
 export interface UserRecord {
   readonly name: string;
-  /** For SCRAM-SHA-256 and SCRAM-SHA-512. */
+  /** For SCRAM-SHA-256 and SCRAM-SHA-512. One of them may be NO_VERIFIER. */
   readonly sha256: ScramVerifier;
   readonly sha512: ScramVerifier;
 }

@@ -118,6 +118,13 @@ export class Connection implements StreamHandlers {
   }
 
   #pass(session: Session, chunk: Uint8Array): void {
+    const expiry = this.#guard.expiry();
+    if (expiry !== null) {
+      // With replies pending, the client would take the reason for one of them.
+      if (session.isIdle) this.#refuseService(this.#dialect, expiry);
+      session.finish();
+      return;
+    }
     // A Kafka session counts only the bytes of Produce requests.
     if (this.#dialect !== 'KAFKA') this.#stream.received(chunk.length);
     session.onData(chunk);
@@ -186,7 +193,7 @@ export class Connection implements StreamHandlers {
     }
   }
 
-  #refuseService(dialect: Dialect, refusal: WalrusError): void {
+  #refuseService(dialect: Dialect | null, refusal: WalrusError): void {
     const { metrics } = this.#services.context;
     if (dialect === 'TEXT') {
       metrics.failed('text', refusal.code);

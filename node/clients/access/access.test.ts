@@ -154,10 +154,9 @@ describe('with access control on', () => {
     expect(await stage.outcome(client, call)).toBe('served');
     await expect(stage.signIn(client, 'ann', 'right')).rejects.toThrow('belongs to ann');
 
-    const ann = stage.metadata.users.get('ann')!;
-    stage.metadata.users.delete('ann');
+    await stage.deleteUser('ann');
     expect(await stage.outcome(client, call)).toBe('NOT_AUTHORIZED');
-    stage.metadata.users.set('ann', ann);
+    await stage.putUser('ann');
   });
 
   test.each(['ann', 'unknown'])(
@@ -174,15 +173,16 @@ describe('with access control on', () => {
     },
   );
 
-  test('a password in the text protocol needs TLS, and several attempts take turns', async () => {
+  test('a password in the text protocol needs TLS, and guesses take turns', async () => {
     expect(await stage.wait(stage.text().ask('AUTH ann right'))).toContain('change it');
     expect(await stage.wait(stage.text(null).ask('AUTH ann wrong'))).toMatch(
       /\(AUTHENTICATION_FAILED\)$/,
     );
     const startMs = stage.nowMs;
-    const many = Array.from({ length: 20 }, () => stage.text(null).ask('AUTH ann right'));
-    expect(new Set(await stage.wait(Promise.all(many)))).toEqual(new Set(['OK']));
-    expect(stage.nowMs - startMs).toBeGreaterThan(500);
+    const many = Array.from({ length: 20 }, () => stage.text(null).ask('AUTH ann wrong'));
+    for (const reply of await stage.wait(Promise.all(many)))
+      expect(reply).toMatch(/\(AUTHENTICATION_FAILED\)$/);
+    expect(stage.nowMs - startMs).toBeGreaterThan(FAILURE_PAUSE_MS + 900);
   });
 
   test('the client library signs in, and does not try a wrong password again', async () => {

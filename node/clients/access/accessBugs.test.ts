@@ -35,8 +35,14 @@ const BUGS: Readonly<Record<string, SourceChange>> = {
   },
   'a user who is deleted goes on': {
     file: 'node/clients/access/accessControl.ts',
-    find: 'hasPassword && userOf(metadata, user) === undefined',
+    find: 'account?.isRevoked === true',
     replace: 'false',
+  },
+  'a recreated user inherits the connections': {
+    file: 'node/clients/access/accounts.ts',
+    find: '{ name, createdAt: user.createdAt, isRevoked: false }',
+    replace: `((source) => ({ name, createdAt: user.createdAt, set isRevoked(_) {},
+      get isRevoked() { return !source.metadata.users.has(name); } }))(this.#source)`,
   },
 };
 

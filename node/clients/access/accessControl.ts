@@ -7,7 +7,8 @@ import { WalrusError } from '../../../base/errors.ts';
 import type { ByteStream } from '../../../base/network.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
-import { isAllowed, userOf } from '../../state/access.ts';
+import { isAllowed } from '../../state/access.ts';
+import type { Account } from './accounts.ts';
 import type { AuditLog } from './auditLog.ts';
 import type { Needs } from './requirements.ts';
 
@@ -29,8 +30,8 @@ export interface AccessOptions {
 export interface Caller {
   /** Changes when somebody signs in. */
   user: string;
-  /** Whether the user has signed in with a password, and so must still exist. */
-  hasPassword: boolean;
+  /** Of the user who has authenticated with a password; null without one. */
+  account: Account | null;
   readonly address: string;
   readonly isEncrypted: boolean;
 }
@@ -39,19 +40,19 @@ export interface Caller {
 export function callerOf({ remoteAddress, security = null }: ByteStream): Caller {
   return {
     user: security?.certificateName ?? ANONYMOUS,
-    hasPassword: false,
+    account: null,
     address: remoteAddress,
     isEncrypted: security !== null,
   };
 }
 
 export class AccessControl {
-  readonly #options: AccessOptions;
   readonly #superUsers: ReadonlySet<string>;
   readonly #metadata: MetadataService;
   readonly #metrics: Metrics;
   readonly audit: AuditLog;
   readonly isOff: boolean;
+  readonly isEnforced: boolean;
 
   constructor(options: {
     readonly access: AccessOptions;
@@ -59,12 +60,12 @@ export class AccessControl {
     readonly metrics: Metrics;
     readonly audit: AuditLog;
   }) {
-    this.#options = options.access;
     this.#superUsers = new Set(options.access.superUsers);
     this.#metadata = options.metadata;
     this.#metrics = options.metrics;
     this.audit = options.audit;
     this.isOff = options.access.mode === 'off';
+    this.isEnforced = options.access.mode === 'on';
   }
 
   /** What users may do is the same while this is. */
@@ -83,7 +84,7 @@ export class AccessControl {
    * @param missing - At least one need.
    */
   refuse(caller: Caller, what: string, missing: Needs): WalrusError | null {
-    const isRefused = this.#options.mode === 'on';
+    const isRefused = this.isEnforced;
     this.#metrics.accessRefused(isRefused ? 'refused' : 'logged');
     const outcome = isRefused ? 'refused' : 'only logged';
     const { user, address } = caller;
@@ -93,12 +94,12 @@ export class AccessControl {
 
   /** Whether a request that needs this would be served. */
   permits(caller: Caller, access: Access): boolean {
-    return this.#options.mode !== 'on' || this.#allows(caller, access);
+    return !this.isEnforced || this.#allows(caller, access);
   }
 
-  #allows({ user, hasPassword }: Caller, access: Access): boolean {
+  #allows({ user, account }: Caller, access: Access): boolean {
     const { metadata } = this.#metadata;
-    if (hasPassword && userOf(metadata, user) === undefined) return false;
+    if (account?.isRevoked === true) return false;
     if (this.#superUsers.has(user) || isAllowed(metadata, user, access)) return true;
     return access.operation === 'Create' && isAllowed(metadata, user, CREATE_ANY_TOPIC);
   }
@@ -116,8 +117,9 @@ function showNeeds(needs: Needs): string {
   );
 }
 
-function notAuthorized({ user }: Caller, needs: Needs): WalrusError {
-  const remedy = user === ANONYMOUS ? 'sign in' : rulesFor(user, needs);
+function notAuthorized({ user, account }: Caller, needs: Needs): WalrusError {
+  const advice = user === ANONYMOUS ? 'sign in' : rulesFor(user, needs);
+  const remedy = account?.isRevoked !== true ? advice : 'the user has been deleted';
   const message = `The user ${user} may not do this: it needs ${showNeeds(needs)}; ${remedy}`;
   return new WalrusError('NOT_AUTHORIZED', message, { details: { user, ...needs[0] } });
 }

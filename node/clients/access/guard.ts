@@ -1,10 +1,10 @@
 /** One connection: who is at its other end, and what the requests may do. */
 import type { Access } from '../../../base/access.ts';
-import { isWalrusError } from '../../../base/errors.ts';
-import type { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { ListGroupsResponse } from '../../../protocol/client/listGroups.ts';
 import type { MetadataResponse } from '../../../protocol/client/metadata.ts';
+import { isBootRegistered } from '../../start/clusterEntry.ts';
 import type { ConnectionPace } from '../pace/connectionPace.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { AccessControl, Caller } from './accessControl.ts';
@@ -17,16 +17,19 @@ export class Guard {
   readonly #access: AccessControl;
   readonly #caller: Caller;
   readonly #pace: ConnectionPace;
+  readonly #parts: ServerContext['parts'];
+  #hasNodeStarted = false;
   /** By the name of a request, the topic for which it was allowed last. */
   readonly #known = new Map<string, string | null>();
   #knownAt = -1;
   #knownUser = '';
   #allowedAt: number | null = null;
 
-  constructor({ access, passwords }: ServerContext, caller: Caller, pace: ConnectionPace) {
+  constructor({ access, passwords, parts }: ServerContext, caller: Caller, pace: ConnectionPace) {
     this.#access = access;
     this.#caller = caller;
     this.#pace = pace;
+    this.#parts = parts;
     this.signIn = new SignIn(caller, passwords, access.audit);
   }
 
@@ -48,11 +51,35 @@ export class Guard {
     const { version, isOff } = this.#access;
     if (!isOff && !this.#isKnown(call, version)) {
       const missing = this.#access.missing(this.#caller, needsOf(call));
-      if (missing.length > 0) return this.#access.refuse(this.#caller, nameOf(call), missing);
+      if (missing.length > 0) {
+        return this.uncertainty() ?? this.#access.refuse(this.#caller, nameOf(call), missing);
+      }
       this.#known.set(nameOf(call), topicOf(call));
     }
     this.#allowedAt = version;
     return null;
+  }
+
+  /**
+   * Why the connection has to close; null if it need not. Its user was deleted, and another one has
+   * the name now: a client that knows the new password gets in by connecting again.
+   */
+  expiry(): WalrusError | null {
+    const { user, account } = this.#caller;
+    if (account?.isRevoked !== true || !this.#access.isEnforced) return null;
+    if (!this.#parts.metadata.metadata.users.has(user)) return null;
+    const message = `The user ${user} has been replaced: connect and authenticate again`;
+    return new WalrusError('CONNECTION_FAILED', message);
+  }
+
+  /** A retriable error while a denial might be wrong, because clients take denials as final. */
+  uncertainty(): WalrusError | null {
+    if (!this.#access.isEnforced) return null;
+    const { metadata, identity } = this.#parts;
+    this.#hasNodeStarted ||= isBootRegistered(metadata.metadata, identity);
+    if (this.#hasNodeStarted) return this.expiry();
+    const message = 'Cannot check the ACLs: this node is starting and may lack the latest ones';
+    return new WalrusError('METADATA_UNAVAILABLE', `${message}, try again`);
   }
 
   /** Whether the same was allowed before, to the same user and by the same rules. */

@@ -1,25 +1,39 @@
 /** The passwords of all users, as far as a node knows them: what checks them. */
+import { isAbsent } from '../../../base/access.ts';
 import type { ScramVerifier } from '../../../base/access.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { concatBytes } from '../../../base/bytes.ts';
-import { WalrusError } from '../../../base/errors.ts';
+import { bytesEqual, concatBytes } from '../../../base/bytes.ts';
+import { isWalrusError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/random.ts';
-import { decoyVerifier, isPassword } from '../../../protocol/scram.ts';
+import { SCRAM_MECHANISMS, decoyVerifier, isPassword } from '../../../protocol/scram.ts';
 import type { ScramMath, ScramMechanism } from '../../../protocol/scram.ts';
+import { PacedBarrier } from '../../metadata/pacedBarrier.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { userOf } from '../../state/access.ts';
+import { Accounts } from './accounts.ts';
+import type { Account } from './accounts.ts';
+import { PasswordQueue } from './passwordQueue.ts';
 
-/** To check a password that is sent takes milliseconds, in which the node does nothing else. */
-const CHECK_INTERVAL_MS = 50;
-/** How long such a check may wait for its turn. */
-const CHECK_DELAY_MAX_MS = 5000;
+/** Logins within this time share one read barrier. */
+const BARRIER_INTERVAL_MS = 10;
+
+/** What a password is checked against. */
+export interface Credential {
+  readonly userName: string;
+  readonly mechanism: ScramMechanism;
+  readonly verifier: ScramVerifier;
+  /** null: there is no such credential, and no password fits the verifier. */
+  readonly account: Account | null;
+}
 
 export class Passwords {
   readonly math: ScramMath;
   readonly random: Random;
   readonly clock: Clock;
   readonly #metadata: MetadataService;
-  #nextCheckMs = 0;
+  readonly #accounts: Accounts;
+  readonly #queue: PasswordQueue;
+  readonly #barrier: PacedBarrier;
 
   constructor(options: {
     readonly math: ScramMath;
@@ -31,6 +45,13 @@ export class Passwords {
     this.random = options.random;
     this.clock = options.clock;
     this.#metadata = options.metadata;
+    this.#accounts = new Accounts(options.metadata);
+    this.#queue = new PasswordQueue(options.clock);
+    this.#barrier = new PacedBarrier({
+      clock: options.clock,
+      intervalMs: BARRIER_INTERVAL_MS,
+      barrier: () => options.metadata.barrier(),
+    });
   }
 
   /** Whether there is such a user. No client may learn the answer. */
@@ -38,11 +59,41 @@ export class Passwords {
     return userOf(this.#metadata.metadata, userName) !== undefined;
   }
 
-  /** What checks the password of a user. No password fits that of a name that nobody has. */
-  verifierOf(userName: string, mechanism: ScramMechanism): ScramVerifier {
+  /** Waits until this node knows all earlier changes of users. @returns false if it does not. */
+  catchUp(withinMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = this.clock.setTimer(withinMs, () => resolve(false));
+      void this.#barrier
+        .wait()
+        .then(
+          () => resolve(true),
+          (error: unknown) => {
+            if (!isWalrusError(error)) throw error;
+            resolve(false);
+          },
+        )
+        .finally(() => timer.cancel());
+    });
+  }
+
+  /** @param wanted - null for a password that is sent, which either mechanism can check. */
+  credentialOf(userName: string, wanted: ScramMechanism | null): Credential {
     const user = userOf(this.#metadata.metadata, userName);
-    if (user !== undefined) return mechanism === 'SCRAM-SHA-256' ? user.sha256 : user.sha512;
-    return decoyVerifier(this.math, mechanism, this.#secret(), userName);
+    const lacksSha256 = user !== undefined && isAbsent(user.sha256);
+    const mechanism = wanted ?? (lacksSha256 ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256');
+    const verifier = user?.[SCRAM_MECHANISMS[mechanism].hash];
+    if (verifier !== undefined && !isAbsent(verifier)) {
+      return { userName, mechanism, verifier, account: this.#accounts.of(userName) };
+    }
+    const decoy = decoyVerifier(this.math, mechanism, this.#secret(), userName);
+    return { userName, mechanism, verifier: decoy, account: null };
+  }
+
+  /** Whether `credentialOf` would still return the same. */
+  isCurrent({ userName, verifier, account }: Credential, wanted: ScramMechanism | null): boolean {
+    const now = this.credentialOf(userName, wanted);
+    if (now.account !== account) return false;
+    return account === null || bytesEqual(now.verifier.storedKey, verifier.storedKey);
   }
 
   /**
@@ -63,17 +114,7 @@ export class Passwords {
    * Checks a password that was sent.
    * @throws {WalrusError} OVERLOADED if too many wait for it.
    */
-  async check(userName: string, password: string): Promise<boolean> {
-    const nowMs = this.clock.monotonicMs();
-    const atMs = Math.max(nowMs, this.#nextCheckMs);
-    if (atMs > nowMs + CHECK_DELAY_MAX_MS) {
-      throw new WalrusError('OVERLOADED', 'overloaded: too many clients sign in, try again');
-    }
-    this.#nextCheckMs = atMs + CHECK_INTERVAL_MS;
-    if (atMs > nowMs) {
-      await new Promise<void>((resolve) => this.clock.setTimer(atMs - nowMs, resolve));
-    }
-    const mechanism = 'SCRAM-SHA-256';
-    return isPassword(this.math, mechanism, password, this.verifierOf(userName, mechanism));
+  check({ userName, mechanism, verifier }: Credential, password: string): Promise<boolean> {
+    return this.#queue.run(userName, () => isPassword(this.math, mechanism, password, verifier));
   }
 }

@@ -18,7 +18,7 @@ import { ResponseRoom } from '../responseRoom.ts';
 import type { KafkaServices, KafkaSessionState } from './call.ts';
 import { RequestMeter, isConsuming } from './metering.ts';
 import { Redirects } from './redirects.ts';
-import { receive } from './requests.ts';
+import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
 
@@ -33,8 +33,6 @@ const NOTHING = new Uint8Array(0);
 /** A request from its arrival until its response is written. */
 interface Entry {
   readonly sizeBytes: number;
-  /** The node had too many requests under way when it came. */
-  readonly isOverloaded: boolean;
   /** The request until it is begun. */
   frame: Uint8Array;
   /** What `frame` says, once somebody has looked. */
@@ -64,6 +62,8 @@ export class KafkaSession implements StreamHandlers {
   #excessBytes = 0;
   readonly #meter = new RequestMeter();
   #isBudgetCheckPlanned = false;
+  /** After SaslHandshake 0, the SASL exchange has no Kafka headers. */
+  #hasBareTokens = false;
   /** Nothing more is read. */
   #isEnding = false;
   /** The node is stopping, so requests no longer wait for quotas. */
@@ -215,11 +215,9 @@ export class KafkaSession implements StreamHandlers {
   }
 
   #onFrame(frame: Uint8Array): void {
-    const { isExhausted: isOverloaded } = this.#services.context.budget;
     const sizeBytes = frame.length + REQUEST_BYTES;
     const entry: Entry = {
       sizeBytes,
-      isOverloaded,
       frame,
       received: null,
       response: null,
@@ -247,13 +245,10 @@ export class KafkaSession implements StreamHandlers {
   #begin(entry: Entry): boolean {
     if (this.#isAlone) return false;
     try {
-      const received = (entry.received ??= receive(entry.frame));
+      const received = (entry.received ??= this.#receive(entry.frame));
       const isAlone = received.served.isConcurrent?.(received.request, this.#services) !== true;
       if (this.#mustWait(received, isAlone)) return false;
-      const overload = received.served.isSigningIn
-        ? null
-        : this.#guard.overload(received.served.name);
-      if (overload !== null) throw overload;
+      this.#checkConnection(received.served);
       this.#isAlone = isAlone;
       this.#servedCount += 1;
       entry.frame = NOTHING;
@@ -264,6 +259,17 @@ export class KafkaSession implements StreamHandlers {
       this.#refuse(error);
     }
     return true;
+  }
+
+  #receive(frame: Uint8Array): ReceivedRequest {
+    const isToken = this.#hasBareTokens && !this.#guard.signIn.isDone;
+    return isToken ? receiveBareToken(frame) : receive(frame);
+  }
+
+  /** @throws {WalrusError} if the client has to connect again. */
+  #checkConnection({ name, isSigningIn }: Served): void {
+    const error = isSigningIn ? null : (this.#guard.overload(name) ?? this.#guard.uncertainty());
+    if (error !== null) throw error;
   }
 
   #mustWait({ header }: ReceivedRequest, isAlone: boolean): boolean {
@@ -288,8 +294,10 @@ export class KafkaSession implements StreamHandlers {
         api: served.name,
         version: header.version,
         client: { id: header.clientId, address: this.#stream.remoteAddress },
-        isOverloaded: entry.isOverloaded,
       });
+      if (served.name === 'SaslHandshake') {
+        this.#hasBareTokens = header.version === 0 && this.#state.mechanism !== null;
+      }
       if (response !== null) answer = this.#encode(served, header, response);
     } catch (error) {
       if (isWalrusError(error)) this.#refuse(error);
@@ -305,7 +313,9 @@ export class KafkaSession implements StreamHandlers {
   }
 
   /** A client whose user takes too much is told how long it has to wait. */
-  #encode({ api }: Served, header: KafkaHeader, response: object): readonly Uint8Array[] {
+  #encode(served: Served, header: KafkaHeader, response: object): readonly Uint8Array[] {
+    if (served === BARE_TOKEN) return [encodeBareToken(response as Uint8Array)];
+    const { api } = served;
     const parts = encodeResponse(api, header, response);
     const bytes = isConsuming(header.key) ? parts.reduce((sum, { length }) => sum + length, 0) : 0;
     const throttleTimeMs = Math.ceil(this.#stream.waitMsAfter(bytes));

@@ -1,9 +1,12 @@
 /** Reads a request of a Kafka client, and finds who serves it. */
 import { WalrusError } from '../../../base/errors.ts';
+import { FRAME_HEADER_BYTES } from '../../../protocol/frame.ts';
 import { readHeader, readRequest } from '../../../protocol/kafka/frames.ts';
 import type { KafkaHeader } from '../../../protocol/kafka/frames.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { SERVED, TOO_NEW } from './handlers.ts';
 import type { Served } from './handlers.ts';
+import { exchangeToken } from './sasl.ts';
 
 export interface ReceivedRequest {
   readonly header: KafkaHeader;
@@ -35,4 +38,27 @@ export function receive(frame: Uint8Array): ReceivedRequest {
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   return { header, served, request: readRequest(reader, served.api, version) };
+}
+
+/** A SASL token after SaslHandshake 0. There is no error code: a failure closes the connection. */
+export const BARE_TOKEN: Served = {
+  name: 'SaslAuthenticate',
+  api: KAFKA_APIS.SaslAuthenticate,
+  versions: [0, 0],
+  isSigningIn: true,
+  serve: (token, call) => exchangeToken(token as Uint8Array, call),
+};
+
+/** Takes a whole frame as a SASL token. */
+export function receiveBareToken(frame: Uint8Array): ReceivedRequest {
+  const header = { key: BARE_TOKEN.api.key, version: 0, correlationId: 0, clientId: '' };
+  return { header, served: BARE_TOKEN, request: frame };
+}
+
+/** Puts the length before the node's token. */
+export function encodeBareToken(token: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(FRAME_HEADER_BYTES + token.length);
+  new DataView(frame.buffer).setUint32(0, token.length);
+  frame.set(token, FRAME_HEADER_BYTES);
+  return frame;
 }

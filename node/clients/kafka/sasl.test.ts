@@ -1,12 +1,15 @@
 /** Kafka clients that sign in. */
-import * as crypto from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { isSignedBy, provePassword, scramMathOf, startScram } from '../../../protocol/scram.ts';
-import { ANN, MECHANISM, SecuredNode } from '../testing/securedNode.ts';
+import { isSignedBy, provePassword, startScram } from '../../../protocol/scram.ts';
+import { ANN, MECHANISM, SecuredNode, math } from '../testing/securedNode.ts';
 import type { SimKafkaClient } from '../../sim/simKafkaClient.ts';
+import { SeededRandom, randomBytes } from '../../../base/random.ts';
+import { encodeRequest, readResponse } from '../../../protocol/kafka/testing/clientFrames.ts';
+import { connectFrames } from '../../sim/connectFrames.ts';
+import { encodeBareToken } from './requests.ts';
 
 const { ApiVersions, DeleteTopics, Metadata, SaslAuthenticate, SaslHandshake } = KAFKA_APIS;
 
@@ -31,7 +34,6 @@ describe('a Kafka client with a password', () => {
     expect(mechanisms).toEqual(['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN']);
     const start = startScram(ANN.name, 'nonce');
     const challenge = await say(client, start.message);
-    const math = scramMathOf(crypto);
     const proof = provePassword(math, MECHANISM, { start, password: 'right' }, challenge.authBytes);
     const last = await say(client, proof.message);
     expect([last.errorCode, isSignedBy(proof, last.authBytes)]).toEqual([0, true]);
@@ -77,8 +79,53 @@ describe('a Kafka client with a password', () => {
     const { apiKeys } = await node.wait(client.call(ApiVersions, 0, {}));
     const offered = apiKeys.find(({ apiKey }) => apiKey === SaslHandshake.key);
     expect(offered).toMatchObject({ minVersion: 0, maxVersion: 1 });
-    const old = await node.wait(client.call(SaslHandshake, 0, { mechanism: MECHANISM }));
-    expect(old.errorCode).toBe(KAFKA_ERROR.UNSUPPORTED_VERSION);
+  });
+
+  /** After SaslHandshake 0. The function sends a frame, and returns the next one or null. */
+  const bareClient = async (mechanism: string) => {
+    node.clients.tls = { certificateName: null };
+    let next = Promise.withResolvers<Uint8Array | null>();
+    const stream = connectFrames(node.clients.streams, 'node-1:9091', {
+      isBigEndian: true,
+      onFrame: (frame) => next.resolve(frame),
+      onClose: () => next.resolve(null),
+    });
+    const send = (frame: Uint8Array) => {
+      next = Promise.withResolvers();
+      stream.write(frame);
+      return node.wait(next.promise);
+    };
+    await send(encodeRequest(SaslHandshake, { version: 0, correlationId: 1 }, { mechanism }));
+    return send;
+  };
+
+  test.each(['PLAIN', MECHANISM])(
+    'sends bare %s tokens after SaslHandshake 0',
+    async (mechanism) => {
+      const send = await bareClient(mechanism);
+      if (mechanism === 'PLAIN') {
+        expect(await send(encodeBareToken(encodeUtf8('\0ann\0right')))).toHaveLength(0);
+      } else {
+        const start = startScram(ANN.name, 'nonce');
+        const challenge = await send(encodeBareToken(start.message));
+        const proof = provePassword(math, MECHANISM, { start, password: 'right' }, challenge!);
+        expect(isSignedBy(proof, (await send(encodeBareToken(proof.message)))!)).toBe(true);
+      }
+      const header = { version: 1, correlationId: 2 };
+      const frame = await send(encodeRequest(Metadata, header, { topics: [{ name: 'orders' }] }));
+      expect(readResponse(Metadata, 1, frame!).response).toMatchObject({
+        topics: [{ errorCode: 0 }],
+      });
+    },
+  );
+
+  test.each(['PLAIN', MECHANISM])('is disconnected for a bad bare %s token', async (mechanism) => {
+    const random = new SeededRandom(1);
+    const noise = Array.from({ length: 30 }, (_, length) => randomBytes(random, length));
+    for (const token of [encodeUtf8('\0ann\0wrong'), ...noise]) {
+      const send = await bareClient(mechanism);
+      expect(await send(encodeBareToken(token))).toBeNull();
+    }
   });
 
   test('names a mechanism that nodes know, before it signs in', async () => {

@@ -16,6 +16,7 @@ const STEPS = 400;
 /** How often it asks between two changes of the rules. */
 const QUESTIONS = 3;
 const USERS = ['ann', 'bob'] as const;
+const SHUT_OUT = /\((NOT_AUTHORIZED|CONNECTION_FAILED)\)$|^CLOSED$/;
 const TOPIC = { topic: 'orders', partition: 0 };
 
 type Operation = Access['operation'];
@@ -49,37 +50,57 @@ const COMMANDS: readonly (readonly [Operation, string])[] = [
 interface Connections {
   readonly binary: SimBinaryClient;
   readonly text: SimTextClient;
+  /** The user that they authenticated as has been deleted. */
+  readonly isRevoked: boolean;
 }
 
 /** @throws {Error} when an answer is not what the rules say. */
 export async function accessTrial(seed: number): Promise<void> {
   const node = await new SecuredNode('on').start();
   const random = new SeededRandom(seed);
-  const connections = new Map<string, Connections>();
-  for (const user of USERS) {
-    const [binary, text] = [node.binary(), node.text(null)];
-    await node.run(5);
-    await node.signIn(binary, user, 'right');
-    assert((await node.wait(text.ask(`AUTH ${user} right`))) === 'OK', 'The user must sign in');
-    connections.set(user, { binary, text });
-  }
+  const connections = { ann: await connect(node, 'ann'), bob: await connect(node, 'bob') };
   for (let step = 0; step < STEPS; step += 1) {
-    if (step % QUESTIONS === 0) changeRules(node, random);
+    if (step % QUESTIONS === 0) {
+      changeRules(node, random);
+      connections.ann = await changeAnn(node, connections.ann, random);
+    }
     const user = pick(random, USERS);
-    const { binary, text } = connections.get(user) as Connections;
+    const { binary, text, isRevoked } = connections[user];
     const [operation, what] = pick(random, [...REQUESTS, ...COMMANDS]);
     const isServed =
       typeof what === 'string'
-        ? !(await node.wait(text.ask(what))).endsWith('(NOT_AUTHORIZED)')
+        ? !SHUT_OUT.test(await node.wait(text.ask(what)))
         : (await node.outcome(binary, what)) === 'served';
     const rules = [...node.metadata.rules];
     const isAllowed =
-      node.metadata.users.has(user) &&
-      naiveAnswer(rules, user, { operation, resource: 'topic', name: 'orders' });
+      !isRevoked && naiveAnswer(rules, user, { operation, resource: 'topic', name: 'orders' });
     if (isServed === isAllowed) continue;
     const name = typeof what === 'string' ? what : what.name;
     throw new Error(`${name} of ${user} is ${isServed ? 'served' : 'refused'} against the rules`);
   }
+}
+
+async function connect(node: SecuredNode, user: string): Promise<Connections> {
+  const [binary, text] = [node.binary(), node.text(null)];
+  await node.run(5);
+  await node.signIn(binary, user, 'right');
+  assert((await node.wait(text.ask(`AUTH ${user} right`))) === 'OK', 'The user must sign in');
+  return { binary, text, isRevoked: false };
+}
+
+/** Now and then, ann is deleted. She is recreated in the next step, and reconnects in the third. */
+async function changeAnn(
+  node: SecuredNode,
+  ann: Connections,
+  random: SeededRandom,
+): Promise<Connections> {
+  if (!node.metadata.users.has('ann')) await node.putUser('ann');
+  else if (ann.isRevoked) return await connect(node, 'ann');
+  else if (pick(random, [true, false, false, false, false])) {
+    await node.deleteUser('ann');
+    return { ...ann, isRevoked: true };
+  }
+  return ann;
 }
 
 function changeRules(node: SecuredNode, random: SeededRandom): void {
@@ -99,11 +120,4 @@ function changeRules(node: SecuredNode, random: SeededRandom): void {
     effect: pick(random, ['allow', 'allow', 'deny']),
   };
   metadata.addRule(rule);
-  const [ann] = USERS;
-  const known = metadata.users.get(ann);
-  if (known !== undefined && pick(random, [true, false, false, false, false])) {
-    metadata.removeUser(ann);
-  } else if (known === undefined) {
-    node.putUser(ann);
-  }
 }

@@ -1,7 +1,7 @@
 /** A node with users and access rules, on virtual time, and clients for it. */
 import * as crypto from 'node:crypto';
-import type { Access, AccessRule } from '../../../base/access.ts';
-import { assert } from '../../../base/assert.ts';
+import type { Access, AccessRule, UserRecord } from '../../../base/access.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { LogFields } from '../../../base/log.ts';
@@ -16,38 +16,59 @@ import {
   scramMathOf,
   startScram,
 } from '../../../protocol/scram.ts';
+import type { ScramMechanism } from '../../../protocol/scram.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { Client } from '../../../client/client.ts';
 import type { ClientOptions } from '../../../client/clientOptions.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
+import type { SimClusterOptions } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { SimClock, SimProcess } from '../../sim/simProcess.ts';
+import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
 import type { MutableMetadata } from '../../state/mutableMetadata.ts';
 import type { AccessOptions } from '../access/accessControl.ts';
 import { AuditLog } from '../access/auditLog.ts';
+import type { ServerLimits } from '../serverContext.ts';
+import { AccessAdmin } from '../services/accessAdmin.ts';
 
 const REFUSALS = ['NOT_AUTHORIZED', 'AUTHENTICATION_FAILED', 'CONNECTION_FAILED'] as const;
-const math = scramMathOf(crypto);
+export const math = scramMathOf(crypto);
 export const MECHANISM = 'SCRAM-SHA-256';
 
 const SALTED = { salt: encodeUtf8('0123456789abcdef'), iterations: 4096 };
-export const ANN = {
-  name: 'ann',
-  sha256: makeVerifier(math, 'SCRAM-SHA-256', 'right', SALTED),
-  sha512: makeVerifier(math, 'SCRAM-SHA-512', 'right', SALTED),
-};
 
-/** A cluster of one node with the users ann and bob, whose passwords are "right". */
+/** A user with this password for both mechanisms. */
+export function userWith(name: string, password: string): UserRecord {
+  return {
+    name,
+    sha256: makeVerifier(math, 'SCRAM-SHA-256', password, SALTED),
+    sha512: makeVerifier(math, 'SCRAM-SHA-512', password, SALTED),
+  };
+}
+
+export const ANN = userWith('ann', 'right');
+
+interface SecuredOptions extends Partial<SimClusterOptions> {
+  readonly limits?: Partial<ServerLimits>;
+}
+
+/** A cluster, by default of one node, with the users ann and bob, whose passwords are "right". */
 export class SecuredNode {
-  readonly #cluster: SimCluster;
+  readonly cluster: SimCluster;
   readonly clients: SimClients;
   /** What the audit log got. */
   readonly audit: LogFields[] = [];
 
-  constructor(mode: AccessOptions['mode']) {
-    this.#cluster = new SimCluster({ seed: 1, nodeCount: 1, config: { metadataVoters: 1 } });
-    this.clients = new SimClients(this.#cluster, {}, (clock) => ({
+  constructor(mode: AccessOptions['mode'], { limits = {}, ...options }: SecuredOptions = {}) {
+    this.cluster = new SimCluster({
+      seed: 1,
+      nodeCount: 1,
+      config: { metadataVoters: 1 },
+      ...options,
+    });
+    this.clients = new SimClients(this.cluster, limits, (clock) => ({
       mode,
       superUsers: ['root'],
       scram: math,
@@ -60,21 +81,33 @@ export class SecuredNode {
   }
 
   async start(): Promise<this> {
-    await this.#cluster.startAll();
-    for (const name of ['ann', 'bob']) this.putUser(name);
+    await this.cluster.startAll();
+    await this.cluster.runUntil(() => this.metadata.featureLevel === FEATURE_LEVEL_MAX, 60_000);
+    for (const name of ['ann', 'bob']) await this.putUser(name);
     const root = this.binary('root');
     const topic = { name: 'orders', partitions: 1, ifNotExists: true };
     await this.wait(root.call(APIS.CreateTopic, topic));
     return this;
   }
 
-  /** A user whose password is "right". */
-  putUser(name: string): void {
-    this.metadata.putUser({ ...ANN, name });
+  /** Changes users and ACLs through the first node, which leads the metadata. */
+  get admin(): AccessAdmin {
+    const parts = assertDefined(this.cluster.machines[0]?.parts, 'The first node runs');
+    return new AccessAdmin(parts.metadata);
+  }
+
+  /** @param password - Default: "right". */
+  async putUser(name: string, password?: string): Promise<void> {
+    const user = password === undefined ? { ...ANN, name } : userWith(name, password);
+    await this.wait(this.admin.putUser(user));
+  }
+
+  async deleteUser(name: string): Promise<void> {
+    await this.wait(this.admin.deleteUser(name));
   }
 
   get metadata(): MutableMetadata {
-    return this.#cluster.machines[0]?.parts?.metadata.metadata as MutableMetadata;
+    return this.cluster.machines[0]?.parts?.metadata.metadata as MutableMetadata;
   }
 
   /** @param certificateName - undefined: without TLS. */
@@ -96,8 +129,9 @@ export class SecuredNode {
     return this.clients.streams;
   }
 
+  /** Clients connect to the last node. */
   get #machine() {
-    const [machine] = this.#cluster.machines;
+    const machine = this.cluster.machines.at(-1);
     if (machine === undefined) throw new Error('no machine');
     return machine;
   }
@@ -107,16 +141,16 @@ export class SecuredNode {
   }
 
   get nowMs(): number {
-    return this.#cluster.scheduler.nowMs;
+    return this.cluster.scheduler.nowMs;
   }
 
   async wait<T>(promise: Promise<T>): Promise<T> {
-    return await this.#cluster.settled(promise);
+    return await this.cluster.settled(promise);
   }
 
   async run(forMs: number): Promise<void> {
     const untilMs = this.nowMs + forMs;
-    await this.#cluster.runUntil(() => this.nowMs >= untilMs, forMs + 1000);
+    await this.cluster.runUntil(() => this.nowMs >= untilMs, forMs + 1000);
   }
 
   /** What one client does while its certificate has expired. */
@@ -151,10 +185,31 @@ export class SecuredNode {
     assert(isProven, 'The node must prove that it knows the password, too');
   }
 
+  /** Authenticates a Kafka client. Resolves to the last error code, or to 'closed'. */
+  async sasl(
+    client: SimKafkaClient,
+    mechanism: ScramMechanism | 'PLAIN',
+    { user = 'ann', password = 'right' } = {},
+  ): Promise<number | 'closed'> {
+    const say = (authBytes: Uint8Array) =>
+      client.call(KAFKA_APIS.SaslAuthenticate, 2, { authBytes });
+    try {
+      await client.call(KAFKA_APIS.SaslHandshake, 1, { mechanism });
+      if (mechanism === 'PLAIN') return (await say(encodeUtf8(`\0${user}\0${password}`))).errorCode;
+      const start = startScram(user, 'nonce');
+      const { authBytes } = await say(start.message);
+      const proof = provePassword(math, mechanism, { start, password }, authBytes);
+      return (await say(proof.message)).errorCode;
+    } catch (error) {
+      if (isWalrusError(error, 'CONNECTION_FAILED')) return 'closed';
+      throw error;
+    }
+  }
+
   /** @param certificateName - undefined: without TLS. Until the next client connects. */
   library(options: Partial<ClientOptions>, certificateName?: string): Client {
     const world = {
-      clock: new SimClock(this.#cluster.scheduler, new SimProcess(), { offsetMs: 0 }),
+      clock: new SimClock(this.cluster.scheduler, new SimProcess(), { offsetMs: 0 }),
       random: new SeededRandom(2),
       network: this.#dial(certificateName).network(null),
       scram: math,
