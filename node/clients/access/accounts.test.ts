@@ -78,7 +78,7 @@ describe('a connection of a deleted user stays shut out', () => {
     });
     node.cluster.network.isolate(address);
     await recreate(node);
-    for (let i = 0; i < 60; i += 1) await node.putUser(`other-${i}`);
+    for (let i = 0; i < 300; i += 1) await node.putUser(`other-${i}`);
     await node.run(3000);
     node.cluster.network.heal();
     await node.run(5000);
