@@ -50,6 +50,7 @@ export class SimStreams {
   readonly #random: Random;
   readonly #hosts = new Map<string, Host>();
   #streams: SimStream[] = [];
+  #acceptedCount = 0;
 
   constructor(scheduler: Scheduler, random: Random) {
     this.#scheduler = scheduler;
@@ -98,7 +99,8 @@ export class SimStreams {
         near.fail(new WalrusError('CONNECTION_FAILED', `Nobody listens on ${address}`));
         return;
       }
-      const far = new SimStream(around, 'client:1', host.process);
+      this.#acceptedCount += 1;
+      const far = new SimStream(around, `client:${this.#acceptedCount}`, host.process);
       near.pairWith(far);
       this.#streams = this.#streams.filter((stream) => stream.isOpen);
       this.#streams.push(near);

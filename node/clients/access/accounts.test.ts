@@ -78,7 +78,9 @@ describe('a connection of a deleted user stays shut out', () => {
     });
     node.cluster.network.isolate(address);
     await recreate(node);
-    for (let i = 0; i < 300; i += 1) await node.putUser(`other-${i}`);
+    // More entries than the log keeps below a snapshot.
+    const others = Array.from({ length: 1200 }, (_, i) => ({ ...ANN, name: `other-${i}` }));
+    await node.wait(Promise.all(others.map((user) => node.admin.putUser(user))));
     await node.run(3000);
     node.cluster.network.heal();
     await node.run(5000);
