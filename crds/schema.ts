@@ -153,6 +153,12 @@ const config = object(
         description: 'The most data that one fetch returns. A larger record is returned alone.',
       }),
     ),
+    autoCreateTopics: Type.Optional(
+      described(
+        'Whether a Kafka client that requests a missing topic creates it. Default: false.',
+        Type.Boolean(),
+      ),
+    ),
     directWrites: Type.Optional(
       described('Whether a node may bypass a slow page cache for large appends.', Type.Boolean()),
     ),

@@ -330,6 +330,7 @@ class NodeProcess implements RunningNode, AdminNode {
           maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
           maxFetchBytes: settings.maxFetchBytes,
           requestTimeoutMs: settings.requestTimeout,
+          autoCreateTopics: settings.autoCreateTopics,
         },
       });
       this.#server.groupLag.start(settings.groupMetricsMax);

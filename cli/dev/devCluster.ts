@@ -155,6 +155,7 @@ export class DevCluster {
       ...['--peer-port', String(own.peer)],
       ...['--http-port', String(own.http)],
       ...['--shutdown-timeout', '3s'],
+      ...((process.env['WALRUS_AUTO_CREATE_TOPICS'] ?? '') === '' ? ['--auto-create-topics'] : []),
       ...join,
     ];
   }

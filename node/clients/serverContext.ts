@@ -22,6 +22,8 @@ export interface ServerLimits {
   readonly maxFetchBytes: number;
   /** When a request without a time of its own fails with TIMED_OUT. */
   readonly requestTimeoutMs: number;
+  /** Whether Kafka clients may create topics by requesting their metadata. Default: false. */
+  readonly autoCreateTopics?: boolean;
 }
 
 /** Who may do what. Without it, everybody may do everything, and nobody can sign in. */

@@ -164,6 +164,13 @@ const LOGGING = {
 };
 
 const CLUSTER = {
+  autoCreateTopics: toggle({
+    default: false,
+    description:
+      'Whether a Kafka client that requests a missing topic creates it, with one partition and the ' +
+      "cluster's defaults. The client must allow this, as producers do, and needs the Create ACL. Use the same " +
+      'value on all nodes. `walrus dev` turns it on unless the environment variable is set.',
+  }),
   metadataVoters: choice({
     default: 3,
     values: [1, 3, 5, 7],
@@ -219,7 +226,7 @@ const TIMING = {
     max: 100,
     description:
       'Ticks between two heartbeats of the metadata leader. At most a third of `raftElectionTicks`; the ' +
-      'default is lowered to that. An idle leader may send half as many; idle followers then wait longer.',
+      'default is lowered to that.',
   }),
   upgradeHold: duration({
     default: 10 * MINUTE,
@@ -236,7 +243,7 @@ const TIMING = {
     description:
       'A node counts as down when the metadata leader has not heard from it for this long. The segments that it ' +
       'leads are then recovered and get new leaders. Each node sends at least five heartbeats within this ' +
-      'time. An idle node sends half as many if this time is 1 s or more. A node that gets no answer for four ' +
+      'time. A node that gets no answer for four ' +
       'fifths of this time stops acknowledging writes. The metadata leader ' +
       'answers only while most voters follow it. A new metadata leader waits four fifths of this time for a ' +
       'node that does not answer at all. Each node is judged by its own value, so the values may differ while ' +

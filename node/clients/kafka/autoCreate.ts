@@ -1,0 +1,55 @@
+/** Automatic topic creation, for Metadata requests that allow it. */
+import { isWalrusError } from '../../../base/errors.ts';
+import type { CreateTopicRequest } from '../../../protocol/client/createTopic.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { nameProblem } from '../../../protocol/topicName.ts';
+import { failureOf } from './call.ts';
+import type { KafkaCall } from './call.ts';
+
+/** One request creates this many topics. Its client retries for the others. */
+export const AUTO_CREATED_TOPICS_MAX = 100;
+/** Tools look for these. An empty topic of the same name would mislead them. */
+const KAFKA_INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state', '__share_group_state'];
+
+/**
+ * Creates missing topics with one partition and the cluster's defaults, if the node's settings and
+ * the ACLs allow it. When it resolves, this node knows the new topics.
+ * @returns Kafka's error code for each name that could not be created.
+ */
+export async function autoCreateTopics(
+  names: readonly string[],
+  call: KafkaCall,
+): Promise<Map<string, number>> {
+  const failures = new Map<string, number>();
+  const creations: Promise<unknown>[] = [];
+  for (const name of new Set(names)) {
+    const code = whyNotCreatable(name, call);
+    if (code !== null) failures.set(name, code);
+    else if (creations.length >= AUTO_CREATED_TOPICS_MAX) {
+      failures.set(name, KAFKA_ERROR.LEADER_NOT_AVAILABLE);
+    } else {
+      const ours = creationOf(name);
+      const created = call.guard.serve(ours, () => call.services.topics.create(ours.request));
+      creations.push(created.catch((error: unknown) => failures.set(name, codeOf(error, call))));
+    }
+  }
+  await Promise.all(creations);
+  return failures;
+}
+
+function creationOf(name: string): { name: 'CreateTopic'; request: CreateTopicRequest } {
+  return { name: 'CreateTopic', request: { name, partitions: 1, ifNotExists: true } };
+}
+
+function whyNotCreatable(name: string, call: KafkaCall): number | null {
+  if (nameProblem(name) !== null) return KAFKA_ERROR.INVALID_TOPIC;
+  const { autoCreateTopics: isOn = false } = call.services.context.limits;
+  if (!isOn || KAFKA_INTERNAL_TOPICS.includes(name)) return KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION;
+  const refusal = call.guard.refusal(creationOf(name));
+  return refusal === null ? null : codeOf(refusal, call);
+}
+
+function codeOf(error: unknown, call: KafkaCall): number {
+  const { errorCode } = failureOf(call, error);
+  return isWalrusError(error) && error.retriable ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : errorCode;
+}
