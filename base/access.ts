@@ -5,6 +5,10 @@
  */
 
 import { NAME_LENGTH_MAX } from './limits.ts';
+import { quoted } from './quoting.ts';
+
+/** Of a group id or its prefix in a rule, in characters. */
+const GROUP_PATTERN_LENGTH_MAX = 1024;
 
 /** What a server keeps of a password, for SCRAM (RFC 5802): enough to check it, not to learn it. */
 export interface ScramVerifier {
@@ -104,7 +108,26 @@ export function ruleProblem(rule: AccessRule): string | null {
     return pattern === 'literal' && name === ANY ? null : `the cluster has no name but ${ANY}`;
   }
   if (operation === 'Operate') return 'only the cluster is operated';
-  if (pattern === 'literal' && name === ANY) return null;
-  const isName = name.length <= NAME_LENGTH_MAX && /^[A-Za-z0-9._-]+$/.test(name);
-  return isName ? null : `no ${resource} has a name like "${name.slice(0, NAME_LENGTH_MAX)}"`;
+  if (hasPlainName(rule)) return null;
+  if (resource === 'group') return groupPatternProblem(name);
+  return `no topic has a name like ${JSON.stringify(name.slice(0, NAME_LENGTH_MAX))}`;
+}
+
+function groupPatternProblem(name: string): string | null {
+  if (name === '') return 'the group id is empty';
+  if (!name.isWellFormed()) return 'the group id is not valid Unicode';
+  if (name.length <= GROUP_PATTERN_LENGTH_MAX) return null;
+  return `the group id is longer than ${GROUP_PATTERN_LENGTH_MAX} characters: use a prefix of it`;
+}
+
+/** Whether a rule's name is ANY or could be a topic's. Other names need feature level 3. */
+export function hasPlainName({ pattern, name }: Pick<AccessRule, 'pattern' | 'name'>): boolean {
+  if (pattern === 'literal' && name === ANY) return true;
+  return name.length <= NAME_LENGTH_MAX && /^[A-Za-z0-9._-]+$/.test(name);
+}
+
+/** Returns `orders`, `orders-*`, `"my app"*` or `*`. A star within quotes is part of the name. */
+export function showPattern({ pattern, name }: Pick<AccessRule, 'pattern' | 'name'>): string {
+  if (pattern === 'prefix') return quoted(name) + ANY;
+  return name === ANY ? ANY : quoted(name);
 }

@@ -178,12 +178,19 @@ export function userName(): TUnsafe<string> {
   return formed({ maxLength: TOPIC_NAME_LENGTH_MAX, pattern, words });
 }
 
-/** The names of topics or groups that an access rule is about. */
+/** The names of topics or groups that an access rule is about. A group id can be any text. */
 export function ruleName(): TUnsafe<string> {
-  const words =
-    'a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end';
-  const pattern = String.raw`^([A-Za-z0-9._-]+\*?|\*)$`;
-  return formed({ maxLength: TOPIC_NAME_LENGTH_MAX, pattern, words });
+  return Type.Unsafe({ type: 'string', minLength: 1, maxLength: TOPIC_NAME_LENGTH_MAX });
+}
+
+/** What the name in an access rule about topics looks like. */
+export function topicRuleName(): Rule {
+  const isValid = matching('self.name', String.raw`^([A-Za-z0-9._-]+\*?|\*)$`);
+  return {
+    rule: `self.resource != 'Topic' || !has(self.name) || ${isValid}`,
+    message:
+      'the topic must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end',
+  };
 }
 
 /** The key of a value in a Secret. */

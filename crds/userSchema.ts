@@ -17,6 +17,7 @@ import {
   oneOf,
   ruleName,
   secretKey,
+  topicRuleName,
   userName,
 } from './fields.ts';
 import { optionalAmount } from './nodeSettings.ts';
@@ -51,6 +52,7 @@ const rule = object(
       rule: "self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')",
       message: 'only the cluster is operated',
     },
+    topicRuleName(),
   ],
 );
 

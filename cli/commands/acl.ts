@@ -1,4 +1,5 @@
 /** `walrus acl ...`: what users may do. */
+import { showPattern } from '../../base/access.ts';
 import { nearest } from '../../base/nearest.ts';
 import type { AccessRule } from '../../client/index.ts';
 import type { CommandBody, CommandContext, FlagSpec, Given } from '../command.ts';
@@ -28,6 +29,16 @@ const RESOURCE_FLAGS: Readonly<Record<string, FlagSpec>> = {
     description: "A topic; 'orders-*' for all that begin so, '*' for all.",
   },
   group: { kind: 'list', value: 'GROUP', description: 'A consumer group, written likewise.' },
+  'literal-group': {
+    kind: 'text',
+    value: 'ID',
+    description: 'One group id exactly as given, with its commas, spaces and stars.',
+  },
+  'prefixed-group': {
+    kind: 'text',
+    value: 'TEXT',
+    description: 'All group ids that begin with exactly this text.',
+  },
   cluster: { kind: 'switch', description: 'The cluster itself.' },
 };
 
@@ -143,8 +154,15 @@ function resourcesOf(given: Given): ResourceName[] {
   const named = (['topic', 'group'] as const).flatMap((resource) =>
     (given.flags.get(resource) ?? []).map((text) => ({ resource, ...patternOf(text.trim()) })),
   );
+  const exact = (flag: string, pattern: AccessRule['pattern']): ResourceName[] =>
+    (given.flags.get(flag) ?? []).map((name) => ({ resource: 'group', pattern, name }));
+  const all = [
+    ...named,
+    ...exact('literal-group', 'literal'),
+    ...exact('prefixed-group', 'prefix'),
+  ];
   const cluster = { resource: 'cluster', pattern: 'literal', name: ANY } as const;
-  return isGiven(given, 'cluster') ? [...named, cluster] : named;
+  return isGiven(given, 'cluster') ? [...all, cluster] : all;
 }
 
 /** `orders`, `orders-*` or `*`. */
@@ -165,7 +183,7 @@ function show({ output }: CommandContext, rules: readonly AccessRule[]): void {
     effect,
     operation,
     resource,
-    resource === 'cluster' ? '' : `${name}${pattern === 'prefix' ? ANY : ''}`,
+    resource === 'cluster' ? '' : showPattern({ pattern, name }),
   ]);
   output.table(rules, [['USER', 'EFFECT', 'OPERATION', 'RESOURCE', 'NAME'], ...rows]);
 }

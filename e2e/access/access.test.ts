@@ -60,6 +60,9 @@ test(
     await run('topic create orders --partitions 1');
     await run('topic create secret --partitions 1');
     await run('acl allow ann --write --topic orders');
+    expect(await run('acl allow ann --read --literal-group a,b* --prefixed-group c,')).toMatch(
+      /^0 .*\n.* group +"a,b\*"\n.* group +"c,"\*$/,
+    );
     await node.stop();
     await start(
       ...['--access-control', 'on', '--super-users', 'root'],

@@ -79,8 +79,11 @@ function wantedRules(user: WalrusUser): readonly AccessRule[] {
   });
 }
 
-/** `allow Write topic orders-*` */
+/** `allow Write topic orders-*`. Different rules have different texts. */
 function ruleText({ effect, operation, resource, pattern, name }: AccessRule): string {
+  if (pattern === 'literal' && name !== ANY && name.endsWith(ANY)) {
+    return `${effect} ${operation} literal ${resource} ${name}`;
+  }
   return `${effect} ${operation} ${resource} ${name}${pattern === 'prefix' ? ANY : ''}`;
 }
 

@@ -116,6 +116,8 @@ spec:
                         message: a topic or a group needs a name, and the cluster has none
                       - rule: self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')
                         message: only the cluster is operated
+                      - rule: self.resource != 'Topic' || !has(self.name) || self.name.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
+                        message: "the topic must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end"
                     type: object
                     required:
                       - resource
@@ -130,10 +132,8 @@ spec:
                         description: What the rule is about.
                       name:
                         type: string
+                        minLength: 1
                         maxLength: 249
-                        x-kubernetes-validations:
-                          - rule: self.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
-                            message: "must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end"
                         description: "The name of the topic or group: orders, orders-* for all names that begin so, or * for all. The cluster
                           has none."
                       operations:

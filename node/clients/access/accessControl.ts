@@ -2,9 +2,11 @@
  * Decides what a client may do, for all protocols. Requests are checked on the node to which the
  * client is connected; a node that they are forwarded to trusts it.
  */
+import { ANY, hasPlainName, ruleProblem } from '../../../base/access.ts';
 import type { Access } from '../../../base/access.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { ByteStream } from '../../../base/network.ts';
+import { quoted, shellWord } from '../../../base/quoting.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { isAllowed } from '../../state/access.ts';
@@ -14,6 +16,8 @@ import type { Needs } from './requirements.ts';
 
 /** How many of the missing needs a refusal names. */
 const SHOWN_MAX = 3;
+/** How much of each name it shows. */
+const SHOWN_LENGTH_MAX = 1024;
 const CREATE_ANY_TOPIC: Access = { operation: 'Create', resource: 'cluster', name: '' };
 
 /** The user of connections that nobody has signed in on. */
@@ -107,7 +111,7 @@ export class AccessControl {
 
 /** `Write on topic orders`. */
 export function showNeed({ operation, resource, name }: Access): string {
-  return `${operation} on ${resource === 'cluster' ? 'the cluster' : `${resource} ${name}`}`;
+  return `${operation} on ${resource === 'cluster' ? 'the cluster' : `${resource} ${quoted(name.slice(0, SHOWN_LENGTH_MAX))}`}`;
 }
 
 function showNeeds(needs: Needs): string {
@@ -126,10 +130,21 @@ function notAuthorized({ user, account }: Caller, needs: Needs): WalrusError {
 
 /** The commands that would allow it. Other names could mean something to a shell. */
 function rulesFor(user: string, needs: Needs): string {
-  if (!/^[\w.-]+$/.test(user)) return 'whoever manages the access rules can allow it';
-  const rules = needs.slice(0, SHOWN_MAX).map(({ operation, resource, name }) => {
-    const object = resource === 'cluster' ? '--cluster' : `--${resource} ${name}`;
-    return `walrus acl allow ${user} --${operation.toLowerCase()} ${object}`;
-  });
-  return rules.join(', ');
+  const flags = needs.slice(0, SHOWN_MAX).map(flagsFor);
+  if (!/^[\w.-]+$/.test(user) || flags.includes(null)) {
+    return 'whoever manages the access rules can allow it';
+  }
+  return flags.map((each) => `walrus acl allow ${user} ${each}`).join(', ');
+}
+
+/** null if no command allows exactly this. */
+function flagsFor(need: Access): string | null {
+  const { operation, resource, name } = need;
+  const flag = `--${operation.toLowerCase()}`;
+  if (resource === 'cluster') return `${flag} --cluster`;
+  const rule = { ...need, principal: ANY, pattern: 'literal', effect: 'allow' } as const;
+  if (name === ANY || ruleProblem(rule) !== null) return null;
+  if (hasPlainName(rule)) return `${flag} --${resource} ${name}`;
+  const word = shellWord(name);
+  return word === null ? null : `${flag} --literal-group ${word}`;
 }

@@ -3,7 +3,9 @@
  * request without an entry does not compile. An empty list is for everybody. What creates, deletes,
  * alters or operates something is a change, which the audit log names.
  */
+import { showPattern } from '../../../base/access.ts';
 import type { Access, AccessRule, Operation, Resource } from '../../../base/access.ts';
+import { quoted } from '../../../base/quoting.ts';
 import type { ApiName } from '../../../protocol/client/apis.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { TextCommand } from '../../../protocol/text.ts';
@@ -105,8 +107,8 @@ const SUBJECTS: { readonly [Name in ApiName]?: (request: RequestOf<Name>) => str
 };
 
 function showRule(rule: AccessRule): string {
-  const { principal, effect, operation, resource, pattern, name } = rule;
-  const names = resource === 'cluster' ? '' : ` ${name}${pattern === 'prefix' ? '*' : ''}`;
+  const { principal, effect, operation, resource } = rule;
+  const names = resource === 'cluster' ? '' : ` ${showPattern(rule)}`;
   return `${principal} ${effect} ${operation} ${resource}${names}`;
 }
 
@@ -146,7 +148,7 @@ export function needsOf(call: ClientCall): Needs {
 export function changeOf(call: ClientCall): string | null {
   const change = needsOf(call).find(({ operation }) => CHANGES.has(operation));
   if (change === undefined) return null;
-  if (change.resource !== 'cluster') return `${change.resource} ${change.name}`;
+  if (change.resource !== 'cluster') return `${change.resource} ${quoted(change.name)}`;
   const subject = 'name' in call ? SUBJECTS[call.name] : undefined;
   return subject === undefined
     ? 'the cluster'

@@ -1,5 +1,5 @@
 /** AlterRules: removes and adds access rules in one step, so that nobody sees a part of it. */
-import { ruleProblem } from '../../../base/access.ts';
+import { hasPlainName, ruleProblem } from '../../../base/access.ts';
 import type { AccessRule } from '../../../base/access.ts';
 import { ruleKey } from '../accessRules.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
@@ -8,12 +8,15 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 
+/** From this feature level on, the group id in a rule may be any text. */
+const ANY_GROUP_ID_LEVEL = 3;
+
 /** Does nothing if the rules are so already. */
 export function alterRules(
   state: MutableMetadata,
   { remove, add, unchangedSince }: CommandOf<'AlterRules'>,
 ): ApplyResult {
-  const refusal = checkRules([...remove, ...add]);
+  const refusal = checkRules([...remove, ...add], state.featureLevel);
   if (refusal !== null) return refusal;
   const kept = new Set(add.map(ruleKey));
   const gone = remove.filter((rule) => state.rules.has(rule) && !kept.has(ruleKey(rule)));
@@ -32,7 +35,7 @@ export function alterRules(
   return done();
 }
 
-function checkRules(rules: readonly AccessRule[]): Refusal | null {
+function checkRules(rules: readonly AccessRule[], featureLevel: number): Refusal | null {
   if (rules.length > MAX_RULES_PER_COMMAND) {
     const bound = `${MAX_RULES_PER_COMMAND} are taken at once`;
     return refuse('TOO_LARGE', `Cannot change ${rules.length} access rules: ${bound}`);
@@ -41,5 +44,7 @@ function checkRules(rules: readonly AccessRule[]): Refusal | null {
     const problem = ruleProblem(rule);
     if (problem !== null) return refuse('INVALID_CONFIG', `Cannot change access rules: ${problem}`);
   }
-  return null;
+  if (featureLevel >= ANY_GROUP_ID_LEVEL || rules.every(hasPlainName)) return null;
+  const needs = `needs feature level ${ANY_GROUP_ID_LEVEL} (\`walrus cluster upgrade\`)`;
+  return refuse('FEATURE_UNAVAILABLE', `An ACL on a group id that no topic could have ${needs}`);
 }
