@@ -60,7 +60,8 @@ public class KafkaBytes {
       if (leftOut.contains(field.getName())) continue;
       for (Method setter : message.getClass().getDeclaredMethods()) {
         if (!setter.getName().equals("set" + capital(field.getName()))) continue;
-        setter.invoke(message, value(field));
+        // Some ports are unsigned 16-bit numbers.
+        setter.invoke(message, field.getName().equals("port") ? 40000 + next++ : value(field));
       }
     }
   }
@@ -92,6 +93,7 @@ public class KafkaBytes {
     if (type == short.class || type == Short.class) return (short) (number + 256);
     if (type == int.class || type == Integer.class) return number + 65536;
     if (type == long.class || type == Long.class) return number + (1L << 33);
+    if (type == double.class) return number + 0.1;
     if (type == String.class) return "text" + number;
     if (type == Uuid.class) return new Uuid(number, number);
     if (type == byte[].class) return new byte[] {(byte) number};

@@ -43,6 +43,20 @@ const APIS = [
   'IncrementalAlterConfigs',
   'OffsetDelete',
   'DescribeCluster',
+  'AlterConfigs',
+  'DescribeLogDirs',
+  'DescribeQuorum',
+  'UpdateFeatures',
+  'DescribeUserScramCredentials',
+  'AlterUserScramCredentials',
+  'DescribeClientQuotas',
+  'AlterClientQuotas',
+  'DescribeProducers',
+  'ListPartitionReassignments',
+  'AlterPartitionReassignments',
+  'ElectLeaders',
+  'OffsetForLeaderEpoch',
+  'ListConfigResources',
 ];
 
 /** A field as Kafka defines it. */
@@ -71,6 +85,8 @@ const TYPES: Readonly<Record<string, string>> = {
   int16: 'int16',
   int32: 'int32',
   int64: 'int64',
+  uint16: 'uint16',
+  float64: 'float64',
   uuid: 'uuid',
   string: 'text',
   bytes: 'bytes',
@@ -137,7 +153,14 @@ function nameOf({ name }: Definition): string {
 }
 
 /** undefined: the usual one for its type. */
-function defaultOf({ type, default: value }: Definition): string | undefined {
+function defaultOf({
+  name,
+  type,
+  nullableVersions,
+  default: value,
+}: Definition): string | undefined {
+  // Clients print an empty message in place of their own text for the error code.
+  if (name === 'ErrorMessage' && nullableVersions !== undefined) return 'null';
   const text = String(value ?? '');
   if (text === '' || text === '0' || text === 'false') return undefined;
   if (text === 'null' || text === 'true') return text;

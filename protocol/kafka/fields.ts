@@ -50,6 +50,22 @@ export const int16 = integer('int16');
 export const int32 = integer('int32');
 export const int64 = integer('int64');
 
+export const uint16: Field<number> = { ...int16, read: (reader) => reader.int16() & 0xffff };
+
+const FLOAT64_BYTES = 8;
+export const float64: Field<number> = {
+  absent: 0,
+  write(writer, value) {
+    const encoded = new Uint8Array(FLOAT64_BYTES);
+    new DataView(encoded.buffer).setFloat64(0, value);
+    writer.raw(encoded);
+  },
+  read(reader) {
+    const { buffer, byteOffset } = reader.raw(FLOAT64_BYTES);
+    return new DataView(buffer, byteOffset).getFloat64(0);
+  },
+};
+
 export const bool: Field<boolean> = {
   absent: false,
   write: (writer, value) => writer.int8(value ? 1 : 0),

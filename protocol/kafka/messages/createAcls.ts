@@ -24,6 +24,6 @@ export const createAcls = kafkaApi({
   },
   response: {
     throttleTimeMs: int32,
-    results: list(struct({ errorCode: int16, errorMessage: nullable(0, text) })),
+    results: list(struct({ errorCode: int16, errorMessage: or(null, nullable(0, text)) })),
   },
 });

@@ -42,7 +42,7 @@ export const createTopics = kafkaApi({
         name: text,
         topicId: since(7, uuid),
         errorCode: int16,
-        errorMessage: nullable(0, text),
+        errorMessage: or(null, nullable(0, text)),
         topicConfigErrorCode: since(5, tagged(0, int16)),
         numPartitions: since(5, or(-1, int32)),
         replicationFactor: since(5, or(-1, int16)),

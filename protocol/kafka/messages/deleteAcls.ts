@@ -27,11 +27,11 @@ export const deleteAcls = kafkaApi({
     filterResults: list(
       struct({
         errorCode: int16,
-        errorMessage: nullable(0, text),
+        errorMessage: or(null, nullable(0, text)),
         matchingAcls: list(
           struct({
             errorCode: int16,
-            errorMessage: nullable(0, text),
+            errorMessage: or(null, nullable(0, text)),
             resourceType: int8,
             resourceName: text,
             patternType: or(3, int8),

@@ -21,7 +21,7 @@ export const describeAcls = kafkaApi({
   response: {
     throttleTimeMs: int32,
     errorCode: int16,
-    errorMessage: nullable(0, text),
+    errorMessage: or(null, nullable(0, text)),
     resources: list(
       struct({
         resourceType: int8,

@@ -25,7 +25,7 @@ export const describeConfigs = kafkaApi({
     results: list(
       struct({
         errorCode: int16,
-        errorMessage: nullable(0, text),
+        errorMessage: or(null, nullable(0, text)),
         resourceType: int8,
         resourceName: text,
         configs: list(

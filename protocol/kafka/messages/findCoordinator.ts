@@ -3,7 +3,7 @@
  * (Apache-2.0, The Apache Software Foundation).
  */
 import { kafkaApi } from '../api.ts';
-import { int16, int32, int8, list, nullable, since, struct, text, until } from '../fields.ts';
+import { int16, int32, int8, list, nullable, or, since, struct, text, until } from '../fields.ts';
 
 export const findCoordinator = kafkaApi({
   key: 10,
@@ -13,7 +13,7 @@ export const findCoordinator = kafkaApi({
   response: {
     throttleTimeMs: since(1, int32),
     errorCode: until(3, int16),
-    errorMessage: until(3, since(1, nullable(1, text))),
+    errorMessage: until(3, since(1, or(null, nullable(1, text)))),
     nodeId: until(3, int32),
     host: until(3, text),
     port: until(3, int32),
@@ -26,7 +26,7 @@ export const findCoordinator = kafkaApi({
           host: text,
           port: int32,
           errorCode: int16,
-          errorMessage: nullable(4, text),
+          errorMessage: or(null, nullable(4, text)),
         }),
       ),
     ),

@@ -3,7 +3,7 @@
  * (Apache-2.0, The Apache Software Foundation).
  */
 import { kafkaApi } from '../api.ts';
-import { bool, int16, int32, int8, list, nullable, struct, text } from '../fields.ts';
+import { bool, int16, int32, int8, list, nullable, or, struct, text } from '../fields.ts';
 
 export const incrementalAlterConfigs = kafkaApi({
   key: 44,
@@ -24,7 +24,7 @@ export const incrementalAlterConfigs = kafkaApi({
     responses: list(
       struct({
         errorCode: int16,
-        errorMessage: nullable(0, text),
+        errorMessage: or(null, nullable(0, text)),
         resourceType: int8,
         resourceName: text,
       }),

@@ -28,6 +28,20 @@ import { deleteGroups } from './deleteGroups.ts';
 import { incrementalAlterConfigs } from './incrementalAlterConfigs.ts';
 import { offsetDelete } from './offsetDelete.ts';
 import { describeCluster } from './describeCluster.ts';
+import { alterConfigs } from './alterConfigs.ts';
+import { describeLogDirs } from './describeLogDirs.ts';
+import { describeQuorum } from './describeQuorum.ts';
+import { updateFeatures } from './updateFeatures.ts';
+import { describeUserScramCredentials } from './describeUserScramCredentials.ts';
+import { alterUserScramCredentials } from './alterUserScramCredentials.ts';
+import { describeClientQuotas } from './describeClientQuotas.ts';
+import { alterClientQuotas } from './alterClientQuotas.ts';
+import { describeProducers } from './describeProducers.ts';
+import { listPartitionReassignments } from './listPartitionReassignments.ts';
+import { alterPartitionReassignments } from './alterPartitionReassignments.ts';
+import { electLeaders } from './electLeaders.ts';
+import { offsetForLeaderEpoch } from './offsetForLeaderEpoch.ts';
+import { listConfigResources } from './listConfigResources.ts';
 
 export const KAFKA_APIS = {
   Produce: produce,
@@ -59,6 +73,20 @@ export const KAFKA_APIS = {
   IncrementalAlterConfigs: incrementalAlterConfigs,
   OffsetDelete: offsetDelete,
   DescribeCluster: describeCluster,
+  AlterConfigs: alterConfigs,
+  DescribeLogDirs: describeLogDirs,
+  DescribeQuorum: describeQuorum,
+  UpdateFeatures: updateFeatures,
+  DescribeUserScramCredentials: describeUserScramCredentials,
+  AlterUserScramCredentials: alterUserScramCredentials,
+  DescribeClientQuotas: describeClientQuotas,
+  AlterClientQuotas: alterClientQuotas,
+  DescribeProducers: describeProducers,
+  ListPartitionReassignments: listPartitionReassignments,
+  AlterPartitionReassignments: alterPartitionReassignments,
+  ElectLeaders: electLeaders,
+  OffsetForLeaderEpoch: offsetForLeaderEpoch,
+  ListConfigResources: listConfigResources,
 } as const;
 
 export type KafkaApiName = keyof typeof KAFKA_APIS;

@@ -3,7 +3,7 @@
  * (Apache-2.0, The Apache Software Foundation).
  */
 import { kafkaApi } from '../api.ts';
-import { bytes, int16, int64, nullable, since, text } from '../fields.ts';
+import { bytes, int16, int64, nullable, or, since, text } from '../fields.ts';
 
 export const saslAuthenticate = kafkaApi({
   key: 36,
@@ -12,7 +12,7 @@ export const saslAuthenticate = kafkaApi({
   request: { authBytes: bytes },
   response: {
     errorCode: int16,
-    errorMessage: nullable(0, text),
+    errorMessage: or(null, nullable(0, text)),
     authBytes: bytes,
     sessionLifetimeMs: since(1, int64),
   },
