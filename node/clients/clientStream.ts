@@ -57,9 +57,9 @@ export class ClientStream {
     return this.#pace.answerBytesMax;
   }
 
-  /** How long the client will have to wait after a reply of this size, for those who tell it. */
-  waitMsAfter(replyBytes: number): number {
-    return this.#pace.waitMsAfter(replyBytes);
+  /** For Kafka's protocol, which counts only some responses and tells clients how long to wait. */
+  get throttle(): Pick<ConnectionPace, 'waitMs' | 'fetched' | 'defersFetch'> {
+    return this.#pace;
   }
 
   /** Bytes have come from the client. */
@@ -85,7 +85,7 @@ export class ClientStream {
     this.#stream.write(bytes, onReleased);
   }
 
-  /** As `write`, for bytes that count against no quota. */
+  /** As `write`, without counting the bytes against a quota. */
   writeUncounted(bytes: Uint8Array, onReleased?: () => void): void {
     if (this.#isOpen) this.#stream.write(bytes, onReleased);
   }

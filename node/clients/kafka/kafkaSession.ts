@@ -16,7 +16,7 @@ import type { Guard } from '../access/guard.ts';
 import type { ClientStream } from '../clientStream.ts';
 import { ResponseRoom } from '../responseRoom.ts';
 import type { KafkaServices, KafkaSessionState } from './call.ts';
-import { RequestMeter, isConsuming } from './metering.ts';
+import { DEFERRED_FETCH, RequestMeter, isConsuming } from './metering.ts';
 import { Redirects } from './redirects.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
@@ -39,8 +39,6 @@ interface Entry {
   received: ReceivedRequest | null;
   /** null: not answered yet. */
   response: readonly Uint8Array[] | null;
-  /** The response counts against the consume quota. */
-  isCounted: boolean;
   /** The operating system has taken the answer. */
   onSent: (() => void) | undefined;
 }
@@ -221,7 +219,6 @@ export class KafkaSession implements StreamHandlers {
       frame,
       received: null,
       response: null,
-      isCounted: false,
       onSent: undefined,
     };
     const isNext = this.#entries.length === this.#servedCount;
@@ -253,7 +250,7 @@ export class KafkaSession implements StreamHandlers {
       this.#servedCount += 1;
       entry.frame = NOTHING;
       entry.received = null;
-      void this.#serve(entry, received);
+      void this.#serve(entry, this.#orDeferred(received));
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.#refuse(error);
@@ -270,6 +267,11 @@ export class KafkaSession implements StreamHandlers {
   #checkConnection({ name, isSigningIn }: Served): void {
     const error = isSigningIn ? null : (this.#guard.overload(name) ?? this.#guard.uncertainty());
     if (error !== null) throw error;
+  }
+
+  #orDeferred(received: ReceivedRequest): ReceivedRequest {
+    const isDeferred = isConsuming(received.header.key) && this.#stream.throttle.defersFetch();
+    return isDeferred ? { ...received, served: DEFERRED_FETCH } : received;
   }
 
   #mustWait({ header }: ReceivedRequest, isAlone: boolean): boolean {
@@ -304,7 +306,6 @@ export class KafkaSession implements StreamHandlers {
       else context.onBug(error);
     }
     entry.response = answer;
-    entry.isCounted = isConsuming(header.key);
     entry.onSent = () => reservation.buffers.release();
     this.#writeReady();
     reservation.end();
@@ -312,13 +313,16 @@ export class KafkaSession implements StreamHandlers {
     this.#advance();
   }
 
-  /** A client whose user takes too much is told how long it has to wait. */
+  /** Counts the response against the quota, and tells the client how long it has to wait. */
   #encode(served: Served, header: KafkaHeader, response: object): readonly Uint8Array[] {
     if (served === BARE_TOKEN) return [encodeBareToken(response as Uint8Array)];
     const { api } = served;
     const parts = encodeResponse(api, header, response);
-    const bytes = isConsuming(header.key) ? parts.reduce((sum, { length }) => sum + length, 0) : 0;
-    const throttleTimeMs = Math.ceil(this.#stream.waitMsAfter(bytes));
+    const { throttle } = this.#stream;
+    const isFetch = isConsuming(header.key);
+    if (isFetch && served !== DEFERRED_FETCH)
+      throttle.fetched(parts.reduce((sum, { length }) => sum + length, 0));
+    const throttleTimeMs = Math.ceil(throttle.waitMs(isFetch));
     if (throttleTimeMs === 0) return parts;
     return encodeResponse(api, header, { ...response, throttleTimeMs });
   }
@@ -334,9 +338,7 @@ export class KafkaSession implements StreamHandlers {
       this.#add(-first.sizeBytes);
       const last = response.length - 1;
       for (const [index, part] of response.entries()) {
-        const onSent = index === last ? first.onSent : undefined;
-        if (first.isCounted) this.#stream.write(part, onSent);
-        else this.#stream.writeUncounted(part, onSent);
+        this.#stream.writeUncounted(part, index === last ? first.onSent : undefined);
       }
     }
     if (this.#servedCount === 0) this.#isAlone = false;

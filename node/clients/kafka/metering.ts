@@ -5,6 +5,7 @@
  */
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { ClientStream } from '../clientStream.ts';
+import type { Served } from './handlers.ts';
 
 /** What a member sends to its coordinator to stay in a group. */
 const URGENT_KEYS: ReadonlySet<number> = new Set(
@@ -29,6 +30,15 @@ function producedBytesOf(frame: Uint8Array): number {
 export function isConsuming(key: number): boolean {
   return key === KAFKA_APIS.Fetch.key;
 }
+
+/** Serves a Fetch whose quota is used up for longer than a client would wait for a response. */
+export const DEFERRED_FETCH: Served = {
+  name: 'Fetch',
+  api: KAFKA_APIS.Fetch,
+  versions: [0, 0],
+  isSigningIn: false,
+  serve: () => Promise.resolve({ responses: [] }),
+};
 
 /** Adds up the requests of each chunk that a connection reads. */
 export class RequestMeter {

@@ -9,7 +9,8 @@ import type { Clock, Timer } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Caller } from '../access/accessControl.ts';
 import type { ServerContext } from '../serverContext.ts';
-import type { Rate, UserPace } from './userPaces.ts';
+import { DEBT_MS_MAX } from './tokenBucket.ts';
+import type { FetchTurn, Rate, UserPace } from './userPaces.ts';
 
 /** How often a client that waits is told so. */
 const TELL_EVERY_MS = 1000;
@@ -30,6 +31,7 @@ export class ConnectionPace {
   readonly #answering: Wait;
   /** null before the first request that needs to know who sends it. */
   #user: UserPace | null = null;
+  #fetchTurn: FetchTurn | null = null;
   #hasEnded = false;
   /** Most connections never wait, and need not look at their waits for each request. */
   #hasWaited = false;
@@ -66,11 +68,26 @@ export class ConnectionPace {
     return this.#user?.limitOf('consumeBytesPerSecond') ?? Infinity;
   }
 
-  /** How long the client will have to wait after a response of which so many bytes count. */
-  waitMsAfter(countedBytes: number): number {
-    const readingMs = this.#reading.remainingMs;
-    if (countedBytes === 0 || this.#user === null) return readingMs;
-    return Math.max(readingMs, this.#user.waitMsAfter('consumeBytesPerSecond', countedBytes));
+  /** How long the client has to wait before its next request, or before its next Fetch. */
+  waitMs(isFetching: boolean): number {
+    if (!this.#hasWaited) return 0;
+    return Math.max(this.#reading.remainingMs, isFetching ? this.#answering.remainingMs : 0);
+  }
+
+  /** Counts a Fetch response to a Kafka client. */
+  fetched(bytes: number): void {
+    this.take('consumeBytesPerSecond', bytes);
+    this.#fetchTurn = this.#user?.nextFetchTurn(bytes) ?? null;
+  }
+
+  /** If a Fetch comes before its turn, begins another wait and returns true: it gets no records. */
+  defersFetch(): boolean {
+    const turn = this.#fetchTurn;
+    if (turn === null) return false;
+    const earlyMs = turn.atMs - this.#context.clock.monotonicMs();
+    if (earlyMs < 1 || turn.perSecond !== this.answerBytesMax) return false;
+    this.#wait('consumeBytesPerSecond', Math.min(earlyMs, DEBT_MS_MAX));
+    return true;
   }
 
   /** Counts the connection at its first request; an error if the user has too many. */
@@ -101,11 +118,15 @@ export class ConnectionPace {
     if (debtMs <= 0) return;
     const ownMs = (1000 * amount) / this.#user.limitOf(rate);
     const waitMs = isUrgent ? Math.min(debtMs, Math.max(ownMs, URGENT_WAIT_MS_MAX)) : debtMs;
+    this.#wait(rate, waitMs);
+  }
+
+  #wait(rate: Rate, waitMs: number): void {
     const wait = rate === 'consumeBytesPerSecond' ? this.#answering : this.#reading;
     if (wait.isOn) return; // it has a new look at the debt afterwards, with the next bytes
     this.#hasWaited = true;
     wait.begin(waitMs);
-    this.#user.waits(rate, waitMs);
+    this.#user?.waits(rate, waitMs);
     this.#context.paces.throttles(this.#caller.address, waitMs);
   }
 

@@ -11,6 +11,7 @@ import type { SimTextClient } from '../../sim/simClients.ts';
 import { SimClock, SimProcess } from '../../sim/simProcess.ts';
 import { NO_METRICS } from '../../metrics/metrics.ts';
 import { MutableMetadata } from '../../state/mutableMetadata.ts';
+import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
 import { SecuredNode } from '../testing/securedNode.ts';
 import { ConnectionPace } from './connectionPace.ts';
 import { DEBT_MS_MAX } from './tokenBucket.ts';
@@ -122,6 +123,35 @@ test('Kafka clients are told how long they have to wait', async () => {
   const waitMs = await waitOf('loud');
   expect(waitMs).toBeGreaterThan(1900); // the first second is free
   expect(waitMs).toBeLessThan(2100);
+});
+
+test('many Kafka consumers of large batches share their quota evenly', async () => {
+  const node = await nodeWith({ loud: { consumeBytesPerSecond: RATE } });
+  await node.wait(node.kafka().call(KAFKA_APIS.Produce, 9, produceOf(4 * RATE)));
+  let longestMs = 0;
+  const consume = async (batchCount: number): Promise<number> => {
+    const client = node.kafka('loud');
+    const startMs = node.nowMs;
+    for (let count = 0; count < batchCount;) {
+      const sentMs = node.nowMs;
+      count += (await client.call(KAFKA_APIS.Fetch, 11, fetchFrom(0))).responses.length;
+      longestMs = Math.max(longestMs, node.nowMs - sentMs);
+    }
+    return node.nowMs - startMs;
+  };
+  // A round of 10 batches takes 40 s. The first one is paid for afterwards.
+  const times = await node.cluster.settled(
+    Promise.all(Array.from({ length: 10 }, () => consume(3))),
+    100_000,
+  );
+  expect(Math.min(...times)).toBeGreaterThan(40_000);
+  expect(Math.max(...times)).toBeGreaterThan(78_000);
+  expect(longestMs).toBeLessThan(DEBT_MS_MAX + 100);
+
+  const late = consume(2);
+  await node.run(100);
+  node.metadata.userLimits.clear();
+  expect(await node.wait(late)).toBeLessThan(DEBT_MS_MAX + 100);
 });
 
 test('the client library waits for its answers as long as a node slows it down', async () => {

@@ -13,23 +13,19 @@ export const DEBT_MS_MAX = 10_000;
 export class TokenBucket {
   /** Everything that was taken is paid for at this time. */
   #paidAtMs = Number.NEGATIVE_INFINITY;
+  readonly #debtMsMax: number;
+
+  constructor(debtMsMax = DEBT_MS_MAX) {
+    this.#debtMsMax = debtMsMax;
+  }
 
   /**
    * Takes an amount, whether it is there or not.
    * @returns how long to wait before the next one; 0 without a debt.
    */
   take(amount: number, perSecond: number, nowMs: number): number {
-    this.#paidAtMs = this.#paidAfter(amount, perSecond, nowMs);
-    return Math.max(0, this.#paidAtMs - nowMs);
-  }
-
-  /** What `take` would return. */
-  waitMsAfter(amount: number, perSecond: number, nowMs: number): number {
-    return Math.max(0, this.#paidAfter(amount, perSecond, nowMs) - nowMs);
-  }
-
-  #paidAfter(amount: number, perSecond: number, nowMs: number): number {
     const fromMs = Math.max(this.#paidAtMs, nowMs - SAVED_MS);
-    return Math.min(fromMs + (1000 * amount) / perSecond, nowMs + DEBT_MS_MAX);
+    this.#paidAtMs = Math.min(fromMs + (1000 * amount) / perSecond, nowMs + this.#debtMsMax);
+    return Math.max(0, this.#paidAtMs - nowMs);
   }
 }

@@ -12,6 +12,13 @@ import { DEBT_MS_MAX, TokenBucket } from './tokenBucket.ts';
 
 /** How long after a wait a connection still counts as throttled: its backlog is being read. */
 const THROTTLE_GRACE_MS = 2000;
+const FETCH_TURN_MS_MAX = 300_000;
+
+/** When a connection may get records again, unless the quota changes. */
+export interface FetchTurn {
+  readonly perSecond: number;
+  readonly atMs: number;
+}
 
 /** What is limited for a second. */
 export type Rate = Exclude<UserLimitName, 'connections'>;
@@ -80,6 +87,7 @@ export class UserPace {
     consumeBytesPerSecond: new TokenBucket(),
     requestsPerSecond: new TokenBucket(),
   };
+  #fetches: { readonly perSecond: number; readonly bucket: TokenBucket } | null = null;
   connectionCount = 0;
   /** Runs while there is no connection. */
   forgotten: Timer | null = null;
@@ -101,11 +109,19 @@ export class UserPace {
     return this.#buckets[rate].take(amount, perSecond, this.#options.clock.monotonicMs());
   }
 
-  /** What `take` would return. */
-  waitMsAfter(rate: Rate, amount: number): number {
-    const perSecond = this.limitOf(rate);
-    if (perSecond === Infinity) return 0;
-    return this.#buckets[rate].waitMsAfter(amount, perSecond, this.#options.clock.monotonicMs());
+  /**
+   * Queues a Kafka connection that has fetched so many bytes behind the user's others. Unlike a
+   * wait, a turn can be far off, so the quota holds for many consumers of large batches, too.
+   */
+  nextFetchTurn(bytes: number): FetchTurn | null {
+    const perSecond = this.limitOf('consumeBytesPerSecond');
+    if (perSecond === Infinity) return null;
+    if (this.#fetches?.perSecond !== perSecond) {
+      this.#fetches = { perSecond, bucket: new TokenBucket(FETCH_TURN_MS_MAX) };
+    }
+    const nowMs = this.#options.clock.monotonicMs();
+    const waitMs = this.#fetches.bucket.take(bytes, perSecond, nowMs);
+    return waitMs > DEBT_MS_MAX ? { perSecond, atMs: nowMs + waitMs } : null;
   }
 
   /** A connection waits because of a limit. */
