@@ -78,7 +78,18 @@ export function makeVerifier(
   password: string,
   { salt, iterations }: Pick<ScramVerifier, 'salt' | 'iterations'>,
 ): ScramVerifier {
-  const { clientKey, serverKey } = keysOf(math, mechanism, password, { salt, iterations });
+  const salted = math.pbkdf2(mechanism, encodeUtf8(password), { salt, iterations });
+  return verifierOfSalted(math, mechanism, salted, { salt, iterations });
+}
+
+/** The same from the salted password, which is what Kafka's admin clients send. */
+export function verifierOfSalted(
+  math: ScramMath,
+  mechanism: ScramMechanism,
+  salted: Uint8Array,
+  { salt, iterations }: Pick<ScramVerifier, 'salt' | 'iterations'>,
+): ScramVerifier {
+  const { clientKey, serverKey } = keysOf(math, mechanism, salted);
   return { salt, iterations, storedKey: math.hash(mechanism, clientKey), serverKey };
 }
 
@@ -234,7 +245,8 @@ export function provePassword(
     throw malformed(`the server asks for ${iterations} iterations: ${allowed} are allowed`);
   }
   const salt = fromBase64(saltText);
-  const { clientKey, serverKey } = keysOf(math, mechanism, password, { salt, iterations });
+  const salted = math.pbkdf2(mechanism, encodeUtf8(password), { salt, iterations });
+  const { clientKey, serverKey } = keysOf(math, mechanism, salted);
   const unproven = `c=${toBase64(encodeUtf8(start.header))},r=${nonce}`;
   const signed = encodeUtf8(`${start.bare},${text},${unproven}`);
   const storedKey = math.hash(mechanism, clientKey);
@@ -262,10 +274,8 @@ export function equalInConstantTime(a: Uint8Array, b: Uint8Array): boolean {
 function keysOf(
   math: ScramMath,
   mechanism: ScramMechanism,
-  password: string,
-  parameters: Pick<ScramVerifier, 'salt' | 'iterations'>,
+  salted: Uint8Array,
 ): { clientKey: Uint8Array; serverKey: Uint8Array } {
-  const salted = math.pbkdf2(mechanism, encodeUtf8(password), parameters);
   return {
     clientKey: math.hmac(mechanism, salted, encodeUtf8('Client Key')),
     serverKey: math.hmac(mechanism, salted, encodeUtf8('Server Key')),

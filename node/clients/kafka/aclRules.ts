@@ -54,9 +54,9 @@ const MISSING_RESOURCES: Readonly<Record<number, string>> = {
   7: 'there are no rules for users: Alter on the cluster allows to change them',
 };
 const MISSING_OPERATIONS: Readonly<Record<number, string>> = {
-  10: 'there is no operation DescribeConfigs: Describe includes it',
-  11: 'there is no operation AlterConfigs: Alter includes it',
-  12: 'there is no operation IdempotentWrite: Write on a topic is enough',
+  10: 'there is no operation DescribeConfigs: Describe includes it, so name that instead',
+  11: 'there is no operation AlterConfigs: Alter includes it, but on the cluster also allows changing users and ACLs',
+  12: 'there is no operation IdempotentWrite: Write on a topic is enough, so leave out --idempotent',
   13: 'there is no operation CreateTokens, because nodes have no delegation tokens',
   14: 'there is no operation DescribeTokens, because nodes have no delegation tokens',
   15: 'there is no operation TwoPhaseCommit, because nodes have no transactions',

@@ -145,3 +145,12 @@ test('a rule that two filters find is removed once, and the audit log names it',
   const removal = { what: 'AlterRules', on: '-alice allow Read topic orders', user: 'root' };
   expect(node.audit).toContainEqual(expect.objectContaining(removal));
 });
+
+test('concurrent requests for the same user all succeed', async () => {
+  const calls = Array.from({ length: 20 }, (_, index) =>
+    node.kafka('root').call(CreateAcls, 3, { creations: [{ ...READ, resourceName: `t${index}` }] }),
+  );
+  const responses = await node.wait(Promise.all(calls));
+  expect(new Set(responses.map(({ results }) => results[0]!.errorCode))).toEqual(new Set([0]));
+  expect(rules()).toHaveLength(calls.length);
+});

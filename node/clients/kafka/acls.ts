@@ -8,6 +8,7 @@ import { bindingOf, isMatch, ruleOf } from './aclRules.ts';
 import type { AclBinding } from './aclRules.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { retryConflicts } from './retryConflicts.ts';
 
 type Described = NonNullable<ResponseOf<typeof describeApi>['resources']>[number];
 type Created = NonNullable<ResponseOf<typeof createApi>['results']>[number];
@@ -95,7 +96,7 @@ async function alter(
   if (request.add.length + request.remove.length === 0) return done;
   try {
     await call.guard.serve({ name: 'AlterRules', request }, () =>
-      call.services.access.alterRules(request),
+      retryConflicts(() => call.services.access.alterRules(request)),
     );
     return done;
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Users, access rules and limits: the requests that change and list them. */
-import type { UserRecord } from '../../../base/access.ts';
+import { NO_VERIFIER, isAbsent } from '../../../base/access.ts';
+import type { ScramVerifier, UserRecord } from '../../../base/access.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import type { AlterRulesRequest } from '../../../protocol/client/alterRules.ts';
@@ -10,6 +11,9 @@ import type { ListUsersResponse } from '../../../protocol/client/listUsers.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { sortedRules } from '../../state/accessRules.ts';
 import type { Command } from '../../state/commands.ts';
+
+/** New verifiers of a user. NO_VERIFIER deletes one; a mechanism that is left out keeps its own. */
+export type CredentialChanges = Partial<Omit<UserRecord, 'name'>>;
 
 export class AccessAdmin {
   readonly #metadata: MetadataService;
@@ -32,9 +36,33 @@ export class AccessAdmin {
     await this.#change((unchangedSince) => ({ type: 'DeleteUser', name, unchangedSince }));
   }
 
-  async listUsers(): Promise<ListUsersResponse> {
+  /**
+   * Changes single mechanisms. The first one creates the user, who is deleted with the last one.
+   * @throws {WalrusError} USER_NOT_FOUND if a credential to delete is missing, and as `putUser`
+   */
+  async alterCredentials(name: string, changes: CredentialChanges): Promise<void> {
+    await this.#change((unchangedSince) => {
+      const known = this.#metadata.metadata.users.get(name);
+      const verifierOf = (hash: keyof CredentialChanges): ScramVerifier => {
+        const [before, after] = [known?.[hash] ?? NO_VERIFIER, changes[hash]];
+        if (after === undefined || !isAbsent(after) || !isAbsent(before)) return after ?? before;
+        throw new WalrusError('USER_NOT_FOUND', `User ${name} has no such credential to delete`);
+      };
+      const user = { name, sha256: verifierOf('sha256'), sha512: verifierOf('sha512') };
+      return isAbsent(user.sha256) && isAbsent(user.sha512)
+        ? { type: 'DeleteUser', name, unchangedSince }
+        : { type: 'PutUser', user, unchangedSince };
+    });
+  }
+
+  /** All users by name, with their verifiers, which must not leave the node. */
+  async users(): Promise<ReadonlyMap<string, UserRecord>> {
     await this.#metadata.barrier();
-    return { users: [...this.#metadata.metadata.users.keys()].sort() };
+    return this.#metadata.metadata.users;
+  }
+
+  async listUsers(): Promise<ListUsersResponse> {
+    return { users: [...(await this.users()).keys()].sort() };
   }
 
   /** @throws {WalrusError} TOO_LARGE, and as `putUser` */

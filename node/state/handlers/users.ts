@@ -1,5 +1,5 @@
 /** PutUser and DeleteUser: who can sign in, by which password. */
-import { userNameProblem } from '../../../base/access.ts';
+import { isAbsent, userNameProblem } from '../../../base/access.ts';
 import type { ScramVerifier, UserRecord } from '../../../base/access.ts';
 import { bytesEqual } from '../../../base/bytes.ts';
 import { SCRAM_ITERATIONS, SCRAM_ITERATIONS_MAX } from '../../../base/limits.ts';
@@ -12,14 +12,16 @@ import type { Refusal } from '../result.ts';
 
 const SHA256_BYTES = 32;
 const SHA512_BYTES = 64;
+/** From this feature level on, a user may have a password for only one mechanism. */
+const ONE_MECHANISM_LEVEL = 3;
 
 /** Does nothing if the user has the same verifiers already. */
 export function putUser(
   state: MutableMetadata,
   { user, unchangedSince }: CommandOf<'PutUser'>,
 ): ApplyResult {
-  const problem = userProblem(user);
-  if (problem !== null) return refuse('INVALID_CONFIG', `Cannot set the user: ${problem}`);
+  const invalid = checkUser(user, state.featureLevel);
+  if (invalid !== null) return invalid;
   const { name } = user;
   const known = state.users.get(name);
   if (known !== undefined && isSame(known, user)) return done();
@@ -50,9 +52,19 @@ function checkUnchanged(state: MutableMetadata, name: string, since: LogIndex): 
   return refuse('CONFLICT', `Cannot change user ${name}: somebody else has just done so`);
 }
 
+function checkUser(user: UserRecord, featureLevel: number): Refusal | null {
+  const problem = userProblem(user);
+  if (problem !== null) return refuse('INVALID_CONFIG', `Cannot set the user: ${problem}`);
+  if (featureLevel >= ONE_MECHANISM_LEVEL || ![user.sha256, user.sha512].some(isAbsent))
+    return null;
+  const needs = `needs feature level ${ONE_MECHANISM_LEVEL} (\`walrus cluster upgrade\`)`;
+  return refuse('FEATURE_UNAVAILABLE', `A user with only one SCRAM mechanism ${needs}`);
+}
+
 function userProblem({ name, sha256, sha512 }: UserRecord): string | null {
   const problem = userNameProblem(name);
   if (problem !== null) return `the name is invalid: ${problem}`;
+  if (isAbsent(sha256) && isAbsent(sha512)) return 'it has no password';
   const isWhole = isVerifier(sha256, SHA256_BYTES) && isVerifier(sha512, SHA512_BYTES);
   return isWhole
     ? null
@@ -60,6 +72,7 @@ function userProblem({ name, sha256, sha512 }: UserRecord): string | null {
 }
 
 function isVerifier(verifier: ScramVerifier, keyBytes: number): boolean {
+  if (isAbsent(verifier)) return true;
   const { salt, iterations, storedKey, serverKey } = verifier;
   const hasSalt = salt.length > 0 && salt.length <= MAX_SALT_BYTES;
   const hasKeys = storedKey.length === keyBytes && serverKey.length === keyBytes;

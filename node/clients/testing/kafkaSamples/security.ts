@@ -19,4 +19,20 @@ export const SECURITY_SAMPLES: KafkaSamples = {
     request: { filters: [{ resourceTypeFilter: 5, operation: 1, permissionType: 1 }] },
     needs: [{ operation: 'Alter', resource: 'cluster', name: '' }],
   },
+  DescribeClientQuotas: {
+    request: {},
+    needs: [{ operation: 'Describe', resource: 'cluster', name: '' }],
+  },
+  AlterClientQuotas: {
+    request: { entries: [{ entity: [{ entityType: 'user', entityName: 'carl' }] }] },
+    needs: [{ operation: 'Alter', resource: 'cluster', name: '' }],
+  },
+  DescribeUserScramCredentials: {
+    request: {},
+    needs: [{ operation: 'Describe', resource: 'cluster', name: '' }],
+  },
+  AlterUserScramCredentials: {
+    request: { deletions: [{ name: 'nobody', mechanism: 1 }] },
+    needs: [{ operation: 'Alter', resource: 'cluster', name: '' }],
+  },
 };

@@ -1,0 +1,17 @@
+import { expect, test } from '@jest/globals';
+import { OPERATIONS } from '../../../base/access.ts';
+import type { Access, Resource } from '../../../base/access.ts';
+import type { Guard } from '../access/guard.ts';
+import { authorizedOperations } from './aclOperations.ts';
+
+test.each<[Resource, readonly string[], number[]]>([
+  ['topic', OPERATIONS, [3, 4, 5, 6, 7, 8, 10, 11]],
+  ['group', OPERATIONS, [3, 6, 8, 10, 11]],
+  ['cluster', OPERATIONS, [5, 7, 8, 9, 10, 11, 12]],
+  ['topic', ['Write', 'Describe'], [4, 8, 10]],
+  ['cluster', ['Create'], []],
+])("a %s with %j has Kafka's operations %j", (resource, permitted, codes) => {
+  const guard = { permits: ({ operation }: Access) => permitted.includes(operation) } as Guard;
+  const bits = codes.reduce((sum, code) => sum + 2 ** code, 0);
+  expect(authorizedOperations({ guard }, resource, 'a')).toBe(bits);
+});

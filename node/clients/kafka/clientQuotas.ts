@@ -1,0 +1,149 @@
+/**
+ * DescribeClientQuotas and AlterClientQuotas (KIP-546): the byte rates of users, which are those of
+ * `walrus user limit`. Kafka's default user is our `*`.
+ */
+import { ANY, userNameProblem } from '../../../base/access.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { UNLIMITED } from '../../../base/namedNumbers.ts';
+import { USER_LIMITS } from '../../../base/userLimits.ts';
+import type { UserLimitChanges, UserLimitName, UserLimits } from '../../../base/userLimits.ts';
+import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import type { alterClientQuotas as alterApi } from '../../../protocol/kafka/messages/alterClientQuotas.ts';
+import type { describeClientQuotas as describeApi } from '../../../protocol/kafka/messages/describeClientQuotas.ts';
+import { failureOf } from './call.ts';
+import type { KafkaCall } from './call.ts';
+
+type Filter = RequestOf<typeof describeApi>;
+type Entry = RequestOf<typeof alterApi>['entries'][number];
+
+const USER = 'user';
+const ENTITY_TYPES = [USER, 'client-id', 'ip'];
+const MATCH = { exact: 0, default: 1, any: 2 } as const;
+/** Long.MAX_VALUE as a double: Kafka's way to say "unlimited". */
+const UNLIMITED_RATE = 2 ** 63;
+
+const QUOTAS = new Map<string, UserLimitName>([
+  ['producer_byte_rate', 'produceBytesPerSecond'],
+  ['consumer_byte_rate', 'consumeBytesPerSecond'],
+]);
+const USE_REQUEST_RATE = 'limit the request rate with `walrus user limit USER --requests N`';
+/** Why Kafka's other quotas of users do not apply. */
+const MISSING_QUOTAS = new Map([
+  ['request_percentage', `nodes do not measure thread time; ${USE_REQUEST_RATE}`],
+  ['controller_mutation_rate', `nodes do not count mutations; ${USE_REQUEST_RATE}`],
+]);
+
+/** Client ids and IP addresses have no quotas, so a filter for them matches nothing. */
+export async function describeClientQuotas(
+  filter: Filter,
+  call: KafkaCall,
+): Promise<ResponseOf<typeof describeApi>> {
+  try {
+    const { users } = await call.guard.serve({ name: 'ListUserLimits', request: {} }, () =>
+      call.services.access.listUserLimits(),
+    );
+    checkFilter(filter);
+    const entries = users.flatMap(({ principal, limits }) => {
+      const entityName = principal === ANY ? null : principal;
+      const values = valuesOf(limits);
+      if (values.length === 0 || !isMatch(filter, entityName)) return [];
+      return [{ entity: [{ entityType: USER, entityName }], values }];
+    });
+    return { errorMessage: null, entries };
+  } catch (error) {
+    return { ...failureOf(call, error), entries: null };
+  }
+}
+
+function checkFilter({ components }: Filter): void {
+  const types = new Set(components.map(({ entityType }) => entityType));
+  if (types.size < components.length) throw invalid('The filter names an entity type twice');
+  for (const { entityType, matchType, match } of components) {
+    if (entityType === '') throw invalid('The filter has an empty entity type');
+    if (!ENTITY_TYPES.includes(entityType)) {
+      throw new WalrusError('UNSUPPORTED_VERSION', `There is no entity type ${entityType}`);
+    }
+    const allowed: number[] = match === null ? [MATCH.default, MATCH.any] : [MATCH.exact];
+    if (!allowed.includes(matchType)) {
+      throw invalid('A filter matches a name exactly, or without a name the default or any');
+    }
+  }
+  if (types.has('ip') && types.size > 1) throw invalid('A filter for ip can name no other type');
+}
+
+function isMatch({ components, strict }: Filter, userName: string | null): boolean {
+  if (components.length === 0) return !strict;
+  return components.every(
+    ({ entityType, matchType, match }) =>
+      entityType === USER && (matchType === MATCH.any || match === userName),
+  );
+}
+
+function valuesOf(limits: UserLimits): { key: string; value: number }[] {
+  return [...QUOTAS].flatMap(([key, name]) => {
+    const limit = limits[name];
+    return limit === undefined
+      ? []
+      : [{ key, value: limit === UNLIMITED ? UNLIMITED_RATE : limit }];
+  });
+}
+
+/** The changes of one entry succeed or fail together. */
+export async function alterClientQuotas(
+  { entries, validateOnly }: RequestOf<typeof alterApi>,
+  call: KafkaCall,
+): Promise<ResponseOf<typeof alterApi>> {
+  const { guard, services } = call;
+  const refusal = guard.refusal({
+    name: 'AlterUserLimits',
+    request: { principal: ANY, changes: {} },
+  });
+  const results = [];
+  for (const { entity, ops } of entries) {
+    try {
+      if (refusal !== null) throw refusal;
+      const request = { principal: principalOf(entity), changes: changesOf(ops) };
+      const alter = (): Promise<void> => services.access.alterUserLimits(request);
+      if (!validateOnly) await guard.serve({ name: 'AlterUserLimits', request }, alter);
+      results.push({ entity, errorCode: KAFKA_ERROR.NONE, errorMessage: null });
+    } catch (error) {
+      results.push({ entity, ...failureOf(call, error) });
+    }
+  }
+  return { entries: results };
+}
+
+function principalOf([first, ...others]: Entry['entity']): string {
+  if (first?.entityType !== USER || others.length > 0) {
+    throw invalid('Quotas apply to users, not to client ids or IP addresses: name only a user');
+  }
+  if (first.entityName === null) return ANY;
+  const problem = userNameProblem(first.entityName);
+  if (problem !== null) throw invalid(`The user name is invalid: ${problem}`);
+  return first.entityName;
+}
+
+function changesOf(ops: Entry['ops']): UserLimitChanges {
+  if (new Set(ops.map(({ key }) => key)).size < ops.length) throw invalid('A quota is named twice');
+  const changes = ops.flatMap((op): [UserLimitName, number | null][] => {
+    const name = QUOTAS.get(op.key);
+    if (name !== undefined) return [[name, op.remove ? null : limitOf(name, op)]];
+    if (op.remove) return [];
+    const reason = MISSING_QUOTAS.get(op.key) ?? `users have ${[...QUOTAS.keys()].join(' and ')}`;
+    throw invalid(`There is no quota ${op.key}: ${reason}`);
+  });
+  return Object.fromEntries(changes);
+}
+
+function limitOf(name: UserLimitName, { key, value }: Entry['ops'][number]): number {
+  const { min, max } = USER_LIMITS[name];
+  if (!Number.isInteger(value) || value < min || value > UNLIMITED_RATE) {
+    throw invalid(`${key} must be a 64-bit integer of at least ${min}, not ${value}`);
+  }
+  return value > max ? UNLIMITED : value;
+}
+
+function invalid(message: string): WalrusError {
+  return new WalrusError('MALFORMED', message);
+}
