@@ -106,6 +106,8 @@ export interface PeerTransport {
    * @returns false if it was dropped at once because the queue is full, as a hint to back off.
    */
   send(address: string, parts: readonly Uint8Array[], onReleased?: () => void): boolean;
+  /** As `send`, for Raft and heartbeats, which must not wait behind records. */
+  sendUrgent(address: string, parts: readonly Uint8Array[]): boolean;
   /**
    * Why the last attempt to reach the node at an address failed; null if it succeeded. For messages
    * only.

@@ -51,6 +51,7 @@ import { serverId } from './raft/types.ts';
 import type { Configuration } from './raft/types.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
+import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
 import { decodeRaftEnvelope, encodeRaftEnvelope } from './peers/raftEnvelope.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
@@ -112,6 +113,7 @@ export class WalrusNode {
   readonly #options: WalrusNodeOptions;
   readonly #world: World;
   readonly #rpc: TransportPeerRpc;
+  readonly #starvation: Starvation;
   readonly #entry: ClusterEntry;
   readonly #preparation: DiskPreparation;
   readonly #stateMachine: MetadataStateMachine;
@@ -131,6 +133,7 @@ export class WalrusNode {
     const { clock, disk, random, logger, transport, buffers } = world;
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
     this.#rpc = new TransportPeerRpc({ clock, random, logger, transport, buffers, self });
+    this.#starvation = new Starvation({ clock, logger, rpc: this.#rpc });
     this.#entry = new ClusterEntry({ ...options, clock, logger, rpc: this.#rpc });
     const { nodeId, clusterId, replaceDisk } = options;
     const joins = options.join.length > 0;
@@ -205,6 +208,7 @@ export class WalrusNode {
     this.#checkRuns();
     this.#isRegistered = true;
     parts.session.start();
+    this.#starvation.start(() => parts.metadata.metadata.nodes.values());
     parts.host.announce();
     parts.repair.start();
     parts.scrub.start();
@@ -229,6 +233,7 @@ export class WalrusNode {
     this.#entry.stop();
     const parts = this.#parts;
     if (parts === null) return;
+    this.#starvation.stop();
     parts.session.stop();
     parts.segments.stop();
     parts.host.stop();
@@ -271,10 +276,10 @@ export class WalrusNode {
       stateMachine: metadata.stateMachine,
       logger,
       send: (to, parts) => {
-        this.#world.transport.send(to.address, [encodeRaftEnvelope(id, to.id), ...parts]);
+        this.#world.transport.sendUrgent(to.address, [encodeRaftEnvelope(id, to.id), ...parts]);
       },
       onFatal: (error) => this.#world.onFatal(error),
-      isIdle: () => timing.savesRaftHeartbeats && this.#parts?.session.isIdle === true,
+      graceTicks: () => Math.ceil(this.#starvation.graceMs / timing.raftTickMs),
       settings: { ...this.#options.raft, tickMs: timing.raftTickMs },
       raftOptions: {
         electionTicksMin: timing.electionTicks,
@@ -304,10 +309,9 @@ export class WalrusNode {
     });
     const { timing } = this.#options;
     const session = new Heartbeat({
-      ...{ clock, logger, rpc, metadata, storage },
+      ...{ clock, logger, rpc, metadata },
       intervalMs: timing.heartbeatIntervalMs,
       leaseMs: timing.leaseMs,
-      savesHeartbeats: timing.savesHeartbeats,
       describe: () => nodeReport(this.parts, this.parts.drain.isDraining),
       confirm: () => this.#entry.confirm({ identity, metadata }),
       onRefused: (error) => this.#refused(error),
@@ -333,7 +337,7 @@ export class WalrusNode {
     const { metrics, buffers } = this.#world;
     const { moves } = this.#options;
     const leading = { clock, random, logger, rpc, metadata, raft, metrics, buffers, timing, moves };
-    const controller = new Controller({ ...leading, session });
+    const controller = new Controller({ ...leading, starvation: this.#starvation });
     const repairing = { self, clock, logger, metadata, host, rpc, metrics, buffers };
     const repair = new Repair({ ...repairing, moveBytesPerSecond: moves.bytesPerSecond });
     const { diskId } = self;

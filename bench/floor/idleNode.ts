@@ -1,6 +1,6 @@
 /**
  * A program that wakes up as often as an idle node must with the default time-outs, and does
- * nothing else: every 400 ms, the leader sends Raft's heartbeat, and each follower that of its
+ * nothing else: every 200 ms, the leader sends Raft's heartbeat, and each follower that of its
  * session. Each heartbeat is one byte, and is answered.
  *
  * Arguments as for floorNode.ts. It prints its own port.
@@ -11,7 +11,7 @@ import process from 'node:process';
 
 const HOST = '127.0.0.1';
 const followerPorts = process.argv.slice(3);
-const BEAT_MS = 400;
+const BEAT_MS = 200;
 const [BEAT, ANSWER] = [Buffer.from('?'), Buffer.from('!')];
 
 const peers: net.Socket[] = [];

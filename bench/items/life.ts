@@ -88,7 +88,6 @@ const idle: Measurement = {
           label: 'processor, all three, after that',
           unit: '% of one core',
           values: shares,
-          limit: 2,
         },
         {
           label: 'three processes that only wake up as often',

@@ -12,16 +12,6 @@ export interface NodeTiming {
   readonly leaseMs: number;
   readonly heartbeatIntervalMs: number;
   /**
-   * Whether an idle node leaves out every second heartbeat. A short time-out has no room for that:
-   * the metadata leader does not notice short stalls of its own (controller/passTimer.ts).
-   */
-  readonly savesHeartbeats: boolean;
-  /**
-   * Whether an idle metadata leader does the same with Raft's heartbeats. A follower that is not
-   * idle then relies on the rounds that its session causes, so those must be as frequent.
-   */
-  readonly savesRaftHeartbeats: boolean;
-  /**
    * How long a node without a lease still expects a metadata leader: an election may be in
    * progress.
    */
@@ -70,9 +60,6 @@ export function timingOf(settings: NodeSettings): NodeTiming {
       HEARTBEAT_INTERVAL_MS_MAX,
       sessionTimeout / HEARTBEATS_PER_SESSION,
     ),
-    savesHeartbeats: sessionTimeout >= HEARTBEATS_PER_SESSION * HEARTBEAT_INTERVAL_MS_MAX,
-    savesRaftHeartbeats:
-      settings.raftHeartbeatTicks * settings.raftTickInterval >= HEARTBEAT_INTERVAL_MS_MAX,
     // The longest time that voters wait before they stand for election. After that, the winner
     // still has to hear from this node.
     leaderlessMs: 2 * settings.raftElectionTicks * settings.raftTickInterval + sessionTimeout,

@@ -34,7 +34,6 @@ import { Recovery } from './recovery.ts';
 import type { UncleanEnd } from './recovery.ts';
 import { PacedBarrier } from '../metadata/pacedBarrier.ts';
 import { PASS_INTERVAL_MS, PassTimer } from './passTimer.ts';
-import type { PassTimerOptions } from './passTimer.ts';
 import { Planner } from './planner.ts';
 import { nextCopies } from './replicationPlan.ts';
 import { RetentionRounds } from './retentionRounds.ts';
@@ -63,7 +62,7 @@ export interface ControllerOptions {
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
   readonly raft: RaftNode;
-  readonly session: PassTimerOptions['session'];
+  readonly starvation: { readonly graceMs: number };
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs' | 'upgradeHoldMs'>;
@@ -105,7 +104,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     const { clock, rpc, metadata } = options;
-    this.sessions = new Sessions(clock);
+    this.sessions = new Sessions(clock, options.starvation);
     this.facts = new FactsPoll(clock, rpc);
     this.disks = new DiskRanks(options, this.facts);
     this.levels = new FeatureLevels({

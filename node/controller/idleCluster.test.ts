@@ -21,9 +21,9 @@ test.each([3, 7])('%i idle nodes need one round of Raft for each heartbeat', asy
     expect(cluster.machines.filter(({ parts }) => !parts!.session.isFresh)).toEqual([]);
   }
   const { sessionTimeoutMs, heartbeatIntervalMs } = SIM_TIMING;
-  expect(receive).toHaveBeenCalledTimes(10_000 / (2 * heartbeatIntervalMs));
-  expect(leastLeftMs).toBeGreaterThan(sessionTimeoutMs - 2.1 * heartbeatIntervalMs);
-  expect(heard).toHaveBeenCalledTimes((nodeCount * 10_000) / (2 * heartbeatIntervalMs));
+  expect(receive).toHaveBeenCalledTimes(10_000 / heartbeatIntervalMs);
+  expect(leastLeftMs).toBeGreaterThan(sessionTimeoutMs - 1.1 * heartbeatIntervalMs);
+  expect(heard).toHaveBeenCalledTimes((nodeCount * 10_000) / heartbeatIntervalMs);
 });
 
 // It takes several seeds to get a follower with the shortest election time-out.
@@ -41,26 +41,6 @@ test.each([1, 2, 3])(
       const lost = cluster.machines.filter(({ parts }) => parts!.metadata.leaderAddress === null);
       expect(lost.map(({ nodeId }) => nodeId)).toEqual([]);
       leader.process!.resume();
-    }
-  },
-);
-
-test.each(['Follower', 'Learner'])(
-  'a %s that is not idle hears an idle leader in every interval',
-  async (role) => {
-    const scenario = await Scenario.start({ nodeCount: 7 });
-    const { cluster } = scenario;
-    const leader = scenario.metadataLeader();
-    await cluster.run(IN_STEP_MS);
-    const { raft, session } = cluster.machines.find(
-      ({ parts }) => parts!.raft.standing.role === role,
-    )!.parts!;
-    const receive = jest.spyOn(raft, 'receive');
-    for (let step = 0; step < 100; step += 1) {
-      session.endIdle();
-      receive.mockClear();
-      await cluster.run(1.1 * SIM_TIMING.heartbeatIntervalMs);
-      expect([leader.parts!.session.isIdle, receive.mock.calls.length > 0]).toEqual([true, true]);
     }
   },
 );

@@ -7,9 +7,7 @@ import { CALM_AFTER_MS, PassTimer } from './passTimer.ts';
 function calm() {
   const clock = new ManualClock();
   const world = { lastIndex: 4, lastApplied: 4, leftMs: 800, isBusy: false, passes: 0 };
-  const session = { isIdle: false };
   const timer = new PassTimer({
-    session,
     clock,
     raft: {
       status: () => ({
@@ -28,7 +26,7 @@ function calm() {
     return world.passes;
   };
   expect(passesIn(CALM_AFTER_MS)).toBe(20);
-  return { world, session, timer, passesIn };
+  return { world, timer, passesIn };
 }
 
 describe('PassTimer', () => {
@@ -37,16 +35,6 @@ describe('PassTimer', () => {
     expect(passesIn(1000)).toBe(5);
     timer.stop();
     expect(passesIn(1000)).toBe(0);
-  });
-
-  test('passes half as often again on an idle node, unless a session is late', () => {
-    const { world, session, passesIn } = calm();
-    session.isIdle = true;
-    expect([passesIn(400), passesIn(4000)]).toEqual([2, 10]);
-    world.leftMs = 799;
-    expect([passesIn(400), passesIn(4000)]).toEqual([1, 20]);
-    world.leftMs = 399;
-    expect([passesIn(200), passesIn(4000)]).toEqual([1, 40]);
   });
 
   test('is quick for a while after a change of the metadata', () => {

@@ -5,9 +5,8 @@ import type { RaftStatus } from '../raft/types.ts';
 import type { Sessions } from './sessions.ts';
 
 export const PASS_INTERVAL_MS = 100;
-/** In a calm cluster, a pass shares its wake-up with Raft's heartbeat, also on an idle leader. */
+/** In a calm cluster, a pass shares its wake-up with Raft's heartbeat. */
 const CALM_PASS_INTERVAL_MS = 2 * PASS_INTERVAL_MS;
-const IDLE_PASS_INTERVAL_MS = 2 * CALM_PASS_INTERVAL_MS;
 /** A cluster is calm when its metadata has not changed for this long. */
 export const CALM_AFTER_MS = 2000;
 /** Each session must have this many intervals left, so that a dead node is noticed no later. */
@@ -22,8 +21,6 @@ export interface PassTimerOptions {
   readonly clock: Clock;
   readonly raft: { status(): Pick<RaftStatus, 'lastIndex' | 'lastApplied'> };
   readonly sessions: Pick<Sessions, 'leastLeftMs' | 'stalled'>;
-  /** This node's own session. */
-  readonly session: { readonly isIdle: boolean };
   /** Whether something is under way that has not changed the metadata yet. */
   isBusy(): boolean;
   pass(): void;
@@ -66,9 +63,8 @@ export class PassTimer {
   }
 
   #intervalMs(): number {
-    const { sessions, session } = this.#options;
+    const { sessions } = this.#options;
     const mostMs = this.#isCalm() ? sessions.leastLeftMs() / INTERVALS_LEFT_MIN : 0;
-    if (session.isIdle && mostMs >= IDLE_PASS_INTERVAL_MS) return IDLE_PASS_INTERVAL_MS;
     return mostMs >= CALM_PASS_INTERVAL_MS ? CALM_PASS_INTERVAL_MS : PASS_INTERVAL_MS;
   }
 

@@ -39,6 +39,8 @@ interface SessionState {
   readonly beat: HeartbeatRequest | null;
   readonly atMs: number;
   readonly timeoutMs: number;
+  /** The grace for starved nodes at its last sign of life. */
+  readonly graceMs: number;
   /** Raft has sent to it since the election, but has received nothing back yet. */
   readonly isSilent: boolean;
   /** The index that it should apply next, and since when. */
@@ -47,11 +49,19 @@ interface SessionState {
 }
 
 function unheard(atMs: number, timeoutMs: number): SessionState {
-  return { beat: null, atMs, timeoutMs, isSilent: false, dueIndex: logIndex(0), dueMs: atMs };
+  return {
+    beat: null,
+    atMs,
+    timeoutMs,
+    graceMs: 0,
+    isSilent: false,
+    dueIndex: logIndex(0),
+    dueMs: atMs,
+  };
 }
 
-function leftMsOf({ isSilent, timeoutMs, atMs }: SessionState, nowMs: number): number {
-  return (isSilent ? leaseMsOf(timeoutMs) : timeoutMs) - (nowMs - atMs);
+function leftMsOf({ isSilent, timeoutMs, graceMs, atMs }: SessionState, nowMs: number): number {
+  return (isSilent ? leaseMsOf(timeoutMs) : timeoutMs + graceMs) - (nowMs - atMs);
 }
 
 function timeoutMsOf({ disks }: IndexedMetadata, diskId: string): number {
@@ -69,6 +79,7 @@ interface LeaseState {
 
 export class Sessions {
   readonly #clock: Clock;
+  readonly #starvation: { readonly graceMs: number };
   readonly #sessions = new Map<NodeId, SessionState>();
   /**
    * By disk: a node may have another disk by now, while an old process continues with the former
@@ -80,7 +91,8 @@ export class Sessions {
   #begunMs = Number.NEGATIVE_INFINITY;
   #commitIndex = logIndex(0);
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, starvation: { readonly graceMs: number } = { graceMs: 0 }) {
+    this.#starvation = starvation;
     this.#clock = clock;
   }
 
@@ -101,7 +113,7 @@ export class Sessions {
     for (const [id, { diskId }] of metadata.nodes) {
       const isSilent = raftPeers.has(serverId(id, diskId));
       const session = unheard(atMs, timeoutMsOf(metadata, diskId));
-      this.#sessions.set(id, { ...session, isSilent });
+      this.#sessions.set(id, { ...session, isSilent, graceMs: this.#starvation.graceMs });
     }
   }
 
@@ -153,7 +165,8 @@ export class Sessions {
     const { dueIndex, dueMs } = this.#sessions.get(beat.nodeId) ?? unheard(atMs, timeoutMs);
     const due =
       appliedIndex < dueIndex ? { dueIndex, dueMs } : { dueIndex: this.#commitIndex, dueMs: atMs };
-    this.#sessions.set(beat.nodeId, { beat, atMs, timeoutMs, isSilent: false, ...due });
+    const { graceMs } = this.#starvation;
+    this.#sessions.set(beat.nodeId, { beat, atMs, timeoutMs, graceMs, isSilent: false, ...due });
     if (this.isWithheld(beat)) return true;
     this.#withheld.delete(diskId);
     this.#leases.set(diskId, { bootEpoch, heardMs: atMs, appliedIndex });
@@ -233,7 +246,7 @@ export class Sessions {
   isStuck(id: NodeId): boolean {
     const session = this.#sessions.get(id);
     if (session === undefined) return false;
-    const stuckMs = Math.max(STUCK_MS, session.timeoutMs);
+    const stuckMs = Math.max(STUCK_MS, session.timeoutMs) + session.graceMs;
     return session.atMs - session.dueMs >= stuckMs;
   }
 

@@ -18,6 +18,7 @@ import type { ByteStream, Listener, Network, StreamHandlers } from '../../base/n
 import { KIB } from '../../base/units.ts';
 import { parseAddress } from '../../base/address.ts';
 import { listen } from './listen.ts';
+import { ReadTurns } from './readTurns.ts';
 import { RealClock } from './realClock.ts';
 import { readInto } from './socketShortcuts.ts';
 import type { Reader } from './socketShortcuts.ts';
@@ -62,6 +63,7 @@ export class TcpNetwork implements Network {
   #isClosed = false;
   readonly #options: Required<TcpNetworkOptions>;
   readonly #readBuffer: Uint8Array;
+  readonly #turns = new ReadTurns(new RealClock());
   readonly #hosts = new HostAddresses(dns.lookup, new RealClock());
 
   constructor(options: TcpNetworkOptions = {}) {
@@ -80,7 +82,7 @@ export class TcpNetwork implements Network {
     if (target === undefined) {
       return new UnusableStream(address, handlers, 'it is not of the form host:port');
     }
-    const stream = new TcpStream(address);
+    const stream = new TcpStream(address, this.#turns);
     const options = {
       ...target,
       lookup: this.#hosts.lookup,
@@ -153,7 +155,7 @@ export class TcpNetwork implements Network {
     arrival: Arrival,
   ): TcpStream {
     const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
-    const stream = new TcpStream(address, arrival);
+    const stream = new TcpStream(address, this.#turns, arrival);
     const isShared = this.#options.sharesBuffer && readInto(socket, this.#reader(stream));
     stream.attach(socket, { readsByEvents: !isShared });
     this.#keep(stream);

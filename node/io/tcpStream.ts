@@ -16,6 +16,7 @@ import { tlsProblem } from '../../base/tlsProblem.ts';
 import type { TlsError } from '../../base/tlsProblem.ts';
 import { KIB } from '../../base/units.ts';
 import { errnoOf } from './errno.ts';
+import type { ReadTurns } from './readTurns.ts';
 import { DirectWriter } from './socketShortcuts.ts';
 
 /** Smaller parts are copied together. */
@@ -55,13 +56,16 @@ export class TcpStream implements ByteStream {
   #isFlushPlanned = false;
   #state: 'open' | 'ending' | 'closed' = 'open';
   #isPaused = false;
+  #isYielding = false;
+  readonly #turns: ReadTurns;
   #readsByEvents = false;
   #error: Error | null = null;
   #timer: NodeJS.Timeout | undefined;
   readonly #closedCallbacks: (() => void)[] = [];
 
-  constructor(remoteAddress: string, { security, refusal } = PLAIN) {
+  constructor(remoteAddress: string, turns: ReadTurns, { security, refusal } = PLAIN) {
     this.remoteAddress = remoteAddress;
+    this.#turns = turns;
     this.security = security;
     this.refusal = refusal;
   }
@@ -124,7 +128,21 @@ export class TcpStream implements ByteStream {
 
   /** Takes bytes from the socket. */
   receive(chunk: Uint8Array): void {
-    if (this.#state === 'open') this.#owner().onData(chunk);
+    if (this.#state !== 'open') return;
+    this.#turns.read(this, chunk.length);
+    this.#owner().onData(chunk);
+  }
+
+  /** As `Yielding`. */
+  setYielding(isYielding: boolean): void {
+    this.#isYielding = isYielding;
+    this.#updateReading();
+  }
+
+  #updateReading(): void {
+    if (this.#state !== 'open') return;
+    if (this.#isPaused || this.#isYielding) this.#socket?.pause();
+    else this.#socket?.resume();
   }
 
   get pendingBytes(): number {
@@ -211,12 +229,12 @@ export class TcpStream implements ByteStream {
 
   pause(): void {
     this.#isPaused = true;
-    if (this.#state === 'open') this.#socket?.pause();
+    this.#updateReading();
   }
 
   resume(): void {
     this.#isPaused = false;
-    if (this.#state === 'open') this.#socket?.resume();
+    this.#updateReading();
   }
 
   end(): void {

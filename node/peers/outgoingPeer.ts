@@ -19,8 +19,8 @@ import {
   encodeHello,
   encodePeerFrame,
 } from '../../protocol/peer/envelope.ts';
-import { HELLO_TIMEOUT_MS, TroubleLog, clusterMismatch } from './peerContext.ts';
-import type { PeerContext } from './peerContext.ts';
+import { HELLO_TIMEOUT_MS, clusterMismatch } from './peerContext.ts';
+import type { PeerContext, TroubleLog } from './peerContext.ts';
 
 /** The pause after a first failure. It doubles with each further one. */
 const MIN_REST_MS = 20;
@@ -30,6 +30,11 @@ const MAX_REST_MS = 500;
 const MAX_REFUSED_REST_MS = 5_000;
 /** If a peer gets messages and says nothing for this long, the connection is replaced. */
 const SILENCE_MS = 3_000;
+/**
+ * How much of a gap between two messages counts as the peer's silence. In a longer one, this node
+ * had nothing to say, or got no CPU to read the replies.
+ */
+const GAP_MS_MAX = 500;
 
 interface Message {
   readonly parts: readonly Uint8Array[];
@@ -50,17 +55,18 @@ export class OutgoingPeer {
   #problem: WalrusError | null = null;
   #timer: Timer | undefined;
   #restUntilMs = 0;
-  #lastHeardMs = 0;
+  #silentMs = 0;
+  #lastSentMs = 0;
   /**
    * Whether messages from this very address have ever arrived. Other nodes may know the peer by
    * another address.
    */
   #hasSpoken = false;
 
-  constructor(address: string, context: PeerContext) {
+  constructor(address: string, context: PeerContext, trouble: TroubleLog) {
     this.#address = address;
     this.#context = context;
-    this.#trouble = new TroubleLog(context.logger);
+    this.#trouble = trouble;
   }
 
   get isReady(): boolean {
@@ -94,7 +100,7 @@ export class OutgoingPeer {
   /** The peer has sent something on its own connection. */
   heard(): void {
     this.#hasSpoken = true;
-    this.#lastHeardMs = this.#context.clock.monotonicMs();
+    this.#silentMs = 0;
   }
 
   /** The peer has connected to this node, so it is up, and there is no need to wait any longer. */
@@ -191,7 +197,7 @@ export class OutgoingPeer {
     this.#timer?.cancel();
     this.#failures = 0;
     this.#problem = null;
-    this.#lastHeardMs = this.#context.clock.monotonicMs();
+    this.#silentMs = 0;
     if (this.#trouble.clear(this.#address)) {
       this.#context.logger.log('info', 'A peer can be reached again', { peer: this.#address });
     }
@@ -203,8 +209,10 @@ export class OutgoingPeer {
 
   #checkSilence(): void {
     if (this.#state !== 'ready' || !this.#hasSpoken) return;
-    const silentMs = this.#context.clock.monotonicMs() - this.#lastHeardMs;
-    if (silentMs < SILENCE_MS) return;
+    const nowMs = this.#context.clock.monotonicMs();
+    this.#silentMs += Math.min(nowMs - this.#lastSentMs, GAP_MS_MAX);
+    this.#lastSentMs = nowMs;
+    if (this.#silentMs < SILENCE_MS) return;
     this.#leave('idle');
     this.#trouble.report(
       this.#address,

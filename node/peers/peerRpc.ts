@@ -16,6 +16,7 @@ import type { Random } from '../../base/random.ts';
 import { ResponseBuffers } from '../../base/responseBuffers.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { MESSAGE_KIND, messageKindOf } from '../../protocol/peer/envelope.ts';
+import { HEARTBEAT } from '../../protocol/peer/requests.ts';
 import {
   decodeRpcRequest,
   decodeRpcRequestHeader,
@@ -26,10 +27,13 @@ import {
   rpcCorrelationIdOf,
 } from '../../protocol/peer/rpc.ts';
 import type { RpcRequestHeader } from '../../protocol/peer/rpc.ts';
+import { REQUEST_GRACE } from '../../protocol/peer/starvation.ts';
 import type { CallOptions, Handler, PeerRpc } from './types.ts';
 
 /** How many requests of this node may wait for their answers. */
 export const OUTSTANDING_COUNT_MAX = 16_384;
+/** The requests that keep a node from counting as dead. */
+const URGENT: ReadonlySet<number> = new Set([HEARTBEAT.apiKey, REQUEST_GRACE.apiKey]);
 const CORRELATION_COUNT = 2 ** 32;
 
 interface Outstanding {
@@ -106,7 +110,7 @@ export class TransportPeerRpc implements PeerRpc {
     const { timeoutMs, buffers } =
       typeof options === 'number' ? { timeoutMs: options, buffers: NEW_BUFFERS } : options;
     if (address === this.#options.self.address) return await this.#callSelf(api, request);
-    if (this.#outstanding.size >= OUTSTANDING_COUNT_MAX) {
+    if (this.#outstanding.size >= OUTSTANDING_COUNT_MAX && !URGENT.has(api.apiKey)) {
       const waiting = `${this.#outstanding.size} requests to other nodes are waiting`;
       throw new WalrusError('OVERLOADED', `Cannot ask ${address} for ${api.name}: ${waiting}`);
     }
@@ -120,7 +124,7 @@ export class TransportPeerRpc implements PeerRpc {
       this.#outstanding.add(correlationId, { api, timer, buffers, resolve, reject });
     });
     const parts = encodeRpcRequest(api, correlationId, request);
-    if (!this.#options.transport.send(address, parts)) this.#dropped(correlationId, address);
+    if (!this.#send(address, api, parts)) this.#dropped(correlationId, address);
     return (await answer) as Response;
   }
 
@@ -141,6 +145,13 @@ export class TransportPeerRpc implements PeerRpc {
     const served = this.#served.get(api.apiKey);
     assert(served !== undefined, `${api.name} is served by every node`);
     return (await served.handler(request, this.#options.self, NEW_BUFFERS)) as Response;
+  }
+
+  /** Urgent requests take no pooled buffers, so they have nothing to release. */
+  #send(address: string, api: AnyApi, parts: readonly Uint8Array[], release?: () => void): boolean {
+    const { transport } = this.#options;
+    if (URGENT.has(api.apiKey)) return transport.sendUrgent(address, parts);
+    return transport.send(address, parts, release);
   }
 
   /** The queue to the peer is full: the request has not been sent. */
@@ -229,14 +240,13 @@ export class TransportPeerRpc implements PeerRpc {
     header: RpcRequestHeader,
     { from, message }: { from: PeerIdentity; message: Uint8Array },
   ): Promise<void> {
-    const { transport } = this.#options;
     const buffers = new ResponseBuffers(this.#options.buffers);
     const release = (): void => buffers.release();
     try {
       const request: unknown = decodeRpcRequest(api, header, message);
       const response: unknown = await handler(request, from, buffers);
       const parts = encodeRpcResponse(api, header.correlationId, response);
-      if (!transport.send(from.address, parts, release)) release();
+      if (!this.#send(from.address, api, parts, release)) release();
     } catch (error) {
       release();
       if (!isWalrusError(error)) throw error;
@@ -245,7 +255,7 @@ export class TransportPeerRpc implements PeerRpc {
         nodeId: from.nodeId,
         why: messageOf(error),
       });
-      transport.send(from.address, encodeRpcFailure(header.correlationId, error));
+      this.#send(from.address, api, encodeRpcFailure(header.correlationId, error));
     }
   }
 }

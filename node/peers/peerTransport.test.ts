@@ -191,6 +191,25 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.received.at(-1)).toBe('1 node1:6000 hello again');
   });
 
+  test('keeps the connection to a peer after both had nothing to say', async () => {
+    const { clock, a, b } = await pair();
+    for (let i = 0; i < 10; i += 1) {
+      say(a, b, 'ping');
+      clock.advance(1);
+      say(b, a, 'pong');
+      clock.advance(60_000);
+    }
+    expect([a.log, b.log, a.received.length]).toEqual([[], [], 10]);
+  });
+
+  test('delivers urgent messages while the queue of the others is full', async () => {
+    const { clock, a, b } = await pair({ maxQueueBytes: 1000 });
+    while (a.transport.send(b.address, [new Uint8Array(100).fill(1)]));
+    expect(a.transport.sendUrgent(b.address, [new Uint8Array(100).fill(65)])).toBe(true);
+    clock.advance(1);
+    expect(b.received.filter((message) => message.endsWith('AAA'))).toHaveLength(1);
+  });
+
   test('two clusters refuse each other, both say why, and only once', async () => {
     const { clock, network, a, b } = await pair({}, [CLUSTER, OTHER_CLUSTER]);
     for (let i = 0; i < 300; i += 1) {

@@ -1,6 +1,6 @@
 /**
- * Messages between nodes over byte streams. A node has one outgoing connection to each peer address
- * for its own messages. The peer's messages arrive on the connection that the peer has opened.
+ * Messages between nodes over byte streams. A node has outgoing connections to each peer address
+ * for its own messages. The peer's messages arrive on those that the peer has opened.
  *
  * - A connection begins with a hello, in which both sides check the protocol version and the
  *   cluster (protocol/peer/envelope.ts). A refusal is sent to the other side, and logged here once,
@@ -8,8 +8,8 @@
  * - Messages are datagrams (base/network.ts): those that cannot be sent soon are dropped. Messages
  *   wait while a connection is being made, and are dropped if that fails. The number of waiting
  *   bytes per peer is limited.
- * - Large messages have their own connection. Otherwise, heartbeats and Raft messages would wait
- *   behind them, and a node could be taken for dead.
+ * - Urgent messages and large ones each have a connection of their own. Otherwise, heartbeats and
+ *   Raft messages would wait behind records, and a busy node could be taken for dead.
  * - TCP takes minutes to notice a dead connection, after a cut cable or the loss of a host. So if a
  *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced.
  */
@@ -20,20 +20,22 @@ import { MIB } from '../../base/units.ts';
 import { LARGE_MESSAGE_BYTES, PEER_FRAME_HEADER_BYTES } from '../../protocol/peer/envelope.ts';
 import { IncomingPeers } from './incomingPeers.ts';
 import { OutgoingPeer } from './outgoingPeer.ts';
-import { MAX_PEERS } from './peerContext.ts';
+import { MAX_PEERS, TroubleLog } from './peerContext.ts';
 import type { PeerContext, PeerTransportOptions } from './peerContext.ts';
 
 const DEFAULT_QUEUE_BYTES = 64 * MIB;
 /** The largest batch, with the producers' state (1 MiB) and headers. */
 const DEFAULT_MESSAGE_BYTES = 66 * MIB;
 
+/** The connections to one address. Each is opened with its first message. */
+type Lanes = readonly [usual: OutgoingPeer, urgent: OutgoingPeer, large: OutgoingPeer];
+const [USUAL, URGENT, LARGE] = [0, 1, 2] as const;
+
 /** The transport between nodes over a `Network`. */
 export class StreamPeerTransport implements PeerTransport {
   readonly #context: PeerContext;
   readonly #onDropped: () => void;
-  /** By address. Those for large messages by `largeKeyOf`. */
-  readonly #outgoing = new Map<string, OutgoingPeer>();
-  #hasSentLarge = false;
+  readonly #outgoing = new Map<string, Lanes>();
   readonly #incoming: IncomingPeers;
   #receiver: ((from: PeerIdentity, message: Uint8Array) => void) | undefined;
   #listener: Listener | undefined;
@@ -49,12 +51,10 @@ export class StreamPeerTransport implements PeerTransport {
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {
       onHello: ({ address }) => {
-        this.#outgoing.get(address)?.heardHello();
-        this.#outgoing.get(largeKeyOf(address))?.heardHello();
+        for (const lane of this.#outgoing.get(address) ?? []) lane.heardHello();
       },
       onMessage: (from, message) => {
-        this.#outgoing.get(from.address)?.heard();
-        if (this.#hasSentLarge) this.#outgoing.get(largeKeyOf(from.address))?.heard();
+        for (const lane of this.#outgoing.get(from.address) ?? []) lane.heard();
         this.#receiver?.(from, message);
       },
     });
@@ -73,6 +73,19 @@ export class StreamPeerTransport implements PeerTransport {
   }
 
   send(address: string, parts: readonly Uint8Array[], onReleased?: () => void): boolean {
+    return this.#send(address, parts, USUAL, onReleased);
+  }
+
+  sendUrgent(address: string, parts: readonly Uint8Array[]): boolean {
+    return this.#send(address, parts, URGENT);
+  }
+
+  #send(
+    address: string,
+    parts: readonly Uint8Array[],
+    lane: typeof USUAL | typeof URGENT,
+    onReleased?: () => void,
+  ): boolean {
     if (this.#isStopped) return false;
     let bytes = PEER_FRAME_HEADER_BYTES;
     for (const part of parts) bytes += part.length;
@@ -80,13 +93,16 @@ export class StreamPeerTransport implements PeerTransport {
     if (bytes > max) {
       throw new AssertionError(`A message between nodes has at most ${max} bytes, has ${bytes}`);
     }
-    const isTaken = this.#peer(address, bytes).send(parts, bytes, onReleased);
+    const peer = this.#lanesOf(address)[bytes > LARGE_MESSAGE_BYTES ? LARGE : lane];
+    const isTaken = peer.send(parts, bytes, onReleased);
     if (!isTaken) this.#onDropped();
     return isTaken;
   }
 
   problemOf(address: string): WalrusError | null {
-    return this.#outgoing.get(address)?.problem ?? null;
+    const lanes = this.#outgoing.get(address);
+    if (lanes === undefined || lanes.some(isReady)) return null;
+    return lanes[USUAL].problem ?? lanes[URGENT].problem;
   }
 
   onMessage(receiver: (from: PeerIdentity, message: Uint8Array) => void): void {
@@ -97,7 +113,7 @@ export class StreamPeerTransport implements PeerTransport {
   /** Bytes that wait to be sent, of all peers. */
   queuedBytes(): number {
     let bytes = 0;
-    for (const peer of this.#outgoing.values()) bytes += peer.queuedBytes;
+    for (const peer of [...this.#outgoing.values()].flat()) bytes += peer.queuedBytes;
     return bytes;
   }
 
@@ -109,34 +125,33 @@ export class StreamPeerTransport implements PeerTransport {
   /** Closes everything; later messages are dropped. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const peer of this.#outgoing.values()) peer.stop();
+    for (const peer of [...this.#outgoing.values()].flat()) peer.stop();
     this.#outgoing.clear();
     this.#incoming.stop();
     await this.#listener?.close();
   }
 
-  /** The connection for a message of `bytes`. */
-  #peer(address: string, bytes: number): OutgoingPeer {
-    const key = bytes > LARGE_MESSAGE_BYTES ? largeKeyOf(address) : address;
-    this.#hasSentLarge ||= key !== address;
-    const known = this.#outgoing.get(key);
+  #lanesOf(address: string): Lanes {
+    const known = this.#outgoing.get(address);
     if (known !== undefined) return known;
     if (this.#outgoing.size >= MAX_PEERS) this.#forgetOne();
-    const peer = new OutgoingPeer(address, this.#context);
-    this.#outgoing.set(key, peer);
-    return peer;
+    const trouble = new TroubleLog(this.#context.logger);
+    const lane = (): OutgoingPeer => new OutgoingPeer(address, this.#context, trouble);
+    const lanes: Lanes = [lane(), lane(), lane()];
+    this.#outgoing.set(address, lanes);
+    return lanes;
   }
 
   /** Removes the oldest entry without a connection to make room. */
   #forgetOne(): void {
     const peers = [...this.#outgoing];
-    const [address, peer] = peers.find(([, { isReady }]) => !isReady) ?? peers[0] ?? [];
-    if (address === undefined || peer === undefined) return;
-    peer.stop();
+    const [address, lanes] = peers.find(([, each]) => !each.some(isReady)) ?? peers[0] ?? [];
+    if (address === undefined || lanes === undefined) return;
+    for (const lane of lanes) lane.stop();
     this.#outgoing.delete(address);
   }
 }
 
-function largeKeyOf(address: string): string {
-  return `${address} large`;
+function isReady(lane: OutgoingPeer): boolean {
+  return lane.isReady;
 }

@@ -28,10 +28,11 @@ export function isPromotable(raft: Raft): boolean {
 }
 
 /** One tick of a server that does not lead. */
-export function tickElection(raft: Raft): void {
+export function tickElection(raft: Raft, graceTicks = 0): void {
   raft.electionElapsedTicks += 1;
   raft.leaderElapsedTicks += 1;
-  if (raft.electionElapsedTicks >= raft.electionTimeoutTicks) {
+  const timeoutTicks = raft.electionTimeoutTicks + (raft.leaderId === null ? 0 : graceTicks);
+  if (raft.electionElapsedTicks >= timeoutTicks) {
     // As far as this server knows, there is no leader, whether or not it may stand itself.
     raft.leaderId = null;
     if (isPromotable(raft)) campaignPreVote(raft);

@@ -16,8 +16,8 @@ import type { SnapshotInfo } from './snapshotInfo.ts';
 import type { HardState, MembershipChange, Role, ServerId } from './types.ts';
 
 export type RaftEvent =
-  /** One unit of time has passed. */
-  | { readonly type: 'Tick' }
+  /** One unit of time has passed. `graceTicks` extends the wait for a leader or a quorum. */
+  | { readonly type: 'Tick'; readonly graceTicks?: number }
   /** A message has arrived. */
   | { readonly type: 'Receive'; readonly from: ServerId; readonly message: Message }
   /** Commands to append, in order: all are taken, or none. */

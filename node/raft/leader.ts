@@ -12,12 +12,12 @@ import { sendChunk } from './snapshot.ts';
 import { becomeFollower } from './terms.ts';
 
 /** One tick of a leader: heartbeats, and a check that a majority still answers (thesis §6.2). */
-export function tickLeader(raft: Raft): void {
+export function tickLeader(raft: Raft, graceTicks = 0): void {
   for (const progress of raft.progress.values()) progress.silentTicks += 1;
   raft.quorumElapsedTicks += 1;
   if (raft.quorumElapsedTicks >= raft.options.electionTicksMin) {
     raft.quorumElapsedTicks = 0;
-    if (!checkQuorum(raft)) {
+    if (!checkQuorum(raft, raft.options.electionTicksMin + graceTicks)) {
       becomeFollower(raft, raft.currentTerm, null);
       return;
     }
@@ -33,12 +33,11 @@ export function tickLeader(raft: Raft): void {
 /**
  * A leader that a majority does not answer steps down, so that clients go elsewhere (thesis §6.2).
  */
-function checkQuorum(raft: Raft): boolean {
-  const { electionTicksMin } = raft.options;
+function checkQuorum(raft: Raft, silentTicksMax: number): boolean {
   const { voters } = latestConfiguration(raft).configuration;
   const active = voters.filter(({ id }) => {
     const progress = raft.progress.get(id);
-    return id === raft.id || (progress !== undefined && isActive(progress, electionTicksMin));
+    return id === raft.id || (progress !== undefined && isActive(progress, silentTicksMax));
   });
   return active.length >= majority(voters.length);
 }

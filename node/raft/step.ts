@@ -53,8 +53,8 @@ export function step(raft: Raft, event: RaftEvent): RaftOutput {
 function dispatch(raft: Raft, event: RaftEvent): void {
   switch (event.type) {
     case 'Tick':
-      if (raft.role === 'Leader') tickLeader(raft);
-      else tickElection(raft);
+      if (raft.role === 'Leader') tickLeader(raft, event.graceTicks);
+      else tickElection(raft, event.graceTicks);
       return;
     case 'Receive':
       receive(raft, event.from, event.message);

@@ -60,7 +60,6 @@ export class Drain {
   begin(): void {
     if (this.#isDraining) return;
     this.#isDraining = true;
-    this.#options.session.endIdle();
     this.#sinceMs = this.#options.clock.monotonicMs();
     this.#heardMs = this.#sinceMs;
     if (this.hasHeir) this.#options.segments.closeAll();
@@ -81,7 +80,6 @@ export class Drain {
   /** Ends the drain: this node can become a leader again. */
   end(): void {
     this.#isDraining = false;
-    this.#options.session.endIdle();
     this.#timer?.cancel();
   }
 

@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { logIndex, nodeId } from '../../base/units.ts';
 import type { HeartbeatResponse } from '../../protocol/peer/requests.ts';
@@ -6,7 +6,7 @@ import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import { place } from '../state/testing/fixture.ts';
-import { Heartbeat, IDLE_AFTER_MS } from './heartbeat.ts';
+import { Heartbeat } from './heartbeat.ts';
 import { heartbeatOf } from '../controller/testing/heartbeats.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
@@ -15,7 +15,7 @@ const INTERVAL_MS = 200;
 const LEASE_MS = 800;
 
 /** A node whose metadata leader the test names; only `answers` answer. */
-function start(answers: readonly string[], savesHeartbeats = true) {
+function start(answers: readonly string[]) {
   const scheduler = new Scheduler();
   const clock = new SimClock(scheduler, new SimProcess(), { offsetMs: 0 });
   const world = {
@@ -27,9 +27,6 @@ function start(answers: readonly string[], savesHeartbeats = true) {
     /** This node has applied all that the leader has. */
     isCaughtUp: true,
     waiting: [] as { readonly index: number; readonly resolve: () => void }[],
-    storage: { idleMs: 0 },
-    isRefusing: false,
-    losesNext: false,
     applied: (): void => undefined,
   };
   const answer = (): HeartbeatResponse => {
@@ -43,15 +40,8 @@ function start(answers: readonly string[], savesHeartbeats = true) {
     };
   };
   const rpc: PeerRpc = {
-    call: (address, _api, _request, timeoutMs) => {
+    call: (address) => {
       world.calls.push(address);
-      if (world.losesNext) {
-        world.losesNext = false;
-        return new Promise((_, reject) => {
-          clock.setTimer(timeoutMs as number, () => reject(new WalrusError('TIMED_OUT', 'Lost')));
-        });
-      }
-      if (world.isRefusing) return Promise.reject(new WalrusError('NOT_LEADER', 'Not here'));
       const isAnswered = answers.includes(address);
       return (isAnswered ? Promise.resolve(answer()) : new Promise(() => undefined)) as never;
     },
@@ -83,10 +73,8 @@ function start(answers: readonly string[], savesHeartbeats = true) {
     logger: { log: () => undefined },
     rpc,
     metadata,
-    storage: world.storage,
     intervalMs: INTERVAL_MS,
     leaseMs: LEASE_MS,
-    savesHeartbeats,
     describe: () => heartbeatOf(place(3)),
     confirm: () => Promise.resolve(),
     onRefused: () => undefined,
@@ -178,78 +166,4 @@ test('answers with a gap between them do not wait for the first one', async () =
   for (const { resolve } of world.waiting) resolve();
   await scheduler.run(2 * LEASE_MS + 2 * INTERVAL_MS + 2);
   expect(heartbeat.isFresh).toBe(true);
-});
-
-describe('an idle node', () => {
-  /** Right after one of its heartbeats. */
-  async function idle() {
-    const node = start(['one:1', 'two:1']);
-    const { scheduler, world } = node;
-    const beatsIn = async (forMs: number): Promise<number> => {
-      world.calls.length = 0;
-      await scheduler.run(scheduler.nowMs + forMs);
-      return world.calls.length;
-    };
-    world.storage.idleMs = Infinity;
-    expect(await beatsIn(IDLE_AFTER_MS)).toBeGreaterThanOrEqual(IDLE_AFTER_MS / INTERVAL_MS);
-    await beatsIn(LEASE_MS);
-    while ((await beatsIn(1)) === 0);
-    return { ...node, beatsIn };
-  }
-
-  test('leaves out every second heartbeat, and keeps its lease', async () => {
-    const { heartbeat, beatsIn } = await idle();
-    let count = 0;
-    for (let step = 0; step < 400; step += 1) {
-      count += await beatsIn(10);
-      expect(heartbeat.isFresh).toBe(true);
-    }
-    expect(count).toBe(10);
-  });
-
-  test('sends all again from its first heartbeat after a write', async () => {
-    const { world, beatsIn } = await idle();
-    world.storage.idleMs = IDLE_AFTER_MS - 1;
-    expect([await beatsIn(2 * INTERVAL_MS), await beatsIn(4 * INTERVAL_MS)]).toEqual([1, 4]);
-  });
-
-  test.each([
-    [50, 1.1 * INTERVAL_MS - 50],
-    [300, 1],
-  ])('leaves none out if the metadata changes %i ms after one', async (afterMs, withinMs) => {
-    const { world, beatsIn } = await idle();
-    expect(await beatsIn(afterMs)).toBe(0);
-    world.applied();
-    expect([await beatsIn(withinMs), await beatsIn(4 * INTERVAL_MS)]).toEqual([1, 4]);
-  });
-
-  test('leaves none out for a new metadata leader', async () => {
-    const { world, heartbeat, beatsIn } = await idle();
-    world.leaderAddress = 'one:1';
-    heartbeat.followLeader();
-    expect([await beatsIn(1), await beatsIn(4 * INTERVAL_MS)]).toEqual([1, 4]);
-  });
-
-  test('repeats a lost heartbeat no later than a busy node', async () => {
-    const { world, beatsIn } = await idle();
-    world.losesNext = true;
-    expect(await beatsIn(LEASE_MS + 1.2 * INTERVAL_MS)).toBe(2);
-  });
-
-  test('leaves none out with a short time-out', async () => {
-    const { scheduler, world } = start(['two:1'], false);
-    world.storage.idleMs = Infinity;
-    await scheduler.run(4 * IDLE_AFTER_MS);
-    expect(world.calls.length).toBeGreaterThan((4 * IDLE_AFTER_MS) / INTERVAL_MS);
-  });
-
-  test('keeps its lease when one heartbeat fails', async () => {
-    const { world, heartbeat, beatsIn } = await idle();
-    world.isRefusing = true;
-    expect(await beatsIn(2 * INTERVAL_MS)).toBe(1);
-    world.isRefusing = false;
-    expect(await beatsIn(1.1 * INTERVAL_MS)).toBe(1);
-    await beatsIn(INTERVAL_MS);
-    expect(heartbeat.isFresh).toBe(true);
-  });
 });

@@ -9,9 +9,6 @@
  * only when it has applied the metadata that the leader had when it answered. Otherwise, a node
  * that was paused could say that its segments have no more records, while others already lead the
  * successors.
- *
- * An idle node leaves out every second heartbeat, because wake-ups are most of what it costs. Its
- * lease is as long as ever, so only its tolerance of a pause is smaller.
  */
 import type { Clock, Timer } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
@@ -25,7 +22,6 @@ import type {
 } from '../../protocol/peer/requests.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
-import type { StorageEngine } from '../storage/types.ts';
 import type { Session } from './types.ts';
 
 /**
@@ -35,23 +31,15 @@ import type { Session } from './types.ts';
  * answer, the next heartbeat is late by the same share.
  */
 const EARLY_SHARE = 0.05;
-/**
- * A node is idle after this long without a write to its disk, a change of the metadata or of its
- * leader, a failed heartbeat, or the start or end of a drain.
- */
-export const IDLE_AFTER_MS = 5000;
 
 export interface HeartbeatOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
-  readonly storage: Pick<StorageEngine, 'idleMs'>;
   readonly intervalMs: number;
   /** No longer than any time-out of the leader, so that a node stops before it is replaced. */
   readonly leaseMs: number;
-  /** As NodeTiming. */
-  readonly savesHeartbeats: boolean;
   /** What to report about this node now. */
   describe(): HeartbeatRequest;
   /**
@@ -90,23 +78,13 @@ export class Heartbeat implements Session {
   /** The leader that was known at the last heartbeat. */
   #leaderAddress: string | null = null;
   #next: { readonly timer: Timer; readonly dueMs: number } | null = null;
-  #beatMs = 0;
-  /** When something other than a write last kept this node from being idle. */
-  #eventMs = 0;
-  /** Whether the heartbeat after the last one is left out. */
-  #isIdle = false;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
-    options.metadata.onApplied(() => this.endIdle());
   }
 
   get isFresh(): boolean {
     return this.#options.clock.monotonicMs() < this.#freshUntilMs;
-  }
-
-  get isIdle(): boolean {
-    return this.#isIdle;
   }
 
   get aliveNodeIds(): ReadonlySet<NodeId> {
@@ -127,7 +105,6 @@ export class Heartbeat implements Session {
 
   /** Starts to send heartbeats. Called once the node is registered. */
   start(): void {
-    this.endIdle();
     this.#beat();
   }
 
@@ -135,15 +112,7 @@ export class Heartbeat implements Session {
   followLeader(): void {
     const address = this.#options.metadata.leaderAddress;
     if (this.#next === null || address === null || address === this.#leaderAddress) return;
-    this.endIdle();
     this.#beatWithin(0);
-  }
-
-  endIdle(): void {
-    this.#eventMs = this.#options.clock.monotonicMs();
-    if (!this.#isIdle) return;
-    this.#isIdle = false;
-    this.#beatWithin(Math.max(0, this.#beatMs + this.#pauseMs(EARLY_SHARE) - this.#eventMs));
   }
 
   stop(): void {
@@ -153,17 +122,13 @@ export class Heartbeat implements Session {
 
   #beat(): void {
     if (this.#isStopped) return;
-    const { clock, storage, savesHeartbeats } = this.#options;
     this.#next = null;
-    this.#beatMs = clock.monotonicMs();
-    const idleMs = Math.min(storage.idleMs, this.#beatMs - this.#eventMs);
-    this.#isIdle = savesHeartbeats && idleMs >= IDLE_AFTER_MS;
     this.#beatWithin(this.#pauseMs(EARLY_SHARE));
     void this.#send();
   }
 
   #pauseMs(lateShare: number): number {
-    return ((this.#isIdle ? 2 : 1) + lateShare) * this.#options.intervalMs;
+    return (1 + lateShare) * this.#options.intervalMs;
   }
 
   #beatWithin(delayMs: number): void {
@@ -175,7 +140,7 @@ export class Heartbeat implements Session {
   }
 
   async #send(): Promise<void> {
-    const { clock, rpc, metadata, leaseMs, intervalMs, logger } = this.#options;
+    const { clock, rpc, metadata, leaseMs, logger } = this.#options;
     const address = metadata.leaderAddress;
     this.#leaderAddress = address;
     // One at a time to each leader: one that has died must not keep this node from its successor.
@@ -183,16 +148,13 @@ export class Heartbeat implements Session {
     this.#underWayTo = address;
     // The lease counts from when the heartbeat was sent; the leader starts to count later.
     const sentMs = clock.monotonicMs();
-    // If it is lost, an idle node repeats it as soon after its last answer as any other node.
-    const timeoutMs = this.#isIdle ? leaseMs - intervalMs : leaseMs;
     try {
-      const answer = await rpc.call(address, HEARTBEAT, this.#options.describe(), timeoutMs);
+      const answer = await rpc.call(address, HEARTBEAT, this.#options.describe(), leaseMs);
       this.#beatWithin(this.#pauseMs(-EARLY_SHARE));
       if (answer.isRegistered) this.#heard(sentMs + leaseMs, answer);
       else await this.#checkRefusal();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.endIdle();
       logger.log('debug', 'a heartbeat was not answered', { address, code: error.code });
     } finally {
       if (this.#underWayTo === address) this.#underWayTo = null;

@@ -45,10 +45,6 @@ export interface Session {
    * can tell, no other node has taken its place without its knowledge.
    */
   readonly isFresh: boolean;
-  /** Whether nothing has happened on this node for a while, so that it leaves out heartbeats. */
-  readonly isIdle: boolean;
-  /** This node has news, so it leaves out no heartbeat for a while. */
-  endIdle(): void;
   /** Nodes that are alive, according to the metadata leader's last answer. */
   readonly aliveNodeIds: ReadonlySet<NodeId>;
   /** Those of them that do not drain, and so can take over from another node. */

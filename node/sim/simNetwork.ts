@@ -62,7 +62,8 @@ export class SimNetwork {
   attach(identity: PeerIdentity, process: SimProcess): PeerTransport {
     const endpoint: Endpoint = { identity, process, receive: () => undefined };
     this.#endpoints.set(identity.address, endpoint);
-    return {
+    const transport: PeerTransport = {
+      sendUrgent: (address, parts) => transport.send(address, parts),
       send: (address, parts, onReleased) => {
         if (process.isAlive) this.#send(identity, address, concatBytes(parts));
         onReleased?.(); // the parts were copied
@@ -72,6 +73,7 @@ export class SimNetwork {
         endpoint.receive = receiver;
       },
     };
+    return transport;
   }
 
   /** Messages from one address to another are lost until `heal`. */

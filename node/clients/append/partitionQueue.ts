@@ -92,11 +92,11 @@ export class PartitionQueue {
     if (isSame && !run.isCutOff) return run;
     if (run.isUndecided) return null;
     if (!isSame) return this.#begin(leadership, null);
-    return this.#hasRested ? this.#begin(leadership, run.link) : null;
+    return this.#hasRested ? this.#begin(leadership, run) : null;
   }
 
-  /** @param triedLink - That of the previous run, if it went to the same segment. */
-  #begin(leadership: Leadership, triedLink: LeaderLink | null): RunSender {
+  /** @param failed - The previous run, if the same segment has cut it off. */
+  #begin(leadership: Leadership, failed: RunSender | null): RunSender {
     const { context, localLink, nextRun } = this.#services;
     const { rpc, identity } = context.parts;
     this.#hasRested = false;
@@ -104,12 +104,12 @@ export class PartitionQueue {
     this.#run = new RunSender({
       clock: context.clock,
       link:
-        triedLink ??
+        failed?.link ??
         (leadership.type === 'There' ? new RemoteLink(rpc, leadership.address) : localLink),
       segment: leadership.segment,
       sender: identity,
       run: nextRun(),
-      isTrial: triedLink !== null,
+      failedCount: failed === null ? 0 : failed.failedCount + 1,
       onVerdict: (verdict) => this.#onVerdict(verdict),
     });
     return this.#run;

@@ -7,7 +7,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { hasRoomFor } from '../../../base/room.ts';
-import { MIB } from '../../../base/units.ts';
+import { KIB, MIB } from '../../../base/units.ts';
 import type { Boot, OrderedAppend, Verdict } from '../../../protocol/peer/forwarding.ts';
 import { recordsCountOf } from '../../../protocol/recordBatch.ts';
 import type { SegmentRecord } from '../../state/types.ts';
@@ -18,8 +18,14 @@ import type { QueuedBatch } from './queuedBatch.ts';
 /** What a run may have in flight. */
 const WINDOW_COUNT_MAX = 1024;
 const WINDOW_BYTES_MAX = 16 * MIB;
-/** After this time without a verdict, the request or its response may be lost. */
+/**
+ * After this time without a verdict, the request or its response may be lost. A large batch has
+ * its own connection, where a probe overtakes it and cuts it off. So the time grows with the size,
+ * and with each run that was cut off.
+ */
 const PROBE_AFTER_MS = 250;
+const PROBE_BYTES_PER_MS = 16 * KIB;
+const PROBE_BACKOFF_MAX = 10;
 const NO_BATCH = new Uint8Array(0);
 
 interface Sent {
@@ -37,8 +43,8 @@ export interface RunSenderOptions {
   readonly segment: SegmentRecord;
   readonly sender: Boot;
   readonly run: number;
-  /** The segment has cut off the previous run, so one batch tries it before others follow. */
-  readonly isTrial: boolean;
+  /** Runs in a row that the segment has cut off. If any, one batch goes ahead as a trial. */
+  readonly failedCount: number;
   /** A verdict has arrived. */
   readonly onVerdict: (verdict: Verdict) => void;
 }
@@ -46,13 +52,14 @@ export interface RunSenderOptions {
 export class RunSender {
   readonly segment: SegmentRecord;
   readonly link: LeaderLink;
+  /** As in the options, until a batch is stored. */
+  failedCount: number;
   readonly #options: RunSenderOptions;
   readonly #leader: Boot;
   /** In order. The first one is not settled. */
   #sent: Sent[] = [];
   #nextIndex = 0;
   #sizeBytes = 0;
-  #isTrial: boolean;
   /** The lowest index that was cut off. */
   #cutAt = Infinity;
   /** Batches in flight can only be stored at or above this offset. */
@@ -64,7 +71,7 @@ export class RunSender {
     this.segment = segment;
     this.link = options.link;
     this.#leader = { diskId: segment.leader.diskId, bootEpoch: segment.leaderBootEpoch };
-    this.#isTrial = options.isTrial;
+    this.failedCount = options.failedCount;
     this.#floor = segment.baseOffset;
   }
 
@@ -86,7 +93,8 @@ export class RunSender {
     if (this.isCutOff) return false;
     if (first === undefined) return true;
     const staysInOrder = this.link.keepsOrder || (first.batch.isIdempotent && batch.isIdempotent);
-    if (this.#isTrial || !staysInOrder || this.#sent.length >= WINDOW_COUNT_MAX) return false;
+    if (this.failedCount > 0 || !staysInOrder || this.#sent.length >= WINDOW_COUNT_MAX)
+      return false;
     return hasRoomFor(batch.bytes.length, this.#sizeBytes, WINDOW_BYTES_MAX);
   }
 
@@ -128,7 +136,7 @@ export class RunSender {
       batch.fail(verdict.error);
     } else {
       sent.endOffset = verdict.baseOffset + recordsCountOf(batch.bytes);
-      this.#isTrial = false;
+      this.failedCount = 0;
       this.#remove(sent);
       batch.succeed(verdict);
     }
@@ -154,8 +162,11 @@ export class RunSender {
 
   #probe(): void {
     const first = this.#sent[0];
-    if (first === undefined || this.#options.clock.monotonicMs() - first.sentMs < PROBE_AFTER_MS)
-      return;
+    if (first === undefined) return;
+    const afterMs =
+      (PROBE_AFTER_MS + first.batch.bytes.length / PROBE_BYTES_PER_MS) *
+      (1 + Math.min(this.failedCount, PROBE_BACKOFF_MAX));
+    if (this.#options.clock.monotonicMs() - first.sentMs < afterMs) return;
     this.link.probe(this.#requestOf(first, NO_BATCH), (verdict) => {
       this.#decide(first, verdict);
       if (this.isUndecided) this.#probe();

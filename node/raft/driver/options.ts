@@ -63,8 +63,8 @@ export interface RaftDriverOptions {
   readonly send: (to: Member, parts: readonly Uint8Array[]) => void;
   /** The disk has failed or is damaged, and the server has stopped for good. */
   readonly onFatal: (error: WalrusError) => void;
-  /** Whether this server sends or expects only every second heartbeat (ticker.ts). Default: no. */
-  readonly isIdle?: () => boolean;
+  /** How much longer starved servers may be silent. Default: 0. */
+  readonly graceTicks?: () => number;
   readonly settings?: Partial<RaftDriverSettings>;
   readonly raftOptions?: Partial<RaftOptions>;
 }

@@ -118,7 +118,6 @@ export class RaftDriver implements RaftNode {
       tickMs: settings.tickMs,
       raft: this.#raft,
       hasReads: () => this.#reads.count > 0,
-      isIdle: options.isIdle ?? (() => false),
       tick: () => this.#tick(),
     });
     this.#handle({ type: 'SetAdmitted', isAdmitted: false });
@@ -296,7 +295,7 @@ export class RaftDriver implements RaftNode {
   #tick(): void {
     // Without space, the tick is dropped, and no heartbeat follows.
     this.#startReads({ waitsForHeartbeat: !this.#log.isOutOfSpace });
-    this.#handle({ type: 'Tick' });
+    this.#handle({ type: 'Tick', graceTicks: this.#options.graceTicks?.() ?? 0 });
     for (const context of this.#reads.tick(this.#options.clock.monotonicMs()))
       this.#handle({ type: 'ReadIndex', context });
     this.#orFail(() => this.#log.prepareSpare());

@@ -19,7 +19,7 @@ function start(role: Raft['role']) {
     electionElapsedTicks: 0,
     options: { ...DEFAULT_RAFT_OPTIONS, electionTicksMin: 6, heartbeatTicks: 2 },
   };
-  const world = { tickMs: [] as number[], wakeUps: 0, hasReads: false, isIdle: false, lateMs: 0 };
+  const world = { tickMs: [] as number[], wakeUps: 0, hasReads: false, lateMs: 0 };
   const counting: Clock = {
     monotonicMs: () => clock.monotonicMs(),
     wallMs: () => clock.wallMs(),
@@ -35,7 +35,6 @@ function start(role: Raft['role']) {
     tickMs: TICK_MS,
     raft,
     hasReads: () => world.hasReads,
-    isIdle: () => world.isIdle,
     tick: () => {
       raft.electionElapsedTicks += 1;
       world.tickMs.push(clock.monotonicMs());
@@ -105,30 +104,6 @@ describe('Ticker', () => {
     ticker.hurry();
     clock.advance(200);
     expect(world.tickMs).toEqual([180, 230, 330]);
-  });
-
-  test('gives an idle leader half of its ticks', () => {
-    const { clock, world } = start('Leader');
-    world.isIdle = true;
-    clock.advance(1200);
-    world.isIdle = false;
-    clock.advance(600);
-    expect(world.tickMs.filter((_, i) => i % 2 === 0)).toEqual([200, 400, 800, 1200, 1600, 1800]);
-  });
-
-  test('lets an idle follower wait one heartbeat interval longer, once', () => {
-    const { clock, raft, world, hearLeader } = start('Follower');
-    world.isIdle = true;
-    for (let beat = 0; beat < 50; beat += 1) {
-      clock.advance(400);
-      hearLeader();
-    }
-    expect(world.wakeUps).toBe(0);
-    const heardMs = clock.monotonicMs();
-    while (raft.electionElapsedTicks < 12) clock.step();
-    expect(world.tickMs.slice(-7).map((ms) => ms - heardMs)).toEqual([
-      800, 900, 1000, 1100, 1200, 1300, 1400,
-    ]);
   });
 
   test('keeps the phase of a server that has led', () => {

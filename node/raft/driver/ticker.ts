@@ -5,9 +5,6 @@
  *
  * Ticks that fall into a stall beyond the planned ones are lost. So a server that was paused reads
  * its leader's messages before it stands for election.
- *
- * An idle leader leaves out every second heartbeat. An idle follower waits that much longer, so it
- * tolerates the same pause of its leader. The core notices neither: it only gets fewer ticks.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { untilNextMultiple } from '../../../base/timeGrid.ts';
@@ -19,7 +16,6 @@ export interface TickerOptions {
   readonly raft: Pick<Raft, 'role' | 'leaderId' | 'electionElapsedTicks' | 'options'>;
   /** Whether reads wait, which are asked for again at a tick. */
   hasReads(): boolean;
-  isIdle(): boolean;
   tick(): void;
 }
 
@@ -79,7 +75,7 @@ export class Ticker {
     // Each server keeps its own phase. Followers whose ticks coincide would split their votes.
     this.#lastMs += this.#dueCount() * tickMs;
     this.#plannedCount = this.#quietCount();
-    const spanMs = (this.#plannedCount + this.#lostCount()) * tickMs;
+    const spanMs = this.#plannedCount * tickMs;
     const delayMs =
       raft.role === 'Leader' ? untilNextMultiple(clock, spanMs) : this.#lastMs + spanMs - nowMs;
     this.#dueMs = nowMs + delayMs;
@@ -107,13 +103,6 @@ export class Ticker {
     if (role === 'Leader') return options.heartbeatTicks;
     if (leaderId === null || this.#options.hasReads()) return 1;
     return Math.max(1, options.electionTicksMin - 1 - electionElapsedTicks);
-  }
-
-  /** How many ticks are left out before the planned ones. */
-  #lostCount(): number {
-    const { role, options } = this.#options.raft;
-    const isQuiet = role === 'Leader' || this.#plannedCount > 1;
-    return isQuiet && this.#options.isIdle() ? options.heartbeatTicks : 0;
   }
 
   #deliver(count: number): void {

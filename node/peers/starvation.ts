@@ -1,0 +1,101 @@
+/**
+ * Tells a starved node from a dead one (docs/adr/0205). A node whose timers keep firing late gets
+ * too little CPU, and requests a grace period from all nodes. They add it to their session and
+ * election timeouts. Leases stay as they are, so safety does not depend on any of this.
+ */
+import type { Clock, Timer } from '../../base/clock.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import type { Logger } from '../../base/log.ts';
+import { REQUEST_GRACE } from '../../protocol/peer/starvation.ts';
+import type { PeerRpc } from './types.ts';
+
+/** Out of step with the 100 ms period of Linux's CPU quotas. */
+const SAMPLE_MS = 170;
+/** Timers are this late on any busy node. */
+const USUAL_LATE_MS = 25;
+/** The most that one sample counts. It is also the allowance, so a single pause earns no grace. */
+const LATE_MS_MAX = 200;
+const HALF_LIFE_MS = 10_000;
+/** The grace period as a multiple of the recent lateness. */
+const GRACE_FACTOR = 8;
+/** The most by which starvation delays a failover. */
+export const GRACE_MS_MAX = 5000;
+/** How long a request for grace holds. */
+const REQUEST_MS_MAX = 2 * GRACE_MS_MAX;
+const WARNING_INTERVAL_MS = 600_000;
+
+export interface StarvationOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly rpc: PeerRpc;
+}
+
+export class Starvation {
+  readonly #options: StarvationOptions;
+  /** By node id, this node's included. */
+  readonly #requests = new Map<number, { readonly graceMs: number; readonly untilMs: number }>();
+  /** The sum of how late the samples were, decaying. */
+  #lateMs = 0;
+  #warnedMs = -Infinity;
+  #timer: Timer | null = null;
+
+  constructor(options: StarvationOptions) {
+    this.#options = options;
+    options.rpc.handle(REQUEST_GRACE, ({ graceMs }, { nodeId }) => {
+      const untilMs = options.clock.monotonicMs() + REQUEST_MS_MAX;
+      this.#requests.set(nodeId, { graceMs: Math.min(graceMs, GRACE_MS_MAX), untilMs });
+      return null;
+    });
+  }
+
+  /** The longest grace that any node needs: one starved voter delays the heartbeats of all. */
+  get graceMs(): number {
+    let mostMs = 0;
+    for (const [nodeId, { graceMs, untilMs }] of this.#requests) {
+      if (this.#options.clock.monotonicMs() >= untilMs) this.#requests.delete(nodeId);
+      else mostMs = Math.max(mostMs, graceMs);
+    }
+    return mostMs;
+  }
+
+  /** @param nodes - All nodes of the cluster, this one included. */
+  start(nodes: () => Iterable<{ readonly peerAddress: string }>): void {
+    const { clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    this.#timer = clock.setTimer(SAMPLE_MS, () => {
+      const graceMs = this.#sample(clock.monotonicMs() - startMs);
+      if (graceMs > 0) for (const { peerAddress } of nodes()) this.#request(peerAddress, graceMs);
+      if (graceMs === GRACE_MS_MAX) this.#warn();
+      this.start(nodes);
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** @returns the grace to request; 0 if this sample was on time. */
+  #sample(elapsedMs: number): number {
+    const lateMs = Math.min(Math.max(0, elapsedMs - SAMPLE_MS - USUAL_LATE_MS), LATE_MS_MAX);
+    this.#lateMs = this.#lateMs * 0.5 ** (elapsedMs / HALF_LIFE_MS) + lateMs;
+    if (lateMs === 0 || this.#lateMs <= LATE_MS_MAX) return 0;
+    return Math.min(Math.round(GRACE_FACTOR * (this.#lateMs - LATE_MS_MAX)), GRACE_MS_MAX);
+  }
+
+  #request(address: string, graceMs: number): void {
+    this.#options.rpc
+      .call(address, REQUEST_GRACE, { graceMs }, GRACE_MS_MAX)
+      .catch((error: unknown) => {
+        if (!isWalrusError(error)) throw error; // otherwise, the next late sample repeats it
+      });
+  }
+
+  #warn(): void {
+    const { clock, logger } = this.#options;
+    if (clock.monotonicMs() - this.#warnedMs < WARNING_INTERVAL_MS) return;
+    this.#warnedMs = clock.monotonicMs();
+    const message =
+      'This node gets too little CPU, so failovers take longer: raise its CPU limit, or reduce the load';
+    logger.log('warn', message, { graceMs: GRACE_MS_MAX });
+  }
+}
