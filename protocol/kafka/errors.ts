@@ -3,6 +3,8 @@
  * leader, split a batch, or give up.
  */
 import type { ErrorCode, WalrusError } from '../../base/errors.ts';
+import { leavesDoubt } from '../../base/lastingFailure.ts';
+import type { KafkaApiName } from './messages/index.ts';
 
 export const KAFKA_ERROR = {
   UNKNOWN_SERVER_ERROR: -1,
@@ -188,11 +190,75 @@ const NOT_AUTHORIZED_ON: Readonly<Record<string, number>> = {
   group: K.GROUP_AUTHORIZATION_FAILED,
 };
 
-/** The number that makes a Kafka client do the right thing about a failure. */
-export function kafkaErrorOf({ code, details }: WalrusError): number {
+/** How an API reports a temporary failure. Clients retry different codes in each API. */
+interface RetryCodes {
+  /** The request had no effect. */
+  readonly rejected: number;
+  /** The request may have taken effect. Default: as `rejected`. */
+  readonly inDoubt?: number;
+  /** More specific codes that clients also retry. */
+  readonly kept?: readonly number[];
+}
+
+const FIND_LEADER: RetryCodes = { rejected: K.NOT_LEADER_OR_FOLLOWER };
+const AWAIT_LEADER: RetryCodes = { rejected: K.LEADER_NOT_AVAILABLE };
+const FIND_COORDINATOR: RetryCodes = { rejected: K.COORDINATOR_NOT_AVAILABLE };
+const FIND_CONTROLLER: RetryCodes = { rejected: K.NOT_CONTROLLER, inDoubt: K.REQUEST_TIMED_OUT };
+/** Where admin clients retry no code: the application gets a retriable exception. */
+const TIME_OUT: RetryCodes = { rejected: K.REQUEST_TIMED_OUT };
+
+const RETRY_CODES: { readonly [Name in KafkaApiName]?: RetryCodes } = {
+  Produce: {
+    ...FIND_LEADER,
+    inDoubt: K.REQUEST_TIMED_OUT,
+    kept: [K.NOT_ENOUGH_REPLICAS, K.KAFKA_STORAGE_ERROR],
+  },
+  Fetch: FIND_LEADER,
+  OffsetForLeaderEpoch: FIND_LEADER,
+  DescribeProducers: FIND_LEADER,
+  DeleteRecords: { ...FIND_LEADER, inDoubt: K.REQUEST_TIMED_OUT },
+  ListOffsets: AWAIT_LEADER,
+  Metadata: AWAIT_LEADER,
+  // The other coordinator codes make Java look up a transactional id that it does not have.
+  InitProducerId: { rejected: K.COORDINATOR_LOAD_IN_PROGRESS },
+  FindCoordinator: FIND_COORDINATOR,
+  JoinGroup: FIND_COORDINATOR,
+  SyncGroup: FIND_COORDINATOR,
+  Heartbeat: FIND_COORDINATOR,
+  LeaveGroup: FIND_COORDINATOR,
+  OffsetCommit: FIND_COORDINATOR,
+  OffsetFetch: FIND_COORDINATOR,
+  OffsetDelete: FIND_COORDINATOR,
+  DescribeGroups: FIND_COORDINATOR,
+  ListGroups: FIND_COORDINATOR,
+  DeleteGroups: FIND_COORDINATOR,
+  CreateTopics: FIND_CONTROLLER,
+  DeleteTopics: FIND_CONTROLLER,
+  CreatePartitions: FIND_CONTROLLER,
+  AlterUserScramCredentials: FIND_CONTROLLER,
+  AlterPartitionReassignments: FIND_CONTROLLER,
+  ListPartitionReassignments: FIND_CONTROLLER,
+  UpdateFeatures: FIND_CONTROLLER,
+};
+
+/** Whether a retry can help, on this node or on another one. */
+export function isTemporary({ code, retriable }: WalrusError): boolean {
+  return retriable || code === 'WRONG_TOKEN' || code === 'NODE_REMOVED';
+}
+
+/** The code that makes a Kafka client do the right thing about a failure of a request. */
+export function kafkaErrorOf(error: WalrusError, api?: KafkaApiName): number {
+  const { code, details } = error;
+  if (api !== undefined && isTemporary(error))
+    return retryCodeOf(error, RETRY_CODES[api] ?? TIME_OUT);
   const special =
     code === 'NOT_AUTHORIZED'
       ? NOT_AUTHORIZED_ON[String(details['resource'])]
       : PROBLEMS[String(details['problem'])];
   return special ?? NUMBERS[code];
+}
+
+function retryCodeOf(error: WalrusError, { rejected, inDoubt, kept = [] }: RetryCodes): number {
+  if (leavesDoubt(error)) return inDoubt ?? rejected;
+  return kept.includes(NUMBERS[error.code]) ? NUMBERS[error.code] : rejected;
 }

@@ -61,6 +61,16 @@ test('a message that announces too many items is refused', () => {
   expect(() => read(ITEM_COUNT_MAX + 1)).toThrow('there are over 200000 items');
 });
 
+test('a string that no plain response could repeat is rejected', () => {
+  const read = (length: number): unknown => {
+    const writer = new KafkaWriter({ version: 2, isFlexible: true });
+    writer.text('x'.repeat(length));
+    return new KafkaReader(concatBytes(writer.parts()), writer.encoding).text()?.length;
+  };
+  expect(read(32_767)).toBe(32_767);
+  expect(() => read(32_768)).toThrow('a string has over 32767 bytes');
+});
+
 test('frames have what both sides need', () => {
   const { Metadata, ApiVersions } = KAFKA_APIS;
   for (const [api, version] of [

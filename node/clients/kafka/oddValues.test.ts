@@ -46,8 +46,8 @@ test('requests with odd values are answered or refused, and the nodes go on', as
       binary.call(APIS.CreateTopic, { name: 't', partitions: 2, ifNotExists: true }),
     );
   const requests = SAMPLES.filter(({ direction, name, version }) => {
-    const { versions } = SERVED.get(KAFKA_APIS[name].key)!;
-    return direction === 'request' && version <= versions[1];
+    const last = SERVED.get(KAFKA_APIS[name].key)?.versions[1] ?? -1;
+    return direction === 'request' && version <= last;
   });
   const messages = requests.map((sample) => ({ ...sample, message: readSample(sample) }));
   let answeredCount = 0;

@@ -11,6 +11,7 @@ export class TopicIds {
   readonly #router: Router;
   /** Names by id, as they were when somebody asked last. */
   #names = new Map<number, string>();
+  #namesAt = -1;
 
   constructor(router: Router) {
     this.#router = router;
@@ -24,11 +25,22 @@ export class TopicIds {
   nameOf(id: string): string | undefined {
     if (!id.startsWith(this.#prefix())) return undefined;
     const topicId = Number.parseInt(id.slice(HALF_DIGITS), 16);
-    const { topics } = this.#router.metadata;
+    const { topics, lastApplied } = this.#router.metadata;
     const known = this.#names.get(topicId);
     if (known !== undefined && topics.get(known)?.topicId === topicId) return known;
+    if (lastApplied === this.#namesAt) return undefined;
+    this.#namesAt = lastApplied;
     this.#names = new Map([...topics.values()].map((topic) => [topic.topicId, topic.name]));
     return this.#names.get(topicId);
+  }
+
+  /**
+   * As `nameOf`, but also finds a topic that was just created through another node.
+   * @throws {WalrusError} METADATA_UNAVAILABLE
+   */
+  async find(id: string): Promise<string | undefined> {
+    if (this.nameOf(id) === undefined) await this.#router.barrier();
+    return this.nameOf(id);
   }
 
   #prefix(): string {

@@ -8,5 +8,5 @@ export const CLUSTER_HANDLERS: Handlers = {
   Fetch: { versions: [4, 17], serve: fetch },
   ListOffsets: { versions: [1, 7], serve: listOffsets },
   Metadata: { versions: [0, 12], serve: metadata },
-  DescribeCluster: { versions: [0, 1], serve: describeCluster },
+  DescribeCluster: { versions: [0, 2], serve: describeCluster },
 };
