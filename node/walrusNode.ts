@@ -81,6 +81,8 @@ export interface WalrusNodeOptions {
    */
   readonly replaceDisk: boolean;
   readonly zone: string;
+  /** The machine, as a failure domain; absent or '': the host of the peer address. */
+  readonly host?: string;
   readonly version: string;
   /** For a cluster that this node creates. */
   readonly clusterConfig: ClusterConfig;
