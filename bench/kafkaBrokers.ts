@@ -1,10 +1,10 @@
 /** Brokers of Kafka on free ports, started as by its own scripts. */
 import type { ChildProcess } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { freePorts } from '../base/testing/ports.ts';
+import { HOST, STARTED, newClusterId, settingsOf } from '../e2e/kafka/brokerSettings.ts';
 import { KAFKA_NAME, KafkaDriver, javaWithKafka } from './kafkaDriver.ts';
 import { hasEnded, kill, startProgram, waitFor } from './processes.ts';
 
@@ -27,10 +27,7 @@ export const KAFKA_SYNCED: KafkaDurability = {
 /** What three idle brokers take of a core. */
 export const KAFKA_IDLE_PERCENT = 25;
 
-const HOST = '127.0.0.1';
 const READY_MS_MAX = 300_000;
-/** What a broker logs once it serves. */
-const STARTED = 'Kafka Server started';
 /** Those of `kafka-server-start` and `kafka-run-class`. */
 const BROKER = [
   ...['-Xms1g', '-Xmx1g', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'],
@@ -118,8 +115,7 @@ export class KafkaBrokers {
     ports: readonly number[],
     settings: readonly string[],
   ): Promise<void> {
-    // It begins with a digit: the tool would take a leading hyphen for an option.
-    const clusterId = `0${randomBytes(16).toString('base64url').slice(1)}`;
+    const clusterId = newClusterId();
     for (const [index, port] of ports.slice(0, ports.length / 2).entries()) {
       const file = path.join(this.#directory, `broker-${index + 1}.properties`);
       fs.writeFileSync(file, settingsOf(index, ports, this.#directory) + settings.join('\n'));
@@ -156,24 +152,4 @@ function hasStarted(broker: Broker): boolean {
   const log = fs.readFileSync(broker.logFile, 'utf8');
   if (hasEnded(broker.process)) throw new Error(`a broker of Kafka ended: ${log.slice(-1000)}`);
   return log.includes(STARTED);
-}
-
-/**
- * The settings of a broker: Kafka's defaults, but for what a cluster on one machine needs.
- * @param ports - Of all brokers, then of all controllers.
- */
-function settingsOf(index: number, ports: readonly number[], directory: string): string {
-  const count = ports.length / 2;
-  const controllers = ports.slice(count).map((port) => `${HOST}:${port}`);
-  const listener = `PLAINTEXT://${HOST}:${ports[index] ?? 0}`;
-  return `process.roles=broker,controller
-node.id=${index + 1}
-controller.quorum.voters=${controllers.map((address, i) => `${i + 1}@${address}`).join(',')}
-controller.listener.names=CONTROLLER
-listeners=${listener},CONTROLLER://${controllers[index] ?? ''}
-advertised.listeners=${listener}
-log.dirs=${path.join(directory, `data-${index + 1}`)}
-log.segment.delete.delay.ms=0
-group.initial.rebalance.delay.ms=0
-`;
 }

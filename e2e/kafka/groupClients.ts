@@ -5,6 +5,7 @@
  * Kafka's Verifiable programs print JSON instead.
  */
 import path from 'node:path';
+import { javaCommand } from './install.ts';
 import type { Installed } from './install.ts';
 
 export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
@@ -24,7 +25,7 @@ export interface KafkaClient {
   readonly isEndless?: boolean;
 }
 
-const PROGRAMS = path.join(import.meta.dirname, 'programs');
+export const PROGRAMS = path.join(import.meta.dirname, 'programs');
 /** Records a second of a producer that makes its own. */
 const RECORDS_PER_SECOND = 100;
 
@@ -53,7 +54,7 @@ function program(name: string, codecs: readonly Codec[], command: Command): Kafk
 }
 
 function javaClients(folder: string): KafkaClient[] {
-  const java = ['java', '-cp', `${folder}${path.delimiter}${path.join(folder, 'lib')}/*`];
+  const java = javaCommand(folder);
   const tool = (name: string, address: string, topic: string): Command => [
     ...[...java, `org.apache.kafka.tools.${name}`],
     ...['--bootstrap-server', address, '--topic', topic],

@@ -98,6 +98,19 @@ export function install(
   return Object.fromEntries(found) as Installed;
 }
 
+/** Installs every client. @throws {Error} when one is unavailable. */
+export function installAll(cache: string): Required<Installed> {
+  return install(cache, (name, why) => {
+    throw new Error(`cannot install ${name}: ${why}`);
+  }) as Required<Installed>;
+}
+
+/** Starts a JVM with Kafka on its class path, tuned for a short life on few cores. */
+export function javaCommand(folder: string): string[] {
+  const classPath = `${folder}${path.delimiter}${path.join(folder, 'lib')}/*`;
+  return ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath];
+}
+
 /** @returns why it cannot be fetched, or null. */
 function fetchOnce(folder: string, { files = {}, commands }: Package): string | null {
   if (fs.existsSync(path.join(folder, MARK))) return null;

@@ -1,6 +1,6 @@
 /**
- * `npm run e2e:kafka`: real Kafka clients against a cluster of three real nodes, whose coordinator
- * and leaders die. It fetches the clients itself, and skips those that it cannot have.
+ * `npm run e2e:kafka`: real Kafka clients against real nodes (docs/testing.md). It fetches Kafka and
+ * the clients itself, and fails if one is unavailable.
  */
 import fs from 'node:fs';
 import os from 'node:os';
@@ -8,105 +8,129 @@ import path from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { connect } from '../../client/index.ts';
-import { Cluster } from '../chaos/cluster.ts';
 import { cacheRoot } from '../kube/spec.ts';
+import { ClientProcess } from './clientProcess.ts';
+import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
+import { randomSequence } from './differential/randomSequence.ts';
+import { runDifferential } from './differential/run.ts';
+import { runFailover } from './failover.ts';
 import { clientsOf } from './groupClients.ts';
-import type { KafkaClient } from './groupClients.ts';
-import { groupTrial } from './groupTrial.ts';
-import type { GroupPlace } from './groupTrial.ts';
-import { install } from './install.ts';
-import { tryPairs } from './pairs.ts';
+import { installAll } from './install.ts';
+import type { Outcome, Run } from './outcome.ts';
 
-const USAGE = `npm run e2e:kafka -- [options]: real Kafka clients while nodes die
+const SEQUENCES = { short: 12, full: 200 };
+const PROBLEMS_SHOWN_MAX = 40;
+const USAGE = `npm run e2e:kafka -- [SUITE...] [options]: real Kafka clients against real nodes
 
-  --only NAME[,NAME]  these clients alone, such as kcat, java, confluent, kafkajs, platformatic
+Suites, by default all:
+  differential        compares the results of the same scenarios on Kafka and on Walrus
+  acceptance          default clients through rollovers and a rolling restart
+  failover            clients in groups while nodes are killed
+
+  --short             the short form, as in CI
+  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, tools)
+  --seed N            the seed of the first random sequence, default: 1
+  --count N           random sequences, default: ${SEQUENCES.full}, or ${SEQUENCES.short} with --short
   --cache DIR         where the clients are fetched to, default: ~/.cache/walrus/kafka
-  --keep              leaves data and logs where they are
+  --keep              keeps data, logs and transcripts also after a success
 `;
 
-const NODES = 3;
-
-interface Outcome {
-  readonly name: string;
-  readonly problems: readonly string[];
-}
-
-function say(line: string): void {
-  process.stderr.write(`kafka: ${line}\n`);
-}
-
-async function tryGroup(client: KafkaClient, place: GroupPlace): Promise<Outcome> {
-  const { name } = client;
-  try {
-    const { writtenCount, repeatsCount, pausesMs, problems } = await groupTrial(client, place);
-    const pauses = pausesMs.map((each) => `${(each / 1000).toFixed(1)} s`).join(' and ');
-    const repeats = `${repeatsCount} came again after the last commit`;
-    say(`${name}: ${writtenCount} records written and read; ${repeats}; read on after ${pauses}`);
-    return { name, problems };
-  } catch (error) {
-    return { name, problems: [messageOf(error)] };
-  }
-}
-
-async function tryAll(clients: readonly KafkaClient[], directory: string): Promise<Outcome[]> {
-  const command = [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'];
-  const cluster = await Cluster.start({ nodesCount: NODES, directory, command, settings: [] });
-  const client = await connect({ addresses: cluster.addresses });
-  const place = { cluster, client, logDir: path.join(directory, 'logs'), say };
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.once(signal, () => void cluster.end().then(() => process.exit(1)));
-  }
-  try {
-    const outcomes: Outcome[] = [];
-    const problems = await tryPairs(clients, place).catch((error: unknown) => [messageOf(error)]);
-    outcomes.push({ name: 'all pairs', problems });
-    for (const each of clients) outcomes.push(await tryGroup(each, place));
-    return [...outcomes, { name: 'nodes', problems: cluster.failures }];
-  } finally {
-    client.abort();
-    await cluster.end();
-  }
-}
-
-async function main(only: readonly string[], cache: string, isKept: boolean): Promise<boolean> {
-  const installed = install(cache, (name, why) => say(`skipped: ${name}: ${why}`));
-  const all = clientsOf(installed);
-  const clients = all.filter(({ name }) => only.length === 0 || only.includes(name));
-  if (clients.length === 0) {
-    const names = all.map(({ name }) => name).join(', ');
-    throw new Error(
-      `there is no such client; those that are here: ${names === '' ? 'none' : names}`,
-    );
-  }
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-kafka-'));
-  const outcomes = await tryAll(clients, directory);
-  for (const { name, problems } of outcomes) {
-    process.stdout.write(`${problems.length === 0 ? 'ok    ' : 'FAILED'} ${name}\n`);
-    for (const problem of problems.slice(0, 20)) process.stdout.write(`       ${problem}\n`);
-  }
-  const isFine = outcomes.every(({ problems }) => problems.length === 0);
-  if (isFine && !isKept) fs.rmSync(directory, { recursive: true });
-  else say(`data and logs are left in ${directory}`);
-  return isFine;
-}
-
-const { values } = parseArgs({
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
   options: {
-    only: { type: 'string', default: '' },
+    short: { type: 'boolean', default: false },
+    only: { type: 'string' },
+    seed: { type: 'string', default: '1' },
+    count: { type: 'string' },
     cache: { type: 'string', default: path.join(cacheRoot(process.env), 'kafka') },
     keep: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 });
+
+const SUITES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
+  differential: (run) => {
+    const seed = integer('--seed', values.seed);
+    const length = integer('--count', values.count ?? SEQUENCES[values.short ? 'short' : 'full']);
+    const sequences = Array.from({ length }, (_, index) => randomSequence(seed + index));
+    return withSelected([...CLIENT_SCENARIOS, ...sequences], (all) => runDifferential(run, all));
+  },
+  failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
+};
+
+const cleanups: (() => Promise<void> | void)[] = [];
+
+async function cleanUp(): Promise<void> {
+  await ClientProcess.killAll();
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+}
+
+function integer(flag: string, value: string | number): number {
+  if (!/^\d+$/.test(String(value))) throw new Error(`${flag} needs an integer, not "${value}"`);
+  return Number(value);
+}
+
+/** Applies `--only`, which matches a name or its part before a hyphen. */
+async function withSelected<Item extends { readonly name: string }>(
+  items: readonly Item[],
+  use: (selected: Item[]) => Promise<void>,
+): Promise<void> {
+  const selected = items.filter(
+    ({ name }) => values.only?.split(',').some((only) => `${name}-`.startsWith(`${only}-`)) ?? true,
+  );
+  if (selected.length > 0) await use(selected);
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+async function runSuite(suite: string, installed: Run['installed']): Promise<Outcome[]> {
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), `walrus-${suite}-`));
+  const outcomes: Outcome[] = [];
+  const report = (outcome: Outcome): void => {
+    const { name, note, problems } = outcome;
+    outcomes.push(outcome);
+    const verdict = problems.length === 0 ? 'ok    ' : 'FAILED';
+    say(`${verdict} ${suite} ${name}${note === undefined ? '' : `: ${note}`}`);
+    for (const each of problems.slice(0, PROBLEMS_SHOWN_MAX)) say(each.replace(/^/gm, '       '));
+  };
+  try {
+    await SUITES[suite]?.({ directory, installed, report, onEnd: (each) => cleanups.push(each) });
+  } catch (error) {
+    report({ name: 'run', problems: [messageOf(error)] });
+  }
+  await cleanUp();
+  if (values.keep || outcomes.some(hasFailed)) say(`data and logs are kept in ${directory}`);
+  else fs.rmSync(directory, { recursive: true });
+  return outcomes;
+}
+
+function hasFailed({ problems }: Outcome): boolean {
+  return problems.length > 0;
+}
+
+async function main(suites: readonly string[]): Promise<boolean> {
+  const unknown = suites.find((suite) => !Object.hasOwn(SUITES, suite));
+  if (unknown !== undefined) throw new Error(`there is no suite "${unknown}"\n\n${USAGE}`);
+  const installed = installAll(values.cache);
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.once(signal, () => void cleanUp().then(() => process.exit(1)));
+  }
+  const outcomes: Outcome[] = [];
+  for (const suite of suites) outcomes.push(...(await runSuite(suite, installed)));
+  if (outcomes.length === 0) throw new Error('--only matches no client and no scenario');
+  return !outcomes.some(hasFailed);
+}
+
 if (values.help) {
   process.stdout.write(USAGE);
 } else {
   try {
-    const only = values.only.split(',').filter((name) => name !== '');
-    process.exitCode = (await main(only, values.cache, values.keep)) ? 0 : 1;
+    const hasPassed = await main(positionals.length > 0 ? positionals : Object.keys(SUITES));
+    process.exitCode = hasPassed ? 0 : 1;
   } catch (error) {
-    say(messageOf(error));
+    process.stderr.write(`kafka: ${messageOf(error)}\n`);
     process.exitCode = 1;
   }
 }

@@ -1,0 +1,21 @@
+/** A scenario runs once on Kafka and once on Walrus, without knowing which is which. */
+import type { Installed } from '../install.ts';
+import type { Observation } from './compare.ts';
+
+/** The lowest and highest version that both systems serve, by API key. */
+export type Versions = ReadonlyMap<number, readonly [number, number]>;
+
+export interface Target {
+  readonly addresses: readonly string[];
+  readonly versions: Versions;
+  readonly installed: Required<Installed>;
+  /** For the standard error of client programs. */
+  readonly logFile: string;
+  readonly observe: (observation: Observation) => void;
+}
+
+/** Scenarios share the clusters, so each uses its own names for topics and groups. */
+export interface Scenario {
+  readonly name: string;
+  run(target: Target): Promise<void>;
+}

@@ -1,0 +1,68 @@
+/** A minimal client of Kafka's protocol, for requests that no real client would send. */
+import net from 'node:net';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { encodeRequest, readResponse } from '../../protocol/kafka/testing/clientFrames.ts';
+import type { AnswerOf, SentBy } from '../../protocol/kafka/testing/clientFrames.ts';
+
+const LENGTH_BYTES = 4;
+const RESPONSE_MS_MAX = 60_000;
+
+export type ApiName = keyof typeof KAFKA_APIS;
+export type Request<Name extends ApiName> = SentBy<(typeof KAFKA_APIS)[Name]>;
+export type Response<Name extends ApiName> = AnswerOf<(typeof KAFKA_APIS)[Name]>;
+
+/** Sends each request on a connection that is otherwise idle, so none blocks another. */
+export class Wire {
+  readonly #idle = new Map<net.Socket, string>();
+
+  /** @throws {Error} when the connection closes or the response is overdue. */
+  async send<Name extends ApiName>(
+    address: string,
+    name: Name,
+    version: number,
+    request: Request<Name>,
+  ): Promise<Response<Name>> {
+    const api = KAFKA_APIS[name];
+    const socket = this.#take(address);
+    socket.write(encodeRequest(api, { version, correlationId: 1 }, request));
+    const frame = await nextFrame(socket);
+    this.#idle.set(socket, address);
+    return readResponse(api, version, frame).response;
+  }
+
+  close(): void {
+    for (const socket of this.#idle.keys()) socket.destroy();
+  }
+
+  #take(address: string): net.Socket {
+    for (const [socket, peer] of this.#idle) {
+      if (peer === address && this.#idle.delete(socket)) return socket;
+    }
+    const [host = '', port] = address.split(':');
+    const socket = net.connect({ host, port: Number(port), noDelay: true });
+    socket.on('error', () => undefined); // 'close' follows
+    return socket.on('close', () => this.#idle.delete(socket));
+  }
+}
+
+function nextFrame(socket: net.Socket): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    let read = Buffer.alloc(0);
+    const timer = setTimeout(() => {
+      reject(new Error(`no response within ${RESPONSE_MS_MAX} ms`));
+      socket.destroy();
+    }, RESPONSE_MS_MAX);
+    const onClose = (): void => {
+      clearTimeout(timer);
+      reject(new Error('the connection closed without a response'));
+    };
+    const onData = (chunk: Buffer): void => {
+      read = Buffer.concat([read, chunk]);
+      if (read.length < LENGTH_BYTES || read.length < LENGTH_BYTES + read.readUInt32BE()) return;
+      clearTimeout(timer);
+      socket.off('data', onData).off('close', onClose);
+      resolve(new Uint8Array(read.subarray(LENGTH_BYTES)));
+    };
+    socket.on('data', onData).on('close', onClose);
+  });
+}
