@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { OPERATIONS } from '../../../base/access.ts';
 import type { Access, Resource } from '../../../base/access.ts';
-import type { Guard } from '../access/guard.ts';
 import { authorizedOperations } from './aclOperations.ts';
 
 test.each<[Resource, readonly string[], number[]]>([
@@ -11,7 +10,7 @@ test.each<[Resource, readonly string[], number[]]>([
   ['topic', ['Write', 'Describe'], [4, 8, 10]],
   ['cluster', ['Create'], []],
 ])("a %s with %j has Kafka's operations %j", (resource, permitted, codes) => {
-  const guard = { permits: ({ operation }: Access) => permitted.includes(operation) } as Guard;
+  const guard = { permits: ({ operation }: Access) => permitted.includes(operation) };
   const bits = codes.reduce((sum, code) => sum + 2 ** code, 0);
   expect(authorizedOperations({ guard }, resource, 'a')).toBe(bits);
 });

@@ -27,7 +27,7 @@ const REPORTED: Readonly<Record<Resource, readonly Reported[]>> = {
  * @param name - Of the topic or group; '' for the cluster.
  */
 export function authorizedOperations(
-  { guard }: Pick<KafkaCall, 'guard'>,
+  { guard }: { readonly guard: Pick<KafkaCall['guard'], 'permits'> },
   resource: Resource,
   name: string,
 ): number {
