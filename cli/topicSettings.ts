@@ -1,14 +1,23 @@
 /** The flags for settings of topics, and how settings are shown. Pure. */
+import { TOPIC_CONFIG_NAMES, isConfigName } from '../base/topicConfigs.ts';
+import { parseConfig } from '../base/topicConfigValues.ts';
 import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../base/topicSettings.ts';
-import type { TopicSettingName } from '../base/topicSettings.ts';
 import type { DescribedSetting, DescribedSettings, TopicSettingUpdates } from '../client/index.ts';
-import type { Given } from './command.ts';
+import type { FlagSpec, Given } from './command.ts';
 import { textOf } from './command.ts';
 import { PLAIN_NUMBER, numberFlags, numbersOf, showNumber } from './numberFlags.ts';
 import { UsageError } from './usageError.ts';
 
 /** Of every command that sets them. */
-export const SETTING_FLAGS = numberFlags(TOPIC_SETTINGS);
+export const SETTING_FLAGS: Readonly<Record<string, FlagSpec>> = {
+  ...numberFlags(TOPIC_SETTINGS),
+  config: {
+    kind: 'text',
+    value: 'NAME=VALUE',
+    description:
+      'Sets a topic config by its Kafka name, such as compression.type=zstd. Can be repeated.',
+  },
+};
 
 /** For the help of these commands. */
 export const SETTING_VALUES =
@@ -27,7 +36,18 @@ export function settingsOf(given: Given): TopicSettingUpdates {
       `--${flag} needs a unit: ${text}MB, ${text}GB or ${text}GiB; ${text}B for bytes`,
     );
   }
-  return numbersOf(TOPIC_SETTINGS, given) as TopicSettingUpdates;
+  const configs = Object.fromEntries((given.flags.get('config') ?? []).map(configOf));
+  return { ...(numbersOf(TOPIC_SETTINGS, given) as TopicSettingUpdates), ...configs };
+}
+
+function configOf(pair: string): [string, string | null] {
+  const at = pair.indexOf('=');
+  if (at < 0) throw new UsageError(`--config must be NAME=VALUE, not ${JSON.stringify(pair)}`);
+  const [name, text] = [pair.slice(0, at), pair.slice(at + 1)];
+  if (text === 'default' && isConfigName(name)) return [name, null];
+  const parsed = parseConfig(name, text);
+  if (parsed.problem !== undefined) throw new UsageError(`--config ${parsed.problem}`);
+  return [name, parsed.value];
 }
 
 const SOURCES: Readonly<Record<Exclude<DescribedSetting['source'], 'built-in'>, string>> = {
@@ -36,16 +56,18 @@ const SOURCES: Readonly<Record<Exclude<DescribedSetting['source'], 'built-in'>, 
 };
 
 /** The others follow from how the nodes are configured. */
-const BUILT_IN: readonly TopicSettingName[] = ['retentionMs', 'retentionBytes'];
+const BUILT_IN: readonly string[] = ['retentionMs', 'retentionBytes'];
 
-function sourceOf(name: TopicSettingName, source: DescribedSetting['source']): string {
+function sourceOf(name: string, source: DescribedSetting['source']): string {
   if (source !== 'built-in') return SOURCES[source];
   return BUILT_IN.includes(name) ? 'built in' : 'setting of the nodes';
 }
 
+type Row = [string, string, string];
+
 /** Settings as rows of a table: flag, value, source. */
-export function settingRows(settings: DescribedSettings): [string, string, string][] {
-  return TOPIC_SETTING_NAMES.flatMap((name) => {
+export function settingRows(settings: DescribedSettings): Row[] {
+  const aliases = TOPIC_SETTING_NAMES.flatMap((name): Row[] => {
     const setting = settings[name];
     if (setting === undefined) return [];
     const kind = TOPIC_SETTINGS[name];
@@ -54,6 +76,11 @@ export function settingRows(settings: DescribedSettings): [string, string, strin
     const remark = isCut ? `; the retention closes it at ${showNumber(kind, effective)}` : '';
     return [[kind.flag, showNumber(kind, value), `${sourceOf(name, source)}${remark}`]];
   });
+  const configs = TOPIC_CONFIG_NAMES.flatMap((name): Row[] => {
+    const config = settings[name];
+    return config === undefined ? [] : [[name, config.value, sourceOf(name, config.source)]];
+  });
+  return [...aliases, ...configs];
 }
 
 /** Says that the nodes' frames are too small for the largest record that a topic would take. */
@@ -61,7 +88,7 @@ export function frameRemark({ maxRecordBytes }: DescribedSettings): string | nul
   const effective = maxRecordBytes?.effective;
   if (effective === undefined) return null;
   return (
-    `The nodes take records of up to ${effective} bytes, whatever max-record-bytes says: ` +
-    'raise --max-frame-bytes on every node'
+    `The nodes take records of up to ${effective} bytes over the text and binary protocols, ` +
+    'whatever max-record-bytes says: raise --max-frame-bytes on every node'
   );
 }

@@ -9,6 +9,7 @@ import type { ErrorCode } from '../base/errors.ts';
 import type { Offset } from '../base/units.ts';
 import { nodeId as toNodeId, offset as toOffset, segmentId as toSegmentId } from '../base/units.ts';
 import { APIS } from '../protocol/client/apis.ts';
+import { alterTopicWith } from '../protocol/client/alterTopic.ts';
 import type { AlterTopicRequest } from '../protocol/client/alterTopic.ts';
 import type { Api } from '../protocol/client/codec.ts';
 import { createTopicWith } from '../protocol/client/createTopic.ts';
@@ -30,7 +31,7 @@ import type { AccessRuleChanges, NewUser } from './access.ts';
 import type { ConnectionPool } from './pool.ts';
 import { startPosition } from './startPosition.ts';
 import type { StartAt } from './startPosition.ts';
-import { changesToSend, describedSettings } from './topicSettings.ts';
+import { changesToSend, describedSettings, requestSettings } from './topicSettings.ts';
 import type { DescribedSettings, TopicSettingUpdates } from './topicSettings.ts';
 import { topicChangesToSend, topicToSend } from './topics.ts';
 import type { NewTopic, TopicChanges } from './topics.ts';
@@ -121,7 +122,7 @@ export class Admin {
     if (request.partitions === undefined && Object.keys(request.changes).length === 0) {
       throw new WalrusError('INVALID_CONFIG', 'There is nothing to change: name a setting');
     }
-    await this.#callNew(APIS.AlterTopic, request);
+    await this.#callNew(alterTopicWith(request.changes), request);
   }
 
   /**
@@ -129,7 +130,11 @@ export class Admin {
    * @throws {WalrusError} FEATURE_UNAVAILABLE while the node that answers runs an earlier version.
    */
   async describeDefaults(): Promise<DescribedSettings> {
-    return describedSettings(await this.#callNew(APIS.DescribeSettings, {}));
+    return describedSettings(await this.#settings(undefined).catch(explainVersion));
+  }
+
+  #settings(topic: string | undefined): ReturnType<typeof requestSettings> {
+    return requestSettings((api) => this.#pool.call(api, { topic }, this.#options));
   }
 
   /** @throws {WalrusError} TOPIC_NOT_FOUND */
@@ -185,8 +190,7 @@ export class Admin {
   async describeSettings(topic: string): Promise<DescribedSettings> {
     checkArgument('The topic of describeSettings()', topic, STRING);
     try {
-      const answer = await this.#pool.call(APIS.DescribeSettings, { topic }, this.#options);
-      return describedSettings(answer);
+      return describedSettings(await this.#settings(topic));
     } catch (error) {
       if (isWalrusError(error, 'UNSUPPORTED_VERSION')) return {};
       throw error;
@@ -199,7 +203,7 @@ export class Admin {
    */
   async sealedBytes(topic: string): Promise<number> {
     checkArgument('The topic of sealedBytes()', topic, STRING);
-    return (await this.#callNew(APIS.DescribeSettings, { topic })).sealedBytes ?? 0;
+    return (await this.#settings(topic).catch(explainVersion)).sealedBytes ?? 0;
   }
 
   /** Nodes, disks and the metadata group, as one node sees them. */

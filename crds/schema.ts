@@ -178,6 +178,11 @@ const config = object(
         description: 'How much a node copies in a second for copies that move to it.',
       }),
     ),
+    groupRetention: Type.Optional(
+      amountSetting('groupRetention', {
+        description: 'How long an idle consumer group keeps its committed offsets. 0s keeps them.',
+      }),
+    ),
     groupMetricsMax: Type.Optional(
       numberSetting(
         'groupMetricsMax',

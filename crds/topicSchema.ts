@@ -1,16 +1,18 @@
 /**
  * The WalrusTopic, declared once, as schema.ts does it for the WalrusCluster. Its settings are
- * those of base/topicSettings.ts.
+ * those of base/topicSettings.ts and base/topicConfigs.ts.
  */
 import { Type } from '@sinclair/typebox';
 import type { TProperties, TUnsafe } from '@sinclair/typebox';
 import { TOPIC_PARTITIONS_MAX } from '../base/limits.ts';
 import type { NumberKind } from '../base/namedNumbers.ts';
-import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../base/topicSettings.ts';
-import type { TopicSettingName } from '../base/topicSettings.ts';
+import { TOPIC_CONFIGS, isConfigName } from '../base/topicConfigs.ts';
+import type { TopicConfig } from '../base/topicConfigs.ts';
+import { CONFIG_LENGTH_MAX } from '../base/topicConfigValues.ts';
+import { TOPIC_SETTINGS } from '../base/topicSettings.ts';
 import { bytes, duration } from '../node/config/kinds.ts';
-import { UNLIMITED, fieldOf } from '../operator/api/topicSettings.ts';
-import type { SettingTexts } from '../operator/api/topicSettings.ts';
+import { SETTING_NAMES, UNLIMITED, fieldOf } from '../operator/api/topicSettings.ts';
+import type { SettingName, SettingTexts } from '../operator/api/topicSettings.ts';
 import {
   clusterName,
   declaredOnce,
@@ -25,7 +27,27 @@ import { observedGeneration, readyCondition } from './statusSchema.ts';
 
 const REPLICAS = [1, 3, 5] as const;
 
-function setting(name: TopicSettingName): TUnsafe<string> {
+function config({ type, help, rejects }: TopicConfig): TUnsafe<string> {
+  const choices = type.choices?.filter((choice) => choice !== rejects?.value);
+  if (choices !== undefined) return described(help, oneOf(choices));
+  const limit = rejects === undefined ? '' : `, but not ${rejects.value}`;
+  return described(
+    `${help} A string with ${type.expected}${limit}.`,
+    Type.String({ maxLength: CONFIG_LENGTH_MAX }),
+  );
+}
+
+function shownSetting(name: SettingName): TUnsafe<string> {
+  if (!isConfigName(name))
+    return described(TOPIC_SETTINGS[name].help, Type.String({ maxLength: 32 }));
+  return described(
+    'Present if the topic or the cluster sets it.',
+    Type.String({ maxLength: CONFIG_LENGTH_MAX }),
+  );
+}
+
+function setting(name: SettingName): TUnsafe<string> {
+  if (isConfigName(name)) return config(TOPIC_CONFIGS[name]);
   const { unit, min, max, mayBeUnlimited, help }: NumberKind = TOPIC_SETTINGS[name];
   const kind = unit === 'ms' ? duration : bytes;
   // The default is that of the cluster, and not in the schema.
@@ -34,8 +56,8 @@ function setting(name: TopicSettingName): TUnsafe<string> {
 }
 
 /** An object with a field for each setting. */
-function settings(fieldFor: (name: TopicSettingName) => TUnsafe<string>): TUnsafe<SettingTexts> {
-  const fields = TOPIC_SETTING_NAMES.map((name) => [fieldOf(name), Type.Optional(fieldFor(name))]);
+function settings(fieldFor: (name: SettingName) => TUnsafe<string>): TUnsafe<SettingTexts> {
+  const fields = SETTING_NAMES.map((name) => [fieldOf(name), Type.Optional(fieldFor(name))]);
   return Type.Unsafe<SettingTexts>(object(Object.fromEntries(fields) as TProperties));
 }
 
@@ -88,12 +110,12 @@ export const topicStatus = object({
   settings: Type.Optional(
     described(
       'The settings that hold for the topic, with the defaults of the cluster.',
-      settings((name) => described(TOPIC_SETTINGS[name].help, Type.String({ maxLength: 32 }))),
+      settings(shownSetting),
     ),
   ),
   appliedSettings: described(
     'The settings that the operator has set for the topic. It resets them when they are removed from the spec.',
-    listOf(Type.String({ maxLength: 64 }), 32),
+    listOf(Type.String({ maxLength: 64 }), 128),
   ),
   conditions: readyCondition(),
 });

@@ -12,6 +12,7 @@ import { MIB, nodeId } from '../base/units.ts';
 import { SOFTWARE_VERSION } from '../base/version.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
 import { installZlib } from '../protocol/compression/decompress.ts';
+import { installEncoders } from '../protocol/compression/recompress.ts';
 import { scramMathOf } from '../protocol/scram.ts';
 import type { NodeSettings } from './config/config.ts';
 import { adminGate } from './io/adminGate.ts';
@@ -22,6 +23,7 @@ import { ConsoleLogger } from './io/consoleLogger.ts';
 import { startHttpServer } from './io/httpServer.ts';
 import type { Check, RunningHttpServer } from './io/httpServer.ts';
 import { PrometheusMetrics, addProcessMetrics, registerGauges } from './io/metrics.ts';
+import { nativeEncoders } from './io/encoders.ts';
 import { installNativeCrc32c } from './io/nativeCrc32c.ts';
 import { RealClock } from './io/realClock.ts';
 import { RealDisk } from './io/realDisk.ts';
@@ -90,6 +92,7 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
   });
   await installNativeCrc32c(logger);
   installZlib(zlib);
+  installEncoders(nativeEncoders(logger));
   // Its timers end with the node.
   const clock = new ClockScope(new RealClock());
   const tls = await NodeTls.open({ settings, clock, logger });
@@ -330,6 +333,7 @@ class NodeProcess implements RunningNode, AdminNode {
           maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
           maxFetchBytes: settings.maxFetchBytes,
           requestTimeoutMs: settings.requestTimeout,
+          groupRetentionMs: settings.groupRetention,
           autoCreateTopics: settings.autoCreateTopics,
         },
       });

@@ -28,6 +28,8 @@ const GROWTH_FACTOR = 8;
 export interface FrameDecoderOptions {
   /** The largest content of a frame, in bytes. */
   readonly maxFrameBytes: number;
+  /** Called for a larger frame. Returns the limit that applies to it now, which may be higher. */
+  readonly raisedLimit?: () => number;
   /** The name of the frames in messages: "command". */
   readonly what: string;
   /** The length is big-endian. */
@@ -136,7 +138,8 @@ export class FrameDecoder {
     if (this.#headerLength < FRAME_HEADER_BYTES) return at;
     const length = this.#header >>> 0;
     if (length > this.#maxFrameBytes) {
-      this.#error = this.#tooLarge(length);
+      const max = this.#options.raisedLimit?.() ?? this.#maxFrameBytes;
+      if (length > max) this.#error = this.#tooLarge(length, max);
     } else if (length === 0) {
       this.#deliver(new Uint8Array(0), false);
     }
@@ -203,8 +206,7 @@ export class FrameDecoder {
     this.#onFrame(frame, isOwned);
   }
 
-  #tooLarge(length: number): WalrusError {
-    const max = this.#maxFrameBytes;
+  #tooLarge(length: number, max: number): WalrusError {
     const { what, remedy } = this.#options;
     const advice = remedy === undefined ? '' : `; ${remedy}`;
     const message = `Cannot read a ${what} of ${length} bytes: the limit is ${max}${advice}`;

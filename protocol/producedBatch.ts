@@ -38,6 +38,21 @@ export function checkProducedBatch(bytes: Uint8Array, at: number): number {
   return largestBytes;
 }
 
+/**
+ * Checks that the records of a checked batch have timestamps within bounds, or none.
+ * @throws {WalrusError} CORRUPT_BATCH
+ */
+export function checkTimestamps(batch: Uint8Array, minMs: number, maxMs: number): void {
+  if (minMs <= -TIMESTAMP_MS_END && maxTimestampOf(batch) <= maxMs) return;
+  for (const records = new RecordIterator(batch); records.next();) {
+    const { timestampMs } = records;
+    if (timestampMs === -1 || (timestampMs >= minMs && timestampMs <= maxMs)) continue;
+    const config = `message.timestamp.${timestampMs < minMs ? 'before' : 'after'}.max.ms`;
+    const message = `has the timestamp ${timestampMs}, which the topic's ${config} does not allow`;
+    throw batchError({ kind: 'TIMESTAMP', message });
+  }
+}
+
 /** An iterator with what the check has found so far. */
 class CheckedRecords extends RecordIterator {
   checkedCount = 0;

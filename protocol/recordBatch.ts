@@ -25,6 +25,7 @@
  * @see Apache Kafka documentation, "Record Batch"; KIP-98
  */
 import { assert } from '../base/assert.ts';
+import { concatBytes } from '../base/bytes.ts';
 import { crc32c } from '../base/crc32c.ts';
 import { WalrusError } from '../base/errors.ts';
 import type { Offset, SegmentId } from '../base/units.ts';
@@ -34,6 +35,7 @@ import {
   readInt64,
   readInt8,
   readUint32,
+  writeInt16,
   writeInt32,
   writeInt64,
 } from './bigEndian.ts';
@@ -193,6 +195,27 @@ export function setMaxTimestamp(bytes: Uint8Array, at: number, timestampMs: numb
   writeInt32(bytes, at + BATCH_FIELD.CRC, crc);
 }
 
+/** Gives all records of a batch the leader's time, without rewriting them (KIP-32). */
+export function setLogAppendTime(batch: Uint8Array, timestampMs: number): void {
+  writeInt16(batch, BATCH_FIELD.ATTRIBUTES, attributesOf(batch) | BATCH_ATTRIBUTE.LOG_APPEND_TIME);
+  writeInt64(batch, BATCH_FIELD.BASE_TIMESTAMP, timestampMs); // the time index reads both
+  setMaxTimestamp(batch, 0, timestampMs);
+}
+
+/** Copies a batch, with its records in another encoding. */
+export function withRecords(
+  batch: Uint8Array,
+  codec: Compression,
+  parts: readonly Uint8Array[],
+): Uint8Array {
+  const copy = concatBytes([batch.subarray(0, BATCH_HEADER_BYTES), ...parts]);
+  const flags = attributesOf(batch) & ~BATCH_ATTRIBUTE.COMPRESSION_MASK;
+  writeInt16(copy, BATCH_FIELD.ATTRIBUTES, flags | COMPRESSIONS.indexOf(codec));
+  writeInt32(copy, BATCH_FIELD.BATCH_LENGTH, copy.length - BATCH_LOG_OVERHEAD_BYTES);
+  writeInt32(copy, BATCH_FIELD.CRC, computeBatchCrc(copy, 0, copy.length));
+  return copy;
+}
+
 /** Computes the correct CRC-32C of the batch. */
 export function computeBatchCrc(bytes: Uint8Array, at: number, sizeBytes: number): number {
   return crc32c(bytes.subarray(at + BATCH_FIELD.ATTRIBUTES, at + sizeBytes));
@@ -203,7 +226,7 @@ export function computeBatchCrc(bytes: Uint8Array, at: number, sizeBytes: number
  * a partial read. Every other kind is damage, or a mistake of the producer.
  */
 export type BatchProblemKind =
-  'INCOMPLETE' | 'LENGTH' | 'MAGIC' | 'COUNT' | 'FIELD' | 'CRC' | 'RECORDS';
+  'INCOMPLETE' | 'LENGTH' | 'MAGIC' | 'COUNT' | 'FIELD' | 'CRC' | 'RECORDS' | 'TIMESTAMP';
 
 export interface BatchProblem {
   readonly kind: BatchProblemKind;

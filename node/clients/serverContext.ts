@@ -22,6 +22,8 @@ export interface ServerLimits {
   readonly maxFetchBytes: number;
   /** When a request without a time of its own fails with TIMED_OUT. */
   readonly requestTimeoutMs: number;
+  /** How long an idle group keeps its offsets. Default: 0, forever. */
+  readonly groupRetentionMs?: number;
   /** Whether Kafka clients may create topics by requesting their metadata. Default: false. */
   readonly autoCreateTopics?: boolean;
 }

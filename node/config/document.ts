@@ -51,8 +51,10 @@ walrus topic describe orders
 
 - **Limits of segments** also hold for segments that are open already. An empty segment is not closed by its age.
 - **A short retention** also closes segments: at \`--segment-age\` or at \`--retention\`, whichever is shorter.
-- **\`--max-record-bytes\`** cannot make room in frames: to allow records of about 1 MiB or more, raise [\`maxFrameBytes\`](#maxframebytes) on every
-  node as well. A batch with a record that is too large is refused as a whole.
+- **\`--max-record-bytes\`** may exceed [\`maxFrameBytes\`](#maxframebytes). Text and binary requests must still fit into
+  [\`maxConnectionInFlightBytes\`](#maxconnectioninflightbytes). A producer of the client library learns the limit when it is created. A batch with a record that
+  is too large is rejected as a whole.
+- **\`--config NAME=VALUE\`** sets any of [Kafka's topic configs](kafka-topic-configs.md).
 - **More partitions**: running producers and consumers use them within seconds, see [client.md](client.md#partitions-and-order).
 - **During an upgrade**, these commands fail with \`FEATURE_UNAVAILABLE\` until all nodes run a version that knows them.
 

@@ -270,7 +270,8 @@ const LIMITS = {
     min: KIB,
     max: FRAME_LIMIT_BYTES_MAX,
     description:
-      'The largest request that a client may send. A record batch, and so a record, can have 512 bytes less. A ' +
+      'The largest request that a client may send, unless a topic allows larger records (`max.message.bytes`). ' +
+      'A record batch, and so a record, can have 512 bytes less. A ' +
       'larger request gets an error, and the connection is closed. The value must be the same on all nodes. ' +
       'Stored records stay readable when you lower it. Before you raise it above 4MiB, update all nodes to a ' +
       'version that stores such records: older versions refuse a disk that has ever held one.',
@@ -343,6 +344,15 @@ const UPKEEP = {
     description:
       'How much this node copies per second for copies that move to it: from nodes that leave the cluster, or from fuller ones. ' +
       'Copies that are missing are made without this limit.',
+  }),
+  groupRetention: duration({
+    default: 0,
+    min: 0,
+    max: 3650 * DAY,
+    description:
+      'How long a consumer group without members or commits keeps its committed offsets, like ' +
+      '`offsets.retention.minutes` in Kafka. 0 keeps them until the cluster reaches its limit of groups. ' +
+      'The value of the metadata leader applies, so use the same on all nodes.',
   }),
   groupMetricsMax: integer({
     default: 200,

@@ -2,7 +2,7 @@
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { SEGMENT_ENTRIES_MAX } from '../replication/segmentLeader.ts';
-import { settingOf } from '../state/queries.ts';
+import { settingsOf } from '../state/queries.ts';
 import type { ClusterConfig, Metadata } from '../state/types.ts';
 
 /**
@@ -16,9 +16,10 @@ export function segmentLimits(
   topic: string,
 ): Pick<ClusterConfig, 'maxSegmentEntries' | 'maxSegmentBytes'> {
   const { maxSegmentEntries, maxSegmentBytes } = metadata.config;
+  const settings = settingsOf(metadata, topic);
   return {
-    maxSegmentEntries,
-    maxSegmentBytes: settingOf(metadata, topic, 'segmentBytes') ?? maxSegmentBytes,
+    maxSegmentEntries: Number(settings['segment.entries'] ?? maxSegmentEntries),
+    maxSegmentBytes: settings.segmentBytes ?? maxSegmentBytes,
   };
 }
 

@@ -2,7 +2,8 @@
  * Queries on the metadata. Each takes O(size of its answer) or O(log n); none scans all segments.
  */
 import { AssertionError, assertDefined } from '../../base/assert.ts';
-import type { TopicSettingName, TopicSettings } from '../../base/topicSettings.ts';
+import { effectiveSettings } from '../../base/effectiveSettings.ts';
+import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import { MAX_SEGMENTS, MAX_SEGMENTS_PER_PARTITION } from './limits.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
@@ -39,16 +40,7 @@ export function partitionRecord(
  * missing: nothing is deleted, and the cluster's config limits the segments.
  */
 export function settingsOf(metadata: Metadata, topic: string): TopicSettings {
-  return { ...metadata.topicDefaults, ...metadata.topics.get(topic)?.settings };
-}
-
-/** One of them: for hot paths. */
-export function settingOf(
-  { topics, topicDefaults }: Metadata,
-  topic: string,
-  name: TopicSettingName,
-): number | undefined {
-  return topics.get(topic)?.settings[name] ?? topicDefaults[name];
+  return effectiveSettings(metadata.topicDefaults, metadata.topics.get(topic)?.settings);
 }
 
 /** The segment that is not sealed: OPEN, or RECOVERING while its leader is being replaced. */

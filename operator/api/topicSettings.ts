@@ -1,28 +1,42 @@
 /**
  * The settings of a topic as a WalrusTopic writes them: `retention: 7d`, `segmentBytes: 1GiB`.
- * Their names are those of the flags of `walrus topic`.
+ * Their names are those of the flags of `walrus topic`; configs without a flag keep Kafka's.
  */
 import type { NumberKind } from '../../base/namedNumbers.ts';
 import { BYTE_UNITS, TIME_UNITS, readQuantity, showQuantity } from '../../base/quantity.ts';
 import type { Unit } from '../../base/quantity.ts';
-import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../../base/topicSettings.ts';
+import { isConfigName } from '../../base/topicConfigs.ts';
+import type { TopicConfigName } from '../../base/topicConfigs.ts';
+import { parseConfig } from '../../base/topicConfigValues.ts';
+import {
+  TOPIC_SETTINGS,
+  TOPIC_SETTING_NAMES,
+  UNALIASED_CONFIG_NAMES,
+} from '../../base/topicSettings.ts';
 import type { TopicSettingName } from '../../base/topicSettings.ts';
 
 export const UNLIMITED = 'unlimited';
 
+export type SettingName = TopicSettingName | TopicConfigName;
+/** Everything that a spec can set, each under one name. */
+export const SETTING_NAMES: readonly SettingName[] = [
+  ...TOPIC_SETTING_NAMES,
+  ...UNALIASED_CONFIG_NAMES,
+];
+
 /** By the names in the spec. */
 export type SettingTexts = Readonly<Record<string, string>>;
-export type SettingValue = number | typeof UNLIMITED;
 /** `Other` may be given for each of them. */
 export type SettingValues<Other = never> = {
   readonly [Name in TopicSettingName]?:
     | number
     | Other
     | ((typeof TOPIC_SETTINGS)[Name]['mayBeUnlimited'] extends true ? typeof UNLIMITED : never);
-};
+} & { readonly [Name in TopicConfigName]?: string | Other };
 
 /** @returns its name in the spec: `retention` for `retentionMs`. */
-export function fieldOf(name: TopicSettingName): string {
+export function fieldOf(name: SettingName): string {
+  if (isConfigName(name)) return name;
   const { flag }: NumberKind = TOPIC_SETTINGS[name];
   return flag.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
@@ -35,14 +49,18 @@ function unitsOf(name: TopicSettingName): readonly Unit[] {
  * @param texts - As the schema allows them. What this version does not know is left out.
  */
 export function valuesOf(texts: SettingTexts = {}): SettingValues {
-  const entries = TOPIC_SETTING_NAMES.flatMap((name) => {
+  const entries = SETTING_NAMES.flatMap((name) => {
     const text = texts[fieldOf(name)];
     if (text === undefined) return [];
+    // An invalid value is passed on, so that its rejection reaches the status.
+    if (isConfigName(name)) return [[name, parseConfig(name, text).value ?? text]];
     return [[name, text === UNLIMITED ? text : readQuantity(text, unitsOf(name))]];
   });
   return Object.fromEntries(entries) as SettingValues;
 }
 
-export function textOf(name: TopicSettingName, value: SettingValue): string {
-  return value === UNLIMITED ? value : showQuantity(value, unitsOf(name));
+export function textOf(name: SettingName, value: number | string): string {
+  return typeof value === 'string' || isConfigName(name)
+    ? String(value)
+    : showQuantity(value, unitsOf(name));
 }

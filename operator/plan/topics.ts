@@ -2,18 +2,16 @@
  * What is to be done for a WalrusTopic, and what its status says. Pure. The operator changes what
  * the spec names, and leaves the rest of a topic as it is.
  */
-import { TOPIC_SETTING_NAMES } from '../../base/topicSettings.ts';
-import type { TopicSettingName } from '../../base/topicSettings.ts';
 import type { TopicJudgement } from '../api/topicReasons.ts';
-import { fieldOf, textOf, valuesOf } from '../api/topicSettings.ts';
-import type { SettingTexts, SettingValue, SettingValues } from '../api/topicSettings.ts';
+import { SETTING_NAMES, fieldOf, textOf, valuesOf } from '../api/topicSettings.ts';
+import type { SettingName, SettingTexts, SettingValues } from '../api/topicSettings.ts';
 import { topicNameOf } from '../api/walrusTopic.ts';
 import type { WalrusTopic, WalrusTopicStatus } from '../api/walrusTopic.ts';
 import { readyCondition } from './readyCondition.ts';
 
 /** A setting that holds, and whether the topic has it of its own or from the cluster's defaults. */
 interface FoundSetting {
-  readonly value: SettingValue;
+  readonly value: number | string;
   readonly source: 'topic' | 'default' | 'built-in';
 }
 
@@ -23,7 +21,7 @@ export interface FoundTopic {
   readonly partitions: number;
   readonly replicas: number;
   /** Empty while nodes run release 0.1.0. */
-  readonly settings: { readonly [Name in TopicSettingName]?: FoundSetting };
+  readonly settings: { readonly [Name in SettingName]?: FoundSetting };
 }
 
 export interface NewTopic {
@@ -54,7 +52,7 @@ export function newTopicOf(topic: WalrusTopic): NewTopic {
 export function changeOf({ spec, status }: WalrusTopic, found: FoundTopic): TopicChange | null {
   const wanted = valuesOf(spec.settings);
   const applied = status?.appliedSettings ?? [];
-  const changes = TOPIC_SETTING_NAMES.map((name) => {
+  const changes = SETTING_NAMES.map((name) => {
     const now = found.settings[name];
     const value = wanted[name];
     const isOwn = now?.source === 'topic';
@@ -73,7 +71,7 @@ export function changeOf({ spec, status }: WalrusTopic, found: FoundTopic): Topi
 
 /** A change in words: `partitions 6 (was 3), retention 7d (was 1d)`. */
 export function wordsOf({ partitions, settings }: TopicChange, found: FoundTopic): string {
-  const changes = TOPIC_SETTING_NAMES.flatMap((name) => {
+  const changes = SETTING_NAMES.flatMap((name) => {
     const value = settings[name];
     if (value === undefined) return [];
     const before = found.settings[name]?.value;
@@ -171,7 +169,7 @@ function factsOf(topic: WalrusTopic, found: FoundTopic | null): Facts {
 }
 
 function textsOf(settings: FoundTopic['settings']): SettingTexts {
-  const known = TOPIC_SETTING_NAMES.flatMap((name) => {
+  const known = SETTING_NAMES.flatMap((name) => {
     const setting = settings[name];
     return setting === undefined ? [] : [[fieldOf(name), textOf(name, setting.value)]];
   });
@@ -182,7 +180,7 @@ function textsOf(settings: FoundTopic['settings']): SettingTexts {
 function appliedSettings({ spec, status }: WalrusTopic, found: FoundTopic): readonly string[] {
   const wanted = valuesOf(spec.settings);
   const before = status?.appliedSettings ?? [];
-  return TOPIC_SETTING_NAMES.filter((name) => {
+  return SETTING_NAMES.filter((name) => {
     const { source, value } = found.settings[name] ?? {};
     return source === 'topic' && (value === wanted[name] || before.includes(fieldOf(name)));
   }).map(fieldOf);

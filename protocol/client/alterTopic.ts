@@ -5,7 +5,9 @@
 import { omissible, struct, u32 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { SETTING_CHANGES } from '../../base/topicSettingFields.ts';
-import { NO_FIELDS, TOPIC_NAME, apiOf } from './codec.ts';
+import { hasConfigs } from '../../base/topicSettings.ts';
+import type { TopicSettingChanges } from '../../base/topicSettings.ts';
+import { NO_FIELDS, TOPIC_NAME, apiOf, inVersion } from './codec.ts';
 
 const REQUEST = struct({
   /** undefined: the cluster's defaults. */
@@ -20,6 +22,12 @@ export type AlterTopicRequest = ValueOf<typeof REQUEST>;
 export const alterTopic = apiOf({
   apiKey: 20,
   name: 'AlterTopic',
+  versions: { min: 0, max: 1 },
   request: REQUEST,
   response: NO_FIELDS,
 });
+
+/** The oldest version for these changes: version 1 adds the names of configs. */
+export function alterTopicWith(changes: TopicSettingChanges): typeof alterTopic {
+  return inVersion(alterTopic, hasConfigs(changes) ? 1 : 0);
+}

@@ -402,6 +402,9 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
       ),
       frameRecordBytes: count,
       sealedBytes: maybe(count),
+      configs: list(
+        fc.record({ name: text, value: text, source: fc.constantFrom('topic', 'default') }),
+      ),
     }),
   ],
 };

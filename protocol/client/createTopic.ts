@@ -2,6 +2,7 @@
 import { bool, omissible, refined, since, struct, u32, u64, u8 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { SETTINGS } from '../../base/topicSettingFields.ts';
+import { hasConfigs } from '../../base/topicSettings.ts';
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import { TOPIC_NAME, apiOf, inVersion } from './codec.ts';
 
@@ -30,14 +31,13 @@ export type CreateTopicResponse = ValueOf<typeof RESPONSE>;
 export const createTopic = apiOf({
   apiKey: 3,
   name: 'CreateTopic',
-  versions: { min: 0, max: 1 },
+  versions: { min: 0, max: 2 },
   request: REQUEST,
   response: RESPONSE,
 });
 
-const RELEASED = inVersion(createTopic, 0);
-
-/** The oldest version that has room for the settings: nodes of release 0.1.0 know no other. */
+/** The oldest version for these settings: version 1 adds aliases, and version 2 configs. */
 export function createTopicWith(settings: TopicSettings | undefined): typeof createTopic {
-  return settings === undefined ? RELEASED : createTopic;
+  if (settings === undefined) return inVersion(createTopic, 0);
+  return inVersion(createTopic, hasConfigs(settings) ? 2 : 1);
 }

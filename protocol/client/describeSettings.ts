@@ -2,7 +2,7 @@
  * DescribeSettings: the settings that hold for a topic, where each comes from, and the size that
  * its retention applies to.
  */
-import { choice, list, omissible, struct, u64 } from '../../base/fields.ts';
+import { choice, list, omissible, since, struct, text, u64 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { SETTING_NAME } from '../../base/topicSettingFields.ts';
 import { TOPIC_NAME, apiOf } from './codec.ts';
@@ -25,16 +25,19 @@ const RESPONSE = struct({
       source: SOURCE,
     }),
   ),
-  /** The largest record that this node's frames have room for, whatever the settings say. */
+  /** The largest record that fits into a frame of this protocol for the topic. */
   frameRecordBytes: u64,
   /** Of one copy of the sealed segments whose size is recorded; undefined for the defaults. */
   sealedBytes: omissible(u64),
+  /** The configs without an alias that are set. A client skips names that it does not know. */
+  configs: since(1, list(struct({ name: text, value: text, source: SOURCE })), []),
 });
 export type DescribeSettingsResponse = ValueOf<typeof RESPONSE>;
 
 export const describeSettings = apiOf({
   apiKey: 21,
   name: 'DescribeSettings',
+  versions: { min: 0, max: 1 },
   request: REQUEST,
   response: RESPONSE,
 });

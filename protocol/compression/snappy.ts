@@ -15,7 +15,7 @@
  *
  * @see google/snappy, "Snappy compressed format description"
  */
-import { readUint32 } from '../bigEndian.ts';
+import { readUint32, writeInt32 } from '../bigEndian.ts';
 import { Decompression } from './decompression.ts';
 
 const STREAM_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00] as const;
@@ -23,6 +23,24 @@ const STREAM_HEADER_BYTES = 16;
 const BLOCK_LENGTH_BYTES = 4;
 /** Longer literals have their length in 1 to 4 bytes behind the tag. */
 const SHORT_LITERAL_BYTES_MAX = 60;
+
+/** The block size of snappy-java. */
+const BLOCK_BYTES = 32 * 1024;
+
+/** Compresses into a stream, as Kafka's brokers do, with an encoder for single blocks. */
+export function snappyStream(
+  input: Uint8Array,
+  encode: (block: Uint8Array) => Uint8Array,
+): Uint8Array[] {
+  const parts: Uint8Array[] = [Uint8Array.of(...STREAM_MAGIC, 0, 0, 0, 1, 0, 0, 0, 1)];
+  for (let at = 0; at < input.length; at += BLOCK_BYTES) {
+    const block = encode(input.subarray(at, at + BLOCK_BYTES));
+    const length = new Uint8Array(BLOCK_LENGTH_BYTES);
+    writeInt32(length, 0, block.length);
+    parts.push(length, block);
+  }
+  return parts;
+}
 
 /** @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE */
 export function decompressSnappy(input: Uint8Array, maxBytes: number): Uint8Array {

@@ -24,6 +24,7 @@ import type { Reservation } from '../responseRoom.ts';
 import { OVERLOADED_MESSAGE } from '../serverContext.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
+import { raisedFrameLimit } from '../services/recordLimit.ts';
 import { dispatch, handshake } from './dispatch.ts';
 import type { Dispatched, DispatchServices, ServedRequest } from './dispatch.ts';
 
@@ -85,6 +86,7 @@ export class BinarySession implements StreamHandlers {
     });
     this.#decoder = new FrameDecoder({
       maxFrameBytes: services.context.limits.maxFrameBytes,
+      raisedLimit: () => raisedFrameLimit(services.context),
       what: 'request',
       remedy: sizeAdvice('send less at once', services.context.limits.maxFrameBytes),
       pool: services.context.buffers,
@@ -283,7 +285,7 @@ export class BinarySession implements StreamHandlers {
       buffers.release();
     };
     const visible = this.#guard.visible(call.name, response);
-    const parts = encodeResponse(api, header.correlationId, visible);
+    const parts = encodeResponse(api, header.correlationId, visible, header.apiVersion);
     const last = parts.length - 1;
     let bytes = 0;
     for (const [index, part] of parts.entries()) {

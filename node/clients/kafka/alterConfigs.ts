@@ -1,96 +1,137 @@
-/** DescribeConfigs and IncrementalAlterConfigs, for topics and for the defaults of all topics. */
+/** AlterConfigs and IncrementalAlterConfigs, for topics and for the cluster's defaults. */
+import { itemsOf } from '../../../base/configTypes.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { TOPIC_CONFIGS, TOPIC_CONFIG_NAMES, isConfigName } from '../../../base/topicConfigs.ts';
+import type { TopicSettingChanges, TopicSettings } from '../../../base/topicSettings.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
-import type { describeConfigs as describeApi } from '../../../protocol/kafka/messages/describeConfigs.ts';
-import type { incrementalAlterConfigs as alterApi } from '../../../protocol/kafka/messages/incrementalAlterConfigs.ts';
-import { failureOf } from './call.ts';
+import type { alterConfigs as replaceApi } from '../../../protocol/kafka/messages/alterConfigs.ts';
+import type { incrementalAlterConfigs as api } from '../../../protocol/kafka/messages/incrementalAlterConfigs.ts';
 import type { KafkaCall } from './call.ts';
-import { changesOf, configsOf } from './configs.ts';
-import type { ConfigOwner, WantedConfig } from './configs.ts';
+import { canonicalValue, invalidConfig, ownerOf } from './configs.ts';
+import type { ConfigOwner } from './configs.ts';
+import { eachOnce } from './eachOnce.ts';
 
-type DescribeRequest = RequestOf<typeof describeApi>;
-type Described = NonNullable<ResponseOf<typeof describeApi>['results']>[number];
-type AlterRequest = RequestOf<typeof alterApi>;
-type Altered = NonNullable<ResponseOf<typeof alterApi>['responses']>[number];
+type Request = RequestOf<typeof api>;
+type Alteration = Request['resources'][number];
+type Change = Alteration['configs'][number];
 
-/** Kinds of resources, in Kafka's numbers. */
-const OWNERS = new Map<number, ConfigOwner>([
-  [2, 'topic'],
-  [4, 'broker'],
-]);
-const SET = 0;
-const DELETE = 1;
+const OPERATION = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const;
+const RESET_ALL: TopicSettingChanges = Object.fromEntries(
+  TOPIC_CONFIG_NAMES.map((name) => [name, null]),
+);
 
-interface Resource {
-  readonly resourceType: number;
-  readonly resourceName: string;
-}
-
-/** @throws {WalrusError} MALFORMED */
-function ownerOf({ resourceType }: Resource): ConfigOwner {
-  const owner = OWNERS.get(resourceType);
-  if (owner !== undefined) return owner;
-  throw new WalrusError('MALFORMED', 'Only topics and brokers have settings here');
-}
-
-export async function describeConfigs(
-  { resources }: DescribeRequest,
+/** Replaces all configs of each resource: those that the request omits return to their defaults. */
+export async function alterConfigs(
+  { resources, validateOnly }: RequestOf<typeof replaceApi>,
   call: KafkaCall,
-): Promise<ResponseOf<typeof describeApi>> {
-  const { describe } = call.services;
-  const results = resources.map(async (resource): Promise<Described> => {
-    const { resourceType, resourceName, configurationKeys: wanted } = resource;
-    const named = { resourceType, resourceName };
-    try {
-      const owner = ownerOf(resource);
-      const request = owner === 'topic' ? { topic: resourceName } : {};
-      const settings = await call.guard.serve({ name: 'DescribeSettings', request }, () =>
-        describe.settings(request),
-      );
-      const configs = configsOf(settings, owner);
-      const isWanted = ({ name }: WantedConfig): boolean =>
-        wanted === null || wanted.length === 0 || wanted.includes(name);
-      return { ...named, errorMessage: null, configs: configs.filter(isWanted) };
-    } catch (error) {
-      return { ...named, ...failureOf(call, error) };
-    }
-  });
-  return { results: await Promise.all(results) };
+): Promise<ResponseOf<typeof replaceApi>> {
+  const sets = resources.map(({ configs, ...resource }) => ({
+    ...resource,
+    configs: configs.map((config) => ({ ...config, configOperation: OPERATION.SET })),
+  }));
+  return await alter({ resources: sets, validateOnly }, call, RESET_ALL);
 }
 
+/** Changes only the configs that the request names. */
 export async function incrementalAlterConfigs(
-  { resources, validateOnly }: AlterRequest,
+  request: Request,
   call: KafkaCall,
-): Promise<ResponseOf<typeof alterApi>> {
-  const { topics } = call.services;
-  const responses = resources.map(async (resource): Promise<Altered> => {
-    const { resourceType, resourceName, configs } = resource;
-    const named = { resourceType, resourceName };
-    try {
+): Promise<ResponseOf<typeof api>> {
+  return await alter(request, call, {});
+}
+
+async function alter(
+  { resources, validateOnly }: Request,
+  call: KafkaCall,
+  resets: TopicSettingChanges,
+): Promise<ResponseOf<typeof api>> {
+  const { router, topics } = call.services;
+  const responses = await eachOnce(resources, call, {
+    keyOf: ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`,
+    async serve(resource) {
+      const { resourceType, resourceName: name, configs } = resource;
       const owner = ownerOf(resource);
-      const changes = changesOf(configs.map(wantedOf), owner);
-      if (owner === 'broker' && resourceName !== '') {
-        const message = 'All nodes have the same defaults for topics: leave out the broker id';
-        throw new WalrusError('INVALID_CONFIG', message);
-      }
-      const request = { ...(owner === 'topic' ? { name: resourceName } : {}), changes };
+      const target = owner === 'topic' ? { name } : {};
+      const refusal = call.guard.refusal({
+        name: 'AlterTopic',
+        request: { ...target, changes: {} },
+      });
+      if (refusal !== null) throw refusal;
+      checkAlteration(resource, owner);
+      await router.barrier();
+      const present =
+        owner === 'topic' ? (await router.findTopic(name)).settings : router.metadata.topicDefaults;
+      const request = { ...target, changes: { ...resets, ...changesOf(configs, owner, present) } };
       await call.guard.serve({ name: 'AlterTopic', request }, () =>
         topics.alter(request, { isOnlyChecked: validateOnly }),
       );
-      return { ...named, errorMessage: null };
-    } catch (error) {
-      return { ...named, ...failureOf(call, error) };
-    }
+      return { resourceType, resourceName: name };
+    },
+    failed: ({ resourceType, resourceName }, failure) => ({
+      resourceType,
+      resourceName,
+      ...failure,
+    }),
   });
-  return { responses: await Promise.all(responses) };
+  return { responses };
 }
 
-type Change = AlterRequest['resources'][number]['configs'][number];
+function checkAlteration({ resourceName, configs }: Alteration, owner: ConfigOwner): void {
+  if (new Set(configs.map(({ name }) => name)).size < configs.length) {
+    throw new WalrusError('MALFORMED', 'The request names a config more than once');
+  }
+  if (
+    configs.some(
+      ({ value, configOperation }) => value === null && configOperation !== OPERATION.DELETE,
+    )
+  ) {
+    throw new WalrusError('MALFORMED', 'A config cannot be set to null');
+  }
+  if (
+    configs.some(
+      ({ configOperation }) => configOperation < 0 || configOperation > OPERATION.SUBTRACT,
+    )
+  ) {
+    throw new WalrusError('MALFORMED', 'The request has an unknown config operation');
+  }
+  if (owner === 'topic' && resourceName === '')
+    throw new WalrusError('MALFORMED', 'The topic name is empty');
+  if (owner === 'broker' && resourceName !== '') {
+    throw invalidConfig(
+      'all nodes share their dynamic configs; omit the broker id (--entity-default)',
+    );
+  }
+}
 
-/** @throws {WalrusError} INVALID_CONFIG */
-function wantedOf({ name, value, configOperation }: Change): WantedConfig {
-  if (configOperation === SET) return { name, value };
-  if (configOperation === DELETE) return { name, value: null };
-  const message = `Cannot add to ${name.slice(0, 100)} or take from it: it is no list`;
-  throw new WalrusError('INVALID_CONFIG', message);
+function changesOf(
+  configs: readonly Change[],
+  owner: ConfigOwner,
+  present: TopicSettings,
+): TopicSettingChanges {
+  const entries = configs.flatMap((change): [string, string | null][] => {
+    const name =
+      owner === 'topic'
+        ? change.name
+        : TOPIC_CONFIG_NAMES.find((each) => TOPIC_CONFIGS[each].broker === change.name);
+    if (change.configOperation === OPERATION.DELETE) {
+      return name !== undefined && isConfigName(name) ? [[name, null]] : [];
+    }
+    if (name !== undefined)
+      return [[name, canonicalValue(name, textOf({ ...change, name }, present))]];
+    throw invalidConfig(
+      `only the defaults of topic configs are dynamic, and ${change.name} is not one`,
+    );
+  });
+  return Object.fromEntries(entries);
+}
+
+function textOf({ name, value, configOperation }: Change, present: TopicSettings): string | null {
+  if (configOperation === OPERATION.SET) return value;
+  if (!isConfigName(name) || TOPIC_CONFIGS[name].type.name !== 'list') {
+    throw invalidConfig(`APPEND and SUBTRACT need a list, and ${name} is not one`);
+  }
+  const items = itemsOf(present[name] ?? TOPIC_CONFIGS[name].default ?? '');
+  const given = new Set(itemsOf(value ?? ''));
+  const isAppend = configOperation === OPERATION.APPEND;
+  return (isAppend ? [...items, ...given] : items.filter((item) => !given.has(item))).join(',');
 }

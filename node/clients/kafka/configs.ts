@@ -1,116 +1,104 @@
-/** Settings of topics by the names that Kafka has for them, and of brokers for the defaults. */
+/** Topic configs in Kafka's requests. The cluster's defaults appear as broker configs. */
+import { assertDefined } from '../../../base/assert.ts';
+import type { ConfigType } from '../../../base/configTypes.ts';
 import { WalrusError } from '../../../base/errors.ts';
-import { UNLIMITED } from '../../../base/namedNumbers.ts';
-import { TOPIC_SETTINGS } from '../../../base/topicSettings.ts';
-import type {
-  TopicSettingChanges,
-  TopicSettingName,
-  TopicSettings,
-} from '../../../base/topicSettings.ts';
-import type { DescribeSettingsResponse } from '../../../protocol/client/describeSettings.ts';
+import { TOPIC_CONFIGS, TOPIC_CONFIG_NAMES } from '../../../base/topicConfigs.ts';
+import type { TopicConfigName } from '../../../base/topicConfigs.ts';
+import { parseConfig } from '../../../base/topicConfigValues.ts';
+import { textIn } from '../../../base/topicSettings.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import { BATCH_LOG_OVERHEAD_BYTES } from '../../../protocol/recordBatch.ts';
+import type { ServerContext } from '../serverContext.ts';
 
-/** Whose settings they are. */
 export type ConfigOwner = 'topic' | 'broker';
-type Names = Readonly<Record<ConfigOwner, string>>;
 
-const NAMES: Readonly<Record<TopicSettingName, Names>> = {
-  retentionMs: { topic: 'retention.ms', broker: 'log.retention.ms' },
-  retentionBytes: { topic: 'retention.bytes', broker: 'log.retention.bytes' },
-  segmentBytes: { topic: 'segment.bytes', broker: 'log.segment.bytes' },
-  segmentMs: { topic: 'segment.ms', broker: 'log.roll.ms' },
-  maxRecordBytes: { topic: 'max.message.bytes', broker: 'message.max.bytes' },
+/** Kafka's numbers for resource types, config sources and config types. */
+const OWNERS: Readonly<Record<number, ConfigOwner>> = { 2: 'topic', 4: 'broker' };
+export const SOURCE = { TOPIC: 1, CLUSTER: 3, NODE: 4, BUILT_IN: 5 } as const;
+export const TYPE: Readonly<Record<ConfigType['name'], number>> = {
+  boolean: 1,
+  string: 2,
+  int: 3,
+  long: 5,
+  double: 6,
+  list: 7,
 };
-const SETTING_NAMES = Object.keys(NAMES) as readonly TopicSettingName[];
 
-/** What is always so. */
-const FIXED: readonly (Names & { readonly value: string })[] = [
-  { topic: 'cleanup.policy', broker: 'log.cleanup.policy', value: 'delete' },
-  { topic: 'compression.type', broker: 'compression.type', value: 'producer' },
-  {
-    topic: 'message.timestamp.type',
-    broker: 'log.message.timestamp.type',
-    value: 'CreateTime',
-  },
-];
+export interface Resource {
+  readonly resourceType: number;
+  readonly resourceName: string;
+}
 
-/** Where a value comes from, in Kafka's numbers. */
-const SOURCES = { topic: 1, default: 3, 'built-in': 5 } as const;
-/** What a value is, in Kafka's numbers. */
-const TEXT = 2;
-const LONG = 5;
+/** @throws {WalrusError} MALFORMED */
+export function ownerOf({ resourceType }: Resource): ConfigOwner {
+  const owner = OWNERS[resourceType];
+  if (owner !== undefined) return owner;
+  throw new WalrusError('MALFORMED', 'In Walrus, only topics and brokers have configs');
+}
 
 export interface KafkaConfig {
   readonly name: string;
-  readonly value: string;
+  readonly value: string | null;
   readonly readOnly: boolean;
   readonly configSource: number;
   readonly configType: number;
+  /** Every value that is set, the one that applies first. */
+  readonly synonyms: readonly {
+    readonly name: string;
+    readonly value: string | null;
+    readonly source: number;
+  }[];
+  readonly documentation: string | null;
 }
 
-/** The settings as Kafka's tools show them. */
-export function configsOf(
-  { settings }: DescribeSettingsResponse,
-  owner: ConfigOwner,
-): readonly KafkaConfig[] {
-  const own = settings.map(({ name, value, source }) => ({
-    name: NAMES[name][owner],
-    value: String(value === UNLIMITED ? -1 : value),
-    readOnly: false,
-    configSource: SOURCES[source],
-    configType: LONG,
-  }));
-  const fixed = FIXED.map(({ value, ...names }) => ({
-    name: names[owner],
-    value,
-    readOnly: true,
-    configSource: SOURCES['built-in'],
-    configType: TEXT,
-  }));
-  return [...own, ...fixed];
+/** Describes all configs of a topic with these settings, or with null, the cluster's defaults. */
+export function configsOf(context: ServerContext, own: TopicSettings | null): KafkaConfig[] {
+  const { topicDefaults } = context.parts.metadata.metadata;
+  return TOPIC_CONFIG_NAMES.flatMap((name) => {
+    const { type, broker, help, isExtension = false } = TOPIC_CONFIGS[name];
+    const levels = [
+      { name, value: textIn(own ?? {}, name), source: SOURCE.TOPIC },
+      { name: broker ?? name, value: textIn(topicDefaults, name), source: SOURCE.CLUSTER },
+      { name: broker ?? name, value: builtInOf(context, name), source: SOURCE.BUILT_IN },
+    ];
+    const synonyms = levels.flatMap(({ value, ...level }) =>
+      value === undefined ? [] : [{ ...level, value }],
+    );
+    const { value, source } = assertDefined(synonyms[0], 'A config has a built-in value');
+    const shownName = own === null ? broker : name;
+    if (shownName === undefined || (isExtension && source === SOURCE.BUILT_IN)) return [];
+    return {
+      name: shownName,
+      value,
+      readOnly: false,
+      configSource: source,
+      configType: TYPE[type.name],
+      synonyms,
+      documentation: help,
+    };
+  });
 }
 
-/** A wanted value; null for the default. */
-export interface WantedConfig {
-  readonly name: string;
-  readonly value: string | null;
+function builtInOf({ parts, limits }: ServerContext, name: TopicConfigName): string | undefined {
+  const { config } = parts.metadata.metadata;
+  const ofNode: { readonly [Name in TopicConfigName]?: number } = {
+    'max.message.bytes': limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES,
+    'segment.bytes': config.maxSegmentBytes,
+    'segment.entries': config.maxSegmentEntries,
+    'segment.ms': config.maxSegmentAgeMs,
+  };
+  return TOPIC_CONFIGS[name].default ?? ofNode[name]?.toString();
 }
 
-/** @throws {WalrusError} INVALID_CONFIG */
-export function changesOf(
-  configs: readonly WantedConfig[],
-  owner: ConfigOwner,
-): TopicSettingChanges {
-  const changes: { [Name in TopicSettingName]?: number | null } = {};
-  for (const { name, value } of configs) {
-    const ours = SETTING_NAMES.find((each) => NAMES[each][owner] === name);
-    if (ours === undefined) checkFixed(name, value, owner);
-    else changes[ours] = value === null ? null : numberOf(name, value, ours);
-  }
-  return changes;
+/** Returns a value in its canonical form. @throws {WalrusError} INVALID_CONFIG */
+export function canonicalValue(name: string, text: string | null): string {
+  if (text === null) throw invalidConfig(`${name} needs a value, not null`);
+  const parsed = parseConfig(name, text);
+  if (parsed.problem !== undefined) throw invalidConfig(parsed.problem);
+  return parsed.value;
 }
 
-/** The same for a new topic, which has no earlier values. @throws {WalrusError} INVALID_CONFIG */
-export function settingsOf(configs: readonly WantedConfig[]): TopicSettings {
-  const changes = Object.entries(changesOf(configs, 'topic'));
-  return Object.fromEntries(changes.filter(([, value]) => value !== null));
-}
-
-function checkFixed(name: string, value: string | null, owner: ConfigOwner): void {
-  const fixed = FIXED.find((each) => each[owner] === name);
-  if (fixed === undefined) {
-    const known = SETTING_NAMES.map((each) => NAMES[each][owner]).join(', ');
-    throw invalid(`there is no setting ${name.slice(0, 100)}; you can set ${known}`);
-  }
-  if (value === null || value === fixed.value) return;
-  throw invalid(`${name} is always ${fixed.value} here, not ${value}`);
-}
-
-function numberOf(name: string, value: string, ours: TopicSettingName): number {
-  if (!/^-?\d{1,19}$/.test(value)) throw invalid(`${name} must be a number, not ${value}`);
-  if (value === '-1' && TOPIC_SETTINGS[ours].mayBeUnlimited) return UNLIMITED;
-  return Math.min(Number(value), UNLIMITED);
-}
-
-function invalid(problem: string): WalrusError {
-  return new WalrusError('INVALID_CONFIG', `Cannot use a setting: ${problem}`);
+/** The error for a config that cannot be set. */
+export function invalidConfig(problem: string): WalrusError {
+  return new WalrusError('INVALID_CONFIG', `Invalid config: ${problem}`);
 }

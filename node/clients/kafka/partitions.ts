@@ -7,6 +7,8 @@ import type { createPartitions as createApi } from '../../../protocol/kafka/mess
 import type { deleteRecords as deleteApi } from '../../../protocol/kafka/messages/deleteRecords.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { eachOnce } from './eachOnce.ts';
+import { checkAssignments, invalidAssignment } from './replicaAssignments.ts';
 
 type CreateRequest = RequestOf<typeof createApi>;
 type Created = NonNullable<ResponseOf<typeof createApi>['results']>[number];
@@ -22,36 +24,33 @@ export async function createPartitions(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof createApi>> {
   const { services, guard } = call;
-  const results = topics.map(async ({ name, count, assignments }): Promise<Created> => {
-    const request = { name, partitions: Math.max(0, count), changes: {} };
-    try {
+  const { router } = services;
+  const results = await eachOnce(topics, call, {
+    keyOf: ({ name }) => name,
+    async serve({ name, count, assignments }): Promise<Created> {
+      const request = { name, partitions: Math.max(0, count), changes: {} };
       await guard.serve({ name: 'AlterTopic', request }, async () => {
-        const { length } = (await services.router.findTopic(name)).partitions;
-        checkPartitions(name, count, { present: length, isAssigned: assignments !== null });
+        await router.barrier();
+        const { partitions, replication } = await router.findTopic(name);
+        checkPartitions(name, count, partitions.length);
+        if (assignments !== null && assignments.length !== count - partitions.length) {
+          throw invalidAssignment('it must have one entry for each new partition');
+        }
+        checkAssignments(router.metadata, assignments ?? [], replication.replicas);
         await services.topics.alter(request, { isOnlyChecked: validateOnly });
       });
       return { name };
-    } catch (error) {
-      return { name, ...failureOf(call, error) };
-    }
+    },
+    failed: ({ name }, failure) => ({ name, ...failure }),
   });
-  return { results: await Promise.all(results) };
+  return { results };
 }
 
 /**
  * Checks how many partitions a topic is to have.
- * @throws {WalrusError} INVALID_CONFIG, INVALID_REPLICATION
+ * @throws {WalrusError} INVALID_CONFIG
  */
-export function checkPartitions(
-  topic: string,
-  wanted: number,
-  { present, isAssigned }: { readonly present: number; readonly isAssigned: boolean },
-): void {
-  if (isAssigned) {
-    const message = 'Cannot assign partitions: nodes choose the places of copies by themselves';
-    const details = { problem: 'ASSIGNMENT' };
-    throw new WalrusError('INVALID_REPLICATION', message, { details });
-  }
+export function checkPartitions(topic: string, wanted: number, present: number): void {
   if (wanted > present && wanted <= TOPIC_PARTITIONS_MAX) return;
   const range = `it must be more than ${present}, and at most ${TOPIC_PARTITIONS_MAX}`;
   const message = `Topic ${topic} cannot have ${wanted} partitions: ${range}`;
@@ -87,6 +86,13 @@ async function deleteBefore(
   try {
     const request = { ...name, beforeOffset: at };
     const { logStartOffset } = await guard.serve({ name: 'DeleteRecords', request }, async () => {
+      await services.router.findPartition(name);
+      if (wanted < TO_THE_END) {
+        throw new WalrusError(
+          'OFFSET_OUT_OF_RANGE',
+          `Cannot delete records before offset ${wanted}`,
+        );
+      }
       const latest = { ...name, at: { type: 'latest' } } as const;
       const beforeOffset =
         wanted === TO_THE_END ? (await services.offsets.list(latest)).offset : at;

@@ -3,12 +3,16 @@ import { WalrusError } from '../../../base/errors.ts';
 import type { CreateTopicRequest } from '../../../protocol/client/createTopic.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { NO_UUID } from '../../../protocol/kafka/fields.ts';
 import type { createTopics as createApi } from '../../../protocol/kafka/messages/createTopics.ts';
 import type { deleteTopics as deleteApi } from '../../../protocol/kafka/messages/deleteTopics.ts';
-import { failureOf } from './call.ts';
+import { checkTopicName } from '../../../protocol/topicName.ts';
+import type { Metadata } from '../../state/types.ts';
 import type { KafkaCall } from './call.ts';
-import { configsOf, settingsOf } from './configs.ts';
+import { canonicalValue, configsOf } from './configs.ts';
+import { eachOnce } from './eachOnce.ts';
 import { checkPartitions } from './partitions.ts';
+import { checkAssignments, invalidAssignment, replicationOf } from './replicaAssignments.ts';
 
 type CreateRequest = RequestOf<typeof createApi>;
 type Wanted = CreateRequest['topics'][number];
@@ -18,69 +22,82 @@ type Deleted = NonNullable<ResponseOf<typeof deleteApi>['responses']>[number];
 
 /** Kafka's clients send it for the default. */
 const DEFAULT = -1;
-/** More than any topic can have, and as many as our own request has room for. */
-const REPLICAS_MAX = 255;
 
 export async function createTopics(
   { topics, validateOnly }: CreateRequest,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof createApi>> {
-  const counts = new Map<string, number>();
-  for (const { name } of topics) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const results = topics.map(async (wanted): Promise<Created> => {
-    const { name } = wanted;
-    try {
-      if (counts.get(name) !== 1) {
-        throw new WalrusError('MALFORMED', `The request names topic ${name} more than once`);
-      }
-      return { name, ...(await create(requestOf(wanted), validateOnly, call)) };
-    } catch (error) {
-      return { name, configs: [], ...failureOf(call, error) };
-    }
+  const results = await eachOnce(topics, call, {
+    keyOf: ({ name }) => name,
+    serve: (wanted) => create(wanted, validateOnly, call),
+    failed: ({ name }, failure) => ({ name, configs: [], ...failure }),
   });
-  return { topics: await Promise.all(results) };
-}
-
-function requestOf(wanted: Wanted): CreateTopicRequest {
-  const { name, numPartitions, replicationFactor, assignments, configs } = wanted;
-  const partitions = numPartitions === DEFAULT ? 1 : numPartitions;
-  checkPartitions(name, partitions, { present: 0, isAssigned: assignments.length > 0 });
-  const settings = settingsOf(configs);
-  return {
-    ...{ name, partitions, ifNotExists: false },
-    ...(replicationFactor === DEFAULT ? {} : replicationOf(replicationFactor)),
-    ...(Object.keys(settings).length === 0 ? {} : { settings }),
-  };
-}
-
-/** With the only quorum that an odd number of copies may have. */
-function replicationOf(factor: number): Pick<CreateTopicRequest, 'replicas' | 'ackQuorum'> {
-  const replicas = Math.min(Math.max(0, factor), REPLICAS_MAX);
-  return { replicas, ackQuorum: Math.floor(replicas / 2) + 1 };
+  return { topics: results };
 }
 
 async function create(
-  request: CreateTopicRequest,
+  wanted: Wanted,
   isOnlyChecked: boolean,
-  call: KafkaCall,
+  { services, guard }: KafkaCall,
 ): Promise<Created> {
-  const { services, guard } = call;
-  const { topics, describe, topicIds, router } = services;
-  const ours = { name: 'CreateTopic', request } as const;
-  if (isOnlyChecked) {
-    const refusal = guard.refusal(ours);
-    if (refusal !== null) throw refusal;
-    const { replicas } = await topics.check(request);
-    return { numPartitions: request.partitions, replicationFactor: replicas, configs: [] };
-  }
-  const { topicId } = await guard.serve(ours, () => topics.create(request));
-  const settings = await describe.settings({ topic: request.name });
-  return {
-    topicId: topicIds.idOf(topicId),
+  const { context, topics, topicIds, router } = services;
+  const { name } = wanted;
+  const refusal = guard.refusal({
+    name: 'CreateTopic',
+    request: { name, partitions: 1, ifNotExists: false },
+  });
+  if (refusal !== null) throw refusal;
+  await router.barrier();
+  const request = requestOf(wanted, router.metadata);
+  const created = {
+    name,
     numPartitions: request.partitions,
-    replicationFactor: router.knownTopic(request.name)?.replication.replicas ?? DEFAULT,
-    configs: configsOf(settings, 'topic'),
+    configs: configsOf(context, request.settings ?? {}),
   };
+  if (isOnlyChecked)
+    return { ...created, replicationFactor: (await topics.check(request)).replicas };
+  const { topicId } = await guard.serve({ name: 'CreateTopic', request }, () =>
+    topics.create(request),
+  );
+  const replicationFactor = router.knownTopic(name)?.replication.replicas ?? DEFAULT;
+  return { ...created, topicId: topicIds.idOf(topicId), replicationFactor };
+}
+
+/** Checks in Kafka's order: applications that create topics at every start expect TOPIC_EXISTS. */
+function requestOf(wanted: Wanted, metadata: Metadata): CreateTopicRequest {
+  const { name, configs, assignments } = wanted;
+  checkTopicName(name);
+  if (metadata.topics.has(name))
+    throw new WalrusError('TOPIC_EXISTS', `Topic '${name}' already exists.`);
+  const settings = Object.fromEntries(
+    configs.map((config) => [config.name, canonicalValue(config.name, config.value)]),
+  );
+  const { numPartitions, replicationFactor } =
+    assignments.length === 0 ? wanted : assignedCounts(wanted, metadata);
+  const replication =
+    replicationFactor === DEFAULT ? {} : replicationOf(metadata, replicationFactor);
+  const partitions = numPartitions === DEFAULT ? 1 : numPartitions;
+  checkPartitions(name, partitions, 0);
+  return { name, partitions, ifNotExists: false, settings, ...replication };
+}
+
+function assignedCounts(
+  { numPartitions, replicationFactor, assignments }: Wanted,
+  metadata: Metadata,
+): Pick<Wanted, 'numPartitions' | 'replicationFactor'> {
+  if (numPartitions !== DEFAULT || replicationFactor !== DEFAULT) {
+    throw new WalrusError(
+      'MALFORMED',
+      'With a replica assignment, the partition count and the replication factor must be -1',
+    );
+  }
+  const indexes = new Set(assignments.map(({ partitionIndex }) => partitionIndex));
+  if (!assignments.every((_, index) => indexes.has(index))) {
+    throw invalidAssignment('partitions must be numbered consecutively from 0');
+  }
+  const factor = assignments[0]?.brokerIds.length ?? 0;
+  checkAssignments(metadata, assignments, factor);
+  return { numPartitions: assignments.length, replicationFactor: factor };
 }
 
 /** From this version on, a topic may be named by its id. */
@@ -90,24 +107,35 @@ export async function deleteTopics(
   { topics, topicNames }: DeleteRequest,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof deleteApi>> {
-  const { services, guard, version } = call;
-  const wanted = version < FIRST_WITH_IDS ? topicNames.map((name) => ({ name })) : topics;
-  const results = wanted.map(async (each): Promise<Deleted> => {
-    const topicId = 'topicId' in each ? each.topicId : undefined;
-    const name = each.name ?? services.topicIds.nameOf(topicId ?? '');
-    const id = topicId === undefined ? {} : { topicId };
-    if (name === undefined) return { name: null, ...id, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
-    try {
-      await guard.serve({ name: 'DeleteTopic', request: { name } }, () =>
-        services.topics.delete(name),
-      );
-      return { name, ...id };
-    } catch (error) {
-      const failure = failureOf(call, error);
-      if (each.name !== null) return { name, ...id, ...failure };
-      // Whoever has guessed an id must not learn the name, which the message has, too.
-      return { name: null, ...id, errorCode: failure.errorCode };
-    }
+  const { topicIds } = call.services;
+  const wanted =
+    call.version < FIRST_WITH_IDS ? topicNames.map((name) => ({ name, topicId: NO_UUID })) : topics;
+  const responses = await eachOnce(wanted, call, {
+    keyOf: ({ name, topicId }) => name ?? topicIds.nameOf(topicId) ?? `id ${topicId}`,
+    serve: (topic) => deleteOne(topic, call),
+    // Whoever has guessed an id must not learn the name from the message.
+    failed: (topic, { errorCode, errorMessage }) => ({
+      ...topic,
+      errorCode,
+      errorMessage: topic.name === null ? null : errorMessage,
+    }),
   });
-  return { responses: await Promise.all(results) };
+  return { responses };
+}
+
+async function deleteOne(
+  wanted: DeleteRequest['topics'][number],
+  { services, guard }: KafkaCall,
+): Promise<Deleted> {
+  const { router, topics, topicIds } = services;
+  if ((wanted.name === null) === (wanted.topicId === NO_UUID)) {
+    throw new WalrusError('MALFORMED', 'Give either the name or the id of a topic');
+  }
+  await router.barrier();
+  const name = wanted.name ?? topicIds.nameOf(wanted.topicId);
+  if (name === undefined) return { ...wanted, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
+  const topicId = await guard.serve({ name: 'DeleteTopic', request: { name } }, () =>
+    topics.delete(name),
+  );
+  return { name, topicId: topicIds.idOf(topicId) };
 }

@@ -108,8 +108,7 @@ export class DescribeService {
   async settings({ topic }: DescribeSettingsRequest): Promise<DescribeSettingsResponse> {
     const found = topic === undefined ? undefined : await this.#router.findTopic(topic);
     const { metadata } = this.#router;
-    const { maxFrameBytes } = this.#context.limits;
-    const described = describeSettings(metadata, found?.settings ?? {}, maxFrameBytes);
+    const described = describeSettings(metadata, found?.settings ?? {}, this.#context.limits);
     return { ...described, sealedBytes: found && sealedBytesOf(metadata, found) };
   }
 

@@ -1,11 +1,35 @@
-/** The largest record that a topic takes (its setting maxRecordBytes). */
+/** Size limits of records. A topic's own limit may be above the node's `maxFrameBytes`. */
 import { WalrusError } from '../../../base/errors.ts';
-import { settingOf } from '../../state/queries.ts';
+import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
+import { batchRoom, recordRoom } from '../../../protocol/client/recordRoom.ts';
+import { settingsOf } from '../../state/queries.ts';
 import type { Metadata } from '../../state/types.ts';
+import type { ServerContext, ServerLimits } from '../serverContext.ts';
+
+/** What a request adds to its only record. */
+export const REQUEST_OVERHEAD_BYTES =
+  FRAME_LIMIT_BYTES_MAX - recordRoom(batchRoom(FRAME_LIMIT_BYTES_MAX));
 
 /** Infinity when only the size of a frame limits it. */
 export function recordLimitOf(metadata: Metadata, topic: string): number {
-  return settingOf(metadata, topic, 'maxRecordBytes') ?? Infinity;
+  return settingsOf(metadata, topic).maxRecordBytes ?? Infinity;
+}
+
+/** The largest text or binary request to a topic. It must fit into its connection's memory. */
+export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number {
+  const { maxFrameBytes, maxConnectionInFlightBytes } = limits;
+  const wantedBytes = Math.min(maxRecordBytes + REQUEST_OVERHEAD_BYTES, FRAME_LIMIT_BYTES_MAX);
+  return Math.max(maxFrameBytes, Math.min(wantedBytes, maxConnectionInFlightBytes));
+}
+
+/** The highest limit of all topics: a frame's length is read before its topic is known. */
+export function raisedFrameLimit({ limits, parts }: ServerContext): number {
+  const { metadata } = parts.metadata;
+  let largestBytes = 0;
+  for (const topic of metadata.topics.keys()) {
+    largestBytes = Math.max(largestBytes, settingsOf(metadata, topic).maxRecordBytes ?? 0);
+  }
+  return frameLimitFor(limits, largestBytes);
 }
 
 export function largerThanTopicTakes(

@@ -4,6 +4,9 @@
  * change.
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { CONFIGS_LEVEL, changedSettings, hasConfigs } from '../../../base/topicSettings.ts';
+import type { TopicSettingChanges, TopicSettings } from '../../../base/topicSettings.ts';
+import { alterTopicWith } from '../../../protocol/client/alterTopic.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { AlterTopicRequest } from '../../../protocol/client/alterTopic.ts';
@@ -14,7 +17,6 @@ import type {
 import { createTopicWith } from '../../../protocol/client/createTopic.ts';
 import type { Command, CommandType } from '../../state/commands.ts';
 import { checkLevel, levelOf } from '../../state/featureLevel.ts';
-import { checkSettings } from '../../state/handlers/alterSettings.ts';
 import { whyNotCreated } from '../../state/handlers/createTopic.ts';
 import { defaultReplication } from '../../state/queries.ts';
 import type { Refusal } from '../../state/result.ts';
@@ -22,6 +24,7 @@ import type { Replication } from '../../state/types.ts';
 import { askLeader } from './leaderRequests.ts';
 import { topicNotFound } from './router.ts';
 import type { Router } from './router.ts';
+import { storableChanges } from './settingChanges.ts';
 import type { ServerContext } from '../serverContext.ts';
 
 const ASK_TIMEOUT_MS = 6000;
@@ -48,11 +51,8 @@ export class TopicAdmin {
   async create(request: CreateTopicRequest): Promise<CreateTopicResponse> {
     const known = this.#router.knownTopic(request.name);
     if (known !== undefined && request.ifNotExists) return { topicId: known.topicId, isNew: false };
-    if (request.settings !== undefined) {
-      await this.#require('CreateConfiguredTopic');
-      throwRefusal(checkSettings(request.settings));
-    }
-    const response = await this.#askLeader(request);
+    const settings = await this.#initialSettings(request);
+    const response = await this.#askLeader({ ...request, settings });
     if (this.#router.knownTopic(request.name)?.topicId !== response.topicId) {
       await this.#router.barrier();
     }
@@ -68,9 +68,28 @@ export class TopicAdmin {
     await this.#router.barrier();
     const { metadata } = this.#router;
     const replication = replicationOf(request) ?? defaultReplication(metadata);
-    throwRefusal(checkSettings(request.settings ?? {}));
+    await this.#initialSettings(request);
     throwRefusal(whyNotCreated(metadata, { ...request, replication }));
     return replication;
+  }
+
+  /** undefined for none, which every feature level understands. */
+  async #initialSettings({
+    settings = {},
+  }: CreateTopicRequest): Promise<TopicSettings | undefined> {
+    const storable = await this.#storable(settings, {});
+    if (Object.keys(storable).length === 0) return undefined;
+    await this.#require('CreateConfiguredTopic');
+    return changedSettings({}, storable);
+  }
+
+  async #storable(
+    changes: TopicSettingChanges,
+    present: TopicSettings,
+  ): Promise<TopicSettingChanges> {
+    const mayLag = hasConfigs(changes) && this.#router.metadata.featureLevel < CONFIGS_LEVEL;
+    if (mayLag) await this.#router.barrier();
+    return storableChanges(changes, present, this.#router.metadata.featureLevel);
   }
 
   /** After an unknown outcome, a repeat is only safe if an existing topic counts as success. */
@@ -105,20 +124,21 @@ export class TopicAdmin {
    *   NOT_ENOUGH_REPLICAS, METADATA_UNAVAILABLE, TIMED_OUT
    */
   async alter(
-    { name, changes, partitions }: AlterTopicRequest,
+    { name, changes: wanted, partitions }: AlterTopicRequest,
     { isOnlyChecked = false }: { readonly isOnlyChecked?: boolean } = {},
   ): Promise<void> {
     await this.#require('AlterSettings');
-    throwRefusal(checkSettings(changes));
     if (name === undefined) {
       if (partitions !== undefined) {
         const message = 'Partitions have no default: name the topic that is to get more';
         throw new WalrusError('INVALID_CONFIG', message);
       }
+      const changes = await this.#storable(wanted, this.#router.metadata.topicDefaults);
       if (!isOnlyChecked) await this.#propose({ type: 'AlterSettings', topic: null, changes });
       return;
     }
-    const { topicId } = await this.#router.findTopic(name);
+    const { topicId, settings } = await this.#router.findTopic(name);
+    const changes = await this.#storable(wanted, settings);
     if (isOnlyChecked) return;
     if (partitions !== undefined) await this.#addPartitions(name, partitions);
     if (Object.keys(changes).length === 0) return;
@@ -126,7 +146,7 @@ export class TopicAdmin {
   }
 
   async #addPartitions(name: string, partitions: number): Promise<void> {
-    const call = { api: APIS.AlterTopic, request: { name, partitions, changes: {} } };
+    const call = { api: alterTopicWith({}), request: { name, partitions, changes: {} } };
     await askLeader(this.#context, call, {
       timeoutMs: ASK_TIMEOUT_MS,
       isRetried: ({ retriable }) => retriable,
@@ -150,12 +170,15 @@ export class TopicAdmin {
     if (!result.ok) throwRefusal(result);
   }
 
-  /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE, TIMED_OUT */
-  async delete(name: string): Promise<void> {
+  /**
+   * @returns the id of the deleted topic.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE, TIMED_OUT
+   */
+  async delete(name: string): Promise<number> {
     const { topicId } = await this.#router.findTopic(name);
     const command = { type: 'DeleteTopic', name, topicId } as const;
     const result = await this.#context.parts.metadata.propose(command);
-    if (result.ok) return;
+    if (result.ok) return topicId;
     if (result.code === 'TOPIC_NOT_FOUND') throw topicNotFound(name);
     throw new WalrusError(result.code, result.message);
   }

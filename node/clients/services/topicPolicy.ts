@@ -1,18 +1,37 @@
 /** What a topic's configs mean for the batches that are appended to it, in every protocol. */
 import { WalrusError } from '../../../base/errors.ts';
+import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import type { SegmentId } from '../../../base/units.ts';
 import type { Acks } from '../../../protocol/client/produce.ts';
-import { checkProducedBatch } from '../../../protocol/producedBatch.ts';
+import { recompress } from '../../../protocol/compression/recompress.ts';
+import { checkProducedBatch, checkTimestamps } from '../../../protocol/producedBatch.ts';
 import {
   BATCH_LOG_OVERHEAD_BYTES,
   batchError,
+  compressionOf,
+  setLogAppendTime,
   walkBatches,
 } from '../../../protocol/recordBatch.ts';
+import type { Compression } from '../../../protocol/recordBatch.ts';
+import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext } from '../serverContext.ts';
-import { largerThanTopicTakes, recordLimitOf } from './recordLimit.ts';
+import { REQUEST_OVERHEAD_BYTES, largerThanTopicTakes } from './recordLimit.ts';
+
+function policyOf({ parts }: ServerContext, topic: string): TopicSettings {
+  return settingsOf(parts.metadata.metadata, topic);
+}
 
 /** The largest batch that a Kafka client may send to a topic. */
-export function batchLimitOf({ limits }: ServerContext, _topic: string): number {
-  return limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES;
+export function batchLimitOf(context: ServerContext, topic: string): number {
+  const { maxRecordBytes = 0, 'max.message.bytes': config } = policyOf(context, topic);
+  if (config !== undefined) return maxRecordBytes;
+  // The alias limits records, so a batch of many small ones may exceed it.
+  const usualBytes = context.limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES;
+  return Math.min(
+    Math.max(usualBytes, maxRecordBytes + REQUEST_OVERHEAD_BYTES),
+    FRAME_LIMIT_BYTES_MAX,
+  );
 }
 
 /**
@@ -29,33 +48,93 @@ export function admitBatches(
   const problem = walkBatches(batches, (at, size) => found.push(batches.subarray(at, at + size)));
   if (problem !== null) throw batchError(problem);
   if (found.length === 0) throw new WalrusError('MALFORMED', 'A Produce request has no batch');
-  const maxRecordBytes = recordLimitOf(context.parts.metadata.metadata, topic);
   return found.map((batch) => {
-    const recordBytes = checkProducedBatch(batch, 0);
-    if (recordBytes > maxRecordBytes)
-      throw largerThanTopicTakes(topic, recordBytes, maxRecordBytes);
-    return conformBatch(context, topic, batch);
+    checkRecordSize(context, topic, { batch, recordBytes: checkProducedBatch(batch, 0) });
+    checkTimestampBounds(context, topic, batch);
+    const stored = conformBatch(context, topic, batch);
+    const isInflated = stored.length > batch.length && compressionOf(batch) !== 'none';
+    if (!isInflated || stored.length <= batchLimitOf(context, topic)) return stored;
+    const why = `with its compression.type, it takes ${stored.length} bytes, more than max.message.bytes`;
+    throw new WalrusError('TOO_LARGE', `Cannot append a batch to topic ${topic}: ${why}`);
   });
 }
 
+function checkRecordSize(
+  context: ServerContext,
+  topic: string,
+  { batch, recordBytes }: { readonly batch: Uint8Array; readonly recordBytes: number },
+): void {
+  const policy = policyOf(context, topic);
+  const limitBytes = policy.maxRecordBytes ?? batchLimitOf(context, topic);
+  // Only the alias counts a record before compression.
+  const isAlias = policy.maxRecordBytes !== undefined && policy['max.message.bytes'] === undefined;
+  if (recordBytes > limitBytes && (isAlias || batch.length > limitBytes)) {
+    throw largerThanTopicTakes(topic, recordBytes, limitBytes);
+  }
+  const decompressedMax = Number(policy['max.decompressed.message.bytes'] ?? Infinity);
+  if (recordBytes <= decompressedMax || compressionOf(batch) === 'none') return;
+  const message = `has a record of ${recordBytes} bytes, and max.decompressed.message.bytes is ${decompressedMax}`;
+  throw batchError({ kind: 'RECORDS', message });
+}
+
+function checkTimestampBounds(context: ServerContext, topic: string, batch: Uint8Array): void {
+  const {
+    'message.timestamp.type': type,
+    'message.timestamp.before.max.ms': beforeMs,
+    'message.timestamp.after.max.ms': afterMs,
+  } = policyOf(context, topic);
+  if (type === 'LogAppendTime' || (beforeMs ?? afterMs) === undefined) return;
+  const nowMs = context.clock.wallMs();
+  checkTimestamps(batch, nowMs - Number(beforeMs ?? Infinity), nowMs + Number(afterMs ?? Infinity));
+}
+
 /** A valid batch in the form in which the topic stores it. */
-export function conformBatch(
-  _context: ServerContext,
-  _topic: string,
-  batch: Uint8Array,
-): Uint8Array {
-  return batch;
+export function conformBatch(context: ServerContext, topic: string, batch: Uint8Array): Uint8Array {
+  const { 'compression.type': type = 'producer' } = policyOf(context, topic);
+  if (type === 'producer') return batch;
+  const stored = recompress(batch, type === 'uncompressed' ? 'none' : (type as Compression));
+  // Incompressible records grow a little, which the largest batches cannot afford.
+  return stored.length > FRAME_LIMIT_BYTES_MAX ? batch : stored;
 }
 
 /**
  * Runs on the leader just before the append, and may change the batch in place.
  * @returns the log append time, or -1 if the topic keeps the producer's timestamps.
  */
-export function stampBatch(_context: ServerContext, _topic: string, _batch: Uint8Array): number {
-  return -1;
+export function stampBatch(context: ServerContext, topic: string, batch: Uint8Array): number {
+  if (policyOf(context, topic)['message.timestamp.type'] !== 'LogAppendTime') return -1;
+  const nowMs = Math.floor(context.clock.wallMs());
+  setLogAppendTime(batch, nowMs);
+  return nowMs;
+}
+
+/** `min.insync.replicas`, capped at the replication factor as in Kafka; 0 if a quorum satisfies it. */
+function replicasBeyondQuorum(context: ServerContext, topic: string): number {
+  const { 'min.insync.replicas': wanted } = policyOf(context, topic);
+  if (wanted === undefined) return 0;
+  const { replicas = 1, ackQuorum = 1 } =
+    context.parts.metadata.metadata.topics.get(topic)?.replication ?? {};
+  const count = Math.min(Number(wanted), replicas);
+  return count > ackQuorum ? count : 0;
 }
 
 /** How many replicas must store a batch for which a producer has requested `acks`. */
-export function ackLevelOf(_context: ServerContext, _topic: string, acks: Acks): Acks {
-  return acks;
+export function ackLevelOf(context: ServerContext, topic: string, acks: Acks): Acks {
+  return acks === 'quorum' && replicasBeyondQuorum(context, topic) > 0 ? 'all' : acks;
+}
+
+/** Runs on the leader. While nodes are down, all members of a segment may still be too few. */
+export function replicaShortage(
+  context: ServerContext,
+  segmentId: SegmentId,
+  acks: Acks,
+): WalrusError | null {
+  const segment =
+    acks === 'all' ? context.parts.metadata.metadata.segments.get(segmentId) : undefined;
+  if (segment === undefined) return null;
+  const { topic, partition, ensemble } = segment;
+  const needed = replicasBeyondQuorum(context, topic);
+  if (ensemble.length >= needed) return null;
+  const why = `it has ${ensemble.length} replicas, and min.insync.replicas needs ${needed}`;
+  return new WalrusError('NOT_ENOUGH_REPLICAS', `Cannot append to ${topic}/${partition}: ${why}`);
 }

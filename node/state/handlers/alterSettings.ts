@@ -1,6 +1,14 @@
-/** AlterSettings: retention and segment limits of a topic, or the defaults for all topics. */
-import { whyNotSet, withChanges } from '../../../base/namedNumbers.ts';
-import { TOPIC_SETTINGS } from '../../../base/topicSettings.ts';
+/** AlterSettings: the settings of a topic, or the defaults for all topics. */
+import { whyNotSet } from '../../../base/namedNumbers.ts';
+import { isConfigName } from '../../../base/topicConfigs.ts';
+import { parseConfig } from '../../../base/topicConfigValues.ts';
+import {
+  CONFIGS_LEVEL,
+  TOPIC_SETTINGS,
+  aliasOf,
+  changedSettings,
+  hasConfigs,
+} from '../../../base/topicSettings.ts';
 import type { TopicSettingChanges } from '../../../base/topicSettings.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
@@ -13,23 +21,41 @@ export function alterSettings(
   state: MutableMetadata,
   { topic: identity, changes }: CommandOf<'AlterSettings'>,
 ): ApplyResult {
-  const refusal = checkSettings(changes);
+  const refusal = checkSettings(changes, state.featureLevel);
   if (refusal !== null) return refusal;
   if (identity === null) {
-    state.setTopicDefaults(withChanges(state.topicDefaults, changes));
+    state.setTopicDefaults(changedSettings(state.topicDefaults, changes));
     return done();
   }
   const topic = findTopic(state, identity);
   if ('ok' in topic) return topic;
-  state.putTopic({ ...topic, settings: withChanges(topic.settings, changes) });
+  state.putTopic({ ...topic, settings: changedSettings(topic.settings, changes) });
   return done();
 }
 
-/** Why some settings are refused, or null. */
-export function checkSettings(settings: TopicSettingChanges): Refusal | null {
+/** Why some settings are rejected, or null. */
+export function checkSettings(settings: TopicSettingChanges, featureLevel: number): Refusal | null {
+  if (featureLevel < CONFIGS_LEVEL && hasConfigs(settings)) {
+    const names = Object.keys(settings).filter(isConfigName).join(', ');
+    const why = `this needs feature level ${CONFIGS_LEVEL}, and the cluster has ${featureLevel}`;
+    return refuse(
+      'FEATURE_UNAVAILABLE',
+      `Cannot set ${names} yet: ${why} (see \`walrus cluster upgrade\`)`,
+    );
+  }
   for (const [name, value] of Object.entries(settings)) {
-    const problem = value === null ? null : whyNotSet(TOPIC_SETTINGS, name, value);
+    const alias = aliasOf(name);
+    const isSetTwice = alias !== undefined && alias in settings;
+    const problem = isSetTwice ? `give either ${name} or ${alias}` : problemOf(name, value);
     if (problem !== null) return refuse('INVALID_CONFIG', `Cannot change settings: ${problem}`);
   }
   return null;
+}
+
+function problemOf(name: string, value: number | string | null): string | null {
+  if (value === null) return null;
+  if (typeof value === 'number') return whyNotSet(TOPIC_SETTINGS, name, value);
+  const parsed = parseConfig(name, value);
+  if (parsed.problem !== undefined) return parsed.problem;
+  return parsed.value === value ? null : `${name} must be written as ${parsed.value}`;
 }

@@ -19,7 +19,10 @@ export function createConfiguredTopic(
   state: MutableMetadata,
   command: CommandOf<'CreateConfiguredTopic'>,
 ): ApplyResult {
-  return checkSettings(command.settings) ?? createTopic(state, command, command.settings);
+  return (
+    checkSettings(command.settings, state.featureLevel) ??
+    createTopic(state, command, command.settings)
+  );
 }
 
 /** Creates a topic with as many partitions as there are plans; the value is the topic. */

@@ -19,6 +19,10 @@ export const TOPIC_SAMPLES: KafkaSamples = {
     request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
     needs: onOrders('Describe'),
   },
+  AlterConfigs: {
+    request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
+    needs: onOrders('Alter'),
+  },
   CreatePartitions: {
     request: { topics: [{ name: 'orders', count: 1 }] },
     needs: onOrders('Alter'),

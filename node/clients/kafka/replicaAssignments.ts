@@ -1,0 +1,55 @@
+/**
+ * Replication factors and replica assignments. Every segment gets its own replicas, so an
+ * assignment is validated as in Kafka, but only its numbers of partitions and replicas count.
+ */
+import { WalrusError } from '../../../base/errors.ts';
+import type { NodeId } from '../../../base/units.ts';
+import { isSupportedReplication } from '../../state/handlers/replication.ts';
+import type { Metadata, Replication } from '../../state/types.ts';
+
+/** Majority quorums need an odd number, and one more replica never guarantees less. */
+function roundedUp(factor: number): number {
+  return factor % 2 === 0 ? factor + 1 : factor;
+}
+
+/** Maps a replication factor to replicas and their quorum. @throws {WalrusError} INVALID_REPLICATION */
+export function replicationOf({ nodes }: Metadata, factor: number): Replication {
+  const replicas = roundedUp(factor);
+  const replication = { replicas, ackQuorum: (replicas + 1) / 2 };
+  const isSupported = factor > 0 && isSupportedReplication(replication);
+  if (isSupported && replicas <= nodes.size) return replication;
+  const why = isSupported
+    ? `it needs ${replicas} nodes, and the cluster has ${nodes.size}`
+    : 'it must be 1 to 5';
+  throw new WalrusError('INVALID_REPLICATION', `Cannot use replication factor ${factor}: ${why}`);
+}
+
+/**
+ * Checks the brokers that are assigned to each of some partitions.
+ * @throws {WalrusError} INVALID_REPLICATION
+ */
+export function checkAssignments(
+  { nodes }: Metadata,
+  assignments: readonly { readonly brokerIds: readonly number[] }[],
+  factor: number,
+): void {
+  for (const { brokerIds } of assignments) {
+    const { length } = brokerIds;
+    if (length === 0) throw invalidAssignment('a partition has no replicas');
+    if (length !== assignments[0]?.brokerIds.length || roundedUp(length) !== roundedUp(factor)) {
+      throw invalidAssignment(`every partition must have ${factor} replicas`);
+    }
+    if (new Set(brokerIds).size < length)
+      throw invalidAssignment('a partition names a broker twice');
+    const unknown = brokerIds.find((id) => !nodes.has(id as NodeId));
+    if (unknown !== undefined) throw invalidAssignment(`there is no broker ${unknown}`);
+  }
+}
+
+/** The error that Kafka's clients see as INVALID_REPLICA_ASSIGNMENT. */
+export function invalidAssignment(problem: string): WalrusError {
+  const details = { problem: 'ASSIGNMENT' };
+  return new WalrusError('INVALID_REPLICATION', `Invalid replica assignment: ${problem}`, {
+    details,
+  });
+}
