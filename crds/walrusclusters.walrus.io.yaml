@@ -413,6 +413,9 @@ spec:
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
                             268435456.0)"
                           message: must be a size in 64KiB..256MiB (units KiB, MiB, GiB)
+                    autoCreateTopics:
+                      type: boolean
+                      description: "Whether a Kafka client that requests a missing topic creates it. Default: false."
                     directWrites:
                       type: boolean
                       description: Whether a node may bypass a slow page cache for large appends.
@@ -444,6 +447,15 @@ spec:
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
                             107374182400.0)"
                           message: must be a size in 64KiB..100GiB (units KiB, MiB, GiB)
+                    groupRetention:
+                      type: string
+                      maxLength: 16
+                      description: "How long an idle consumer group keeps its committed offsets. 0s keeps them. From 0 to 3650d. Default: 0."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
+                            3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0
+                            && v <= 315360000000.0)"
+                          message: must be a time in 0..3650d (units ms, s, m, h, d)
                     groupMetricsMax:
                       minimum: 0
                       maximum: 10000

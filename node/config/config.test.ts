@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { commandFlags, printConfig, resolveConfig } from './config.ts';
 import { configurationDocument } from './document.ts';
+import { topicConfigsDocument } from './topicConfigsDocument.ts';
 import { editDistance, nearest } from '../../base/nearest.ts';
 import { SETTING_NAMES, flagsOf, settingOf, variablesOf } from './settings.ts';
 
@@ -235,9 +236,12 @@ describe('the table of settings', () => {
     expect(variablesOf('maxSegmentEntries')).toEqual(['WALRUS_MAX_SEGMENT_ENTRIES']);
   });
 
-  test('is what docs/configuration.md says', () => {
-    const file = path.join(__dirname, '..', '..', 'docs', 'configuration.md');
-    const document = configurationDocument();
+  test.each([
+    ['configuration.md', configurationDocument],
+    ['kafka-topic-configs.md', topicConfigsDocument],
+  ])('is what docs/%s says', (name, generate) => {
+    const file = path.join(__dirname, '..', '..', 'docs', name);
+    const document = generate();
     if (process.env['UPDATE_GOLDEN'] === '1') fs.writeFileSync(file, document);
     expect(fs.readFileSync(file, 'utf8')).toBe(document);
   });
