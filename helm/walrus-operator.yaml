@@ -415,6 +415,9 @@ spec:
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
                             268435456.0)"
                           message: must be a size in 64KiB..256MiB (units KiB, MiB, GiB)
+                    autoCreateTopics:
+                      type: boolean
+                      description: "Whether a Kafka client that requests a missing topic creates it. Default: false."
                     directWrites:
                       type: boolean
                       description: Whether a node may bypass a slow page cache for large appends.
@@ -446,6 +449,15 @@ spec:
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
                             107374182400.0)"
                           message: must be a size in 64KiB..100GiB (units KiB, MiB, GiB)
+                    groupRetention:
+                      type: string
+                      maxLength: 16
+                      description: "How long an idle consumer group keeps its committed offsets. 0s keeps them. From 0 to 3650d. Default: 0."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
+                            3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0
+                            && v <= 315360000000.0)"
+                          message: must be a time in 0..3650d (units ms, s, m, h, d)
                     groupMetricsMax:
                       minimum: 0
                       maximum: 10000
@@ -1149,6 +1161,169 @@ spec:
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1.0 && v <=
                             67108864.0)"
                           message: must be a size in 1B..64MiB (units KiB, MiB, GiB)
+                    cleanup.policy:
+                      maxLength: 4096
+                      type: string
+                      description: "`delete` applies retention. An empty list keeps all records. A string with a list of delete and compact,
+                        but not compact."
+                    compression.gzip.level:
+                      maxLength: 4096
+                      type: string
+                      description: Affects only the size of stored batches. Nodes always use a fast level. A string with an integer from 1 to
+                        9, or -1.
+                    compression.lz4.level:
+                      maxLength: 4096
+                      type: string
+                      description: Affects only the size of stored batches. Nodes always use a fast level. A string with an integer from 1 to
+                        17.
+                    compression.type:
+                      type: string
+                      enum:
+                        - producer
+                        - uncompressed
+                        - gzip
+                        - snappy
+                        - lz4
+                        - zstd
+                      description: The codec of stored batches. `producer` keeps each batch as it was sent.
+                    compression.zstd.level:
+                      maxLength: 4096
+                      type: string
+                      description: Affects only the size of stored batches. Nodes always use a fast level. A string with an integer from
+                        -131072 to 22.
+                    delete.retention.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only to compacted topics. A string with an integer from 0 (64 bits).
+                    errors.deadletterqueue.group.enable:
+                      type: string
+                      enum:
+                        - "true"
+                        - "false"
+                      description: Applies only to share groups.
+                    file.delete.delay.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Tunes only Kafka's log files. A string with an integer from 0 (64 bits).
+                    flush.messages:
+                      maxLength: 4096
+                      type: string
+                      description: Every record is synced to disk before it is acknowledged. A string with an integer from 1 (64 bits).
+                    flush.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Every record is synced to disk before it is acknowledged. A string with an integer from 0 (64 bits).
+                    follower.replication.throttled.replicas:
+                      maxLength: 4096
+                      type: string
+                      description: The node setting `moveBytesPerSecond` throttles all replica moves. A string with a list of partition:broker
+                        pairs, or *.
+                    index.interval.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Tunes only Kafka's log files. A string with an integer from 0 to 2147483647.
+                    leader.replication.throttled.replicas:
+                      maxLength: 4096
+                      type: string
+                      description: The node setting `moveBytesPerSecond` throttles all replica moves. A string with a list of partition:broker
+                        pairs, or *.
+                    local.retention.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only with tiered storage. A string with an integer from -2 (64 bits).
+                    local.retention.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only with tiered storage. A string with an integer from -2 (64 bits).
+                    max.compaction.lag.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only to compacted topics. A string with an integer from 1 (64 bits).
+                    max.decompressed.message.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: The largest record in a compressed batch. A whole batch can decompress to 64 MiB at most. A string with an
+                        integer from 1 to 2147483639.
+                    message.timestamp.after.max.ms:
+                      maxLength: 4096
+                      type: string
+                      description: With CreateTime, rejects records that are further ahead of the node's clock. A string with an integer from
+                        0 (64 bits).
+                    message.timestamp.before.max.ms:
+                      maxLength: 4096
+                      type: string
+                      description: With CreateTime, rejects records that are further behind the node's clock. A string with an integer from 0
+                        (64 bits).
+                    message.timestamp.type:
+                      type: string
+                      enum:
+                        - CreateTime
+                        - LogAppendTime
+                      description: Whether records keep the producer's timestamp or get the leader's.
+                    min.cleanable.dirty.ratio:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only to compacted topics. A string with a number from 0 to 1.
+                    min.compaction.lag.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only to compacted topics. A string with an integer from 0 (64 bits).
+                    min.insync.replicas:
+                      maxLength: 4096
+                      type: string
+                      description: "`acks=all` always waits for a majority of the replicas. With a higher value, it waits for all of them. A
+                        string with an integer from 1 to 2147483647."
+                    preallocate:
+                      type: string
+                      enum:
+                        - "true"
+                        - "false"
+                      description: Tunes only Kafka's log files.
+                    remote.copy.lag.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only with tiered storage. A string with an integer from -1 (64 bits).
+                    remote.copy.lag.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Applies only with tiered storage. A string with an integer from -1 (64 bits).
+                    remote.log.copy.disable:
+                      type: string
+                      enum:
+                        - "true"
+                        - "false"
+                      description: Applies only with tiered storage.
+                    remote.log.delete.on.disable:
+                      type: string
+                      enum:
+                        - "true"
+                        - "false"
+                      description: Applies only with tiered storage.
+                    remote.storage.enable:
+                      type: string
+                      enum:
+                        - "false"
+                      description: All records stay on the nodes' disks.
+                    segment.entries:
+                      maxLength: 4096
+                      type: string
+                      description: Closes a segment at this number of records. Kafka has no such config. A string with an integer from 1 to
+                        1000000000.
+                    segment.index.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Tunes only Kafka's log files. A string with an integer from 4 to 2147483647.
+                    segment.jitter.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Tunes only Kafka's log files. A string with an integer from 0 (64 bits).
+                    unclean.leader.election.enable:
+                      type: string
+                      enum:
+                        - "true"
+                        - "false"
+                      description: Walrus never drops committed records automatically, even if this allows it. A partition without a quorum
+                        waits for its replicas or for an administrator.
                 deletionPolicy:
                   type: string
                   enum:
@@ -1205,9 +1380,141 @@ spec:
                       maxLength: 32
                       type: string
                       description: "Refuses larger records: key, value and headers together."
+                    cleanup.policy:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    compression.gzip.level:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    compression.lz4.level:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    compression.type:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    compression.zstd.level:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    delete.retention.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    errors.deadletterqueue.group.enable:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    file.delete.delay.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    flush.messages:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    flush.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    follower.replication.throttled.replicas:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    index.interval.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    leader.replication.throttled.replicas:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    local.retention.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    local.retention.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    max.compaction.lag.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    max.decompressed.message.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    message.timestamp.after.max.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    message.timestamp.before.max.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    message.timestamp.type:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    min.cleanable.dirty.ratio:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    min.compaction.lag.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    min.insync.replicas:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    preallocate:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    remote.copy.lag.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    remote.copy.lag.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    remote.log.copy.disable:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    remote.log.delete.on.disable:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    remote.storage.enable:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    segment.entries:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    segment.index.bytes:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    segment.jitter.ms:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    unclean.leader.election.enable:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
                 appliedSettings:
                   type: array
-                  maxItems: 32
+                  maxItems: 128
                   x-kubernetes-list-type: atomic
                   description: The settings that the operator has set for the topic. It resets them when they are removed from the spec.
                   items:
@@ -1377,6 +1684,8 @@ spec:
                         message: a topic or a group needs a name, and the cluster has none
                       - rule: self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')
                         message: only the cluster is operated
+                      - rule: self.resource != 'Topic' || !has(self.name) || self.name.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
+                        message: "the topic must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end"
                     type: object
                     required:
                       - resource
@@ -1391,10 +1700,8 @@ spec:
                         description: What the rule is about.
                       name:
                         type: string
+                        minLength: 1
                         maxLength: 249
-                        x-kubernetes-validations:
-                          - rule: self.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
-                            message: "must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end"
                         description: "The name of the topic or group: orders, orders-* for all names that begin so, or * for all. The cluster
                           has none."
                       operations:
