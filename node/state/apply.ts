@@ -32,6 +32,7 @@ import { removeNode } from './handlers/removeNode.ts';
 import { replaceReplicas } from './handlers/replaceReplicas.ts';
 import { sealAndOpen } from './handlers/sealAndOpen.ts';
 import { setConfig } from './handlers/setConfig.ts';
+import { setHost } from './handlers/setHost.ts';
 import { setLeaving } from './handlers/setLeaving.ts';
 import { setListenerAddresses } from './handlers/setListenerAddresses.ts';
 import { levelOf } from './featureLevel.ts';
@@ -110,6 +111,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return addPartitions(state, command);
     case 'NoteSizes':
       return noteSizes(state, command);
+    case 'SetHost':
+      return setHost(state, command);
     case 'SetLeaving':
       return setLeaving(state, command);
     case 'PlanMove':

@@ -229,6 +229,8 @@ export type Command =
     }
   /** As CommitPositions, for Kafka clients: only while the coordinator is the present one. */
   | { readonly type: 'CommitAsCoordinator'; readonly commits: readonly CoordinatorCommit[] }
+  /** The host label of the node that runs this boot; '' removes it. */
+  | ({ readonly type: 'SetHost'; readonly host: string } & DiskBoot)
   /** Replaces all of them. The address of the default listener is in the node's record. */
   | {
       readonly type: 'SetListenerAddresses';

@@ -9,7 +9,7 @@
  * |------:|----------------------------------------------------------------------------------|
  * |     1 | release 0.1.0                                                                    |
  * |     2 | release 0.2.0: topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners, unread copies; snapshot 4 |
- * |     3 | the creation index of users; snapshot 5                                          |
+ * |     3 | the creation index of users, host labels; snapshot 5                                          |
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { CommandType } from './commands.ts';
@@ -26,6 +26,7 @@ const COMMAND_LEVELS: { readonly [T in CommandType]?: number } = {
   AddPartitions: 2,
   NoteSizes: 2,
   SetLeaving: 2,
+  SetHost: 3,
   PlanMove: 2,
   OfferCopy: 2,
   PutUser: 2,

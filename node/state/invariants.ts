@@ -55,6 +55,7 @@ export function checkRecords(state: MutableMetadata): void {
   assertInPartitions(state);
   assertDisks(state);
   assertLeaving(state);
+  for (const id of state.hosts.keys()) assert(state.nodes.has(id), 'A host label needs its node');
   for (const move of state.moves.values()) assertMove(state, move);
   assertGroups(state);
   assertCoordinators(state);

@@ -102,6 +102,7 @@ export class MutableMetadata implements IndexedMetadata {
   nodes = new Map<NodeId, NodeRecord>();
   leavingNodes = new Map<NodeId, LeavingNode>();
   listenerAddresses = new Map<NodeId, readonly ListenerAddress[]>();
+  hosts = new Map<NodeId, string>();
   disks = new Map<string, DiskRecord>();
   topics = new Map<string, MutableTopic>();
   segments = new Map<SegmentId, SegmentRecord>();
@@ -168,6 +169,12 @@ export class MutableMetadata implements IndexedMetadata {
     this.#recorder.nodes.add(id);
   }
 
+  setHost(id: NodeId, host: string): void {
+    if (host === '') this.hosts.delete(id);
+    else this.hosts.set(id, host);
+    this.#recorder.nodes.add(id);
+  }
+
   putNode(node: NodeRecord): void {
     this.nodes.set(node.nodeId, node);
     this.#recorder.nodes.add(node.nodeId);
@@ -175,6 +182,7 @@ export class MutableMetadata implements IndexedMetadata {
 
   removeNode(id: NodeId): void {
     this.nodes.delete(id);
+    this.hosts.delete(id);
     this.leavingNodes.delete(id);
     this.listenerAddresses.delete(id);
     for (const [group, { nodeId }] of this.coordinators) {

@@ -203,6 +203,8 @@ export interface Metadata {
   readonly leavingNodes: ReadonlyMap<NodeId, LeavingNode>;
   /** Where clients of further listeners find the nodes, by the listener's name. */
   readonly listenerAddresses: ReadonlyMap<NodeId, readonly ListenerAddress[]>;
+  /** The host labels of the nodes that have one. */
+  readonly hosts: ReadonlyMap<NodeId, string>;
   readonly disks: ReadonlyMap<string, DiskRecord>;
   readonly topics: ReadonlyMap<string, TopicRecord>;
   /**

@@ -74,6 +74,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       NameCoordinator: 35,
       CommitAsCoordinator: 36,
       SetListenerAddresses: 37,
+      SetHost: 50,
     });
   });
 

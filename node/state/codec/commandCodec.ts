@@ -58,6 +58,7 @@ export const COMMAND_NUMBERS = {
   NameCoordinator: 35,
   CommitAsCoordinator: 36,
   SetListenerAddresses: 37,
+  SetHost: 50,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

@@ -122,6 +122,7 @@ export const COMMAND_FIELDS: {
   AlterSettings: struct({ topic: nullable(TOPIC), changes: SETTING_CHANGES }),
   AddPartitions: struct({ topic: TOPIC, partitionCount: u32, plans: list(PLAN), nowMs: u64 }),
   NoteSizes: struct({ sizes: list(struct({ segmentId: SEGMENT_ID, sizeBytes: u64 })) }),
+  SetHost: struct({ diskId: IDENTIFIER, bootEpoch: u64, host: text }),
   SetLeaving: struct({ nodeId: NODE_ID, isLeaving: bool, nowMs: u64 }),
   PlanMove: struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE }),
   OfferCopy: struct({ segmentId: SEGMENT_ID, place: PLACE, seenAt: LOG_INDEX }),

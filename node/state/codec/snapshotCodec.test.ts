@@ -46,6 +46,7 @@ function dataOf(state: MutableMetadata): unknown {
     lastApplied,
     nodes,
     disks,
+    hosts: state.hosts,
     topics,
     segments,
     groups,

@@ -68,6 +68,7 @@ const TOPIC: Field<MutableTopic> = struct({
 });
 
 const LISTENERS = struct({ nodeId: NODE_ID, addresses: LISTENER_ADDRESSES });
+const HOSTS = since(LEVEL_3_VERSION, list(struct({ nodeId: NODE_ID, host: text })), []);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 const MOVE = struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE });
@@ -236,6 +237,9 @@ function writeCluster(writer: ByteWriter, state: MutableMetadata, version: numbe
     listeners.map(([nodeId, addresses]) => ({ nodeId, addresses })),
   );
   writer.u64(state.accessRemovedAt);
+  const hosts = [...state.hosts].map(([nodeId, host]) => ({ nodeId, host }));
+  sortedBy(hosts, ({ nodeId }) => nodeId);
+  HOSTS.write(writer, hosts, version);
 }
 
 function readCluster(reader: ByteReader, state: MutableMetadata, version: number): SegmentId {
@@ -253,6 +257,7 @@ function readCluster(reader: ByteReader, state: MutableMetadata, version: number
     for (const { nodeId, addresses } of list(LISTENERS).read(reader))
       state.setListenerAddresses(nodeId, addresses);
     state.accessRemovedAt = LOG_INDEX.read(reader);
+    for (const { nodeId, host } of HOSTS.read(reader, version)) state.setHost(nodeId, host);
   }
   return nextSegmentId;
 }

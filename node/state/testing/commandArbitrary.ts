@@ -186,6 +186,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     ...typed('NoteSizes'),
     sizes: fc.array(fc.record({ segmentId: aSegment, sizeBytes: u64 }), { maxLength: 5 }),
   }),
+  SetHost: fc.record({ ...typed('SetHost'), diskId: id, bootEpoch: fc.nat(), host: text }),
   SetLeaving: fc.record({
     ...typed('SetLeaving'),
     nodeId: aNode,

@@ -281,6 +281,14 @@ const makeListeners: Make = ({ random }) => ({
     .map((listener) => ({ listener, address: `${listener}:${between(random, 0, 9)}` })),
 });
 
+const makeHost: Make = ({ random, state }) => {
+  const { diskId, bootEpoch } = pick(random, [
+    ...state.disks.values(),
+    { diskId: 'f'.repeat(32), bootEpoch: 1 },
+  ]);
+  return { type: 'SetHost', diskId, bootEpoch, host: pick(random, ['', 'left', 'right']) };
+};
+
 const makeRaise: Make = ({ random, state }) => ({
   type: 'RaiseFeatureLevel',
   level: chance(random, 0.9) ? 2 : between(random, 1, 3),
@@ -415,6 +423,7 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
   AlterSettings: [2, makeAlteration],
   AddPartitions: [2, makePartitions],
   NoteSizes: [4, makeSizes],
+  SetHost: [1, makeHost],
   SetLeaving: [2, makeLeaving],
   PlanMove: [6, makeMove],
   OfferCopy: [8, makeOffer],
