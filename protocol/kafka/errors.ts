@@ -180,6 +180,8 @@ const NUMBERS: Readonly<Record<ErrorCode, number>> = {
 
 /** For problems that Kafka has a number of its own for. */
 const PROBLEMS: Readonly<Record<string, number>> = {
+  TIMESTAMP: K.INVALID_TIMESTAMP,
+  UNCONFIRMED_SEQUENCE: K.NOT_ENOUGH_REPLICAS,
   CRC: K.CORRUPT_MESSAGE,
   PARTITIONS: K.INVALID_PARTITIONS,
   ASSIGNMENT: K.INVALID_REPLICA_ASSIGNMENT,

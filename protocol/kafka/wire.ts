@@ -210,13 +210,9 @@ export class KafkaReader {
 
   text(): string | null {
     const length = this.#checked(this.encoding.isFlexible ? this.uvarint() - 1 : this.int16());
-    if (length < 0) return null;
-    const text = decodeUtf8(this.raw(length));
-    // A response in the plain encoding may repeat it. An invalid byte becomes three.
-    if (3 * length > PLAIN_TEXT_BYTES_MAX && encodeUtf8(text).length > PLAIN_TEXT_BYTES_MAX) {
-      this.fail(`a string has over ${PLAIN_TEXT_BYTES_MAX} bytes`);
-    }
-    return text;
+    // A response in the plain encoding may repeat it.
+    if (length > PLAIN_TEXT_BYTES_MAX) this.fail(`a string has over ${PLAIN_TEXT_BYTES_MAX} bytes`);
+    return length < 0 ? null : decodeUtf8(this.raw(length));
   }
 
   /** Every item takes at least a byte, so what is announced is bounded by what is there. */
