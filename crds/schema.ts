@@ -282,7 +282,7 @@ const placement = object({
     ),
   ),
   allowSharedHosts: described(
-    'Several nodes may run on one host. For development only: losing that host loses several replicas at once, and perhaps most of the metadata voters. The pods then need not be spread over hosts, and are spread over zones only as far as there is room.',
+    'Several nodes may run on one host. The pods are spread over hosts where possible, and replicas and metadata voters are placed on different hosts. The cluster survives the loss of a host if its pods run on at least three. Nodes of 0.1.0 and 0.2.0 ignore hosts.',
     Type.Boolean({ default: false }),
   ),
 });

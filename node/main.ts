@@ -286,6 +286,7 @@ class NodeProcess implements RunningNode, AdminNode {
         join: settings.join.length === 0 ? [] : [...settings.join, ...settings.initialPeers],
         replaceDisk: settings.replaceDisk,
         zone: settings.zone,
+        host: settings.host,
         version: SOFTWARE_VERSION,
         clusterConfig: {
           metadataVoters: settings.metadataVoters,

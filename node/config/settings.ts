@@ -60,7 +60,16 @@ const IDENTITY = {
     pattern: /^[\w.:/-]{0,128}$/,
     range: 'up to 128 letters, digits and . _ - : /',
     description:
-      'The failure domain of this node, such as a rack or an availability zone. Replicas are spread over zones.',
+      'The failure domain of this node, such as a rack or an availability zone. Replicas and metadata voters are spread over zones.',
+  }),
+  host: text({
+    default: '',
+    pattern: /^[\w.:/-]{0,253}$/,
+    range: 'up to 253 letters, digits and . _ - : /',
+    description:
+      'The name of the machine on which this node runs, as a failure domain within its zone. It is a label, not an ' +
+      'address to listen on. Replicas and metadata voters are placed on different hosts. Empty: the variable ' +
+      '`K8S_NODE_NAME`, or else the host of the advertised peer address.',
   }),
   join: addresses({
     default: [],

@@ -109,7 +109,14 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
     if (name === undefined) source.problems.push(unknown('variable', variable, [...names.keys()]));
     else add(source, name, { source: `variable ${variable}`, texts: [value] });
   }
+  addKubernetesHost(source, env['K8S_NODE_NAME']);
   return source;
+}
+
+/** The operator cannot set WALRUS_HOST: images of 0.1.0 and 0.2.0 reject it as unknown. */
+function addKubernetesHost(source: Source, host = ''): void {
+  if (host === '' || source.given.has('host')) return;
+  add(source, 'host', { source: 'variable K8S_NODE_NAME', texts: [host] });
 }
 
 /**

@@ -198,9 +198,11 @@ export function unsealedSegmentsOn(
   metadata: IndexedMetadata,
   diskId: string,
 ): readonly SegmentRecord[] {
-  return segmentsOnDisk(metadata, diskId).filter(
-    (segment) => isUnsealed(segment) && isMember(segment, diskId),
-  );
+  // By leader, because a disk may hold far more sealed segments than there are partitions.
+  return [...metadata.unsealedByLeader.values()]
+    .flatMap((ids) => [...ids].map((id) => segmentOf(metadata, id)))
+    .filter((segment) => isMember(segment, diskId))
+    .sort((a, b) => a.segmentId - b.segmentId);
 }
 
 /** The segments of which a disk must delete its copy and then propose ConfirmDeleted; by id. */
