@@ -33,6 +33,7 @@ import { TopicIds } from './kafka/topicIds.ts';
 import type { PutGroup } from './text/putProducer.ts';
 import { UserPaces } from './pace/userPaces.ts';
 import { PositionCommitter } from './services/positionCommitter.ts';
+import { serveLeaderProducers } from './services/leaderProducers.ts';
 import { ProducerIds } from './services/producerIds.ts';
 import { ProduceService } from './services/produceService.ts';
 import { Progress } from './services/progress.ts';
@@ -80,7 +81,8 @@ export class ClientServer {
     }));
     const groups = new GroupsService(context, router, committer);
     this.coordinator = coordinatorOf(context);
-    const producerIds = new ProducerIds(parts.metadata);
+    const producerIds = new ProducerIds(parts.metadata, context.clock);
+    serveLeaderProducers(context);
     const queues = new AppendQueues(context, router);
     this.#queues = queues;
     const produce = new ProduceService(context, router, queues);

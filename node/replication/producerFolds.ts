@@ -49,6 +49,11 @@ export class ProducerFolds {
     return fold.snapshot;
   }
 
+  /** Drops the result for a segment. */
+  forget(segmentId: SegmentId): void {
+    this.#folds.delete(segmentId);
+  }
+
   async #fold(replica: Replica, end: Offset): Promise<Uint8Array> {
     const producers = ProducerStates.decode(replica.producerSnapshot);
     for (let at = replica.baseOffset; at < end;) {

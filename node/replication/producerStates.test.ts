@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { offset } from '../../base/units.ts';
-import { PRODUCER_COUNT_MAX, ProducerStates } from './producerStates.ts';
+import { ProducerStates } from './producerStates.ts';
 
 function batch(producerId: number, producerEpoch: number, baseSequence: number, recordsCount = 2) {
   return { producerId, producerEpoch, baseSequence, recordsCount };
@@ -38,18 +38,6 @@ describe('check()', () => {
     wrapping.record(batch(1, 0, 2 ** 31 - 2, 3), offset(0));
     expect(verdict(wrapping, 1, 0, 1)).toEqual({ type: 'Accept' });
   });
-});
-
-test('record() forgets the producer that wrote longest ago, beyond the limit', () => {
-  const states = new ProducerStates();
-  for (let id = 0; id < PRODUCER_COUNT_MAX; id += 1) states.record(batch(id, 0, 0), offset(2 * id));
-  states.record(batch(0, 0, 2), offset(5000));
-  states.record(batch(9999, 0, 0), offset(5002));
-  expect(states.size).toBe(PRODUCER_COUNT_MAX);
-  expect(verdict(states, 1, 0, 2)).toBe('UNKNOWN_PRODUCER');
-  expect(verdict(states, 1, 0, 0)).toBe('UNKNOWN_PRODUCER'); // a late repeat of its first batch
-  expect(verdict(ProducerStates.decode(states.encode()), 1, 0, 0)).toBe('UNKNOWN_PRODUCER');
-  expect(verdict(states, 0, 0, 4)).toEqual({ type: 'Accept' });
 });
 
 test('decode() of encode() goes on exactly as the original', () => {

@@ -175,9 +175,11 @@ export class ReplicaHost {
    * @throws {WalrusError} DISK_FULL, DISK_FAILED
    */
   createForLeader(segment: SegmentRecord, producers: ProducerStates): Replica {
-    const hosted = this.#create(segment, producers.encode(), 0);
-    hosted.producers = producers; // the leader records into the same object
-    return hosted.replica;
+    const { segmentId, token, baseOffset } = segment;
+    const { storage, metadata } = this.#options;
+    const producerSnapshot = producers.encode(metadata().featureLevel);
+    const replica = storage.createReplica({ segmentId, token, baseOffset, producerSnapshot });
+    return this.#host(replica, producers).replica; // the leader records into the same object
   }
 
   /**
@@ -185,15 +187,10 @@ export class ReplicaHost {
    *   producers.
    */
   #create(segment: SegmentRecord, producerSnapshot: Uint8Array, fenceEpoch: number): Hosted {
-    const replica = this.#options.storage.createReplica({
-      segmentId: segment.segmentId,
-      token: segment.token,
-      baseOffset: segment.baseOffset,
-      producerSnapshot,
-      ...(fenceEpoch > 0 ? { fenceEpoch } : {}),
-    });
-    const isKnown = producerSnapshot.length > 0;
-    return this.#host(replica, isKnown ? ProducerStates.decode(producerSnapshot) : null);
+    const { segmentId, token, baseOffset } = segment;
+    const producers = producerSnapshot.length > 0 ? ProducerStates.decode(producerSnapshot) : null;
+    const options = { segmentId, token, baseOffset, producerSnapshot, fenceEpoch };
+    return this.#host(this.#options.storage.createReplica(options), producers);
   }
 
   #find(segmentId: SegmentId): Hosted | undefined {
@@ -449,11 +446,11 @@ export class ReplicaHost {
     // The replica was created by a fence, which did not know the earlier producers. Their state
     // comes with the records (ADR 0111).
     const { replica } = hosted;
-    const isKnown = replica.producerSnapshot.length > 0 || producerSnapshot.length === 0;
+    const isKnown = producerSnapshot.length === 0 || replica.producerSnapshot.length > 0;
     if (!isKnown && replica.damage === null) {
+      const producers = ProducerStates.decode(producerSnapshot);
       replica.learnProducers(producerSnapshot);
-      if (replica.tail === replica.baseOffset)
-        hosted.producers = ProducerStates.decode(producerSnapshot);
+      if (replica.tail === replica.baseOffset) hosted.producers = producers;
     }
     return hosted;
   }
@@ -484,8 +481,7 @@ export class ReplicaHost {
   finishRebuild(segmentId: SegmentId, rebuild: Rebuild, sealed: ReplicaTail): Promise<void> {
     return new Promise((resolve, reject) => {
       rebuild.finish(sealed, (error) => {
-        const hosted = this.#hosted.get(segmentId);
-        if (hosted !== undefined) hosted.producers = null; // it was computed from the damaged copy
+        this.unloadProducers(segmentId); // it was computed from the damaged copy
         if (error === null) resolve();
         else reject(error);
       });
@@ -526,26 +522,34 @@ export class ReplicaHost {
 
   /**
    * The producers' state at an offset, encoded. It is computed from the log if it is not in memory.
+   * @param level - The cluster's feature level, if a released node may read the result.
    * @throws {WalrusError} REPLICA_UNKNOWN, CORRUPT_SEGMENT
    */
-  async producersAt(segment: SegmentRecord, end: Offset): Promise<Uint8Array> {
+  async producersAt(segment: SegmentRecord, end: Offset, level?: number): Promise<Uint8Array> {
     const hosted = this.#find(segment.segmentId);
     if (hosted === undefined || hosted.replica.tail < end) {
       throw askAnother(`has no copy of segment ${segment.segmentId} up to offset ${end}`);
     }
     const { replica } = hosted;
-    if (hosted.producers !== null && replica.tail === end) return hosted.producers.encode();
+    if (hosted.producers !== null && replica.tail === end) return hosted.producers.encode(level);
     if (replica.producerSnapshot.length === 0 || replica.damage !== null) {
       throw askAnother(`does not know the producers of segment ${segment.segmentId}`);
     }
-    const snapshot = await this.#folds.at(replica, end);
-    if (hosted.producers === null && replica.tail === end)
-      hosted.producers = ProducerStates.decode(snapshot);
-    return snapshot;
+    const producers = ProducerStates.decode(await this.#folds.at(replica, end));
+    if (replica.tail === end) hosted.producers ??= producers;
+    return producers.encode(level);
+  }
+
+  /** Frees the producer state that was computed for a sealed segment. */
+  unloadProducers(segmentId: SegmentId): void {
+    const hosted = this.#hosted.get(segmentId);
+    if (hosted !== undefined) hosted.producers = null;
+    this.#folds.forget(segmentId);
   }
 
   /** Forgets a segment whose tombstone was applied, and frees its blocks (S3). */
   delete(segmentId: SegmentId): void {
+    this.unloadProducers(segmentId);
     this.#hosted.delete(segmentId);
     this.#options.storage.deleteReplica(segmentId);
   }

@@ -15,6 +15,7 @@ function loaderFor(cluster: TestCluster): ProducerLoader {
   } as unknown as ReplicaHost; // a double: the loader asks nothing else of it
   return new ProducerLoader({
     host,
+    clock: { monotonicMs: () => 0 },
     metadata: { metadata: cluster.state },
     logger: { log: () => undefined },
     buffers: new BufferPool({ maxFreeBytes: 0 }),
@@ -28,7 +29,7 @@ function loaderFor(cluster: TestCluster): ProducerLoader {
 test('load() begins with nothing where there never was a segment before', async () => {
   const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)));
   const states = await loaderFor(cluster).load(cluster.segment(1));
-  expect(states.encode()).toEqual(new ProducerStates().encode());
+  expect(states.encode(1)).toEqual(new ProducerStates().encode(1));
 });
 
 test('load() refuses above 0 when no earlier segment is there (ADR 0111)', async () => {

@@ -2,8 +2,10 @@
  * Loads what a new leader must know before it accepts its first batch: the producers' state at its
  * base offset, from the partition's earlier segments. Without it, a retry would be stored twice.
  */
+import type { Clock } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
+import { ProducerResumptions } from '../replication/producerResumptions.ts';
 import { ProducerStates } from '../replication/producerStates.ts';
 import type { ReplicaHost } from '../replication/replicaHost.ts';
 import { SegmentCopier } from '../replication/segmentCopier.ts';
@@ -14,16 +16,19 @@ import type { SegmentRecord } from '../state/types.ts';
 const ASK_TIMEOUT_MS = 1000;
 
 export interface ProducerLoaderOptions extends SegmentCopierOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly host: ReplicaHost;
 }
 
 export class ProducerLoader {
   readonly #options: ProducerLoaderOptions;
   readonly #copier: SegmentCopier;
+  readonly #resumptions: ProducerResumptions;
 
   constructor(options: ProducerLoaderOptions) {
     this.#options = options;
     this.#copier = new SegmentCopier(options);
+    this.#resumptions = new ProducerResumptions(options.clock);
     options.rpc.handle(PRODUCER_SNAPSHOT, async ({ segmentId, endOffset }) => {
       const segment = options.metadata.metadata.segments.get(segmentId);
       if (segment === undefined) {
@@ -32,7 +37,8 @@ export class ProducerLoader {
           `This node does not know segment ${segmentId} yet`,
         );
       }
-      return { snapshot: await options.host.producersAt(segment, endOffset) };
+      const { featureLevel } = options.metadata.metadata;
+      return { snapshot: await options.host.producersAt(segment, endOffset, featureLevel) };
     });
   }
 
@@ -58,7 +64,16 @@ export class ProducerLoader {
       }
     }
     for (const previous of unfolded.reverse()) await this.#fold(previous, states);
+    this.#open(segment, states);
     return states;
+  }
+
+  #open({ topicId, partition, baseOffset, openedAtMs }: SegmentRecord, states: ProducerStates): void {
+    const { featureLevel, nextProducerId } = this.#options.metadata.metadata;
+    states.open({ baseOffset, openedAtMs, featureLevel, nextProducerId }, (batch) => {
+      const key = `${topicId}/${partition}/${batch.producerId}/${batch.producerEpoch}`;
+      return this.#resumptions.confirms(key, batch.baseSequence);
+    });
   }
 
   /** Records every batch of a sealed segment, from any copy that can be read. */

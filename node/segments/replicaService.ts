@@ -39,12 +39,18 @@ export function serveReplicas(rpc: PeerRpc, host: ReplicaHost, metadata: Metadat
       limit: request.limit,
       buffers,
     });
-    const producerSnapshot = host.replica(segment.segmentId)?.producerSnapshot ?? new Uint8Array(0);
+    const producerSnapshot = snapshotFor(host.replica(segment.segmentId), request.from);
     return { nextOffset, producerSnapshot, batches: bytes };
   });
   rpc.handle(SEGMENT_SIZES, ({ segmentIds }) => ({
     sizes: segmentIds.slice(0, SEGMENT_SIZES_COUNT_MAX).flatMap((id) => service.sizeOf(id)),
   }));
+}
+
+/** A large producer snapshot comes only with the first piece of a segment. */
+function snapshotFor(replica: Replica | undefined, from: Offset): Uint8Array {
+  const isDue = replica !== undefined && (!replica.hasSnapshotFile || from === replica.baseOffset);
+  return isDue ? replica.producerSnapshot : new Uint8Array(0);
 }
 
 function hasSnapshot(replica: Replica | undefined): boolean {

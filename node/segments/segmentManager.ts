@@ -33,6 +33,7 @@ import type { SegmentRecord } from '../state/types.ts';
 import type { ReplicaTail } from '../storage/types.ts';
 import { drainLeader } from './drainLeader.ts';
 import { LeaderReport } from './leaderReport.ts';
+import { cleanUpProducers } from './producerCleanup.ts';
 import { ProducerLoader } from './producerLoader.ts';
 import { segmentAgeMaxMs, segmentLimits, whyFull } from './rollReason.ts';
 import type { RollReason } from './rollReason.ts';
@@ -92,6 +93,7 @@ export class SegmentManager implements SegmentAppender {
     this.#producers = new ProducerLoader(options);
     const { rpc, metadata } = options;
     metadata.onApplied((change) => this.#onApplied(change));
+    cleanUpProducers(metadata, options.host);
     rpc.handle(ROLL_SEGMENT, ({ segmentId }) => {
       const leader = this.#leaders.get(segmentId);
       if (leader?.state === 'Open') this.#close(leader, 'member');

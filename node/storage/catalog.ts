@@ -186,6 +186,7 @@ export class Catalog {
     let snapshot: Uint8Array = NO_SNAPSHOT;
     let at = 0;
     let proven = 0;
+    let snapshotBytes = 0;
     for (;;) {
       const length = catalogRecordLength(bytes, at);
       if (length === 0) break;
@@ -194,7 +195,10 @@ export class Catalog {
         const record = readCatalogRecord(reader, snapshot);
         reader.skipTo(at + length);
         applyRecord(state, record);
-        if (record.kind === 'CREATE') snapshot = record.replica.producerSnapshot;
+        if (record.kind === 'CREATE') {
+ snapshot = record.replica.producerSnapshot;
+ snapshotBytes += snapshot.length;
+}
       } catch (error) {
         if (isWalrusError(error, 'UNSUPPORTED_VERSION')) throw error;
         throw damaged(`its record at position ${at} cannot be read: ${messageOf(error)}`, error);
@@ -217,7 +221,8 @@ export class Catalog {
     this.#file.sync();
     this.#synced = at;
     this.#syncStarted = at;
-    this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * at);
+    // Most snapshots are obsolete. If they counted, frequent restarts would put off every rewrite.
+    this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * (at - snapshotBytes));
     return state;
   }
 }

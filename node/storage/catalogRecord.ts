@@ -23,10 +23,8 @@ import { WalrusError } from '../../base/errors.ts';
 import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
 
 export const CATALOG_HEADER_BYTES = 24;
-/** The largest record: a producer snapshot of 1 MiB and what surrounds it. */
+/** The largest record that the format allows. */
 export const CATALOG_RECORD_BYTES_MAX = 1024 * 1024 + 256;
-/** The largest producer snapshot of a replica. */
-export const PRODUCER_SNAPSHOT_BYTES_MAX = CATALOG_RECORD_BYTES_MAX - 256;
 
 const CREATE = 1;
 const FENCE = 2;

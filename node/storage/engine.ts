@@ -15,7 +15,6 @@ import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator } from './blockAllocator.ts';
 import { beginBoot, type BootOptions } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
-import { NO_SNAPSHOT, PRODUCER_SNAPSHOT_BYTES_MAX } from './catalogRecord.ts';
 import { FramePeeker } from './framePeeker.ts';
 import {
   BALLAST_BYTES,
@@ -33,6 +32,7 @@ import { recoverLog } from './recovery.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
 import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
+import { SnapshotFiles } from './snapshotFiles.ts';
 import type { StorageContext } from './storageContext.ts';
 import { StreamWriter } from './streamWriter.ts';
 import { writeSuperblocks, type Superblock } from './superblock.ts';
@@ -121,6 +121,7 @@ export class Engine implements StorageEngine {
       allocator,
       catalog,
       commit,
+      snapshotFiles: new SnapshotFiles(disk, commit, logger),
       peeker: new FramePeeker(arenas),
       readAhead: new ReadAhead(disk, arenas, clock),
       blockIndexes: new Map(),
@@ -145,6 +146,7 @@ export class Engine implements StorageEngine {
     for (const id of [...state.keys()].sort((a, b) => a - b)) {
       this.#recover(assertDefined(state.get(id), 'A key has a value'));
     }
+    this.#context.snapshotFiles.recover(state);
     this.#finishStart();
   }
 
@@ -253,12 +255,6 @@ export class Engine implements StorageEngine {
     const { commit, catalog } = this.#context;
     assert(!this.#replicas.has(segmentId), `Segment ${segmentId} has a replica here already`);
     assert(/^[0-9a-f]{32}$/.test(options.token), 'A token is 32 hex digits');
-    if (producerSnapshot.length > PRODUCER_SNAPSHOT_BYTES_MAX) {
-      const message =
-        `Cannot create segment ${segmentId}: its producer snapshot has ` +
-        `${producerSnapshot.length} bytes, at most ${PRODUCER_SNAPSHOT_BYTES_MAX}`;
-      throw new WalrusError('TOO_LARGE', message);
-    }
     commit.assertWritable(0);
     if (this.#disk.freeBytes() < CREATE_FREE_BYTES_MIN) {
       const message =
@@ -270,7 +266,7 @@ export class Engine implements StorageEngine {
       segmentId,
       token: options.token,
       baseOffset: options.baseOffset,
-      producerSnapshot: producerSnapshot.length === 0 ? NO_SNAPSHOT : producerSnapshot.slice(),
+      producerSnapshot: this.#context.snapshotFiles.store(options, producerSnapshot),
       fenceEpoch: options.fenceEpoch ?? 0,
       blocks: [],
     };
@@ -297,6 +293,7 @@ export class Engine implements StorageEngine {
     // The blocks are only free once the deletion is durable. Otherwise, a crash could bring back a
     // replica whose blocks belong to another one.
     commit.afterCommit(() => {
+      if (!this.#replicas.has(segmentId)) this.#context.snapshotFiles.remove(segmentId);
       for (const { address, blockClass } of blocks) allocator.free(address, blockClass);
     });
   }

@@ -12,6 +12,7 @@ import { arenaPath } from './geometry.ts';
 import { makeBatch } from './testing/batches.ts';
 import { LEADER, StorageWorld } from './testing/storageWorld.ts';
 import type { ReplicaTail } from './types.ts';
+import { CATALOG_SNAPSHOT_BYTES_MAX } from './snapshotFiles.ts';
 
 const ID = segmentId(1);
 const COUNT = 40;
@@ -155,19 +156,19 @@ describe('Rebuild', () => {
     const { world, sealed } = damagedWorld();
     const copy = rebuild(world, BATCHES);
     const fill = (from: number): void => {
-      for (let id = from; id < from + 4; id += 1) {
+      for (let id = from; id < from + (4 * MIB) / CATALOG_SNAPSHOT_BYTES_MAX; id += 1) {
         world.engine.createReplica({
           segmentId: segmentId(id),
           token: 'ab'.repeat(16),
           baseOffset: offset(0),
-          producerSnapshot: new Uint8Array(MIB - 4096).fill(1),
+          producerSnapshot: new Uint8Array(CATALOG_SNAPSHOT_BYTES_MAX).fill(1),
         });
         world.clock.run();
       }
     };
     fill(10);
     copy.finish(sealed, () => undefined);
-    fill(20);
+    fill(100);
     world.clock.run();
     world.crash();
     expect([world.replica(1).damage, isWhole(world)]).toEqual([null, true]);

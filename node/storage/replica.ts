@@ -14,7 +14,7 @@ import {
   validateBatch,
 } from '../../protocol/recordBatch.ts';
 import { firstBadHeader } from './blockCheck.ts';
-import { PRODUCER_SNAPSHOT_BYTES_MAX } from './catalogRecord.ts';
+import { NO_SNAPSHOT } from './catalogRecord.ts';
 import { damageError, unreadable } from './damage.ts';
 import { formatDigest } from './digest.ts';
 import { BATCH_BYTES_MAX, frameBytes, type Frame } from './frame.ts';
@@ -51,7 +51,13 @@ export class StoredReplica implements Replica {
   }
 
   get producerSnapshot(): Uint8Array {
-    return this.log.record.producerSnapshot;
+    const { record } = this.log;
+    if (record.producerSnapshot.length > 0) return record.producerSnapshot;
+    return this.#context.snapshotFiles.load(record);
+  }
+
+  get hasSnapshotFile(): boolean {
+    return this.#context.snapshotFiles.has(this.segmentId);
   }
 
   get tail(): Offset {
@@ -191,15 +197,16 @@ export class StoredReplica implements Replica {
     const { record } = this.log;
     assert(record.producerSnapshot.length === 0, 'A replica learns its producers once');
     const { segmentId } = record;
-    if (producerSnapshot.length > PRODUCER_SNAPSHOT_BYTES_MAX) {
-      const message = `Cannot keep ${producerSnapshot.length} bytes of producers of segment ${segmentId}`;
-      throw new WalrusError('TOO_LARGE', message);
-    }
     const { commit, catalog } = this.#context;
     commit.assertWritable(0);
-    record.producerSnapshot = producerSnapshot.slice();
+    record.producerSnapshot = this.#context.snapshotFiles.store(record, producerSnapshot);
     catalog.append({ kind: 'PRODUCERS', segmentId, snapshot: record.producerSnapshot });
     commit.schedule();
+  }
+
+  dropProducers(): void {
+    this.log.record.producerSnapshot = NO_SNAPSHOT;
+    this.#context.snapshotFiles.remove(this.segmentId);
   }
 
   digestAt(end: Offset): string | null {

@@ -9,6 +9,7 @@ import type { GroupCommit } from './groupCommit.ts';
 import type { ReadAhead } from './readAhead.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import type { SegmentIndex } from './segmentIndex.ts';
+import type { SnapshotFiles } from './snapshotFiles.ts';
 import type { StreamWriter } from './streamWriter.ts';
 import type { RunPool } from './writeRun.ts';
 
@@ -22,6 +23,7 @@ export interface StorageContext {
   readonly allocator: BlockAllocator;
   readonly catalog: CatalogLog;
   readonly commit: GroupCommit;
+  readonly snapshotFiles: SnapshotFiles;
   readonly runs: RunPool;
   readonly writer: StreamWriter;
   readonly peeker: FramePeeker;

@@ -103,7 +103,10 @@ export interface Replica {
   readonly segmentId: SegmentId;
   readonly token: string;
   readonly baseOffset: Offset;
+  /** Empty if unknown or dropped. */
   readonly producerSnapshot: Uint8Array;
+  /** Whether the producer snapshot is large, and has to be read from disk. */
+  readonly hasSnapshotFile: boolean;
   /** The offset after the last accepted batch, durable or not. */
   readonly tail: Offset;
   /** The offset below which everything is durable here. */
@@ -137,9 +140,11 @@ export interface Replica {
   /**
    * Sets the producer snapshot of a replica that a fence has created without one. Durable with the
    * next group commit.
-   * @throws {WalrusError} TOO_LARGE, DISK_FULL, DISK_FAILED
+   * @throws {WalrusError} DISK_FULL, DISK_FAILED
    */
   learnProducers(producerSnapshot: Uint8Array): void;
+  /** Frees the producer snapshot. It may be back after a restart, until the catalog is rewritten. */
+  dropProducers(): void;
   /** The digest up to an offset at a batch boundary; null when the replica has no such boundary. */
   digestAt(end: Offset): string | null;
   /**

@@ -1,23 +1,32 @@
-/** InitProducerId: the id of an idempotent producer. */
+/**
+ * InitProducerId: a new id at epoch 0. As on Kafka, a producer without a transactional id gets a new
+ * one even if it names its present one; it may also bump its epoch without asking (KIP-360).
+ */
+import { isWalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { initProducerId as api } from '../../../protocol/kafka/messages/initProducerId.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 
+const NO_PRODUCER = { producerId: -1, producerEpoch: -1 };
+
 export async function initProducerId(
-  { transactionalId }: RequestOf<typeof api>,
+  { transactionalId, producerId, producerEpoch }: RequestOf<typeof api>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof api>> {
-  if (transactionalId !== null) return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
-  const { guard, services } = call;
+  if (transactionalId === '' || (producerId === -1) !== (producerEpoch === -1)) {
+    return { ...NO_PRODUCER, errorCode: KAFKA_ERROR.INVALID_REQUEST };
+  }
+  if (transactionalId !== null) return { ...NO_PRODUCER, errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
   try {
-    const { producerId, producerEpoch } = await guard.serve(
-      { name: 'InitProducer', request: {} },
-      () => services.producerIds.take(),
+    return await call.guard.serve({ name: 'InitProducer', request: {} }, () =>
+      call.services.producerIds.takeForKafka(),
     );
-    return { producerId, producerEpoch };
   } catch (error) {
-    return { errorCode: failureOf(call, error).errorCode };
+    const { errorCode } = failureOf(call, error);
+    // Kafka's code while it waits for a block of ids.
+    const isTemporary = isWalrusError(error) && error.retriable;
+    return { ...NO_PRODUCER, errorCode: isTemporary ? KAFKA_ERROR.COORDINATOR_LOAD_IN_PROGRESS : errorCode };
   }
 }

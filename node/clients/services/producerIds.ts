@@ -2,20 +2,27 @@
  * Producer ids for this node's own producers and for those of clients, taken from the metadata in
  * blocks.
  */
+import type { Clock } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { ProducerIdentity } from '../../../protocol/producerPipeline.ts';
 import type { MetadataService } from '../../metadata/types.ts';
+import { KAFKA_PRODUCER_ID_MIN, MANY_PRODUCERS_LEVEL } from '../../replication/producerKinds.ts';
 
 /** The number of ids in a block. A node that stops leaves the rest of its block unused. */
 const BLOCK_COUNT = 100;
+/** The rest of an older block is discarded: partitions may have evicted higher ids since. */
+const BLOCK_AGE_MS_MAX = 2000;
 
 export class ProducerIds {
   readonly #metadata: MetadataService;
+  readonly #clock: Clock;
+  #allocatedMs = -Infinity;
   #next = 0;
   #end = 0;
   #allocation: Promise<void> | null = null;
 
-  constructor(metadata: MetadataService) {
+  constructor(metadata: MetadataService, clock: Clock) {
+    this.#clock = clock;
     this.#metadata = metadata;
   }
 
@@ -24,6 +31,7 @@ export class ProducerIds {
    * @throws {WalrusError} METADATA_UNAVAILABLE, TIMED_OUT and other failures of a proposal.
    */
   async take(): Promise<ProducerIdentity> {
+    if (this.#clock.monotonicMs() - this.#allocatedMs > BLOCK_AGE_MS_MAX) this.#next = this.#end;
     while (this.#next === this.#end) {
       this.#allocation ??= this.#allocate().finally(() => {
         this.#allocation = null;
@@ -35,6 +43,13 @@ export class ProducerIds {
     return { producerId, producerEpoch: 0 };
   }
 
+  /** The same for a Kafka client, from Kafka's range once all nodes know that range. */
+  async takeForKafka(): Promise<ProducerIdentity> {
+    const identity = await this.take();
+    if (this.#metadata.metadata.featureLevel < MANY_PRODUCERS_LEVEL) return identity;
+    return { ...identity, producerId: KAFKA_PRODUCER_ID_MIN + identity.producerId };
+  }
+
   async #allocate(): Promise<void> {
     const result = await this.#metadata.propose({
       type: 'AllocateProducerIds',
@@ -42,6 +57,7 @@ export class ProducerIds {
     });
     if (!result.ok) throw new WalrusError(result.code, result.message);
     if (result.value.type !== 'ProducerIds') return;
+    this.#allocatedMs = this.#clock.monotonicMs();
     this.#next = result.value.first;
     this.#end = result.value.first + result.value.count;
   }

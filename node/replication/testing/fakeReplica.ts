@@ -10,9 +10,10 @@ export class FakeReplica implements Replica {
   readonly segmentId: SegmentId;
   readonly token: string;
   readonly baseOffset: Offset;
-  readonly producerSnapshot = new Uint8Array([1]);
+  producerSnapshot = new Uint8Array([1]);
   durableTail: Offset;
   fenceEpoch = 0;
+  readonly hasSnapshotFile = false;
   readonly damage = null;
   readonly batches: Uint8Array[] = [];
   #tail: Offset;
@@ -59,6 +60,10 @@ export class FakeReplica implements Replica {
 
   learnProducers(): void {
     throw new WalrusError('CORRUPT_SEGMENT', 'it knows them');
+  }
+
+  dropProducers(): void {
+    this.producerSnapshot = new Uint8Array(0);
   }
 
   digestAt(end: Offset): string | null {

@@ -234,10 +234,9 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     knownSeed: 4,
     changes: [
       {
-        file: 'node/replication/producerStates.ts',
-        find: 'states.#producers.set(producer.producerId, producer);',
-        replace:
-          'states.#producers.set(producer.producerId, { ...producer, batches: producer.batches.slice(-1) });',
+        file: 'node/replication/producerEntry.ts',
+        find: 'lastTimestampMs, batches };',
+        replace: 'lastTimestampMs, batches: batches.slice(-1) };',
       },
     ],
   },

@@ -8,4 +8,6 @@ export const PRODUCER_SAMPLES: KafkaSamples = {
     needs: onOrders('Write'),
   },
   InitProducerId: { request: { transactionalId: null }, needs: [] },
+  DescribeProducers: {
+ request: { topics: [{ name: 'orders', partitionIndexes: [0] }] }, needs: onOrders('Read') },
 };

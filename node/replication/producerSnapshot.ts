@@ -1,0 +1,127 @@
+/**
+ * The encoding of a partition's producer state. Version 2 needs feature level 3:
+ *
+ * | field | type |
+ * |---|---|
+ * | version | u8 = 2 |
+ * | checksum | u32: CRC-32C of the rest |
+ * | rejectedBelow, resumableBelow | u64 each |
+ * | checkpoints | u32 count, each: time u64, offset u64 |
+ * | producers | entries up to the end, by id (producerEntry.ts) |
+ *
+ * Version 1 is that of releases 0.1.0 and 0.2.0:
+ *
+ * | field | type |
+ * |---|---|
+ * | version | u8 = 1 |
+ * | rejectedBelow | u64 |
+ * | producers | u32 count, by last offset, each: id u64, epoch u16, batches |
+ * | batches | u32 count (1..5), each: firstSequence u32, lastSequence u32, baseOffset u64 |
+ */
+import { ByteReader, ByteWriter } from '../../base/bytes.ts';
+import { crc32c } from '../../base/crc32c.ts';
+import { WalrusError } from '../../base/errors.ts';
+import { KIB, offset } from '../../base/units.ts';
+import { SEQUENCE_MODULUS } from '../../protocol/recordBatch.ts';
+import { REPEATABLE_BATCH_COUNT_MAX, lastBatchOf, sequenceAfter } from './producerEntry.ts';
+import type { ProducerEntry } from './producerEntry.ts';
+import { ProducerTable } from './producerTable.ts';
+
+const CHECKSUM_AT = 1;
+const CHECKED_FROM = 5;
+/** Two batches of an entry are less far apart than this, so that a varlong holds the distance. */
+const OFFSET_LIMIT = 2 ** 52;
+
+/** All batches below `offset` were written by `atMs`. */
+interface Checkpoint {
+  readonly atMs: number;
+  readonly offset: number;
+}
+
+export interface ProducerSnapshot {
+  readonly table: ProducerTable;
+  /** An unknown Walrus producer with a lower id may have been evicted. */
+  readonly rejectedBelow: number;
+  /** An unknown Kafka producer with a lower serial number may be in the middle of its sequence. */
+  readonly resumableBelow: number;
+  /** Oldest first. Empty until a segment opens at feature level 3. */
+  readonly checkpoints: readonly Checkpoint[];
+}
+
+/** The state of a new partition. */
+export const NO_PRODUCERS: ProducerSnapshot = {
+  table: ProducerTable.EMPTY,
+  rejectedBelow: 0,
+  resumableBelow: 0,
+  checkpoints: [],
+};
+
+/** Encodes version 2. */
+export function encodeSnapshot(snapshot: ProducerSnapshot): Uint8Array {
+  const { table, rejectedBelow, resumableBelow, checkpoints } = snapshot;
+  const writer = new ByteWriter(KIB + table.bytes.length);
+  writer.u8(2).u32(0).u64(rejectedBelow).u64(resumableBelow);
+  writer.list(checkpoints, (w, checkpoint) => w.u64(checkpoint.atMs).u64(checkpoint.offset));
+  writer.raw(table.bytes).patchU32(CHECKSUM_AT, crc32c(writer.view().subarray(CHECKED_FROM)));
+  return writer.view();
+}
+
+/** Encodes version 1. */
+export function encodeReleasedSnapshot({ table, rejectedBelow }: ProducerSnapshot): Uint8Array {
+  const entries = table.entries();
+  entries.sort((a, b) => lastBatchOf(a).baseOffset - lastBatchOf(b).baseOffset);
+  const writer = new ByteWriter().u8(1).u64(rejectedBelow);
+  writer.list(entries, (w, { producerId, epoch, batches }) => {
+    w.u64(producerId).u16(epoch);
+    w.list(batches, (b, { baseSequence, recordsCount, baseOffset }) => {
+      const lastSequence = sequenceAfter(baseSequence, recordsCount - 1);
+      b.u32(baseSequence).u32(lastSequence).u64(baseOffset);
+    });
+  });
+  return writer.finish();
+}
+
+/**
+ * Decodes either version, and keeps no reference to the bytes.
+ * @throws {WalrusError} MALFORMED, UNSUPPORTED_VERSION
+ */
+export function decodeSnapshot(bytes: Uint8Array): ProducerSnapshot {
+  const reader = new ByteReader(bytes, 'producer snapshot');
+  const version = reader.u8();
+  if (version === 1) return readReleased(reader);
+  if (version !== 2) {
+    const message = `Cannot read a producer snapshot of version ${version}: this build reads 1 and 2`;
+    throw new WalrusError('UNSUPPORTED_VERSION', message);
+  }
+  if (reader.u32() !== crc32c(bytes.subarray(CHECKED_FROM))) reader.fail('its checksum is wrong');
+  return {
+    rejectedBelow: reader.u64(),
+    resumableBelow: reader.u64(),
+    checkpoints: reader.list((r) => ({ atMs: r.u64(), offset: r.u64() })),
+    table: new ProducerTable(new Uint8Array(reader.raw(reader.remaining))),
+  };
+}
+
+function readReleased(reader: ByteReader): ProducerSnapshot {
+  const rejectedBelow = reader.u64();
+  const table = ProducerTable.EMPTY.with(reader.list(readReleasedEntry));
+  reader.end();
+  return { table, rejectedBelow, resumableBelow: rejectedBelow, checkpoints: [] };
+}
+
+function readReleasedEntry(reader: ByteReader): ProducerEntry {
+  const producerId = reader.u64();
+  const epoch = reader.u16();
+  const batches = reader.list((r) => {
+    const [baseSequence, lastSequence, baseOffset] = [r.u32(), r.u32(), r.u64()];
+    if (Math.max(baseSequence, lastSequence) >= SEQUENCE_MODULUS || baseOffset >= OFFSET_LIMIT) {
+      r.fail(`a batch of producer ${producerId} is out of range`);
+    }
+    const recordsCount = sequenceAfter(lastSequence, -baseSequence) + 1;
+    return { baseSequence, recordsCount, baseOffset: offset(baseOffset) };
+  });
+  if (batches.length < 1 || batches.length > REPEATABLE_BATCH_COUNT_MAX) {
+    reader.fail(`producer ${producerId} has ${batches.length} batches`);
+  }
+  return { producerId, epoch, lastTimestampMs: -1, batches };
+}
