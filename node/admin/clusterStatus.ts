@@ -3,12 +3,14 @@ import type { NodeId } from '../../base/units.ts';
 import type { ClusterStatus, MemberStatus } from '../../protocol/admin/types.ts';
 import { hasAckQuorum } from '../controller/restartVerdict.ts';
 import type { ClusterView, MemberView } from '../controller/clusterView.ts';
+import { locationOf } from '../controller/failureDomains.ts';
+import { survivalOf } from '../controller/survival.ts';
 import { neediestTopic } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 
 export function clusterStatusOf(view: ClusterView): ClusterStatus {
-  const { metadata, epoch, leaderId, isFresh, members } = view;
+  const { metadata, epoch, leaderId, isFresh, members, spread = null } = view;
   return {
     clusterId: metadata.clusterId,
     epoch,
@@ -18,6 +20,7 @@ export function clusterStatusOf(view: ClusterView): ClusterStatus {
     topics: metadata.topics.size,
     replicasMax: neediestTopic(metadata)?.replication.replicas ?? 1,
     segments: segmentCounts(view),
+    ...(spread === null ? {} : { failureDomains: survivalOf(view, spread) }),
   };
 }
 
@@ -25,6 +28,7 @@ function memberStatus(metadata: IndexedMetadata, member: MemberView): MemberStat
   const { record, isAlive, isDraining, isDiskWritable, role, damagedSegmentIds } = member;
   return {
     ...record,
+    ...locationOf(metadata, record),
     listeners: listenersOf(metadata, record.nodeId),
     isAlive,
     isDraining,

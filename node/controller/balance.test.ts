@@ -16,6 +16,7 @@ function candidates(ledCounts: readonly number[]): Candidate[] {
     place: place(index + 1),
     bootEpoch: 1,
     zone: '',
+    host: `host-${index}`,
     isHealthy: true,
     diskRank: 0,
     isDraining: false,

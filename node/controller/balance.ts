@@ -7,7 +7,7 @@ import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { segmentsLedBy } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import { replicationOf } from './failureDetector.ts';
-import { choosePlacement } from './placement.ts';
+import { bestEnsemble, choosePlacement } from './placement.ts';
 import type { Candidate } from './placement.ts';
 
 /**
@@ -36,7 +36,7 @@ export function segmentToMove(
     const kind = `${replication.replicas}/${replication.ackQuorum}`;
     if (segment.state !== 'OPEN' || tried.has(kind)) continue;
     tried.add(kind); // the next one of this kind would go to the same place
-    if (healthy.length < replication.ackQuorum) continue;
+    if (bestEnsemble(candidates, replication) === null) continue;
     const { leader } = choosePlacement(candidates, replication, previous);
     const heir = candidates.find(({ place }) => place.nodeId === leader.nodeId);
     if (heir !== undefined && most.ledCount - heir.ledCount >= IMBALANCE_MAX) return segment;

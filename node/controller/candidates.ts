@@ -5,6 +5,7 @@ import type { OpenPlan } from '../state/commands.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { registeredDisk } from '../state/queries.ts';
 import type { Replication } from '../state/types.ts';
+import { locationOf } from './failureDomains.ts';
 import { choosePlacement } from './placement.ts';
 import type { Candidate, PreviousLeader } from './placement.ts';
 import type { DiskRanks } from './diskRanks.ts';
@@ -28,7 +29,7 @@ export function gatherCandidates(
     candidates.push({
       place: { nodeId: node.nodeId, diskId: node.diskId },
       bootEpoch: disk.bootEpoch,
-      zone: node.zone,
+      ...locationOf(metadata, node),
       isHealthy: isAble && beat.isDiskWritable,
       diskRank: disks.rankOf(node.nodeId, beat),
       isDraining: beat?.isDraining ?? false,

@@ -15,6 +15,7 @@ import { CAUGHT_UP_LAG_MAX } from './membership.ts';
 import type { DiskStatus } from '../../protocol/admin/types.ts';
 import type { DiskRanks } from './diskRanks.ts';
 import type { Sessions } from './sessions.ts';
+import type { SpreadFindings } from './spreadSurvey.ts';
 
 /** The state of a node. */
 export interface MemberView {
@@ -48,6 +49,8 @@ export interface ClusterView {
   readonly isFresh: boolean;
   readonly voters: readonly ServerId[];
   readonly members: ReadonlyMap<NodeId, MemberView>;
+  /** Only the metadata leader has it, once it has examined every segment. */
+  readonly spread?: SpreadFindings | null;
 }
 
 /** The view with this node's Raft status. */
@@ -64,6 +67,7 @@ export interface ViewSources {
   readonly controller: {
     readonly sessions: Sessions;
     readonly disks: Pick<DiskRanks, 'statusOf'>;
+    readonly mover: { readonly spread: SpreadFindings | null };
   };
 }
 
@@ -94,6 +98,7 @@ export function clusterView(sources: ViewSources, from: 'Heartbeats' | 'Memory')
     isFresh,
     voters: configuration.voters.map(({ id }) => id),
     members,
+    spread: isFresh ? sources.controller.mover.spread : null,
     raft,
   };
 }

@@ -35,7 +35,6 @@ import type { UncleanEnd } from './recovery.ts';
 import { PacedBarrier } from '../metadata/pacedBarrier.ts';
 import { PASS_INTERVAL_MS, PassTimer } from './passTimer.ts';
 import { Planner } from './planner.ts';
-import { nextCopies } from './replicationPlan.ts';
 import { RetentionRounds } from './retentionRounds.ts';
 import { Roller } from './roller.ts';
 import { SegmentSizes } from './segmentSizes.ts';
@@ -141,7 +140,7 @@ export class Controller {
       ...options,
       wallMs: () => this.#wallMs(),
       planNext: (segment) => this.#planner.successor(segment),
-      freshPlaces: (segment) => this.#planner.freshPlaces(segment),
+      freshPlaces: (segment, holders) => this.#planner.freshPlaces(segment, holders),
       mayStillLead: (segment, index) =>
         this.sessions.mayStillLead(segment, index, metadata.metadata),
       withhold: (segment, index) => this.sessions.withhold(segment, index),
@@ -352,9 +351,7 @@ export class Controller {
    * S2: finds new homes for sealed segments with too few replicas. The nodes copy by themselves.
    */
   #planCopies(): void {
-    const { metadata } = this.#options;
-    for (const command of nextCopies(metadata.metadata, this.#planner.candidates()))
-      this.#proposeQuietly(command);
+    for (const command of this.#planner.repairs()) this.#proposeQuietly(command);
   }
 
   #proposeQuietly(command: Command): void {

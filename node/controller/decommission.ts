@@ -9,6 +9,8 @@ import type { MetadataService } from '../metadata/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { sizeOf } from '../state/queries.ts';
 import { replicaBytes } from '../storage/geometry.ts';
+import { locationOf, onFreestHosts } from './failureDomains.ts';
+import type { Location } from './failureDomains.ts';
 import { hasRoom } from './movePlan.ts';
 import type { Space } from './movePlan.ts';
 
@@ -44,7 +46,7 @@ export async function setLeaving(
 }
 
 /** A disk that stays, with what it will have taken over. */
-interface Room extends Space {
+interface Room extends Space, Location {
   readonly diskId: string;
   /** It is neither full nor nearly full. */
   readonly takesCopies: boolean;
@@ -61,7 +63,7 @@ function checkRoom(
   if (ids === undefined) return;
   const rooms = [...metadata.nodes.values()]
     .filter(({ nodeId }) => nodeId !== leaving && !metadata.leavingNodes.has(nodeId))
-    .map(({ nodeId, diskId }) => roomOf(diskId, spaceOf(nodeId)));
+    .map((node) => roomOf(node.diskId, locationOf(metadata, node), spaceOf(node.nodeId)));
   const averageBytes = (spaceOf(leaving)?.usedBytes ?? 0) / Math.max(1, ids.size);
   const homeless = [...ids].filter((id) => {
     const segment = metadata.segments.get(id);
@@ -70,7 +72,11 @@ function checkRoom(
     const others = rooms.filter(({ diskId }) => !ensemble.some((each) => each.diskId === diskId));
     // With too few nodes, the metadata refuses it.
     if (others.length === 0) return false;
-    return !findPlace(others, sizeBytes === null ? averageBytes : replicaBytes(sizeBytes));
+    const allowed = onFreestHosts(
+      others,
+      rooms.filter((room) => !others.includes(room)),
+    );
+    return !findPlace(allowed, sizeBytes === null ? averageBytes : replicaBytes(sizeBytes));
   });
   if (homeless.length === 0) return;
   const why = `the other nodes have no room for ${homeless.length} of its ${ids.size} segments`;
@@ -91,8 +97,8 @@ function findPlace(rooms: readonly Room[], bytes: number): boolean {
 }
 
 /** A node that has not said how much room it has counts as empty. */
-function roomOf(diskId: string, known: DiskSpace | undefined): Room {
+function roomOf(diskId: string, location: Location, known: DiskSpace | undefined): Room {
   const { usedBytes, freeBytes, space } = known ?? EMPTY_DISK;
-  return { diskId, usedBytes, freeBytes, takesCopies: space === 'Enough' };
+  return { diskId, ...location, usedBytes, freeBytes, takesCopies: space === 'Enough' };
 }
 const EMPTY_DISK: DiskSpace = { usedBytes: 0, freeBytes: Infinity, space: 'Enough' };

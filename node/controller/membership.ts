@@ -1,6 +1,7 @@
 /**
  * Which nodes vote on the metadata. Every registered disk is a learner, and as many as wanted (1,
- * 3, 5, 7) are voters. Pure: returns the next change to make, or none.
+ * 3, 5, 7) are voters, spread over hosts and zones (P5). Pure: returns the next change to make, or
+ * none.
  */
 import { nodeId } from '../../base/units.ts';
 import { majority } from '../raft/configuration.ts';
@@ -8,6 +9,8 @@ import { nodeOfServer, serverId } from '../raft/types.ts';
 import type { Member, MembershipChange, RaftStatus, ServerId } from '../raft/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { registeredPlaces, votersWanted } from '../state/queries.ts';
+import { crowding, locationOf } from './failureDomains.ts';
+import type { Location } from './failureDomains.ts';
 import type { Sessions } from './sessions.ts';
 
 /** How many entries a server may be behind to be promoted, or to be preferred over another one. */
@@ -58,46 +61,87 @@ function voterChange(
   if (gone !== undefined) return { type: 'RemoveServer', id: gone.id };
   const isLeaving = ({ id }: Member): boolean =>
     metadata.leavingNodes.has(nodeId(nodeOfServer(id)));
+  const nodes = { sessions, isLeaving, crowdingOf: crowdingIn(metadata) };
   // A voter that leaves keeps its vote until another one has taken it over.
   if (voters.filter((voter) => !isLeaving(voter)).length < count) {
-    const promotion = promotable(status, sessions, isLeaving);
+    const promotion = promotable(status, nodes);
     if (promotion !== null) return promotion;
   }
-  if (voters.length <= count) return null;
+  if (voters.length <= count) return betterVoter(status, nodes);
   const self = voters.find(({ id }) => id === status.id);
   // The one too many is this leader, which goes once it has handed over.
   if (self !== undefined && isLeaving(self) && voters.length === count + 1) return null;
-  return demotion(status, sessions, isLeaving);
+  return demotion(status, nodes);
 }
 
-/** A learner that is up and was heard from just now. */
-function promotable(
-  status: RaftStatus,
-  sessions: Sessions,
-  isLeaving: (member: Member) => boolean,
-): MembershipChange | null {
-  const chosen = status.configuration.learners.find(
-    (member) =>
-      !isLeaving(member) &&
-      isUp(status, sessions, member.id) &&
-      progressOf(status, member.id)?.isActive === true,
-  );
+/** What the choice of voters knows about the nodes. */
+interface Nodes {
+  readonly sessions: Sessions;
+  readonly isLeaving: (member: Member) => boolean;
+  readonly crowdingOf: (member: Member, voters: readonly Member[]) => number;
+}
+
+function crowdingIn(metadata: IndexedMetadata): Nodes['crowdingOf'] {
+  const known = new Map<ServerId, Location>();
+  for (const node of metadata.nodes.values()) {
+    known.set(serverId(node.nodeId, node.diskId), locationOf(metadata, node));
+  }
+  const locate = ({ id }: Member): Location => known.get(id) ?? { zone: '', host: id };
+  return (member, voters) => crowding(locate(member), voters.map(locate));
+}
+
+/** The learners that are up and were heard from just now, the farthest from the voters first. */
+function readyLearners(status: RaftStatus, { sessions, isLeaving, crowdingOf }: Nodes): Member[] {
+  const { voters, learners } = status.configuration;
+  const staying = voters.filter((voter) => !isLeaving(voter));
+  return learners
+    .filter(
+      (member) =>
+        !isLeaving(member) &&
+        isUp(status, sessions, member.id) &&
+        progressOf(status, member.id)?.isActive === true,
+    )
+    .sort((a, b) => crowdingOf(a, staying) - crowdingOf(b, staying));
+}
+
+function promotable(status: RaftStatus, nodes: Nodes): MembershipChange | null {
+  const chosen = readyLearners(status, nodes)[0];
   return chosen === undefined ? null : { type: 'PromoteLearner', id: chosen.id };
 }
 
 /**
+ * Promotes a learner that is better placed than some voter; `demotion` completes the exchange. The
+ * leader never has to go: whichever voter shares its host or zone can go instead. All voters must
+ * be up, or `demotion` would choose one that is down, wherever it is.
+ */
+function betterVoter(status: RaftStatus, nodes: Nodes): MembershipChange | null {
+  const { sessions, crowdingOf } = nodes;
+  const { voters } = status.configuration;
+  const others = voters.filter(({ id }) => id !== status.id);
+  if (!others.every(({ id }) => isUp(status, sessions, id))) return null;
+  const improves = (learner: Member): boolean =>
+    others.some((voter) => {
+      const rest = voters.filter((each) => each !== voter);
+      return crowdingOf(learner, rest) < crowdingOf(voter, rest);
+    });
+  const better = readyLearners(status, nodes).find(improves);
+  return better === undefined ? null : { type: 'PromoteLearner', id: better.id };
+}
+
+/**
  * Chooses the voter to demote when there is one too many: never the leader, and preferably one that
- * is not known to be up, then one that leaves the cluster. A leader that was just elected gives
- * every server time to be heard from, also the dead ones. If one that is up were demoted in place
- * of a dead one, the remaining voters might have no majority, and the change itself could never be
- * committed.
+ * is not known to be up, then one that leaves the cluster, then the one in the most crowded place.
+ * A leader that was just elected gives every server time to be heard from, also the dead ones. If
+ * one that is up were demoted in place of a dead one, the remaining voters might have no majority,
+ * and the change itself could never be committed.
  */
 function demotion(
   status: RaftStatus,
-  sessions: Sessions,
-  isLeaving: (member: Member) => boolean,
+  { sessions, isLeaving, crowdingOf }: Nodes,
 ): MembershipChange | null {
-  const others = status.configuration.voters.filter(({ id }) => id !== status.id);
+  const { voters } = status.configuration;
+  const others = voters.filter(({ id }) => id !== status.id);
+  others.sort((a, b) => crowdingOf(a, voters) - crowdingOf(b, voters));
   const doubtful = others.filter(({ id }) => !isUp(status, sessions, id));
   const chosen = doubtful[0] ?? others.find(isLeaving) ?? others.at(-1);
   if (chosen === undefined) return null;

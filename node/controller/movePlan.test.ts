@@ -48,6 +48,7 @@ function viewOf(cluster: TestCluster, { zones, leaving, roomBytes = 1e12 }: Worl
       place: place(index + 1),
       bootEpoch: 1,
       zone,
+      host: `host-${index}`,
       isHealthy: true,
       diskRank: 0,
       isDraining: false,

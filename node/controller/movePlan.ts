@@ -1,7 +1,8 @@
 /**
  * Plans which copies of sealed segments move to which disks (S6). Pure. First those on nodes that
- * leave the cluster. Then, while nothing else is to be done, copies of the fullest disks move to
- * those that hold clearly less. A copy never goes where its segment would be in fewer zones.
+ * leave the cluster, and those that crowd a zone or host. Then, while nothing else is to be done,
+ * copies of the fullest disks move to those that hold clearly less. Spreading always lowers a
+ * segment's crowding and balancing never raises it, so neither undoes the other (P4).
  */
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { CommandOf } from '../state/commands.ts';
@@ -9,6 +10,8 @@ import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { sizeOf } from '../state/queries.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { replicaBytes } from '../storage/geometry.ts';
+import { crowding, onFreestHosts, penalty } from './failureDomains.ts';
+import { candidatesAt } from './placement.ts';
 import type { Candidate } from './placement.ts';
 
 /** Copies on their way to one disk. It makes them one after the other. */
@@ -98,7 +101,7 @@ export function evacuation(view: MoveView): Evacuation {
     for (const segment of movable(metadata, place)) {
       if (moved.has(segment.segmentId)) continue; // from another node that leaves, too
       const sizeBytes = sizeOn(source, segment);
-      const target = targetsFor(segment, place, loads, sizeBytes)[0];
+      const target = targetsFor(replicaOf(view, segment, place), loads, sizeBytes)[0];
       if (target === undefined) homeless += 1;
       else if (target.comingCount < MOVES_PER_DISK_MAX) {
         moves.push({
@@ -131,34 +134,81 @@ function isBusy({ moves, underReplicated }: IndexedMetadata, id: SegmentId): boo
   return moves.has(id) || underReplicated.has(id);
 }
 
-/**
- * The disks that can take a copy: those in other zones than its siblings first, then the emptiest.
- */
+/** A replica that might move. */
+interface Replica {
+  /** The nodes of the segment's other replicas. */
+  readonly siblings: readonly Candidate[];
+  /** The nodes that P1 allows, and that hold no bytes of the segment. */
+  readonly allowed: readonly NodeId[];
+}
+
+function replicaOf({ candidates }: MoveView, segment: SegmentRecord, from: ReplicaPlace): Replica {
+  const members = candidatesAt(candidates, segment.ensemble);
+  const siblings = members.filter(({ place }) => place.nodeId !== from.nodeId);
+  const pool = candidates.filter((one) => !one.isLeaving && !members.includes(one));
+  const busy = [...segment.partialPlaces, ...segment.formerPlaces].map(({ nodeId }) => nodeId);
+  const allowed = onFreestHosts(pool, siblings).map(({ place }) => place.nodeId);
+  return { siblings, allowed: allowed.filter((id) => !busy.includes(id)) };
+}
+
+/** The disks that can take a replica: the best by the placement rule first, then the emptiest. */
 function targetsFor(
-  { ensemble, partialPlaces, formerPlaces }: SegmentRecord,
-  from: ReplicaPlace,
+  { siblings, allowed }: Replica,
   loads: readonly Load[],
   sizeBytes: number,
 ): readonly Load[] {
-  const taken = new Set(
-    [...ensemble, ...partialPlaces, ...formerPlaces].map(({ nodeId }) => nodeId),
-  );
-  const siblings = loads.filter(({ place }) =>
-    ensemble.some(({ diskId }) => diskId === place.diskId && diskId !== from.diskId),
-  );
-  const inZone = ({ zone }: Load): number => siblings.filter((each) => each.zone === zone).length;
   const isFull = (load: Load): boolean => load.comingCount >= MOVES_PER_DISK_MAX;
   return loads
-    .filter((load) => load.isHealthy && load.diskRank < 2 && !load.isDraining && !load.isLeaving)
-    .filter((load) => !taken.has(load.place.nodeId) && hasRoom(load, sizeBytes))
+    .filter((load) => load.isHealthy && load.diskRank < 2 && !load.isDraining)
+    .filter((load) => allowed.includes(load.place.nodeId) && hasRoom(load, sizeBytes))
     .sort(
       (a, b) =>
-        inZone(a) - inZone(b) ||
-        a.diskRank - b.diskRank ||
+        penalty(a, siblings) - penalty(b, siblings) ||
         Number(isFull(a)) - Number(isFull(b)) ||
         a.usedBytes - b.usedBytes ||
         a.place.nodeId - b.place.nodeId,
     );
+}
+
+/** For each of these sealed segments, a move that lowers its crowding, if one can begin now (P3). */
+export function spreadOut(view: MoveView, ids: Iterable<SegmentId>): readonly Move[] {
+  const loads = loadsOf(view);
+  const moves: Move[] = [];
+  for (const id of ids) {
+    const segment = view.metadata.segments.get(id);
+    if (segment?.state !== 'SEALED' || isBusy(view.metadata, id)) continue;
+    const move = spreadingMove(view, segment, loads);
+    if (move !== null) moves.push(move);
+  }
+  return moves;
+}
+
+function spreadingMove(
+  view: MoveView,
+  segment: SegmentRecord,
+  loads: readonly Load[],
+): Move | null {
+  const members = candidatesAt(view.candidates, segment.ensemble);
+  if (members.some(({ isLeaving }) => isLeaving)) return null; // the evacuation moves it first
+  const sources = members
+    .map((member) => ({
+      from: member.place,
+      before: crowding(member, members),
+      load: loads.find(({ place }) => place.nodeId === member.place.nodeId),
+    }))
+    .filter(({ before }) => before > 0)
+    .sort((a, b) => b.before - a.before || (b.load?.usedBytes ?? 0) - (a.load?.usedBytes ?? 0));
+  for (const { from, before, load } of sources) {
+    const replica = replicaOf(view, segment, from);
+    const sizeBytes = sizeOn(load, segment);
+    const target = targetsFor(replica, loads, sizeBytes)[0];
+    if (target === undefined || crowding(target, replica.siblings) >= before) continue;
+    if (target.comingCount >= MOVES_PER_DISK_MAX) return null;
+    expectCopy(target, sizeBytes);
+    if (load !== undefined) load.usedBytes -= sizeBytes;
+    return { type: 'PlanMove', segmentId: segment.segmentId, from, to: target.place };
+  }
+  return null;
 }
 
 export function hasRoom({ usedBytes, freeBytes }: Space, sizeBytes: number): boolean {
@@ -187,7 +237,7 @@ export function evenOut(view: MoveView, limit: (fullerBytes: number) => number):
     }
     const { segmentId } = next.value;
     const sizeBytes = sizeOn(source, next.value);
-    const target = betterPlace(next.value, source, loads, sizeBytes);
+    const target = betterPlace(replicaOf(view, next.value, source.place), source, loads, sizeBytes);
     if (moves.has(segmentId) || target === undefined) continue;
     moves.set(segmentId, { type: 'PlanMove', segmentId, from: source.place, to: target.place });
     expectCopy(target, sizeBytes);
@@ -197,21 +247,16 @@ export function evenOut(view: MoveView, limit: (fullerBytes: number) => number):
 }
 
 function betterPlace(
-  segment: SegmentRecord,
+  replica: Replica,
   source: Load,
   loads: readonly Load[],
   sizeBytes: number,
 ): Load | undefined {
-  const zones = (places: readonly ReplicaPlace[]): number => {
-    const isIn = ({ place }: Load): boolean => places.some(({ diskId }) => diskId === place.diskId);
-    return new Set(loads.filter(isIn).map(({ zone }) => zone)).size;
-  };
   if (sizeBytes <= 0) return undefined;
-  const { ensemble } = segment;
-  const others = ensemble.filter(({ diskId }) => diskId !== source.place.diskId);
-  return targetsFor(segment, source.place, loads, sizeBytes)
+  const before = crowding(source, replica.siblings);
+  return targetsFor(replica, loads, sizeBytes)
     .filter((target) => target.diskRank === 0 && target.comingCount < MOVES_PER_DISK_MAX)
     .filter((target) => 2 * sizeBytes <= source.usedBytes - target.usedBytes)
-    .filter((target) => zones([...others, target.place]) >= zones(ensemble))
+    .filter((target) => crowding(target, replica.siblings) <= before)
     .toSorted((a, b) => a.usedBytes - b.usedBytes)[0];
 }

@@ -22,6 +22,8 @@ import type { MoveView, Space } from './movePlan.ts';
 import type { Candidate } from './placement.ts';
 import type { Roller } from './roller.ts';
 import type { Sessions } from './sessions.ts';
+import { Spreader } from './spreader.ts';
+import type { SpreadFindings } from './spreadSurvey.ts';
 
 export const MOVE_INTERVAL_MS = 1000;
 /**
@@ -59,6 +61,7 @@ export interface MoverOptions {
 export class Mover {
   readonly departures: Departures;
   readonly #options: MoverOptions;
+  #spreader: Spreader;
   #nextMs = 0;
   #settledSinceMs: number | null = null;
   #isEvening = false;
@@ -69,11 +72,18 @@ export class Mover {
   constructor(options: MoverOptions) {
     this.#options = options;
     this.departures = new Departures();
+    this.#spreader = new Spreader(options);
+  }
+
+  /** null until this leader has examined every segment. */
+  get spread(): SpreadFindings | null {
+    return this.#spreader.findings;
   }
 
   /** This node has just begun to lead the metadata. */
   begin(): void {
     this.departures.begin();
+    this.#spreader = new Spreader(this.#options);
     this.#downSinceMs.clear();
     this.#settledSinceMs = null;
     this.#isEvening = false;
@@ -84,13 +94,14 @@ export class Mover {
     const { clock, metadata: service, spaceOf } = this.#options;
     const { metadata } = service;
     const nowMs = clock.monotonicMs();
+    const view: MoveView = { metadata, candidates, spaceOf };
+    this.#spreader.pass(view);
     if (nowMs < this.#nextMs || metadata.featureLevel < levelOf('PlanMove')) return;
     this.#nextMs = nowMs + MOVE_INTERVAL_MS;
     void this.#handOver(metadata);
     if (this.#isHandingOver) return; // nothing can be proposed: the next leader goes on
     this.#noteDown(candidates, nowMs);
     this.#dropHopeless(candidates, nowMs);
-    const view: MoveView = { metadata, candidates, spaceOf };
     const { moves, homeless } = evacuation(view);
     for (const move of moves) this.#options.propose(move);
     this.departures.note(metadata, { nowMs, spaceOf, homeless });

@@ -48,7 +48,7 @@ function departureOf(
   const { homeless } = departures;
   const problem =
     homeless > 0
-      ? `no other node can take ${homeless} of the copies now: each has one already, is down, or lacks room`
+      ? `no other node can take ${homeless} of the copies now: each has one already, shares a host with one, is down, or lacks room`
       : copies > 0 && !isAlive
         ? 'the node is down: copies that only it has wait for it'
         : '';

@@ -16,6 +16,7 @@ function candidate(id: number, rest: Partial<Candidate> = {}): Candidate {
     place: { nodeId: nodeId(id), diskId: `disk-${id}` },
     bootEpoch: id,
     zone: '',
+    host: `host-${id}`,
     isHealthy: true,
     diskRank: 0,
     isDraining: false,

@@ -1,28 +1,18 @@
 /**
- * Where a new segment goes (W7): the least loaded healthy disks, spread over zones, the leader on
- * another node than before. Pure: the caller gathers the candidates.
+ * Where a new segment goes (W7): the best disks by the placement rule (failureDomains.ts), of those
+ * the least loaded, the leader on another node than before. Pure: the caller gathers the candidates.
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { ReplicaPlace, Replication } from '../state/types.ts';
+import { bestOf, penalty, total } from './failureDomains.ts';
+import type { Site } from './failureDomains.ts';
 
-/**
- * 0: a good disk. 1: it is nearly full, or slow. 2: it is full, so it stores no records for now.
- */
-export type DiskRank = 0 | 1 | 2;
+export type { DiskRank } from './failureDomains.ts';
 
-export interface Candidate {
+export interface Candidate extends Site {
   readonly place: ReplicaPlace;
   readonly bootEpoch: number;
-  readonly zone: string;
-  /** Alive and not stuck, disk writable. */
-  readonly isHealthy: boolean;
-  readonly diskRank: DiskRank;
-  /**
-   * It is about to restart. It can be a member if needed, and a leader only if there is no other
-   * node.
-   */
-  readonly isDraining: boolean;
   /** It is being decommissioned. */
   readonly isLeaving: boolean;
   /** Segments with a copy on this disk, and unsealed segments that its node leads. */
@@ -58,26 +48,26 @@ export function withoutLeaving(
  * Chooses an ensemble and its leader.
  * @param candidates - One for each registered disk that is not LOST, one disk per node.
  * @param previous - The leader of the partition so far; null for a new one.
- * @throws {WalrusError} NOT_ENOUGH_REPLICAS when fewer than W disks are healthy.
+ * @throws {WalrusError} NOT_ENOUGH_REPLICAS when fewer than W members would be healthy.
  */
 export function choosePlacement(
   all: readonly Candidate[],
   replication: Replication,
   previous: PreviousLeader | null,
 ): Placement {
-  const { replicas, ackQuorum } = replication;
-  const candidates = withoutLeaving(all, ackQuorum);
-  const healthy = candidates.filter((candidate) => candidate.isHealthy);
-  if (healthy.length < ackQuorum) {
-    const have = `${healthy.length} of ${candidates.length} disks are healthy`;
+  const chosen = bestEnsemble(all, replication);
+  if (chosen === null) {
+    const { ackQuorum } = replication;
+    const { length } = all.filter(({ isHealthy }) => isHealthy);
+    const have =
+      length < ackQuorum
+        ? `only ${length} of ${all.length} disks are healthy`
+        : `the ${length} healthy disks are on too few hosts`;
     throw new WalrusError(
       'NOT_ENOUGH_REPLICAS',
-      `Cannot place a segment: it needs ${ackQuorum}, but only ${have}`,
+      `Cannot place a segment: it needs ${ackQuorum}, but ${have}`,
     );
   }
-  const chosen = spread(healthy, replicas, []);
-  const down = candidates.filter((candidate) => !candidate.isHealthy);
-  chosen.push(...spread(down, replicas - chosen.length, chosen));
   const leader = chooseLeader(chosen, previous);
   return {
     leader: leader.place,
@@ -86,34 +76,27 @@ export function choosePlacement(
   };
 }
 
-/**
- * Takes up to `count` disks, one at a time: of the best ones, from the zone that has the fewest so
- * far, the least loaded disk.
- */
-function spread(
+/** The members of a segment that opens now; null if fewer than W of them would be healthy. */
+export function bestEnsemble(
+  all: readonly Candidate[],
+  { replicas, ackQuorum }: Replication,
+): readonly Candidate[] | null {
+  const byLoad = withoutLeaving(all, ackQuorum).toSorted(
+    (a, b) =>
+      a.copyCount - b.copyCount || a.ledCount - b.ledCount || a.place.nodeId - b.place.nodeId,
+  );
+  const chosen = bestOf<Candidate>(byLoad, replicas, penalty);
+  return chosen.filter(({ isHealthy }) => isHealthy).length < ackQuorum ? null : chosen;
+}
+
+/** The candidates at these places. A lost disk has none. */
+export function candidatesAt(
   candidates: readonly Candidate[],
-  count: number,
-  taken: readonly Candidate[],
+  places: readonly ReplicaPlace[],
 ): Candidate[] {
-  const perZone = new Map<string, number>();
-  for (const { zone } of taken) perZone.set(zone, (perZone.get(zone) ?? 0) + 1);
-  const left = [...candidates];
-  const chosen: Candidate[] = [];
-  while (chosen.length < count && left.length > 0) {
-    left.sort(
-      (a, b) =>
-        Number(a.isDraining) - Number(b.isDraining) ||
-        a.diskRank - b.diskRank ||
-        (perZone.get(a.zone) ?? 0) - (perZone.get(b.zone) ?? 0) ||
-        a.copyCount - b.copyCount ||
-        a.ledCount - b.ledCount ||
-        a.place.nodeId - b.place.nodeId,
-    );
-    const next = left.shift() as Candidate;
-    perZone.set(next.zone, (perZone.get(next.zone) ?? 0) + 1);
-    chosen.push(next);
-  }
-  return chosen;
+  return candidates.filter(({ place }) =>
+    places.some(({ nodeId, diskId }) => nodeId === place.nodeId && diskId === place.diskId),
+  );
 }
 
 /**
@@ -160,37 +143,18 @@ export function withSegment(
 }
 
 /**
- * Whether another ensemble would be better than the present one: more members, or more of them
- * healthy (W6).
+ * Whether another ensemble would be better than the present one: more members, or a lower penalty
+ * (W6).
  */
 export function isBetterEnsemblePossible(
   all: readonly Candidate[],
   ensemble: readonly ReplicaPlace[],
   replication: Replication,
 ): boolean {
-  const candidates = withoutLeaving(all, replication.ackQuorum);
-  const healthy = candidates.filter((candidate) => candidate.isHealthy);
-  const present = healthy.filter((candidate) =>
-    ensemble.some((place) => place.diskId === candidate.place.diskId),
-  );
-  const possible = Math.min(healthy.length, replication.replicas);
-  if (possible > present.length) return true;
-  if (hasBetterDisks(healthy, present, replication.replicas)) return true;
-  const size = Math.min(candidates.length, replication.replicas);
-  return size > ensemble.length && healthy.length >= replication.ackQuorum;
-}
-
-/** Whether more members could have a disk with room, or a good one. */
-function hasBetterDisks(
-  healthy: readonly Candidate[],
-  present: readonly Candidate[],
-  replicas: number,
-): boolean {
-  const countUpTo = (rank: DiskRank, candidates: readonly Candidate[]): number =>
-    candidates.filter(({ isDraining, diskRank }) => !isDraining && diskRank <= rank).length;
-  return ([0, 1] as const).some(
-    (rank) => Math.min(replicas, countUpTo(rank, healthy)) > countUpTo(rank, present),
-  );
+  const best = bestEnsemble(all, replication);
+  if (best === null) return false;
+  const present = candidatesAt(withoutLeaving(all, replication.ackQuorum), ensemble);
+  return best.length > present.length || total(best, penalty) < total(present, penalty);
 }
 
 /** Whether another node with a better disk than the leader's could lead. */

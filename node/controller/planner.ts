@@ -5,15 +5,18 @@
  */
 import type { Random } from '../../base/random.ts';
 import type { SegmentId } from '../../base/units.ts';
-import type { OpenPlan } from '../state/commands.ts';
+import type { CommandOf, OpenPlan } from '../state/commands.ts';
 import { isUnsealed } from '../state/queries.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import type { Replication, ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { gatherCandidates, planOpen } from './candidates.ts';
 import { replicationOf } from './failureDetector.ts';
-import { withSegment } from './placement.ts';
+import { crowding, penalty } from './failureDomains.ts';
+import { candidatesAt, withSegment } from './placement.ts';
 import type { Candidate } from './placement.ts';
 import type { DiskRanks } from './diskRanks.ts';
+import { nextCopies } from './replicationPlan.ts';
+import { Sweep } from './sweep.ts';
 import type { Sessions } from './sessions.ts';
 import type { MetadataService } from '../metadata/types.ts';
 
@@ -27,6 +30,7 @@ export class Planner {
    * applied.
    */
   readonly #plans = new Map<SegmentId, OpenPlan>();
+  readonly #underReplicated = new Sweep<SegmentId>();
 
   constructor(
     metadata: MetadataService,
@@ -83,14 +87,28 @@ export class Planner {
     });
   }
 
-  /** Healthy disks with room for a copy of a segment, those on nodes without one first. */
-  freshPlaces(segment: SegmentRecord): readonly ReplicaPlace[] {
+  /** Plans new replicas for some of the sealed segments that have too few. */
+  repairs(): readonly CommandOf<'PlanCopies'>[] {
+    return nextCopies(this.#metadata.metadata, this.candidates(), this.#underReplicated);
+  }
+
+  /**
+   * Healthy disks with room for a recovery's copy, best first: apart from the holders, then apart
+   * from the members that may return. A holder's host is the last resort, because the partition
+   * accepts no writes until the seal.
+   */
+  freshPlaces(segment: SegmentRecord, holders: readonly ReplicaPlace[]): readonly ReplicaPlace[] {
+    const candidates = this.candidates();
+    const holding = candidatesAt(candidates, holders);
+    const members = candidatesAt(candidates, segment.ensemble);
     const nodes = new Set(segment.ensemble.map((place) => place.nodeId));
-    return this.candidates()
+    return candidates
       .filter((candidate) => candidate.isHealthy && candidate.diskRank < 2)
       .sort(
         (a, b) =>
           Number(a.isLeaving) - Number(b.isLeaving) ||
+          penalty(a, holding) - penalty(b, holding) ||
+          crowding(a, members) - crowding(b, members) ||
           Number(nodes.has(a.place.nodeId)) - Number(nodes.has(b.place.nodeId)),
       )
       .map((candidate) => candidate.place);

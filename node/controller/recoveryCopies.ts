@@ -21,7 +21,7 @@ export interface RecoveryCopiesOptions extends SegmentCopierOptions {
    * Healthy disks that hold nothing of the segment, best first: for copies when members are missing
    * (R5).
    */
-  freshPlaces(segment: SegmentRecord): readonly ReplicaPlace[];
+  freshPlaces(segment: SegmentRecord, holders: readonly ReplicaPlace[]): readonly ReplicaPlace[];
 }
 
 /** What a recovery has found out. */
@@ -64,8 +64,14 @@ export class RecoveryCopies {
     for (const { place, tail } of behind.sort((a, b) => b.tail - a.tail)) {
       if (holders.length < segment.ackQuorum) await this.#fill(job, place, tail);
     }
-    for (const place of this.#freshFor(segment)) {
-      if (holders.length >= segment.ackQuorum) break;
+    // Fresh disks are never evidence, only homes for a copy. Each is tried once.
+    const tried = new Set(segment.ensemble.map(({ diskId }) => diskId));
+    while (holders.length < segment.ackQuorum) {
+      const place = this.#options
+        .freshPlaces(segment, holders)
+        .find(({ diskId }) => !tried.has(diskId));
+      if (place === undefined) break;
+      tried.add(place.diskId);
       const { segmentId, baseOffset } = segment;
       await propose({ type: 'PlanCopies', segmentId, places: [place] });
       await this.#fill(job, place, baseOffset);
@@ -76,13 +82,6 @@ export class RecoveryCopies {
       'NOT_ENOUGH_REPLICAS',
       `Cannot seal segment ${segment.segmentId}: ${have}`,
     );
-  }
-
-  /** Fresh disks on nodes that have no member: never evidence, only homes for a copy. */
-  #freshFor(segment: SegmentRecord): readonly ReplicaPlace[] {
-    return this.#options
-      .freshPlaces(segment)
-      .filter((place) => !segment.ensemble.some((member) => member.diskId === place.diskId));
   }
 
   /**

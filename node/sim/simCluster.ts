@@ -91,6 +91,8 @@ export class Machine {
   timing: NodeTiming | null = null;
   /** The next starts run release 0.1.0 (earlierVersion.ts). */
   isEarlier = false;
+  /** The labels of the next starts. */
+  location = { zone: '', host: '' };
   process: SimProcess | null = null;
   node: WalrusNode | null = null;
   clock: Clock | null = null;
@@ -222,7 +224,7 @@ export class SimCluster {
       },
       join: clusterId !== undefined ? first : isCreator ? [] : others,
       replaceDisk: machine.replaceDisk,
-      zone: '',
+      ...machine.location,
       version: 'sim',
       clusterConfig: { ...CALM, ...this.#options.config },
       timing: machine.timing ?? this.#options.timing ?? SIM_TIMING,

@@ -11,6 +11,7 @@ import type { ClusterInfoResponse } from '../../protocol/peer/requests.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
+import { levelOf } from '../state/featureLevel.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskIdentity, StorageEngine } from '../storage/types.ts';
 
@@ -21,6 +22,7 @@ const RETRY_MS_MIN = 50;
 const RETRY_MS_MAX = 2000;
 /** The same for a node that waits for its cluster, which can begin at any moment. */
 const AWAIT_MS_MAX = 500;
+const HOST_RETRY_MS = 250;
 
 /** The addresses of a node, as other nodes are told: `host:port`. */
 export interface NodeAddresses {
@@ -37,6 +39,7 @@ export interface ClusterEntryOptions {
   /** Peer addresses of members. */
   readonly join: readonly string[];
   readonly zone: string;
+  readonly host?: string;
   readonly version: string;
   readonly replaceDisk: boolean;
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs'>;
@@ -208,6 +211,29 @@ export class ClusterEntry {
       if (!this.#isKnown(registrant)) await this.pause(delayMs);
       delayMs = Math.min(2 * delayMs, RETRY_MS_MAX);
     }
+    await this.#announceHost(registrant);
+  }
+
+  /**
+   * Tries once before the first heartbeat makes this node a target for replicas. Retries in the
+   * background, during an upgrade until the feature level has risen.
+   */
+  async #announceHost(registrant: Registrant): Promise<void> {
+    const { host = '', clock, logger } = this.#options;
+    const { metadata: service, identity } = registrant;
+    const { nodeId, diskId, bootEpoch } = identity;
+    const { hosts, featureLevel } = service.metadata;
+    if (this.#isStopped || (hosts.get(nodeId) ?? '') === host) return;
+    try {
+      if (featureLevel >= levelOf('SetHost')) {
+        await service.propose({ type: 'SetHost', diskId, bootEpoch, host });
+        return; // if it was rejected, this boot is no longer registered
+      }
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      logger.log('info', 'cannot record the host label yet', { why: error.message });
+    }
+    clock.setTimer(HOST_RETRY_MS, () => void this.#announceHost(registrant));
   }
 
   #isKnown({ metadata, identity }: Registrant): boolean {

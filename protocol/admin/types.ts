@@ -25,6 +25,7 @@
  * docs/admin-api.md says all of it to people.
  */
 import type { GroupMember } from '../client/describeGroup.ts';
+import type { FailureDomains } from './failureDomains.ts';
 
 /** The phase of a node. */
 export type NodePhase =
@@ -74,6 +75,8 @@ export interface MemberStatus {
   readonly nodeId: number;
   readonly diskId: string;
   readonly zone: string;
+  /** Its host label, or else the host of its peer address. Absent up to release 0.2.0. */
+  readonly host?: string;
   readonly version: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
@@ -130,6 +133,8 @@ export interface ClusterStatus {
    * The most replicas that a topic asks for; 1 without topics. Absent from nodes of release 0.1.0.
    */
   readonly replicasMax?: number;
+  /** Absent until the metadata leader has examined every segment, and up to release 0.2.0. */
+  readonly failureDomains?: FailureDomains;
   readonly segments: {
     readonly open: number;
     readonly recovering: number;

@@ -75,8 +75,9 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
       },
       {
         file: 'node/controller/placement.ts',
-        find: 'if (hasBetterDisks(healthy, present, replication.replicas)) return true;',
-        replace: 'if (candidates.length > 99 && hasBetterDisks(healthy, present, 3)) return true;',
+        find: 'total(best, penalty) < total(present, penalty);',
+        replace:
+          'best.filter((one) => one.isHealthy).length > present.filter((one) => one.isHealthy).length;',
       },
     ],
   },

@@ -1,0 +1,28 @@
+/** The part of the cluster status that says what the loss of one zone or host would stop. */
+
+export const DOMAIN_KINDS = ['zone', 'host'] as const;
+export type DomainKind = (typeof DOMAIN_KINDS)[number];
+
+/** A zone or host that the cluster cannot lose now. Topics with one replica do not count. */
+export interface CriticalDomain {
+  /** A zone ('' for nodes without one), or a host, as `zone/host` if it has a zone. */
+  readonly name: string;
+  /** Without it, no majority of the metadata voters is up. */
+  readonly losesMetadataQuorum: boolean;
+  /** Partitions whose unsealed segment would lack its ack quorum. */
+  readonly unwritablePartitions: number;
+  /** Sealed segments that would have no replica up. */
+  readonly unreadableSegments: number;
+}
+
+export interface DomainStatus {
+  /** How many zones or hosts have nodes, up or not. */
+  readonly count: number;
+  /** Empty if the cluster would survive the loss of any one, on top of the nodes that are down. */
+  readonly critical: readonly CriticalDomain[];
+}
+
+export interface FailureDomains extends Readonly<Record<DomainKind, DomainStatus>> {
+  /** Segments whose replicas share a zone or host needlessly. They are moved automatically. */
+  readonly misplacedSegments: number;
+}
