@@ -77,7 +77,7 @@ export function readEntry(producerId: number, lastOffset: number, rest: Uint8Arr
   const epoch = cursor.varlong();
   const lastTimestampMs = cursor.varlong();
   const batches: StoredBatch[] = [];
-  for (let baseSequence = cursor.varlong(); cursor.at < cursor.limit; ) {
+  for (let baseSequence = cursor.varlong(); cursor.at < cursor.limit;) {
     const recordsCount = cursor.varlong();
     batches.push({ baseSequence, recordsCount, baseOffset: offset(lastOffset - cursor.varlong()) });
     baseSequence = sequenceAfter(baseSequence, recordsCount);

@@ -25,7 +25,12 @@ import type { ProducerEntry } from './producerEntry.ts';
 import { PRODUCER_COUNT_KEPT, atOpening, keepNewest, withinBudget } from './producerEviction.ts';
 import type { Opening } from './producerEviction.ts';
 import { MANY_PRODUCERS_LEVEL, isKafkaProducer, serialOf } from './producerKinds.ts';
-import { NO_PRODUCERS, decodeSnapshot, encodeReleasedSnapshot, encodeSnapshot } from './producerSnapshot.ts';
+import {
+  NO_PRODUCERS,
+  decodeSnapshot,
+  encodeReleasedSnapshot,
+  encodeSnapshot,
+} from './producerSnapshot.ts';
 import type { ProducerSnapshot } from './producerSnapshot.ts';
 
 /** How many producers are held as objects before they are packed into the table. */
@@ -99,7 +104,11 @@ export class ProducerStates {
     const isFirst = batch.baseSequence === 0;
     if (!isKafkaProducer(batch)) {
       if (isFirst && batch.producerId >= rejectedBelow) return ACCEPT;
-      return refuse('UNKNOWN_PRODUCER', batch, 'this partition does not know the producer (any more)');
+      return refuse(
+        'UNKNOWN_PRODUCER',
+        batch,
+        'this partition does not know the producer (any more)',
+      );
     }
     if (serialOf(batch.producerId) >= resumableBelow) {
       return isFirst ? ACCEPT : refuse('OUT_OF_ORDER_SEQUENCE', batch, 'its next sequence is 0');
@@ -107,7 +116,9 @@ export class ProducerStates {
     // Sequence 0 is noted too, in case the leader fails to store it.
     if (this.#confirms(batch) || isFirst) return ACCEPT;
     const why = 'this partition does not know the producer; retry, beginning with the oldest batch';
-    const error = new WalrusError('UNKNOWN_PRODUCER', messageOf(batch, why), { details: UNCONFIRMED });
+    const error = new WalrusError('UNKNOWN_PRODUCER', messageOf(batch, why), {
+      details: UNCONFIRMED,
+    });
     return { type: 'Refuse', error };
   }
 
@@ -120,7 +131,10 @@ export class ProducerStates {
     if (producer?.epoch !== epoch || nextSequenceOf(producer) !== baseSequence) {
       producer = { producerId, epoch, lastTimestampMs: -1, batches: [] };
     }
-    assert(baseOffset > (producer.batches.at(-1)?.baseOffset ?? -1), 'Batches are recorded in order');
+    assert(
+      baseOffset > (producer.batches.at(-1)?.baseOffset ?? -1),
+      'Batches are recorded in order',
+    );
     producer.lastTimestampMs = batch.timestampMs ?? -1;
     producer.batches.push({ baseSequence, recordsCount, baseOffset });
     if (producer.batches.length > REPEATABLE_BATCH_COUNT_MAX) producer.batches.shift();
@@ -185,6 +199,9 @@ function refuse(
   return { type: 'Refuse', error: new WalrusError(code, messageOf(batch, why)) };
 }
 
-function messageOf({ baseSequence, producerId, producerEpoch }: ProducerBatch, why: string): string {
+function messageOf(
+  { baseSequence, producerId, producerEpoch }: ProducerBatch,
+  why: string,
+): string {
   return `Cannot append sequence ${baseSequence} of producer ${producerId} (epoch ${producerEpoch}): ${why}`;
 }

@@ -94,7 +94,7 @@ export class ProducerTable {
   /** The index of the first entry whose id is not lower. */
   #indexOf(producerId: number): number {
     let low = 0;
-    for (let high = this.size; low < high; ) {
+    for (let high = this.size; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.#idAt(middle) < producerId) low = middle + 1;
       else high = middle;

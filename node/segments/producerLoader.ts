@@ -68,7 +68,10 @@ export class ProducerLoader {
     return states;
   }
 
-  #open({ topicId, partition, baseOffset, openedAtMs }: SegmentRecord, states: ProducerStates): void {
+  #open(
+    { topicId, partition, baseOffset, openedAtMs }: SegmentRecord,
+    states: ProducerStates,
+  ): void {
     const { featureLevel, nextProducerId } = this.#options.metadata.metadata;
     states.open({ baseOffset, openedAtMs, featureLevel, nextProducerId }, (batch) => {
       const key = `${topicId}/${partition}/${batch.producerId}/${batch.producerEpoch}`;

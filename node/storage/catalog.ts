@@ -196,9 +196,9 @@ export class Catalog {
         reader.skipTo(at + length);
         applyRecord(state, record);
         if (record.kind === 'CREATE') {
- snapshot = record.replica.producerSnapshot;
- snapshotBytes += snapshot.length;
-}
+          snapshot = record.replica.producerSnapshot;
+          snapshotBytes += snapshot.length;
+        }
       } catch (error) {
         if (isWalrusError(error, 'UNSUPPORTED_VERSION')) throw error;
         throw damaged(`its record at position ${at} cannot be read: ${messageOf(error)}`, error);

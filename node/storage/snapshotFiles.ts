@@ -105,11 +105,15 @@ export class SnapshotFiles {
     const { segmentId } = owner;
     if (!this.has(segmentId)) return NO_SNAPSHOT;
     try {
-      if (this.#cached?.segmentId !== segmentId) this.#cached = { segmentId, snapshot: this.#read(owner) };
+      if (this.#cached?.segmentId !== segmentId)
+        this.#cached = { segmentId, snapshot: this.#read(owner) };
       return this.#cached.snapshot;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.#logger.log('error', 'A producer snapshot is damaged', { segmentId, problem: error.message });
+      this.#logger.log('error', 'A producer snapshot is damaged', {
+        segmentId,
+        problem: error.message,
+      });
       return NO_SNAPSHOT;
     }
   }
@@ -120,7 +124,8 @@ export class SnapshotFiles {
       const bytes = new Uint8Array(file.sizeBytes());
       file.read(bytes, 0);
       const reader = new ByteReader(bytes, `file ${pathOf(segmentId)}`);
-      if (reader.u32() !== crc32c(bytes.subarray(CHECKSUM_BYTES))) reader.fail('its checksum is wrong');
+      if (reader.u32() !== crc32c(bytes.subarray(CHECKSUM_BYTES)))
+        reader.fail('its checksum is wrong');
       if (reader.hex(TOKEN_BYTES) !== token) reader.fail('it belongs to another segment');
       return reader.raw(reader.remaining);
     } finally {
@@ -136,7 +141,10 @@ export class SnapshotFiles {
       this.#disk.remove(pathOf(segmentId));
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.#logger.log('warn', 'Cannot remove a producer snapshot', { segmentId, problem: error.message });
+      this.#logger.log('warn', 'Cannot remove a producer snapshot', {
+        segmentId,
+        problem: error.message,
+      });
     }
   }
 }

@@ -1,5 +1,4 @@
 /** DescribeProducers: the idempotent producers of partitions, as their leaders know them. */
-import { isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
@@ -17,14 +16,16 @@ type Partition = NonNullable<Topic['partitions']>[number];
 /** After this many producers or this long, the remaining partitions are left to a retry. */
 const PRODUCER_COUNT_MAX = 100_000;
 const DURATION_MS_MAX = 5000;
-/** The only code on which Kafka's admin client asks for a partition again. */
-const RETRY = KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER;
+/** Kafka's admin client retries on this code. */
 const DEFERRED: Partition = {
-  errorCode: RETRY,
+  errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
   errorMessage: 'The response has reached its limit: request this partition again',
 };
 
-export async function describeProducers(request: RequestOf<typeof api>, call: KafkaCall): Promise<Response> {
+export async function describeProducers(
+  request: RequestOf<typeof api>,
+  call: KafkaCall,
+): Promise<Response> {
   const { clock } = call.services.context;
   const deadlineMs = clock.monotonicMs() + DURATION_MS_MAX;
   const topics: Topic[] = [];
@@ -58,7 +59,6 @@ async function describe(name: PartitionName, call: KafkaCall): Promise<Partition
     }));
     return { activeProducers };
   } catch (error) {
-    const failure = failureOf(call, error);
-    return isWalrusError(error) && error.retriable ? { ...failure, errorCode: RETRY } : failure;
+    return failureOf(call, error);
   }
 }

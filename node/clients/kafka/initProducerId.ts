@@ -2,7 +2,6 @@
  * InitProducerId: a new id at epoch 0. As on Kafka, a producer without a transactional id gets a new
  * one even if it names its present one; it may also bump its epoch without asking (KIP-360).
  */
-import { isWalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { initProducerId as api } from '../../../protocol/kafka/messages/initProducerId.ts';
@@ -18,15 +17,13 @@ export async function initProducerId(
   if (transactionalId === '' || (producerId === -1) !== (producerEpoch === -1)) {
     return { ...NO_PRODUCER, errorCode: KAFKA_ERROR.INVALID_REQUEST };
   }
-  if (transactionalId !== null) return { ...NO_PRODUCER, errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
+  if (transactionalId !== null)
+    return { ...NO_PRODUCER, errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
   try {
     return await call.guard.serve({ name: 'InitProducer', request: {} }, () =>
       call.services.producerIds.takeForKafka(),
     );
   } catch (error) {
-    const { errorCode } = failureOf(call, error);
-    // Kafka's code while it waits for a block of ids.
-    const isTemporary = isWalrusError(error) && error.retriable;
-    return { ...NO_PRODUCER, errorCode: isTemporary ? KAFKA_ERROR.COORDINATOR_LOAD_IN_PROGRESS : errorCode };
+    return { ...NO_PRODUCER, errorCode: failureOf(call, error).errorCode };
   }
 }

@@ -27,7 +27,12 @@ export async function leaderProducers(
   if (leadership === undefined) throw leaderChanging();
   const { segmentId } = leadership.segment;
   const { snapshot } = await (leadership.type === 'There'
-    ? context.parts.rpc.call(leadership.address, LEADER_PRODUCERS, { segmentId }, REQUEST_TIMEOUT_MS)
+    ? context.parts.rpc.call(
+        leadership.address,
+        LEADER_PRODUCERS,
+        { segmentId },
+        REQUEST_TIMEOUT_MS,
+      )
     : snapshotHere(context, segmentId));
   return decodeSnapshot(snapshot).table.entries();
 }

@@ -9,5 +9,7 @@ export const PRODUCER_SAMPLES: KafkaSamples = {
   },
   InitProducerId: { request: { transactionalId: null }, needs: [] },
   DescribeProducers: {
- request: { topics: [{ name: 'orders', partitionIndexes: [0] }] }, needs: onOrders('Read') },
+    request: { topics: [{ name: 'orders', partitionIndexes: [0] }] },
+    needs: onOrders('Read'),
+  },
 };
