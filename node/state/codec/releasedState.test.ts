@@ -1,38 +1,50 @@
-/**
- * What release 0.1.0 wrote: commands of version 1 and a snapshot of version 3 are read, and written
- * the same.
- */
+/** What releases 0.1.0 and 0.2.0 wrote is read, written and applied as they did it. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
-import { fromHex, toHex } from '../../../base/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../../base/bytes.ts';
+import { logIndex } from '../../../base/units.ts';
 import type { CommandType } from '../commands.ts';
+import { MetadataStateMachine } from '../metadataStateMachine.ts';
 import { COMMAND_NUMBERS, decodeCommand, encodeCommand } from './commandCodec.ts';
 import { decodeSnapshot, encodeSnapshot } from './snapshotCodec.ts';
 
-/** One a line: the bytes in hex, and the command as JSON. */
-const COMMANDS = readFileSync('node/state/testdata/commands-1.txt', 'utf8').trimEnd().split('\n');
+function linesOf(file: string): readonly string[] {
+  return readFileSync(`node/state/testdata/${file}`, 'utf8').trimEnd().split('\n');
+}
 
-/** The highest type number of release 0.1.0. */
-const RELEASED_MAX = 22;
-
-test('released commands are read as they were meant', () => {
+/** One command a line: its bytes in hex, and its fields as JSON, with bytes in hex. */
+test.each([
+  { file: 'commands-1.txt', first: 1, last: 22 },
+  { file: 'commands-2.txt', first: 23, last: 37 },
+])('the released commands of $file are read as they were meant', ({ file, first, last }) => {
   const types = new Set<CommandType>();
-  for (const line of COMMANDS) {
+  const withHex = (_: string, value: unknown) =>
+    value instanceof Uint8Array ? toHex(value) : value;
+  for (const line of linesOf(file)) {
     const at = line.indexOf(' ');
     const command = decodeCommand(fromHex(line.slice(0, at)));
-    expect(command).toEqual(JSON.parse(line.slice(at + 1)));
+    expect(JSON.parse(JSON.stringify(command, withHex))).toEqual(JSON.parse(line.slice(at + 1)));
     expect(toHex(encodeCommand(command))).toBe(line.slice(0, at));
     types.add(command.type);
   }
-  const released = Object.entries(COMMAND_NUMBERS).filter(([, number]) => number <= RELEASED_MAX);
+  const released = Object.entries(COMMAND_NUMBERS).filter(([, n]) => n >= first && n <= last);
   expect([...types].sort()).toEqual(released.map(([type]) => type).sort());
 });
 
-test('a released snapshot is read whole', () => {
-  const hex = readFileSync('node/state/testdata/snapshot-3.hex', 'utf8').replaceAll('\n', '');
+test.each(['snapshot-3.hex', 'snapshot-4.hex'])('the released %s is read whole', (file) => {
+  const hex = linesOf(file).join('');
   const state = decodeSnapshot(fromHex(hex));
   expect(toHex(encodeSnapshot(state))).toBe(hex);
-  expect([state.topics.size, state.segments.size, state.nodes.size].every((size) => size > 0)).toBe(
-    true,
-  );
+  expect([state.topics.size, state.segments.size, state.nodes.size]).not.toContain(0);
+});
+
+/** One entry a line: its index, its result, and its bytes in hex. */
+test('a log of release 0.2.0 leads to the same results and the same snapshot', () => {
+  const machine = new MetadataStateMachine();
+  for (const line of linesOf('log-2.txt')) {
+    const [index, outcome, hex = ''] = line.split(' ');
+    const result = machine.apply(logIndex(Number(index)), fromHex(hex));
+    expect([index, result.ok ? 'ok' : result.code]).toEqual([index, outcome]);
+  }
+  expect(toHex(concatBytes([...machine.snapshot()]))).toBe(linesOf('snapshot-4.hex').join(''));
 });
