@@ -2,8 +2,10 @@
 
 /** The most partitions of a topic. */
 export const TOPIC_PARTITIONS_MAX = 1000;
-/** Names of topics, groups and users, in characters. */
+/** Names of topics and users, in characters. */
 export const NAME_LENGTH_MAX = 249;
+/** A group id, in characters. */
+export const GROUP_ID_LENGTH_MAX = 1024;
 /** The iterations of a new verifier of a password, and the fewest allowed (RFC 7677, section 4). */
 export const SCRAM_ITERATIONS = 4096;
 /** So many take tens of milliseconds, in which a node or a client does nothing else. */

@@ -2,6 +2,7 @@
  * Completes a partly typed command line: commands, flags, their values, and the names of topics,
  * groups and users. For the prompt and for shells.
  */
+import { shellWord } from '../base/quoting.ts';
 import type { CommandBody, CommandEntry, FlagSpec } from './command.ts';
 import { GLOBAL_FLAGS, findCommand } from './parse.ts';
 import { splitWords } from './words.ts';
@@ -95,7 +96,8 @@ async function flagValues(
 /** The values for a name that the help uses. */
 async function namedValues(name: string, source: CompletionSource): Promise<readonly string[]> {
   if (name.startsWith('TOPIC')) return await source.topics();
-  if (name === 'GROUP') return await source.groups();
+  // Bash expands completions and inserts them unquoted.
+  if (name === 'GROUP') return (await source.groups()).filter((id) => shellWord(id) === id);
   if (name === 'USER') return await source.users();
   return name === 'POSITION' ? ['earliest', 'latest'] : [];
 }

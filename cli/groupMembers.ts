@@ -1,11 +1,12 @@
 /** How the members of a group are shown. */
+import { quoted } from '../base/quoting.ts';
 import type { GroupMember } from '../client/index.ts';
 
 /** The table of members, with its head. */
 export function memberRows(members: readonly GroupMember[]): readonly (readonly string[])[] {
   const rows = members.map(({ memberId, clientName, address, reads }) => [
-    memberId,
-    clientName,
+    quoted(memberId),
+    quoted(clientName),
     address,
     readsText(reads),
   ]);

@@ -11,6 +11,7 @@ import { nodeId as toNodeId, offset as toOffset, segmentId as toSegmentId } from
 import { APIS } from '../protocol/client/apis.ts';
 import { alterTopicWith } from '../protocol/client/alterTopic.ts';
 import type { AlterTopicRequest } from '../protocol/client/alterTopic.ts';
+import { inVersion } from '../protocol/client/codec.ts';
 import type { Api } from '../protocol/client/codec.ts';
 import { createTopicWith } from '../protocol/client/createTopic.ts';
 import type { CreateTopicResponse } from '../protocol/client/createTopic.ts';
@@ -225,7 +226,12 @@ export class Admin {
 
   /** The names of all groups with saved positions. */
   async listGroups(): Promise<readonly string[]> {
-    return (await this.#pool.call(APIS.ListGroups, {}, this.#options)).groups;
+    try {
+      return (await this.#pool.call(APIS.ListGroups, {}, this.#options)).groups;
+    } catch (error) {
+      if (!isWalrusError(error, 'UNSUPPORTED_VERSION')) throw error;
+    }
+    return (await this.#pool.call(inVersion(APIS.ListGroups, 0), {}, this.#options)).groups;
   }
 
   /**

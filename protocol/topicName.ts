@@ -1,17 +1,16 @@
-/** Names of topics and groups. They must be valid in a command, a URL and a file name. */
+/** Checks of names. That of a topic must be valid in a command, a URL and a file name. */
 import { STRING, checkArgument } from '../base/arguments.ts';
 import { WalrusError } from '../base/errors.ts';
+import { groupIdProblem } from '../base/groupId.ts';
 import { NAME_LENGTH_MAX } from '../base/limits.ts';
+import { quoted } from '../base/quoting.ts';
 
-/**
- * The group in which the metadata has the positions of the shared cursors (GET). No client can use
- * the name for a group of its own.
- */
-export const SHARED_GROUP = '$text';
+export { SHARED_GROUP } from '../base/groupId.ts';
+
 const NAME = /^[A-Za-z0-9._-]+$/;
 
 /**
- * Says what is wrong with a name of a topic or group.
+ * Says what is wrong with the name of a topic.
  * @returns null when it is 1..249 of A-Z, a-z, 0-9, '.', '_' and '-', and neither '.' nor '..'.
  */
 export function nameProblem(name: string): string | null {
@@ -31,9 +30,12 @@ export function checkTopicName(name: string): void {
 /** @throws {WalrusError} INVALID_CONFIG */
 export function checkGroupName(name: string): void {
   checkArgument('The name of a group', name, STRING);
-  const problem = nameProblem(name);
+  const problem = name === '' ? 'it is empty' : groupIdProblem(name);
   if (problem === null) return;
-  throw new WalrusError('INVALID_CONFIG', `Invalid group name "${name.slice(0, 60)}": ${problem}`);
+  throw new WalrusError(
+    'INVALID_CONFIG',
+    `Invalid group name ${quoted(name.slice(0, 60))}: ${problem}`,
+  );
 }
 
 /** Makes the error for a bad topic name. A long one is cut. */

@@ -1,4 +1,5 @@
 /** `walrus group ...`. */
+import { quoted } from '../../base/quoting.ts';
 import type { Admin, GroupLag, GroupMember, GroupMove, GroupPosition } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { ageText } from '../ageText.ts';
@@ -17,7 +18,7 @@ export const groupList: CommandBody = {
   flags: {},
   async run(context) {
     const groups = await (await context.client()).admin.listGroups();
-    context.output.result(groups, groups);
+    context.output.result(groups, groups.map(quoted));
     return undefined;
   },
 };
@@ -196,7 +197,7 @@ export const groupDelete: CommandBody = {
   async run(context) {
     const group = argumentOf(context, 0);
     await (await context.client()).admin.deleteGroup(group);
-    context.output.result({ group, isDeleted: true }, `deleted group ${group}`);
+    context.output.result({ group, isDeleted: true }, `deleted group ${quoted(group)}`);
     return undefined;
   },
 };

@@ -1,14 +1,18 @@
 /** What the admin API tells of consumer groups, in the form for its clients. Pure. */
 import { WalrusError } from '../../base/errors.ts';
+import { SHARED_GROUP, groupIdProblem } from '../../base/groupId.ts';
+import { quoted } from '../../base/quoting.ts';
 import type { GroupPositionStatus, GroupStatus } from '../../protocol/admin/types.ts';
 import type { DescribeGroupResponse, PositionLag } from '../../protocol/client/describeGroup.ts';
-import { SHARED_GROUP, nameProblem } from '../../protocol/topicName.ts';
 
 /** Reads a group's name from a path. @throws {WalrusError} MALFORMED */
 export function groupNameOf(text: string): string {
-  const problem = text === SHARED_GROUP ? null : nameProblem(text);
+  const problem = text === SHARED_GROUP ? null : groupIdProblem(text);
   if (problem === null) return text;
-  throw new WalrusError('MALFORMED', `"${text.slice(0, 60)}" is not a group name: ${problem}`);
+  throw new WalrusError(
+    'MALFORMED',
+    `${quoted(text.slice(0, 60))} is not a group name: ${problem}`,
+  );
 }
 
 export function groupStatusOf(

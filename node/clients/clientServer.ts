@@ -7,7 +7,6 @@ import { SILENT } from '../../base/log.ts';
 import type { ByteStream, StreamHandlers } from '../../base/network.ts';
 import type { ClientProtocol } from '../metrics/metrics.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
-import type { CoordinatorCommit } from '../state/commands.ts';
 import { AccessAdmin } from './services/accessAdmin.ts';
 import { AccessControl } from './access/accessControl.ts';
 import { AuditLog } from './access/auditLog.ts';
@@ -23,6 +22,7 @@ import { DescribeService } from './services/describeService.ts';
 import { FetchService } from './services/fetchService.ts';
 import { DescribedMembers } from './groups/describedMembers.ts';
 import { GroupCoordinator } from './groups/groupCoordinator.ts';
+import { GroupExpiry } from './groups/groupExpiry.ts';
 import { Membership } from './groups/membership.ts';
 import { GroupsService } from './services/groupsService.ts';
 import { GroupLag } from './lag/groupLag.ts';
@@ -59,6 +59,7 @@ export class ClientServer {
   readonly #queues: AppendQueues;
   readonly #merger: PutMerger;
   readonly #cursors: SharedCursors;
+  readonly #expiry: GroupExpiry;
   readonly #connections = new Set<Connection>();
   readonly #limit: ConnectionLimit;
   /** The groups with members that this node coordinates. */
@@ -76,11 +77,12 @@ export class ClientServer {
     const router = new Router(parts);
     const reader = new LogReader(context, router);
     const progress = new Progress(parts);
-    const committer = new PositionCommitter(parts.metadata, (commits) => ({
+    this.#expiry = new GroupExpiry(context);
+    const committer = new PositionCommitter(parts.metadata, this.#expiry, (commits) => ({
       ...{ type: 'CommitPositions', commits },
     }));
     const groups = new GroupsService(context, router, committer);
-    this.coordinator = coordinatorOf(context);
+    this.coordinator = new GroupCoordinator(context, this.#expiry);
     const producerIds = new ProducerIds(parts.metadata, context.clock);
     serveLeaderProducers(context);
     const queues = new AppendQueues(context, router);
@@ -209,16 +211,10 @@ export class ClientServer {
     this.#services.kafka.pins.stop();
     this.#cursors.stop();
     this.coordinator.stop();
+    this.#expiry.stop();
     this.groupLag.stop();
     for (const connection of this.#connections) connection.end();
   }
-}
-
-function coordinatorOf(context: ServerContext): GroupCoordinator {
-  const committer = new PositionCommitter<CoordinatorCommit>(context.parts.metadata, (commits) => ({
-    ...{ type: 'CommitAsCoordinator', commits },
-  }));
-  return new GroupCoordinator({ context, committer });
 }
 
 function contextOf(parts: NodeParts, options: ServerOptions): ServerContext {

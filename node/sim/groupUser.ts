@@ -5,6 +5,7 @@
  */
 import { isWalrusError, messageOf } from '../../base/errors.ts';
 import { SeededRandom, between, chance, pick } from '../../base/random.ts';
+import { logIndex } from '../../base/units.ts';
 import { GroupWatch } from './checkers/groups.ts';
 import type { SimPartition } from './clientPort.ts';
 import { SHARING_GROUP, Violation } from './history.ts';
@@ -66,6 +67,7 @@ export class GroupUser {
     this.#watch = new GroupWatch({
       group: SHARING_GROUP,
       topic: this.#topic,
+      nowMs: () => cluster.scheduler.nowMs,
       readUpTo: (partition) => this.#readUpTo[partition] ?? 0,
       report: (violation) => void cluster.bugs.push(violation),
     });
@@ -146,8 +148,21 @@ export class GroupUser {
       const isGrowing = this.#present.size < 2 || chance(this.#random, 0.4);
       if (isGrowing && this.#present.size < MEMBERS_MAX) this.#begin();
       else this.#disturbOne(pick(this.#random, [...this.#present]));
+      this.#proposeExpiry();
       this.#disturb();
     });
+  }
+
+  /** Acts as a node that found the group idle long ago, and whose proposal arrives only now. */
+  #proposeExpiry(): void {
+    const { parts, isServing } = pick(this.#random, this.#options.cluster.machines);
+    if (parts === null || !isServing || !parts.metadata.metadata.groupRecords.has(SHARING_GROUP))
+      return;
+    parts.metadata
+      .propose({ type: 'ExpireGroups', groups: [SHARING_GROUP], unchangedSince: logIndex(0) })
+      .catch((error: unknown) => {
+        if (!isWalrusError(error)) this.#fail(error);
+      });
   }
 
   #disturbOne(present: Present): void {

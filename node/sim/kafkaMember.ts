@@ -92,7 +92,7 @@ export class KafkaMember implements SharingMember {
     const partitions = await this.#sync(joined);
     if (partitions === null) return;
     this.#positions = await this.#fetchPositions(partitions);
-    await this.#readOn();
+    await this.#keepReading();
     await this.#commit(); // as a consumer does before it gives its partitions away
   }
 
@@ -141,6 +141,22 @@ export class KafkaMember implements SharingMember {
         Math.max(0, committedOffset),
       ]),
     );
+  }
+
+  /** A member that loses its coordinator continues in the same generation with the next one. */
+  async #keepReading(): Promise<void> {
+    const { clock, random } = this.#options;
+    while (!this.#isLeaving) {
+      try {
+        const { errorCode } = await this.#ask(Heartbeat, 4, this.#claim);
+        if (this.#isFine(errorCode)) await this.#readOn();
+        return;
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        this.#coordinator = null;
+      }
+      await sleep(clock, between(random, 1, PAUSE_MS_MAX));
+    }
   }
 
   /** Until the member has to join again, or leaves. */

@@ -25,6 +25,7 @@ export const PROPERTIES = [
   'GroupPositions',
   'OneOwner',
   'FencedCommits',
+  'MembersSurvive',
   'CopiesWhole',
   'Retention',
   'Assertion',

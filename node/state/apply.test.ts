@@ -33,7 +33,7 @@ function cluster(...commands: Command[]): TestCluster {
 /** A group's positions, by `topic/partition`. */
 function positionsOf({ state }: TestCluster, group: string): Record<string, number> {
   const found = [...(state.groups.get(group) ?? [])].flatMap(([topic, positions]) =>
-    [...positions].map(([partition, { offset: at }]) => [`${topic}/${partition}`, at] as const),
+    [...positions].map(([partition, { rawOffset: at }]) => [`${topic}/${partition}`, at] as const),
   );
   return Object.fromEntries(found);
 }

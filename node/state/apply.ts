@@ -20,6 +20,7 @@ import { createConfiguredTopic, createTopic } from './handlers/createTopic.ts';
 import { deleteGroup } from './handlers/deleteGroup.ts';
 import { deleteTopic } from './handlers/deleteTopic.ts';
 import { deleteUser, putUser } from './handlers/users.ts';
+import { expireGroups, markIdleGroups } from './handlers/idleGroups.ts';
 import { markDiskLost } from './handlers/markDiskLost.ts';
 import { nameCoordinator } from './handlers/nameCoordinator.ts';
 import { noteSizes } from './handlers/noteSizes.ts';
@@ -35,6 +36,7 @@ import { setConfig } from './handlers/setConfig.ts';
 import { setHost } from './handlers/setHost.ts';
 import { setLeaving } from './handlers/setLeaving.ts';
 import { setListenerAddresses } from './handlers/setListenerAddresses.ts';
+import { storeMembers } from './handlers/storeMembers.ts';
 import { levelOf } from './featureLevel.ts';
 import { assertTouched } from './invariants.ts';
 import type { MutableMetadata } from './mutableMetadata.ts';
@@ -64,7 +66,7 @@ export function applyCommand(
   return result;
 }
 
-// eslint-disable-next-line complexity -- one case a command: the length is that of the list of commands
+// eslint-disable-next-line complexity, max-lines-per-function -- one case a command: the length is that of the list of commands
 function dispatch(state: MutableMetadata, command: Command): ApplyResult {
   switch (command.type) {
     case 'Bootstrap':
@@ -130,9 +132,16 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'NameCoordinator':
       return nameCoordinator(state, command);
     case 'CommitAsCoordinator':
+    case 'CommitOffsets':
       return commitAsCoordinator(state, command);
     case 'SetListenerAddresses':
       return setListenerAddresses(state, command);
+    case 'StoreMembers':
+      return storeMembers(state, command);
+    case 'MarkIdleGroups':
+      return markIdleGroups(state, command);
+    case 'ExpireGroups':
+      return expireGroups(state, command);
     default:
       return assertNever(command, 'apply() must know every command');
   }

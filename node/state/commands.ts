@@ -236,6 +236,27 @@ export type Command =
       readonly type: 'SetListenerAddresses';
       readonly nodeId: NodeId;
       readonly addresses: readonly ListenerAddress[];
+    }
+  /** As CommitAsCoordinator, with negative offsets and leader epochs. */
+  | { readonly type: 'CommitOffsets'; readonly commits: readonly OffsetsCommit[] }
+  /** Replaces the members of a group, unless its coordinator or members have changed since. */
+  | {
+      readonly type: 'StoreMembers';
+      readonly group: string;
+      readonly epoch: LogIndex;
+      readonly unchangedSince: LogIndex;
+      readonly protocolType: string;
+      readonly generation: number;
+      /** null: the group is empty. */
+      readonly members: Uint8Array | null;
+    }
+  /** Starts the idle time of the empty groups that have been inactive since this index. */
+  | { readonly type: 'MarkIdleGroups'; readonly unchangedSince: LogIndex; readonly nowMs: number }
+  /** Deletes those of the groups that are empty and have been inactive since this index. */
+  | {
+      readonly type: 'ExpireGroups';
+      readonly groups: readonly string[];
+      readonly unchangedSince: LogIndex;
     };
 
 export interface DiskBoot {
@@ -280,6 +301,17 @@ export interface CoordinatorPosition extends Omit<CommittedPosition, 'offset'> {
   readonly offset: Offset | null;
   /** What the client has saved with it. */
   readonly text: string;
+}
+
+export interface OffsetsCommit extends Omit<CoordinatorCommit, 'positions'> {
+  readonly positions: readonly CommittedOffset[];
+}
+
+export interface CommittedOffset extends Omit<CoordinatorPosition, 'offset'> {
+  /** May be negative. null: the offset is deleted. */
+  readonly offset: number | null;
+  /** -1 for none. */
+  readonly leaderEpoch: number;
 }
 
 export interface CommittedPosition {

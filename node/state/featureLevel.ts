@@ -9,7 +9,7 @@
  * |------:|----------------------------------------------------------------------------------|
  * |     1 | release 0.1.0                                                                    |
  * |     2 | release 0.2.0: topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners, unread copies; snapshot 4 |
- * |     3 | the creation index of users, host labels; snapshot 5                                          |
+ * |     3 | the creation index of users, users with one SCRAM mechanism, stored group members, group expiry, 100,000 groups, any text as a group id (also in ACLs), negative committed offsets, committed leader epochs, host labels, further topic configs; snapshot 5 |
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { CommandType } from './commands.ts';
@@ -18,6 +18,8 @@ import type { CommandType } from './commands.ts';
 export const FEATURE_LEVEL_MAX = 3;
 /** The level from which every leader of a segment knows the answer UNREAD. */
 export const UNREAD_LEVEL = 2;
+/** The level from which the metadata stores the members and the activity of groups. */
+export const GROUPS_LEVEL = 3;
 
 /** Commands that need a level above 1; RaiseFeatureLevel goes ahead of its own level. */
 const COMMAND_LEVELS: { readonly [T in CommandType]?: number } = {
@@ -36,6 +38,10 @@ const COMMAND_LEVELS: { readonly [T in CommandType]?: number } = {
   NameCoordinator: 2,
   CommitAsCoordinator: 2,
   SetListenerAddresses: 2,
+  CommitOffsets: 3,
+  StoreMembers: 3,
+  MarkIdleGroups: 3,
+  ExpireGroups: 3,
 };
 
 /** The level that a cluster must have before a command may be proposed. */

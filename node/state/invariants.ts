@@ -24,6 +24,7 @@ import { ruleProblem, userNameProblem } from '../../base/access.ts';
 import { assert, assertDefined, AssertionError } from '../../base/assert.ts';
 import { listenerAddressesProblem } from '../../base/listeners.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
+import { hasGroup } from './groupQueries.ts';
 import { limitsProblem } from './handlers/alterUserLimits.ts';
 import { placesOf } from './mutableMetadata.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from './mutableMetadata.ts';
@@ -59,6 +60,7 @@ export function checkRecords(state: MutableMetadata): void {
   for (const move of state.moves.values()) assertMove(state, move);
   assertGroups(state);
   assertCoordinators(state);
+  assertGroupRecords(state);
   assertListeners(state);
   assertAccess(state);
 }
@@ -244,6 +246,13 @@ function assertCoordinators(state: MutableMetadata): void {
   for (const [group, { nodeId, epoch }] of state.coordinators) {
     assert(state.nodes.has(nodeId), `The coordinator of group ${group} must be known`);
     assert(epoch <= state.lastApplied, `The coordinator of group ${group} is from the future`);
+  }
+}
+
+function assertGroupRecords(state: MutableMetadata): void {
+  for (const [group, { idleSinceMs }] of state.groupRecords) {
+    assert(hasGroup(state, group), 'A group with a record must exist');
+    assert(idleSinceMs === null || !state.groupMembers.has(group), 'An idle group must be empty');
   }
 }
 

@@ -2,6 +2,8 @@
  * Named bounds of the metadata: it lives in the memory of every node and in every Raft snapshot.
  */
 import { NAME_LENGTH_MAX, TOPIC_PARTITIONS_MAX } from '../../base/limits.ts';
+import { MIB } from '../../base/units.ts';
+import { GROUPS_LEVEL } from './featureLevel.ts';
 
 export const MAX_NODES = 128;
 /**
@@ -13,11 +15,18 @@ export const MAX_PARTITIONS_PER_TOPIC = TOPIC_PARTITIONS_MAX;
 /** All segments, including deleted ones that wait for confirmations. */
 export const MAX_SEGMENTS = 1_000_000;
 export const MAX_SEGMENTS_PER_PARTITION = 100_000;
-export const MAX_GROUPS = 10_000;
+/** Groups with committed offsets, and likewise groups with a coordinator. */
+const MAX_GROUPS = 100_000;
+/** The committed offsets of all groups: about two million without metadata. */
+export const MAX_OFFSETS_BYTES = 64 * MIB;
+/** Beyond that, only the metadata of existing offsets can grow, up to this size. */
+export const MAX_GROWN_OFFSETS_BYTES = 80 * MIB;
+/** The stored members of all groups. */
+export const MAX_MEMBERS_BYTES = 64 * MIB;
+/** The offsets or members in one command. Raft accepts commands of up to 1 MiB. */
+export const MAX_COMMAND_PAYLOAD_BYTES = 1_000_000;
 export const MAX_POSITIONS_PER_GROUP = 100_000;
 export const MAX_POSITIONS_PER_COMMAND = 10_000;
-/** What a client may save with a position, in characters. */
-export const MAX_POSITION_TEXT_LENGTH = 1000;
 /** How many empty segments go when the size of the one after them is recorded. */
 export const MAX_EMPTY_BEFORE_SEGMENT = 50;
 export const MAX_SEGMENTS_PER_CONFIRMATION = 10_000;
@@ -33,7 +42,17 @@ export const MAX_RULES = 20_000;
 export const MAX_RULES_PER_COMMAND = 1000;
 /** Of a password's verifier. Each user has two of them. */
 export const MAX_SALT_BYTES = 64;
-/** Topic, group and user names, in characters. */
+/** Topic and user names, in characters. */
 export const MAX_NAME_LENGTH = NAME_LENGTH_MAX;
 /** Addresses, zones and versions, in characters. */
 export const MAX_LABEL_LENGTH = 300;
+
+/** Returns how many groups a cluster can have. */
+export function maxGroupsAt(featureLevel: number): number {
+  return featureLevel >= GROUPS_LEVEL ? MAX_GROUPS : 10_000;
+}
+
+/** Returns how many characters of metadata a client can commit with an offset. */
+export function maxOffsetMetadataAt(featureLevel: number): number {
+  return featureLevel >= GROUPS_LEVEL ? 4096 : 1000;
+}

@@ -18,12 +18,16 @@ import { AccessRules } from './accessRules.ts';
 import { assertTransition } from './transitions.ts';
 import { ChangeRecorder } from './change.ts';
 import type { MetadataChange } from './change.ts';
+import { GROUPS_LEVEL } from './featureLevel.ts';
+import { GroupOffsets } from './groupOffsets.ts';
+import type { OffsetKey, OffsetValue } from './groupOffsets.ts';
+import { groupRecordOf, hasGroup } from './groupQueries.ts';
 import type {
   ClusterConfig,
   CopyMove,
   DiskRecord,
   GroupCoordinator,
-  GroupPosition,
+  GroupRecord,
   LeavingNode,
   Metadata,
   NodeRecord,
@@ -107,9 +111,13 @@ export class MutableMetadata implements IndexedMetadata {
   topics = new Map<string, MutableTopic>();
   segments = new Map<SegmentId, SegmentRecord>();
   moves = new Map<SegmentId, CopyMove>();
-  groups = new Map<string, Map<string, Map<number, GroupPosition>>>();
+  offsets = new GroupOffsets();
+  groups = this.offsets.byGroup;
   positionsRemovedAt = logIndex(0);
   coordinators = new Map<string, GroupCoordinator>();
+  groupRecords = new Map<string, GroupRecord>();
+  groupMembers = new Map<string, Uint8Array>();
+  membersBytes = 0;
   users = new Map<string, StoredUser>();
   rules = new AccessRules();
   accessRemovedAt = logIndex(0);
@@ -272,49 +280,54 @@ export class MutableMetadata implements IndexedMetadata {
     if (state !== 'SEALED' || !isOnItsWay) this.moves.delete(id);
   }
 
-  /** A group's positions in one topic. Created if they do not exist. */
-  positionsFor(group: string, topic: string): Map<number, GroupPosition> {
-    let byTopic = this.groups.get(group);
-    if (byTopic === undefined) {
-      byTopic = new Map();
-      this.groups.set(group, byTopic);
-    }
-    let positions = byTopic.get(topic);
-    if (positions === undefined) {
-      positions = new Map();
-      byTopic.set(topic, positions);
-    }
-    this.#recorder.groups.add(group);
-    return positions;
+  get offsetsBytes(): number {
+    return this.offsets.sizeBytes;
   }
 
-  /** Deletes a group's positions in one topic. A group without positions is deleted, too. */
-  removePositions(group: string, topic: string): void {
-    const byTopic = this.groups.get(group);
-    if (byTopic?.delete(topic) !== true) return;
-    if (byTopic.size === 0) this.groups.delete(group);
+  putPosition(key: OffsetKey, value: OffsetValue): void {
+    this.offsets.set(key, value);
+    this.#touchGroup(key.group);
+  }
+
+  /** Deletes a group's offset in one partition or, without one, in the whole topic. */
+  removePositions(group: string, topic: string, partition?: number): void {
+    if (!this.offsets.delete(group, topic, partition)) return;
     this.positionsRemovedAt = this.lastApplied;
     this.#recorder.groups.add(group);
+    if (!hasGroup(this, group)) this.groupRecords.delete(group);
   }
 
-  removePosition(group: string, topic: string, partition: number): void {
-    const positions = this.groups.get(group)?.get(topic);
-    if (positions?.delete(partition) !== true) return;
-    this.positionsRemovedAt = this.lastApplied;
-    this.#recorder.groups.add(group);
-    if (positions.size === 0) this.removePositions(group, topic);
-  }
-
+  /** Deletes all offsets of a group. */
   removeGroup(group: string): void {
-    this.groups.delete(group);
-    this.positionsRemovedAt = this.lastApplied;
-    this.#recorder.groups.add(group);
+    for (const topic of this.groups.get(group)?.keys() ?? []) this.removePositions(group, topic);
   }
 
   setCoordinator(group: string, coordinator: GroupCoordinator | null): void {
     if (coordinator === null) this.coordinators.delete(group);
     else this.coordinators.set(group, coordinator);
+    this.#touchGroup(group);
+  }
+
+  /** @param members - They are copied; null for none. */
+  setMembers(group: string, members: Uint8Array | null): void {
+    this.membersBytes += (members?.length ?? 0) - (this.groupMembers.get(group)?.length ?? 0);
+    if (members === null) this.groupMembers.delete(group);
+    else this.groupMembers.set(group, new Uint8Array(members));
+    this.#touchGroup(group);
+  }
+
+  updateGroup(group: string, changes: Partial<GroupRecord>): void {
+    this.groupRecords.set(group, { ...groupRecordOf(this, group), ...changes });
+  }
+
+  /** Records that a group is active, or gone. */
+  #touchGroup(group: string): void {
     this.#recorder.groups.add(group);
+    if (this.featureLevel < GROUPS_LEVEL) return;
+    if (!hasGroup(this, group)) this.groupRecords.delete(group);
+    else if (groupRecordOf(this, group).activeAt < this.lastApplied) {
+      this.updateGroup(group, { activeAt: this.lastApplied, idleSinceMs: null });
+    }
   }
 
   putUser(user: UserRecord): void {

@@ -137,8 +137,12 @@ export interface SegmentRecord {
 
 /** Where a consumer group continues to read in one partition. */
 export interface GroupPosition {
-  /** The next offset to read. */
-  readonly offset: Offset;
+  /** The next offset to read; undefined if `rawOffset` is negative, which consumers take as none. */
+  readonly offset: Offset | undefined;
+  /** The offset as it was committed. */
+  readonly rawOffset: number;
+  /** The leader epoch that a Kafka client has committed with it; -1 for none. */
+  readonly leaderEpoch: number;
   /** The index of the command that set it last. */
   readonly changedAt: LogIndex;
   /** What a Kafka client has saved with it. */
@@ -147,6 +151,19 @@ export interface GroupPosition {
 
 /** A consumer group's committed positions: topic -> partition -> position. */
 export type GroupPositions = ReadonlyMap<string, ReadonlyMap<number, GroupPosition>>;
+
+/** What is known about a group besides its offsets and members, from feature level 3. */
+export interface GroupRecord {
+  /** That of its last members, such as `consumer`; '' if it never had any. */
+  readonly protocolType: string;
+  readonly generation: number;
+  /** The index of the last StoreMembers. */
+  readonly storedAt: LogIndex;
+  /** The index of the last commit, or change of its members or coordinator. */
+  readonly activeAt: LogIndex;
+  /** When the metadata leader first saw it idle after that; null if it has not. */
+  readonly idleSinceMs: number | null;
+}
 
 /** The node that knows the members of a group. */
 export interface GroupCoordinator {
@@ -219,6 +236,13 @@ export interface Metadata {
   readonly positionsRemovedAt: LogIndex;
   /** Of groups with members. */
   readonly coordinators: ReadonlyMap<string, GroupCoordinator>;
+  /** A group that has been inactive since before feature level 3 may have none. */
+  readonly groupRecords: ReadonlyMap<string, GroupRecord>;
+  /** Of groups with members, as their coordinator has encoded them; no bytes if they did not fit. */
+  readonly groupMembers: ReadonlyMap<string, Uint8Array>;
+  /** The sizes of `groups` and `groupMembers`, for their limits. */
+  readonly offsetsBytes: number;
+  readonly membersBytes: number;
   /** By name. */
   readonly users: ReadonlyMap<string, StoredUser>;
   /**

@@ -8,7 +8,8 @@ import { ByteWriter } from '../../base/bytes.ts';
 import { field, refined, struct, text, u32, u64 } from '../../base/fields.ts';
 import type { Field } from '../../base/fields.ts';
 import type { NodeId, Offset, SegmentId } from '../../base/units.ts';
-import { checkTopicName, nameProblem } from '../topicName.ts';
+import { groupIdProblem } from '../../base/groupId.ts';
+import { checkTopicName } from '../topicName.ts';
 
 /** Writes a body. Large byte fields at its end stay separate parts, so that they are not copied. */
 export class BodyWriter extends ByteWriter {
@@ -118,9 +119,9 @@ export const TOPIC_NAME = refined(text, (name) => {
   return name;
 });
 
-/** Reading throws MALFORMED for an invalid name. The rules are those for topics. */
+/** Reading throws MALFORMED for an invalid name. */
 export const GROUP_NAME = refined(text, (name, reader) => {
-  const problem = nameProblem(name);
+  const problem = name === '' ? 'it is empty' : groupIdProblem(name);
   if (problem !== null) reader.fail(`the group name is invalid: ${problem}`);
   return name;
 });

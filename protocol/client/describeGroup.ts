@@ -1,13 +1,13 @@
 /** DescribeGroup: where a group continues to read, and how far it is behind. */
 import { bool, list, omissible, refined, struct, text, u64 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
-import { SHARED_GROUP, nameProblem } from '../topicName.ts';
+import { SHARED_GROUP, groupIdProblem } from '../../base/groupId.ts';
 import { OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
 import { SHARE } from './joinGroup.ts';
 
 /** A group, or the shared cursors of GET. Reading throws MALFORMED for an invalid name. */
 const ANY_GROUP = refined(text, (name, reader) => {
-  const problem = name === SHARED_GROUP ? null : nameProblem(name);
+  const problem = name === SHARED_GROUP ? null : groupIdProblem(name);
   if (problem !== null) reader.fail(`the group name is invalid: ${problem}`);
   return name;
 });

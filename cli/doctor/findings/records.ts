@@ -1,4 +1,5 @@
 /** Whether records can be written, are on enough disks, and are read. */
+import { quoted, shellWord } from '../../../base/quoting.ts';
 import { ageText } from '../../ageText.ts';
 import { counted } from '../../values.ts';
 import type { GroupFacts } from '../facts.ts';
@@ -57,7 +58,7 @@ export const segmentsUnderReplicated: Check = ({ segments, nodes }) => {
 export const groupsBelowStart: Check = ({ groups }) =>
   byGroup((groups ?? []).filter(({ isBelowStart }) => isBelowStart)).map(([group, places]) => ({
     severity: 'warning',
-    what: `Group ${group} has missed records`,
+    what: `Group ${quoted(group)} has missed records`,
     why: `They were deleted before it had read them, in ${places}: the group is too slow, or the retention is too short; delete the group if nobody uses it`,
     command: describeCommand(group),
   }));
@@ -74,7 +75,7 @@ export const groupsStuck: Check = ({ groups }) => {
     const age = ageText(first.unmovedMs ?? undefined);
     return {
       severity: 'warning',
-      what: `Group ${group} has unread records and has not moved for ${age}`,
+      what: `Group ${quoted(group)} has unread records and has not moved for ${age}`,
       why: `Its consumers of ${places} are stopped, or cannot get past a record; delete the group if nobody uses it`,
       command: describeCommand(group),
     };
@@ -82,7 +83,9 @@ export const groupsStuck: Check = ({ groups }) => {
 };
 
 function describeCommand(group: string): string {
-  return `walrus group describe ${/^[\w.-]+$/.test(group) ? group : `'${group}'`}`; // '$text'
+  const word = shellWord(group);
+  if (word === null) return 'walrus group list --json';
+  return `walrus group describe ${group.startsWith('-') ? '-- ' : ''}${word}`;
 }
 
 /** Each group with its partitions as text, and the first of them. */

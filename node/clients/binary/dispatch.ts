@@ -74,13 +74,19 @@ export async function dispatch(
   if (call.name === 'JoinGroup') {
     return { response: await services.membership.join(call.request, address), handed: null };
   }
+  if (call.name === 'Heartbeat') {
+    return { response: await services.membership.heartbeat(call.request, address), handed: null };
+  }
   if (call.name === 'GetNext') {
     return await getNext(services, call.request.topic, () => reservation.isOpen);
   }
   return { response: await serve(services, call, reservation), handed: null };
 }
 
-type OtherRequest = Exclude<ServedRequest, { readonly name: 'GetNext' | 'JoinGroup' }>;
+type OtherRequest = Exclude<
+  ServedRequest,
+  { readonly name: 'GetNext' | 'JoinGroup' | 'Heartbeat' }
+>;
 
 async function serve(
   services: DispatchServices,
@@ -167,10 +173,8 @@ async function serveGroups(services: DispatchServices, call: GroupRequest): Prom
       return EMPTY;
     case 'ListGroups':
       return await services.groups.list();
-    case 'Heartbeat':
-      return await services.membership.heartbeat(call.request);
     case 'LeaveGroup':
-      services.membership.leave(call.request.group, call.request.memberId);
+      await services.membership.leave(call.request.group, call.request.memberId);
       return EMPTY;
     case 'DescribeGroup':
       return await services.lag.describe(call.request.group);

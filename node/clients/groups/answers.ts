@@ -5,6 +5,7 @@ import type { Member, Members } from './members.ts';
 import type {
   GroupDescription,
   GroupProblem,
+  GroupState,
   JoinRequest,
   Joined,
   MemberWishes,
@@ -50,13 +51,28 @@ export function refuse(member: Member, problem: GroupProblem): void {
   member.syncing = null;
 }
 
-export function wishesOf(request: JoinRequest): MemberWishes {
+export function wishesOf(request: MemberWishes): MemberWishes {
   const { sessionTimeoutMs, rebalanceTimeoutMs, protocols } = request;
   return { sessionTimeoutMs, rebalanceTimeoutMs, protocols };
 }
 
+/** Whether a known member that joins again can stay in the current generation. */
+export function keepsGeneration(
+  member: Member,
+  request: JoinRequest,
+  group: { readonly state: GroupState; readonly protocol: string; readonly leaderId: string },
+): boolean {
+  if (group.state !== 'Stable') {
+    return group.state === 'CompletingRebalance' && isSame(member.wishes, request);
+  }
+  const metadata = metadataOf(member, group.protocol) ?? NOTHING;
+  if (request.isReconnect?.(metadata, member.assignment) === true) return true;
+  // A leader joins again to change the assignment.
+  return member.id !== group.leaderId && isSame(member.wishes, request);
+}
+
 /** Whether a member still offers the same. */
-export function isSame({ protocols }: MemberWishes, other: MemberWishes): boolean {
+function isSame({ protocols }: MemberWishes, other: MemberWishes): boolean {
   return (
     protocols.length === other.protocols.length &&
     protocols.every(({ name, metadata }, index) => {

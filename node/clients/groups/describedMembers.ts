@@ -20,9 +20,10 @@ export class DescribedMembers {
   constructor(context: ServerContext, router: Router, coordinator: GroupCoordinator) {
     this.#context = context;
     this.#router = router;
-    context.parts.rpc.handle(GROUP_MEMBERS, ({ group }) => ({
-      members: (coordinator.describe(group)?.members ?? []).map(describe),
-    }));
+    context.parts.rpc.handle(GROUP_MEMBERS, async ({ group }) => {
+      if (coordinator.describe(group) === null) await coordinator.load(group);
+      return { members: (coordinator.describe(group)?.members ?? []).map(describe) };
+    });
   }
 
   /** undefined while the coordinator does not answer. */

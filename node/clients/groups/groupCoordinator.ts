@@ -1,20 +1,28 @@
 /**
  * The groups with members that this node coordinates. The metadata name the coordinator of each
  * group, with an epoch that its commits carry: once another node has taken over, nothing that this
- * one still commits counts. Members and generations are in memory only. After a move or a restart
- * all members join again, and go on at the positions in the metadata.
+ * one still commits or stores counts. The new one restores the members from the metadata.
+ *
+ * Two rules make that change invisible (ADR 0192):
+ * - A member learns of a generation or an assignment only once it is stored.
+ * - A member is told that it is out only once this node has confirmed that it is the coordinator.
  */
 import { crc32c } from '../../../base/crc32c.ts';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import type { Timer } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { quoted } from '../../../base/quoting.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, NodeId } from '../../../base/units.ts';
 import type { MetadataChange } from '../../state/change.ts';
-import type { CoordinatorCommit, CoordinatorPosition } from '../../state/commands.ts';
-import type { PositionCommitter } from '../services/positionCommitter.ts';
+import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
+import type { Metadata } from '../../state/types.ts';
+import { PositionCommitter } from '../services/positionCommitter.ts';
 import type { ServerContext } from '../serverContext.ts';
-import { MemberGroup } from './memberGroup.ts';
+import { CoordinatedGroup } from './coordinatedGroup.ts';
+import type { GroupExpiry } from './groupExpiry.ts';
+import { checkGroupLevel, commitCommandOf } from './groupLevel.ts';
+import type { MemberGroup } from './memberGroup.ts';
 import type {
   GenerationClaim,
   GroupDescription,
@@ -27,73 +35,97 @@ import type {
 } from './types.ts';
 
 const PASS_MS = 1000;
-/** What the id of a member shows of its client. */
-const PREFIX_LENGTH_MAX = 200;
+/** How often this node looks for groups that an earlier coordinator has left behind. */
+const SWEEP_MS = 60_000;
 /** How long a group without members keeps its coordinator. */
 const EMPTY_MS = 60_000;
-/** How often a commit is tried when its positions have changed meanwhile. */
+/** How often a commit is tried when its offsets or coordinator have changed meanwhile. */
 const COMMIT_ATTEMPTS_MAX = 5;
 /** How many groups are forgotten at once. */
-const FORGET_COUNT_MAX = 100;
+const FORGET_COUNT_MAX = 500;
 
-interface Led {
-  readonly group: MemberGroup;
-  readonly epoch: LogIndex;
-  /** When it was last seen with members. */
-  usedMs: number;
-}
-
-export interface GroupCoordinatorOptions {
-  readonly context: ServerContext;
-  readonly committer: PositionCommitter<CoordinatorCommit>;
-}
+/** These cost a member its partitions. */
+const EXCLUSIONS: ReadonlySet<GroupProblem | null> = new Set([
+  'UNKNOWN_MEMBER',
+  'ILLEGAL_GENERATION',
+  'FENCED_INSTANCE',
+] as const);
 
 export class GroupCoordinator {
-  readonly #options: GroupCoordinatorOptions;
-  readonly #led = new Map<string, Led>();
-  readonly #beginning = new Map<string, Promise<MemberGroup | null>>();
+  readonly #context: ServerContext;
+  readonly #committer: PositionCommitter<OffsetsCommit>;
+  readonly #led = new Map<string, CoordinatedGroup>();
+  /** Groups that this node is taking over or forgetting. */
+  readonly #changing = new Map<string, Promise<void>>();
   readonly #memory = { usedBytes: 0 };
   #timer: Timer | null = null;
+  #sweepTimer: Timer | null = null;
   #isStopped = false;
 
-  constructor(options: GroupCoordinatorOptions) {
-    this.#options = options;
-    options.context.parts.metadata.onApplied((change) => this.#onApplied(change));
+  constructor(context: ServerContext, expiry: GroupExpiry) {
+    this.#context = context;
+    const { metadata } = context.parts;
+    this.#committer = new PositionCommitter(metadata, expiry, (commits) =>
+      commitCommandOf(metadata.metadata, commits),
+    );
+    metadata.onApplied((change) => this.#onApplied(change));
+    this.#sweepLater();
+  }
+
+  get #metadata(): Metadata {
+    return this.#context.parts.metadata.metadata;
   }
 
   /** The node that coordinates a group, or will once somebody joins it. */
   nodeOf(name: string): NodeId {
-    const { parts } = this.#options.context;
-    const { nodeId: self } = parts.self;
-    const { stayingNodeIds, aliveNodeIds } = parts.session;
-    const fit = new Set(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds);
-    const named = parts.metadata.metadata.coordinators.get(name)?.nodeId;
-    // A node that has just started has not heard who is alive.
-    if (fit.size === 0) return named ?? self;
-    if (parts.drain.isDraining && parts.drain.hasHeir) fit.delete(self);
-    if (named !== undefined && fit.has(named)) return named;
-    // All nodes come to the same one, and each gets its part of the groups.
-    const rank = (id: NodeId): number => crc32c(encodeUtf8(`${name}/${id}`));
-    return [...fit].reduce((best, id) => (rank(id) > rank(best) ? id : best));
+    return this.placement()(name);
   }
 
-  /** The groups that this node coordinates now. */
-  get names(): readonly string[] {
-    return [...this.#led.keys()];
+  /** Returns the same as a function, for many groups. */
+  placement(): (name: string) => NodeId {
+    const { self, session, drain } = this.#context.parts;
+    const { stayingNodeIds, aliveNodeIds } = session;
+    const isLeaving = drain.isDraining && drain.hasHeir;
+    const fit = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)]
+      .filter((id) => !isLeaving || id !== self.nodeId)
+      .map((id) => ({ id, suffix: encodeUtf8(`/${id}`) }));
+    return (name) => {
+      const named = this.#metadata.coordinators.get(name)?.nodeId;
+      // A node that has just started has not heard who is alive.
+      if (fit.length === 0) return named ?? self.nodeId;
+      if (named !== undefined && fit.some(({ id }) => id === named)) return named;
+      // All nodes come to the same one, and each gets its part of the groups.
+      const hash = crc32c(encodeUtf8(name));
+      const ranked = fit.map(({ id, suffix }) => ({ id, rank: crc32c(suffix, hash) }));
+      return ranked.reduce((best, each) => (each.rank > best.rank ? each : best)).id;
+    };
   }
 
   isHere(name: string): boolean {
-    return this.nodeOf(name) === this.#options.context.parts.self.nodeId;
+    return !this.#isStopped && this.nodeOf(name) === this.#context.parts.self.nodeId;
   }
 
-  /** null: nobody is in it, or another node coordinates it. */
+  /** null: this node has not loaded the group. */
   describe(name: string): GroupDescription | null {
-    return this.#present(name)?.describe() ?? null;
+    return this.#led.get(name)?.group.describe() ?? null;
   }
 
-  /** Whether nobody is in the group, as far as this node coordinates it. */
-  isEmpty(name: string): boolean {
-    return this.#present(name)?.isEmpty ?? true;
+  /**
+   * Catches up with the metadata, and takes the group over if it has members.
+   * @returns false if this node does not coordinate the group, or cannot confirm that it does.
+   */
+  async load(name: string): Promise<boolean> {
+    if (!this.#led.has(name) && !this.isHere(name)) return false;
+    try {
+      await this.#led.get(name)?.whenStored;
+      await this.#context.parts.metadata.barrier();
+      if (!this.#metadata.groupMembers.has(name)) return this.#led.has(name) || this.isHere(name);
+      await this.#takeOver(name);
+      return this.#led.has(name);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return false;
+    }
   }
 
   /**
@@ -102,57 +134,105 @@ export class GroupCoordinator {
    *   member may try again.
    */
   async join(name: string, request: JoinRequest): Promise<JoinAnswer> {
-    const group = this.#present(name) ?? (await this.#begin(name));
-    if (group === null) return { problem: 'NOT_COORDINATOR', memberId: request.memberId };
-    return await new Promise((resolve) => group.join(request, resolve));
+    const { memberId } = request;
+    if (memberId === '') await this.#takeOver(name);
+    const rejection = (problem: GroupProblem): JoinAnswer => ({
+      // A new member finds no group only if the takeover has failed.
+      problem: memberId === '' ? 'NOT_COORDINATOR' : problem,
+      memberId,
+    });
+    return await this.#serve(name, rejection, (group, answer) => group.join(request, answer));
   }
 
-  /** The answer comes once the leader has shared out the partitions. */
-  async sync(name: string, request: SyncRequest): Promise<SyncAnswer> {
-    const group = this.#present(name);
-    if (group === null) return { problem: this.#absence(name) };
-    return await new Promise((resolve) => group.sync(request, resolve));
+  /** The answer comes once the leader has assigned the partitions. */
+  sync(name: string, request: SyncRequest): Promise<SyncAnswer> {
+    return this.#serve<SyncAnswer>(name, verdict, (group, answer) => group.sync(request, answer));
   }
 
-  heartbeat(name: string, claim: GenerationClaim): GroupProblem | null {
-    const group = this.#present(name);
-    return group === null ? this.#absence(name) : group.heartbeat(claim);
+  async heartbeat(name: string, claim: GenerationClaim): Promise<GroupProblem | null> {
+    const { problem } = await this.#serve<Verdict>(name, verdict, (group, answer) => {
+      answer({ problem: group.heartbeat(claim) });
+    });
+    return problem;
   }
 
   /** @returns what was wrong with each of them. */
-  leave(name: string, claims: readonly MemberClaim[]): readonly (GroupProblem | null)[] {
-    const group = this.#present(name);
-    return group === null ? claims.map(() => this.#absence(name)) : group.leave(claims);
+  async leave(
+    name: string,
+    claims: readonly MemberClaim[],
+  ): Promise<readonly (GroupProblem | null)[]> {
+    let problems: readonly (GroupProblem | null)[] = [];
+    const { problem } = await this.#serve<Verdict>(name, verdict, (group, answer) => {
+      problems = group.leave(claims);
+      answer({ problem: null });
+    });
+    return problem === null ? problems : claims.map(() => problem);
+  }
+
+  /** Passes a request to its group, and holds the answer until the next coordinator would agree. */
+  async #serve<T extends Verdict>(
+    name: string,
+    rejection: (problem: GroupProblem) => T,
+    ask: (group: MemberGroup, answer: (answer: T) => void) => void,
+  ): Promise<T> {
+    if (!this.#led.has(name) && !(await this.load(name))) return rejection('NOT_COORDINATOR');
+    const led = this.#led.get(name);
+    if (led === undefined) return rejection(this.#absence(name));
+    const answer = await new Promise<T>((resolve) => ask(led.group, resolve));
+    if (!led.isClosed) await led.whenStored;
+    const isConfirmed = !EXCLUSIONS.has(answer.problem) || (await this.load(name));
+    return isConfirmed && !led.isClosed ? answer : rejection('NOT_COORDINATOR');
+  }
+
+  /** Why a member's group is not here. */
+  #absence(name: string): GroupProblem {
+    const isEmpty = this.isHere(name) && !this.#metadata.groupMembers.has(name);
+    return isEmpty ? 'UNKNOWN_MEMBER' : 'NOT_COORDINATOR';
   }
 
   /**
-   * Commits positions: all or none.
+   * Commits offsets: all or none.
+   * @param claim - null for an administrator, who need not be a member.
    * @throws {WalrusError} The first refusal of the metadata; the failure of the proposal.
    */
   async commit(
     name: string,
-    claim: GenerationClaim,
-    positions: readonly CoordinatorPosition[],
+    claim: GenerationClaim | null,
+    positions: readonly CommittedOffset[],
   ): Promise<GroupProblem | null> {
-    let problem = this.#commitProblem(name, claim);
-    for (let attempts = 1; problem === null; attempts += 1) {
-      const outcome = await this.#options.committer.commit(positions.length, () => {
-        problem = this.#commitProblem(name, claim); // the member may have been removed meanwhile
-        return problem === null ? this.#commitOf(name, positions) : null;
-      });
-      const code = outcome?.refusal?.code;
-      if (code === undefined) return problem;
-      if (code === 'FENCED') return 'NOT_COORDINATOR';
-      // An earlier commit whose outcome was unknown has been applied just before.
-      if (code === 'CONFLICT' && attempts < COMMIT_ATTEMPTS_MAX) continue;
-      throw new WalrusError(code, `Cannot commit positions of group ${name}: ${code}`);
+    checkGroupLevel(this.#metadata, name);
+    let problem = await this.#commitOnce(name, claim, positions);
+    for (let attempts = 1; problem !== null && problem !== 'REBALANCING'; attempts += 1) {
+      // This node may not have loaded the group, or may have been replaced.
+      const led = this.#led.get(name);
+      if (attempts >= COMMIT_ATTEMPTS_MAX || !(await this.load(name))) return 'NOT_COORDINATOR';
+      if (EXCLUSIONS.has(problem) && led === this.#led.get(name)) return problem;
+      problem = await this.#commitOnce(name, claim, positions);
     }
     return problem;
   }
 
+  async #commitOnce(
+    name: string,
+    claim: GenerationClaim | null,
+    positions: readonly CommittedOffset[],
+  ): Promise<GroupProblem | null> {
+    let problem = this.#commitProblem(name, claim);
+    if (problem !== null) return problem;
+    const outcome = await this.#committer.commit(positions.length, () => {
+      problem = this.#commitProblem(name, claim); // the member may have been removed meanwhile
+      return problem === null ? this.#commitOf(name, positions) : null;
+    });
+    const code = outcome?.refusal?.code;
+    if (code === undefined) return problem;
+    // CONFLICT: an earlier commit whose outcome was unknown has been applied just before.
+    if (code === 'FENCED' || code === 'CONFLICT') return 'NOT_COORDINATOR';
+    throw new WalrusError(code, `Cannot commit offsets of group ${quoted(name)}: ${code}`);
+  }
+
   /** If it is applied late, or again, it changes nothing that was committed since. */
-  #commitOf(group: string, positions: readonly CoordinatorPosition[]): CoordinatorCommit {
-    const { lastApplied: unchangedSince } = this.#options.context.parts.metadata.metadata;
+  #commitOf(group: string, positions: readonly CommittedOffset[]): OffsetsCommit {
+    const { lastApplied: unchangedSince } = this.#metadata;
     return { group, epoch: this.#epochOf(group), unchangedSince, positions };
   }
 
@@ -160,71 +240,53 @@ export class GroupCoordinator {
    * While nobody is in a group, its positions belong to those who name no generation: tools, and
    * consumers that assign partitions themselves.
    */
-  #commitProblem(name: string, claim: GenerationClaim): GroupProblem | null {
-    const isAlone = claim.generation < 0 && this.isEmpty(name);
-    if (isAlone) return this.isHere(name) ? null : 'NOT_COORDINATOR';
-    const group = this.#present(name);
-    return group === null ? this.#absence(name) : group.commitProblem(claim);
+  #commitProblem(name: string, claim: GenerationClaim | null): GroupProblem | null {
+    if (claim === null) return null;
+    const group = this.#led.get(name)?.group;
+    if (group !== undefined && group.state !== 'Empty') return group.commitProblem(claim);
+    const problem = group === undefined ? this.#absence(name) : 'UNKNOWN_MEMBER';
+    return problem === 'UNKNOWN_MEMBER' && claim.generation < 0 ? null : problem;
   }
 
-  /** All members have to join at another node. */
+  /** Sends all members to the next coordinator. */
   stop(): void {
     this.#isStopped = true;
+    this.#sweepTimer?.cancel();
     this.#closeAll();
   }
 
   #closeAll(): void {
-    for (const name of [...this.#led.keys()]) this.#close(name);
-  }
-
-  #close(name: string): void {
-    this.#led.get(name)?.group.close();
-    this.#led.delete(name);
-  }
-
-  #present(name: string): MemberGroup | null {
-    return this.#led.get(name)?.group ?? null;
-  }
-
-  /** Why a group is not here. */
-  #absence(name: string): GroupProblem {
-    return this.isHere(name) ? 'UNKNOWN_MEMBER' : 'NOT_COORDINATOR';
-  }
-
-  /** null: another node coordinates the group. */
-  #begin(name: string): Promise<MemberGroup | null> {
-    if (this.#isStopped || !this.isHere(name)) return Promise.resolve(null);
-    const known = this.#beginning.get(name);
-    if (known !== undefined) return known;
-    const beginning = this.#takeOver(name).finally(() => this.#beginning.delete(name));
-    this.#beginning.set(name, beginning);
-    return beginning;
+    for (const led of this.#led.values()) led.close();
   }
 
   /** The epoch is always a new one: an earlier start of this node may have commits under way. */
-  async #takeOver(name: string): Promise<MemberGroup | null> {
-    const epoch = await this.#name(name, this.#options.context.parts.self.nodeId);
-    if (epoch === null || this.#epochOf(name) !== epoch || this.#isStopped) return null;
-    const { clock } = this.#options.context;
-    let idCount = 0;
-    const newMemberId = (prefix: string): string => {
-      idCount += 1;
-      return `${prefix.slice(0, PREFIX_LENGTH_MAX)}-${epoch}-${idCount}`;
-    };
-    const group = new MemberGroup({ clock, newMemberId, memory: this.#memory });
-    this.#led.set(name, { group, epoch, usedMs: clock.monotonicMs() });
-    this.#schedule();
-    return group;
+  async #takeOver(name: string): Promise<void> {
+    if (this.#led.has(name) || !this.isHere(name)) return;
+    checkGroupLevel(this.#metadata, name);
+    await this.#change(name, async () => {
+      const [context, memory] = [this.#context, this.#memory];
+      const epoch = await this.#name(name, context.parts.self.nodeId);
+      if (epoch === null || this.#epochOf(name) !== epoch || this.#isStopped) return;
+      const onClosed = (): void => void this.#led.delete(name);
+      this.#led.set(name, new CoordinatedGroup({ context, name, epoch, memory, onClosed }));
+      this.#schedule();
+    });
+  }
+
+  /** Begins a change of the coordinator, unless one is under way, and resolves at its end. */
+  #change(name: string, work: () => Promise<void>): Promise<void> {
+    const change = this.#changing.get(name) ?? work().finally(() => this.#changing.delete(name));
+    this.#changing.set(name, change);
+    return change;
   }
 
   #epochOf(name: string): LogIndex {
-    const { coordinators } = this.#options.context.parts.metadata.metadata;
-    return coordinators.get(name)?.epoch ?? logIndex(0);
+    return this.#metadata.coordinators.get(name)?.epoch ?? logIndex(0);
   }
 
   /** @returns null if another node was quicker. */
   async #name(group: string, nodeId: NodeId | null): Promise<LogIndex | null> {
-    const { metadata } = this.#options.context.parts;
+    const { metadata } = this.#context.parts;
     const expectedEpoch = this.#epochOf(group);
     const result = await metadata.propose({
       ...{ type: 'NameCoordinator', group, nodeId, expectedEpoch },
@@ -234,16 +296,20 @@ export class GroupCoordinator {
     throw new WalrusError(result.code, result.message);
   }
 
-  #onApplied({ groups, isRestored }: MetadataChange): void {
-    for (const name of isRestored ? [...this.#led.keys()] : groups) {
+  #onApplied({ groups, isRestored, isConfigChanged }: MetadataChange): void {
+    const isAll = isRestored || isConfigChanged;
+    for (const name of isAll ? this.#led.keys() : groups) {
       const led = this.#led.get(name);
-      if (led !== undefined && led.epoch !== this.#epochOf(name)) this.#close(name);
+      if (led === undefined) continue;
+      if (led.epoch !== this.#epochOf(name)) led.close();
+      // The feature level may have risen.
+      else if (isAll && !this.#metadata.groupMembers.has(name)) led.store();
     }
   }
 
   #schedule(): void {
     if (this.#timer !== null || this.#led.size === 0) return;
-    this.#timer = this.#options.context.clock.setTimer(PASS_MS, () => {
+    this.#timer = this.#context.clock.setTimer(PASS_MS, () => {
       this.#timer = null;
       this.#pass();
       this.#schedule();
@@ -252,30 +318,51 @@ export class GroupCoordinator {
 
   /** Gives away what another node should have, and forgets groups without members. */
   #pass(): void {
-    const { clock, parts } = this.#options.context;
+    const { clock, parts } = this.#context;
     if (parts.drain.isDraining && parts.drain.hasHeir) this.#closeAll();
     const nowMs = clock.monotonicMs();
     for (const [name, led] of this.#led) {
       if (!led.group.isEmpty) led.usedMs = nowMs;
-      else if (nowMs - led.usedMs >= EMPTY_MS) this.#forget(name);
-    }
-    const { coordinators } = parts.metadata.metadata;
-    for (const [name, { nodeId }] of coordinators) {
-      // Of an earlier start of this node.
-      const isLeft = nodeId === parts.self.nodeId && !this.#led.has(name);
-      if (isLeft) this.#forget(name);
+      else if (nowMs - led.usedMs >= EMPTY_MS && this.#changing.size < FORGET_COUNT_MAX) {
+        this.#forget(name).catch((error: unknown) => this.#unlessBug(error));
+      }
     }
   }
 
   /** Whoever joins meanwhile is told to try again. */
-  #forget(name: string): void {
-    if (this.#beginning.has(name) || this.#beginning.size >= FORGET_COUNT_MAX) return;
-    const forgetting = this.#name(name, null)
-      .catch((error: unknown) => {
-        if (!isWalrusError(error)) throw error; // otherwise, the next pass tries again
-      })
-      .then(() => null)
-      .finally(() => this.#beginning.delete(name));
-    this.#beginning.set(name, forgetting);
+  #forget(name: string): Promise<void> {
+    return this.#change(name, async () => void (await this.#name(name, null)));
   }
+
+  #sweepLater(): void {
+    if (this.#isStopped) return;
+    this.#sweepTimer = this.#context.clock.setTimer(SWEEP_MS, () => {
+      this.#sweep()
+        .catch((error: unknown) => this.#unlessBug(error))
+        .finally(() => this.#sweepLater());
+    });
+  }
+
+  /** Members that died with their coordinator send no request, but must time out somewhere. */
+  async #sweep(): Promise<void> {
+    const { coordinators, groupMembers } = this.#metadata;
+    for (const name of new Set([...coordinators.keys(), ...groupMembers.keys()])) {
+      if (this.#led.has(name) || !this.#context.parts.session.isFresh || !this.isHere(name))
+        continue;
+      await (this.#metadata.groupMembers.has(name) ? this.#takeOver(name) : this.#forget(name));
+    }
+  }
+
+  /** The next pass or sweep retries what has failed. */
+  #unlessBug(error: unknown): void {
+    if (!isWalrusError(error)) this.#context.onBug(error);
+  }
+}
+
+interface Verdict {
+  readonly problem: GroupProblem | null;
+}
+
+function verdict(problem: GroupProblem): { readonly problem: GroupProblem } {
+  return { problem };
 }

@@ -26,7 +26,13 @@ function stage() {
   const memory = { usedBytes: 0 };
   let idCount = 0;
   const newMemberId = (prefix: string): string => `${prefix}-${(idCount += 1)}`;
-  const group = new MemberGroup({ clock, newMemberId, memory });
+  const group = new MemberGroup({
+    clock,
+    newMemberId,
+    memory,
+    onChange: () => undefined,
+    isThrottled: () => false,
+  });
   const joining = (request: Partial<JoinRequest> = {}): JoinAnswer[] => {
     const answers: JoinAnswer[] = [];
     group.join({ ...JOIN, ...request }, (answer) => void answers.push(answer));

@@ -15,10 +15,11 @@
 import { assertDefined } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { Deadline } from './deadline.ts';
-import { descriptionOf, isSame, joinedAs, refuse, shareOf, wishesOf } from './answers.ts';
+import { descriptionOf, joinedAs, keepsGeneration, refuse, shareOf, wishesOf } from './answers.ts';
 import type { Generation } from './answers.ts';
 import { Members, bytesOf } from './members.ts';
 import type { GroupMemory, Member } from './members.ts';
+import type { StoredGroup } from './storedMembers.ts';
 import type {
   GenerationClaim,
   GroupDescription,
@@ -27,6 +28,7 @@ import type {
   JoinAnswer,
   JoinRequest,
   MemberClaim,
+  MemberWishes,
   SyncAnswer,
   SyncRequest,
 } from './types.ts';
@@ -45,8 +47,13 @@ export interface MemberGroupOptions {
   /** Makes an id that nobody has had. */
   readonly newMemberId: (prefix: string) => string;
   readonly memory: GroupMemory;
+  /** Called in the turn in which `stored()` changes. */
+  readonly onChange: () => void;
+  /** Whether a quota delays the requests of a connection. Its member does not time out meanwhile. */
+  readonly isThrottled: (clientAddress: string) => boolean;
 }
 
+type Applicant = MemberWishes & Pick<Member, 'instanceId' | 'clientId' | 'clientAddress'>;
 type Answer<T> = (answer: T) => void;
 
 export class MemberGroup {
@@ -67,8 +74,46 @@ export class MemberGroup {
   constructor(options: MemberGroupOptions) {
     this.#options = options;
     this.#members = new Members(options.memory);
-    this.#joinEnd = new Deadline(options.clock, () => this.#joinEnded());
-    this.#syncEnd = new Deadline(options.clock, () => this.#syncEnded());
+    const isExcused = (): boolean => this.#awaitsThrottled();
+    this.#joinEnd = new Deadline(options.clock, () => this.#joinEnded(), isExcused);
+    this.#syncEnd = new Deadline(options.clock, () => this.#syncEnded(), isExcused);
+  }
+
+  #awaitsThrottled(): boolean {
+    const isAwaited = ({ id, joining }: Member): boolean =>
+      this.#state === 'PreparingRebalance' ? joining === null : this.#unsynced.has(id);
+    const awaited = this.#members.all().filter(isAwaited);
+    return awaited.some(({ clientAddress }) => this.#options.isThrottled(clientAddress));
+  }
+
+  /** What another coordinator needs to continue the group. */
+  stored(): StoredGroup {
+    const [state, { leaderId }] = [this.#state, this.#members];
+    if (state === 'Empty') return { ...this.#now, members: null };
+    const members = this.#members.all().filter(({ isNew }) => !isNew);
+    return { ...this.#now, members: { ...this.#now, state, leaderId, members } };
+  }
+
+  /** Continues where another coordinator stopped, also within a rebalance. Timeouts start again. */
+  restore({ generation, protocolType, members: stored }: StoredGroup): void {
+    this.#now = { generation, protocolType, protocol: '' };
+    if (stored === null || stored.members.length === 0) return;
+    this.#now = { generation, protocolType: stored.protocolType, protocol: stored.protocol };
+    this.#state = stored.state;
+    for (const { id, wishes, assignment, ...client } of stored.members) {
+      const member = this.#memberOf(id, { ...client, ...wishes });
+      this.#members.add(member);
+      this.#members.assign(member, assignment);
+      this.#begin(member);
+    }
+    this.#members.setLeader(stored.leaderId);
+    if (stored.state === 'CompletingRebalance') this.#syncEnd.set(this.#members.rebalanceTimeoutMs);
+    else this.#unsynced.clear();
+    if (stored.state === 'PreparingRebalance') this.#joinEnd.set(this.#members.rebalanceTimeoutMs);
+  }
+
+  get state(): GroupState {
+    return this.#state;
   }
 
   /** Whether nobody is in it, or about to be. */
@@ -136,17 +181,19 @@ export class MemberGroup {
     this.#rebalance();
   }
 
-  #memberOf(id: string, request: JoinRequest): Member {
+  #memberOf(id: string, request: Applicant): Member {
     const { instanceId, clientId, clientAddress } = request;
-    return {
+    const isExcused = (): boolean => this.#options.isThrottled(member.clientAddress);
+    const member: Member = {
       ...{ id, instanceId, clientId, clientAddress },
-      session: new Deadline(this.#options.clock, () => this.#sessionEnded(id)),
+      session: new Deadline(this.#options.clock, () => this.#sessionEnded(id), isExcused),
       wishes: wishesOf(request),
       assignment: NOTHING,
       isNew: true,
       joining: null,
       syncing: null,
     };
+    return member;
   }
 
   #joinAgain(request: JoinRequest, answer: Answer<JoinAnswer>): void {
@@ -156,9 +203,9 @@ export class MemberGroup {
       answer({ problem: member, memberId });
       return;
     }
-    const isLeader = this.#members.leaderId === memberId;
-    const isContent = isSame(member.wishes, request) && !(isLeader && this.#state === 'Stable');
-    if (this.#state !== 'PreparingRebalance' && isContent) {
+    member.clientAddress = request.clientAddress;
+    const group = { ...this.#now, state: this.#state, leaderId: this.#members.leaderId };
+    if (keepsGeneration(member, request, group)) {
       answer(joinedAs(this.#members, this.#now, member));
       return;
     }
@@ -182,6 +229,7 @@ export class MemberGroup {
     member.assignment = earlier.assignment;
     member.isNew = earlier.isNew;
     this.#members.replace(earlier, member);
+    this.#options.onChange();
     member.session.set(member.isNew ? NEW_MEMBER_MS_MAX : member.wishes.sessionTimeoutMs);
     if (this.#unsynced.delete(earlierId)) this.#unsynced.add(memberId);
     if (this.#state === 'Stable' && this.#members.chooseProtocol() === this.#now.protocol) {
@@ -212,7 +260,7 @@ export class MemberGroup {
     this.#unsynced.clear();
     this.#syncEnd.clear();
     const isFirst = this.#state === 'Empty';
-    this.#state = 'PreparingRebalance';
+    this.#enter('PreparingRebalance');
     if (isFirst) {
       this.#isGrowing = false;
       this.#gatherMs = Math.max(0, this.#members.rebalanceTimeoutMs - GATHER_MS);
@@ -221,6 +269,11 @@ export class MemberGroup {
       this.#joinEnd.set(this.#members.rebalanceTimeoutMs);
       this.#completeIfAllJoined();
     }
+  }
+
+  #enter(state: GroupState): void {
+    this.#state = state;
+    this.#options.onChange();
   }
 
   #completeIfAllJoined(): void {
@@ -244,7 +297,7 @@ export class MemberGroup {
     this.#joinEnd.clear();
     this.#gatherMs = null;
     for (const member of this.#members.all()) {
-      if (member.joining === null && member.instanceId === null) this.#members.remove(member);
+      if (member.joining === null && member.instanceId === null) this.#remove(member);
     }
     if (this.#members.size > 0 && !this.#members.electLeader()) {
       this.#joinEnd.set(this.#members.rebalanceTimeoutMs);
@@ -253,11 +306,11 @@ export class MemberGroup {
     this.#now.generation += 1;
     this.#unsynced.clear();
     if (this.#members.size === 0) {
-      this.#state = 'Empty';
+      this.#enter('Empty');
       this.#now.protocol = '';
       return;
     }
-    this.#state = 'CompletingRebalance';
+    this.#enter('CompletingRebalance');
     this.#now.protocol = this.#members.chooseProtocol();
     this.#syncEnd.set(this.#members.rebalanceTimeoutMs);
     for (const member of this.#members.all()) this.#begin(member);
@@ -304,7 +357,7 @@ export class MemberGroup {
   }
 
   #assign(assignments: SyncRequest['assignments']): void {
-    this.#state = 'Stable';
+    this.#enter('Stable');
     for (const member of this.#members.all()) {
       this.#members.assign(member, assignments.get(member.id));
       this.#tellShare(member);
@@ -374,6 +427,7 @@ export class MemberGroup {
     refuse(member, 'UNKNOWN_MEMBER');
     this.#unsynced.delete(member.id);
     this.#members.remove(member);
+    this.#options.onChange();
   }
 
   #sessionEnded(id: string): void {
@@ -397,10 +451,11 @@ export class MemberGroup {
   #ofThisGeneration(claim: GenerationClaim): Member | GroupProblem {
     const member = this.#claimed(claim);
     if (typeof member === 'string') return member;
+    member.clientAddress = claim.clientAddress ?? member.clientAddress;
     return claim.generation === this.#now.generation ? member : 'ILLEGAL_GENERATION';
   }
 
-  /** Another node coordinates the group. All members have to join there. */
+  /** Another node coordinates the group. Waiting members are sent there. */
   close(): void {
     this.#joinEnd.clear();
     this.#syncEnd.clear();

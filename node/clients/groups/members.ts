@@ -13,7 +13,8 @@ export interface Member {
   readonly id: string;
   readonly instanceId: string | null;
   readonly clientId: string;
-  readonly clientAddress: string;
+  /** Of its latest request. */
+  clientAddress: string;
   /** Ends when the member has been silent for too long. */
   readonly session: Deadline;
   wishes: MemberWishes;
@@ -91,6 +92,10 @@ export class Members {
     this.#memory.usedBytes -= sizeOf(member);
     if (member.instanceId !== null) this.#idsByInstance.delete(member.instanceId);
     if (this.#leaderId === member.id) this.#leaderId = this.all()[0]?.id ?? null;
+  }
+
+  setLeader(id: string): void {
+    if (this.#byId.has(id)) this.#leaderId = id;
   }
 
   /** The new member takes over what the old one was and had. */

@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { struct } from '../../../base/fields.ts';
 import type { ValueOf } from '../../../base/fields.ts';
+import { quoted } from '../../../base/quoting.ts';
 import type { HeartbeatRequest, HeartbeatResponse } from '../../../protocol/client/heartbeat.ts';
 import { SHARE, WANTED_TOPICS } from '../../../protocol/client/joinGroup.ts';
 import type { JoinGroupRequest, JoinGroupResponse } from '../../../protocol/client/joinGroup.ts';
@@ -21,6 +22,8 @@ import type { GroupProblem, JoinRequest, Joined } from './types.ts';
 const PROTOCOL_TYPE = 'consumer';
 /** No Kafka client knows it, so the members of a group are all of one kind. */
 export const PROTOCOL = 'walrus';
+/** A live member may wait this long for another node that throttles it before it can rejoin. */
+const REJOIN_GRACE_MS = 20_000;
 
 /** What a member says about itself, for whoever shares out the partitions. */
 const WISHES = struct({ topics: WANTED_TOPICS, reading: SHARE });
@@ -84,11 +87,14 @@ export class Membership {
       case 'INCONSISTENT_PROTOCOL':
         throw new WalrusError(
           'INVALID_CONFIG',
-          `Cannot join group ${group}: its members are Kafka clients, which share partitions in ` +
+          `Cannot join group ${quoted(group)}: its members are Kafka clients, which share partitions in ` +
             'another way; use another group, or stop them first',
         );
       case 'FULL':
-        throw new WalrusError('LIMIT_REACHED', `Cannot join group ${group}: it has no more room`);
+        throw new WalrusError(
+          'LIMIT_REACHED',
+          `Cannot join group ${quoted(group)}: it has no more room`,
+        );
       case 'UNKNOWN_MEMBER':
       case 'FENCED_INSTANCE':
         return { memberId: '', joined: undefined };
@@ -103,26 +109,30 @@ export class Membership {
    * Positions are saved all or none.
    * @throws {WalrusError} NOT_LEADER; TOPIC_NOT_FOUND, ... of the first position that is refused.
    */
-  async heartbeat(request: HeartbeatRequest): Promise<HeartbeatResponse> {
+  async heartbeat(request: HeartbeatRequest, clientAddress: string): Promise<HeartbeatResponse> {
     const { group, memberId, generation } = request;
-    const positions = request.positions.map((position) => ({ ...position, text: '' }));
-    const claim = { memberId, instanceId: null, generation };
+    const positions = request.positions.map((position) => ({
+      ...position,
+      text: '',
+      leaderEpoch: -1,
+    }));
+    const claim = { memberId, instanceId: null, generation, clientAddress };
     const refusal =
       positions.length === 0 ? null : await this.#coordinator.commit(group, claim, positions);
-    const problem = refusal ?? this.#coordinator.heartbeat(group, claim);
+    const problem = refusal ?? (await this.#coordinator.heartbeat(group, claim));
     if (problem === 'NOT_COORDINATOR') throw this.#notCoordinator(group);
     return { isSaved: refusal === null, mustJoin: problem !== null };
   }
 
   /** @throws {WalrusError} NOT_LEADER */
-  leave(group: string, memberId: string): void {
-    const [problem] = this.#coordinator.leave(group, [{ memberId, instanceId: null }]);
+  async leave(group: string, memberId: string): Promise<void> {
+    const [problem] = await this.#coordinator.leave(group, [{ memberId, instanceId: null }]);
     if (problem === 'NOT_COORDINATOR') throw this.#notCoordinator(group);
   }
 
   #notCoordinator(group: string): WalrusError {
     const leader = this.#coordinator.nodeOf(group);
-    const message = `This node does not coordinate group ${group}: node ${leader} does, or will soon`;
+    const message = `This node does not coordinate group ${quoted(group)}: node ${leader} does, or will soon`;
     return new WalrusError('NOT_LEADER', message, { details: { leader } });
   }
 }
@@ -133,14 +143,30 @@ function joinRequestOf(request: JoinGroupRequest, clientAddress: string): JoinRe
   WISHES.write(metadata, { topics, reading });
   return {
     ...{ memberId, instanceId: null, clientId, clientAddress, sessionTimeoutMs },
-    // Members read on while they join, so they can do so at once.
-    rebalanceTimeoutMs: sessionTimeoutMs,
+    rebalanceTimeoutMs: sessionTimeoutMs + REJOIN_GRACE_MS,
     protocolType: PROTOCOL_TYPE,
     protocols: [{ name: PROTOCOL, metadata: metadata.finish() }],
     // Otherwise a member whose answer is lost would be in the group twice for a while.
     isIdGivenFirst: true,
     knowsAssigned: false,
+    isReconnect: (before, assignment) =>
+      isReconnect(wishesOf(before), request, shareOf(assignment)),
   };
+}
+
+/**
+ * The library joins again after any failed heartbeat. That needs no rebalance if the member wants
+ * the same topics and had no partition to release.
+ */
+function isReconnect(before: Wishes, now: Wishes, share: Share): boolean {
+  const keyOf = ({ topic, partition }: Share[number]): string => `${topic}/${partition}`;
+  const topicsOf = ({ topics }: Wishes): string =>
+    topics.map(({ topic, partitionsCount }) => `${topic}/${partitionsCount}`).join();
+  const assigned = new Set(share.map(keyOf));
+  return (
+    topicsOf(before) === topicsOf(now) &&
+    [...before.reading, ...now.reading].every((each) => assigned.has(keyOf(each)))
+  );
 }
 
 /** What a member that uses our client library wants and has. */

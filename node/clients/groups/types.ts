@@ -32,6 +32,8 @@ export interface MemberClaim {
   readonly memberId: string;
   /** Of a static member: it keeps its share when it comes back within its session time-out. */
   readonly instanceId: string | null;
+  /** Of the connection that the request came on. */
+  readonly clientAddress?: string;
 }
 
 /** The same in a certain generation; -1 for none. */
@@ -58,6 +60,8 @@ export interface JoinRequest extends MemberClaim, MemberWishes {
   readonly isIdGivenFirst: boolean;
   /** Whether the leader understands that the partitions are shared out already. */
   readonly knowsAssigned: boolean;
+  /** Whether a member of a stable group only reconnects, given what it last sent and received. */
+  readonly isReconnect?: (metadata: Uint8Array, assignment: Uint8Array) => boolean;
 }
 
 export interface JoinedMember {

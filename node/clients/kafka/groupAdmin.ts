@@ -1,19 +1,22 @@
-/** FindCoordinator, ListGroups, DescribeGroups, DeleteGroups and OffsetDelete. */
+/** FindCoordinator, ListGroups and DescribeGroups. */
 import { parseAddress } from '../../../base/address.ts';
+import { messageOf } from '../../../base/errors.ts';
+import { SHARED_GROUP } from '../../../base/groupId.ts';
+import { quoted } from '../../../base/quoting.ts';
 import type { ListGroupsResponse } from '../../../protocol/client/listGroups.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import type { deleteGroups as deleteApi } from '../../../protocol/kafka/messages/deleteGroups.ts';
 import type { describeGroups as describeApi } from '../../../protocol/kafka/messages/describeGroups.ts';
 import type { findCoordinator as findApi } from '../../../protocol/kafka/messages/findCoordinator.ts';
 import type { listGroups as listApi } from '../../../protocol/kafka/messages/listGroups.ts';
-import type { offsetDelete as offsetDeleteApi } from '../../../protocol/kafka/messages/offsetDelete.ts';
-import { nameProblem } from '../../../protocol/topicName.ts';
 import { checkLevel } from '../../state/featureLevel.ts';
-import type { GroupProblem } from '../groups/types.ts';
-import { failureOf } from './call.ts';
+import { groupRecordOf, hasGroup } from '../../state/groupQueries.ts';
+import { checkGroupLevel } from '../groups/groupLevel.ts';
+import { decodeMembers } from '../groups/storedMembers.ts';
+import type { DescribedMember, GroupDescription } from '../groups/types.ts';
+import { authorizedOperations } from './aclOperations.ts';
 import type { KafkaCall } from './call.ts';
-import { groupFailureOf, numberOf, refusalOf } from './groupCall.ts';
+import { groupFailureOf, refusalOf } from './groupCall.ts';
 
 const K = KAFKA_ERROR;
 const NOBODY = { nodeId: -1, host: '', port: -1 };
@@ -43,8 +46,9 @@ function coordinatorOf(name: string, keyType: number, call: KafkaCall): Found {
   const { metadata } = call.services.router;
   try {
     checkLevel('NameCoordinator', metadata.featureLevel);
+    checkGroupLevel(metadata, name);
   } catch (error) {
-    return { ...NOBODY, ...failureOf(call, error) };
+    return { ...NOBODY, errorCode: groupFailureOf(call, error), errorMessage: messageOf(error) };
   }
   const nodeId = call.services.coordinator.nodeOf(name);
   const node = metadata.nodes.get(nodeId);
@@ -58,17 +62,23 @@ export async function listGroups(
   { statesFilter, typesFilter }: RequestOf<typeof listApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof listApi>> {
-  const { coordinator, groups } = call.services;
+  const { coordinator, router } = call.services;
   const isWanted = (filter: readonly string[], value: string): boolean =>
     filter.length === 0 || filter.some((each) => each.toLowerCase() === value.toLowerCase());
   try {
-    const saved = await groups.list();
-    const names = [...new Set([...saved.groups, ...coordinator.names])];
+    await router.barrier();
+    const { groups, coordinators, groupMembers } = router.metadata;
+    const names = [...new Set([...groups.keys(), ...coordinators.keys(), ...groupMembers.keys()])];
     const all = call.guard.visible('ListGroups', { groups: names }) as ListGroupsResponse;
+    const nodeOf = coordinator.placement();
+    const { nodeId } = call.services.context.parts.self;
     const listed = all.groups
-      .filter((name) => coordinator.isHere(name))
+      .filter((name) => name !== SHARED_GROUP && nodeOf(name) === nodeId)
       .map((groupId) => {
-        const { state, protocolType } = coordinator.describe(groupId) ?? EMPTY;
+        const { state, protocolType } =
+          coordinator.describe(groupId) ??
+          decodeMembers(groupMembers.get(groupId)) ??
+          emptyGroup(groupId, call);
         return { groupId, protocolType, groupState: state, groupType: 'classic' };
       });
     return {
@@ -82,101 +92,55 @@ export async function listGroups(
   }
 }
 
-const EMPTY = { state: 'Empty', protocolType: '', protocol: '', members: [] } as const;
+function emptyGroup(group: string, { services }: KafkaCall): GroupDescription {
+  const { protocolType } = groupRecordOf(services.router.metadata, group);
+  return { state: 'Empty', protocolType, protocol: '', members: [] };
+}
+
 type Described = NonNullable<ResponseOf<typeof describeApi>['groups']>[number];
+/** From this version on, a missing group is an error. */
+const FIRST_WITH_NOT_FOUND = 6;
 
 export async function describeGroups(
-  { groups }: RequestOf<typeof describeApi>,
+  { groups, includeAuthorizedOperations }: RequestOf<typeof describeApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof describeApi>> {
-  return { groups: await Promise.all(groups.map((groupId) => describe(groupId, call))) };
+  const described = groups.map(async (groupId) => {
+    const group = await describe(groupId, call);
+    if (!includeAuthorizedOperations || group.errorCode !== undefined) return group;
+    return { ...group, authorizedOperations: authorizedOperations(call, 'group', groupId) };
+  });
+  return { groups: await Promise.all(described) };
 }
 
 async function describe(groupId: string, call: KafkaCall): Promise<Described> {
   const { coordinator, router } = call.services;
   const refusal = refusalOf(call, groupId, 'Describe');
   if (refusal !== K.NONE) return { groupId, errorCode: refusal };
-  if (!coordinator.isHere(groupId)) return { groupId, errorCode: K.NOT_COORDINATOR };
-  const known = coordinator.describe(groupId);
-  try {
-    if (known === null) await router.barrier();
-  } catch (error) {
-    return { groupId, errorCode: groupFailureOf(call, error) };
+  if (!(await coordinator.load(groupId))) return { groupId, errorCode: K.NOT_COORDINATOR };
+  if (!hasGroup(router.metadata, groupId)) {
+    if (call.version < FIRST_WITH_NOT_FOUND) return { groupId, groupState: 'Dead' };
+    const errorMessage = `There is no group ${quoted(groupId)}`;
+    return { groupId, groupState: 'Dead', errorCode: K.GROUP_ID_NOT_FOUND, errorMessage };
   }
-  const isDead = known === null && !router.metadata.groups.has(groupId);
-  if (isDead) return { groupId, groupState: 'Dead' };
-  const { state, protocolType, protocol, members } = known ?? EMPTY;
+  const { state, protocolType, protocol, members } =
+    coordinator.describe(groupId) ?? emptyGroup(groupId, call);
+  const group = { groupId, groupState: state, protocolType };
+  // During a rebalance, the protocol and the assignment are undecided.
+  if (state !== 'Stable') return { ...group, members: members.map(identityOf) };
   return {
-    ...{ groupId, groupState: state, protocolType, protocolData: protocol },
+    ...group,
+    protocolData: protocol,
     members: members.map((member) => ({
-      memberId: member.memberId,
-      groupInstanceId: member.instanceId,
-      clientId: member.clientId,
-      clientHost: member.clientAddress,
+      ...identityOf(member),
       memberMetadata: member.metadata,
       memberAssignment: member.assignment,
     })),
   };
 }
 
-export async function deleteGroups(
-  { groupsNames }: RequestOf<typeof deleteApi>,
-  call: KafkaCall,
-): Promise<ResponseOf<typeof deleteApi>> {
-  const results = groupsNames.map(async (groupId) => ({
-    groupId,
-    errorCode: await deleteGroup(groupId, call),
-  }));
-  return { results: await Promise.all(results) };
-}
-
-async function deleteGroup(group: string, call: KafkaCall): Promise<number> {
-  return await deleteFrom(group, call, async () => {
-    await call.services.groups.delete(group);
-    return null;
-  });
-}
-
-/** OffsetDelete: single positions. Whoever may delete the group may delete these. */
-export async function offsetDelete(
-  { groupId, topics }: RequestOf<typeof offsetDeleteApi>,
-  call: KafkaCall,
-): Promise<ResponseOf<typeof offsetDeleteApi>> {
-  const { coordinator, groups } = call.services;
-  const asked = new Map(
-    topics.map(({ name, partitions }) => [
-      name,
-      new Set(partitions.map(({ partitionIndex }) => partitionIndex)),
-    ]),
-  );
-  const errorCode = await deleteFrom(groupId, call, async () => {
-    const { positions } = await groups.fetch({ group: groupId });
-    const deleted = positions
-      .filter(({ topic, partition }) => asked.get(topic)?.has(partition) === true)
-      .map(({ topic, partition }) => ({ topic, partition, offset: null, text: '' }));
-    return await coordinator.commit(groupId, NO_MEMBER, deleted);
-  });
-  return { errorCode, topics: errorCode === K.NONE ? topics : [] };
-}
-
-const NO_MEMBER = { memberId: '', instanceId: null, generation: -1 };
-
-/** Deletes something of a group that nobody is in. */
-async function deleteFrom(
-  group: string,
-  call: KafkaCall,
-  work: () => Promise<GroupProblem | null>,
-): Promise<number> {
-  const { coordinator } = call.services;
-  const ours = { name: 'DeleteGroup', request: { group } } as const;
-  if (nameProblem(group) !== null) return K.INVALID_GROUP_ID;
-  try {
-    const refusal = call.guard.refusal(ours);
-    if (refusal !== null) throw refusal;
-    if (!coordinator.isHere(group)) return K.NOT_COORDINATOR;
-    if (!coordinator.isEmpty(group)) return K.NON_EMPTY_GROUP;
-    return numberOf(await call.guard.serve(ours, work));
-  } catch (error) {
-    return groupFailureOf(call, error);
-  }
+/** Kafka shows a host as Java prints it: after a slash, and without the port. */
+function identityOf({ memberId, instanceId, clientId, clientAddress }: DescribedMember) {
+  const clientHost = `/${parseAddress(clientAddress)?.host ?? clientAddress}`;
+  return { memberId, groupInstanceId: instanceId, clientId, clientHost };
 }

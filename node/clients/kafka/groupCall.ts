@@ -1,7 +1,7 @@
 /** What the requests of Kafka's groups have in common. */
-import { WalrusError } from '../../../base/errors.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import { groupIdProblem } from '../../../base/groupId.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import { nameProblem } from '../../../protocol/topicName.ts';
 import type { GroupProblem } from '../groups/types.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
@@ -23,19 +23,30 @@ export function numberOf(problem: GroupProblem | null): number {
   return problem === null ? K.NONE : NUMBERS[problem];
 }
 
-/** The number of a failure. Whatever may pass makes clients look for the coordinator again. */
+/**
+ * Returns the error code of a failure. A temporary one gets NOT_COORDINATOR, on which clients find
+ * the coordinator again and retry. The two APIs that need no coordinator get what clients retry there.
+ */
 export function groupFailureOf(call: KafkaCall, error: unknown): number {
   const { errorCode } = failureOf(call, error);
-  const isPassing = error instanceof WalrusError && error.retriable;
-  return isPassing ? K.COORDINATOR_NOT_AVAILABLE : errorCode;
+  const isTemporary =
+    isWalrusError(error) && (error.retriable || error.code === 'FEATURE_UNAVAILABLE');
+  if (!isTemporary) return errorCode;
+  const isForAnyNode = call.api === 'FindCoordinator' || call.api === 'ListGroups';
+  return isForAnyNode ? K.COORDINATOR_NOT_AVAILABLE : K.NOT_COORDINATOR;
+}
+
+/** Returns why a client cannot be a member of a group; NONE if it can. */
+export function memberRefusalOf(call: KafkaCall, group: string): number {
+  return group === '' ? K.INVALID_GROUP_ID : refusalOf(call, group, 'Read');
 }
 
 /** Why a client may not take part in a group or see it; NONE if it may. */
 export function refusalOf(call: KafkaCall, group: string, need: 'Read' | 'Describe'): number {
-  if (nameProblem(group) !== null) return K.INVALID_GROUP_ID;
+  if (groupIdProblem(group) !== null) return K.INVALID_GROUP_ID;
   const refusal =
     need === 'Describe'
       ? call.guard.refusal({ name: 'FetchPositions', request: { group } })
       : call.guard.refusal({ name: 'CommitPositions', request: { group, positions: [] } });
-  return refusal === null ? K.NONE : failureOf(call, refusal).errorCode;
+  return refusal === null ? K.NONE : groupFailureOf(call, refusal);
 }

@@ -7,7 +7,7 @@ import type { leaveGroup as leaveApi } from '../../../protocol/kafka/messages/le
 import type { syncGroup as syncApi } from '../../../protocol/kafka/messages/syncGroup.ts';
 import type { GenerationClaim, JoinRequest } from '../groups/types.ts';
 import type { KafkaCall } from './call.ts';
-import { groupFailureOf, numberOf, refusalOf } from './groupCall.ts';
+import { groupFailureOf, memberRefusalOf, numberOf } from './groupCall.ts';
 
 /** As Kafka's brokers have it by default. */
 const SESSION_MS_MIN = 6000;
@@ -24,7 +24,7 @@ export async function joinGroup(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof joinApi>> {
   const { groupId, memberId, sessionTimeoutMs } = request;
-  const refusal = refusalOf(call, groupId, 'Read');
+  const refusal = memberRefusalOf(call, groupId);
   if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal, memberId };
   if (sessionTimeoutMs < SESSION_MS_MIN || sessionTimeoutMs > SESSION_MS_MAX) {
     return { errorCode: KAFKA_ERROR.INVALID_SESSION_TIMEOUT, memberId };
@@ -74,8 +74,16 @@ interface Claim {
   readonly generationId: number;
 }
 
-function claimOf({ memberId, groupInstanceId, generationId }: Claim): GenerationClaim {
-  return { memberId, instanceId: groupInstanceId, generation: generationId };
+function claimOf(
+  { memberId, groupInstanceId, generationId }: Claim,
+  { client }: KafkaCall,
+): GenerationClaim {
+  return {
+    memberId,
+    instanceId: groupInstanceId,
+    generation: generationId,
+    clientAddress: client.address,
+  };
 }
 
 export async function syncGroup(
@@ -83,10 +91,10 @@ export async function syncGroup(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof syncApi>> {
   const { groupId, protocolType, protocolName: protocol } = request;
-  const refusal = refusalOf(call, groupId, 'Read');
+  const refusal = memberRefusalOf(call, groupId);
   if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal };
   const answer = await call.services.coordinator.sync(groupId, {
-    ...{ ...claimOf(request), protocolType, protocol },
+    ...{ ...claimOf(request, call), protocolType, protocol },
     assignments: new Map(
       request.assignments.map(({ memberId, assignment }) => [memberId, assignment.slice()]),
     ),
@@ -96,40 +104,43 @@ export async function syncGroup(
   return { protocolType: answer.protocolType, protocolName, assignment };
 }
 
-export function heartbeat(
+export async function heartbeat(
   request: RequestOf<typeof heartbeatApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof heartbeatApi>> {
-  const refusal = refusalOf(call, request.groupId, 'Read');
-  if (refusal !== KAFKA_ERROR.NONE) return Promise.resolve({ errorCode: refusal });
-  const problem = call.services.coordinator.heartbeat(request.groupId, claimOf(request));
-  return Promise.resolve({ errorCode: numberOf(problem) });
+  const refusal = memberRefusalOf(call, request.groupId);
+  if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal };
+  const problem = await call.services.coordinator.heartbeat(
+    request.groupId,
+    claimOf(request, call),
+  );
+  return { errorCode: numberOf(problem) };
 }
 
 /** From this version on, several members may leave with one request. */
 const FIRST_WITH_MEMBERS = 3;
 
-export function leaveGroup(
+export async function leaveGroup(
   { groupId, memberId, members }: RequestOf<typeof leaveApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof leaveApi>> {
-  const refusal = refusalOf(call, groupId, 'Read');
-  if (refusal !== KAFKA_ERROR.NONE) return Promise.resolve({ errorCode: refusal });
+  const refusal = memberRefusalOf(call, groupId);
+  if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal };
   const isOne = call.version < FIRST_WITH_MEMBERS;
   const leaving = isOne ? [{ memberId, groupInstanceId: null }] : members;
   const claims = leaving.map((each) => ({
     memberId: each.memberId,
     instanceId: each.groupInstanceId,
   }));
-  const problems = call.services.coordinator.leave(groupId, claims);
+  const problems = await call.services.coordinator.leave(groupId, claims);
   if (isOne || problems.includes('NOT_COORDINATOR')) {
-    return Promise.resolve({ errorCode: numberOf(problems[0] ?? null) });
+    return { errorCode: numberOf(problems[0] ?? null) };
   }
-  return Promise.resolve({
+  return {
     members: leaving.map((each, index) => ({
       memberId: each.memberId,
       groupInstanceId: each.groupInstanceId,
       errorCode: numberOf(problems[index] ?? null),
     })),
-  });
+  };
 }

@@ -5,9 +5,8 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { offsetCommit as commitApi } from '../../../protocol/kafka/messages/offsetCommit.ts';
 import type { offsetFetch as fetchApi } from '../../../protocol/kafka/messages/offsetFetch.ts';
-import type { CoordinatorPosition } from '../../state/commands.ts';
-import { MAX_POSITION_TEXT_LENGTH } from '../../state/limits.ts';
-import { failureOf } from './call.ts';
+import type { CommittedOffset } from '../../state/commands.ts';
+import { maxOffsetMetadataAt } from '../../state/limits.ts';
 import type { KafkaCall } from './call.ts';
 import { groupFailureOf, numberOf, refusalOf } from './groupCall.ts';
 
@@ -16,7 +15,7 @@ type Asked = Commit['topics'][number]['partitions'][number];
 
 interface Wanted {
   readonly asked: Asked;
-  readonly position: CoordinatorPosition;
+  readonly position: CommittedOffset;
 }
 
 export async function offsetCommit(
@@ -53,7 +52,8 @@ function wantedOf({ name: topic, partitions }: Commit['topics'][number]): readon
     position: {
       topic,
       partition: asked.partitionIndex,
-      offset: asked.committedOffset as Offset,
+      offset: asked.committedOffset,
+      leaderEpoch: asked.committedLeaderEpoch,
       text: asked.committedMetadata ?? '',
     },
   }));
@@ -68,11 +68,12 @@ async function positionProblem(
   const named = { topic, partition, offset: asked.committedOffset as Offset };
   const request = { group, positions: [named] };
   const refusal = call.guard.refusal({ name: 'CommitPositions', request });
-  if (refusal !== null) return failureOf(call, refusal).errorCode;
-  if (named.offset < 0 || !Number.isSafeInteger(named.offset)) {
+  if (refusal !== null) return groupFailureOf(call, refusal);
+  if (!Number.isSafeInteger(named.offset)) {
     return KAFKA_ERROR.OFFSET_OUT_OF_RANGE;
   }
-  if (text.length > MAX_POSITION_TEXT_LENGTH) return KAFKA_ERROR.OFFSET_METADATA_TOO_LARGE;
+  const { featureLevel } = call.services.router.metadata;
+  if (text.length > maxOffsetMetadataAt(featureLevel)) return KAFKA_ERROR.OFFSET_METADATA_TOO_LARGE;
   try {
     await call.services.router.findPartition(named);
     return KAFKA_ERROR.NONE;
@@ -91,6 +92,7 @@ async function commit(
   try {
     return numberOf(await call.services.coordinator.commit(groupId, claim, positions));
   } catch (error) {
+    if (isWalrusError(error, 'TOO_LARGE')) return KAFKA_ERROR.INVALID_COMMIT_OFFSET_SIZE;
     return groupFailureOf(call, error);
   }
 }
@@ -126,7 +128,6 @@ async function fetchGroup(
   try {
     return { groupId, topics: await positionsOf(groupId, wanted, call) };
   } catch (error) {
-    if (isWalrusError(error, 'GROUP_NOT_FOUND')) return { groupId };
     return failedGroup(groupId, wanted, groupFailureOf(call, error));
   }
 }
@@ -147,18 +148,21 @@ function failedGroup(
 }
 
 async function positionsOf(group: string, wanted: WantedTopics | null, { services }: KafkaCall) {
-  const partitions = wanted?.flatMap(({ name: topic, partitionIndexes }) =>
-    partitionIndexes.map((partition) => ({ topic, partition })),
-  );
-  const request = partitions === undefined ? { group } : { group, partitions };
-  const { positions } = await services.groups.fetch(request);
-  const saved = services.router.metadata.groups.get(group);
-  return [...Map.groupBy(positions, ({ topic }) => topic)].map(([name, found]) => ({
+  await services.router.barrier();
+  const committed = services.router.metadata.groups.get(group);
+  const topics =
+    wanted ??
+    [...(committed ?? [])].map(([name, all]) => ({ name, partitionIndexes: [...all.keys()] }));
+  return topics.map(({ name, partitionIndexes }) => ({
     name,
-    partitions: found.map(({ partition, offset = NO_POSITION }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      metadata: saved?.get(name)?.get(partition)?.text ?? '',
-    })),
+    partitions: partitionIndexes.map((partitionIndex) => {
+      const found = committed?.get(name)?.get(partitionIndex);
+      return {
+        partitionIndex,
+        committedOffset: found?.rawOffset ?? NO_POSITION,
+        committedLeaderEpoch: found?.leaderEpoch ?? -1,
+        metadata: found?.text ?? '',
+      };
+    }),
   }));
 }

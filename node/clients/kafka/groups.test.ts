@@ -126,7 +126,6 @@ test('members share the partitions, and commit what all protocols see', async ()
   const remove = async () =>
     (await wait(one.call(DeleteGroups, 2, deletion))).results[0]?.errorCode;
   expect(await remove()).toBe(K.NON_EMPTY_GROUP);
-  expect((await wait(one.call(OffsetDelete, 0, GROUP))).errorCode).toBe(K.NON_EMPTY_GROUP);
   const members = [leader, other].map(({ memberId }) => ({ memberId, groupInstanceId: null }));
   await wait(one.call(LeaveGroup, 5, { ...GROUP, members }));
   expect([await remove(), await remove()]).toEqual([K.NONE, K.GROUP_ID_NOT_FOUND]);
@@ -151,7 +150,7 @@ test('a position keeps the text that a client saves with it, until it is deleted
   };
   expect(await commit(client, commitOf(NOBODY, 5, 'saved'))).toBe(K.NONE);
   expect(await position()).toEqual([5, 'saved']);
-  const tooLong = commitOf(NOBODY, 6, 'x'.repeat(1001));
+  const tooLong = commitOf(NOBODY, 6, 'x'.repeat(4097));
   expect(await commit(client, tooLong)).toBe(K.OFFSET_METADATA_TOO_LARGE);
   const partitions = [{ partitionIndex: 0 }, { partitionIndex: 1 }];
   const request = { ...GROUP, topics: [{ name: 't', partitions }] };
@@ -177,13 +176,11 @@ test('another node takes over when the coordinator is drained, which can commit 
   await cluster.runUntil(() => cluster.machines.every(hasHeard), 60_000);
   const next = await coordinatorAt(other);
   expect(next).not.toBe(id);
-  const again = await wait(join(kafka(next)));
-  expect(again.errorCode).toBe(K.NONE);
+  expect(await commit(kafka(next), commitOf(member, 4))).toBe(K.NONE);
   const beat = { ...GROUP, memberId, generationId };
   const { errorCode } = await wait(client.call(Heartbeat, 4, beat));
   expect(errorCode).toBe(K.NOT_COORDINATOR);
   expect(await commit(client, commitOf(member, 9))).toBe(K.NOT_COORDINATOR);
-  expect(await commit(kafka(next), commitOf({ ...again, memberId }, 9))).toBe(K.UNKNOWN_MEMBER_ID);
 });
 
 test('another node takes over when the coordinator dies', async () => {

@@ -79,7 +79,9 @@ export class GroupLag {
     if (topics === undefined && (await asking)?.length === 0) throw groupNotFound(group);
     const positions: PositionOf[] = [];
     for (const [topic, ofTopic] of topics ?? []) {
-      for (const [partition, { offset }] of ofTopic) positions.push({ topic, partition, offset });
+      for (const [partition, { offset }] of ofTopic) {
+        if (offset !== undefined) positions.push({ topic, partition, offset });
+      }
     }
     positions.sort((a, b) => compare(a.topic, b.topic) || a.partition - b.partition);
     const [unread, members] = await Promise.all([this.#unread.after(positions), asking]);

@@ -7,7 +7,7 @@ import type { Offset } from '../../../base/units.ts';
 import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { nextReadable } from '../../state/queries.ts';
-import type { GroupPosition } from '../../state/types.ts';
+import type { GroupPosition, GroupPositions } from '../../state/types.ts';
 import type { ServerContext } from '../serverContext.ts';
 import { PartitionEnds } from './partitionEnds.ts';
 import type { PositionMoves } from './positionMoves.ts';
@@ -33,7 +33,12 @@ interface TopicLag {
   readonly unfinished: readonly Unfinished[];
 }
 
-type Lags = Map<string, Map<string, TopicLag>>;
+interface GroupTotal {
+  readonly group: string;
+  /** By topic. */
+  readonly lags: ReadonlyMap<string, TopicLag>;
+  readonly records: number;
+}
 
 const NO_LAG: TopicLag = { records: 0, unfinished: [] };
 
@@ -49,7 +54,7 @@ export class LagReport {
   readonly #options: LagReportOptions;
   readonly #parts: NodeParts;
   readonly #ends: PartitionEnds;
-  #lags: Lags = new Map();
+  #lags = new Map<string, GroupTotal>();
   readonly #changedGroups = new Set<string>();
   readonly #changedTopics = new Set<string>();
   #latest: GroupLagReport | null = null;
@@ -63,7 +68,10 @@ export class LagReport {
 
   /** null on every node but the metadata leader, and before its first report. */
   get latest(): GroupLagReport | null {
-    return this.#parts.metadata.isLeader ? this.#latest : null;
+    const { isLeader, metadata } = this.#parts.metadata;
+    if (!isLeader || this.#latest === null) return null;
+    const groups = this.#latest.groups.filter(({ group }) => metadata.groups.has(group));
+    return { ...this.#latest, groups };
   }
 
   start(): void {
@@ -108,34 +116,50 @@ export class LagReport {
     const groups = new Set(this.#changedGroups);
     this.#changedTopics.clear();
     this.#changedGroups.clear();
-    this.#lags = await this.#lagsNow(groups, topics);
-    const ranked = [...this.#lags].sort((a, b) => totalOf(b[1]) - totalOf(a[1]));
+    const ranked = await this.#update(groups, topics);
+    ranked.sort((a, b) => b.records - a.records);
     const shown = ranked.slice(0, this.#options.groupsMax);
-    await this.#findTimes(shown.flatMap(([, lags]) => [...lags.values()]));
+    await this.#findTimes(shown.flatMap(({ lags }) => [...lags.values()]));
     this.#latest = {
-      groups: shown.flatMap(([group, lags]) =>
+      groups: shown.flatMap(({ group, lags }) =>
         [...lags].map(([topic, lag]) => this.#shown(group, topic, lag)),
       ),
       leftOut: ranked.length - shown.length,
     };
   }
 
-  async #lagsNow(groups: ReadonlySet<string>, topics: ReadonlySet<string>): Promise<Lags> {
-    const lags: Lags = new Map();
+  /** Updates the groups that these changes affect, and returns all groups. */
+  async #update(groups: ReadonlySet<string>, topics: ReadonlySet<string>): Promise<GroupTotal[]> {
+    const { metadata } = this.#parts.metadata;
+    const totals = this.#lags;
+    for (const group of groups) if (!metadata.groups.has(group)) totals.delete(group);
     let count = 0;
-    for (const [group, positions] of this.#parts.metadata.metadata.groups) {
-      const before = this.#lags.get(group);
-      const now = new Map<string, TopicLag>();
-      lags.set(group, now);
-      for (const [topic, ofTopic] of positions) {
-        const known = before?.get(topic);
-        const isSame = known !== undefined && !groups.has(group) && !topics.has(topic);
-        now.set(topic, isSame ? known : this.#lagOf(topic, ofTopic, known));
-        count += isSame ? 0 : ofTopic.size;
-        if (count < SLICE_COUNT) continue;
-        await this.#pause(0);
-        count = 0;
+    for (const [group, positions] of metadata.groups) {
+      const before = totals.get(group)?.lags;
+      const isStale = (topic: string): boolean => groups.has(group) || topics.has(topic);
+      count += 1;
+      if (before === undefined || [...positions.keys()].some(isStale)) {
+        const lags = this.#lagsOf(positions, before, isStale);
+        for (const { size } of positions.values()) count += size;
+        totals.set(group, { group, lags, records: totalOf(lags) });
       }
+      if (count < SLICE_COUNT) continue;
+      await this.#pause(0);
+      count = 0;
+    }
+    return [...totals.values()];
+  }
+
+  #lagsOf(
+    positions: GroupPositions,
+    before: GroupTotal['lags'] | undefined,
+    isStale: (topic: string) => boolean,
+  ): GroupTotal['lags'] {
+    const lags = new Map<string, TopicLag>();
+    for (const [topic, ofTopic] of positions) {
+      const known = before?.get(topic);
+      const isSame = known !== undefined && !isStale(topic);
+      lags.set(topic, isSame ? known : this.#lagOf(topic, ofTopic, known));
     }
     return lags;
   }
@@ -150,6 +174,7 @@ export class LagReport {
     const unfinished: Unfinished[] = [];
     let records = 0;
     for (const [partition, { offset }] of positions) {
+      if (offset === undefined) continue;
       const next = nextReadable(metadata, { topic, partition }, offset);
       const end = this.#ends.endOf(topic, partition) ?? next;
       if (end <= next) continue;
@@ -158,7 +183,7 @@ export class LagReport {
       const oldestMs = earlier?.next === next ? earlier.oldestMs : undefined;
       unfinished.push({ topic, partition, offset, next, oldestMs });
     }
-    return { records, unfinished };
+    return records === 0 ? NO_LAG : { records, unfinished: unfinished.slice() }; // without spare capacity
   }
 
   /** Each record is asked for once, however long a group stands before it. */

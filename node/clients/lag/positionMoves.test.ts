@@ -26,7 +26,8 @@ class Watched {
   commit(at: number): void {
     this.state.lastApplied = logIndex(this.state.lastApplied + 1);
     const position = { offset: offset(at), changedAt: this.state.lastApplied, text: '' };
-    this.state.positionsFor('g', 't').set(0, position);
+    const key = { group: 'g', topic: 't', partition: 0 };
+    this.state.putPosition(key, { ...position, rawOffset: position.offset, leaderEpoch: -1 });
     const recorder = new ChangeRecorder();
     recorder.groups.add('g');
     for (const tell of this.#listeners) tell(recorder.finish(this.state.lastApplied, false));

@@ -9,9 +9,11 @@ import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import type { PositionOf } from './unreadRecords.ts';
 
 const LOOK_MS = 5000;
+/** How many groups are looked at without a pause for other work. */
+const SLICE_COUNT = 2000;
 
 interface Seen {
-  readonly offset: Offset;
+  readonly offset: Offset | undefined;
   /** On the monotonic clock. */
   readonly sinceMs: number;
   /** Whether it changed then. If not, it did so at some earlier time. */
@@ -51,6 +53,7 @@ export class PositionMoves {
 
   start(): void {
     this.#options.metadata.onApplied(({ groups, isRestored }) => {
+      if (isRestored) for (const group of this.#seen.keys()) this.#touched.add(group);
       const touched = isRestored ? this.#options.metadata.metadata.groups.keys() : groups;
       for (const group of touched) this.#touched.add(group);
       if (this.#touched.size > 0) this.#lookLater();
@@ -62,8 +65,8 @@ export class PositionMoves {
     this.#timer?.cancel();
   }
 
-  #lookLater(): void {
-    this.#timer ??= this.#options.clock.setTimer(LOOK_MS, () => {
+  #lookLater(delayMs = LOOK_MS): void {
+    this.#timer ??= this.#options.clock.setTimer(delayMs, () => {
       this.#timer = null;
       this.#look();
     });
@@ -80,9 +83,15 @@ export class PositionMoves {
       this.#lookedAt = metadata.metadata.lastApplied;
       for (const group of metadata.metadata.groups.keys()) this.#touched.add(group);
     }
-    for (const group of this.#touched) this.#lookAt(group);
-    this.#touched.clear();
-    this.#lookedAt = metadata.metadata.lastApplied;
+    let count = 0;
+    for (const group of this.#touched) {
+      this.#lookAt(group);
+      this.#touched.delete(group);
+      count += 1;
+      if (count === SLICE_COUNT) break;
+    }
+    if (this.#touched.size > 0) this.#lookLater(0);
+    else this.#lookedAt = metadata.metadata.lastApplied;
   }
 
   #lookAt(group: string): void {
@@ -98,7 +107,7 @@ export class PositionMoves {
       for (const [partition, { offset, changedAt }] of positions) {
         const key = `${topic}/${partition}`;
         const known = before?.get(key);
-        if (known?.offset === offset) {
+        if (known !== undefined && known.offset === offset) {
           now.set(key, known); // a repeated commit of the same offset is no move
           continue;
         }

@@ -1,6 +1,7 @@
 /** The positions of consumer groups: CommitPositions, FetchPositions, DeleteGroup, ListGroups. */
 import { assert } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { quoted } from '../../../base/quoting.ts';
 import { logIndex } from '../../../base/units.ts';
 import type {
   CommitPositionsRequest,
@@ -14,6 +15,9 @@ import type {
 import type { ListGroupsResponse } from '../../../protocol/client/listGroups.ts';
 import { SHARED_GROUP } from '../../../protocol/topicName.ts';
 import type { PositionsCommit } from '../../state/commands.ts';
+import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
+import { hasGroup } from '../../state/groupQueries.ts';
+import { checkGroupLevel } from '../groups/groupLevel.ts';
 import type { PositionCommitter } from './positionCommitter.ts';
 import type { Router } from './router.ts';
 import type { ServerContext } from '../serverContext.ts';
@@ -36,6 +40,7 @@ export class GroupsService {
    */
   async commit(request: CommitPositionsRequest): Promise<CommitPositionsResponse> {
     const { group, unchangedSince, positions } = request;
+    checkGroupLevel(this.#router.metadata, group);
     const commit: PositionsCommit = {
       group,
       ...(unchangedSince === undefined ? {} : { unchangedSince: logIndex(unchangedSince) }),
@@ -46,7 +51,7 @@ export class GroupsService {
     const { index: metadataEpoch, refusal } = outcome;
     if (refusal === null) return { metadataEpoch };
     const { topic, partition } = positions[refusal.position] ?? { topic: '', partition: 0 };
-    const message = `Cannot commit the position of group ${group} in ${topic}/${partition}`;
+    const message = `Cannot commit the position of group ${quoted(group)} in ${topic}/${partition}`;
     const details = { topic, partition, metadataEpoch };
     throw new WalrusError(refusal.code, `${message}: ${refusal.code}`, { details });
   }
@@ -80,8 +85,12 @@ export class GroupsService {
   /** @throws {WalrusError} GROUP_NOT_FOUND; CONFLICT when the group commits at the same time. */
   async delete(group: string): Promise<void> {
     await this.#router.barrier();
-    if (!this.#router.metadata.groups.has(group)) throw groupNotFound(group);
-    const { lastApplied: unchangedSince } = this.#router.metadata;
+    const { metadata } = this.#router;
+    const isEmpty = metadata.featureLevel >= GROUPS_LEVEL && !metadata.groupMembers.has(group);
+    // Of a group with members, only the offsets can be deleted.
+    const isFound = isEmpty ? hasGroup(metadata, group) : metadata.groups.has(group);
+    if (!isFound) throw groupNotFound(group);
+    const { lastApplied: unchangedSince } = metadata;
     const command = { type: 'DeleteGroup', group, unchangedSince } as const;
     const result = await this.#context.parts.metadata.propose(command);
     if (!result.ok) throw new WalrusError(result.code, result.message);
@@ -90,12 +99,12 @@ export class GroupsService {
   async list(): Promise<ListGroupsResponse> {
     await this.#router.barrier();
     const groups = [...this.#router.metadata.groups.keys()];
-    return { groups: groups.filter((group) => group !== SHARED_GROUP).sort() };
+    return { groups: groups.filter((group) => group !== SHARED_GROUP && group !== '').sort() };
   }
 }
 
 /** The error for a group that has no positions. */
 export function groupNotFound(group: string): WalrusError {
-  const message = `There is no group ${group}: no positions are saved under this name`;
+  const message = `There is no group ${quoted(group)}: no positions are saved under this name`;
   return new WalrusError('GROUP_NOT_FOUND', message, { details: { group } });
 }

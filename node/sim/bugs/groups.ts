@@ -65,7 +65,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/clients/groups/groupCoordinator.ts',
-        find: 'const { lastApplied: unchangedSince } = this.#options.context.parts.metadata.metadata;',
+        find: 'const { lastApplied: unchangedSince } = this.#metadata;',
         replace: 'const unchangedSince = logIndex(Number.MAX_SAFE_INTEGER);',
       },
     ],
@@ -83,6 +83,54 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
         file: GROUP,
         find: "return this.#state === 'PreparingRebalance' ? 'REBALANCING' : null;",
         replace: "return this.#state !== 'Empty' ? 'REBALANCING' : null;",
+      },
+    ],
+  },
+  {
+    name: 'MembersNotRestored',
+    rule: 'groups',
+    what: 'a new coordinator does not know the members',
+    focus: 'replacedCoordinator',
+    foundBy: ['MembersSurvive'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/clients/groups/coordinatedGroup.ts',
+        find: 'members: decodeMembers(stored)',
+        replace: 'members: null',
+      },
+    ],
+  },
+  {
+    name: 'JoinedBeforeStored',
+    rule: 'groups',
+    what: 'a member learns of a generation that the next coordinator may not know',
+    focus: 'replacedCoordinator',
+    foundBy: ['MembersSurvive'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/clients/groups/groupCoordinator.ts',
+        find: 'if (!led.isClosed) await led.whenStored;',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'ActiveGroupExpires',
+    rule: 'groups',
+    what: 'a group that has become active again loses its offsets',
+    focus: 'replacedCoordinator',
+    foundBy: ['GroupPositions'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/state/handlers/idleGroups.ts',
+        find: 'if (isIdleSince(state, group, unchangedSince)) state.removeGroup(group);',
+        replace: 'state.removeGroup(group);',
       },
     ],
   },

@@ -6,15 +6,16 @@ import type { GroupCoordinator } from '../../clients/groups/groupCoordinator.ts'
 import { PROTOCOL, shareOf, wishesOf } from '../../clients/groups/membership.ts';
 import type { GenerationClaim, GroupDescription } from '../../clients/groups/types.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
+import { groupRecordOf } from '../../state/groupQueries.ts';
 import type { GroupPosition } from '../../state/types.ts';
 import { Violation } from '../history.ts';
+import { SurvivalWatch } from './membersSurvive.ts';
+import type { SurvivalOptions } from './membersSurvive.ts';
 
-export interface GroupWatchOptions {
-  readonly group: string;
+export interface GroupWatchOptions extends SurvivalOptions {
   readonly topic: string;
   /** All records of a partition below this have reached a member. */
   readonly readUpTo: (partition: number) => number;
-  readonly report: (violation: Violation) => void;
 }
 
 export class GroupWatch {
@@ -24,9 +25,11 @@ export class GroupWatch {
   /** The epoch of each coordinator, which is the index at which it was named; 0: there was none. */
   readonly #named = new Map<number, number>();
   readonly #positions = new Map<number, GroupPosition>();
+  readonly #survival: SurvivalWatch;
 
   constructor(options: GroupWatchOptions) {
     this.#options = options;
+    this.#survival = new SurvivalWatch(options);
   }
 
   /** How often the members have begun anew. */
@@ -42,6 +45,7 @@ export class GroupWatch {
   watch(coordinator: GroupCoordinator, parts: NodeParts): void {
     this.#watchMembers(coordinator, parts);
     this.#watchCommits(coordinator, parts);
+    this.#survival.watch(coordinator, parts);
     this.#watchProposals(parts);
     this.#watchPositions(parts);
   }
@@ -88,8 +92,13 @@ export class GroupWatch {
     const { group, report } = this.#options;
     const commit = coordinator.commit.bind(coordinator);
     coordinator.commit = async (name, claim, positions) => {
-      const isFenced = name === group && !this.#isCurrent(coordinator, parts, claim);
+      if (name !== group || claim === null) return await commit(name, claim, positions);
+      const epoch = epochAt(parts, group);
+      const isOver = claim.generation < groupRecordOf(parts.metadata.metadata, group).generation;
+      const isOut = this.#isOut(coordinator, epoch, claim);
       const problem = await commit(name, claim, positions);
+      // A removal that was never stored does not outlast its epoch.
+      const isFenced = isOver || (isOut && epoch === epochAt(parts, group));
       if (isFenced && problem === null) {
         const who = `${claim.memberId} of generation ${claim.generation}`;
         report(new Violation('FencedCommits', `a commit of ${who}, which is over, was taken`));
@@ -98,16 +107,11 @@ export class GroupWatch {
     };
   }
 
-  #isCurrent(
-    coordinator: GroupCoordinator,
-    parts: NodeParts,
-    { memberId, generation }: GenerationClaim,
-  ): boolean {
-    const { group } = this.#options;
-    const members = coordinator.describe(group)?.members ?? [];
+  #isOut(coordinator: GroupCoordinator, epoch: number, claim: GenerationClaim): boolean {
+    const members = coordinator.describe(this.#options.group)?.members;
     return (
-      this.#generations.get(epochAt(parts, group)) === generation &&
-      members.some((member) => member.memberId === memberId)
+      claim.generation < (this.#generations.get(epoch) ?? 0) ||
+      members?.some(({ memberId }) => memberId === claim.memberId) === false
     );
   }
 
@@ -117,7 +121,7 @@ export class GroupWatch {
     const propose = metadata.propose.bind(metadata);
     metadata.propose = async (command) => {
       const result = await propose(command);
-      if (command.type !== 'CommitAsCoordinator') return result;
+      if (command.type !== 'CommitAsCoordinator' && command.type !== 'CommitOffsets') return result;
       if (!result.ok || result.value.type !== 'Positions') return result;
       const { index: appliedAt, refused } = result.value;
       const refusedAt = new Set(refused.map(({ index }) => index));
@@ -144,8 +148,10 @@ export class GroupWatch {
       if (present !== epoch) this.#named.set(isRestored ? present : index, present);
       epoch = present;
       if (!isRestored && !groups.has(group)) return;
-      const found = parts.metadata.metadata.groups.get(group)?.get(topic) ?? new Map();
-      for (const [partition, position] of found as ReadonlyMap<number, GroupPosition>) {
+      const found =
+        parts.metadata.metadata.groups.get(group)?.get(topic) ?? new Map<number, GroupPosition>();
+      this.#checkKept(found, index);
+      for (const [partition, position] of found) {
         if (position.changedAt <= (this.#positions.get(partition)?.changedAt ?? 0)) continue;
         this.#checkPosition(partition, position);
         this.#positions.set(partition, position);
@@ -153,7 +159,15 @@ export class GroupWatch {
     });
   }
 
-  #checkPosition(partition: number, { offset }: GroupPosition): void {
+  #checkKept(found: ReadonlyMap<number, unknown>, index: number): void {
+    for (const [partition, { changedAt }] of this.#positions) {
+      if (changedAt > index || found.has(partition)) continue;
+      const what = `the committed offset of partition ${partition} is gone`;
+      this.#options.report(new Violation('GroupPositions', what));
+    }
+  }
+
+  #checkPosition(partition: number, { rawOffset: offset }: GroupPosition): void {
     const { readUpTo, report } = this.#options;
     const before = this.positionOf(partition);
     if (offset < before) {

@@ -74,6 +74,10 @@ describe('encodeCommand() and decodeCommand()', () => {
       NameCoordinator: 35,
       CommitAsCoordinator: 36,
       SetListenerAddresses: 37,
+      CommitOffsets: 38,
+      StoreMembers: 39,
+      MarkIdleGroups: 40,
+      ExpireGroups: 41,
       SetHost: 50,
     });
   });
@@ -87,7 +91,7 @@ describe('encodeCommand() and decodeCommand()', () => {
   test('refuse versions and types that are not known', () => {
     const bytes = encodeCommand({ type: 'MarkDiskLost', diskId: 'd'.repeat(32) });
     const withByte = (at: number, value: number): Uint8Array => bytes.with(at, value);
-    const unknown = [0, 2, 6, 14, 15, 18, 38].map((number) => withByte(1, number));
+    const unknown = [0, 2, 6, 14, 15, 18, 255].map((number) => withByte(1, number));
     for (const other of [withByte(0, 0), withByte(0, 2), ...unknown]) {
       expect(codeOf(() => decodeCommand(other))).toBe('UNSUPPORTED_VERSION');
     }

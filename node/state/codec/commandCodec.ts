@@ -58,6 +58,10 @@ export const COMMAND_NUMBERS = {
   NameCoordinator: 35,
   CommitAsCoordinator: 36,
   SetListenerAddresses: 37,
+  CommitOffsets: 38,
+  StoreMembers: 39,
+  MarkIdleGroups: 40,
+  ExpireGroups: 41,
   SetHost: 50,
 } as const satisfies Record<CommandType, number>;
 

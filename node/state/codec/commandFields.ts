@@ -6,6 +6,7 @@
 import { RULE, USER } from '../../../base/accessFields.ts';
 import {
   bool,
+  bytes,
   field,
   list,
   nullable,
@@ -22,6 +23,8 @@ import type { CommandOf, CommandType, SealExpectation } from '../commands.ts';
 import {
   CONFIG,
   DIGEST,
+  I32,
+  I64,
   IDENTIFIER,
   LISTENER_ADDRESSES,
   LOG_INDEX,
@@ -62,6 +65,14 @@ const PLAN = struct({
 const POSITION_PLACE = { topic: text, topicId: omissible(u64), partition: u32 };
 const POSITION = struct({ ...POSITION_PLACE, offset: OFFSET });
 const COORDINATOR_POSITION = struct({ ...POSITION_PLACE, offset: nullable(OFFSET), text });
+
+const COMMITTED_OFFSET = struct({
+  ...POSITION_PLACE,
+  offset: nullable(I64),
+  text,
+  leaderEpoch: I32,
+});
+const AS_COORDINATOR = { group: text, epoch: LOG_INDEX, unchangedSince: LOG_INDEX };
 
 const COMMIT = struct({
   group: text,
@@ -132,14 +143,18 @@ export const COMMAND_FIELDS: {
   AlterUserLimits: struct({ principal: text, changes: LIMIT_CHANGES }),
   NameCoordinator: struct({ group: text, nodeId: nullable(NODE_ID), expectedEpoch: LOG_INDEX }),
   CommitAsCoordinator: struct({
-    commits: list(
-      struct({
-        group: text,
-        epoch: LOG_INDEX,
-        unchangedSince: LOG_INDEX,
-        positions: list(COORDINATOR_POSITION),
-      }),
-    ),
+    commits: list(struct({ ...AS_COORDINATOR, positions: list(COORDINATOR_POSITION) })),
   }),
   SetListenerAddresses: struct({ nodeId: NODE_ID, addresses: LISTENER_ADDRESSES }),
+  CommitOffsets: struct({
+    commits: list(struct({ ...AS_COORDINATOR, positions: list(COMMITTED_OFFSET) })),
+  }),
+  StoreMembers: struct({
+    ...AS_COORDINATOR,
+    protocolType: text,
+    generation: u32,
+    members: nullable(bytes),
+  }),
+  MarkIdleGroups: struct({ unchangedSince: LOG_INDEX, nowMs: u64 }),
+  ExpireGroups: struct({ groups: list(text), unchangedSince: LOG_INDEX }),
 };

@@ -1,5 +1,16 @@
 /** Fields that commands and snapshots share. Whatever is read is in the range of its type. */
-import { hex, list, nullable, refined, struct, text, u32, u64, u8 } from '../../../base/fields.ts';
+import {
+  field,
+  hex,
+  list,
+  nullable,
+  refined,
+  struct,
+  text,
+  u32,
+  u64,
+  u8,
+} from '../../../base/fields.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
 
 /** A cluster id, a disk id, a token or a nonce. */
@@ -8,6 +19,23 @@ export const IDENTIFIER = hex(16);
 export const DIGEST = hex(8);
 export const OFFSET = refined(u64, (value) => offset(value));
 export const LOG_INDEX = refined(u64, (value) => logIndex(value));
+
+/** Signed, in two's complement. */
+export const I32 = field<number>(
+  'i32',
+  (writer, value) => void writer.u32(value >>> 0),
+  (reader) => reader.u32() | 0,
+);
+
+/** The same for a safe integer. */
+export const I64 = field<number>(
+  'i64',
+  (writer, value) => I32.write(writer.u32(value >>> 0), Math.floor(value / 2 ** 32)),
+  (reader) => {
+    const value = reader.u32() + I32.read(reader) * 2 ** 32;
+    return Number.isSafeInteger(value) ? value : reader.fail('an integer is beyond 2^53');
+  },
+);
 
 export const NODE_ID = refined(u32, (value, reader) => {
   if (value === 0) reader.fail('a node id is 0');

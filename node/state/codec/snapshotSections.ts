@@ -6,7 +6,7 @@ import { RULE, USER_FIELDS } from '../../../base/accessFields.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { ByteWriter } from '../../../base/bytes.ts';
 import type { ByteReader } from '../../../base/bytes.ts';
-import { choice, list, since, struct, text, u32, u64 } from '../../../base/fields.ts';
+import { choice, list, nullable, since, struct, text, u32, u64 } from '../../../base/fields.ts';
 import type { Field, ValueOf } from '../../../base/fields.ts';
 import { SETTINGS } from '../../../base/topicSettingFields.ts';
 import { LIMITS } from '../../../base/userLimitFields.ts';
@@ -20,6 +20,7 @@ import type {
   DiskRecord,
   GroupCoordinator,
   GroupPositions,
+  GroupRecord,
   ReplicaPlace,
   SegmentRecord,
   StoredUser,
@@ -27,6 +28,8 @@ import type {
 import {
   CONFIG,
   DIGEST,
+  I32,
+  I64,
   IDENTIFIER,
   LISTENER_ADDRESSES,
   LOG_INDEX,
@@ -79,7 +82,14 @@ const USER: Field<StoredUser> = struct({
   createdAt: since(LEVEL_3_VERSION, LOG_INDEX, logIndex(0)),
 });
 const USER_LIMITS = struct({ principal: text, limits: LIMITS });
-const COORDINATOR = struct({ group: text, nodeId: NODE_ID, epoch: LOG_INDEX });
+const COORDINATOR = struct({ nodeId: NODE_ID, epoch: LOG_INDEX });
+const GROUP_RECORD: Field<GroupRecord> = struct({
+  protocolType: text,
+  generation: u32,
+  storedAt: LOG_INDEX,
+  activeAt: LOG_INDEX,
+  idleSinceMs: nullable(u64),
+});
 const STORED_RULE = struct({ rule: RULE, changedAt: LOG_INDEX });
 const STATE = choice({ OPEN: 1, RECOVERING: 2, SEALED: 3, DELETED: 4 }, 'a segment state');
 
@@ -107,36 +117,40 @@ export function sectionSlices(state: MutableMetadata, version: number): Generato
     {
       topics: sortedBy([...state.topics.values()].map(copyOfTopic), (topic) => topic.name),
       segments: sortedBy([...state.segments.values()], (segment) => segment.segmentId),
-      groups: sortedBy([...state.groups].map(copyOfGroup), ([name]) => name),
+      groups: state.offsets.snapshot(),
       moves: sortedBy([...state.moves.values()], (move) => move.segmentId),
       users: sortedBy([...state.users.values()], (user) => user.name),
       rules: storedRules(state),
       userLimits: sortedBy([...state.userLimits], ([principal]) => principal),
-      coordinators: sortedBy([...state.coordinators], ([group]) => group),
+      coordinators: [...state.coordinators],
+      groupMembers: [...state.groupMembers],
+      groupRecords: [...state.groupRecords],
     },
   );
 }
 
+/** Not sorted yet. */
+type ByGroup<T> = (readonly [string, T])[];
+
 interface Lists {
   readonly topics: readonly MutableTopic[];
   readonly segments: readonly SegmentRecord[];
-  readonly groups: readonly Group[];
+  readonly groups: ByGroup<GroupPositions>;
   readonly moves: readonly CopyMove[];
   readonly users: readonly StoredUser[];
   readonly rules: readonly StoredRule[];
   readonly userLimits: readonly (readonly [string, UserLimits])[];
-  readonly coordinators: readonly (readonly [string, GroupCoordinator])[];
+  readonly coordinators: ByGroup<GroupCoordinator>;
+  readonly groupMembers: ByGroup<Uint8Array>;
+  readonly groupRecords: ByGroup<GroupRecord>;
 }
 
-function* slicesOf(
-  head: Uint8Array,
-  layout: Layout,
-  { topics, segments, groups, moves, users, rules, userLimits, coordinators }: Lists,
-): Generator<Uint8Array> {
+function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Uint8Array> {
+  const { topics, segments, groups, moves, users, rules, userLimits } = lists;
   yield head;
   yield* listSlices(topics, (writer, topic) => TOPIC.write(writer, topic, layout.version));
   yield* listSlices(segments, (writer, segment) => writeSegment(writer, segment, layout));
-  yield* listSlices(groups, (writer, group) => writeGroup(writer, group, layout.version));
+  yield* groupSlices(groups, (writer, group) => writeGroup(writer, group, layout.version));
   if (layout.version < LEVEL_2_VERSION) return;
   yield* listSlices(moves, (writer, move) => MOVE.write(writer, move));
   yield* listSlices(users, (writer, user) => USER.write(writer, user, layout.version));
@@ -144,9 +158,19 @@ function* slicesOf(
   yield* listSlices(userLimits, (writer, [principal, limits]) =>
     USER_LIMITS.write(writer, { principal, limits }),
   );
-  yield* listSlices(coordinators, (writer, [group, coordinator]) =>
-    COORDINATOR.write(writer, { group, ...coordinator }),
-  );
+  yield* groupSlices(lists.coordinators, (writer, each) => COORDINATOR.write(writer, each));
+  if (layout.version < LEVEL_3_VERSION) return;
+  yield* groupSlices(lists.groupMembers, (writer, members) => void writer.bytes(members));
+  yield* groupSlices(lists.groupRecords, (writer, record) => GROUP_RECORD.write(writer, record));
+}
+
+/** A list of group ids, each followed by its value. */
+function groupSlices<T>(
+  entries: ByGroup<T>,
+  writeValue: (writer: ByteWriter, value: T) => void,
+): Generator<Uint8Array> {
+  const sorted = sortedBy(entries, (entry) => entry[0]);
+  return listSlices(sorted, (writer, [group, value]) => writeValue(writer.text(group), value));
 }
 
 /** As ByteWriter.list. */
@@ -181,10 +205,6 @@ function copyOfTopic(topic: MutableTopic): MutableTopic {
   return { ...topic, partitions };
 }
 
-function copyOfGroup([name, topics]: Group): Group {
-  return [name, new Map([...topics].map(([topic, positions]) => [topic, new Map(positions)]))];
-}
-
 /** Reads all sections into an empty state. */
 export function readSections(reader: ByteReader, state: MutableMetadata, version: number): void {
   const nextSegmentId = readCluster(reader, state, version);
@@ -210,8 +230,14 @@ export function readSections(reader: ByteReader, state: MutableMetadata, version
     state.rules.add(rule, changedAt);
   for (const { principal, limits } of list(USER_LIMITS).read(reader))
     state.userLimits.set(principal, limits);
-  for (const { group, nodeId, epoch } of list(COORDINATOR).read(reader))
-    state.setCoordinator(group, { nodeId, epoch });
+  readCoordination(reader, state, version);
+}
+
+function readCoordination(reader: ByteReader, state: MutableMetadata, version: number): void {
+  reader.list((r) => state.coordinators.set(r.text(), COORDINATOR.read(r)));
+  if (version < LEVEL_3_VERSION) return;
+  reader.list((r) => state.setMembers(r.text(), r.bytes()));
+  reader.list((r) => state.groupRecords.set(r.text(), GROUP_RECORD.read(r)));
 }
 
 /** Orders by code unit or number, which is the same on every machine. */
@@ -357,18 +383,17 @@ function readSegment(
   };
 }
 
-type Group = readonly [string, GroupPositions];
-
-function writeGroup(writer: ByteWriter, [name, topics]: Group, version: number): void {
-  writer.text(name);
+function writeGroup(writer: ByteWriter, topics: GroupPositions, version: number): void {
   writer.list(
     sortedBy([...topics], ([topic]) => topic),
     (topicWriter, [topic, positions]) => {
       topicWriter.text(topic);
       const sorted = sortedBy([...positions], ([partition]) => partition);
       topicWriter.list(sorted, (w, [partition, position]) => {
-        w.u32(partition).u64(position.offset).u64(position.changedAt);
+        I64.write(w.u32(partition), position.rawOffset);
+        w.u64(position.changedAt);
         if (version >= LEVEL_2_VERSION) w.text(position.text);
+        if (version >= LEVEL_3_VERSION) I32.write(w, position.leaderEpoch);
       });
     },
   );
@@ -379,13 +404,13 @@ function readGroup(reader: ByteReader, state: MutableMetadata, version: number):
   reader.list((topicReader) => {
     const name = topicReader.text();
     const topic = state.topics.get(name)?.name ?? name;
-    const positions = state.positionsFor(group, topic);
     topicReader.list((r) => {
-      const partition = r.u32();
-      positions.set(partition, {
-        offset: OFFSET.read(r),
+      const key = { group, topic, partition: r.u32() };
+      state.offsets.set(key, {
+        rawOffset: version >= LEVEL_3_VERSION ? I64.read(r) : OFFSET.read(r),
         changedAt: LOG_INDEX.read(r),
         text: version >= LEVEL_2_VERSION ? r.text() : '',
+        leaderEpoch: version >= LEVEL_3_VERSION ? I32.read(r) : -1,
       });
     });
   });

@@ -11,16 +11,18 @@ import type { LogIndex } from '../../../base/units.ts';
 import type {
   ApplyResult,
   CommandOf,
+  CommittedOffset,
   CommittedPosition,
-  CoordinatorPosition,
   PositionsCommit,
   RefusedCommit,
 } from '../commands.ts';
+import { GROUPS_LEVEL } from '../featureLevel.ts';
+import { isFullFor } from '../groupQueries.ts';
 import {
-  MAX_GROUPS,
+  MAX_GROWN_OFFSETS_BYTES,
   MAX_POSITIONS_PER_COMMAND,
   MAX_POSITIONS_PER_GROUP,
-  MAX_POSITION_TEXT_LENGTH,
+  maxOffsetMetadataAt,
 } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { isCoordinator } from '../queries.ts';
@@ -38,20 +40,22 @@ export function commitPositions(
 /** A coordinator that has been replaced does not know the members any more. */
 export function commitAsCoordinator(
   state: MutableMetadata,
-  { commits }: CommandOf<'CommitAsCoordinator'>,
+  { commits }: CommandOf<'CommitAsCoordinator' | 'CommitOffsets'>,
 ): ApplyResult {
-  return commitAll(state, commits, (_, commit) =>
+  return commitAll<(typeof commits)[number]>(state, commits, (_, commit) =>
     isCoordinator(state, commit) ? refusalOf(state, commit) : { position: 0, code: 'FENCED' },
   );
 }
 
 type Refusal = Omit<RefusedCommit, 'index'>;
 
-/** A commit of either kind. */
+type AnyPosition = Omit<CommittedOffset, 'text' | 'leaderEpoch'> & Partial<CommittedOffset>;
+
+/** A commit of any kind. */
 interface AnyCommit extends Omit<PositionsCommit, 'positions'> {
   /** Of a coordinator. */
   readonly epoch?: LogIndex;
-  readonly positions: readonly (CommittedPosition | CoordinatorPosition)[];
+  readonly positions: readonly AnyPosition[];
 }
 
 /** Commits everything that can be committed. The value lists what was refused, and why. */
@@ -77,41 +81,56 @@ function commitAll<Commit extends AnyCommit>(
 }
 
 function apply(state: MutableMetadata, commit: AnyCommit): void {
+  const { group } = commit;
   for (const position of commit.positions) {
-    const { topic, partition, offset } = position;
-    if (offset === null) {
-      state.removePosition(commit.group, topic, partition);
-      continue;
-    }
+    const { partition, offset: rawOffset, text = '', leaderEpoch = -1 } = position;
     // Uses the topic's own string, so that the positions of many groups share it.
-    const name = state.topics.get(topic)?.name ?? topic;
-    const positions = state.positionsFor(commit.group, name);
-    if (isUnchanged(state, positions.get(partition), commit)) {
-      positions.set(partition, { offset, changedAt: state.lastApplied, text: textOf(position) });
+    const topic = state.topics.get(position.topic)?.name ?? position.topic;
+    if (rawOffset === null) state.removePositions(group, topic, partition);
+    else if (isUnchanged(state, positionIn(state, group, position), commit)) {
+      const changedAt = state.lastApplied;
+      state.putPosition({ group, topic, partition }, { rawOffset, leaderEpoch, changedAt, text });
     }
   }
 }
 
-function textOf(position: CommittedPosition | CoordinatorPosition): string {
-  return 'text' in position ? position.text : '';
+function textOf(position: AnyPosition): string {
+  return position.text ?? '';
 }
 
 /** The first position that cannot be committed. Checked before any position is set. */
 function refusalOf(state: MutableMetadata, commit: AnyCommit): Refusal | null {
   const { group, positions } = commit;
-  if (!isGroupName(group)) return { position: 0, code: 'MALFORMED' };
+  if (!isGroupName(group, state.featureLevel)) return { position: 0, code: 'MALFORMED' };
   let room = roomFor(state, group);
   for (const [position, asked] of positions.entries()) {
     const current = positionIn(state, group, asked);
     const code = problemOf(state, asked);
     if (code !== null) return { position, code };
-    const isRepeat = (current?.offset ?? null) === asked.offset;
+    const isRepeat = isSame(current, asked);
     if (!isRepeat && !isUnchanged(state, current, commit)) return { position, code: 'CONFLICT' };
+    if (isOvergrown(state, current, asked)) return { position, code: 'LIMIT_REACHED' };
     if (current !== undefined || asked.offset === null) continue;
     if (room === 0) return { position, code: 'LIMIT_REACHED' };
     room -= 1;
   }
   return null;
+}
+
+/** The commands without a leader epoch compare only the offset. */
+function isSame(current: GroupPosition | undefined, asked: AnyPosition): boolean {
+  if (current === undefined) return asked.offset === null;
+  const isRestSame = current.text === asked.text && current.leaderEpoch === asked.leaderEpoch;
+  return current.rawOffset === asked.offset && (asked.leaderEpoch === undefined || isRestSame);
+}
+
+function isOvergrown(
+  { featureLevel, offsetsBytes }: MutableMetadata,
+  current: GroupPosition | undefined,
+  asked: AnyPosition,
+): boolean {
+  if (featureLevel < GROUPS_LEVEL || offsetsBytes < MAX_GROWN_OFFSETS_BYTES) return false;
+  return textOf(asked).length > (current?.text.length ?? 0);
 }
 
 function positionIn(
@@ -122,12 +141,9 @@ function positionIn(
   return groups.get(group)?.get(topic)?.get(partition);
 }
 
-function problemOf(
-  state: MutableMetadata,
-  position: CommittedPosition | CoordinatorPosition,
-): ErrorCode | null {
+function problemOf(state: MutableMetadata, position: AnyPosition): ErrorCode | null {
   if (position.offset === null) return null; // it may be deleted in any case
-  if (textOf(position).length > MAX_POSITION_TEXT_LENGTH) return 'TOO_LARGE';
+  if (textOf(position).length > maxOffsetMetadataAt(state.featureLevel)) return 'TOO_LARGE';
   const topic = state.topics.get(position.topic);
   if (topic === undefined) return 'TOPIC_NOT_FOUND';
   if (position.topicId !== undefined && position.topicId !== topic.topicId) {
@@ -149,8 +165,9 @@ function isUnchanged(
 
 /** How many more positions a group may have. */
 function roomFor(state: MutableMetadata, group: string): number {
+  if (isFullFor(state, group)) return 0;
   const topics = state.groups.get(group);
-  if (topics === undefined) return state.groups.size < MAX_GROUPS ? MAX_POSITIONS_PER_GROUP : 0;
+  if (topics === undefined) return MAX_POSITIONS_PER_GROUP;
   let count = 0;
   for (const positions of topics.values()) count += positions.size;
   return MAX_POSITIONS_PER_GROUP - count;

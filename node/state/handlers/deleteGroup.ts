@@ -1,21 +1,26 @@
 /** DeleteGroup: deletes a group and its positions, unless it has committed since the decision. */
+import { quoted } from '../../../base/quoting.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
+import { GROUPS_LEVEL } from '../featureLevel.ts';
+import { groupRecordOf } from '../groupQueries.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 
-/** Deletes a group. Does nothing if it is unknown. */
+/** Deletes a group; of one with members, only the offsets. Does nothing if it is unknown. */
 export function deleteGroup(
   state: MutableMetadata,
-  command: CommandOf<'DeleteGroup'>,
+  { group, unchangedSince }: CommandOf<'DeleteGroup'>,
 ): ApplyResult {
-  const topics = state.groups.get(command.group);
-  if (topics === undefined) return done();
-  for (const positions of topics.values()) {
+  for (const positions of state.groups.get(group)?.values() ?? []) {
     for (const { changedAt } of positions.values()) {
-      if (changedAt <= command.unchangedSince) continue;
-      return refuse('CONFLICT', `Cannot delete group ${command.group}: it has just committed`);
+      if (changedAt <= unchangedSince) continue;
+      return refuse('CONFLICT', `Cannot delete group ${quoted(group)}: it has just committed`);
     }
   }
-  state.removeGroup(command.group);
+  state.removeGroup(group);
+  const isEmpty = state.featureLevel >= GROUPS_LEVEL && !state.groupMembers.has(group);
+  if (isEmpty && groupRecordOf(state, group).activeAt <= unchangedSince) {
+    state.setCoordinator(group, null);
+  }
   return done();
 }

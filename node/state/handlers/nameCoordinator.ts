@@ -1,6 +1,7 @@
 /** NameCoordinator: which node knows the members of a group. The one before can commit no more. */
+import { quoted } from '../../../base/quoting.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { MAX_GROUPS } from '../limits.ts';
+import { maxGroupsAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';
 import { isGroupName } from './names.ts';
@@ -10,8 +11,9 @@ export function nameCoordinator(
   state: MutableMetadata,
   { group, nodeId, expectedEpoch }: CommandOf<'NameCoordinator'>,
 ): ApplyResult {
-  const what = `Cannot name the coordinator of group ${group}`;
-  if (!isGroupName(group)) return refuse('MALFORMED', `${what}: the name is invalid`);
+  const what = `Cannot name the coordinator of group ${quoted(group)}`;
+  if (!isGroupName(group, state.featureLevel))
+    return refuse('MALFORMED', `${what}: the name is invalid`);
   const present = state.coordinators.get(group);
   if ((present?.epoch ?? 0) !== expectedEpoch) {
     return refuse('CONFLICT', `${what}: it has been changed meanwhile`);
@@ -19,8 +21,9 @@ export function nameCoordinator(
   if (nodeId !== null && !state.nodes.has(nodeId)) {
     return refuse('NODE_NOT_FOUND', `${what}: there is no node ${nodeId}`);
   }
-  if (present === undefined && nodeId !== null && state.coordinators.size >= MAX_GROUPS) {
-    return refuse('LIMIT_REACHED', `${what}: ${MAX_GROUPS} groups have members`);
+  const maxGroups = maxGroupsAt(state.featureLevel);
+  if (present === undefined && nodeId !== null && state.coordinators.size >= maxGroups) {
+    return refuse('LIMIT_REACHED', `${what}: ${maxGroups} groups have members`);
   }
   const epoch = state.lastApplied;
   state.setCoordinator(group, nodeId === null ? null : { nodeId, epoch });

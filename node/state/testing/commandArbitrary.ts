@@ -54,6 +54,14 @@ const coordinatorPosition = fc.record(
   { requiredKeys: ['topic', 'partition', 'offset', 'text'] },
 );
 
+const committedOffset = fc.record({
+  topic: text,
+  partition: u32,
+  offset: fc.option(fc.maxSafeInteger()),
+  text,
+  leaderEpoch: fc.integer(),
+});
+
 function settingsOf(
   value: fc.Arbitrary<number | null>,
   names: readonly string[] = TOPIC_SETTING_NAMES,
@@ -239,6 +247,33 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     ...typed('SetListenerAddresses'),
     nodeId: aNode,
     addresses: fc.array(fc.record({ listener: text, address: text }), { maxLength: 3 }),
+  }),
+  CommitOffsets: fc.record({
+    ...typed('CommitOffsets'),
+    commits: fc.array(
+      fc.record({
+        group: text,
+        epoch: anIndex,
+        unchangedSince: anIndex,
+        positions: fc.array(committedOffset, { maxLength: 3 }),
+      }),
+      { maxLength: 5 },
+    ),
+  }),
+  StoreMembers: fc.record({
+    ...typed('StoreMembers'),
+    group: text,
+    epoch: anIndex,
+    unchangedSince: anIndex,
+    protocolType: text,
+    generation: u32,
+    members: fc.option(fc.uint8Array(), { nil: null }),
+  }),
+  MarkIdleGroups: fc.record({ ...typed('MarkIdleGroups'), unchangedSince: anIndex, nowMs: u64 }),
+  ExpireGroups: fc.record({
+    ...typed('ExpireGroups'),
+    groups: fc.array(text, { maxLength: 3 }),
+    unchangedSince: anIndex,
   }),
 };
 

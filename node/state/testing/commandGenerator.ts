@@ -10,7 +10,7 @@ import { between, chance, pick, randomHex } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
-import type { Command, CommandType, OpenPlan, PositionsCommit } from '../commands.ts';
+import type { Command, CommandOf, CommandType, OpenPlan, PositionsCommit } from '../commands.ts';
 import type { IndexedMetadata } from '../mutableMetadata.ts';
 import type { ReplicaPlace, SegmentRecord } from '../types.ts';
 import { CONFIG, SESSION_TIMEOUT_MS, nodeRecord, userRecord } from './fixture.ts';
@@ -258,7 +258,7 @@ const makeCoordinator: Make = ({ random, state }) => {
 };
 
 /** Of the coordinators that there were when the command was made: it may be applied late. */
-const makeMemberPositions: Make = (source) => ({
+const makeMemberPositions = (source: CommandSource): CommandOf<'CommitAsCoordinator'> => ({
   type: 'CommitAsCoordinator',
   commits: Array.from({ length: between(source.random, 1, 3) }, () => {
     const { group, positions, unchangedSince = logIndex(0) } = makeCommit(source);
@@ -272,6 +272,31 @@ const makeMemberPositions: Make = (source) => ({
     return { group, positions: saved, epoch, unchangedSince };
   }),
 });
+
+const makeOffsets: Make = (source) => ({
+  type: 'CommitOffsets',
+  commits: makeMemberPositions(source).commits.map((commit) => ({
+    ...commit,
+    positions: commit.positions.map((each) => ({
+      ...each,
+      offset: chance(source.random, 0.8) ? each.offset : -2,
+      leaderEpoch: pick(source.random, [-1, 7]),
+    })),
+  })),
+});
+
+const makeMembers: Make = ({ random, state }) => {
+  const group = pick(random, GROUPS);
+  return {
+    type: 'StoreMembers',
+    group,
+    epoch: state.coordinators.get(group)?.epoch ?? logIndex(0),
+    unchangedSince: earlierIndex({ random, state }),
+    protocolType: 'consumer',
+    generation: between(random, 0, 9),
+    members: pick(random, [null, Uint8Array.of(1, 2, 3)]),
+  };
+};
 
 const makeListeners: Make = ({ random }) => ({
   type: 'SetListenerAddresses',
@@ -291,7 +316,7 @@ const makeHost: Make = ({ random, state }) => {
 
 const makeRaise: Make = ({ random, state }) => ({
   type: 'RaiseFeatureLevel',
-  level: chance(random, 0.9) ? 2 : between(random, 1, 3),
+  level: chance(random, 0.9) ? state.featureLevel + 1 : between(random, 1, 3),
   boots: [...state.disks.values()].map(({ diskId, bootEpoch }) => ({ diskId, bootEpoch })),
 });
 
@@ -451,6 +476,16 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
   NameCoordinator: [3, makeCoordinator],
   CommitAsCoordinator: [6, makeMemberPositions],
   SetListenerAddresses: [1, makeListeners],
+  CommitOffsets: [3, makeOffsets],
+  StoreMembers: [2, makeMembers],
+  MarkIdleGroups: [
+    1,
+    (source) => ({ type: 'MarkIdleGroups', unchangedSince: earlierIndex(source), nowMs: 1 }),
+  ],
+  ExpireGroups: [
+    1,
+    (source) => ({ type: 'ExpireGroups', groups: GROUPS, unchangedSince: earlierIndex(source) }),
+  ],
 };
 
 const WEIGHTED: readonly Make[] = Object.values(MAKERS).flatMap(([weight, make]) =>

@@ -66,6 +66,9 @@ export function runModel(seed: number, steps: number): ModelRun {
       assert(bytesEqual(snapshotOf(second), snapshot), 'The same state must give the same bytes');
       // From here on the second one has come out of a snapshot: its future must be the same.
       second.restore(index, snapshot);
+      for (const size of ['offsetsBytes', 'membersBytes'] as const) {
+        assert(second.metadata[size] === first.metadata[size], 'A size must follow from the state');
+      }
       assert(bytesEqual(snapshotOf(second), snapshot), 'A restored state must give the same bytes');
     }
   }

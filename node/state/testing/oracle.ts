@@ -83,7 +83,11 @@ export class Oracle {
     if (command.type === 'NameCoordinator') {
       this.#coordinators.set(command.group, after.lastApplied);
     }
-    if (command.type !== 'CommitAsCoordinator') return;
+    if (command.type === 'StoreMembers') {
+      const isPresent = this.#coordinators.get(command.group) === command.epoch;
+      assert(isPresent, 'A coordinator that was replaced must not store members');
+    }
+    if (command.type !== 'CommitAsCoordinator' && command.type !== 'CommitOffsets') return;
     assert(result.ok && result.value.type === 'Positions', 'A commit says what it refused');
     const refused = new Set(result.value.refused.map(({ index }) => index));
     for (const [index, { group, epoch }] of command.commits.entries()) {

@@ -1,11 +1,6 @@
 /** Kafka's requests about consumer groups. */
-import {
-  deleteGroups,
-  describeGroups,
-  findCoordinator,
-  listGroups,
-  offsetDelete,
-} from '../groupAdmin.ts';
+import { describeGroups, findCoordinator, listGroups } from '../groupAdmin.ts';
+import { deleteGroups, offsetDelete } from '../groupDeletion.ts';
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from '../groupMembers.ts';
 import { offsetCommit, offsetFetch } from '../groupPositions.ts';
 import type { Handlers } from './types.ts';
@@ -18,7 +13,7 @@ export const GROUP_HANDLERS: Handlers = {
   Heartbeat: { versions: [0, 4], serve: heartbeat },
   LeaveGroup: { versions: [0, 5], serve: leaveGroup },
   SyncGroup: { versions: [0, 5], serve: syncGroup },
-  DescribeGroups: { versions: [0, 5], serve: describeGroups },
+  DescribeGroups: { versions: [0, 6], serve: describeGroups },
   ListGroups: { versions: [0, 5], serve: listGroups },
   DeleteGroups: { versions: [0, 2], serve: deleteGroups },
   OffsetDelete: { versions: [0, 0], serve: offsetDelete },

@@ -1,0 +1,50 @@
+/** Queries about consumer groups: whether they exist, are idle, and fill their limits. */
+import { SHARED_GROUP } from '../../base/groupId.ts';
+import { logIndex } from '../../base/units.ts';
+import type { LogIndex } from '../../base/units.ts';
+import { GROUPS_LEVEL } from './featureLevel.ts';
+import { MAX_MEMBERS_BYTES, MAX_OFFSETS_BYTES, maxGroupsAt } from './limits.ts';
+import type { GroupRecord, Metadata } from './types.ts';
+
+const NO_RECORD: GroupRecord = {
+  protocolType: '',
+  generation: 0,
+  storedAt: logIndex(0),
+  activeAt: logIndex(0),
+  idleSinceMs: null,
+};
+
+/** Returns the record of a group, with defaults if it has none. */
+export function groupRecordOf(metadata: Metadata, group: string): GroupRecord {
+  return metadata.groupRecords.get(group) ?? NO_RECORD;
+}
+
+/** Tells whether a group has offsets, members or a coordinator. */
+export function hasGroup({ groups, groupMembers, coordinators }: Metadata, group: string): boolean {
+  return groups.has(group) || groupMembers.has(group) || coordinators.has(group);
+}
+
+/** Tells whether a group has had no members, coordinator or commits after an index. */
+export function isIdleSince(metadata: Metadata, group: string, index: LogIndex): boolean {
+  const isInUse = metadata.coordinators.has(group) || metadata.groupMembers.has(group);
+  return !isInUse && groupRecordOf(metadata, group).activeAt <= index && group !== SHARED_GROUP;
+}
+
+/** Returns how much of each limit the groups use; 1 means all of it. */
+export function groupUsageOf(
+  metadata: Metadata,
+): Readonly<Record<'groups' | 'offsets' | 'members', number>> {
+  const { featureLevel, groups, offsetsBytes, membersBytes } = metadata;
+  return {
+    groups: groups.size / maxGroupsAt(featureLevel),
+    offsets: featureLevel < GROUPS_LEVEL ? 0 : offsetsBytes / MAX_OFFSETS_BYTES,
+    members: membersBytes / MAX_MEMBERS_BYTES,
+  };
+}
+
+/** Tells whether a limit of the cluster keeps a group from committing to a further partition. */
+export function isFullFor(metadata: Metadata, group: string): boolean {
+  if (group === SHARED_GROUP && metadata.featureLevel >= GROUPS_LEVEL) return false;
+  const { groups, offsets } = groupUsageOf(metadata);
+  return offsets >= 1 || (groups >= 1 && !metadata.groups.has(group));
+}

@@ -1,0 +1,31 @@
+/**
+ * MarkIdleGroups and ExpireGroups. Commits carry no time, so the metadata leader stamps the groups
+ * that it finds idle, and any activity removes the stamp.
+ */
+import type { ApplyResult, CommandOf } from '../commands.ts';
+import { groupRecordOf, isIdleSince } from '../groupQueries.ts';
+import type { MutableMetadata } from '../mutableMetadata.ts';
+import { done } from '../result.ts';
+
+/** Stamps the idle groups that have no stamp. */
+export function markIdleGroups(
+  state: MutableMetadata,
+  { unchangedSince, nowMs }: CommandOf<'MarkIdleGroups'>,
+): ApplyResult {
+  for (const group of state.groups.keys()) {
+    if (groupRecordOf(state, group).idleSinceMs !== null) continue;
+    if (isIdleSince(state, group, unchangedSince)) state.updateGroup(group, { idleSinceMs: nowMs });
+  }
+  return done();
+}
+
+/** Deletes groups, except those that have become active since the proposer chose them. */
+export function expireGroups(
+  state: MutableMetadata,
+  { groups, unchangedSince }: CommandOf<'ExpireGroups'>,
+): ApplyResult {
+  for (const group of groups) {
+    if (isIdleSince(state, group, unchangedSince)) state.removeGroup(group);
+  }
+  return done();
+}
