@@ -8,6 +8,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { useNativeCrc32c } from '../../client/io/system.ts';
+import { prepareSoak, runSoak, showSoak } from '../soak/soak.ts';
 import { Cluster } from './cluster.ts';
 import { USAGE, parseOptions } from './options.ts';
 import type { ChaosOptions } from './options.ts';
@@ -52,6 +53,10 @@ async function runScenario(
     case 'failover': {
       const report = await runFailover(cluster, options, say);
       return { ok: report.ok, report, text: showFailover(report) };
+    }
+    case 'soak': {
+      const report = await runSoak(cluster, { seconds: options.seconds, directory, say });
+      return { ok: report.ok, report, text: showSoak(report) };
     }
     case 'file': {
       const report = await runFile(cluster, { options, directory, walrus }, say);
@@ -107,6 +112,7 @@ async function main(given: ChaosOptions): Promise<boolean> {
     settings: [
       ...['--max-segment-entries', String(options.maxSegmentEntries)],
       ...['--scrub-interval', '2s'], // so that rot is found within the run
+      ...(options.scenario === 'soak' ? prepareSoak(directory) : []),
     ],
     hasSpare: extras.includes('decommission'),
     dataDirs: new Map(smallDisk === null ? [] : [[SMALL_DISK_NODE, smallDisk.dataDir]]),

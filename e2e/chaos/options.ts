@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { EXTRAS, extrasOf } from './plan.ts';
 import type { Extra } from './plan.ts';
 
-export const SCENARIOS = ['faults', 'failover', 'file'] as const;
+export const SCENARIOS = ['faults', 'failover', 'file', 'soak'] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
 export interface ChaosOptions {
@@ -32,12 +32,13 @@ export interface ChaosOptions {
 
 export const USAGE = `npm run chaos -- [options]: real processes, real faults, every acknowledged record read back
 
-  --seconds N              how long, default 60
+  --seconds N              how long, default 60, or 3600 for a soak
   --short                  the short form of continuous integration: 40 seconds
   --with KIND[,KIND]       upgrade, decommission, retention, fullDisk, or none; default: all, the upgrade
                            with every other seed; with --short one or two by turns
   --seed N                 the faults are drawn from it; default: the time
-  --scenario NAME          faults (default), failover (kills leaders, measures), file (a file through walrus)
+  --scenario NAME          faults (default), failover (kills leaders, measures), file (a file through walrus),
+                           soak (clients come and go; memory, descriptors and disk use must level off)
   --nodes N                3 or 5, default 3
   --producers N            idempotent producers, default 2
   --max-segment-entries N  default 2000, so that segments roll all the time
@@ -48,6 +49,12 @@ export const USAGE = `npm run chaos -- [options]: real processes, real faults, e
   --json                   the report as one JSON object on stdout
 `;
 
+const SECONDS: Readonly<Record<Scenario, number>> = {
+  faults: 60,
+  failover: 60,
+  file: 60,
+  soak: 3600,
+};
 const SHORT_SECONDS = 40;
 const SECONDS_MAX = 24 * 3600;
 
@@ -97,7 +104,7 @@ export function parseOptions(argv: readonly string[], nowMs: number): ChaosOptio
     problems.push(`--${name} must be a whole number in ${min}..${max}, not "${given}"`);
     return min;
   };
-  const seconds = values.seconds ?? String(values.short ? SHORT_SECONDS : 60);
+  const seconds = values.seconds ?? String(values.short ? SHORT_SECONDS : SECONDS[scenario]);
   const names = values.with === undefined ? null : extrasIn(values.with, problems);
   const seed = whole('seed', values.seed, 0, 2 ** 32 - 1);
   const options: ChaosOptions = {
