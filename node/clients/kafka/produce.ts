@@ -6,7 +6,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
 import { BATCH_HEADER_BYTES, leaderEpochOf, producerIdOf } from '../../../protocol/recordBatch.ts';
-import { batchLimitOf } from '../services/topicPolicy.ts';
+import { ackLevelOf, batchLimitOf } from '../services/topicPolicy.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
 import { brokersOf } from './metadata.ts';
@@ -77,7 +77,7 @@ async function append(
   call: KafkaCall,
 ): Promise<Partition> {
   const index = partition.partition;
-  const acks = ACKS[acksNumber];
+  const acks = acksOf(acksNumber, partition.topic, call);
   if (acks === undefined) return { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
   const timeoutMs = Math.max(askedMs, acksNumber === -1 ? 0 : TIMEOUT_MS_MIN);
   const request = { ...partition, acks, timeoutMs, batches: batches ?? new Uint8Array(0) };
@@ -91,6 +91,13 @@ async function append(
     const logStartOffset = known?.logStartOffset ?? -1;
     return { index, baseOffset: -1, logStartOffset, ...failureOf(call, error) };
   }
+}
+
+/** `min.insync.replicas` applies only to `acks=all`. */
+function acksOf(acks: number, topic: string, { services }: KafkaCall): Acks | undefined {
+  return acks === 0 && ackLevelOf(services.context, topic, 'quorum') === 'all'
+    ? 'leader'
+    : ACKS[acks];
 }
 
 /**
@@ -129,5 +136,8 @@ function refusalOf({ topic, batches }: ProduceRequest, call: KafkaCall): WalrusE
   const limitBytes = batchLimitOf(call.services.context, topic);
   if (batches.length <= limitBytes) return null;
   const message = `Cannot append ${batches.length} bytes at once to topic ${topic}`;
-  return new WalrusError('TOO_LARGE', `${message}: the limit is ${limitBytes}, by maxFrameBytes`);
+  return new WalrusError(
+    'TOO_LARGE',
+    `${message}: the limit is ${limitBytes}, by max.message.bytes`,
+  );
 }

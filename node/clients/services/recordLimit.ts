@@ -3,17 +3,11 @@ import { WalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
 import { batchRoom, recordRoom } from '../../../protocol/client/recordRoom.ts';
 import { settingsOf } from '../../state/queries.ts';
-import type { Metadata } from '../../state/types.ts';
 import type { ServerContext, ServerLimits } from '../serverContext.ts';
 
 /** What a request adds to its only record. */
 export const REQUEST_OVERHEAD_BYTES =
   FRAME_LIMIT_BYTES_MAX - recordRoom(batchRoom(FRAME_LIMIT_BYTES_MAX));
-
-/** Infinity when only the size of a frame limits it. */
-export function recordLimitOf(metadata: Metadata, topic: string): number {
-  return settingsOf(metadata, topic).maxRecordBytes ?? Infinity;
-}
 
 /** The largest text or binary request to a topic. It must fit into its connection's memory. */
 export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number {

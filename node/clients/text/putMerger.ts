@@ -7,11 +7,13 @@
  */
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
 import { KIB } from '../../../base/units.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { MetadataChange } from '../../state/change.ts';
+import { settingsOf } from '../../state/queries.ts';
 import type { TopicRecord } from '../../state/types.ts';
-import { largerThanTopicTakes, recordLimitOf } from '../services/recordLimit.ts';
+import { largerThanTopicTakes } from '../services/recordLimit.ts';
 import { conformBatch } from '../services/topicPolicy.ts';
 import { Gathering } from './gathering.ts';
 import { PutProducer } from './putProducer.ts';
@@ -98,7 +100,7 @@ export class TopicPuts {
     this.nameBytes = encodeUtf8(topic.name);
     this.#services = services;
     // A record may be as large as a frame. It then gets its own batch.
-    const maxBytes = Math.max(GROUP_BYTES_MAX, context.limits.maxFrameBytes + OVERHEAD_BYTES);
+    const maxBytes = FRAME_LIMIT_BYTES_MAX;
     this.#builder = new RecordBatchBuilder({ maxBytes });
     this.#gathering = new Gathering(context.clock, () => this.#sendIfIdle());
     this.#addPartitions(topic);
@@ -134,7 +136,9 @@ export class TopicPuts {
     const { metadata } = this.#services.router;
     if (metadata.lastApplied !== this.#limitIndex) {
       this.#limitIndex = metadata.lastApplied;
-      this.#maxRecordBytes = recordLimitOf(metadata, this.name);
+      this.#maxRecordBytes =
+        settingsOf(metadata, this.name).maxRecordBytes ??
+        this.#services.context.limits.maxFrameBytes;
     }
     if (length <= this.#maxRecordBytes) return null;
     return largerThanTopicTakes(this.name, length, this.#maxRecordBytes);

@@ -28,6 +28,7 @@ import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 import { Receipts } from '../cursors/receipts.ts';
 import { OVERLOADED_MESSAGE } from '../serverContext.ts';
 import type { ServerContext } from '../serverContext.ts';
+import { raisedFrameLimit } from '../services/recordLimit.ts';
 import type { Handed } from '../cursors/handed.ts';
 import type { ReplyDone, TextCommands } from './textCommands.ts';
 
@@ -105,6 +106,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     this.#receipts = new Receipts(services.context.clock);
     this.#decoder = new FrameDecoder({
       maxFrameBytes: Math.min(services.context.limits.maxFrameBytes, TEXT_FRAME_LIMIT_BYTES),
+      raisedLimit: () => Math.min(raisedFrameLimit(services.context), TEXT_FRAME_LIMIT_BYTES),
       what: 'command',
       onFrame: (frame) => this.#onFrame(frame),
     });
