@@ -63,19 +63,17 @@ export interface KafkaCall {
   readonly version: number;
   /** For people. */
   readonly client: { readonly id: string; readonly address: string };
-  /** The node had too many requests under way when this one came. */
-  readonly isOverloaded?: boolean;
 }
 
 /** Kafka's answer to a failure, which is counted. Throws a bug again. */
 export function failureOf(
-  { services }: KafkaCall,
+  { services, api }: KafkaCall,
   error: unknown,
 ): { readonly errorCode: number; readonly errorMessage: string } {
   if (!isWalrusError(error)) throw error;
   services.context.metrics.failed('kafka', error.code);
   return {
-    errorCode: kafkaErrorOf(error),
+    errorCode: kafkaErrorOf(error, api),
     errorMessage: error.message.slice(0, MESSAGE_LENGTH_MAX),
   };
 }
