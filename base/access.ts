@@ -4,11 +4,8 @@
  * all that allow.
  */
 
-import { NAME_LENGTH_MAX } from './limits.ts';
+import { GROUP_ID_LENGTH_MAX, NAME_LENGTH_MAX } from './limits.ts';
 import { quoted } from './quoting.ts';
-
-/** Of a group id or its prefix in a rule, in characters. */
-const GROUP_PATTERN_LENGTH_MAX = 1024;
 
 /** What a server keeps of a password, for SCRAM (RFC 5802): enough to check it, not to learn it. */
 export interface ScramVerifier {
@@ -116,8 +113,8 @@ export function ruleProblem(rule: AccessRule): string | null {
 function groupPatternProblem(name: string): string | null {
   if (name === '') return 'the group id is empty';
   if (!name.isWellFormed()) return 'the group id is not valid Unicode';
-  if (name.length <= GROUP_PATTERN_LENGTH_MAX) return null;
-  return `the group id is longer than ${GROUP_PATTERN_LENGTH_MAX} characters: use a prefix of it`;
+  if (name.length <= GROUP_ID_LENGTH_MAX) return null;
+  return `the group id is longer than ${GROUP_ID_LENGTH_MAX} characters`;
 }
 
 /** Whether a rule's name is ANY or could be a topic's. Other names need feature level 3. */
