@@ -77,6 +77,8 @@ export const FIXED_SEEDS: readonly FixedSeed[] = [
     focus: 'rollingVersion',
     reason: 'a cluster of release 0.1.0 is upgraded node by node, and one node goes back',
   },
+  { seed: 1, focus: 'loseZone', reason: 'zones fail one after another, and the spread returns' },
+  { seed: 1, focus: 'loseHost', reason: 'hosts with two nodes each fail one after another' },
   {
     seed: 30,
     focus: 'replacedCoordinator',

@@ -2,8 +2,8 @@
  * The plan of a run, drawn from its seed. Each run has some kinds of faults and leaves others out
  * ("swarm"), because a run with all of them finds less than many runs with a few each.
  */
-import { between, chance, pick } from '../../base/random.ts';
-import type { Random, SeededRandom } from '../../base/random.ts';
+import { SeededRandom, between, chance, pick } from '../../base/random.ts';
+import type { Random } from '../../base/random.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
 import { MACHINES_MIN, SCENARIOS } from './scenarios.ts';
@@ -108,6 +108,19 @@ const LONG_SEGMENTS: ClusterConfig = {
   maxSegmentBytes: 1024 * 1024,
   maxSegmentAgeMs: 3_600_000,
 };
+/** Runs with failure domains: checkers/spread.ts lays out six machines for three replicas. */
+const IN_DOMAINS = { nodeCount: 6, isFiveFold: false } as const;
+const FOCUSED_ON_DOMAINS: Partial<RunPlan> = {
+  ...IN_DOMAINS,
+  partitionsPerTopic: 2,
+  producersPerTopic: 1,
+  recordsPerProducer: 150,
+  paceMs: 400,
+  config: { ...LONG_SEGMENTS, maxSegmentEntries: 15 },
+  faultIntervalMs: { min: 100, max: 1000 },
+  network: CALM_NETWORK,
+  endsWithPowerFailure: false,
+};
 const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>> = {
   emptyWitness: { isFiveFold: false },
   // A segment of several pages: those that are written again are written as a whole.
@@ -174,6 +187,8 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     streams: CALM_STREAMS,
     endsWithPowerFailure: false,
   },
+  loseZone: FOCUSED_ON_DOMAINS,
+  loseHost: FOCUSED_ON_DOMAINS,
   rollingVersion: {
     nodeCount: 3,
     isFiveFold: false,
@@ -208,11 +223,16 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
 const SPECIAL: readonly ScenarioKind[] = [
   'replaceNode',
   'calmDeparture',
+  'loseZone',
+  'loseHost',
   'rollingVersion',
   'replacedCoordinator',
   'plannedHandover',
   'starvedLeader',
 ];
+
+/** How likely a run loses zones or hosts, among its single faults. */
+const DOMAINS_PROBABILITY = 0.08;
 
 /** How likely a run has a group with members. */
 const GROUP_PROBABILITY = 0.2;
@@ -229,7 +249,7 @@ const LEAVING_PROBABILITY = 0.15;
  */
 export function drawPlan(random: SeededRandom, focus?: ScenarioKind): RunPlan {
   const plan = drawAny(random);
-  if (focus === undefined) return plan;
+  if (focus === undefined) return sometimesInDomains(plan);
   return {
     ...plan,
     nodeCount: Math.max(plan.nodeCount, MACHINES_MIN[focus] ?? 0),
@@ -237,6 +257,14 @@ export function drawPlan(random: SeededRandom, focus?: ScenarioKind): RunPlan {
     ...FOCUSED,
     ...FOCUSED_BY_KIND[focus],
   };
+}
+
+function sometimesInDomains(plan: RunPlan): RunPlan {
+  // Seeded by the plan, so that the other runs draw what they would without it.
+  const random = new SeededRandom(plan.faultIntervalMs.max * plan.faultDurationMs.max);
+  if (!chance(random, DOMAINS_PROBABILITY)) return plan;
+  const scenarios = [pick<ScenarioKind>(random, ['loseZone', 'loseHost'])];
+  return { ...plan, ...IN_DOMAINS, scenarios, config: { ...plan.config, metadataVoters: 3 } };
 }
 
 function drawAny(random: SeededRandom): RunPlan {

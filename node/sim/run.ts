@@ -14,6 +14,7 @@ import { checkEmptySegments } from './checkers/emptySegments.ts';
 import { checkCursorKept, checkCursorOrder, checkSharedCursor } from './checkers/sharedCursor.ts';
 import { watchElections } from './checkers/electionSafety.ts';
 import { watchLease } from './checkers/leaseHeld.ts';
+import { SpreadChecker } from './checkers/spread.ts';
 import { StateMachineSafety } from './checkers/stateMachineSafety.ts';
 import type { SimPartition } from './clientPort.ts';
 import { GroupUser } from './groupUser.ts';
@@ -176,6 +177,7 @@ class SimRun {
 
   async #run(): Promise<void> {
     const cluster = this.#cluster;
+    const spread = SpreadChecker.of(cluster, this.#plan.scenarios, this.#seed);
     await this.#begin();
     const topics = Array.from({ length: this.#plan.topicCount }, (_, index) => `topic-${index}`);
     const partitions = topics.flatMap((topic) => this.#partitionsOf(topic));
@@ -216,6 +218,7 @@ class SimRun {
     }
     await this.#finishLibrary(library);
     this.#retention?.stop();
+    await spread?.check();
     if (isAnyLeaving(cluster)) throw new Violation('Progress', 'a node cannot leave the cluster');
   }
 

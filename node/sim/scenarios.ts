@@ -14,6 +14,7 @@ import {
   unfitLeader,
 } from './clientScenarios.ts';
 import { fullDisks, fullLeader } from './diskScenarios.ts';
+import { loseHost, loseZone } from './domainScenarios.ts';
 import { plannedHandover, starvedLeader } from './handoverScenarios.ts';
 import { replaceNode } from './leavingScenarios.ts';
 import { emptyWitness, failedSync, hangingSyncs, lonelyTail } from './recoveryScenarios.ts';
@@ -172,6 +173,9 @@ export const SCENARIOS = {
   replaceNode,
   /** The same while nothing fails and little is written, so that nothing else helps the node. */
   calmDeparture: replaceNode,
+  /** All machines of a zone, or all nodes on a host, lose power; or one of them loses its disk. */
+  loseZone,
+  loseHost,
   /** A cluster is upgraded node by node from release 0.1.0. One node goes back for a while. */
   rollingVersion,
   /** Members of a group share partitions while they and their coordinator fail. */

@@ -12,6 +12,7 @@ import { DAMAGE_BUGS } from './damage.ts';
 import { GROUP_BUGS } from './groups.ts';
 import { METADATA_BUGS } from './metadata.ts';
 import { MOVING_BUGS } from './moving.ts';
+import { PLACEMENT_BUGS } from './placement.ts';
 import { READING_BUGS } from './reading.ts';
 import { RETENTION_BUGS } from './retention.ts';
 import { VERSION_BUGS } from './versions.ts';
@@ -28,6 +29,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...ADMISSION_BUGS,
   ...BEGINNING_BUGS,
   ...RETENTION_BUGS,
+  ...PLACEMENT_BUGS,
   ...MOVING_BUGS,
   ...VERSION_BUGS,
   ...GROUP_BUGS,

@@ -1,0 +1,133 @@
+/** Planted bugs of the placement over zones and hosts. */
+import type { PlantedBug } from './types.ts';
+
+export const PLACEMENT_BUGS: readonly PlantedBug[] = [
+  {
+    name: 'OpenOnSameHost',
+    focus: 'loseHost',
+    rule: 'P1',
+    what: 'while a host is down, new segments put two replicas on another one',
+    foundBy: ['HostsApart'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/failureDomains.ts',
+        find: 'const UNHEALTHY = STEP ** 4;',
+        replace: 'const UNHEALTHY = STEP ** 6;',
+      },
+    ],
+  },
+  {
+    name: 'RepairOnSameHost',
+    focus: 'loseHost',
+    rule: 'P1',
+    what: 'a repair goes to a host that has a replica, instead of waiting for a free one',
+    foundBy: ['HostsApart'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/replicationPlan.ts',
+        find: 'onFreestHosts(pool, siblings)',
+        replace: 'pool',
+      },
+    ],
+  },
+  {
+    name: 'ZonesIgnored',
+    focus: 'loseZone',
+    rule: 'P2',
+    what: 'the placement rule ignores zones',
+    foundBy: ['SpreadKept', 'SpreadRestored'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/failureDomains.ts',
+        find: 'const SAME_ZONE = STEP;',
+        replace: 'const SAME_ZONE = 0;',
+      },
+    ],
+  },
+  {
+    name: 'OpenSegmentsStayCrowded',
+    focus: 'loseZone',
+    rule: 'P3',
+    what: 'open segments are not rolled when a zone returns',
+    foundBy: ['SpreadRestored'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/spreader.ts',
+        find: 'this.#options.roller.ask(segment);',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'SealedSegmentsStayCrowded',
+    focus: 'loseZone',
+    rule: 'P3',
+    what: 'replicas of sealed segments are not moved when a zone returns',
+    foundBy: ['SpreadRestored'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/spreader.ts',
+        find: 'spreadOut(view, sealed)',
+        replace: 'spreadOut(view, [])',
+      },
+    ],
+  },
+  {
+    name: 'BalanceUndoesSpread',
+    focus: 'loseZone',
+    rule: 'P4',
+    what: 'balancing moves a replica into a zone that has one',
+    foundBy: ['SpreadKept'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/movePlan.ts',
+        find: 'crowding(target, replica.siblings) <= before',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    name: 'VotersStayCrowded',
+    focus: 'loseZone',
+    rule: 'P5',
+    what: 'a voter that shares its zone is never exchanged',
+    foundBy: ['SpreadRestored'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/membership.ts',
+        find: 'return betterVoter(status, nodes);',
+        replace: 'return null;',
+      },
+    ],
+  },
+  {
+    name: 'SurvivalOverstated',
+    focus: 'loseZone',
+    rule: 'P6',
+    what: 'the status takes one surviving replica of an open segment for a quorum',
+    foundBy: ['SurvivesAsReported'],
+    seeds: 30,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/survival.ts',
+        find: 'upAt(segment.ensemble), segment.ackQuorum',
+        replace: 'upAt(segment.ensemble), 1',
+      },
+    ],
+  },
+];

@@ -1,0 +1,68 @@
+/** Whole zones and hosts fail (P1-P6). */
+import { between, chance, pick } from '../../base/random.ts';
+import type { DomainKind } from '../../protocol/admin/failureDomains.ts';
+import { clusterStatusOf } from '../admin/clusterStatus.ts';
+import { clusterView } from '../controller/clusterView.ts';
+import { isUnsealed } from '../state/queries.ts';
+import type { ReplicaPlace } from '../state/types.ts';
+import { Violation } from './history.ts';
+import type { SimCluster } from './simCluster.ts';
+import { machineOf, metadataLeader, metadataOf } from './stage.ts';
+import type { Stage } from './stage.ts';
+
+/** Long enough for an election and the recoveries after it. */
+const OUTAGE_MS = 6000;
+const POLL_MS = 100;
+const DISK_LOSS_PROBABILITY = 0.4;
+const REPAIR_MS = 2000;
+
+/** All machines of a zone lose power, or one of them loses its disk. */
+export function loseZone(stage: Stage): number | null {
+  return loseDomain(stage, 'zone');
+}
+
+/** The same for all nodes on a host. */
+export function loseHost(stage: Stage): number | null {
+  return loseDomain(stage, 'host');
+}
+
+function loseDomain(stage: Stage, kind: DomainKind): number | null {
+  const { cluster, random } = stage;
+  const leader = metadataLeader(cluster)?.parts;
+  if (!leader || !cluster.machines.every(({ isServing }) => isServing)) return null;
+  const victim = pick(random, cluster.machines);
+  const losesDisk = chance(random, DISK_LOSS_PROBABILITY);
+  if (losesDisk && stage.tryLoseDisk(victim, between(random, 100, 1500))) return REPAIR_MS;
+  const name = victim.location[kind];
+  const status = clusterStatusOf(clusterView(leader, 'Heartbeats')).failureDomains?.[kind];
+  const isPromised = status?.critical.every((domain) => domain.name !== name) === true;
+  for (const machine of cluster.machines) {
+    if (machine.location[kind] === name) cluster.crash(machine);
+  }
+  if (isPromised && stage.isUndisturbed) expectWritable(stage, `${kind} ${name}`, OUTAGE_MS);
+  return OUTAGE_MS + POLL_MS;
+}
+
+function expectWritable(stage: Stage, lost: string, withinMs: number): void {
+  if (isWritable(stage.cluster)) return;
+  if (withinMs > 0) {
+    stage.later(POLL_MS, () => expectWritable(stage, lost, withinMs - POLL_MS));
+    return;
+  }
+  const message = `the status said that the cluster would survive the loss of ${lost}, but it stopped`;
+  stage.cluster.bugs.push(new Violation('SurvivesAsReported', message));
+}
+
+/** Whether every partition has an open segment whose leader and ack quorum are running. */
+function isWritable(cluster: SimCluster): boolean {
+  const metadata = metadataOf(cluster);
+  if (metadata === undefined) return false;
+  const isUp = ({ nodeId }: ReplicaPlace): boolean =>
+    machineOf(cluster, nodeId)?.isServing === true;
+  return [...metadata.segments.values()]
+    .filter(isUnsealed)
+    .every(
+      ({ state, leader, ensemble, ackQuorum }) =>
+        state === 'OPEN' && isUp(leader) && ensemble.filter(isUp).length >= ackQuorum,
+    );
+}
