@@ -53,6 +53,7 @@ function probes({ http }: TlsModes): object {
   };
 }
 
+const HOST_KEY = 'kubernetes.io/hostname';
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
 function port(name: string, containerPort: number): object {
@@ -98,7 +99,7 @@ function affinity({ spec, ...cluster }: WalrusCluster): object {
   const required: unknown = Reflect.get(pods, REQUIRED) ?? [];
   if (!Array.isArray(required)) return given;
   const ownHost = {
-    topologyKey: 'kubernetes.io/hostname',
+    topologyKey: HOST_KEY,
     // When Kubernetes places a new pod, it also respects the anti-affinity of running pods. So the
     // rule is only about pods that have it themselves. Otherwise, a new pod without the rule could
     // find no host beside old ones that wait for their restart, which may wait for this very pod.
@@ -112,9 +113,22 @@ function affinity({ spec, ...cluster }: WalrusCluster): object {
   };
 }
 
+/** Spreads the pods over zones, and over hosts where no anti-affinity does. */
+function spreadConstraints(cluster: WalrusCluster): readonly object[] {
+  const { topologyKey: zoneKey, allowSharedHosts } = cluster.spec.placement;
+  const keys = new Set(allowSharedHosts ? [zoneKey, HOST_KEY] : [zoneKey]);
+  return [...keys].map((topologyKey) => ({
+    maxSkew: 1,
+    topologyKey,
+    // A volume binds a pod to its zone. With a hard rule, some pods could never be scheduled.
+    whenUnsatisfiable: 'ScheduleAnyway',
+    labelSelector: { matchLabels: selectorOf(cluster) },
+  }));
+}
+
 function podSpec(cluster: WalrusCluster, image: string, tls: PodTls): object {
   const { spec } = cluster;
-  const { nodeSelector, tolerations, topologyKey } = spec.placement;
+  const { nodeSelector, tolerations } = spec.placement;
   const drainS = Math.ceil(durationMs(spec.drainTimeout) / 1000);
   const { volumes } = securityVolumes(cluster, tls);
   return {
@@ -137,15 +151,7 @@ function podSpec(cluster: WalrusCluster, image: string, tls: PodTls): object {
     ...(nodeSelector === undefined ? {} : { nodeSelector }),
     ...(tolerations === undefined ? {} : { tolerations }),
     affinity: affinity(cluster),
-    topologySpreadConstraints: [
-      {
-        maxSkew: 1,
-        topologyKey,
-        // A volume binds a pod to its zone. With a hard rule, some pods could never be scheduled.
-        whenUnsatisfiable: 'ScheduleAnyway',
-        labelSelector: { matchLabels: selectorOf(cluster) },
-      },
-    ],
+    topologySpreadConstraints: spreadConstraints(cluster),
     containers: [container(cluster, image, tls)],
     ...(volumes.length === 0 ? {} : { volumes }),
   };
