@@ -1,7 +1,7 @@
 /** Fetch: batches as they are in the log. Nodes keep no fetch sessions: each request names all. */
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { FetchResult } from '../../../protocol/client/fetch.ts';
+import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
@@ -16,14 +16,17 @@ type Partition = NonNullable<NonNullable<Response['responses']>[number]['partiti
 /** From this version on, topics are named by their ids. */
 const FIRST_WITH_IDS = 13;
 const NOTHING = new Uint8Array(0);
-const UNKNOWN_ID: Partition = { errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID, records: NOTHING };
+const FAILED: Partition = { highWatermark: -1, records: NOTHING };
+const UNKNOWN_ID: Partition = { ...FAILED, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
+/** Java fetches again at once after a retriable error, so a response without records waits. */
+const ERROR_BACKOFF_MS = 100;
 
 export async function fetch(request: Request, call: KafkaCall): Promise<Response> {
   if (request.sessionId !== 0) return { errorCode: KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND };
   const limits = {
     maxWaitMs: Math.max(0, request.maxWaitMs),
     minBytes: Math.max(0, request.minBytes),
-    maxBytes: Math.max(0, request.maxBytes),
+    maxBytes: Math.max(1, request.maxBytes), // the first batch is always returned
   };
   const answers = new Map<Asked, Partition>();
   const wanted = new Map<Asked, WantedPartition>();
@@ -43,10 +46,7 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
   }
   // Nothing can come for a request of which every partition is refused.
   const maxWaitMs = answers.size > 0 && wanted.size === 0 ? 0 : limits.maxWaitMs;
-  const { results } = await call.services.fetch.fetch(
-    { ...limits, maxWaitMs, partitions: [...wanted.values()] },
-    call.reservation,
-  );
+  const results = await read({ ...limits, maxWaitMs, partitions: [...wanted.values()] }, call);
   for (const [index, asked] of [...wanted.keys()].entries()) {
     answers.set(asked, answerOf(results[index] ?? gone(), request, call));
   }
@@ -62,11 +62,33 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
   };
 }
 
+async function read(
+  request: FetchRequest,
+  { services, reservation }: KafkaCall,
+): Promise<readonly FetchResult[]> {
+  const { results } = await services.fetch
+    .fetch({ ...request, needsTrueEnd: true }, reservation)
+    .catch((error: unknown) => {
+      if (!isWalrusError(error) || !error.retriable) throw error;
+      return { results: request.partitions.map((): FetchResult => error) };
+    });
+  const isEmpty = results.every((each) => isWalrusError(each) || each.batches.length === 0);
+  if (isEmpty && results.some((each) => isWalrusError(each) && each.retriable)) {
+    const backoffMs = Math.min(request.maxWaitMs, ERROR_BACKOFF_MS);
+    await new Promise<void>((resolve) => services.context.clock.setTimer(backoffMs, resolve));
+  }
+  return results;
+}
+
 type Asked = Request['topics'][number]['partitions'][number];
 
 function partitionOf(topic: string, asked: Asked): WantedPartition {
   const { partition, fetchOffset, partitionMaxBytes } = asked;
-  const from = Math.min(Math.max(0, fetchOffset), Number.MAX_SAFE_INTEGER) as Offset;
+  // A negative offset is out of range, like one beyond the end.
+  const from = Math.min(
+    fetchOffset < 0 ? Infinity : fetchOffset,
+    Number.MAX_SAFE_INTEGER,
+  ) as Offset;
   return { topic, partition, offset: from, maxBytes: Math.max(1, partitionMaxBytes) };
 }
 
@@ -77,7 +99,7 @@ function gone(): WalrusError {
 function answerOf(result: FetchResult, { isolationLevel }: Request, call: KafkaCall): Partition {
   if (result instanceof WalrusError) {
     const { errorCode } = failureOf(call, result);
-    return { errorCode, highWatermark: -1, records: NOTHING };
+    return { ...FAILED, errorCode };
   }
   const { committedOffset, logStartOffset, batches } = result;
   return {

@@ -1,11 +1,11 @@
 /**
  * Fetch: committed batches of several partitions, with a long poll. A partition is read here if
  * this node has a copy. Otherwise, the request goes to the leader's node or to one with a copy, one
- * hop away.
+ * hop away. Either way, the leader confirms the high watermark first.
  */
+import { assertDefined } from '../../../base/assert.ts';
 import type { Timer } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import { lastingFailure } from '../../../base/lastingFailure.ts';
 import { MIB, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
@@ -17,17 +17,24 @@ import type {
   FetchedPartition,
 } from '../../../protocol/client/fetch.ts';
 import { batchSizeOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
-import { unsealedSegment } from '../../state/queries.ts';
+import { LEADER_WAIT_MS } from './highWatermarks.ts';
+import type { PartitionEnd } from './highWatermarks.ts';
+import { partitionNotFound } from './logReader.ts';
 import type { LogReader } from './logReader.ts';
 import type { Progress } from './progress.ts';
+import { fetchFrom, fetchInTurn } from './remoteFetch.ts';
 import type { Holder, Router } from './router.ts';
+import { beforeKnownEnd, endUnconfirmed } from './unconfirmedReads.ts';
+import { within } from './within.ts';
 import type { Reservation } from '../responseRoom.ts';
 import type { ServerContext } from '../serverContext.ts';
 
 /** The longest time that a fetch waits, whatever it asks for. */
 const WAIT_MS_MAX = 60_000;
-/** How much longer than the wait another node may take to answer. */
-const ASK_EXTRA_MS = 2000;
+/** The wait for a leader where the client can do without a confirmed high watermark. */
+const CONFIRM_MS_MAX = 500;
+/** How long a response is held back for records that another node is known to have. */
+const BACKLOG_WAIT_MS = 500;
 const PARTITION_COUNT_MAX = 10_000;
 /** The most that another node may return, apart from one larger batch: an answer is one message. */
 const NODE_BYTES_MAX = 64 * MIB;
@@ -36,25 +43,25 @@ const EXCESS_BYTES_MAX = MIB;
 const NO_BATCHES = new Uint8Array(0);
 /** The result for a connection that is gone. */
 const NOBODY: FetchResponse = { results: [] };
-/** The answer of a node, or the error in its place, when another copy may be readable. */
-const ASK_ANOTHER = [
-  'REPLICA_UNKNOWN',
-  'CORRUPT_SEGMENT',
-  'DISK_FAILED',
-  'PARTITION_NOT_FOUND', // its metadata lags
-  'CONNECTION_FAILED',
-  'TIMED_OUT',
-  'OVERLOADED',
-  'SHUTTING_DOWN',
-] as const;
 
 /** A partition with a limit of its own, which a Kafka client may set. */
 export interface WantedPartition extends FetchPartition {
   readonly maxBytes?: number;
+  /** Set by the service: the confirmed end when the fetch began, or null without a leader. */
+  readonly end?: PartitionEnd | null;
 }
 
 interface WantedRecords extends FetchRequest {
   readonly partitions: readonly WantedPartition[];
+  /** The client takes the high watermark for the end, so a lower bound will not do. */
+  readonly needsTrueEnd?: boolean;
+}
+
+/** A partition of a request that other nodes have. */
+interface Remote {
+  readonly index: number;
+  readonly wanted: WantedPartition;
+  readonly holders: readonly Holder[];
 }
 
 export interface FetchServices {
@@ -74,7 +81,10 @@ export class FetchService {
 
   constructor(services: FetchServices) {
     this.#services = services;
-    services.context.parts.rpc.handle(APIS.Fetch, (request) => this.#fetch(request, null));
+    services.context.parts.rpc.handle(
+      APIS.Fetch,
+      async (request) => await this.#fetch(await this.#prepare(request, true), null),
+    );
   }
 
   /**
@@ -84,25 +94,25 @@ export class FetchService {
    */
   async fetch(request: WantedRecords, reservation: Reservation): Promise<FetchResponse> {
     const maxBytes = Math.min(request.maxBytes, reservation.wantedBytesMax);
-    const response = await this.#fetch({ ...request, maxBytes }, reservation);
+    const prepared = await this.#prepare({ ...request, maxBytes }, false);
+    const results = (await this.#fetch(prepared, reservation)).results.map((result, index) => {
+      const wanted = partitionAt(prepared, index);
+      return lacksEnd(prepared, wanted) ? beforeKnownEnd(wanted, result) : result;
+    });
     let bytes = 0;
     let records = 0;
-    for (const result of response.results) {
+    for (const result of results) {
       if (result instanceof WalrusError) continue;
       bytes += result.batches.length;
       records += countRecords(result.batches);
     }
     reservation.noteSize(bytes);
     if (records > 0) this.#services.context.metrics.read(records, bytes);
-    return response;
+    return { results };
   }
 
   /** @param reservation - null for another node, which limits its requests by itself. */
   async #fetch(request: WantedRecords, reservation: Reservation | null): Promise<FetchResponse> {
-    if (request.partitions.length > PARTITION_COUNT_MAX) {
-      throw new WalrusError('MALFORMED', `A fetch has at most ${PARTITION_COUNT_MAX} partitions`);
-    }
-    await this.#prepare(request);
     const { clock } = this.#services.context;
     const deadlineMs = clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
     for (;;) {
@@ -134,23 +144,33 @@ export class FetchService {
     );
   }
 
-  /** One barrier for partitions that this node does not know yet, and one wait for the disk. */
-  async #prepare({ partitions }: FetchRequest): Promise<void> {
-    const { router, reader } = this.#services;
+  /** Waits for partitions that this node does not know yet, for their ends, and for the disk. */
+  async #prepare(request: WantedRecords, isNode: boolean): Promise<WantedRecords> {
+    const { router, reader, context } = this.#services;
+    const { partitions, needsTrueEnd = false } = request;
+    if (partitions.length > PARTITION_COUNT_MAX) {
+      throw new WalrusError('MALFORMED', `A fetch has at most ${PARTITION_COUNT_MAX} partitions`);
+    }
+    const startMs = context.clock.monotonicMs();
     if (!partitions.every((wanted) => router.knowsPartition(wanted))) await router.barrier();
+    const ends = isNode
+      ? partitions.map((wanted) => reader.watermarks.asLeader(wanted))
+      : await reader.watermarks.confirm(partitions, needsTrueEnd ? LEADER_WAIT_MS : CONFIRM_MS_MAX);
     const cached = reader.whenCached(partitions);
     if (cached !== null) await cached;
+    return {
+      ...request,
+      maxWaitMs: Math.max(0, request.maxWaitMs - (context.clock.monotonicMs() - startMs)),
+      partitions: partitions.map((wanted, index) => ({ ...wanted, end: ends[index] ?? null })),
+    };
   }
 
   /**
    * The first batch is returned whatever its size, further ones as far as they fit. Each look
    * begins with another partition, so that none is left out for good.
    */
-  #lookAll(
-    { partitions }: WantedRecords,
-    maxBytes: number,
-    reservation: Reservation | null,
-  ): Look[] {
+  #lookAll(request: WantedRecords, maxBytes: number, reservation: Reservation | null): Look[] {
+    const { partitions } = request;
     const looks = new Map<number, Look>();
     const first = this.#lookCount % Math.max(1, partitions.length);
     this.#lookCount += 1;
@@ -158,7 +178,9 @@ export class FetchService {
     for (let i = 0; i < partitions.length && left > 0; i += 1) {
       const index = (first + i) % partitions.length;
       const wanted = partitionAt({ partitions }, index);
-      const look = this.#lookOrFail(wanted, Math.min(left, wanted.maxBytes ?? left), reservation);
+      const look =
+        this.#refusal(request, wanted) ??
+        this.#lookOrFail(wanted, Math.min(left, wanted.maxBytes ?? left), reservation);
       const bytes = bytesOf([look]);
       // It will be returned when it comes first.
       if (left < maxBytes && bytes > left + EXCESS_BYTES_MAX) break;
@@ -166,11 +188,25 @@ export class FetchService {
       left -= bytes;
     }
     return partitions.map(
-      (wanted, index) => looks.get(index) ?? this.#result(wanted, wanted.offset, NO_BATCHES),
+      (wanted, index) =>
+        looks.get(index) ??
+        this.#refusal(request, wanted) ??
+        this.#result(wanted, wanted.offset, NO_BATCHES),
     );
   }
 
-  #lookOrFail(wanted: FetchPartition, maxBytes: number, reservation: Reservation | null): Look {
+  /** What the end of a partition rules out. A replica may lag, so its own end rules out nothing. */
+  #refusal(request: WantedRecords, wanted: WantedPartition): WalrusError | null {
+    const { router, reader } = this.#services;
+    const record = router.knownTopic(wanted.topic)?.partitions[wanted.partition];
+    if (record === undefined) return partitionNotFound(wanted);
+    if (wanted.offset < record.logStartOffset || isBeyondEnd(wanted))
+      return this.#outOfRange(wanted);
+    if (!lacksEnd(request, wanted)) return null;
+    return reader.watermarks.isOffline(wanted) ? null : endUnconfirmed(wanted);
+  }
+
+  #lookOrFail(wanted: WantedPartition, maxBytes: number, reservation: Reservation | null): Look {
     try {
       return this.#look(wanted, maxBytes, reservation);
     } catch (error) {
@@ -179,7 +215,7 @@ export class FetchService {
     }
   }
 
-  #look(wanted: FetchPartition, maxBytes: number, reservation: Reservation | null): Look {
+  #look(wanted: WantedPartition, maxBytes: number, reservation: Reservation | null): Look {
     const { reader } = this.#services;
     let at = wanted.offset;
     for (;;) {
@@ -194,27 +230,15 @@ export class FetchService {
         case 'Elsewhere':
           return this.#elsewhere(found.segment, reservation === null);
         case 'End':
-          return this.#atEnd(wanted, at, found.committedOffset);
+          // A lagging replica must not hold its readers back.
+          if (isBehind(wanted, at)) return this.#elsewhere(found.segment, reservation === null);
+          return this.#result(wanted, at, NO_BATCHES);
         case 'Batches': {
           const { bytes, nextOffset } = found.read;
           return this.#result(wanted, nextOffset, bytes);
         }
       }
     }
-  }
-
-  /** This node has nothing at `at`. The leader may have something, or `at` is beyond the end. */
-  #atEnd(wanted: FetchPartition, at: Offset, committedOffset: Offset): Look {
-    if (at === committedOffset) return this.#result(wanted, at, NO_BATCHES);
-    const leadership = this.#services.router.leadership(wanted);
-    const { host, segments } = this.#services.context.parts;
-    // A copy may know of less than is committed. Only the leader can say that an offset is beyond
-    // the end, and only if it cannot have been replaced without hearing of it.
-    if (leadership?.type !== 'Here' || !segments.namesEnd(leadership.segment)) {
-      return this.#result(wanted, at, NO_BATCHES);
-    }
-    const tail = host.replica(leadership.segment.segmentId)?.tail ?? committedOffset;
-    return at <= tail ? this.#result(wanted, at, NO_BATCHES) : this.#outOfRange(wanted);
   }
 
   #elsewhere(segment: Parameters<Router['otherHolders']>[0], isNode: boolean): Look {
@@ -236,70 +260,85 @@ export class FetchService {
     );
   }
 
-  #bounds({ topic, partition }: { topic: string; partition: number }): {
+  #bounds({ topic, partition, end }: Pick<WantedPartition, 'topic' | 'partition' | 'end'>): {
     committedOffset: Offset;
     logStartOffset: Offset;
   } {
-    const { router, context } = this.#services;
-    const segment = unsealedSegment(router.metadata, topic, partition);
+    const { router, reader } = this.#services;
+    const known = reader.watermarks.known({ topic, partition });
     const record = router.knownTopic(topic)?.partitions[partition];
     return {
-      committedOffset:
-        segment === undefined ? offset(0) : context.parts.host.committedOffset(segment),
+      committedOffset: offset(Math.max(end?.highWatermark ?? 0, known)),
       logStartOffset: record?.logStartOffset ?? offset(0),
     };
   }
 
-  #result(wanted: FetchPartition, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
+  #result(wanted: WantedPartition, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
     return { ...this.#bounds(wanted), nextOffset, batches };
   }
 
-  /** Asks other nodes for what is not here. Waits for them only if there is nothing else. */
+  /** Fetches what is not here from other nodes. */
   async #withOthers(
-    request: FetchRequest,
+    request: WantedRecords,
     looks: readonly Look[],
     { leftMs, reservation }: { leftMs: number; reservation: Reservation | null },
   ): Promise<FetchResult[]> {
-    const results: FetchResult[] = looks.map((look, index) =>
-      'holders' in look
-        ? this.#result(partitionAt(request, index), partitionAt(request, index).offset, NO_BATCHES)
-        : look,
-    );
+    const remotes: Remote[] = [];
+    const results = looks.map((look, index): FetchResult => {
+      if (!('holders' in look)) return look;
+      const wanted = partitionAt(request, index);
+      remotes.push({ index, wanted, holders: look.holders });
+      return this.#result(wanted, wanted.offset, NO_BATCHES);
+    });
     const here = looks.filter((look): look is FetchResult => !('holders' in look));
     const maxWaitMs = here.length > 0 && isEnough(here, request.minBytes) ? 0 : Math.ceil(leftMs);
-    const asked = new Map<string, number[]>();
-    for (const [index, look] of looks.entries()) {
-      const address = 'holders' in look ? look.holders[0]?.address : undefined;
-      if (address !== undefined) asked.set(address, [...(asked.get(address) ?? []), index]);
-    }
-    const maxBytes = await this.#share(request, asked.size, reservation);
+    const byNode = [...Map.groupBy(remotes, ({ holders }) => holders[0]?.address).values()];
+    const maxBytes = await this.#share(request, byNode.length, reservation);
     if (reservation?.isOpen === false) return results;
-    const questions = [...asked].map(async ([address, indexes]) => {
-      const partitions = indexes.map((i) => partitionAt(request, i));
-      const answers = await this.#ask(address, { ...request, maxWaitMs, maxBytes, partitions });
-      await Promise.all(
-        indexes.map(async (index, i) => {
-          const look = looks[index];
-          const others = look !== undefined && 'holders' in look ? look.holders.slice(1) : [];
-          const wanted = {
-            ...request,
-            maxWaitMs,
-            maxBytes: Math.ceil(maxBytes / indexes.length),
-            partitions: [partitionAt(request, index)],
-          };
-          results[index] = await this.#askInTurn(wanted, answers[i] ?? unanswered(), others);
-        }),
-      );
-    });
-    // With several nodes, the first one that has something ends the wait for all.
-    if (questions.length === 1 && here.length === 0) await orWaitsEnd(questions, reservation);
-    else
-      await Promise.race([
-        Promise.all(questions),
-        ...questions,
-        this.#moved(request.partitions, leftMs, reservation),
-      ]);
+    const limits = { maxWaitMs, maxBytes, minBytes: request.minBytes };
+    const questions = byNode.map((group) => this.#fetchRemote(group, limits, results));
+    if (questions.length === 1 && here.length === 0) {
+      await orWaitsEnd(questions, reservation);
+      return [...results];
+    }
+    // The first node that has something ends the long poll, but must not starve a slower one.
+    await Promise.race([...questions, this.#moved(request.partitions, leftMs, reservation)]);
+    const backlogs = questions.filter(
+      (_, i) => byNode[i]?.some(({ wanted }) => isBehind(wanted, wanted.offset)) === true,
+    );
+    if (backlogs.length > 0 && mayWait(reservation)) {
+      await within(this.#services.context.clock, BACKLOG_WAIT_MS, Promise.all(backlogs));
+    }
     return [...results];
+  }
+
+  /** Fetches partitions that have the same first holder, into `results`. */
+  async #fetchRemote(
+    group: readonly Remote[],
+    limits: Omit<FetchRequest, 'partitions'>,
+    results: FetchResult[],
+  ): Promise<void> {
+    const { rpc } = this.#services.context.parts;
+    const partitions = group.map(({ wanted }) => wanted);
+    const wantedBytes = partitions.reduce((sum, { maxBytes = Infinity }) => sum + maxBytes, 0);
+    const maxBytes = Math.min(limits.maxBytes, wantedBytes);
+    const address = assertDefined(group[0]?.holders[0], 'A remote partition has a holder').address;
+    const first = await fetchFrom(rpc, address, { ...limits, maxBytes, partitions });
+    const each = { ...limits, maxBytes: Math.ceil(maxBytes / group.length) };
+    await Promise.all(
+      group.map(async ({ index, wanted, holders }, i) => {
+        const replicas = { holders: holders.slice(1), soFar: first[i] };
+        const result = await fetchInTurn(rpc, { ...each, partitions: [wanted] }, replicas);
+        results[index] =
+          result instanceof WalrusError ? result : this.#withKnownEnd(wanted, result);
+      }),
+    );
+  }
+
+  /** A node with an old segment may know little about the open one. */
+  #withKnownEnd(wanted: WantedPartition, result: FetchedPartition): FetchedPartition {
+    const known = this.#bounds(wanted).committedOffset;
+    return { ...result, committedOffset: offset(Math.max(result.committedOffset, known)) };
   }
 
   /** @returns how many bytes each of several nodes may return. */
@@ -316,32 +355,6 @@ export class FetchService {
       wantedBytes: eachBytes * nodesCount,
     };
     return Math.min(eachBytes, Math.floor((await reservation.takeShare(need)) / nodesCount));
-  }
-
-  /** Asks the next node as long as an answer only says that its copy cannot be read. */
-  async #askInTurn(
-    request: FetchRequest,
-    answer: FetchResult,
-    others: readonly Holder[],
-  ): Promise<FetchResult> {
-    let result = answer;
-    for (const { address } of others) {
-      if (!isWalrusError(result, ...ASK_ANOTHER)) return result;
-      const next = (await this.#ask(address, request))[0] ?? unanswered();
-      result = next instanceof WalrusError ? lastingFailure(result, next) : next;
-    }
-    return result;
-  }
-
-  async #ask(address: string, request: FetchRequest): Promise<readonly FetchResult[]> {
-    try {
-      const timeoutMs = request.maxWaitMs + ASK_EXTRA_MS;
-      const { rpc } = this.#services.context.parts;
-      return (await rpc.call(address, APIS.Fetch, request, timeoutMs)).results;
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      return request.partitions.map(() => error);
-    }
   }
 
   /**
@@ -369,6 +382,19 @@ export class FetchService {
   }
 }
 
+function isBeyondEnd({ offset: at, end }: WantedPartition): boolean {
+  return at > (end?.logEndOffset ?? Infinity);
+}
+
+function lacksEnd({ needsTrueEnd }: WantedRecords, { end }: WantedPartition): boolean {
+  return needsTrueEnd === true && end === null;
+}
+
+/** Whether committed records are known to follow an offset. */
+function isBehind({ end }: WantedPartition, at: Offset): boolean {
+  return at < (end?.highWatermark ?? 0);
+}
+
 /** Another node waits as long as it has been told. */
 function mayWait(reservation: Reservation | null): boolean {
   return reservation?.mayWait !== false;
@@ -385,10 +411,6 @@ async function orWaitsEnd(
   });
   await Promise.race([...questions, end]);
   forget?.();
-}
-
-function unanswered(): WalrusError {
-  return new WalrusError('MALFORMED', 'The answer of another node lacks a partition');
 }
 
 function partitionAt(

@@ -17,6 +17,7 @@ import {
 } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { ReadResult } from '../../storage/types.ts';
+import { HighWatermarks } from './highWatermarks.ts';
 import type { PartitionName, Router } from './router.ts';
 import type { ServerContext } from '../serverContext.ts';
 
@@ -41,13 +42,23 @@ interface ReadRange {
   readonly buffers: BufferSource;
 }
 
+/** The error of a read from a partition that does not exist. */
+export function partitionNotFound({ topic, partition }: PartitionName): WalrusError {
+  return new WalrusError(
+    'PARTITION_NOT_FOUND',
+    `There is no partition ${partition} of topic ${topic}`,
+  );
+}
+
 export class LogReader {
+  readonly watermarks: HighWatermarks;
   readonly #context: ServerContext;
   readonly #router: Router;
 
   constructor(context: ServerContext, router: Router) {
     this.#context = context;
     this.#router = router;
+    this.watermarks = new HighWatermarks(context, router);
   }
 
   /**
@@ -57,10 +68,7 @@ export class LogReader {
   readHere(name: PartitionName, from: Offset, maxBytes: number, buffers = NEW_BUFFERS): LocalRead {
     const { metadata } = this.#router;
     const record = partitionRecord(metadata, name.topic, name.partition);
-    if (record === undefined) {
-      const message = `There is no partition ${name.partition} of topic ${name.topic}`;
-      throw new WalrusError('PARTITION_NOT_FOUND', message);
-    }
+    if (record === undefined) throw partitionNotFound(name);
     const { logStartOffset } = record;
     if (from < logStartOffset) return { type: 'Removed', logStartOffset };
     const segment = segmentContaining(metadata, name, from);

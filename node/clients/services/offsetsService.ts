@@ -4,34 +4,26 @@
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
-import type { Offset, SegmentId } from '../../../base/units.ts';
+import type { SegmentId } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type {
   ListOffsetsRequest,
   ListOffsetsResponse,
 } from '../../../protocol/client/listOffsets.ts';
 import type { FindTimeResponse } from '../../../protocol/peer/replicas.ts';
-import { RecordIterator } from '../../../protocol/recordIterator.ts';
+import { LEADER_WAIT_MS } from './highWatermarks.ts';
+import type { PartitionEnd } from './highWatermarks.ts';
 import type { LogReader } from './logReader.ts';
 import type { Progress } from './progress.ts';
+import { scanRecords } from './recordScan.ts';
+import type { TimedOffset } from './recordScan.ts';
 import type { PartitionName, Router } from './router.ts';
 import type { ServerContext } from '../serverContext.ts';
 import { TimeSearch } from './timeSearch.ts';
+import { endUnconfirmed } from './unconfirmedReads.ts';
 
-const ASK_TIMEOUT_MS = 1000;
 const RETRY_MS = 25;
-/**
- * The longest time that a request for the end waits for a leader. It is shorter than any client
- * waits for the answer.
- */
-const END_WAIT_MS = 1500;
 const NOTHING: FindTimeResponse = { isFound: false, offset: offset(0) };
-
-/** A record's place and time. */
-export interface TimedOffset {
-  readonly offset: Offset;
-  readonly timestampMs: number;
-}
 
 export interface OffsetServices {
   readonly context: ServerContext;
@@ -61,7 +53,7 @@ export class OffsetsService {
       const found = await this.#since(request, request.at.timestampMs);
       if (found !== null) return { offset: found.offset };
     }
-    return await this.#insist(request, (timeoutMs) => this.#latest(request, timeoutMs));
+    return { offset: (await this.end(request)).highWatermark };
   }
 
   /**
@@ -74,12 +66,13 @@ export class OffsetsService {
     const request: ListOffsetsRequest = { ...name, at: { type: 'time', timestampMs } };
     const found = await this.#since(request, timestampMs);
     if (found?.isFound !== true) return null;
-    const read = this.#services.reader.readHere(name, found.offset, 1);
-    const records = read.type === 'Batches' ? new RecordIterator(read.read.bytes, 0) : null;
-    while (records?.next() === true) {
-      if (records.offset === found.offset) return { ...found, timestampMs: records.timestampMs };
-    }
-    return { ...found, timestampMs };
+    // The index gives no timestamp, and may have led to a record that has been deleted.
+    const scan = await scanRecords(
+      this.#services,
+      { ...name, offset: found.offset },
+      (record) => record.timestampMs >= timestampMs,
+    );
+    return scan.match ?? (scan.stoppedAt === null ? null : { offset: scan.stoppedAt, timestampMs });
   }
 
   /**
@@ -88,44 +81,49 @@ export class OffsetsService {
    * @throws {WalrusError} As `list`.
    */
   async newest(name: PartitionName): Promise<TimedOffset | null> {
+    await this.end(name); // so that this node knows the newest segment
     const partition = await this.#services.router.findPartition(name);
     const request: ListOffsetsRequest = { ...name, at: { type: 'latest' } };
     const segments = [...partition.segments].reverse(); // the last one is the most likely
     let newest: TimedOffset | null = null;
-    let afterMs = -1;
     for (const segmentId of segments) {
       const open = segmentId === segments[0] ? request : null;
       const since = (fromMs: number): Promise<FindTimeResponse | null> =>
         this.#sinceIn(segmentId, fromMs, open);
-      const later = await latestOf(since, afterMs + 1);
-      if (later === null) continue;
-      newest = later;
-      afterMs = later.timestampMs;
+      const later: TimedOffset | null = await latestOf(since, newest?.timestampMs ?? 0);
+      newest = later ?? newest;
     }
-    if (newest === null) return null;
-    return { ...newest, offset: offset(Math.max(partition.logStartOffset, newest.offset)) };
+    if (newest === null || newest.offset >= partition.logStartOffset) return newest;
+    const from = { ...name, offset: partition.logStartOffset };
+    return (await scanRecords(this.#services, from, () => false)).newest;
   }
 
-  /** The end, from the leader, because a copy may know of less. */
-  async #latest(request: ListOffsetsRequest, timeoutMs: number): Promise<ListOffsetsResponse> {
-    const { rpc } = this.#services.context.parts;
-    const latest: ListOffsetsRequest = { ...request, at: { type: 'latest' } };
-    const leadership = this.#services.router.leadership(request);
-    if (leadership?.type !== 'There') return this.#asLeader(latest);
-    return await rpc.call(leadership.address, APIS.ListOffsets, latest, timeoutMs);
+  /**
+   * The confirmed end of a partition.
+   * @throws {WalrusError} As `list`.
+   */
+  async end(name: PartitionName): Promise<PartitionEnd> {
+    const { router, reader } = this.#services;
+    await router.findPartition(name);
+    return await this.#insist(name, async (timeoutMs) => {
+      const [end = null] = await reader.watermarks.confirm([name], timeoutMs);
+      if (end !== null) return end;
+      await router.findPartition(name); // it may have been deleted
+      throw endUnconfirmed(name);
+    });
   }
 
   /** Asks for what only a leader knows, until there is one. */
   async #insist<Answer>(
-    request: ListOffsetsRequest,
+    request: PartitionName,
     ask: (timeoutMs: number) => Promise<Answer>,
   ): Promise<Answer> {
     const { clock, limits } = this.#services.context;
-    const deadlineMs = clock.monotonicMs() + Math.min(END_WAIT_MS, limits.requestTimeoutMs);
+    const deadlineMs = clock.monotonicMs() + Math.min(LEADER_WAIT_MS, limits.requestTimeoutMs);
     for (;;) {
       try {
         const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());
-        return await ask(Math.min(ASK_TIMEOUT_MS, leftMs));
+        return await ask(leftMs);
       } catch (error) {
         if (!isWalrusError(error) || !error.retriable) throw error;
         if (clock.monotonicMs() + RETRY_MS >= deadlineMs) throw this.#endUnknown(request, error);
@@ -134,7 +132,7 @@ export class OffsetsService {
     }
   }
 
-  #endUnknown({ topic, partition }: ListOffsetsRequest, cause: WalrusError): WalrusError {
+  #endUnknown({ topic, partition }: PartitionName, cause: WalrusError): WalrusError {
     const { session } = this.#services.context.parts;
     const what = `Cannot say where ${topic}/${partition} ends`;
     if (session.isFresh) {
@@ -144,17 +142,26 @@ export class OffsetsService {
     return new WalrusError('METADATA_UNAVAILABLE', `${what}: ${why}`, { cause });
   }
 
-  #asLeader({ topic, partition }: ListOffsetsRequest): ListOffsetsResponse {
-    const { router, context } = this.#services;
-    const leadership = router.leadership({ topic, partition });
-    if (leadership?.type !== 'Here' || !context.parts.segments.namesEnd(leadership.segment)) {
-      throw new WalrusError('NOT_LEADER', `This node does not lead ${topic}/${partition} now`);
-    }
-    return { offset: context.parts.host.committedOffset(leadership.segment) };
+  /** For nodes of releases up to 0.2.0. */
+  #asLeader(name: PartitionName): ListOffsetsResponse {
+    const end = this.#services.reader.watermarks.asLeader(name);
+    if (end === null) throw endUnconfirmed(name);
+    return { offset: end.highWatermark };
   }
 
   /** The first record at or after that time, or the end. */
   async #since(request: ListOffsetsRequest, timestampMs: number): Promise<FindTimeResponse | null> {
+    const found = await this.#search(request, timestampMs);
+    if (found?.isFound !== false) return found;
+    // This node may not have known the newest segment. Once the end is confirmed, it does.
+    const { highWatermark } = await this.end(request);
+    return highWatermark > found.offset ? await this.#search(request, timestampMs) : found;
+  }
+
+  async #search(
+    request: ListOffsetsRequest,
+    timestampMs: number,
+  ): Promise<FindTimeResponse | null> {
     const partition = await this.#services.router.findPartition(request);
     const segments = [...partition.segments]; // retention shortens the list
     let end = partition.logStartOffset;

@@ -11,6 +11,10 @@ export const CLUSTER_SAMPLES: KafkaSamples = {
     request: { topics: [{ name: 'orders', partitions: [{ timestamp: -1 }] }] },
     needs: onOrders('Describe'),
   },
+  OffsetForLeaderEpoch: {
+    request: { topics: [{ topic: 'orders', partitions: [{}] }] },
+    needs: onOrders('Describe'),
+  },
   Metadata: { request: { topics: [{ name: 'orders' }] }, needs: onOrders('Describe') },
   DescribeCluster: { request: {}, needs: [] },
   ApiVersions: { request: {}, needs: [] },

@@ -1,0 +1,88 @@
+/** Reads the timestamps of a partition's records in order, from whichever replica has them. */
+import { WalrusError } from '../../../base/errors.ts';
+import { MIB } from '../../../base/units.ts';
+import type { Offset } from '../../../base/units.ts';
+import type { FetchPartition } from '../../../protocol/client/fetch.ts';
+import { splitBatches } from '../../../protocol/recordBatch.ts';
+import { RecordIterator } from '../../../protocol/recordIterator.ts';
+import { nextReadable } from '../../state/queries.ts';
+import type { ReadResult } from '../../storage/types.ts';
+import { fetchInTurn } from './remoteFetch.ts';
+import type { TimeSearchServices } from './timeSearch.ts';
+
+const READ_BYTES = MIB;
+const READ_COUNT_MAX = 64;
+
+/** A record's place and time. */
+export interface TimedOffset {
+  readonly offset: Offset;
+  readonly timestampMs: number;
+}
+
+interface Scan {
+  match: TimedOffset | null;
+  /** The first record with the latest timestamp among those read. */
+  newest: TimedOffset | null;
+  /** Where the scan ran into its limit; null if it did not. */
+  stoppedAt: Offset | null;
+}
+
+/**
+ * Scans up to the first match or the high watermark.
+ * @throws {WalrusError} REPLICA_UNKNOWN and other failures of a read.
+ */
+export async function scanRecords(
+  services: TimeSearchServices,
+  start: FetchPartition,
+  isMatch: (record: TimedOffset) => boolean,
+): Promise<Scan> {
+  const scan: Scan = { match: null, newest: null, stoppedAt: null };
+  let from = start.offset;
+  for (let count = 0; count < READ_COUNT_MAX; count += 1) {
+    from = nextReadable(services.router.metadata, start, from);
+    // Usually the first batch has the match.
+    const { bytes, nextOffset } = await read(
+      services,
+      { ...start, offset: from },
+      count === 0 ? 1 : READ_BYTES,
+    );
+    if (bytes.length === 0) return scan;
+    for (const record of recordsOf(bytes, from)) {
+      if (isMatch(record)) return { ...scan, match: record };
+      if (record.timestampMs > (scan.newest?.timestampMs ?? -1)) scan.newest = record;
+    }
+    from = nextOffset;
+    await new Promise<void>((resolve) => services.context.clock.defer(resolve));
+  }
+  return { ...scan, stoppedAt: from };
+}
+
+function* recordsOf(batches: Uint8Array, from: Offset): Generator<TimedOffset> {
+  for (const batch of splitBatches(batches)) {
+    const records = new RecordIterator(batch, 0);
+    while (records.next()) {
+      if (records.offset >= from)
+        yield { offset: records.offset, timestampMs: records.timestampMs };
+    }
+  }
+}
+
+async function read(
+  { reader, router, context }: TimeSearchServices,
+  wanted: FetchPartition,
+  maxBytes: number,
+): Promise<ReadResult> {
+  const local = reader.readHere(wanted, wanted.offset, maxBytes);
+  if (local.type === 'Batches') return { ...local.read, bytes: new Uint8Array(local.read.bytes) };
+  if (!('segment' in local) || (local.type === 'End' && router.isMine(local.segment))) {
+    return { bytes: new Uint8Array(0), nextOffset: wanted.offset };
+  }
+  const request = { maxWaitMs: 0, minBytes: 0, maxBytes, partitions: [wanted] };
+  const result = await fetchInTurn(context.parts.rpc, request, {
+    holders: router.otherHolders(local.segment),
+  });
+  if (!(result instanceof WalrusError))
+    return { bytes: result.batches, nextOffset: result.nextOffset };
+  if (result.code !== 'OFFSET_OUT_OF_RANGE') throw result;
+  throw new WalrusError('REPLICA_UNKNOWN', 'The records have just been deleted: try again');
+}
