@@ -16,7 +16,9 @@ import type { Random } from '../../base/random.ts';
 import { ResponseBuffers } from '../../base/responseBuffers.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { MESSAGE_KIND, messageKindOf } from '../../protocol/peer/envelope.ts';
-import { HEARTBEAT } from '../../protocol/peer/requests.ts';
+import { ANNOUNCE_PINS } from '../../protocol/peer/forwarding.ts';
+import { PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
+import { CLOSE_SEGMENT, HEARTBEAT } from '../../protocol/peer/requests.ts';
 import {
   decodeRpcRequest,
   decodeRpcRequestHeader,
@@ -32,8 +34,12 @@ import type { CallOptions, Handler, PeerRpc } from './types.ts';
 
 /** How many requests of this node may wait for their answers. */
 export const OUTSTANDING_COUNT_MAX = 16_384;
-/** The requests that keep a node from counting as dead. */
-const URGENT: ReadonlySet<number> = new Set([HEARTBEAT.apiKey, REQUEST_GRACE.apiKey]);
+/** The requests that sessions and handovers wait for. */
+const URGENT: ReadonlySet<number> = new Set(
+  [HEARTBEAT, REQUEST_GRACE, CLOSE_SEGMENT, PRODUCER_SNAPSHOT, ANNOUNCE_PINS].map(
+    ({ apiKey }) => apiKey,
+  ),
+);
 const CORRELATION_COUNT = 2 ** 32;
 
 interface Outstanding {
@@ -110,7 +116,7 @@ export class TransportPeerRpc implements PeerRpc {
     const { timeoutMs, buffers } =
       typeof options === 'number' ? { timeoutMs: options, buffers: NEW_BUFFERS } : options;
     if (address === this.#options.self.address) return await this.#callSelf(api, request);
-    if (this.#outstanding.size >= OUTSTANDING_COUNT_MAX && !URGENT.has(api.apiKey)) {
+    if (this.#outstanding.size >= OUTSTANDING_COUNT_MAX && api.apiKey !== HEARTBEAT.apiKey) {
       const waiting = `${this.#outstanding.size} requests to other nodes are waiting`;
       throw new WalrusError('OVERLOADED', `Cannot ask ${address} for ${api.name}: ${waiting}`);
     }

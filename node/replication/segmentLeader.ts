@@ -117,9 +117,13 @@ export class SegmentLeader {
     return this.#committedOffset;
   }
 
-  /** Whether a seal would now cut off batches that were acknowledged by the leader alone. */
-  get hasUncommittedAcks(): boolean {
-    return this.#acknowledgedOffset > this.#committedOffset;
+  /**
+   * How many members must catch up before a seal is invisible to producers: all for a producer that
+   * waits for all, a quorum for batches that the leader alone has acknowledged, otherwise none.
+   */
+  get awaitedMemberCount(): number {
+    if (this.#acknowledgedOffset > this.#committedOffset) return this.segment.ackQuorum;
+    return this.#pending.all.size > 0 ? 1 + this.followers.length : 0;
   }
 
   get tail(): Offset {

@@ -5,7 +5,7 @@ import type { Session } from './types.ts';
 
 /** How long a close waits for pending appends. The rest is cut off, and goes to the successor. */
 const DRAIN_MS_MAX = 500;
-/** How long it waits for batches that the leader alone has acknowledged: nobody sends those again. */
+/** How long it waits for batches that a seal would lose, or leave with an unknown outcome. */
 const ACKNOWLEDGED_DRAIN_MS_MAX = 30_000;
 
 /** Stops a leader's appends, and calls back once when its segment may be sealed. */
@@ -23,7 +23,7 @@ export function drainLeader(
     onDrained();
   };
   const check = (): void => {
-    const mustWait = leader.hasUncommittedAcks && canCommit(leader, session);
+    const mustWait = leader.awaitedMemberCount > 0 && canCatchUp(leader, session);
     if (mustWait && clock.monotonicMs() < deadlineMs) timer = clock.setTimer(DRAIN_MS_MAX, check);
     else drained();
   };
@@ -31,9 +31,12 @@ export function drainLeader(
   leader.beginClose(drained);
 }
 
-function canCommit({ state, followers, segment }: SegmentLeader, session: Session): boolean {
+function canCatchUp(
+  { state, followers, awaitedMemberCount }: SegmentLeader,
+  session: Session,
+): boolean {
   const able = followers.filter(
     ({ place, trouble }) => trouble !== 'refuses' && session.aliveNodeIds.has(place.nodeId),
   );
-  return state === 'Closing' && 1 + able.length >= segment.ackQuorum;
+  return state === 'Closing' && 1 + able.length >= awaitedMemberCount;
 }

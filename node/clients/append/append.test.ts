@@ -1,5 +1,6 @@
 /** The append path, as Kafka clients of a simulated five-node cluster see it. */
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { sleep } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -144,6 +145,13 @@ describe('pipelined batches are stored once and in order', () => {
     });
     await expectStoredInOrder(send(connect(nonLeader()), { count: 8 }));
     expect(count).toBeGreaterThan(8);
+  });
+
+  test('when a backlog takes longer than their timeout', async () => {
+    await newTopic(LARGE_SEGMENT_BYTES);
+    const { clock } = nonLeader();
+    intercept(nonLeader(), (_, pass) => pass().finally(() => sleep(clock!, 20_000)));
+    await expectStoredInOrder(send(connect(nonLeader()), { count: 200, sizeBytes: 200, acks: 1 }));
   });
 
   test('when the lease lapses for a while', async () => {

@@ -8,7 +8,7 @@
  * Connections stop reading while their batches wait, which bounds the queue.
  */
 import { WalrusError } from '../../../base/errors.ts';
-import { lastingFailure } from '../../../base/lastingFailure.ts';
+import { isLasting, lastingFailure } from '../../../base/lastingFailure.ts';
 import type { Verdict } from '../../../protocol/peer/forwarding.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { Leadership, PartitionName, Router } from '../services/router.ts';
@@ -78,6 +78,7 @@ export class PartitionQueue {
     const run = this.#currentRun();
     if (run?.accepts(next) !== true) return false;
     this.#waiting.shift();
+    next.noteProgress(this.#progressMs);
     run.send(next);
     return true;
   }
@@ -155,10 +156,11 @@ export class PartitionQueue {
 
   /** An idempotent producer's later batches expire with its first: they would leave a gap. */
   #expire(nowMs: number): void {
-    const isStalled = this.#run?.isUndecided !== true && nowMs - this.#progressMs >= STALL_MS_MAX;
+    const isStalled = this.#isStalled(nowMs);
     const producerIds = new Set<number>();
     const expired: QueuedBatch[] = [];
     this.#waiting = this.#waiting.filter((batch) => {
+      batch.noteProgress(this.#progressMs);
       const { isIdempotent, producerId, deadlineMs, arrivedMs } = batch;
       const mayRetry = isIdempotent && isStalled && nowMs - arrivedMs >= STALL_MS_MAX;
       if (nowMs < deadlineMs && !mayRetry && !producerIds.has(producerId)) return true;
@@ -169,6 +171,12 @@ export class PartitionQueue {
     if (expired.length === 0) return;
     const error = this.#whyWaiting();
     for (const batch of expired) batch.fail(error);
+  }
+
+  /** A slow handover is no stall: only a cut-off node or a lasting problem is worth reporting. */
+  #isStalled(nowMs: number): boolean {
+    if (this.#run?.isUndecided === true || nowMs - this.#progressMs < STALL_MS_MAX) return false;
+    return !this.#services.context.parts.session.isFresh || isLasting(this.#whyWaiting());
   }
 
   #whyWaiting(): WalrusError {

@@ -22,11 +22,12 @@ export class QueuedBatch {
   readonly acks: Acks;
   readonly producerId: number;
   readonly arrivedMs: number;
-  readonly deadlineMs: number;
+  deadlineMs: number;
   /** An attempt without a verdict may have stored it. */
   isInDoubt = false;
   /** Requests without a response, whose bytes a socket may still be sending. */
   unansweredCount = 0;
+  readonly #timeoutMs: number;
   readonly #pool: BufferPool;
   readonly #buffer: Uint8Array<ArrayBuffer>;
   readonly #done: AppendDone;
@@ -36,6 +37,7 @@ export class QueuedBatch {
     this.#buffer = pool.take(batch.length);
     this.#buffer.set(batch);
     this.#done = done;
+    this.#timeoutMs = timeoutMs;
     this.bytes = this.#buffer.subarray(0, batch.length);
     this.acks = acks;
     this.producerId = producerIdOf(batch, 0);
@@ -46,6 +48,14 @@ export class QueuedBatch {
   /** Whether the log recognises a duplicate of it. */
   get isIdempotent(): boolean {
     return this.producerId >= 0;
+  }
+
+  /**
+   * Restarts the timeout from when a batch ahead was stored, if a retry is not safe. Kafka, too,
+   * counts no time while a request waits for its turn.
+   */
+  noteProgress(atMs: number): void {
+    if (!this.isIdempotent) this.deadlineMs = Math.max(this.deadlineMs, atMs + this.#timeoutMs);
   }
 
   succeed(stored: StoredBatch): void {

@@ -15,7 +15,12 @@ import { RESPONSE_EXTRA_MS } from './leaderLink.ts';
 import type { LeaderLink } from './leaderLink.ts';
 import type { QueuedBatch } from './queuedBatch.ts';
 
-/** What a run may have in flight. */
+/**
+ * What a run may have in flight. The window grows with each stored batch: a small segment would cut
+ * off most of a full one, and a backlog would be sent again at every rollover.
+ */
+const WINDOW_COUNT_MIN = 128;
+const WINDOW_BYTES_MIN = 4 * MIB;
 const WINDOW_COUNT_MAX = 1024;
 const WINDOW_BYTES_MAX = 16 * MIB;
 /**
@@ -60,6 +65,8 @@ export class RunSender {
   #sent: Sent[] = [];
   #nextIndex = 0;
   #sizeBytes = 0;
+  #windowCount = WINDOW_COUNT_MIN;
+  #windowBytes = WINDOW_BYTES_MIN;
   /** The lowest index that was cut off. */
   #cutAt = Infinity;
   /** Batches in flight can only be stored at or above this offset. */
@@ -93,9 +100,9 @@ export class RunSender {
     if (this.isCutOff) return false;
     if (first === undefined) return true;
     const staysInOrder = this.link.keepsOrder || (first.batch.isIdempotent && batch.isIdempotent);
-    if (this.failedCount > 0 || !staysInOrder || this.#sent.length >= WINDOW_COUNT_MAX)
+    if (this.failedCount > 0 || !staysInOrder || this.#sent.length >= this.#windowCount)
       return false;
-    return hasRoomFor(batch.bytes.length, this.#sizeBytes, WINDOW_BYTES_MAX);
+    return hasRoomFor(batch.bytes.length, this.#sizeBytes, this.#windowBytes);
   }
 
   send(batch: QueuedBatch): void {
@@ -137,6 +144,8 @@ export class RunSender {
     } else {
       sent.endOffset = verdict.baseOffset + recordsCountOf(batch.bytes);
       this.failedCount = 0;
+      this.#windowCount = Math.min(this.#windowCount + 1, WINDOW_COUNT_MAX);
+      this.#windowBytes = Math.min(this.#windowBytes + batch.bytes.length, WINDOW_BYTES_MAX);
       this.#remove(sent);
       batch.succeed(verdict);
     }

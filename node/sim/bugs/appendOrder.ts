@@ -90,7 +90,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/segments/drainLeader.ts',
-        find: 'leader.hasUncommittedAcks &&',
+        find: 'leader.awaitedMemberCount > 0 &&',
         replace: 'false &&',
       },
     ],
