@@ -21,6 +21,7 @@ const ROOMS = [
   'replication',
   'controller',
   'segments',
+  'rescue',
   'start',
   'clients',
   'admin',
@@ -58,10 +59,10 @@ export default {
     ),
     rule(
       'cli-uses-the-client',
-      'cli imports client and base, the entry and settings of the node and its lock of a folder, the entries of the operator, and what the admin API says.',
+      'cli imports client and base, the entry and settings of the node, its lock of a folder and its offline tools, the entries of the operator, and what the admin API says.',
       { path: '^cli/', pathNot: TESTS },
       {
-        path: '^protocol/(?!admin/)|^operator/(?!main\\.ts$|inspect/main\\.ts$)|^node/(?!main\\.ts$|config|io/fileLock\\.ts$)',
+        path: '^protocol/(?!admin/)|^operator/(?!main\\.ts$|inspect/main\\.ts$)|^node/(?!main\\.ts$|config|io/(fileLock|stoppedNode)\\.ts$)',
       },
     ),
     rule(

@@ -98,6 +98,10 @@ export interface Network {
  * damaged, because the transport checks them. The sender has its own time-outs and retries.
  */
 export interface PeerTransport {
+  /** Sets the id for handshakes, and who hears of peers with another one. */
+  setMembership?(membership: PeerMembership): void;
+  /** Closes incoming connections whose handshake would fail now that the id has changed. */
+  dropStrangers?(): void;
   /**
    * Sends a message to the node at a peer address. It is silently dropped if the peer's queue is
    * full or nobody answers. From now on, the transport owns `parts`.
@@ -122,4 +126,12 @@ export interface PeerIdentity {
   readonly nodeId: number;
   /** The address at which the sender accepts messages: `host:port`. */
   readonly address: string;
+}
+
+/** Which peers a node talks to. */
+export interface PeerMembership {
+  /** The cluster id with its generation; '' while a joining node does not know it. */
+  clusterId(): string;
+  /** Called with the id of a peer whose handshake was rejected. */
+  onMismatch(clusterId: string): void;
 }

@@ -182,6 +182,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/cluster.ts')).clusterMarkDiskLost,
   },
   {
+    name: 'cluster recover',
+    summary: 'Recovers a cluster that has lost its metadata quorum from one surviving disk.',
+    load: async () => (await import('./commands/clusterRecover.ts')).clusterRecover,
+  },
+  {
     name: 'cluster transfer-leadership',
     summary: 'Makes another node the metadata leader.',
     load: async () => (await import('./commands/cluster.ts')).clusterTransferLeadership,
@@ -211,6 +216,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     name: 'doctor',
     summary: 'Diagnoses problems in the cluster, and suggests what to do next.',
     load: async () => (await import('./commands/doctor.ts')).doctor,
+  },
+  {
+    name: 'dump',
+    summary: 'Exports the records on the disk of a stopped node, without changing it.',
+    load: async () => (await import('./commands/dump.ts')).dump,
   },
   {
     name: 'verify',

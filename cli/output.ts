@@ -57,7 +57,8 @@ const HINTS: Hints = {
   TLS_FAILED: 'see docs/security.md',
   TOPIC_NOT_FOUND: 'create it with `walrus topic create NAME`, or see `walrus topic list`',
   NOT_ENOUGH_REPLICAS: 'too few nodes are up: see `walrus cluster status`',
-  METADATA_UNAVAILABLE: 'is a quorum of the nodes up? See `walrus cluster status`',
+  METADATA_UNAVAILABLE:
+    'is a quorum of the nodes up? See `walrus cluster status`, and `walrus cluster recover --help` if their disks are lost',
   DISK_FULL:
     'set a retention (`walrus topic alter TOPIC --retention-bytes SIZE`), delete records or topics, or give the nodes more space',
   DISK_FAILED: 'see `walrus cluster status`, and look at the disk of the node that it names',

@@ -39,8 +39,8 @@ class Sink {
 }
 
 /** The formatter that the flags ask for. */
-export function formatterOf(context: CommandContext): Formatter {
-  const format = context.output.isJson ? 'json' : (textOf(context, 'format') ?? 'value');
+export function formatterOf(context: CommandContext, defaultFormat = 'value'): Formatter {
+  const format = context.output.isJson ? 'json' : (textOf(context, 'format') ?? defaultFormat);
   const delimiter = delimiterBytes(textOf(context, 'delimiter') ?? '\\n');
   const separator = delimiterBytes(textOf(context, 'key-separator') ?? '\\t');
   const isBetween = isGiven(context, 'no-final-delimiter');

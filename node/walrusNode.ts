@@ -49,6 +49,10 @@ import type { RaftDriverSettings } from './raft/driver/options.ts';
 import { RaftDriver } from './raft/driver/raftDriver.ts';
 import { serverId } from './raft/types.ts';
 import type { Configuration } from './raft/types.ts';
+import { laterGeneration } from './peers/generation.ts';
+import { RAFT_DIRECTORY } from './rescue/markers.ts';
+import { DiskGeneration } from './start/diskGeneration.ts';
+import { watchQuorum } from './start/quorumWatch.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
 import { Starvation } from './peers/starvation.ts';
@@ -59,7 +63,6 @@ import type { ClusterConfig, ReplicaPlace } from './state/types.ts';
 import { openStorage } from './storage/engine.ts';
 import type { DiskIdentity } from './storage/types.ts';
 
-const RAFT_DIRECTORY = 'raft';
 /** The pause between two attempts to begin the metadata. */
 const RETRY_MS = 50;
 
@@ -118,6 +121,7 @@ export class WalrusNode {
   readonly #starvation: Starvation;
   readonly #entry: ClusterEntry;
   readonly #preparation: DiskPreparation;
+  readonly #generation: DiskGeneration;
   readonly #stateMachine: MetadataStateMachine;
   #parts: NodeParts | null = null;
   #isStopped = false;
@@ -140,6 +144,11 @@ export class WalrusNode {
     const { nodeId, clusterId, replaceDisk } = options;
     const joins = options.join.length > 0;
     const entry = this.#entry;
+    this.#generation = new DiskGeneration(world);
+    transport.setMembership?.({
+      clusterId: () => this.#peerId,
+      onMismatch: (theirs) => this.#onMismatch(theirs),
+    });
     this.#preparation = new DiskPreparation({
       disk,
       random,
@@ -149,10 +158,27 @@ export class WalrusNode {
       joins,
       replaceDisk,
       entry,
+      generation: this.#generation,
     });
   }
 
-  /** The cluster's id; '' until it is known. For the handshake of the transport. */
+  get #peerId(): string {
+    return this.clusterId + this.#generation.name;
+  }
+
+  /** A peer may reveal that the cluster was recovered without this disk (F4). */
+  #onMismatch(theirs: string): void {
+    const later = laterGeneration(this.#peerId, theirs);
+    if (later === null || this.#isStopped) return;
+    if (this.#preparation.isWaiting) this.#generation.supersede(later, 'Waiting');
+    if (this.#parts === null) return;
+    const { raft } = this.#parts;
+    const role = raft.status().lastIndex === 0 ? 'Joining' : 'Member';
+    raft.stop();
+    this.#generation.supersede(later, role);
+  }
+
+  /** The cluster's id; '' until it is known. */
   get clusterId(): string {
     return this.identity?.clusterId ?? this.#options.clusterId;
   }
@@ -195,6 +221,7 @@ export class WalrusNode {
   async start(onOpened: (parts: NodeParts) => void = () => undefined): Promise<void> {
     const isCreator = await this.#preparation.prepare();
     this.#checkRuns(); // otherwise, a disk would be opened that nobody closes
+    this.#world.transport.dropStrangers?.();
     const parts = this.#open(isCreator);
     this.#parts = parts;
     onOpened(parts);
@@ -245,6 +272,7 @@ export class WalrusNode {
     parts.deletion.stop();
     parts.drain.end();
     parts.admission.stop();
+    parts.quorum.cancel();
     parts.raft.stop();
     await parts.storage.close();
   }
@@ -290,12 +318,12 @@ export class WalrusNode {
       },
     });
     metadata.attach(raft);
-    const core = { identity, self, storage, raft, metadata };
+    const core = { identity, self, storage, raft, metadata, generation: this.#generation };
     return this.#assemble(core);
   }
 
   #assemble(
-    core: Pick<NodeParts, 'identity' | 'self' | 'storage' | 'raft' | 'metadata'>,
+    core: Pick<NodeParts, 'identity' | 'self' | 'storage' | 'raft' | 'metadata' | 'generation'>,
   ): NodeParts {
     const { clock, logger, random } = this.#world;
     const { identity, self, storage, raft, metadata } = core;
@@ -350,16 +378,20 @@ export class WalrusNode {
     serveBoots({ rpc, identity, raft, metadata: () => metadata.metadata });
     rpc.handle(NODE_FACTS, () => nodeFacts({ storage, space }, clock));
     rpc.handle(CLUSTER_INFO, () => ({
-      clusterId: identity.clusterId,
+      clusterId: this.#peerId,
       leaderAddress: metadata.leaderAddress ?? '',
     }));
     const { leaderlessMs } = timing;
     const leads = { ...core, clock, logger, session, segments, controller };
     const drain = new Drain({ ...leads, leaderlessMs });
     const services = { space, session, segments, controller, repair, scrub, deletion, drain };
-    const parts = { ...core, admission: this.#admission(core), rpc, host, ...services };
+    const parts = { ...core, ...this.#watchers(core), rpc, host, ...services };
     this.#route(parts);
     return parts;
+  }
+
+  #watchers(core: Pick<NodeParts, 'identity' | 'raft'>): Pick<NodeParts, 'admission' | 'quorum'> {
+    return { admission: this.#admission(core), quorum: watchQuorum(core.raft, this.#world) };
   }
 
   #admission({ identity, raft }: Pick<NodeParts, 'identity' | 'raft'>): BootAdmission {

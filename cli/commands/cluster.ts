@@ -1,4 +1,5 @@
 /** `walrus cluster ...`. */
+import { LOST_QUORUM_ADVICE } from '../../base/lostQuorum.ts';
 import type { Admin } from '../../client/index.ts';
 import type { ClusterStatus, Verdict, VotersStatus } from '../../protocol/admin/types.ts';
 import { askAdmin } from '../adminPort.ts';
@@ -9,8 +10,7 @@ import { diskStates, diskText } from '../diskStates.ts';
 import { EXIT } from '../output.ts';
 import { UsageError } from '../usageError.ts';
 
-const NO_LEADER =
-  'The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters.';
+const NO_LEADER = `The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters. ${LOST_QUORUM_ADVICE}.`;
 
 export const clusterStatus: CommandBody = {
   args: [],
@@ -87,6 +87,7 @@ export const clusterMarkDiskLost: CommandBody = {
     },
   },
   notes: [
+    'It needs a metadata leader. If most voters have lost their disks, use `walrus cluster recover`.',
     'The cluster never accepts the disk again, even if you find it. With `--yes`, the command is refused while the node of the disk is up. It succeeds if the disk is already marked as lost.',
   ],
   async run(context) {

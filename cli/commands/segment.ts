@@ -19,6 +19,7 @@ export const segmentSeal: CommandBody = {
     },
   },
   notes: [
+    'It needs a metadata leader. If most voters have lost their disks, such as two of three nodes, use `walrus cluster recover`.',
     'Run it without `--end` first: it prints the offset at which the segment would end. Then repeat it with that offset. If another copy has become reachable, so that the segment would end elsewhere, nothing is changed. The intact part of a damaged copy counts if no intact copy has more.',
   ],
   async run(context) {

@@ -39,6 +39,7 @@ import { AccessAdmin } from '../clients/services/accessAdmin.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { clusterStatusOf } from './clusterStatus.ts';
+import { recoveryStatusOf, requestRecovery } from './forcedRecovery.ts';
 import { groupNameOf, groupStatusOf } from './groupStatus.ts';
 import { refusal } from '../start/refusal.ts';
 import {
@@ -48,6 +49,7 @@ import {
   leadershipRequestOf,
   listenerAddressesOf,
   nodeIdOf,
+  recoveryRequestOf,
   userOf,
   votersRequestOf,
 } from './requests.ts';
@@ -105,6 +107,7 @@ export class AdminApi {
       phase: this.#phase(),
       isDiskReadOnly: parts?.storage.health.state === 'READ_ONLY',
       startedAtMs,
+      ...(parts === null ? {} : recoveryStatusOf(parts)),
     };
   }
 
@@ -115,6 +118,13 @@ export class AdminApi {
     const request = bootstrapRequestOf(body);
     if (this.#node.diskId === null) throw refusal('NoLeader', 'This node has no disk yet');
     await this.#node.bootstrap(request);
+    return this.node();
+  }
+
+  /** @throws {WalrusError} MALFORMED; reason NoLeader; those of `requestRecovery`. */
+  recover(body: unknown): NodeStatus {
+    const request = recoveryRequestOf(body);
+    requestRecovery(this.#opened(), request);
     return this.node();
   }
 

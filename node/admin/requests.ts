@@ -10,6 +10,7 @@ import type { NodeId } from '../../base/units.ts';
 import type {
   BootstrapRequest,
   LeadershipRequest,
+  RecoveryRequest,
   VotersRequest,
 } from '../../protocol/admin/types.ts';
 import { VOTER_COUNTS } from '../state/handlers/clusterConfig.ts';
@@ -52,6 +53,16 @@ export function bootstrapRequestOf(body: unknown): BootstrapRequest {
   if (!isId(clusterId) || !isId(diskId))
     throw malformed(`An id is missing or invalid: send ${wanted}`);
   return { clusterId, diskId };
+}
+
+/** @throws {WalrusError} MALFORMED */
+export function recoveryRequestOf(body: unknown): RecoveryRequest {
+  const wanted = '{"diskId": 32 hex digits, "recovery": a number from 1}';
+  const { diskId, recovery } = fieldsOf(body, wanted);
+  const isNumber = typeof recovery === 'number' && Number.isSafeInteger(recovery) && recovery > 0;
+  if (typeof diskId !== 'string' || !isNumber)
+    throw malformed(`A field is missing or invalid: send ${wanted}`);
+  return { diskId: diskIdOf(diskId), recovery };
 }
 
 function fieldsOf(body: unknown, wanted: string): Readonly<Record<string, unknown>> {

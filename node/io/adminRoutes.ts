@@ -24,7 +24,7 @@ export function adminRoutes(api: AdminApi, gate?: RequestHandler): Router {
   addNodeRoutes(router, api);
   router.get(
     '/groups',
-    answer(() => api.groups()),
+    answer(({ query: { name } }) => (typeof name === 'string' ? api.group(name) : api.groups())),
   );
   router.get(
     '/groups/:group',
@@ -33,6 +33,10 @@ export function adminRoutes(api: AdminApi, gate?: RequestHandler): Router {
   router.post(
     '/bootstrap',
     answer(({ body }) => api.bootstrap(body)),
+  );
+  router.post(
+    '/recover',
+    answer(({ body }) => api.recover(body)),
   );
   router.post(
     '/drain',

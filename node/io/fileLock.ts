@@ -48,12 +48,22 @@ export function lockFile(file: string): DiskLock {
   };
 }
 
-function begin(file: string): DatabaseSync {
+/**
+ * Takes a shared lock, which excludes `lockFile` and writes nothing. A directory without a lock
+ * file has no holder.
+ * @throws {WalrusError} As `lockFile`.
+ */
+export function lockForReading(file: string): DiskLock {
+  const database = fs.existsSync(file) ? begin(file, { readOnly: true }) : null;
+  return { release: () => database?.close() };
+}
+
+function begin(file: string, { readOnly = false } = {}): DatabaseSync {
   let database: DatabaseSync | undefined;
   try {
     const { DatabaseSync: Database } = loadSqlite();
-    database = new Database(file, { timeout: 0 });
-    database.exec('BEGIN EXCLUSIVE');
+    database = new Database(file, { timeout: 0, readOnly });
+    database.exec(readOnly ? 'BEGIN; SELECT * FROM sqlite_master' : 'BEGIN EXCLUSIVE');
     return database;
   } catch (cause) {
     if (database?.isOpen === true) database.close();

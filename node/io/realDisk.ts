@@ -156,6 +156,8 @@ class RealFile implements DiskFile {
 export class RealDisk implements Disk {
   readonly deviceReadBytes = (): number => SECTOR_BYTES * process.resourceUsage().fsRead;
   readonly #root: string;
+  /** Files are opened for reading only: for the source of an OverlayDisk. */
+  readonly #isReadOnly: boolean;
 
   /**
    * Makes the directory, durably, when it does not exist, and sees to it that it can be used.
@@ -163,8 +165,10 @@ export class RealDisk implements Disk {
    * @throws {WalrusError} INVALID_CONFIG when it cannot be a data directory; DISK_FULL or
    *   DISK_FAILED when it cannot be made for another reason.
    */
-  constructor(root: string) {
+  constructor(root: string, { isReadOnly = false } = {}) {
     this.#root = path.resolve(root);
+    this.#isReadOnly = isReadOnly;
+    if (isReadOnly) return;
     makeDurably(this.#root);
     try {
       fs.accessSync(this.#root, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK);
@@ -205,7 +209,7 @@ export class RealDisk implements Disk {
   }
 
   open(relative: string): DiskFile {
-    return this.#openWith(relative, 'r+', 'open');
+    return this.#openWith(relative, this.#isReadOnly ? 'r' : 'r+', 'open');
   }
 
   #openWith(relative: string, flags: string, verb: string): DiskFile {

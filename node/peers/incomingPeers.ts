@@ -42,6 +42,8 @@ interface Connection {
   /** Limits the time until the hello has arrived. */
   timer: Timer | undefined;
   from: PeerIdentity | undefined;
+  /** From its hello. */
+  clusterId?: string;
 }
 
 export class IncomingPeers {
@@ -104,6 +106,14 @@ export class IncomingPeers {
     };
   }
 
+  /** As PeerTransport. */
+  dropStrangers(): void {
+    const ours = this.#context.local().clusterId;
+    for (const { stream, name, clusterId = '' } of this.#connections) {
+      if (clusterMismatch(ours, clusterId, name) !== null) stream.destroy();
+    }
+  }
+
   stop(): void {
     for (const { stream } of this.#connections) stream.destroy();
   }
@@ -130,7 +140,11 @@ export class IncomingPeers {
     connection.name = hello.address;
     const local = this.#context.local();
     const mismatch = clusterMismatch(local.clusterId, hello.clusterId, hello.address);
-    if (mismatch !== null) throw mismatch;
+    if (mismatch !== null) {
+      this.#context.onMismatch(hello.clusterId);
+      throw mismatch;
+    }
+    connection.clusterId = hello.clusterId;
     const { nodeId, address } = hello;
     connection.from = { nodeId, address };
     connection.timer?.cancel();

@@ -187,6 +187,8 @@ export class OutgoingPeer {
     } catch (error) {
       if (!(error instanceof WalrusError)) throw error;
       this.#fail(error);
+      if (error.code === 'WRONG_CLUSTER')
+        this.#context.onMismatch(String(error.details['clusterId']));
       return;
     }
     this.#becomeReady();

@@ -6,9 +6,10 @@ import type { BufferPool } from '../../base/bufferPool.ts';
 import type { Clock } from '../../base/clock.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
-import type { Network } from '../../base/network.ts';
+import type { Network, PeerMembership } from '../../base/network.ts';
 import type { Random } from '../../base/random.ts';
 import type { NodeId } from '../../base/units.ts';
+import { generationNumber, splitPeerId } from './generation.ts';
 
 /** How many peer addresses are remembered. */
 export const MAX_PEERS = 1024;
@@ -42,7 +43,8 @@ export interface PeerTransportOptions {
 }
 
 /** What both directions need to know. */
-export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped'>>;
+export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped'>> &
+  Pick<PeerMembership, 'onMismatch'>;
 
 /** How long a hello or its answer may take. */
 export const HELLO_TIMEOUT_MS = 5_000;
@@ -54,11 +56,13 @@ export const HELLO_TIMEOUT_MS = 5_000;
  */
 export function clusterMismatch(ours: string, theirs: string, peer: string): WalrusError | null {
   if (ours === theirs || ours === '' || theirs === '') return null;
-  return new WalrusError(
-    'WRONG_CLUSTER',
-    `The node at ${peer} belongs to cluster ${theirs}, not to ${ours}: check its addresses and data directory`,
-    { details: { clusterId: theirs, expected: ours } },
-  );
+  const [own, other] = [splitPeerId(ours), splitPeerId(theirs)];
+  const problem =
+    own.clusterId === other.clusterId
+      ? `is separated from this one by a forced recovery (it has had ${generationNumber(other.generation)}, this node ${generationNumber(own.generation)}): see docs/disaster-recovery.md`
+      : `belongs to cluster ${theirs}, not to ${ours}: check its addresses and data directory`;
+  const details = { clusterId: theirs, expected: ours };
+  return new WalrusError('WRONG_CLUSTER', `The node at ${peer} ${problem}`, { details });
 }
 
 /** Logs a problem with a peer when it is new, not at every retry. */

@@ -15,7 +15,7 @@
  */
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
-import type { Listener, PeerIdentity, PeerTransport } from '../../base/network.ts';
+import type { Listener, PeerIdentity, PeerMembership, PeerTransport } from '../../base/network.ts';
 import { MIB } from '../../base/units.ts';
 import { LARGE_MESSAGE_BYTES, PEER_FRAME_HEADER_BYTES } from '../../protocol/peer/envelope.ts';
 import { IncomingPeers } from './incomingPeers.ts';
@@ -39,6 +39,7 @@ export class StreamPeerTransport implements PeerTransport {
   readonly #incoming: IncomingPeers;
   #receiver: ((from: PeerIdentity, message: Uint8Array) => void) | undefined;
   #listener: Listener | undefined;
+  #membership: PeerMembership | undefined;
   #isStopped = false;
 
   constructor(options: PeerTransportOptions) {
@@ -47,6 +48,11 @@ export class StreamPeerTransport implements PeerTransport {
       maxQueueBytes: DEFAULT_QUEUE_BYTES,
       maxMessageBytes: DEFAULT_MESSAGE_BYTES,
       ...rest,
+      local: () => {
+        const local = options.local();
+        return { ...local, clusterId: this.#membership?.clusterId() ?? local.clusterId };
+      },
+      onMismatch: (clusterId) => this.#membership?.onMismatch(clusterId),
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {
@@ -58,6 +64,14 @@ export class StreamPeerTransport implements PeerTransport {
         this.#receiver?.(from, message);
       },
     });
+  }
+
+  setMembership(membership: PeerMembership): void {
+    this.#membership = membership;
+  }
+
+  dropStrangers(): void {
+    this.#incoming.dropStrangers();
   }
 
   /**

@@ -4,9 +4,10 @@
  * drawn from the injected Random when a message is sent.
  */
 import { concatBytes } from '../../base/bytes.ts';
-import type { PeerIdentity, PeerTransport } from '../../base/network.ts';
+import type { PeerIdentity, PeerMembership, PeerTransport } from '../../base/network.ts';
 import { chance } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
+import { clusterMismatch } from '../peers/peerContext.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimProcess } from './simProcess.ts';
 
@@ -35,6 +36,7 @@ export const CALM_NETWORK: NetworkFaults = {
 interface Endpoint {
   readonly identity: PeerIdentity;
   readonly process: SimProcess;
+  membership?: PeerMembership;
   receive: (from: PeerIdentity, message: Uint8Array) => void;
 }
 
@@ -65,9 +67,12 @@ export class SimNetwork {
     const transport: PeerTransport = {
       sendUrgent: (address, parts) => transport.send(address, parts),
       send: (address, parts, onReleased) => {
-        if (process.isAlive) this.#send(identity, address, concatBytes(parts));
+        if (process.isAlive) this.#send(endpoint, address, concatBytes(parts));
         onReleased?.(); // the parts were copied
         return true;
+      },
+      setMembership: (membership) => {
+        endpoint.membership = membership;
       },
       onMessage: (receiver) => {
         endpoint.receive = receiver;
@@ -96,10 +101,10 @@ export class SimNetwork {
     else this.#cut.delete(`${from} ${to}`);
   }
 
-  #send(from: PeerIdentity, to: string, message: Uint8Array): void {
+  #send(from: Endpoint, to: string, message: Uint8Array): void {
     this.counts.sent += 1;
     const isLost = chance(this.#random, this.faults.lossProbability);
-    if (isLost || this.#cut.has(`${from.address} ${to}`)) {
+    if (isLost || this.#cut.has(`${from.identity.address} ${to}`)) {
       this.counts.lost += 1;
       return;
     }
@@ -110,7 +115,8 @@ export class SimNetwork {
     }
   }
 
-  #deliverLater(from: PeerIdentity, to: string, message: Uint8Array): void {
+  #deliverLater(sender: Endpoint, to: string, message: Uint8Array): void {
+    const from = sender.identity;
     const { delayMs, slowProbability, slowMs, slowKind, slowTo } = this.faults;
     let delay = delayMs.min + this.#fraction() * (delayMs.max - delayMs.min);
     const isKind = slowKind === undefined || message[0] === slowKind;
@@ -123,6 +129,7 @@ export class SimNetwork {
       // Uses a separate buffer that is overwritten afterwards, so that a view which is used too
       // long is noticed.
       endpoint.process.enter(() => {
+        if (!shakeHands(sender, endpoint)) return;
         const view = message.slice();
         this.#observe(view);
         endpoint.receive(from, view);
@@ -134,4 +141,15 @@ export class SimNetwork {
   #fraction(): number {
     return this.#random.uint32() / 2 ** 32;
   }
+}
+
+/** As in the real handshake, nodes of different clusters learn only each other's id. */
+function shakeHands(sender: Endpoint, receiver: Endpoint): boolean {
+  const [from, to] = [sender.membership, receiver.membership];
+  if (from === undefined || to === undefined) return true;
+  const [theirs, ours] = [from.clusterId(), to.clusterId()];
+  if (clusterMismatch(ours, theirs, sender.identity.address) === null) return true;
+  to.onMismatch(theirs);
+  sender.process.enter(() => from.onMismatch(ours));
+  return false;
 }

@@ -8,6 +8,7 @@ import { SILENT } from '../../base/log.ts';
 import { SeededRandom } from '../../base/random.ts';
 import { nodeId } from '../../base/units.ts';
 import type { ClusterEntry } from './clusterEntry.ts';
+import { DiskGeneration } from './diskGeneration.ts';
 import { DiskPreparation } from './diskPreparation.ts';
 import { SimDisk } from '../sim/simDisk.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
@@ -50,6 +51,11 @@ interface Surroundings {
   readonly isThere: boolean;
 }
 
+function generationOn(disk: Disk, random: SeededRandom): DiskGeneration {
+  const world = { disk, random, clock: new ManualClock(), logger: SILENT, transport: {} };
+  return new DiskGeneration({ ...world, onFatal: () => undefined });
+}
+
 function preparationOn(disk: Disk, random: SeededRandom, { isThere }: Surroundings) {
   // A double: DiskPreparation asks nothing else of it.
   const entry = {
@@ -65,6 +71,7 @@ function preparationOn(disk: Disk, random: SeededRandom, { isThere }: Surroundin
     joins: true,
     replaceDisk: false,
     entry,
+    generation: generationOn(disk, random),
   });
 }
 
@@ -163,6 +170,7 @@ test('an emptied disk without addresses creates no second cluster in place of th
     new DiskPreparation({
       ...{ disk, random, logger: SILENT, nodeId: nodeId(1), clusterId: '' },
       ...{ joins: false, replaceDisk, entry: {} as unknown as ClusterEntry }, // it asks nobody
+      generation: generationOn(disk, random),
     }).prepare();
   await expect(start(true)).rejects.toThrow(/second cluster. Add --join/);
   expect(disk.paths()).toEqual([]);

@@ -20,6 +20,8 @@ import type { Random } from '../../base/random.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { BootstrapRequest } from '../../protocol/admin/types.ts';
 import type { ClusterEntry } from './clusterEntry.ts';
+import type { DiskGeneration } from './diskGeneration.ts';
+import { splitPeerId } from '../peers/generation.ts';
 import { refusal } from './refusal.ts';
 import { formatDisk, readDiskIdentity } from '../storage/formatDisk.ts';
 import type { DiskIdentity } from '../storage/types.ts';
@@ -46,6 +48,7 @@ export interface DiskPreparationOptions {
   /** Whether this disk replaces one that the cluster knows. */
   readonly replaceDisk: boolean;
   readonly entry: ClusterEntry;
+  readonly generation: DiskGeneration;
 }
 
 /** `Begun` and `Joined` are final for this process. */
@@ -64,6 +67,11 @@ export class DiskPreparation {
     this.#options = options;
   }
 
+  /** Whether the disk is formatted, but belongs to no cluster yet. */
+  get isWaiting(): boolean {
+    return this.#state === 'Waiting';
+  }
+
   /** null until the disk is formatted. */
   get identity(): DiskIdentity | null {
     return this.#identity;
@@ -76,8 +84,9 @@ export class DiskPreparation {
    *   empty disk is to replace another one, but there are no addresses of its cluster.
    */
   async prepare(): Promise<boolean> {
-    const { disk } = this.#options;
+    const { disk, generation } = this.#options;
     this.#identity = readDiskIdentity(disk) ?? (await this.#formatEmpty());
+    if (generation.load(this.#identity)) await generation.finishRecovery();
     if (disk.exists(CREATOR_FILE)) this.#decide('Begun');
     else if (disk.exists(AWAITED_FILE) && this.#isOurs()) await this.#wait();
     else this.#state = 'Joined';
@@ -103,8 +112,10 @@ export class DiskPreparation {
     return this.#format(clusterId);
   }
 
-  #format(clusterId: string): DiskIdentity {
+  #format(peerId: string): DiskIdentity {
     const { disk, random, nodeId } = this.#options;
+    const { clusterId, generation } = splitPeerId(peerId);
+    this.#options.generation.enter(generation);
     return formatDisk({ disk, random, clusterId, nodeId });
   }
 

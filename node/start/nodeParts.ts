@@ -6,6 +6,8 @@ import type { StorageEngine } from '../storage/types.ts';
 import type { ReplicaHost } from '../replication/replicaHost.ts';
 import type { RaftDriver } from '../raft/driver/raftDriver.ts';
 import type { BootAdmission } from './bootAdmission.ts';
+import type { DiskGeneration } from './diskGeneration.ts';
+import type { QuorumWatch } from './quorumWatch.ts';
 import type { RaftMetadata } from '../metadata/metadataService.ts';
 import type { Heartbeat } from '../segments/heartbeat.ts';
 import type { DiskSpace } from '../segments/diskSpace.ts';
@@ -18,6 +20,8 @@ import type { Drain } from '../segments/drain.ts';
 
 /** The parts of a started node, for the code that serves clients. */
 export interface NodeParts {
+  readonly generation: DiskGeneration;
+  readonly quorum: QuorumWatch;
   readonly identity: DiskIdentity;
   readonly self: ReplicaPlace;
   readonly rpc: TransportPeerRpc;

@@ -12,6 +12,7 @@
  * | `GET /admin/v1/groups` | `GroupNames` | from the metadata |
  * | `GET /admin/v1/groups/NAME` | `GroupStatus` | from the leaders of its partitions |
  * | `POST /admin/v1/bootstrap` | `NodeStatus` | `BootstrapRequest` |
+ * | `POST /admin/v1/recover` | `NodeStatus` | `RecoveryRequest` |
  * | `POST /admin/v1/drain` | `DrainStatus` | of the node asked; repeated until `isDrained` |
  * | `DELETE /admin/v1/drain` | `DrainStatus` | takes it back |
  * | `POST /admin/v1/leadership` | `LeadershipResult` | `LeadershipRequest` |
@@ -53,6 +54,17 @@ export interface NodeStatus {
   readonly phase: NodePhase;
   readonly isDiskReadOnly: boolean;
   readonly startedAtMs: number;
+  /** How many forced recoveries the cluster has had. Absent: none, or the disk is not open yet. */
+  readonly recoveries?: number;
+  /** Present while a node that holds metadata has found no leader for 15 s. */
+  readonly hasLostQuorum?: true;
+}
+
+/** Asks a node to exit, and to recover the cluster from its disk when it next starts. */
+export interface RecoveryRequest {
+  readonly diskId: string;
+  /** One more than its `recoveries`, so that a repeat never causes another recovery. */
+  readonly recovery: number;
 }
 
 /** A node's disk, as the node says. */
@@ -135,6 +147,8 @@ export interface ClusterStatus {
   readonly replicasMax?: number;
   /** Absent until the metadata leader has examined every segment, and up to release 0.2.0. */
   readonly failureDomains?: FailureDomains;
+  /** How much of each limit on consumer groups is used; 1 is all. Absent up to release 0.2.0. */
+  readonly groupUsage?: Readonly<Record<'groups' | 'offsets' | 'members', number>>;
   readonly segments: {
     readonly open: number;
     readonly recovering: number;

@@ -1,4 +1,5 @@
 /** Whether nodes answer at all, and whether they can agree on the metadata. */
+import { LOST_QUORUM_ADVICE } from '../../../base/lostQuorum.ts';
 import type { Facts, NodeFacts } from '../facts.ts';
 import { listed, startCommand } from '../finding.ts';
 import type { Check } from '../finding.ts';
@@ -39,11 +40,17 @@ export const clientPortsSilent: Check = (facts) => {
   ];
 };
 
+const WAITING =
+  'It is looking for its cluster at the addresses of --join, or the metadata leader has not registered it yet';
+
 export const waitingNodes: Check = ({ waiting, nodes }) =>
   waiting.map(({ nodeId, httpAddress }) => ({
     severity: nodes.length === 0 ? 'critical' : 'warning',
     what: `Node ${nodeId} is running, but has not joined a cluster`,
-    why: 'It is looking for its cluster at the addresses of --join, or the metadata leader has not registered it yet',
+    why:
+      nodes.length === 0
+        ? `${WAITING}. A member cannot start without a majority of the voters. ${LOST_QUORUM_ADVICE}`
+        : WAITING,
     command: `curl http://${httpAddress}/readyz`,
   }));
 
@@ -55,7 +62,7 @@ export const noLeader: Check = (facts) => {
   const [first = voters[0] as NodeFacts] = silent;
   const why =
     voters.length - silent.length < needed
-      ? `Only ${voters.length - silent.length} of ${voters.length} voters can be reached, and a leader needs ${needed}`
+      ? `Only ${voters.length - silent.length} of ${voters.length} voters can be reached, and a leader needs ${needed}. ${LOST_QUORUM_ADVICE}`
       : 'Enough voters answer here, so an election is under way, or they do not reach each other';
   return [
     {

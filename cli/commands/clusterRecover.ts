@@ -1,0 +1,138 @@
+/**
+ * `walrus cluster recover`. Exits with 0 after a plan or a recovery. With `--json`, it prints
+ * `{outcome, plan}`; the plan is null if there was nothing left to plan.
+ */
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { isInUse, recoverDirectory } from '../../node/io/stoppedNode.ts';
+import type { PartitionPlan, RecoveryPlan } from '../../node/io/stoppedNode.ts';
+import type { ClusterStatus } from '../../protocol/admin/types.ts';
+import { readAdmin } from '../adminPort.ts';
+import { isGiven } from '../command.ts';
+import type { CommandBody } from '../command.ts';
+import { DATA_DIR_FLAG, dataDirOf } from '../dataDirFlag.ts';
+import { listed } from '../doctor/finding.ts';
+import type { Output } from '../output.ts';
+
+/** How long another node may take to say that the cluster has a leader. */
+const PROBE_TIMEOUT_MS = 3000;
+
+export const clusterRecover: CommandBody = {
+  args: [],
+  flags: {
+    'data-dir': DATA_DIR_FLAG,
+    yes: {
+      kind: 'switch',
+      description:
+        'Recovers the cluster. Without it, the command prints the plan and changes nothing.',
+    },
+  },
+  hints: {
+    CORRUPT_SEGMENT: 'if this is the last disk, keep it: `walrus dump` exports its records',
+    DISK_FULL: 'free some space or copy the directory to a larger disk, then repeat the command',
+  },
+  notes: [
+    'Use it only when a majority of the metadata voters has permanently lost its disks. Records that this disk lacks are lost, and all other disks are fenced. It reads the whole disk, and is safe to interrupt and repeat. See docs/disaster-recovery.md.',
+  ],
+  async run(context) {
+    const { output } = context;
+    const directory = dataDirOf(context);
+    const isDryRun = !isGiven(context, 'yes');
+    if (isDryRun && isInUse(directory)) {
+      output.warn(
+        'The node is running, so the plan may still change. Stop it before you add --yes',
+      );
+    }
+    const seen: { plan: RecoveryPlan | null } = { plan: null };
+    const confirm = async (plan: RecoveryPlan): Promise<boolean> => {
+      await checkNoLeader(plan);
+      seen.plan = plan;
+      if (!output.isJson) printPlan(output, plan);
+      return !isDryRun;
+    };
+    const outcome = await recoverDirectory(directory, { isDryRun, confirm });
+    const { plan } = seen;
+    if (outcome === 'Needless') {
+      const text = 'Nothing to recover: this is already the only disk of its cluster.';
+      output.result({ outcome: 'NotNeeded', plan }, [text, ...nextSteps(plan)]);
+    } else if (isDryRun) {
+      const goal =
+        outcome === 'Resumed' ? 'finish the interrupted recovery' : 'recover the cluster';
+      output.result({ outcome: 'Planned', plan }, `Nothing was changed. Add --yes to ${goal}.`);
+    } else {
+      output.result({ outcome: 'Recovered', plan }, [
+        'The cluster is recovered.',
+        ...nextSteps(plan),
+      ]);
+    }
+    return undefined;
+  },
+};
+
+/** A recovery would stop a cluster that still works. @throws {WalrusError} CONFLICT */
+async function checkNoLeader({ clusterId, fenced }: RecoveryPlan): Promise<void> {
+  const probes = fenced.map(async ({ httpAddress }) => {
+    try {
+      const status = (await readAdmin(
+        httpAddress,
+        '/cluster',
+        PROBE_TIMEOUT_MS,
+      )) as ClusterStatus | null;
+      return status?.clusterId === clusterId && status.leader.isFresh ? [httpAddress] : [];
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return [];
+    }
+  });
+  const [address] = (await Promise.all(probes)).flat();
+  if (address === undefined) return;
+  throw new WalrusError(
+    'CONFLICT',
+    `Cannot recover: the node at ${address} reports that the cluster has a metadata leader. Run \`walrus doctor\` instead`,
+  );
+}
+
+function printPlan(output: Output, plan: RecoveryPlan): void {
+  const { clusterId, survivor, lastTerm, lastIndex, fenced, partitions, salvaged } = plan;
+  output.result(null, [
+    `Recovery ${plan.generation} of cluster ${clusterId} from node ${survivor.nodeId}, disk ${survivor.diskId}.`,
+    `Its metadata ends at term ${lastTerm}, index ${lastIndex}. Any later changes of topics, committed offsets, users and ACLs are lost.`,
+    '',
+  ]);
+  const head = ['TOPIC', 'PARTITION', 'RECORDS KEPT', 'OFFSETS LOST', 'MAY BE LOST', 'NEXT OFFSET'];
+  output.table(null, [head, ...partitions.map(rowOf)]);
+  output.result(null, [
+    '',
+    ...salvaged.map(({ topic, partition, segmentId, origin, from, to }) => {
+      const source =
+        origin === null
+          ? `segment ${segmentId}, whose topic is unknown,`
+          : `${origin}, which follow damage,`;
+      return `Offsets ${from}-${to - 1} of ${source} are kept in ${topic}/${partition}.`;
+    }),
+    ...fenced.map(
+      ({ nodeId, diskId }) => `Disk ${diskId} of node ${nodeId} will be fenced permanently.`,
+    ),
+    '',
+  ]);
+}
+
+function rowOf({
+  topic,
+  partition,
+  keptRecords,
+  lost,
+  unknownFrom,
+  nextOffset,
+}: PartitionPlan): string[] {
+  const ranges = lost.length === 0 ? '-' : listed(lost.map(({ from, to }) => `${from}-${to - 1}`));
+  return [topic, partition, keptRecords, ranges, `from ${unknownFrom} on`, nextOffset].map(String);
+}
+
+function nextSteps(plan: RecoveryPlan | null): string[] {
+  const join = plan?.survivor.peerAddress ?? 'PEER_ADDRESS_OF_THIS_NODE';
+  return [
+    '1. Start this node with its usual settings.',
+    `2. Start the other nodes with their node ids, empty data directories and --join ${join}`,
+    '3. Run `walrus doctor` until all replicas are restored. Topics with three replicas accept writes once two nodes are up.',
+  ];
+}

@@ -1,0 +1,55 @@
+/** `walrus dump`. Exits with 1 if it skipped damage. Records are written as by `walrus consume`. */
+import { isWalrusError } from '../../base/errors.ts';
+import { ConsumedBatch } from '../../client/consumedBatch.ts';
+import type { BatchReader } from '../../client/consumedBatch.ts';
+import { dumpDirectory } from '../../node/io/stoppedNode.ts';
+import type { CommandBody } from '../command.ts';
+import { DATA_DIR_FLAG, dataDirOf } from '../dataDirFlag.ts';
+import { EXIT } from '../output.ts';
+import { formatterOf } from '../recordFormat.ts';
+
+const READER: BatchReader = { sinceMs: -Infinity, onUnreadable: () => undefined };
+
+export const dump: CommandBody = {
+  args: [
+    {
+      name: 'TOPIC',
+      description: 'the topics; without any, all topics',
+      isOptional: true,
+      isList: true,
+    },
+  ],
+  flags: {
+    'data-dir': DATA_DIR_FLAG,
+    format: {
+      kind: 'text',
+      value: 'FORMAT',
+      description: 'What to write of each record, as for `walrus consume`.',
+      choices: ['value', 'key-value', 'json', 'raw'],
+      default: 'json',
+    },
+  },
+  hints: { TOPIC_NOT_FOUND: 'give no topic to export all of them' },
+  notes: [
+    'Writes the records that this disk holds, by topic, partition and offset. It needs no cluster and no write access. The last records of a partition may never have been acknowledged.',
+    'Damaged batches are skipped with a warning, and the exit code is then 1. Records of a segment that the metadata on the disk does not know have the topic `segment:ID`.',
+  ],
+  async run(context) {
+    const { output, args: topics } = context;
+    const format = formatterOf(context, 'json');
+    let exitCode: number = EXIT.ok;
+    const onDamage = (message: string): void => {
+      output.warn(message);
+      exitCode = EXIT.failure;
+    };
+    await dumpDirectory(dataDirOf(context), { topics, onDamage }, async (batch) => {
+      try {
+        await output.bytes(format(new ConsumedBatch(batch, READER), Infinity).bytes);
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        onDamage(`${batch.topic}/${batch.partition} at ${batch.firstOffset}: ${error.message}`);
+      }
+    });
+    return exitCode;
+  },
+};

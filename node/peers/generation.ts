@@ -1,0 +1,33 @@
+/**
+ * Each forced recovery begins a new generation of a cluster (F4). Clients keep seeing the same
+ * cluster id. Peers append the generation to it in their handshake, so nodes of different
+ * generations never exchange a message.
+ *
+ * A generation is written as `.NUMBER.DISK`, with the first digits of the surviving disk's id. The
+ * original one is the empty string.
+ */
+const GENERATION = /^\.([1-9]\d{0,5})\.[0-9a-f]{8}$/;
+const CLUSTER_ID_DIGITS = 32;
+const DISK_DIGITS = 8;
+
+/** Names the generation that a recovery from this disk begins. */
+export function generationName(number: number, diskId: string): string {
+  return `.${number}.${diskId.slice(0, DISK_DIGITS)}`;
+}
+
+/** Counts the recoveries that led to a generation; 0 for anything that is not one. */
+export function generationNumber(generation: string): number {
+  return Number(GENERATION.exec(generation)?.[1] ?? 0);
+}
+
+/** Splits the id that a peer sends. */
+export function splitPeerId(id: string): { clusterId: string; generation: string } {
+  return { clusterId: id.slice(0, CLUSTER_ID_DIGITS), generation: id.slice(CLUSTER_ID_DIGITS) };
+}
+
+/** Returns a peer's generation if it is a later one of our cluster; otherwise null. */
+export function laterGeneration(ourId: string, theirId: string): string | null {
+  const [ours, theirs] = [splitPeerId(ourId), splitPeerId(theirId)];
+  const isLater = generationNumber(theirs.generation) > generationNumber(ours.generation);
+  return ours.clusterId === theirs.clusterId && isLater ? theirs.generation : null;
+}

@@ -1,0 +1,92 @@
+/** Lists the record batches on the disk of a stopped node. */
+import type { Disk } from '../../base/disk.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { offset } from '../../base/units.ts';
+import type { Offset } from '../../base/units.ts';
+import { baseOffsetOf, nextOffsetOf, splitBatches } from '../../protocol/recordBatch.ts';
+import { MutableMetadata } from '../state/mutableMetadata.ts';
+import type { Replica, StorageEngine } from '../storage/types.ts';
+import { intactSlices } from './intactRecords.ts';
+import type { OffsetRange } from './intactRecords.ts';
+import { isDeleted, segmentOf } from './inventory.ts';
+import { readMetadata } from './storedMetadata.ts';
+
+/** A batch, of which the records from `firstOffset` on are part of the log. */
+export interface DumpedBatch {
+  readonly topic: string;
+  readonly partition: number;
+  readonly bytes: Uint8Array;
+  readonly firstOffset: Offset;
+  readonly nextOffset: Offset;
+}
+
+/** What to dump. */
+export interface DumpOptions {
+  /** Empty: all. */
+  readonly topics: readonly string[];
+  /** Called for everything that is skipped because it cannot be read. */
+  readonly onDamage: (message: string) => void;
+}
+
+interface Source extends OffsetRange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly replica: Replica;
+}
+
+/**
+ * Yields batches by topic, partition and offset. A segment that the metadata does not know appears
+ * as the topic `segment:ID`.
+ * @throws {WalrusError} TOPIC_NOT_FOUND, UNSUPPORTED_VERSION
+ */
+export function* dumpBatches(
+  disk: Disk,
+  storage: StorageEngine,
+  options: DumpOptions,
+): Generator<DumpedBatch> {
+  const { topics, onDamage } = options;
+  const state = metadataOrNone(disk, options);
+  const sources = storage
+    .replicas()
+    .filter((replica) => !isDeleted(state, replica))
+    .map((replica) => sourceOf(state, replica))
+    .filter(({ topic }) => topics.length === 0 || topics.includes(topic))
+    .sort(
+      (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
+    );
+  const missing = topics.find(
+    (name) => !state.topics.has(name) && !sources.some(({ topic }) => topic === name),
+  );
+  if (missing !== undefined)
+    throw new WalrusError('TOPIC_NOT_FOUND', `This disk has no topic ${missing}`);
+  for (const source of sources) {
+    const { topic, partition, replica } = source;
+    for (const slice of intactSlices(replica, source)) {
+      for (const bytes of splitBatches(slice.bytes)) {
+        const firstOffset = offset(Math.max(source.from, baseOffsetOf(bytes)));
+        yield { topic, partition, bytes, firstOffset, nextOffset: nextOffsetOf(bytes) };
+      }
+    }
+    if (replica.damage !== null) onDamage(`${topic}/${partition}: ${replica.damage.message}`);
+  }
+}
+
+function metadataOrNone(disk: Disk, { onDamage }: DumpOptions): MutableMetadata {
+  try {
+    return readMetadata(disk).state;
+  } catch (error) {
+    if (!isWalrusError(error, 'CORRUPT_SEGMENT', 'MALFORMED', 'DISK_FAILED')) throw error;
+    onDamage(`Topic names are unknown, because the metadata is unreadable: ${error.message}`);
+    return new MutableMetadata();
+  }
+}
+
+function sourceOf(state: MutableMetadata, replica: Replica): Source {
+  const { segmentId, baseOffset, tail } = replica;
+  const segment = segmentOf(state, replica);
+  if (segment === null)
+    return { topic: `segment:${segmentId}`, partition: 0, replica, from: baseOffset, to: tail };
+  const { topic, partition, endOffset } = segment;
+  const from = offset(Math.max(baseOffset, state.partitionOf(segment).logStartOffset));
+  return { topic, partition, replica, from, to: endOffset ?? tail };
+}

@@ -1,0 +1,23 @@
+/**
+ * How far a recovery skips ahead (F1). The lost majority may have continued without the survivor,
+ * and nothing on its disk says how far. So each counter skips more than they can have used.
+ */
+const MARGINS = {
+  /** 115 days of a million records per second in one partition. */
+  offset: 10 ** 13,
+  /** 115 days of one segment per second. Not more: they are Kafka's 31-bit leader epochs. */
+  segmentId: 10 ** 7,
+  topicId: 10 ** 9,
+  producerId: 10 ** 12,
+  /** The ids of group members contain a log index. */
+  logIndex: 10 ** 10,
+} as const;
+
+/**
+ * Returns the next value of a counter: a round number, at least the margin above the known value.
+ * @param skipped - How many generations lie between the survivor's and the new one.
+ */
+export function skipAhead(counter: keyof typeof MARGINS, known: number, skipped: number): number {
+  const margin = MARGINS[counter];
+  return (Math.ceil(known / margin) + 1 + 3 * skipped) * margin;
+}

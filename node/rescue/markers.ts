@@ -1,0 +1,56 @@
+/**
+ * Empty files beside the Raft log that record a disk's generation (peers/generation.ts). Their
+ * names hold everything, so each change is atomic. Of each kind, the highest number counts.
+ *
+ * | name | meaning |
+ * |---|---|
+ * | `generation.N.DISK` | the disk belongs to this generation; without one, to the original |
+ * | `recovering.N.DISK` | a recovery was confirmed, and must finish before the node starts |
+ * | `superseded.N.DISK` | the node has met this later generation, and must not start |
+ */
+import type { Disk } from '../../base/disk.ts';
+import { generationNumber } from '../peers/generation.ts';
+
+/** The directory of the metadata's log. */
+export const RAFT_DIRECTORY = 'raft';
+
+const KINDS = ['generation', 'recovering', 'superseded'] as const;
+type MarkerKind = (typeof KINDS)[number];
+
+function all(disk: Disk, kind: MarkerKind): string[] {
+  return disk
+    .list(RAFT_DIRECTORY)
+    .filter((name) => name.startsWith(kind))
+    .map((name) => name.slice(kind.length))
+    .filter((generation) => generationNumber(generation) > 0)
+    .sort((a, b) => generationNumber(a) - generationNumber(b));
+}
+
+/** Returns the generation that the disk belongs to. */
+export function ownGeneration(disk: Disk): string {
+  return all(disk, 'generation').at(-1) ?? '';
+}
+
+/** Returns the generation of a marker that is ahead of the disk's own, or null. */
+export function markerAhead(disk: Disk, kind: 'recovering' | 'superseded'): string | null {
+  const generation = all(disk, kind).at(-1) ?? '';
+  return generationNumber(generation) > generationNumber(ownGeneration(disk)) ? generation : null;
+}
+
+/** Creates a marker durably. */
+export function mark(disk: Disk, kind: MarkerKind, generation: string): void {
+  const path = `${RAFT_DIRECTORY}/${kind}${generation}`;
+  disk.makeDirectory(RAFT_DIRECTORY);
+  disk.syncDirectory('');
+  if (!disk.exists(path)) disk.create(path).close();
+  disk.syncDirectory(RAFT_DIRECTORY);
+}
+
+/** Makes the disk part of a generation, and then removes all other markers. */
+export function enterGeneration(disk: Disk, generation: string): void {
+  if (generation !== '') mark(disk, 'generation', generation);
+  const names = KINDS.flatMap((kind) => all(disk, kind).map((each) => kind + each));
+  const outdated = names.filter((name) => name !== `generation${generation}`);
+  for (const name of outdated) disk.remove(`${RAFT_DIRECTORY}/${name}`);
+  if (outdated.length > 0) disk.syncDirectory(RAFT_DIRECTORY);
+}

@@ -1,0 +1,92 @@
+/** What the simulator's forced recoveries leave out: the admin API, waiting nodes, and dumps. */
+import { expect, test } from '@jest/globals';
+import { assertDefined } from '../../base/assert.ts';
+import { ManualClock } from '../../base/testing/manualClock.ts';
+import { segmentId } from '../../base/units.ts';
+import { requestRecovery } from '../admin/forcedRecovery.ts';
+import { batchSpots, rotBody } from '../sim/copyRot.ts';
+import { recordsFrom } from '../sim/serverPort.ts';
+import { SimClients } from '../sim/simClients.ts';
+import { SimCluster } from '../sim/simCluster.ts';
+import type { Machine } from '../sim/simCluster.ts';
+import { beginByOperator } from '../sim/simOperator.ts';
+import { openStorage } from '../storage/engine.ts';
+import { dumpBatches } from './dump.ts';
+import { OverlayDisk } from './overlayDisk.ts';
+
+const clusterId = 'c'.repeat(32);
+const withinMs = 60_000;
+
+async function begin() {
+  const log: string[] = [];
+  const cluster = new SimCluster({
+    seed: 1,
+    nodeCount: 3,
+    clusterId,
+    trace: (line) => log.push(line),
+  });
+  const clients = new SimClients(cluster);
+  await beginByOperator(cluster, { clusterId, random: cluster.random, withinMs });
+  await cluster.run(5000);
+  const [early, late, survivor] = cluster.machines as [Machine, Machine, Machine];
+  const ask = (command: string) => cluster.settled(clients.text(survivor).ask(command));
+  for (const command of ['REGISTER t', 'PUT t a', 'PUT t b', 'PUT t c']) await ask(command);
+  await cluster.run(3000);
+  return { cluster, early, late, survivor, ask, log };
+}
+
+test('a requested recovery runs at the next start, once, and nodes with a cluster id join', async () => {
+  const { cluster, early, late, survivor, ask, log } = await begin();
+  const request = (recovery: number, machine = survivor, diskId?: string): void => {
+    const parts = assertDefined(machine.parts, 'It runs');
+    requestRecovery(parts, { diskId: diskId ?? parts.self.diskId, recovery });
+  };
+  expect(() => request(1)).toThrow('recently had a metadata leader');
+  for (const machine of [early, late]) {
+    cluster.crash(machine);
+    machine.disk.wipe();
+  }
+  cluster.start(early);
+  await cluster.run(30_000);
+  expect(log.join('\n')).toMatch(/node 3 warn .*walrus cluster recover --data-dir/);
+  expect(() => request(1, early)).toThrow('holds no metadata');
+  expect(() => request(1, survivor, 'd'.repeat(32))).toThrow('has disk');
+  expect(() => request(2)).toThrow('is number 1');
+
+  const ended: number[] = [];
+  cluster.onFailed((machine) => {
+    ended.push(machine.nodeId);
+    cluster.scheduler.schedule(100, () => cluster.start(machine));
+  });
+  request(1);
+  await cluster.runUntil(() => early.isServing, withinMs);
+  cluster.start(late);
+  await cluster.runUntil(() => late.isServing, withinMs);
+  request(1);
+  expect([await ask('PUT t d'), await ask('GET t')]).toEqual(['OK', 'OK a']);
+  expect(ended).toEqual([survivor.nodeId, early.nodeId]);
+});
+
+test('a dump continues behind damage, and without the metadata', async () => {
+  const { cluster, survivor } = await begin();
+  rotBody(survivor, assertDefined(batchSpots(survivor, segmentId(1))[1], 'There are three'));
+  cluster.kill(survivor);
+  const dump = (): string[] => {
+    const disk = new OverlayDisk(survivor.disk);
+    const storage = openStorage({
+      disk,
+      clock: new ManualClock(),
+      random: cluster.random,
+      sync: 'none',
+    });
+    const lines: string[] = [];
+    const options = { topics: [], onDamage: () => lines.push('damage') };
+    for (const { topic, bytes } of dumpBatches(disk, storage, options)) {
+      lines.push(...recordsFrom(bytes, 0).map(({ value }) => `${topic} ${value}`));
+    }
+    return lines;
+  };
+  expect(dump()).toEqual(['t a', 't c', 'damage']);
+  survivor.disk.rot('raft/log-0000000000000001', 20);
+  expect(dump()).toEqual(['damage', 'segment:1 a', 'segment:1 c', 'damage']);
+});

@@ -1,0 +1,263 @@
+/**
+ * Turns a survivor's metadata into that of a cluster with only this disk (F1-F3). It does no I/O,
+ * and the same disk gives the same result, so an interrupted recovery can be repeated.
+ *
+ * Each partition keeps the segments that have records here, sealed where those end. Everything
+ * missing becomes a hole, as after an unclean seal (S4). The last segment is empty and RECOVERING:
+ * the metadata leader opens its successor as soon as there are enough nodes.
+ */
+import { assert, assertDefined } from '../../base/assert.ts';
+import { logIndex, offset, segmentId } from '../../base/units.ts';
+import type { Offset, SegmentId } from '../../base/units.ts';
+import { applyCommand } from '../state/apply.ts';
+import { FEATURE_LEVEL_MAX } from '../state/featureLevel.ts';
+import { tombstone } from '../state/handlers/deletion.ts';
+import { loseDisk } from '../state/handlers/markDiskLost.ts';
+import { openSegment } from '../state/handlers/openPlan.ts';
+import { MAX_PARTITIONS_PER_TOPIC } from '../state/limits.ts';
+import type { MutableMetadata, MutableTopic } from '../state/mutableMetadata.ts';
+import { defaultReplication, segmentAt } from '../state/queries.ts';
+import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
+import { emptyDigest, formatDigest } from '../storage/digest.ts';
+import type { DiskIdentity } from '../storage/types.ts';
+import type { Run } from './intactRecords.ts';
+import type { Inventory, Stray } from './inventory.ts';
+import { skipAhead } from './margins.ts';
+import type { PartitionPlan, RecoveryPlan, SalvagePlan } from './plan.ts';
+
+const TOKEN_DIGITS = 32;
+
+/** What a rewrite depends on, besides the metadata. */
+export interface RewriteInput {
+  readonly identity: DiskIdentity;
+  readonly inventory: Inventory;
+  /** As for `skipAhead`. */
+  readonly skipped: number;
+  /** The tokens of new segments begin with it. */
+  readonly tokenPrefix: string;
+  readonly nowMs: number;
+}
+
+interface Partition {
+  readonly topic: MutableTopic;
+  readonly partition: number;
+}
+
+/** A segment that stays, and its records. */
+interface Kept {
+  readonly segment: SegmentRecord;
+  readonly run: Run;
+}
+
+/** Changes a state in place, once. */
+export class Rewrite {
+  /** New segments, and the records that must be copied into them. */
+  readonly copies = new Map<SegmentId, Stray>();
+  readonly #state: MutableMetadata;
+  readonly #input: RewriteInput;
+  readonly #self: ReplicaPlace;
+
+  constructor(state: MutableMetadata, input: RewriteInput) {
+    this.#state = state;
+    this.#input = input;
+    this.#self = { nodeId: input.identity.nodeId, diskId: input.identity.diskId };
+  }
+
+  run(): Pick<RecoveryPlan, 'partitions' | 'salvaged'> {
+    this.#skipIds();
+    this.#keepOnlySurvivor();
+    const topics = [...this.#state.topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+    const partitions = topics.flatMap((topic) =>
+      topic.partitions.map((_, partition) => this.#rebuild({ topic, partition })),
+    );
+    const { strays } = this.#input.inventory;
+    const salvaged: SalvagePlan[] = [];
+    for (let at = 0; at < strays.length; at += MAX_PARTITIONS_PER_TOPIC) {
+      salvaged.push(...this.#salvage(strays.slice(at, at + MAX_PARTITIONS_PER_TOPIC)));
+    }
+    this.#raiseLevel();
+    return { partitions, salvaged };
+  }
+
+  #skipIds(): void {
+    const state = this.#state;
+    const { skipped, inventory } = this.#input;
+    const known = [...inventory.unknown].reduce<number>(
+      (a, b) => Math.max(a, b),
+      state.nextSegmentId,
+    );
+    state.nextSegmentId = segmentId(skipAhead('segmentId', known, skipped));
+    state.nextTopicId = skipAhead('topicId', state.nextTopicId, skipped);
+    state.nextProducerId = skipAhead('producerId', state.nextProducerId, skipped);
+    state.lastApplied = logIndex(skipAhead('logIndex', state.lastApplied, skipped));
+  }
+
+  /** The other nodes stay, without disks, so that new topics keep their replication factor. */
+  #keepOnlySurvivor(): void {
+    const state = this.#state;
+    const { nodeId, diskId, bootEpoch } = this.#input.identity;
+    const own = assertDefined(state.disks.get(diskId), 'The survivor has a disk');
+    const node = assertDefined(state.nodes.get(nodeId), 'The survivor is a node');
+    // The next start registers the boot that the recovery has begun (I2).
+    state.putDisk({ ...own, state: 'REGISTERED', bootEpoch: bootEpoch - 1 });
+    state.putNode({ ...node, diskId });
+    state.removeLeaving(nodeId);
+    for (const disk of [...state.disks.values()]) {
+      if (disk.diskId !== diskId && disk.state === 'REGISTERED') loseDisk(state, disk);
+    }
+  }
+
+  /** Releases that do not know generations must not start on this disk. */
+  #raiseLevel(): void {
+    const state = this.#state;
+    if (state.featureLevel === FEATURE_LEVEL_MAX) return;
+    const { diskId, bootEpoch } = this.#input.identity;
+    const boots = [{ diskId, bootEpoch: bootEpoch - 1 }];
+    const command = { type: 'RaiseFeatureLevel', level: FEATURE_LEVEL_MAX, boots } as const;
+    const result = applyCommand(state, logIndex(state.lastApplied + 1), command);
+    assert(result.ok, 'The only node can raise the feature level');
+  }
+
+  #rebuild(at: Partition): PartitionPlan {
+    const { topic, partition } = at;
+    const record = assertDefined(topic.partitions[partition], 'The partition exists');
+    const all = record.segments.map((_, index) => segmentAt(this.#state, record.segments, index));
+    const { held } = this.#input.inventory;
+    const found = all.map((segment) => ({
+      segment,
+      run: held.get(segment.segmentId) ?? noRun(segment),
+    }));
+    const hasRecords = ({ run }: Kept): boolean => run.to > run.from;
+    const isAnyHere = found.some(hasRecords);
+    // The first one stays even without records, so that no committed offset is out of range.
+    const stays = (each: Kept): boolean => hasRecords(each) || (isAnyHere && each === found[0]);
+    for (const each of found) if (!stays(each)) this.#drop(each.segment);
+    const kept = found.filter(stays);
+    if (!isAnyHere) {
+      const segment = this.#open(at, offset(0));
+      kept.push({ segment, run: noRun(segment) });
+    }
+    const unknownFrom = assertDefined(found.at(-1), 'A partition has a segment').run.to;
+    const nextOffset = this.#chain(at, kept, unknownFrom);
+    return {
+      topic: topic.name,
+      partition,
+      ...balanceOf(found, record.logStartOffset),
+      unknownFrom,
+      nextOffset,
+    };
+  }
+
+  /** Removes a segment without records here, and has its replica deleted if there is one. */
+  #drop(segment: SegmentRecord): void {
+    this.#state.removeSegment(segment.segmentId);
+    if (!this.#input.inventory.held.has(segment.segmentId)) return;
+    tombstone(this.#state, { ...segment, ...this.#onlyHere() });
+  }
+
+  /** Makes these segments the partition's log. @returns the offset of its next record. */
+  #chain(at: Partition, kept: readonly Kept[], end: Offset): Offset {
+    const { skipped, nowMs } = this.#input;
+    const nextOffset = offset(skipAhead('offset', end, skipped));
+    const { segments } = assertDefined(at.topic.partitions[at.partition], 'The partition exists');
+    segments.length = 0;
+    for (const [index, { segment, run }] of kept.entries()) {
+      const to = kept[index + 1]?.run.from ?? nextOffset;
+      this.#replace({
+        ...segment,
+        ...this.#onlyHere(),
+        state: 'SEALED',
+        endOffset: run.to,
+        digest: run.digest,
+        lossy: to > run.to ? { from: run.to, to } : null,
+        sealedAtMs: segment.sealedAtMs ?? nowMs,
+        sizeBytes: run.to === segment.endOffset ? segment.sizeBytes : null,
+        isUnderReplicated: at.topic.replication.replicas > 1,
+      });
+      segments.push(segment.segmentId);
+    }
+    // Nobody ever leads it, so it has no record that a quorum would have to protect.
+    this.#replace({ ...this.#open(at, nextOffset), state: 'RECOVERING', epoch: 1, ackQuorum: 1 });
+    return nextOffset;
+  }
+
+  /** Creates a topic with a partition for each run. Records keep their offsets. */
+  #salvage(strays: readonly Stray[]): SalvagePlan[] {
+    const state = this.#state;
+    let number = 1;
+    while (state.topics.has(`lost-and-found-${number}`)) number += 1;
+    const topic: MutableTopic = {
+      name: `lost-and-found-${number}`,
+      topicId: state.nextTopicId,
+      replication: defaultReplication(state),
+      createdAtMs: this.#input.nowMs,
+      settings: {},
+      partitions: strays.map(({ run }) => ({ logStartOffset: run.from, segments: [] })),
+    };
+    state.nextTopicId += 1;
+    state.putTopic(topic);
+    return strays.map((stray, partition) => {
+      const { replica, run, segment: known } = stray;
+      const segment = this.#segmentFor({ topic, partition }, stray);
+      this.#chain({ topic, partition }, [{ segment, run }], run.to);
+      const origin = known === null ? null : `${known.topic}/${known.partition}`;
+      const { from, to } = run;
+      return { topic: topic.name, partition, segmentId: replica.segmentId, origin, from, to };
+    });
+  }
+
+  /** A run at the beginning of its replica stays where it is. Any other needs a new replica. */
+  #segmentFor(at: Partition, stray: Stray): SegmentRecord {
+    const { replica, run } = stray;
+    const segment = this.#open(at, run.from);
+    if (run.from > replica.baseOffset) {
+      this.copies.set(segment.segmentId, stray);
+      return segment;
+    }
+    this.#state.removeSegment(segment.segmentId);
+    return { ...segment, segmentId: replica.segmentId, token: replica.token };
+  }
+
+  #open(at: Partition, baseOffset: Offset): SegmentRecord {
+    const state = this.#state;
+    const { tokenPrefix, nowMs } = this.#input;
+    const token =
+      tokenPrefix +
+      state.nextSegmentId.toString(16).padStart(TOKEN_DIGITS - tokenPrefix.length, '0');
+    const plan = { token, leader: this.#self, leaderBootEpoch: 0, ensemble: [this.#self] };
+    const id = openSegment(state, { ...at, baseOffset, nowMs }, plan);
+    return assertDefined(state.segments.get(id), 'The segment was just opened');
+  }
+
+  /** No command may change a segment like this, so the old record goes first. */
+  #replace(segment: SegmentRecord): void {
+    if (this.#state.segments.has(segment.segmentId)) this.#state.removeSegment(segment.segmentId);
+    this.#state.putSegment(segment);
+  }
+
+  #onlyHere(): Pick<SegmentRecord, 'ensemble' | 'partialPlaces' | 'formerPlaces'> {
+    return { ensemble: [this.#self], partialPlaces: [], formerPlaces: [] };
+  }
+}
+
+function noRun({ baseOffset }: SegmentRecord): Run {
+  return { from: baseOffset, to: baseOffset, digest: formatDigest(emptyDigest()) };
+}
+
+/** Counts what is kept and lists what is lost, from the log start offset on. */
+function balanceOf(
+  found: readonly Kept[],
+  start: Offset,
+): Pick<PartitionPlan, 'keptRecords' | 'lost'> {
+  let keptRecords = 0;
+  const lost: { from: Offset; to: Offset }[] = [];
+  for (const { segment, run } of found) {
+    const [from, to] = [offset(Math.max(start, run.to)), segment.endOffset ?? run.to];
+    keptRecords += from - Math.max(start, run.from);
+    if (to <= from) continue;
+    const last = lost.at(-1);
+    if (last?.to === from) last.to = to;
+    else lost.push({ from, to });
+  }
+  return { keptRecords, lost };
+}
