@@ -33,6 +33,9 @@ export const OPERATOR_ANNOTATION = `${GROUP}/operator`;
  */
 export const LOST_DISK_ANNOTATION = `${GROUP}/lost-disk`;
 
+/** A person's request to recover the cluster from one disk: `DISK.NUMBER` (ADR 0201). */
+export const RECOVER_FROM_ANNOTATION = `${GROUP}/recover-from`;
+
 /** The disk that a node gives up for a new volume, and the old volume (replacedVolume.ts). */
 export const REPLACED_VOLUME_ANNOTATION = `${GROUP}/replaced-volume`;
 

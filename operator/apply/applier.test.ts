@@ -41,6 +41,7 @@ const admin: AdminClient = {
   },
   bootstrap: () => Promise.resolve(void asked.push('bootstrap')),
   transferLeadership: () => Promise.resolve(void asked.push('transferLeadership')),
+  recover: () => Promise.resolve(void asked.push('recover')),
   setVoters: () => Promise.resolve(void asked.push('setVoters')),
   nodes: () => Promise.resolve(null),
   setLeaving: () => Promise.resolve(void asked.push('setLeaving')),

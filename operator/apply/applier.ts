@@ -163,6 +163,12 @@ export class Applier {
         this.#log(cluster, 'the cluster has started', { ordinal, clusterId, diskId });
         break;
       }
+      case 'RecoverCluster': {
+        const { ordinal, diskId, recovery } = action;
+        await this.#options.admin.recover(hostOf(observed, ordinal), { diskId, recovery });
+        this.#log(cluster, 'requested a forced recovery', { ordinal, diskId, recovery });
+        break;
+      }
       case 'TransferLeadership': {
         const { from, epoch } = action;
         await this.#options.admin.transferLeadership(hostOf(observed, from), { to: null, epoch });

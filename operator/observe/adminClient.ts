@@ -13,6 +13,7 @@ import type {
   ClusterStatus,
   LeadershipRequest,
   NodeStatus,
+  RecoveryRequest,
   Verdict,
   VotersRequest,
 } from '../../protocol/admin/types.ts';
@@ -53,6 +54,8 @@ export interface AdminClient {
   bootstrap(host: string, request: BootstrapRequest): Promise<void>;
   /** @throws {AdminRefusal} */
   transferLeadership(host: string, request: LeadershipRequest): Promise<void>;
+  /** @throws {AdminRefusal} */
+  recover(host: string, request: RecoveryRequest): Promise<void>;
   /** @throws {AdminRefusal} */
   setVoters(host: string, request: VotersRequest): Promise<void>;
   /**
@@ -135,6 +138,10 @@ export class HttpAdminClient implements AdminClient {
 
   async transferLeadership(host: string, request: LeadershipRequest): Promise<void> {
     await this.#send(host, { method: 'POST', path: 'leadership', body: request });
+  }
+
+  async recover(host: string, request: RecoveryRequest): Promise<void> {
+    await this.#send(host, { method: 'POST', path: 'recover', body: request });
   }
 
   async setVoters(host: string, request: VotersRequest): Promise<void> {

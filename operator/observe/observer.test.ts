@@ -93,6 +93,10 @@ class Nodes implements AdminClient {
     return Promise.reject(new Error('an observer does nothing'));
   }
 
+  recover(): Promise<void> {
+    throw new Error('An observer changes nothing');
+  }
+
   setVoters(): Promise<void> {
     return Promise.reject(new Error('an observer does nothing'));
   }

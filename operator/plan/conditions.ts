@@ -5,6 +5,7 @@ import { CONDITION_TYPES } from '../api/conditions.ts';
 import { MESSAGE_BYTES_MAX, cutText, nodesOf } from '../api/text.ts';
 import { whatToDo, whyDown, whyNobodyServes } from './causes.ts';
 import { blockedByFullDisks, worstDisk } from './disks.ts';
+import { recoveryAdvice } from './forcedRecovery.ts';
 import { toldOutside } from './listeners.ts';
 import { monitored } from './monitoring.ts';
 import { isRejoining } from './rejoining.ts';
@@ -134,7 +135,7 @@ function whoDoesNotServe(situation: Situation, missing: readonly number[]): stri
   const what = `Not serving or not caught up: ${nodesOf(named)}`;
   const more = isLeaderless ? '. Without them, the metadata has no leader: bring them back' : '';
   const why = whatToDo(situation, named);
-  return `${what}${more}. ${why}`;
+  return `${what}${more}${recoveryAdvice(situation)}. ${why}`;
 }
 
 /**
@@ -176,12 +177,13 @@ function available(situation: Situation): Judgement<'Available'> {
   const { observed, bootstrapDisk, leader } = situation;
   const { cluster, problem } = observed.admin;
   if (bootstrapDisk === null) return ['False', 'NotBootstrapped', NOT_BEGUN];
-  if (cluster === null) return ['Unknown', 'NodesUnreachable', problem ?? UNTOLD];
+  if (cluster === null)
+    return ['Unknown', 'NodesUnreachable', (problem ?? UNTOLD) + recoveryAdvice(situation)];
   if (leader === null)
     return [
       'False',
       'NoLeader',
-      'The metadata has no leader. If this lasts, too few voters are up: bring nodes back',
+      `The metadata has no leader. If this lasts, too few voters are up: bring nodes back${recoveryAdvice(situation)}`,
     ];
   const full = blockedByFullDisks(situation);
   if (full !== null) return ['False', 'DisksFull', full];

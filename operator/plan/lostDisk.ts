@@ -9,6 +9,7 @@ import { LOST_DISK_ANNOTATION } from '../api/walrusCluster.ts';
 import { kubectl } from '../desired/names.ts';
 import type { MemberStatus } from '../../protocol/admin/types.ts';
 import type { ClaimView, PodView, VolumeView } from '../observe/types.ts';
+import { isRecovered } from './forcedRecovery.ts';
 import { hasLeft } from './situation.ts';
 import type { Place, Situation } from './situation.ts';
 import { POLL_MS } from './step.ts';
@@ -93,6 +94,10 @@ function lostDisk(situation: Situation): Loss | null {
     const loss = { ordinal, pod, diskId: member.diskId };
     if (hasWord(situation, stranded)) {
       return { ...loss, isByWord: true, why: `${LOST_DISK_ANNOTATION} names its disk` };
+    }
+    const isGone = volume.state === 'HostGone' || volume.state === 'Missing';
+    if (isGone && member.role === 'None' && isRecovered(situation)) {
+      return { ...loss, isByWord: true, why: 'the cluster was recovered without its disk' };
     }
     const why = `its disk is lost with the host ${volume.host}`;
     if (volume.state === 'HostGone' && whyNotYet(situation, stranded) === null) {

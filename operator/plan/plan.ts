@@ -10,6 +10,7 @@ import { bootstrap, identify, noteBegun } from './bootstrap.ts';
 import type { Answers } from './answers.ts';
 import { childWrites, namesTaken } from './children.ts';
 import { conditionsOf } from './conditions.ts';
+import { forceRecovery } from './forcedRecovery.ts';
 import { replaceDisk } from './lostDisk.ts';
 import { tellOfMonitoring } from './monitoring.ts';
 import { forgetDisk } from './newVolumes.ts';
@@ -46,7 +47,7 @@ export interface PlanInput {
 
 /** The order of a pass: steps that repair come before steps that can block. */
 const STEPS: readonly ((situation: Situation) => Step | null)[] = [
-  ...[noteBegun, bootstrap, forgetDisk, replaceDisk, recover, keep, scale],
+  ...[noteBegun, forceRecovery, bootstrap, forgetDisk, replaceDisk, recover, keep, scale],
   remountFull,
   roll,
   remount,

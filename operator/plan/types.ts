@@ -102,6 +102,13 @@ export type RiskyAction =
       /** The volume claim of a node that has left. It is deleted first. */
       readonly left: { readonly name: string; readonly uid: string } | null;
     }
+  /** Recover the cluster from the disk of this node, as a person has requested. */
+  | {
+      readonly type: 'RecoverCluster';
+      readonly ordinal: number;
+      readonly diskId: string;
+      readonly recovery: number;
+    }
   /** Move the metadata leadership away, before its node is restarted. */
   | { readonly type: 'TransferLeadership'; readonly from: number; readonly epoch: number }
   /** Ask the metadata leader for another number of voters. */

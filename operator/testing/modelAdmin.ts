@@ -88,6 +88,10 @@ export class ModelAdmin implements AdminClient {
     await this.#act('leadership', host, ({ nodes }) => nodes.transferLeadership(epoch));
   }
 
+  recover(): Promise<void> {
+    throw new Error('Nobody has requested a forced recovery');
+  }
+
   async setVoters(host: string, { metadataVoters, epoch }: VotersRequest): Promise<void> {
     await this.#act('voters', host, ({ nodes }) => nodes.setVoters(metadataVoters, epoch));
   }

@@ -536,6 +536,8 @@ export class ModelCluster {
       case 'TransferLeadership':
         this.#nodes.transferLeadership(action.epoch);
         break;
+      case 'RecoverCluster':
+        throw new Error('Nobody has requested a forced recovery');
       case 'SetVoters':
         this.#nodes.setVoters(action.metadataVoters, action.epoch);
         break;
