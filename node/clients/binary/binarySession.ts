@@ -3,6 +3,7 @@
  * is sent as soon as it is ready. Produce requests reach their partition in the order in which they
  * arrived.
  */
+import type { Timer } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { sizeAdvice } from '../../../base/frameLimit.ts';
 import type { ResponseBuffers } from '../../../base/responseBuffers.ts';
@@ -230,11 +231,30 @@ export class BinarySession implements StreamHandlers {
   /** Begins at once, in this turn, unless it is a Produce and others are waiting to begin. */
   #inOrder(call: ServedRequest, reservation: Reservation): Promise<Dispatched> {
     if (LARGE_RESPONSES.has(call.name)) return this.#withRoom(call, reservation);
+    if (call.name === 'JoinGroup') return this.#join(call, reservation);
     if (call.name !== 'Produce') return this.#dispatch(call, reservation);
     const isKnown = this.#services.router.knowsPartition(call.request);
     if (this.#produceQueue === null && isKnown) return this.#dispatch(call, reservation);
     const request = { ...call.request, batches: call.request.batches.slice() };
     return this.#queue({ name: 'Produce', request }, reservation);
+  }
+
+  /** A rebalance waits for throttled members, which can take longer than this client would. */
+  async #join(
+    call: Extract<AnyRequest, { name: 'JoinGroup' }>,
+    reservation: Reservation,
+  ): Promise<Dispatched> {
+    const remindLater = (): Timer =>
+      this.#context.clock.setTimer(call.request.sessionTimeoutMs, () => {
+        this.onSlowed();
+        timer = remindLater();
+      });
+    let timer = remindLater();
+    try {
+      return await this.#dispatch(call, reservation);
+    } finally {
+      timer.cancel();
+    }
   }
 
   #dispatch(call: ServedRequest, reservation: Reservation): Promise<Dispatched> {
