@@ -268,7 +268,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
       ],
     },
     [
-      "warning: Group $text has missed records | walrus group describe '$text'",
+      `warning: Group "$text" has missed records | walrus group describe '$text'`,
       'warning: Group billing has unread records and has not moved for 2h 0m | walrus group describe billing',
     ],
   ],

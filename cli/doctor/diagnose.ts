@@ -11,6 +11,7 @@ import {
   waitingNodes,
 } from './findings/metadata.ts';
 import { disksFailed, disksFull, disksSlow, partitionsFull } from './findings/disks.ts';
+import { groupsNearLimit } from './findings/groupLimits.ts';
 import {
   clocksDiffer,
   nodesBehind,
@@ -48,6 +49,7 @@ const CHECKS: readonly Check[] = [
   unreachableAddresses,
   clocksDiffer,
   tooFewVoters,
+  groupsNearLimit,
   groupsBelowStart,
   groupsStuck,
   nodesLeaving,

@@ -68,5 +68,6 @@ export interface Facts {
   readonly departures: readonly Departure[];
   readonly segments: ClusterStatus['segments'] | null;
   readonly upgrade: UpgradeStatus | null;
+  readonly groupUsage?: ClusterStatus['groupUsage'];
   readonly groups: readonly GroupFacts[] | null;
 }

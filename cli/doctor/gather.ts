@@ -59,6 +59,7 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     waiting: heard.waiting.filter(({ nodeId }) => nodes.every((node) => node.nodeId !== nodeId)),
     upgrade: heard.upgrade ?? (await upgradeFromRelease(nodes)),
     segments: status?.segments ?? null,
+    groupUsage: status?.groupUsage,
     ...records,
   };
 }
@@ -254,7 +255,8 @@ function adminByHttp(address: string): GroupSource {
   return {
     listGroups: async () => ((await askAdmin(address, 'GET', '/groups')) as GroupNames).groups,
     describeGroup: async (group) => {
-      const path = `/groups/${encodeURIComponent(group)}`;
+      const isDots = /^\.{0,2}$/.test(group); // a URL drops such a path segment
+      const path = `/groups${isDots ? '?name=' : '/'}${encodeURIComponent(group)}`;
       return ((await askAdmin(address, 'GET', path)) as GroupStatus).positions;
     },
   };

@@ -49,7 +49,7 @@ export function snapshotOf({ parts, server, transport }: SnapshotSources): Metri
 
 function clusterCounts(parts: NodeParts): ClusterCounts {
   const view = clusterView(parts, 'Heartbeats');
-  const { nodes, segments } = clusterStatusOf(view);
+  const { nodes, segments, groupUsage } = clusterStatusOf(view);
   const { nodes: described, movingCopies } = describeNodes(view, parts.controller);
   const leaving = described.filter(({ departure }) => departure !== undefined);
   const up = nodes.filter(({ isAlive }) => isAlive);
@@ -61,6 +61,7 @@ function clusterCounts(parts: NodeParts): ClusterCounts {
     underReplicated,
     unavailable,
     disks: diskCounts(up),
+    groupUsage,
     movingCopies,
     leavingCopies: leaving.reduce((sum, { copies }) => sum + copies, 0),
     leavingBytes: leaving.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0),

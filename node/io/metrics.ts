@@ -383,6 +383,12 @@ const GAUGES: readonly GaugeSpec[] = [
     read: ({ cluster }) => cluster?.nodes ?? null,
   },
   {
+    name: 'walrus_groups_usage_ratio',
+    help: 'The used share of each limit on consumer groups, reported by the metadata leader only',
+    label: 'limit',
+    read: ({ cluster }) => cluster?.groupUsage ?? null,
+  },
+  {
     name: 'walrus_cluster_disks',
     help: 'Disks in trouble by state, reported by the metadata leader only',
     label: 'state',

@@ -70,6 +70,8 @@ export interface ClusterCounts {
   /** What nodes that leave the cluster still have on their disks. */
   readonly leavingCopies: number;
   readonly leavingBytes: number;
+  /** How much of each limit on consumer groups is used; 1 is all. */
+  readonly groupUsage?: Readonly<Record<string, number>> | undefined;
 }
 
 /** How far a group is behind in one topic. */

@@ -17,7 +17,7 @@ import type { LogIndex, NodeId } from '../../../base/units.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
 import type { Metadata } from '../../state/types.ts';
-import { PositionCommitter } from '../services/positionCommitter.ts';
+import { PositionCommitter, reasonOf } from '../services/positionCommitter.ts';
 import type { ServerContext } from '../serverContext.ts';
 import { CoordinatedGroup } from './coordinatedGroup.ts';
 import type { GroupExpiry } from './groupExpiry.ts';
@@ -227,7 +227,10 @@ export class GroupCoordinator {
     if (code === undefined) return problem;
     // CONFLICT: an earlier commit whose outcome was unknown has been applied just before.
     if (code === 'FENCED' || code === 'CONFLICT') return 'NOT_COORDINATOR';
-    throw new WalrusError(code, `Cannot commit offsets of group ${quoted(name)}: ${code}`);
+    throw new WalrusError(
+      code,
+      `Cannot commit offsets of group ${quoted(name)}: ${reasonOf(code)}`,
+    );
   }
 
   /** If it is applied late, or again, it changes nothing that was committed since. */
@@ -329,7 +332,7 @@ export class GroupCoordinator {
     }
   }
 
-  /** Whoever joins meanwhile is told to try again. */
+  /** Whoever joins meanwhile finds the coordinator again. */
   #forget(name: string): Promise<void> {
     return this.#change(name, async () => void (await this.#name(name, null)));
   }

@@ -18,6 +18,7 @@ import type { PositionsCommit } from '../../state/commands.ts';
 import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
 import { hasGroup } from '../../state/groupQueries.ts';
 import { checkGroupLevel } from '../groups/groupLevel.ts';
+import { reasonOf } from './positionCommitter.ts';
 import type { PositionCommitter } from './positionCommitter.ts';
 import type { Router } from './router.ts';
 import type { ServerContext } from '../serverContext.ts';
@@ -53,7 +54,7 @@ export class GroupsService {
     const { topic, partition } = positions[refusal.position] ?? { topic: '', partition: 0 };
     const message = `Cannot commit the position of group ${quoted(group)} in ${topic}/${partition}`;
     const details = { topic, partition, metadataEpoch };
-    throw new WalrusError(refusal.code, `${message}: ${refusal.code}`, { details });
+    throw new WalrusError(refusal.code, `${message}: ${reasonOf(refusal.code)}`, { details });
   }
 
   /**

@@ -19,6 +19,12 @@ export interface CommitRefusal {
   readonly position: number;
 }
 
+/** Returns the reason of a refusal, for a message. */
+export function reasonOf(code: ErrorCode): string {
+  if (code !== 'LIMIT_REACHED') return code;
+  return 'the limit of groups or of committed offsets is reached; delete unused groups with `walrus group delete`';
+}
+
 /** The outcome of a commit. */
 export interface CommitOutcome {
   /** The index of the command that contained it. */
