@@ -1,6 +1,7 @@
 /** A client of a cluster. Producers, consumers and the admin calls share its connections. */
 import type { Timer } from '../base/clock.ts';
 import { WalrusError } from '../base/errors.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/recordRoom.ts';
 import { Admin } from './admin.ts';
 import { settingsOf } from './clientOptions.ts';
 import type { ClientOptions } from './clientOptions.ts';
@@ -54,14 +55,23 @@ export class Client {
   async producer(options: ProducerOptions): Promise<Producer> {
     const checked = checkProducerOptions(options);
     const { partitions } = await this.#context.metadata.refresh(checked.topic);
+    const topicFrameBytes = await this.#frameBytesOf(checked.topic);
     if (this.#isClosed) throw closed();
+    this.#pool.topicFrameBytes = Math.max(this.#pool.topicFrameBytes, topicFrameBytes);
     const producer: Producer = new Producer(
       this.#context,
-      { ...checked, partitionCount: partitions.length },
+      { ...checked, partitionCount: partitions.length, topicFrameBytes },
       () => this.#producers.delete(producer),
     );
     this.#producers.add(producer);
     return producer;
+  }
+
+  /** The largest request for a topic with a record limit of its own; 0 for other topics. */
+  async #frameBytesOf(topic: string): Promise<number> {
+    const { maxRecordBytes: limit } = await this.admin.describeSettings(topic);
+    if (limit === undefined || limit.source === 'built-in') return 0;
+    return Number(limit.effective ?? limit.value) + REQUEST_OVERHEAD_BYTES;
   }
 
   /**

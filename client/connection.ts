@@ -51,6 +51,8 @@ export interface ConnectionOptions {
   readonly credentials?: Credentials | undefined;
   /** The time for connecting and the handshake together, in ms. */
   readonly connectTimeoutMs: number;
+  /** The largest request that a topic allows, which may exceed the limit in the handshake. */
+  readonly topicFrameBytes?: () => number;
   /** Called once, when the connection is over. */
   readonly onClosed: (error: WalrusError) => void;
   readonly onOpen: (node: HandshakeResponse) => void;
@@ -237,7 +239,10 @@ export class Connection {
 
   /** A frame beyond the node's limit would end the connection, with all its pending requests. */
   #sizeProblem(api: AnyApi, parts: readonly Uint8Array[]): WalrusError | null {
-    const limitBytes = this.#node?.maxFrameBytes ?? Infinity;
+    const limitBytes = Math.max(
+      this.#node?.maxFrameBytes ?? Infinity,
+      this.#options.topicFrameBytes?.() ?? 0,
+    );
     const sizeBytes = parts.reduce((sum, part) => sum + part.length, -FRAME_HEADER_BYTES);
     if (sizeBytes <= limitBytes) return null;
     return new WalrusError(

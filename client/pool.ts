@@ -73,6 +73,8 @@ export class ConnectionPool {
   readonly #toLookUp: string[] = [];
   #clusterId: string | null = null;
   #maxBatchBytes = Infinity;
+  /** The largest request that the topic of any producer allows. */
+  topicFrameBytes = 0;
   #preferred: string;
   #isClosed = false;
 
@@ -301,6 +303,7 @@ export class ConnectionPool {
       clientName,
       connectTimeoutMs,
       credentials,
+      topicFrameBytes: () => this.topicFrameBytes,
       onOpen: ({ clusterId, maxBatchBytes }) => {
         this.#maxBatchBytes = Math.min(this.#maxBatchBytes, maxBatchBytes);
         node.failures = 0;

@@ -10,7 +10,7 @@ import { WalrusError, isWalrusError } from '../base/errors.ts';
 import type { Offset } from '../base/units.ts';
 import { KIB } from '../base/units.ts';
 import type { ProducedBatch } from '../protocol/client/produce.ts';
-import { recordRoom } from '../protocol/client/recordRoom.ts';
+import { batchRoom, recordRoom } from '../protocol/client/recordRoom.ts';
 import { BATCH_HEADER_BYTES } from '../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../protocol/recordBatchBuilder.ts';
 import { SpareBuffers } from '../protocol/spareBuffers.ts';
@@ -63,6 +63,7 @@ export class Producer {
   readonly #options: ProducerSettings;
   readonly #lanes: Lane[] = [];
   readonly #spares: SpareBuffers;
+  readonly #topicBatchBytes: number;
   readonly #onClose: () => void;
   readonly #unwatch: () => void;
   /** The partition for records without a key, until its batch is sent or waits for room. */
@@ -78,7 +79,10 @@ export class Producer {
   /** Created by `Client.producer`. */
   constructor(
     context: SenderContext,
-    options: ProducerOptions & { readonly partitionCount: number },
+    options: ProducerOptions & {
+      readonly partitionCount: number;
+      readonly topicFrameBytes?: number;
+    },
     onClose: () => void,
   ) {
     this.#context = context;
@@ -87,6 +91,7 @@ export class Producer {
     const { maxBufferedBytes, batchBytes } = this.#options;
     this.#spares = new SpareBuffers(Math.min(SPARES_MAX, Math.ceil(maxBufferedBytes / batchBytes)));
     this.#onClose = onClose;
+    this.#topicBatchBytes = batchRoom(options.topicFrameBytes ?? 0);
     this.#fixed = partition ?? null;
     this.#addLanes(partitionCount);
     const { topic } = options;
@@ -343,11 +348,11 @@ export class Producer {
     this.#hand(lane, builder, outcomes);
   }
 
-  /** The largest batch: the limit of the nodes or, before it is known, that of this producer. */
+  /** The largest batch: the limit of topic or nodes or, until it is known, of this producer. */
   get #maxBatchBytes(): number {
     const { maxBatchBytes } = this.#context.pool;
     const known = maxBatchBytes === Infinity ? this.#options.batchBytes : maxBatchBytes;
-    return Math.max(known, BATCH_BYTES_MIN);
+    return Math.max(known, this.#topicBatchBytes, BATCH_BYTES_MIN);
   }
 
   #grew(lane: Lane, before: number): void {

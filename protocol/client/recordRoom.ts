@@ -5,6 +5,8 @@ import { BATCH_HEADER_BYTES } from '../recordBatch.ts';
 const PRODUCE_OVERHEAD_BYTES = 512;
 /** What a batch's header and a record's lengths take beside a record. */
 const RECORD_OVERHEAD_BYTES = BATCH_HEADER_BYTES + 64;
+/** The most that a Produce adds to its only record. */
+export const REQUEST_OVERHEAD_BYTES = PRODUCE_OVERHEAD_BYTES + RECORD_OVERHEAD_BYTES;
 
 /** The largest batch that a node takes. */
 export function batchRoom(maxFrameBytes: number): number {

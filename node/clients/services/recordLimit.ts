@@ -1,13 +1,9 @@
 /** Size limits of records. A topic's own limit may be above the node's `maxFrameBytes`. */
 import { WalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
-import { batchRoom, recordRoom } from '../../../protocol/client/recordRoom.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext, ServerLimits } from '../serverContext.ts';
-
-/** What a request adds to its only record. */
-export const REQUEST_OVERHEAD_BYTES =
-  FRAME_LIMIT_BYTES_MAX - recordRoom(batchRoom(FRAME_LIMIT_BYTES_MAX));
 
 /** The largest text or binary request to a topic. It must fit into its connection's memory. */
 export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number {

@@ -4,6 +4,7 @@ import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { Acks } from '../../../protocol/client/produce.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
 import { recompress } from '../../../protocol/compression/recompress.ts';
 import { checkProducedBatch, checkTimestamps } from '../../../protocol/producedBatch.ts';
 import {
@@ -16,7 +17,7 @@ import {
 import type { Compression } from '../../../protocol/recordBatch.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext } from '../serverContext.ts';
-import { REQUEST_OVERHEAD_BYTES, largerThanTopicTakes } from './recordLimit.ts';
+import { largerThanTopicTakes } from './recordLimit.ts';
 
 function policyOf({ parts }: ServerContext, topic: string): TopicSettings {
   return settingsOf(parts.metadata.metadata, topic);
