@@ -11,6 +11,8 @@ function given(flag: string, value: string) {
 describe('a setting of a topic', () => {
   test.each([
     ['retention', '7d', { retentionMs: 604_800_000 }],
+    ['config', 'preallocate=TRUE', { preallocate: 'true' }],
+    ['config', 'flush.ms=default', { 'flush.ms': null }],
     ['retention', '36H', { retentionMs: 129_600_000 }],
     ['retention', '2w', { retentionMs: 1_209_600_000 }],
     ['retention', 'Unlimited', { retentionMs: 'unlimited' }],

@@ -26,7 +26,9 @@ import { RecordIterator } from './recordIterator.ts';
  */
 export function checkProducedBatch(bytes: Uint8Array, at: number): number {
   if (isControl(bytes, at)) {
-    throw new WalrusError('MALFORMED', 'Cannot append a control batch: only nodes write them');
+    throw new WalrusError('MALFORMED', 'Cannot append a control batch: only nodes write them', {
+      details: { problem: 'CONTROL' },
+    });
   }
   if (isTransactional(bytes, at)) {
     const why = 'there are no transactions here, so readers would see its records before a commit';

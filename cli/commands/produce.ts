@@ -74,7 +74,7 @@ export const produce: CommandBody = {
   notes: [
     'After Ctrl-C or SIGTERM, the command reads no more input. It still sends the complete records that it has read, and exits with 130. If the nodes store nothing for 8 s, it gives up, says how many records are not acknowledged, and exits with 4.',
     'At the prompt of `walrus repl`, produce needs a FILE, because standard input holds the commands.',
-    'A record must be a little smaller than `maxFrameBytes`: 1 MiB by default, up to 64 MiB. To raise it, set `walrus node --max-frame-bytes` on every node. A larger record is refused at once, and the message says how many records were acknowledged.',
+    'A record must be a little smaller than `maxFrameBytes`: 1 MiB by default, up to 64 MiB. To raise it, use `walrus topic alter --max-record-bytes`; from 8 MiB on, also set `walrus node --max-frame-bytes` on every node. A larger record is refused at once, and the message says how many records were acknowledged.',
     "Records are stored byte for byte. The command prints a remark when a file needs one of the following. For Windows line ends, use `--delimiter '\\r\\n'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
     'What follows the last delimiter is a record too, unless it is empty. `consume` writes a delimiter after every record. So it reproduces a file byte for byte if the file ends with the delimiter; if it does not, use `consume --no-final-delimiter`.',
     'To reproduce any file, use `produce --keep-delimiter` and `consume --format raw`. All this needs a topic with one partition, because there is no order between partitions.',

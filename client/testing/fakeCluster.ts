@@ -221,6 +221,8 @@ export class FakeCluster {
         if (at.type === 'time') return { offset: log.offsetAt(at.timestampMs) };
         return { offset: at.type === 'earliest' ? log.startOffset : log.endOffset };
       }
+      case 'DescribeSettings':
+        return { settings: [], configs: [], frameRecordBytes: node.maxBatchBytes };
       case 'CreateTopic':
         return this.#createTopic(call.request.name, call.request.ifNotExists);
       default:

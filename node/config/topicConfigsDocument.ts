@@ -30,7 +30,7 @@ const NOTES = `
 ## Differences from Kafka
 
 - By default, Walrus keeps records forever (Kafka: 7 days), closes segments after a day (7 days), and accepts any future timestamp (one hour ahead).
-- With five replicas, \`min.insync.replicas=4\` waits for all replicas of the open segment, which must have at least four.
+- With five replicas, \`min.insync.replicas=4\` needs all replicas of the open segment, so one node that is down can block \`acks=all\`.
   Consumers see a record once a majority has it, whatever this config says.
 - With LogAppendTime, the response to a deduplicated retry has the time of the retry. The stored record keeps its own.
 

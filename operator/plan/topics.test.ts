@@ -175,3 +175,13 @@ describe('topicStatusOf()', () => {
     expect(told).not.toHaveProperty('topicId');
   });
 });
+
+test('a config is set once, compared in its canonical form, and reset when it is removed', () => {
+  const name = 'min.cleanable.dirty.ratio';
+  const declared = topic({ settings: { [name]: '.50' } });
+  const found: FoundTopic = { ...FOUND, settings: { [name]: { value: '0.5', source: 'topic' } } };
+  expect(changeOf(declared, FOUND)).toEqual({ settings: { [name]: '0.5' } });
+  expect(changeOf(declared, found)).toBeNull();
+  const status = topicStatusOf(declared, judge(declared, found), { found, nowMs: NOW_MS });
+  expect(changeOf(topic({}, status), found)).toEqual({ settings: { [name]: null } });
+});

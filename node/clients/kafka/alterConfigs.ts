@@ -6,6 +6,7 @@ import type { TopicSettingChanges, TopicSettings } from '../../../base/topicSett
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import type { alterConfigs as replaceApi } from '../../../protocol/kafka/messages/alterConfigs.ts';
 import type { incrementalAlterConfigs as api } from '../../../protocol/kafka/messages/incrementalAlterConfigs.ts';
+import { checkTopicName } from '../../../protocol/topicName.ts';
 import type { KafkaCall } from './call.ts';
 import { canonicalValue, invalidConfig, ownerOf } from './configs.ts';
 import type { ConfigOwner } from './configs.ts';
@@ -58,6 +59,7 @@ async function alter(
       });
       if (refusal !== null) throw refusal;
       checkAlteration(resource, owner);
+      if (owner === 'topic') checkTopicName(name);
       await router.barrier();
       const present =
         owner === 'topic' ? (await router.findTopic(name)).settings : router.metadata.topicDefaults;

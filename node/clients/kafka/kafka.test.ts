@@ -325,7 +325,7 @@ test('ListOffsets finds the beginning, the end, and the first record since a tim
     [-1, -1],
     [-1, -1],
   ]);
-  expect(answer.topics[0]!.partitions.at(-1)!.errorCode).toBe(KAFKA_ERROR.INVALID_REQUEST);
+  expect(answer.topics[0]!.partitions.at(-1)!.errorCode).toBe(KAFKA_ERROR.UNSUPPORTED_VERSION);
 });
 
 test('ListOffsets finds the record with the latest time', async () => {
@@ -341,7 +341,7 @@ test('ListOffsets finds the record with the latest time', async () => {
   await wait(send(kafka(), topic, batchOf(['a', 'b', 'latest'])));
   await wait(send(kafka(), topic, batchOf(['earlier'])));
   expect(await newest(7)).toEqual([2, 1002, 0]);
-  expect(await newest(6)).toEqual([-1, -1, KAFKA_ERROR.INVALID_REQUEST]);
+  expect(await newest(6)).toEqual([-1, -1, KAFKA_ERROR.UNSUPPORTED_VERSION]);
 });
 
 describe('CreateTopics and DeleteTopics', () => {
@@ -353,10 +353,10 @@ describe('CreateTopics and DeleteTopics', () => {
       { ...base, name: 'kept', configs: config('retention.ms', '86400000') },
       { ...base, name: 'compacted', configs: config('cleanup.policy', 'compact') },
       { ...base, name: 'odd', configs: config('x'.repeat(30_000), '1') },
-      { ...base, name: 'even', replicationFactor: 2 },
+      { ...base, name: 'even', replicationFactor: 4 },
       { ...base, name: 'many', replicationFactor: 30_000 },
       { ...base, name: 'none', numPartitions: 0 },
-      { ...base, name: 'assigned', assignments: [{ partitionIndex: 0, brokerIds: [1] }] },
+      { ...base, name: 'assigned', assignments: [{ partitionIndex: 0, brokerIds: [9] }] },
       { ...base, name },
       { ...base, name: 'not valid' },
       { ...base, name: 'twice' },
@@ -373,7 +373,6 @@ describe('CreateTopics and DeleteTopics', () => {
       KAFKA_ERROR.INVALID_REPLICA_ASSIGNMENT,
       KAFKA_ERROR.TOPIC_ALREADY_EXISTS,
       KAFKA_ERROR.INVALID_TOPIC,
-      KAFKA_ERROR.INVALID_REQUEST,
       KAFKA_ERROR.INVALID_REQUEST,
     ]);
     const [kept] = answer.topics;

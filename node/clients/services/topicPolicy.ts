@@ -135,7 +135,11 @@ export function replicaShortage(
   if (segment === undefined) return null;
   const { topic, partition, ensemble } = segment;
   const needed = replicasBeyondQuorum(context, topic);
-  if (ensemble.length >= needed) return null;
-  const why = `it has ${ensemble.length} replicas, and min.insync.replicas needs ${needed}`;
+  const { aliveNodeIds } = context.parts.session;
+  const liveCount = ensemble.filter(({ nodeId }) => aliveNodeIds.has(nodeId)).length;
+  // Waiting for a dead member would store the batch, time out, and store its retry too.
+  const wanted = Math.max(needed, ensemble.length);
+  if (needed === 0 || liveCount >= wanted) return null;
+  const why = `it has ${liveCount} live replicas, and with its min.insync.replicas it needs ${wanted}`;
   return new WalrusError('NOT_ENOUGH_REPLICAS', `Cannot append to ${topic}/${partition}: ${why}`);
 }
