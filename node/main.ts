@@ -38,6 +38,7 @@ import type { AdminNode } from './admin/adminApi.ts';
 import { LeaderAdmin } from './admin/leaderAdmin.ts';
 import { AuditLog } from './clients/access/auditLog.ts';
 import { ClientServer } from './clients/clientServer.ts';
+import type { ServerLimits } from './clients/serverContext.ts';
 import type { GroupLag } from './clients/lag/groupLag.ts';
 import { REFUSALS_COUNT_MAX } from './clients/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
@@ -327,16 +328,7 @@ class NodeProcess implements RunningNode, AdminNode {
           random: this.#random,
           audit: this.#audit,
         },
-        limits: {
-          maxConnections: settings.maxConnections,
-          maxFrameBytes: settings.maxFrameBytes,
-          maxConnectionInFlightBytes: settings.maxConnectionInFlightBytes,
-          maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
-          maxFetchBytes: settings.maxFetchBytes,
-          requestTimeoutMs: settings.requestTimeout,
-          groupRetentionMs: settings.groupRetention,
-          autoCreateTopics: settings.autoCreateTopics,
-        },
+        limits: limitsOf(settings),
       });
       this.#server.groupLag.start(settings.groupMetricsMax);
     });
@@ -460,4 +452,17 @@ function auditLoggerOf({ auditFile, nodeId: id }: NodeSettings, logger: Logger):
 
 function noop(): void {
   // Nobody listens.
+}
+
+function limitsOf(settings: NodeSettings): ServerLimits {
+  return {
+    maxConnections: settings.maxConnections,
+    maxFrameBytes: settings.maxFrameBytes,
+    maxConnectionInFlightBytes: settings.maxConnectionInFlightBytes,
+    maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
+    maxFetchBytes: settings.maxFetchBytes,
+    requestTimeoutMs: settings.requestTimeout,
+    groupRetentionMs: settings.groupRetention,
+    autoCreateTopics: settings.autoCreateTopics,
+  };
 }

@@ -221,16 +221,16 @@ export class FakeCluster {
         if (at.type === 'time') return { offset: log.offsetAt(at.timestampMs) };
         return { offset: at.type === 'earliest' ? log.startOffset : log.endOffset };
       }
-      case 'DescribeSettings':
-        return { settings: [], configs: [], frameRecordBytes: node.maxBatchBytes };
       case 'CreateTopic':
         return this.#createTopic(call.request.name, call.request.ifNotExists);
       default:
-        return this.#serveGroups(call);
+        return this.#serveOthers(call);
     }
   }
 
-  #serveGroups(call: AnyRequest): Answer {
+  #serveOthers(call: AnyRequest): Answer {
+    if (call.name === 'DescribeSettings')
+      return { settings: [], configs: [], frameRecordBytes: LIMIT_BYTES };
     if (call.name === 'CommitPositions') return this.#commit(call.request);
     if (call.name !== 'FetchPositions') {
       return new WalrusError('UNKNOWN_COMMAND', `The fake does not serve ${call.name}`);

@@ -134,12 +134,13 @@ test('min.insync.replicas=3 never acknowledges acks=all on two replicas', async 
   expect((await own.produce(name, batchOf('a'), { acks: 1 })).baseOffset).toBe(
     before.baseOffset + 1,
   );
+  const { segmentId } = open();
   const { admin } = own.library({ addresses: own.cluster.machines.map(clientAddressOf) });
   await own.wait(admin.alterTopic(name, { settings: { 'segment.entries': 1 } }));
-  await own.cluster.runUntil(() => open().ensemble.length === 2, 30_000);
+  await own.cluster.runUntil(() => open().segmentId !== segmentId, 30_000);
   expect(await codeOf(name)).toBe(K.NOT_ENOUGH_REPLICAS);
   own.cluster.start(follower);
-  await own.cluster.runUntil(() => open().ensemble.length === 3, 30_000);
+  await own.run(10_000);
   expect(await codeOf(name)).toBe(0);
 });
 
