@@ -10,3 +10,19 @@ export async function coordinatorOf(port: number, group: string): Promise<number
     wire.close();
   }
 }
+
+/** @returns the member ids of a group; none while it is not stable. */
+export async function stableMembersOf(address: string, group: string): Promise<string[]> {
+  const wire = new Wire();
+  try {
+    const { errorCode, host, port } = await wire.send(address, 'FindCoordinator', 2, {
+      key: group,
+    });
+    if (errorCode !== 0) return [];
+    const { groups } = await wire.send(`${host}:${port}`, 'DescribeGroups', 0, { groups: [group] });
+    const stable = groups.filter(({ groupState }) => groupState === 'Stable');
+    return stable.flatMap(({ members }) => members.map(({ memberId }) => memberId));
+  } finally {
+    wire.close();
+  }
+}

@@ -9,16 +9,26 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
 import { cacheRoot } from '../kube/spec.ts';
+import { applicationsOf } from './acceptance/applications.ts';
+import { runAcceptance } from './acceptance/run.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
 import { randomSequence } from './differential/randomSequence.ts';
 import { runDifferential } from './differential/run.ts';
+import { wireScenarios } from './differential/wireScenarios.ts';
 import { runFailover } from './failover.ts';
 import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
 
-const SEQUENCES = { short: 12, full: 200 };
+const SHORT = { sequences: 12, producers: 1200, groups: 200, rollovers: 100, rollingRestarts: 1 };
+const FULL = {
+  sequences: 200,
+  producers: 5000,
+  groups: 10_100,
+  rollovers: 300,
+  rollingRestarts: 3,
+};
 const PROBLEMS_SHOWN_MAX = 40;
 const USAGE = `npm run e2e:kafka -- [SUITE...] [options]: real Kafka clients against real nodes
 
@@ -28,9 +38,9 @@ Suites, by default all:
   failover            clients in groups while nodes are killed
 
   --short             the short form, as in CI
-  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, tools)
+  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, wire)
   --seed N            the seed of the first random sequence, default: 1
-  --count N           random sequences, default: ${SEQUENCES.full}, or ${SEQUENCES.short} with --short
+  --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
   --cache DIR         where the clients are fetched to, default: ~/.cache/walrus/kafka
   --keep              keeps data, logs and transcripts also after a success
 `;
@@ -48,13 +58,18 @@ const { values, positionals } = parseArgs({
   },
 });
 
+const extent = values.short ? SHORT : FULL;
+
 const SUITES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
   differential: (run) => {
     const seed = integer('--seed', values.seed);
-    const length = integer('--count', values.count ?? SEQUENCES[values.short ? 'short' : 'full']);
+    const length = integer('--count', values.count ?? extent.sequences);
     const sequences = Array.from({ length }, (_, index) => randomSequence(seed + index));
-    return withSelected([...CLIENT_SCENARIOS, ...sequences], (all) => runDifferential(run, all));
+    const scenarios = [...CLIENT_SCENARIOS, ...wireScenarios(extent), ...sequences];
+    return withSelected(scenarios, (all) => runDifferential(run, all));
   },
+  acceptance: (run) =>
+    withSelected(applicationsOf(run.installed), (all) => runAcceptance(run, all, extent)),
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
 };
 

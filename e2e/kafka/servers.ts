@@ -20,6 +20,7 @@ const SINGLE_BROKER = [
   'transaction.state.log.num.partitions=1',
   // Test records have fixed timestamps, which retention would soon delete.
   'log.initial.task.delay.ms=86400000',
+  'offsets.retention.check.interval.ms=86400000',
 ];
 
 /** Starts five nodes whose segments roll over after this many records. */

@@ -8,7 +8,7 @@ export function groupActions(world: World): Actions {
   const live = ['g', odd].map((name) => newGroup(world, world.prefix + name));
   const groups = [...live, newGroup(world, `${world.prefix}no-members`)];
   const groupId = (): string => world.pick(groups).groupId;
-  return [
+  const actions: Actions = [
     ...memberActions(world, live),
     [10, () => commit(world, world.pick(groups))],
     [7, () => fetchOffsets(world, groupId())],
@@ -17,6 +17,20 @@ export function groupActions(world: World): Actions {
     [2, () => deleteGroup(world, groupId())],
     [2, () => list(world)],
   ];
+  return actions.map(([weight, action]) => [weight, () => expire(world, groups).then(action)]);
+}
+
+/**
+ * Deletes the groups that have neither members nor offsets. Both systems expire them, each at a
+ * time of its own, and no result may depend on timing.
+ */
+async function expire(world: World, groups: readonly Group[]): Promise<void> {
+  for (const { groupId: group, members } of groups) {
+    if (members.some(({ memberId }) => memberId !== '')) continue;
+    const request = { groupId: group, topics: null };
+    const { topics } = await world.send('OffsetFetch', request, { group, version: 7 });
+    if (topics.length === 0) await world.send('DeleteGroups', { groupsNames: [group] }, { group });
+  }
 }
 
 async function commit(world: World, group: Group): Promise<void> {

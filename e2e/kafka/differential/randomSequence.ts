@@ -25,10 +25,8 @@ export function randomSequence(seed: number): Scenario {
         .flatMap(([weight, action]) => Array.from({ length: weight }, () => action));
       try {
         for (const name of world.usualTopics) {
-          const topics = [{ name, numPartitions: 2, replicationFactor: -1 }];
-          await world.send('CreateTopics', { topics });
+          await world.createTopic(name, 2);
           await world.refresh(name);
-          if (!world.topics.has(name)) throw new Error(`cannot create the topic ${name}`);
         }
         for (let count = 0; count < ACTIONS_COUNT; count += 1) await world.pick(actions)();
         const topics = [...world.topics.keys()].map((name) => ({ name }));

@@ -172,14 +172,26 @@ async function listOffsets(world: World): Promise<void> {
   const usual = world.pick([LATEST, EARLIEST, MAX_TIMESTAMP, timestamp(world), timestamp(world)]);
   const time = world.mostly(usual, [Number.MAX_SAFE_INTEGER, -100]);
   const version = world.version('ListOffsets', time === MAX_TIMESTAMP ? 7 : 0);
-  const request = { ...offsetsRequest(world.place(), time), isolationLevel: world.pick([0, 1]) };
-  await world.observe('ListOffsets', request, { version });
+  const place = world.place();
+  const start = world.topics.get(place.name)?.starts[place.partition] ?? 0;
+  const request = { ...offsetsRequest(place, time), isolationLevel: world.pick([0, 1]) };
+  await world.observe('ListOffsets', request, {
+    version,
+    view: (response) => {
+      const offset = response.topics[0]?.partitions[0]?.offset ?? -1;
+      if (offset >= 0 && offset < start) return 'a deleted record';
+      return time === MAX_TIMESTAMP && offset >= place.end ? 'beyond the last record' : response;
+    },
+  });
 }
 
 async function deleteRecords(world: World): Promise<void> {
   const place = world.place();
   const partitions = [{ partitionIndex: place.partition, offset: world.offset(place) }];
   const request = { topics: [{ name: place.name, partitions }], timeoutMs: TIMEOUT_MS };
-  await world.observe('DeleteRecords', request, { writes: true });
+  const { topics } = await world.observe('DeleteRecords', request, { writes: true });
+  const [topic, result] = [world.topics.get(place.name), topics[0]?.partitions[0]];
+  if (topic === undefined || result?.errorCode !== 0) return;
+  topic.starts[place.partition] = result.lowWatermark;
   await world.settle();
 }

@@ -7,7 +7,7 @@ import { pause, waitFor } from '../../chaos/wait.ts';
 import { Wire } from '../wire.ts';
 import type { ApiName, Request, Response } from '../wire.ts';
 import { Normalizer, errorsIn } from './normalize.ts';
-import type { Target } from './scenario.ts';
+import type { Scenario, Target } from './scenario.ts';
 
 export const TIMEOUT_MS = 30_000;
 export const TOPIC_RESOURCE = 2;
@@ -114,6 +114,14 @@ export class Session {
     }
   }
 
+  /** Creates a topic that a scenario needs, and waits until every node knows it. */
+  async createTopic(name: string, numPartitions = 1): Promise<void> {
+    const topics = [{ name, numPartitions, replicationFactor: -1 }];
+    const [code] = errorsIn(await this.send('CreateTopics', { topics }));
+    if (code !== undefined) throw new Error(`cannot create the topic ${name}: error ${code}`);
+    await this.settle();
+  }
+
   /**
    * Waits until every node has applied all earlier metadata changes. Both systems apply them in
    * order, so it makes a change of its own and waits for that. It does so twice, because Kafka
@@ -163,4 +171,20 @@ export class Session {
     this.#turn += 1;
     return addresses[this.#turn % addresses.length] ?? '';
   }
+}
+
+/** Defines a scenario that begins with an empty topic of its own name, `session.prefix`. */
+export function scripted(name: string, script: (session: Session) => Promise<void>): Scenario {
+  return {
+    name,
+    async run(target) {
+      const session = new Session(target, name, 0);
+      try {
+        await session.createTopic(name);
+        await script(session);
+      } finally {
+        session.wire.close();
+      }
+    },
+  };
 }

@@ -31,6 +31,7 @@ export function topicActions(world: World): Actions {
     [2, () => createPartitions(world)],
     [3, () => metadata(world)],
     [4, () => alterIncrementally(world)],
+    [2, () => alterConfigs(world)],
     [3, () => describeConfigs(world)],
   ];
 }
@@ -41,7 +42,9 @@ function config(world: World): { name: string; value: string | null } {
 }
 
 async function refreshAfter(world: World, name: string, response: unknown): Promise<void> {
-  if (errorsIn(response).length === 0) await world.refresh(name);
+  if (errorsIn(response).length > 0) return;
+  await world.settle();
+  await world.refresh(name);
 }
 
 async function createTopic(world: World): Promise<void> {
@@ -108,6 +111,16 @@ function configChange(world: World): {
   const one = config(world);
   const configs = world.topics.has(resourceName) ? world.mostly([one], [[], [one, one]]) : [];
   return { resource: { resourceType: TOPIC_RESOURCE, resourceName }, configs };
+}
+
+async function alterConfigs(world: World): Promise<void> {
+  const { resource, configs } = configChange(world);
+  const request = {
+    resources: [{ ...resource, configs }],
+    validateOnly: world.mostly(false, [true]),
+  };
+  const response = await world.observe('AlterConfigs', request, { writes: true });
+  await refreshAfter(world, resource.resourceName, response);
 }
 
 async function alterIncrementally(world: World): Promise<void> {

@@ -9,6 +9,8 @@ export interface Topic {
   readonly id: string;
   /** The log end offset of each partition. */
   readonly ends: number[];
+  /** The log start offsets that DeleteRecords has set. */
+  readonly starts: number[];
 }
 
 export interface Place {
@@ -47,15 +49,14 @@ export class World extends Session {
     return this.mostly(usual, [0, -1, -2, -3, end + 1, 2 ** 31, Number.MAX_SAFE_INTEGER]);
   }
 
-  /** Looks a topic up after it has changed. */
+  /** Looks a topic up after a change has settled. */
   async refresh(name: string): Promise<void> {
-    await this.settle();
     const request = { topics: [{ name }], allowAutoTopicCreation: false };
     const [topic] = (await this.send('Metadata', request)).topics;
     const known = this.topics.get(name);
     this.topics.delete(name);
     if (topic?.errorCode !== 0) return;
     const ends = topic.partitions.map((_, index) => known?.ends[index] ?? 0);
-    this.topics.set(name, { id: topic.topicId, ends });
+    this.topics.set(name, { id: topic.topicId, ends, starts: known?.starts ?? [] });
   }
 }

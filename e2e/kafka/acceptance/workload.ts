@@ -1,0 +1,188 @@
+/** One application at work: a topic and a producer for each mode, and a group that reads them. */
+import path from 'node:path';
+import type { Cluster } from '../../chaos/cluster.ts';
+import { pause, waitFor } from '../../chaos/wait.ts';
+import { ClientProcess } from '../clientProcess.ts';
+import { stableMembersOf } from '../coordinator.ts';
+import { recordIn } from '../groupClients.ts';
+import type { Outcome } from '../outcome.ts';
+import { PARTITIONS } from './applications.ts';
+import type { Application, Mode } from './applications.ts';
+import { Ledger } from './ledger.ts';
+import type { Anomaly } from './ledger.ts';
+
+const MEMBERS = 2;
+/** Enough for each client's partitioner to use both partitions. */
+const KEYS = 6;
+const LOOK_EVERY_MS = 1000;
+/** Producers pause when they are this far ahead of the group, so a slow host gets less load. */
+const PENDING_MAX = 600;
+/** Longer than the clients' session and delivery timeouts. */
+const WAIT_MS_MAX = 180_000;
+
+export interface Phase {
+  readonly name: string;
+  readonly tickMs: number;
+  readonly recordsPerTick: number;
+  readonly restartsNodes: boolean;
+  isOver(rolloversCount: number): boolean;
+}
+
+interface Stream {
+  readonly topic: string;
+  readonly mode: Mode;
+  readonly ledger: Ledger;
+}
+
+export class Workload {
+  readonly #application: Application;
+  readonly #cluster: Cluster;
+  readonly #logDir: string;
+  readonly #streams: readonly Stream[];
+  readonly #consumers: ClientProcess[] = [];
+
+  constructor(application: Application, cluster: Cluster, logDir: string) {
+    this.#application = application;
+    this.#cluster = cluster;
+    this.#logDir = logDir;
+    this.#streams = application.modes.map((mode) => ({
+      topic: `${application.name}-${mode}`,
+      mode,
+      ledger: new Ledger(),
+    }));
+  }
+
+  /** Creates the topics, and waits until each member of the group has its partitions. */
+  async start(): Promise<void> {
+    const group = this.#application.name;
+    const topics = this.#streams.map(({ topic }) => topic);
+    for (const name of topics) {
+      const topic = { name, partitions: PARTITIONS, ifNotExists: true };
+      await this.#cluster.insist(`create ${name}`, (admin) => admin.createTopic(topic));
+    }
+    const command = this.#application.consume(this.#cluster.addresses.join(), group, topics);
+    for (let member = 1; member <= MEMBERS; member += 1) {
+      const logFile = path.join(this.#logDir, `${group}-consumer-${member}.log`);
+      this.#consumers.push(new ClientProcess(command, logFile, (line) => this.#receive(line)));
+    }
+    await waitFor(`the group ${group} is stable`, WAIT_MS_MAX, async () => {
+      expectRunning(this.#consumers);
+      await pause(LOOK_EVERY_MS);
+      return (await stableMembersOf(this.#cluster.addresses[0] ?? '', group)).length === MEMBERS;
+    });
+  }
+
+  /** Produces until the phase is over, and checks what the group has received. */
+  async run(phase: Phase): Promise<Outcome[]> {
+    const streams = phase.restartsNodes ? this.#acknowledged : this.#streams;
+    return await Promise.all(streams.map((stream) => this.#runStream(stream, phase)));
+  }
+
+  /** Waits until the group receives records that each producer has yet to send. */
+  async progress(): Promise<void> {
+    const goals = this.#acknowledged.map((each) => ({ ...each, count: each.ledger.producedCount }));
+    for (const { topic, ledger, count } of goals) {
+      await waitFor(`records flow through ${topic}`, WAIT_MS_MAX, () => {
+        expectRunning(this.#consumers);
+        return ledger.producedCount - ledger.pendingCount > count;
+      });
+    }
+  }
+
+  /** Closes the consumers. The group must have committed the end of each partition. */
+  async stop(): Promise<Outcome> {
+    const { name } = this.#application;
+    expectRunning(this.#consumers);
+    for (const consumer of this.#consumers) await expectSuccess(consumer, consumer.stop());
+    const lags = await this.#cluster.insist('describe', (admin) => admin.describeGroup(name));
+    const behind = lags.filter(({ offset, endOffset }) => offset !== endOffset);
+    const isComplete = behind.length === 0 && lags.length === PARTITIONS * this.#streams.length;
+    return { name: `${name} commits`, problems: isComplete ? [] : [JSON.stringify(lags)] };
+  }
+
+  /** With acks=0, a closing connection loses records on any broker. */
+  get #acknowledged(): Stream[] {
+    return this.#streams.filter(({ mode }) => mode !== 'acks0');
+  }
+
+  #receive(line: string): void {
+    const record = recordIn(line);
+    if (record === null) return;
+    this.#streams.find(({ topic }) => topic === record.topic)?.ledger.receive(record);
+  }
+
+  async #runStream(stream: Stream, phase: Phase): Promise<Outcome> {
+    const { topic, mode, ledger } = stream;
+    const recordsBefore = ledger.producedCount;
+    const rolloversCount = await this.#produce(stream, phase);
+    const endMs = performance.now() + WAIT_MS_MAX;
+    while (ledger.pendingCount > 0 && performance.now() < endMs) {
+      expectRunning(this.#consumers);
+      await pause(phase.tickMs);
+    }
+    const allowed = phase.restartsNodes ? this.#allowedInRestart(mode) : [];
+    const found = ledger.settle();
+    const texts = (isAllowed: boolean): string[] =>
+      found
+        .filter(({ anomaly }) => allowed.includes(anomaly) === isAllowed)
+        .map(({ text }) => text);
+    const counts = `${ledger.producedCount - recordsBefore} records, ${rolloversCount} rollovers`;
+    const note = [counts, ...texts(true)].join('; ');
+    return { name: `${topic} ${phase.name}`, note, problems: texts(false) };
+  }
+
+  /** What a lost connection also causes on Kafka. */
+  #allowedInRestart(mode: Mode): Anomaly[] {
+    const allowed: Anomaly[] = mode === 'idempotent' ? [] : ['duplicated', 'reordered'];
+    return this.#application.rejoinsOnDisconnect === true ? [...allowed, 'redelivered'] : allowed;
+  }
+
+  /** @returns the number of rollovers while the producer ran. */
+  async #produce({ topic, mode, ledger }: Stream, phase: Phase): Promise<number> {
+    const command = this.#application.produce(this.#cluster.addresses.join(), topic, mode);
+    if (phase.restartsNodes) command.push(...(this.#application.restartArguments ?? []));
+    const before = await this.#segmentsCount(topic);
+    const producer = new ClientProcess(
+      command,
+      path.join(this.#logDir, `${topic}.log`),
+      () => null,
+    );
+    let fedMs = performance.now();
+    const feeder = setInterval(() => {
+      if (ledger.pendingCount >= PENDING_MAX) return;
+      fedMs = performance.now();
+      const values = Array.from({ length: phase.recordsPerTick }, () => ledger.next());
+      producer.write(values.map((value) => `key-${value % KEYS}\t${value}`).join('\n'));
+    }, phase.tickMs).unref();
+    let rolloversCount = 0;
+    while (!phase.isOver(rolloversCount)) {
+      expectRunning([producer, ...this.#consumers]);
+      if (performance.now() - fedMs > WAIT_MS_MAX) {
+        throw new Error(`${topic} has stalled with ${ledger.pendingCount} records missing`);
+      }
+      await pause(LOOK_EVERY_MS);
+      rolloversCount = (await this.#segmentsCount(topic)) - before;
+    }
+    clearInterval(feeder);
+    await expectSuccess(producer, producer.finish());
+    return rolloversCount;
+  }
+
+  async #segmentsCount(topic: string): Promise<number> {
+    const { partitions } = await this.#cluster.insist('describe', (admin) =>
+      admin.describeTopic(topic),
+    );
+    return partitions.reduce((sum, { segments }) => sum + Math.max(1, segments.length), 0);
+  }
+}
+
+function expectRunning(programs: readonly ClientProcess[]): void {
+  const ended = programs.find(({ hasEnded }) => hasEnded);
+  if (ended !== undefined) throw new Error(`a program exited: ${ended.logFile}\n${ended.logTail}`);
+}
+
+async function expectSuccess(program: ClientProcess, exit: Promise<number | null>): Promise<void> {
+  await waitFor(`a program exits: ${program.logFile}`, WAIT_MS_MAX, () => program.hasEnded);
+  if ((await exit) !== 0)
+    throw new Error(`a program failed: ${program.logFile}\n${program.logTail}`);
+}

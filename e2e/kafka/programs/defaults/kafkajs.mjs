@@ -1,0 +1,42 @@
+// kafkajs with default settings; acceptance/applications.ts says how it is called.
+import { createRequire } from 'node:module';
+import { inputChunks } from '../lines.mjs';
+
+const [modules, role, servers, ...rest] = process.argv.slice(2);
+const { Kafka } = createRequire(`${modules}/`)('kafkajs');
+const kafka = new Kafka({
+  brokers: servers.split(','),
+  logCreator: () => (entry) => console.error(JSON.stringify(entry)),
+});
+
+/** Given the number of partitions, it sends to one partition at a time. */
+async function produce([topic, mode, partitions]) {
+  const producer = kafka.producer(mode === 'idempotent' ? { idempotent: true } : {});
+  await producer.connect();
+  for await (const lines of inputChunks()) {
+    const all = lines.map((line) => line.split('\t')).map(([key, value]) => ({ key, value }));
+    if (partitions !== undefined) for (const each of all) each.partition = each.value % partitions;
+    const sends = Map.groupBy(all, ({ partition }) => partition);
+    for (const messages of sends.values()) {
+      await producer.send({ topic, messages, ...(mode === 'acks0' ? { acks: 0 } : {}) });
+    }
+  }
+  await producer.disconnect();
+}
+
+async function consume([groupId, ...topics]) {
+  const consumer = kafka.consumer({ groupId });
+  consumer.on(consumer.events.CRASH, ({ payload }) => {
+    if (!payload.restart) process.exit(1);
+  });
+  await consumer.connect();
+  await consumer.subscribe({ topics, fromBeginning: true });
+  process.once('SIGTERM', () => void consumer.disconnect().then(() => process.exit(0)));
+  await consumer.run({
+    eachMessage: async ({ topic, partition, message: { offset, key, value } }) => {
+      console.log([topic, partition, offset, key, value].join('\t'));
+    },
+  });
+}
+
+await (role === 'produce' ? produce(rest) : consume(rest));
