@@ -6,6 +6,7 @@ export const PROPERTIES = [
   'AcknowledgedNotLost',
   'OffsetNeverReused',
   'CommittedReadsOnly',
+  'HighWatermark',
   'SameBytes',
   'OffsetsDense',
   'ProducerOrder',

@@ -40,6 +40,7 @@ import { beginByOperator } from './simOperator.ts';
 import { CALM_NETWORK } from './simNetwork.ts';
 import { CALM_STREAMS } from './simStreams.ts';
 import { UPGRADE_TIMING, beginEarlier, finishUpgrade, reachLevel } from './versionScenarios.ts';
+import { WatermarkReader } from './watermarkReader.ts';
 
 /** The longest virtual time with faults. */
 const FAULTY_MS_MAX = 20_000;
@@ -191,7 +192,8 @@ class SimRun {
     );
     const producers = partitions.flatMap((partition, at) => this.#producersOf(partition, at));
     const readers = partitions.map((partition) => new SimReader(this.#readerOf(partition)));
-    for (const client of [...producers, ...readers]) client.start();
+    const watermarks = this.#watermarkReader(partitions);
+    for (const client of [...producers, ...readers, watermarks]) client.start();
     this.#nemesis.start();
     const [textUser, library] = [this.#textUser(), this.#libraryUser()];
     const pipelining = this.#pipeliningUser();
@@ -206,7 +208,7 @@ class SimRun {
     await cluster.runWhile(() => !isDone(), FAULTY_MS_MAX);
     await this.#endFaults();
     await this.#calm(isDone);
-    for (const reader of readers) reader.stop();
+    for (const reader of [...readers, watermarks]) reader.stop();
     if (this.#plan.endsWithPowerFailure) await this.#failPower();
     await this.#checkLogs([...partitions, ...(library === null ? [] : this.#ofLibrary)]);
     await pipelining.check();
@@ -218,6 +220,7 @@ class SimRun {
     }
     await this.#finishLibrary(library);
     this.#retention?.stop();
+    watermarks.check();
     await spread?.check();
     if (isAnyLeaving(cluster)) throw new Violation('Progress', 'a node cannot leave the cluster');
   }
@@ -305,6 +308,11 @@ class SimRun {
     const world = { cluster: this.#cluster, clients: this.#clients, plan: this.#plan };
     const createTopic = (topic: string): void => this.#createTopic(topic);
     return new PipeliningUser({ ...world, seed: this.#seed, createTopic });
+  }
+
+  #watermarkReader(partitions: readonly SimPartition[]): WatermarkReader {
+    const world = { cluster: this.#cluster, clients: this.#clients, history: this.#history };
+    return new WatermarkReader({ ...world, partitions, random: new SeededRandom(this.#seed) });
   }
 
   #groupUser(): GroupUser | null {

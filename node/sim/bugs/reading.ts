@@ -38,6 +38,48 @@ export const READING_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'LowWatermark',
+    rule: 'end',
+    what: 'a node reports the high watermark that it knows, without confirming it with the leader',
+    foundBy: ['HighWatermark'],
+    seeds: 30,
+    changes: [
+      {
+        file: 'node/clients/services/highWatermarks.ts',
+        find: 'end: this.asLeader(name) }',
+        replace: 'end: { highWatermark: this.known(name), logEndOffset: null } }',
+      },
+    ],
+  },
+  {
+    name: 'FollowerSaysOutOfRange',
+    rule: 'end',
+    what: 'a lagging member rejects an offset beyond its own high watermark',
+    foundBy: ['HighWatermark'],
+    seeds: 30,
+    changes: [
+      {
+        file: 'node/clients/services/fetchService.ts',
+        find: '// A lagging replica must not hold its readers back.',
+        replace: 'if (at > found.committedOffset) return this.#outOfRange(wanted);',
+      },
+    ],
+  },
+  {
+    name: 'SealedEndTakenForLast',
+    rule: 'end',
+    what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',
+    foundBy: ['HighWatermark'],
+    seeds: 30,
+    changes: [
+      {
+        file: 'node/clients/services/highWatermarks.ts',
+        find: '!(end.isLast || isAfterBarrier)',
+        replace: '(isAfterBarrier && timeoutMs < 0)',
+      },
+    ],
+  },
+  {
     name: 'StaleLease',
     rule: 'GET',
     what: 'a leader that was replaced while cut off, and does not know it yet, answers that there are no more records',
