@@ -5,18 +5,12 @@
  */
 import { isWalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
-import type {
-  UpgradeStatus,
-  Verdict,
-  VotersRequest,
-  VotersStatus,
-} from '../../protocol/admin/types.ts';
+import type { Verdict, VotersRequest, VotersStatus } from '../../protocol/admin/types.ts';
 import {
   CAN_RESTART,
   CLUSTER_STATUS,
   MOVE_LEADERSHIP,
   SET_VOTERS,
-  UPGRADE,
 } from '../../protocol/peer/admin.ts';
 import type { MoveLeadershipRequest } from '../../protocol/peer/admin.ts';
 import { clusterView } from '../controller/clusterView.ts';
@@ -49,7 +43,6 @@ export class LeaderAdmin {
     rpc.handle(CAN_RESTART, ({ nodeId }) => this.#canRestart(nodeId));
     rpc.handle(MOVE_LEADERSHIP, async (request) => ({ nodeId: await this.#move(request) }));
     rpc.handle(SET_VOTERS, (request) => this.#setVoters(request));
-    rpc.handle(UPGRADE, ({ finish }) => this.#upgrade(finish));
   }
 
   async #view(): Promise<ClusterView> {
@@ -84,16 +77,6 @@ export class LeaderAdmin {
       }
       throw error;
     }
-  }
-
-  async #upgrade(isToFinish: boolean): Promise<UpgradeStatus> {
-    await this.#view();
-    const { levels } = this.#options.controller;
-    const status = isToFinish ? await levels.finish() : levels.status();
-    const { featureLevel, featureLevelMax, nodesBehind } = status;
-    if (!isToFinish || featureLevel === featureLevelMax) return status;
-    const why = `waits for nodes ${nodesBehind.join(', ')} to run this version and to answer`;
-    throw refusal('NodesBehind', `Cannot finish the upgrade yet: it ${why}`);
   }
 
   async #setVoters({ metadataVoters, epoch }: VotersRequest): Promise<VotersStatus> {

@@ -182,6 +182,7 @@ const NUMBERS: Readonly<Record<ErrorCode, number>> = {
 const PROBLEMS: Readonly<Record<string, number>> = {
   TIMESTAMP: K.INVALID_TIMESTAMP,
   UNCONFIRMED_SEQUENCE: K.NOT_ENOUGH_REPLICAS,
+  CONTROL: K.INVALID_RECORD,
   CRC: K.CORRUPT_MESSAGE,
   PARTITIONS: K.INVALID_PARTITIONS,
   ASSIGNMENT: K.INVALID_REPLICA_ASSIGNMENT,
@@ -249,10 +250,9 @@ export function isTemporary({ code, retriable }: WalrusError): boolean {
 }
 
 /** The code that makes a Kafka client do the right thing about a failure of a request. */
-export function kafkaErrorOf(error: WalrusError, api?: KafkaApiName): number {
+export function kafkaErrorOf(error: WalrusError, api: KafkaApiName): number {
   const { code, details } = error;
-  if (api !== undefined && isTemporary(error))
-    return retryCodeOf(error, RETRY_CODES[api] ?? TIME_OUT);
+  if (isTemporary(error)) return retryCodeOf(error, RETRY_CODES[api] ?? TIME_OUT);
   const special =
     code === 'NOT_AUTHORIZED'
       ? NOT_AUTHORIZED_ON[String(details['resource'])]

@@ -95,7 +95,9 @@ describe('with access control on', () => {
       const { request, needs } = sample;
       const ask = async (user?: string) =>
         isRefused(
-          await stage.wait(stage.kafka(user).call(api as AnyKafkaApi, versions[0], request)),
+          await stage.wait(
+            stage.kafka(user).call(api as AnyKafkaApi, sample.version ?? versions[0], request),
+          ),
         );
       const isOpen = needs.length === 0;
       stage.allow('bob', needs);

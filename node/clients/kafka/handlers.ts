@@ -7,6 +7,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
+import { featuresOf } from './features.ts';
 import { CLUSTER_HANDLERS } from './handlers/cluster.ts';
 import { GROUP_HANDLERS } from './handlers/groups.ts';
 import { PRODUCER_HANDLERS } from './handlers/producers.ts';
@@ -23,8 +24,11 @@ const HANDLERS: Handlers = {
   ...TOPIC_HANDLERS,
 };
 
-function apiVersions(): Promise<ResponseOf<typeof KAFKA_APIS.ApiVersions>> {
-  return Promise.resolve({ apiKeys: SPOKEN });
+function apiVersions(
+  _request: unknown,
+  call: KafkaCall,
+): Promise<ResponseOf<typeof KAFKA_APIS.ApiVersions>> {
+  return Promise.resolve({ apiKeys: SPOKEN, ...featuresOf(call) });
 }
 
 export interface Served {

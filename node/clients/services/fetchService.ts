@@ -18,7 +18,7 @@ import type {
 } from '../../../protocol/client/fetch.ts';
 import { batchSizeOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
 import { LEADER_WAIT_MS } from './highWatermarks.ts';
-import type { PartitionEnd } from './highWatermarks.ts';
+import type { HighWatermarks, PartitionEnd } from './highWatermarks.ts';
 import { partitionNotFound } from './logReader.ts';
 import type { LogReader } from './logReader.ts';
 import type { Progress } from './progress.ts';
@@ -85,6 +85,10 @@ export class FetchService {
       APIS.Fetch,
       async (request) => await this.#fetch(await this.#prepare(request, true), null),
     );
+  }
+
+  get watermarks(): HighWatermarks {
+    return this.#services.reader.watermarks;
   }
 
   /**

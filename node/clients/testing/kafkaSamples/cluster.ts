@@ -2,6 +2,9 @@
 import { onOrders } from './sample.ts';
 import type { KafkaSamples } from './sample.ts';
 
+const DESCRIBE = [{ operation: 'Describe', resource: 'cluster', name: '' }] as const;
+const ALTER = [{ operation: 'Alter', resource: 'cluster', name: '' }] as const;
+
 export const CLUSTER_SAMPLES: KafkaSamples = {
   Fetch: {
     request: { topics: [{ topic: 'orders', partitions: [{ fetchOffset: 0 }] }] },
@@ -18,4 +21,14 @@ export const CLUSTER_SAMPLES: KafkaSamples = {
   Metadata: { request: { topics: [{ name: 'orders' }] }, needs: onOrders('Describe') },
   DescribeCluster: { request: {}, needs: [] },
   ApiVersions: { request: {}, needs: [] },
+  DescribeLogDirs: { request: {}, needs: DESCRIBE, version: 3 },
+  DescribeQuorum: { request: {}, needs: DESCRIBE },
+  UpdateFeatures: { request: {}, needs: ALTER },
+  ListPartitionReassignments: { request: {}, needs: DESCRIBE },
+  AlterPartitionReassignments: { request: {}, needs: ALTER },
+  ElectLeaders: {
+    request: { topicPartitions: [{ topic: 'orders', partitions: [0] }] },
+    needs: ALTER,
+  },
+  ListConfigResources: { request: {}, needs: DESCRIBE },
 };

@@ -4,6 +4,8 @@ import type { KafkaApiName } from '../../../../protocol/kafka/messages/index.ts'
 
 interface KafkaSample {
   readonly request: object;
+  /** The first version whose response shows a denial. Default: the first that is served. */
+  readonly version?: number;
   /** Empty: for everybody. */
   readonly needs: readonly Access[];
 }

@@ -1,0 +1,60 @@
+/** The cluster's feature level, as a Kafka feature (KIP-584). */
+import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import type { apiVersions as versionsApi } from '../../../protocol/kafka/messages/apiVersions.ts';
+import type { updateFeatures as api } from '../../../protocol/kafka/messages/updateFeatures.ts';
+import type { UpgradeStatus } from '../../../protocol/admin/types.ts';
+import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
+import type { KafkaCall } from './call.ts';
+import { EQUIVALENTS, onCluster } from './clusterCall.ts';
+
+type Update = RequestOf<typeof api>['featureUpdates'][number];
+
+const FEATURE = 'walrus.version';
+
+/** The features for an ApiVersions response. */
+export function featuresOf({ services }: KafkaCall): ResponseOf<typeof versionsApi> {
+  const { featureLevel } = services.router.metadata;
+  return {
+    supportedFeatures: [{ name: FEATURE, minVersion: 1, maxVersion: FEATURE_LEVEL_MAX }],
+    finalizedFeaturesEpoch: featureLevel, // it only ever rises
+    finalizedFeatures: [
+      { name: FEATURE, minVersionLevel: featureLevel, maxVersionLevel: featureLevel },
+    ],
+  };
+}
+
+/** UpdateFeatures: finalizes an upgrade, like `walrus cluster upgrade --finish`. */
+export async function updateFeatures(
+  { featureUpdates, validateOnly }: RequestOf<typeof api>,
+  call: KafkaCall,
+): Promise<ResponseOf<typeof api>> {
+  const { nodes } = call.services;
+  return await onCluster(call, 'Alter', async () => {
+    const status = await nodes.upgrade(false);
+    const problem = featureUpdates
+      .map((update) => problemOf(update, status))
+      .find((each) => each !== null);
+    if (problem !== undefined)
+      return { errorCode: KAFKA_ERROR.INVALID_UPDATE_VERSION, errorMessage: problem };
+    const isRaise = featureUpdates.some(
+      ({ maxVersionLevel }) => maxVersionLevel > status.featureLevel,
+    );
+    if (isRaise && !validateOnly)
+      await call.guard.serve(EQUIVALENTS.Alter, () => nodes.upgrade(true));
+    return { results: featureUpdates.map(({ feature }) => ({ feature })) };
+  });
+}
+
+function problemOf(
+  { feature, maxVersionLevel: level }: Update,
+  status: UpgradeStatus,
+): string | null {
+  const { featureLevel, featureLevelMax, nodesBehind } = status;
+  if (feature !== FEATURE) return `Kafka's features do not apply: Walrus has only ${FEATURE}`;
+  if (level === featureLevel) return null;
+  if (level < featureLevel) return `Cannot downgrade ${FEATURE}: level ${featureLevel} is final`;
+  if (level !== featureLevelMax) return `${FEATURE} can only be upgraded to ${featureLevelMax}`;
+  if (nodesBehind.length === 0) return null;
+  return `Cannot upgrade ${FEATURE}: these nodes are down or older: ${nodesBehind.join(', ')}`;
+}
