@@ -92,6 +92,8 @@ export class KafkaMember implements SharingMember {
     const partitions = await this.#sync(joined);
     if (partitions === null) return;
     this.#positions = await this.#fetchPositions(partitions);
+    // As a delayed commit of the previous generation, which must be rejected.
+    if (chance(this.#options.random, 0.3)) await this.#commit(this.#generationId - 1);
     await this.#keepReading();
     await this.#commit(); // as a consumer does before it gives its partitions away
   }
@@ -187,14 +189,13 @@ export class KafkaMember implements SharingMember {
   }
 
   /** @returns false if the member has to join again. */
-  async #commit(): Promise<boolean> {
+  async #commit(generationIdOrMemberEpoch = this.#generationId): Promise<boolean> {
     if (this.#positions.size === 0) return true;
-    const { generationId: generationIdOrMemberEpoch, ...claim } = this.#claim;
     const partitions = [...this.#positions].map(([partitionIndex, committedOffset]) => ({
       ...{ partitionIndex, committedOffset, committedMetadata: null },
     }));
     const topics = [{ name: this.#options.topic, partitions }];
-    const request = { ...claim, generationIdOrMemberEpoch, topics };
+    const request = { ...this.#claim, generationIdOrMemberEpoch, topics };
     const answer = await this.#ask(OffsetCommit, 8, request, COMMIT_MS_MAX);
     return this.#isFine(answer.topics[0]?.partitions[0]?.errorCode);
   }

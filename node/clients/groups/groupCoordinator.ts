@@ -334,7 +334,9 @@ export class GroupCoordinator {
 
   /** Whoever joins meanwhile finds the coordinator again. */
   #forget(name: string): Promise<void> {
-    return this.#change(name, async () => void (await this.#name(name, null)));
+    return this.#change(name, async () => {
+      await this.#name(name, null);
+    });
   }
 
   #sweepLater(): void {

@@ -1,5 +1,6 @@
 /** FindCoordinator, ListGroups and DescribeGroups. */
 import { parseAddress } from '../../../base/address.ts';
+import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { SHARED_GROUP } from '../../../base/groupId.ts';
 import { quoted } from '../../../base/quoting.ts';
@@ -24,6 +25,9 @@ const NOBODY = { nodeId: -1, host: '', port: -1 };
 const FIRST_WITH_KEYS = 4;
 /** What a key names: a group, not a transaction. */
 const GROUP = 0;
+const GROUP_TYPE = 'classic';
+/** How many groups are listed without a pause for other work. */
+const SLICE_COUNT = 5000;
 
 type Found = NonNullable<ResponseOf<typeof findApi>['coordinators']>[number];
 
@@ -62,34 +66,40 @@ export async function listGroups(
   { statesFilter, typesFilter }: RequestOf<typeof listApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof listApi>> {
-  const { coordinator, router } = call.services;
+  const { context, router } = call.services;
   const isWanted = (filter: readonly string[], value: string): boolean =>
     filter.length === 0 || filter.some((each) => each.toLowerCase() === value.toLowerCase());
   try {
     await router.barrier();
-    const { groups, coordinators, groupMembers } = router.metadata;
-    const names = [...new Set([...groups.keys(), ...coordinators.keys(), ...groupMembers.keys()])];
-    const all = call.guard.visible('ListGroups', { groups: names }) as ListGroupsResponse;
-    const nodeOf = coordinator.placement();
-    const { nodeId } = call.services.context.parts.self;
-    const listed = all.groups
-      .filter((name) => name !== SHARED_GROUP && nodeOf(name) === nodeId)
-      .map((groupId) => {
-        const { state, protocolType } =
-          coordinator.describe(groupId) ??
-          decodeMembers(groupMembers.get(groupId)) ??
-          emptyGroup(groupId, call);
-        return { groupId, protocolType, groupState: state, groupType: 'classic' };
-      });
-    return {
-      groups: listed.filter(
-        ({ groupState, groupType }) =>
-          isWanted(statesFilter, groupState) && isWanted(typesFilter, groupType),
-      ),
-    };
   } catch (error) {
     return { errorCode: groupFailureOf(call, error) };
   }
+  if (!isWanted(typesFilter, GROUP_TYPE)) return {};
+  const { groups, coordinators, groupMembers } = router.metadata;
+  const names = [...new Set([...groups.keys(), ...coordinators.keys(), ...groupMembers.keys()])];
+  const listed = [];
+  for (let at = 0; at < names.length; at += SLICE_COUNT) {
+    if (at > 0) await sleep(context.clock, 0);
+    const slice = listedHere(names.slice(at, at + SLICE_COUNT), call);
+    listed.push(...slice.filter(({ groupState }) => isWanted(statesFilter, groupState)));
+  }
+  return { groups: listed };
+}
+
+function listedHere(names: readonly string[], call: KafkaCall) {
+  const { context, coordinator, router } = call.services;
+  const nodeOf = coordinator.placement();
+  const own = names.filter(
+    (name) => name !== SHARED_GROUP && nodeOf(name) === context.parts.self.nodeId,
+  );
+  const { groups } = call.guard.visible('ListGroups', { groups: own }) as ListGroupsResponse;
+  return groups.map((groupId) => {
+    const { state, protocolType } =
+      coordinator.describe(groupId) ??
+      decodeMembers(router.metadata.groupMembers.get(groupId)) ??
+      emptyGroup(groupId, call);
+    return { groupId, protocolType, groupState: state, groupType: GROUP_TYPE };
+  });
 }
 
 function emptyGroup(group: string, { services }: KafkaCall): GroupDescription {
@@ -125,15 +135,15 @@ async function describe(groupId: string, call: KafkaCall): Promise<Described> {
   }
   const { state, protocolType, protocol, members } =
     coordinator.describe(groupId) ?? emptyGroup(groupId, call);
-  const group = { groupId, groupState: state, protocolType };
-  // During a rebalance, the protocol and the assignment are undecided.
-  if (state !== 'Stable') return { ...group, members: members.map(identityOf) };
+  const isStable = state === 'Stable'; // during a rebalance, the protocol is undecided
   return {
-    ...group,
-    protocolData: protocol,
+    groupId,
+    groupState: state,
+    protocolType,
+    protocolData: isStable ? protocol : '',
     members: members.map((member) => ({
       ...identityOf(member),
-      memberMetadata: member.metadata,
+      memberMetadata: isStable ? member.metadata : new Uint8Array(0),
       memberAssignment: member.assignment,
     })),
   };

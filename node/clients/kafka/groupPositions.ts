@@ -34,13 +34,20 @@ export async function offsetCommit(
   if (refusal === KAFKA_ERROR.NONE) {
     await Promise.all(topics.flatMap((topic) => wantedOf(topic).map(check)));
   }
-  const outcome = wanted.length === 0 ? refusal : await commit(request, wanted, call);
+  // As in Kafka, an error about the member takes precedence over one about a value.
+  const { featureLevel } = call.services.router.metadata;
+  const valid = wanted.filter(
+    ({ asked }) => valueProblem(asked, featureLevel) === KAFKA_ERROR.NONE,
+  );
+  const outcome = wanted.length === 0 ? refusal : await commit(request, valid, call);
   return {
     topics: topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((asked) => ({
         partitionIndex: asked.partitionIndex,
-        errorCode: problems.get(asked) ?? outcome,
+        errorCode:
+          problems.get(asked) ??
+          (outcome === KAFKA_ERROR.NONE ? valueProblem(asked, featureLevel) : outcome),
       })),
     })),
   };
@@ -64,22 +71,23 @@ async function positionProblem(
   group: string,
   call: KafkaCall,
 ): Promise<number> {
-  const { topic, partition, text } = position;
+  const { topic, partition } = position;
   const named = { topic, partition, offset: asked.committedOffset as Offset };
   const request = { group, positions: [named] };
   const refusal = call.guard.refusal({ name: 'CommitPositions', request });
   if (refusal !== null) return groupFailureOf(call, refusal);
-  if (!Number.isSafeInteger(named.offset)) {
-    return KAFKA_ERROR.OFFSET_OUT_OF_RANGE;
-  }
-  const { featureLevel } = call.services.router.metadata;
-  if (text.length > maxOffsetMetadataAt(featureLevel)) return KAFKA_ERROR.OFFSET_METADATA_TOO_LARGE;
   try {
     await call.services.router.findPartition(named);
     return KAFKA_ERROR.NONE;
   } catch (error) {
     return groupFailureOf(call, error);
   }
+}
+
+function valueProblem({ committedOffset, committedMetadata }: Asked, featureLevel: number): number {
+  if (!Number.isSafeInteger(committedOffset)) return KAFKA_ERROR.OFFSET_OUT_OF_RANGE;
+  const isTooLarge = (committedMetadata?.length ?? 0) > maxOffsetMetadataAt(featureLevel);
+  return isTooLarge ? KAFKA_ERROR.OFFSET_METADATA_TOO_LARGE : KAFKA_ERROR.NONE;
 }
 
 async function commit(

@@ -104,6 +104,7 @@ test('members share the partitions, and commit what all protocols see', async ()
   expect(await commit(one, commitOf(leader, 7))).toBe(K.NONE);
   const stale = { ...leader, generationId: 0 };
   expect(await commit(one, commitOf(stale, 9))).toBe(K.ILLEGAL_GENERATION);
+  expect(await commit(one, commitOf(stale, 9, 'x'.repeat(4097)))).toBe(K.ILLEGAL_GENERATION);
   expect(await commit(one, commitOf(NOBODY, 9))).toBe(K.UNKNOWN_MEMBER_ID);
 
   const there = { topic: 't', partition: 0, offset: 7 };
