@@ -118,7 +118,7 @@ test(
       ['topic create t --partitions 0', 2, 'INVALID_CONFIG'],
       ['topic create t --partitions 100000', 2, 'INVALID_CONFIG'],
       ['topic create t --replicas 300 --ack-quorum 2', 2, 'INVALID_REPLICATION'],
-      ['consume t --group a*b', 2, 'INVALID_CONFIG'],
+      ['consume t --group $text', 2, 'INVALID_CONFIG'],
       ['consume t --format raw --delimiter x', 2, 'INVALID_CONFIG'],
       ['produce t /no/such/file', 2, 'INVALID_CONFIG'],
       ['nonsense', 2, 'INVALID_CONFIG'],

@@ -11,7 +11,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['OneOwner'],
     seeds: 40,
-    knownSeed: 5,
+    knownSeed: 10,
     changes: [
       {
         file: 'node/clients/groups/shareOut.ts',
@@ -27,7 +27,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['FencedCommits', 'GroupPositions'],
     seeds: 40,
-    knownSeed: 6,
+    knownSeed: 8,
     changes: [
       {
         file: GROUP,
@@ -44,8 +44,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     what: 'a coordinator that was replaced while it was away still commits',
     focus: 'replacedCoordinator',
     foundBy: ['FencedCommits', 'GroupPositions'],
-    seeds: 200,
-    knownSeed: 29,
+    seeds: 300,
+    knownSeed: 70,
     changes: [
       {
         file: 'node/state/handlers/commitPositions.ts',
@@ -76,8 +76,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     what: 'members are told to join again although all of them have',
     focus: 'replacedCoordinator',
     foundBy: ['Progress'],
-    seeds: 10,
-    knownSeed: 1,
+    seeds: 30,
+    knownSeed: 7,
     changes: [
       {
         file: GROUP,
@@ -92,8 +92,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     what: 'a new coordinator does not know the members',
     focus: 'replacedCoordinator',
     foundBy: ['MembersSurvive'],
-    seeds: 20,
-    knownSeed: 1,
+    seeds: 40,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/clients/groups/coordinatedGroup.ts',
@@ -124,8 +124,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     what: 'a group that has become active again loses its offsets',
     focus: 'replacedCoordinator',
     foundBy: ['GroupPositions'],
-    seeds: 20,
-    knownSeed: 1,
+    seeds: 40,
+    knownSeed: 8,
     changes: [
       {
         file: 'node/state/handlers/idleGroups.ts',
