@@ -1,0 +1,71 @@
+import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { fromHex } from '../../base/bytes.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import { offset } from '../../base/units.ts';
+import { decodeSnapshot } from './producerSnapshot.ts';
+import { ProducerStates } from './producerStates.ts';
+import { ProducerTable } from './producerTable.ts';
+
+/** Written by release 0.2.0. The sequence of producer 9 wraps. */
+const RELEASED = fromHex(
+  '010000000000000000020000000900000000000000010002000000feffff7f000000000a000000000000' +
+    '0001000000020000000d00000000000000040000000000000000000100000000000000000000000f0000' +
+    '0000000000',
+);
+
+test('a released snapshot is understood, and written back unchanged below level 3', () => {
+  const states = ProducerStates.decode(ProducerStates.decode(RELEASED).encode(3));
+  const retry = { producerId: 9, producerEpoch: 1, baseSequence: 2 ** 31 - 2, recordsCount: 3 };
+  expect(states.check(retry)).toEqual({ type: 'Duplicate', baseOffset: 10 });
+  expect(states.encode(2)).toEqual(RELEASED);
+});
+
+test('decodeSnapshot() rejects version 2 with any byte changed or cut off', () => {
+  const bytes = ProducerStates.decode(RELEASED).encode(3);
+  for (const [at, byte] of bytes.entries()) {
+    expect(() => decodeSnapshot(bytes.with(at, byte ^ 0x10))).toThrow(/producer snapshot/);
+    expect(() => decodeSnapshot(bytes.subarray(0, at))).toThrow(/producer snapshot/);
+  }
+});
+
+test('decodeSnapshot() fails only with a WalrusError on a damaged version 1', () => {
+  const isHandled = (at: number, byte: number): boolean => {
+    try {
+      return decodeSnapshot(RELEASED.with(at, byte)).table.entries().length === 2;
+    } catch (error) {
+      return isWalrusError(error);
+    }
+  };
+  fc.assert(fc.property(fc.nat(RELEASED.length - 1), fc.nat(255), isHandled), {
+    seed: 1,
+    numRuns: 1000,
+  });
+});
+
+test('a table behaves like a map', () => {
+  const batch = fc.record({
+    baseSequence: fc.nat(),
+    recordsCount: fc.integer({ min: 1 }),
+    baseOffset: fc.maxSafeNat().map(offset),
+  });
+  const entry = fc.record({
+    producerId: fc.oneof(fc.nat(10), fc.maxSafeNat()),
+    epoch: fc.nat(0x7fff),
+    lastTimestampMs: fc.integer({ min: -1, max: 2 ** 52 - 1 }),
+    batches: fc.tuple(batch),
+  });
+  const merges = fc.array(fc.uniqueArray(entry, { selector: ({ producerId }) => producerId }));
+  fc.assert(
+    fc.property(merges, fc.maxSafeNat(), (all, from) => {
+      const table = all.reduce((soFar, entries) => soFar.with(entries), ProducerTable.EMPTY);
+      const model = new Map(all.flat().map((each) => [each.producerId, each]));
+      const ids = [0, 5, ...model.keys()];
+      expect(ids.map((id) => table.get(id))).toEqual(ids.map((id) => model.get(id)));
+      const kept = [...model.values()].filter(({ batches }) => batches[0].baseOffset >= from);
+      kept.sort((a, b) => a.producerId - b.producerId);
+      expect(table.since(from, () => undefined).entries()).toEqual(kept);
+    }),
+    { seed: 1, numRuns: 50 },
+  );
+});
