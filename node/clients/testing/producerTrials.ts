@@ -103,7 +103,10 @@ class World {
   }
 
   async losePower(): Promise<void> {
-    for (const machine of this.cluster.machines) this.cluster.crash(machine);
+    for (const machine of this.cluster.machines) {
+      machine.disk.faults = { ...machine.disk.faults, lostWriteProbability: 1 };
+      this.cluster.crash(machine);
+    }
     await this.cluster.startAll();
     await this.cluster.run(RECOVERY_MS);
   }
