@@ -352,6 +352,7 @@ export class SegmentLeader {
     this.#timer?.cancel();
     this.#replicator.stop();
     this.#onDrained = null;
+    this.#replica.onDurable(null); // or the replica would keep this leader and its producers alive
     const keepsCommitted = endOffset === null || isLossy || endOffset >= this.#committedOffset;
     assert(keepsCommitted, 'A clean seal never ends below what was committed');
     this.#answerAll(endOffset ?? this.segment.baseOffset);

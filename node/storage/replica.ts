@@ -272,8 +272,8 @@ export class StoredReplica implements Replica {
     return offset(frame.baseOffset);
   }
 
-  onDurable(listener: (durableTail: Offset) => void): void {
-    this.log.onDurable = (durableTail) => listener(offset(durableTail));
+  onDurable(listener: ((durableTail: Offset) => void) | null): void {
+    this.log.onDurable = listener === null ? null : (tail) => listener(offset(tail));
   }
 
   scrub(from: Offset, maxBytes: number): ReadResult {

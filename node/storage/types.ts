@@ -176,7 +176,7 @@ export interface Replica {
    */
   findByTime(timestampMs: number): Offset | null;
   /** Sets the one listener for the progress of `durableTail`, called once for a group commit. */
-  onDurable(listener: (durableTail: Offset) => void): void;
+  onDurable(listener: ((durableTail: Offset) => void) | null): void;
 }
 
 export interface StorageUsage {

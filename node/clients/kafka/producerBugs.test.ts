@@ -91,6 +91,12 @@ const BUGS: Readonly<Record<string, SourceChange & { readonly trial: string }>> 
     replace: 'true',
     trial: 'a large state',
   },
+  EndedLeaderKept: {
+    file: 'node/replication/segmentLeader.ts',
+    find: 'this.#replica.onDurable(null)',
+    replace: 'null',
+    trial: 'memory',
+  },
   SnapshotNotSynced: {
     file: 'node/storage/snapshotFiles.ts',
     find: 'file.sync()',
@@ -123,7 +129,12 @@ test(
   'the rules of producer state hold, and every planted bug is found',
   async () => {
     const output = await new Promise<string>((resolve) => {
-      const args = ['--input-type=module', '--eval', PROGRAM];
+      const args = [
+        '--disable-warning=ExperimentalWarning',
+        '--input-type=module',
+        '--eval',
+        PROGRAM,
+      ];
       execFile(process.execPath, args, (_error, stdout, stderr) => resolve(stdout + stderr));
     });
     expect(output.trim().split('\n')).toEqual([

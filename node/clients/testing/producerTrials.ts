@@ -1,11 +1,13 @@
 /** Producers of a simulated cluster, as trials that throw. They also run with planted bugs. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
+import { queryObjects } from 'node:v8';
 import { assertDefined } from '../../../base/assert.ts';
 import { concatBytes } from '../../../base/bytes.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { KAFKA_PRODUCER_ID_MIN } from '../../replication/producerKinds.ts';
+import { ProducerStates } from '../../replication/producerStates.ts';
 import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
@@ -134,6 +136,19 @@ export const CLUSTER_TRIALS = {
     await world.cluster.run(RECOVERY_MS);
     deepEqual(await world.send(batchOf(idle, 0)), [0, 0]);
     deepEqual(await world.send(batchOf(busy, 4)), [0, CROWD_COUNT + 5]);
+  },
+
+  async 'memory does not grow with the number of segments'() {
+    const world = await new World().start();
+    const { producerId } = await world.init();
+    const before = queryObjects(ProducerStates, { format: 'count' });
+    for (let sequence = 0; sequence < 20; sequence += 1) {
+      await world.send(batchOf(producerId, sequence));
+      await world.roll();
+    }
+    await world.cluster.run(RECOVERY_MS);
+    const added = queryObjects(ProducerStates, { format: 'count' }) - before;
+    ok(added <= world.cluster.machines.length, `${added} more states are in memory`);
   },
 
   async 'a producer continues in a recreated topic, in order'() {

@@ -17,7 +17,7 @@ export class FakeReplica implements Replica {
   readonly damage = null;
   readonly batches: Uint8Array[] = [];
   #tail: Offset;
-  #listener: (durableTail: Offset) => void = () => undefined;
+  #listener: ((durableTail: Offset) => void) | null = null;
 
   constructor(segmentId: SegmentId, token: string, baseOffset: Offset) {
     this.segmentId = segmentId;
@@ -46,7 +46,7 @@ export class FakeReplica implements Replica {
   /** Everything appended so far becomes durable. */
   sync(): void {
     this.durableTail = this.#tail;
-    this.#listener(this.durableTail);
+    this.#listener?.(this.durableTail);
   }
 
   fence(epoch: number, done: (error: WalrusError | null, tail: ReplicaTail | null) => void): void {
@@ -97,7 +97,7 @@ export class FakeReplica implements Replica {
     return null;
   }
 
-  onDurable(listener: (durableTail: Offset) => void): void {
+  onDurable(listener: ((durableTail: Offset) => void) | null): void {
     this.#listener = listener;
   }
 }
