@@ -120,7 +120,7 @@ class World {
 }
 
 export const CLUSTER_TRIALS = {
-  async 'a large state survives rollovers, power failures and failovers, in three segments'() {
+  async 'a large state survives rollovers, retention, power failures and failovers'() {
     const world = await new World().start();
     const [idle, busy] = [(await world.init()).producerId, (await world.init()).producerId];
     await world.send(batchOf(idle, 0));
@@ -130,6 +130,9 @@ export const CLUSTER_TRIALS = {
       deepEqual(await world.send(batchOf(busy, sequence)), [0, CROWD_COUNT + 1 + sequence]);
     }
     equal(world.snapshotFiles().length, 3 * 3);
+    // Without the first segment, the state cannot be rebuilt from the records.
+    const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, offset: CROWD_COUNT + 1 }] }];
+    await world.through((client) => client.call(KAFKA_APIS.DeleteRecords, 1, { topics }));
     await world.losePower();
     deepEqual(await world.send(batchOf(idle, 0)), [0, 0]);
     world.cluster.kill(world.leader);
