@@ -1,9 +1,9 @@
 /** Runs the trials of producer state, and shows that they find each planted bug (ADR 0191). */
 import { execFile } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import type { SourceChange } from '../../../base/testing/plant.ts';
-import { STATE_TRIALS } from '../../replication/testing/producerTrials.ts';
-import { CLUSTER_TRIALS } from '../testing/producerTrials.ts';
+import type { SourceChange } from '../../base/testing/plant.ts';
+import { STATE_TRIALS } from '../replication/testing/producerTrials.ts';
+import { CLUSTER_TRIALS } from './testing/producerTrials.ts';
 
 const ROOT = process.cwd();
 const PROCESS_MS_MAX = 180_000;
