@@ -3,10 +3,11 @@ import type { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 
 /**
- * When a producer wants its answer: once the batch is durable on the leader, on W members, or on
- * all members.
+ * When a producer wants its answer: once the batch is durable on the leader, on W members, on all
+ * members but one (`min.insync.replicas` of 4 with 5 replicas), or on all.
  */
-export type AckLevel = 'leader' | 'quorum' | 'all';
+export const ACK_LEVELS = ['leader', 'quorum', 'allButOne', 'all'] as const;
+export type AckLevel = (typeof ACK_LEVELS)[number];
 
 export interface AppendOutcome {
   readonly baseOffset: Offset;

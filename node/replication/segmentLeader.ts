@@ -25,7 +25,7 @@ import {
 import type { SegmentRecord } from '../state/types.ts';
 import type { Replica, ReplicaTail } from '../storage/types.ts';
 import type { Follower } from './follower.ts';
-import { PendingAppends } from './pendingAppends.ts';
+import { ACK_LEVELS, PendingAppends } from './pendingAppends.ts';
 import type { AckLevel, AppendCallback } from './pendingAppends.ts';
 import { producerBatchOf } from './producerStates.ts';
 import type { ProducerStates } from './producerStates.ts';
@@ -82,6 +82,7 @@ export class SegmentLeader {
   readonly #pending: Readonly<Record<AckLevel, PendingAppends>> = {
     leader: new PendingAppends(),
     quorum: new PendingAppends(),
+    allButOne: new PendingAppends(),
     all: new PendingAppends(),
   };
   #timer: Timer | null = null;
@@ -123,6 +124,7 @@ export class SegmentLeader {
    */
   get awaitedMemberCount(): number {
     if (this.#acknowledgedOffset > this.#committedOffset) return this.segment.ackQuorum;
+    if (this.#pending.allButOne.size > 0) return this.followers.length;
     return this.#pending.all.size > 0 ? 1 + this.followers.length : 0;
   }
 
@@ -219,7 +221,7 @@ export class SegmentLeader {
   #await(pending: Parameters<PendingAppends['add']>[0], acks: AckLevel): void {
     this.#pending[acks].add(pending);
     this.#startTimer();
-    if (acks === 'all') this.#replicator.hurry();
+    if (isBeyondQuorum(acks)) this.#replicator.hurry();
     if (pending.endOffset <= this.#reached(acks)) this.#acknowledge();
   }
 
@@ -268,6 +270,8 @@ export class SegmentLeader {
         return this.#state === 'Open' ? this.#replica.durableTail : this.#committedOffset;
       case 'quorum':
         return this.#committedOffset;
+      case 'allButOne':
+        return this.#reachedBy(Math.max(this.followers.length, this.segment.ackQuorum));
       case 'all':
         return this.#reachedBy(1 + this.followers.length);
     }
@@ -275,10 +279,8 @@ export class SegmentLeader {
 
   #acknowledge(): void {
     if (this.#state === 'Frozen' || this.#state === 'Ended' || !this.#options.isLeaseHeld()) return;
-    this.#answerReached(this.#pending.leader, 'leader');
-    this.#answerReached(this.#pending.quorum, 'quorum');
-    this.#answerReached(this.#pending.all, 'all');
-    const isDrained = this.#committedOffset === this.#replica.tail && this.#pending.all.size === 0;
+    for (const acks of ACK_LEVELS) this.#answerReached(this.#pending[acks], acks);
+    const isDrained = this.#committedOffset === this.#replica.tail && this.awaitedMemberCount === 0;
     if (this.#state === 'Closing' && isDrained) this.#onDrained?.();
   }
 
@@ -296,7 +298,8 @@ export class SegmentLeader {
   }
 
   get #waitingCount(): number {
-    return this.#pending.leader.size + this.#pending.quorum.size + this.#pending.all.size;
+    const { leader, quorum, allButOne, all } = this.#pending;
+    return leader.size + quorum.size + allButOne.size + all.size;
   }
 
   #startTimer(): void {
@@ -359,10 +362,9 @@ export class SegmentLeader {
   }
 
   #answerAll(sealed: Offset): void {
-    const byAll = this.#reached('all');
-    for (const acks of ['leader', 'quorum', 'all'] as const) {
+    for (const acks of ACK_LEVELS) {
       const queue = this.#pending[acks];
-      const reached = acks === 'all' && byAll < sealed ? byAll : sealed;
+      const reached = isBeyondQuorum(acks) ? offset(Math.min(this.#reached(acks), sealed)) : sealed;
       for (const { done, outcome } of queue.takeUpTo(reached)) done(null, outcome);
       for (const { done } of queue.takeUpTo(sealed)) done(this.#endError('TIMED_OUT'), null);
       for (const { done } of queue.takeAll()) done(this.#endError('SEGMENT_SEALED'), null);
@@ -397,4 +399,8 @@ export class SegmentLeader {
     this.suspend();
     this.#options.onDeposed(reason);
   }
+}
+
+function isBeyondQuorum(acks: AckLevel): boolean {
+  return acks === 'all' || acks === 'allButOne';
 }

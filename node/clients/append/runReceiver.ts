@@ -12,7 +12,7 @@ import { isLasting, leavesDoubt, outcomeUnknown } from '../../../base/lastingFai
 import type { OrderedAppend, Verdict } from '../../../protocol/peer/forwarding.ts';
 import { recordsCountOf } from '../../../protocol/recordBatch.ts';
 import type { ServerContext } from '../serverContext.ts';
-import { replicaShortage, stampBatch } from '../services/topicPolicy.ts';
+import { ackLevelOf, stampBatch } from '../services/topicPolicy.ts';
 import { STALL_MS_MAX, notServed } from './stall.ts';
 
 /** Called once. */
@@ -110,12 +110,12 @@ export class RunReceiver {
     slot.timer?.cancel();
     slot.timer = clock.setTimer(timeoutMs, () => decide(slot, this.#timedOut(timeoutMs)));
     this.#next += 1;
-    const shortage = replicaShortage(this.#context, this.id.segmentId, acks);
-    if (shortage !== null) {
-      decide(slot, { type: 'Failed', error: shortage });
+    const level = ackLevelOf(this.#context, this.id.segmentId, acks);
+    if (level instanceof WalrusError) {
+      decide(slot, { type: 'Failed', error: level });
       return;
     }
-    parts.segments.append(this.id, batch, acks, (error, outcome) => {
+    parts.segments.append(this.id, batch, level, (error, outcome) => {
       if (error !== null) this.#failed(slot, error);
       if (outcome === null) return;
       metrics.appended(recordsCount, sizeBytes);

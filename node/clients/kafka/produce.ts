@@ -6,7 +6,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
 import { BATCH_HEADER_BYTES, leaderEpochOf, producerIdOf } from '../../../protocol/recordBatch.ts';
-import { ackLevelOf, batchLimitOf } from '../services/topicPolicy.ts';
+import { batchLimitOf, replicasBeyondQuorum } from '../services/topicPolicy.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall, KafkaServices } from './call.ts';
 import { brokersOf } from './metadata.ts';
@@ -95,9 +95,7 @@ async function append(
 
 /** `min.insync.replicas` applies only to `acks=all`. */
 function acksOf(acks: number, topic: string, { services }: KafkaCall): Acks | undefined {
-  return acks === 0 && ackLevelOf(services.context, topic, 'quorum') === 'all'
-    ? 'leader'
-    : ACKS[acks];
+  return acks === 0 && replicasBeyondQuorum(services.context, topic) > 0 ? 'leader' : ACKS[acks];
 }
 
 /**

@@ -9,7 +9,7 @@ import type { AppendQueues } from '../append/appendQueues.ts';
 import type { AppendDone } from '../append/queuedBatch.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { Router } from './router.ts';
-import { ackLevelOf, admitBatches } from './topicPolicy.ts';
+import { admitBatches } from './topicPolicy.ts';
 
 /** The longest wait that a request may ask for. */
 const TIMEOUT_MS_MAX = 600_000;
@@ -52,7 +52,7 @@ export class ProduceService {
   }
 
   #append(request: ProduceRequest, batches: readonly Uint8Array[]): Promise<StoredBatch[]> {
-    const acks = ackLevelOf(this.#context, request.topic, request.acks);
+    const { acks } = request;
     const timeoutMs = Math.min(Math.max(1, request.timeoutMs), TIMEOUT_MS_MAX);
     return new Promise((resolve, reject) => {
       const results: StoredBatch[] = [];

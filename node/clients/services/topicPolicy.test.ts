@@ -144,6 +144,21 @@ test('min.insync.replicas=3 never acknowledges acks=all on two replicas', async 
   expect(await codeOf(name)).toBe(0);
 });
 
+test('min.insync.replicas=4 of five replicas tolerates one dead follower, but not two', async () => {
+  const own = await new ConfiguredCluster(5).start();
+  const settings = { 'min.insync.replicas': 4 };
+  await own.wait(
+    own.library({}).admin.createTopic({ name: 'five', replicas: 5, ackQuorum: 3, settings }),
+  );
+  const codes: number[] = [];
+  for (const machine of own.cluster.machines.slice(3)) {
+    own.cluster.kill(machine);
+    await own.run(5000);
+    codes.push((await own.produce('five', batchOf('a'), { acks: -1 })).errorCode);
+  }
+  expect(codes).toEqual([0, K.NOT_ENOUGH_REPLICAS]);
+});
+
 test('a 3 MB record is written, repaired and read through every node with every protocol', async () => {
   const own = await new ConfiguredCluster(4).start();
   const { machines } = own.cluster;

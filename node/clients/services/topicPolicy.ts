@@ -15,6 +15,7 @@ import {
   walkBatches,
 } from '../../../protocol/recordBatch.ts';
 import type { Compression } from '../../../protocol/recordBatch.ts';
+import type { AckLevel } from '../../replication/pendingAppends.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext } from '../serverContext.ts';
 import { largerThanTopicTakes } from './recordLimit.ts';
@@ -110,7 +111,7 @@ export function stampBatch(context: ServerContext, topic: string, batch: Uint8Ar
 }
 
 /** `min.insync.replicas`, capped at the replication factor as in Kafka; 0 if a quorum satisfies it. */
-function replicasBeyondQuorum(context: ServerContext, topic: string): number {
+export function replicasBeyondQuorum(context: ServerContext, topic: string): number {
   const { 'min.insync.replicas': wanted } = policyOf(context, topic);
   if (wanted === undefined) return 0;
   const { replicas = 1, ackQuorum = 1 } =
@@ -119,27 +120,24 @@ function replicasBeyondQuorum(context: ServerContext, topic: string): number {
   return count > ackQuorum ? count : 0;
 }
 
-/** How many replicas must store a batch for which a producer has requested `acks`. */
-export function ackLevelOf(context: ServerContext, topic: string, acks: Acks): Acks {
-  return acks === 'quorum' && replicasBeyondQuorum(context, topic) > 0 ? 'all' : acks;
-}
-
-/** Runs on the leader. While nodes are down, all members of a segment may still be too few. */
-export function replicaShortage(
+/**
+ * Runs on the leader: how many members must store a batch for which a producer has requested `acks`.
+ * @returns an error if too few are alive. The batch would be stored, time out, and be stored again.
+ */
+export function ackLevelOf(
   context: ServerContext,
   segmentId: SegmentId,
   acks: Acks,
-): WalrusError | null {
-  const segment =
-    acks === 'all' ? context.parts.metadata.metadata.segments.get(segmentId) : undefined;
-  if (segment === undefined) return null;
+): AckLevel | WalrusError {
+  const segment = context.parts.metadata.metadata.segments.get(segmentId);
+  if (segment === undefined || acks === 'leader') return acks;
   const { topic, partition, ensemble } = segment;
   const needed = replicasBeyondQuorum(context, topic);
+  if (needed === 0) return acks;
   const { aliveNodeIds } = context.parts.session;
   const liveCount = ensemble.filter(({ nodeId }) => aliveNodeIds.has(nodeId)).length;
-  // Waiting for a dead member would store the batch, time out, and store its retry too.
-  const wanted = Math.max(needed, ensemble.length);
-  if (needed === 0 || liveCount >= wanted) return null;
-  const why = `it has ${liveCount} live replicas, and with its min.insync.replicas it needs ${wanted}`;
+  if (liveCount >= needed)
+    return acks === 'quorum' && needed < ensemble.length ? 'allButOne' : 'all';
+  const why = `it has ${liveCount} live replicas, and with its min.insync.replicas it needs ${needed}`;
   return new WalrusError('NOT_ENOUGH_REPLICAS', `Cannot append to ${topic}/${partition}: ${why}`);
 }

@@ -10,7 +10,6 @@ import type { Sending } from '../../../protocol/producerPipeline.ts';
 import { stampProducer } from '../../../protocol/producerStamp.ts';
 import type { ProducerIds } from '../services/producerIds.ts';
 import type { AppendQueues } from '../append/appendQueues.ts';
-import { ackLevelOf } from '../services/topicPolicy.ts';
 import type { PartitionName, Router } from '../services/router.ts';
 import type { ServerContext } from '../serverContext.ts';
 import type { PutHabit } from './gathering.ts';
@@ -114,9 +113,8 @@ export class PutProducer {
     const { context, queues } = this.#services;
     const leftMs = Math.max(1, Math.ceil(group.deadlineMs - context.clock.monotonicMs()));
     const timeoutMs = Math.min(leftMs, ATTEMPT_MS_MAX);
-    const acks = ackLevelOf(context, this.#name.topic, 'quorum');
     const done = (error: WalrusError | null): void => this.#answered(attempt, error);
-    queues.append(this.#name, { batch: group.bytes, acks, timeoutMs, done });
+    queues.append(this.#name, { batch: group.bytes, acks: 'quorum', timeoutMs, done });
   }
 
   #answered(attempt: number, error: WalrusError | null): void {
