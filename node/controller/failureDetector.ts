@@ -11,7 +11,6 @@ import {
   recoveringSegments,
   registeredDisk,
   segmentsLedBy,
-  underReplicatedSegments,
   unsealedSegmentsOn,
 } from '../state/queries.ts';
 import type { NodeRecord, Replication, SegmentRecord } from '../state/types.ts';
@@ -148,7 +147,7 @@ export function segmentsToRoll(
 ): SegmentRecord[] {
   const damaged = new Set(damagedCopies.map(({ segmentId }) => segmentId));
   const suspects = new Map<number, SegmentRecord>();
-  for (const segment of underReplicatedSegments(metadata)) suspects.set(segment.segmentId, segment);
+  for (const segment of unsealedUnderReplicated(metadata)) suspects.set(segment.segmentId, segment);
   for (const candidate of candidates) {
     if (candidate.isHealthy && candidate.diskRank === 0) continue;
     for (const segment of unsealedSegmentsOn(metadata, candidate.place.diskId)) {
@@ -170,6 +169,15 @@ export function segmentsToRoll(
         isBetterPlacePossible(candidates, segment, replicationOf(metadata, segment)),
     )
     .sort((a, b) => a.segmentId - b.segmentId);
+}
+
+/** Without a look at the sealed ones, of which a lost disk may leave very many. */
+function unsealedUnderReplicated(metadata: IndexedMetadata): readonly SegmentRecord[] {
+  const { underReplicated, unsealedByLeader, segments } = metadata;
+  if (underReplicated.size === 0) return [];
+  return [...unsealedByLeader.values()]
+    .flatMap((ids) => [...ids].filter((id) => underReplicated.has(id)))
+    .flatMap((id) => segments.get(id) ?? []);
 }
 
 function isBetterPlacePossible(

@@ -18,6 +18,8 @@ import type { Candidate } from './placement.ts';
 export const MOVES_PER_DISK_MAX = 64;
 /** How many copies of one disk a pass looks at. */
 const LOOKED_AT_COUNT_MAX = 10_000;
+/** How many copies one pass of balancing looks at in all: zones may keep disks uneven for ever. */
+const BALANCED_COUNT_MAX = 1024;
 /** Disks count as uneven from this difference on, as a part of the fuller one's bytes ... */
 export const UNEVEN_PART = 0.2;
 /** ... and as even again below this one. */
@@ -119,9 +121,13 @@ export function evacuation(view: MoveView): Evacuation {
 }
 
 /** Sealed segments that are whole, have a copy there, and of which none moves. */
-function* movable(metadata: IndexedMetadata, { diskId }: ReplicaPlace): Generator<SegmentRecord> {
+function* movable(
+  metadata: IndexedMetadata,
+  { diskId }: ReplicaPlace,
+  ids: Iterable<SegmentId> = metadata.segmentsByDisk.get(diskId) ?? [],
+): Generator<SegmentRecord> {
   let count = 0;
-  for (const id of metadata.segmentsByDisk.get(diskId) ?? []) {
+  for (const id of ids) {
     count += 1;
     if (count > LOOKED_AT_COUNT_MAX) return;
     const segment = metadata.segments.get(id);
@@ -219,12 +225,23 @@ export function hasRoom({ usedBytes, freeBytes }: Space, sizeBytes: number): boo
  * Copies that move from fuller disks to emptier ones. Each is at most half of the difference
  * between the two, so these never change sides, and the moves come to an end.
  * @param limit - Differences up to this are left alone.
+ * @param turn - Selects the slice to look at, on disks with more copies than one pass looks at.
  */
-export function evenOut(view: MoveView, limit: (fullerBytes: number) => number): readonly Move[] {
+export function evenOut(
+  view: MoveView,
+  limit: (fullerBytes: number) => number,
+  turn = 0,
+): readonly Move[] {
   const loads = loadsOf(view).filter(
     ({ isHealthy, isDraining, isLeaving }) => isHealthy && !isDraining && !isLeaving,
   );
-  const sources = new Map(loads.map((load) => [load, movable(view.metadata, load.place)]));
+  const countMax = Math.ceil(BALANCED_COUNT_MAX / loads.length);
+  function* sliceOf({ place }: Load): Generator<SegmentRecord> {
+    const ids = [...(view.metadata.segmentsByDisk.get(place.diskId) ?? [])];
+    const from = ids.length > countMax ? (turn * countMax) % ids.length : 0;
+    yield* movable(view.metadata, place, ids.slice(from, from + countMax));
+  }
+  const sources = new Map(loads.map((load) => [load, sliceOf(load)]));
   const moves = new Map<SegmentId, Move>();
   while (sources.size > 0) {
     const source = [...sources.keys()].reduce((a, b) => (b.usedBytes > a.usedBytes ? b : a));

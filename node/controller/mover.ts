@@ -62,6 +62,7 @@ export class Mover {
   readonly departures: Departures;
   readonly #options: MoverOptions;
   #spreader: Spreader;
+  #evenTurn = 0;
   #nextMs = 0;
   #settledSinceMs: number | null = null;
   #isEvening = false;
@@ -205,7 +206,9 @@ export class Mover {
     if (nowMs - this.#settledSinceMs < SETTLED_MS) return;
     const part = this.#isEvening ? EVEN_PART : UNEVEN_PART;
     const { unevenBytesMin } = this.#options.settings;
-    const moves = evenOut(view, (fullerBytes) => Math.max(unevenBytesMin, part * fullerBytes));
+    const limit = (fullerBytes: number): number => Math.max(unevenBytesMin, part * fullerBytes);
+    const moves = evenOut(view, limit, this.#evenTurn);
+    if (moves.length === 0) this.#evenTurn += 1;
     this.#isEvening = moves.length > 0;
     for (const move of moves) this.#options.propose(move);
   }

@@ -16,7 +16,7 @@ import type { Sweep } from './sweep.ts';
 /** New copies planned in one pass, over all segments. */
 export const PLAN_COUNT_MAX = 16;
 /** Segments examined in one pass. Any number may be waiting for a host to return. */
-const EXAMINED_COUNT_MAX = 1000;
+const EXAMINED_COUNT_MAX = 256;
 
 /** The PlanCopies commands to propose now. */
 export function nextCopies(
