@@ -116,8 +116,8 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
       },
       {
         file: COPIES,
-        find: 'for (const place of this.#freshFor(segment)) {',
-        replace: 'for (const place of this.#freshFor(segment).slice(0, 0)) {',
+        find: 'while (holders.length < segment.ackQuorum) {',
+        replace: 'while (holders.length < 0) {',
       },
       {
         file: 'node/state/handlers/sealAndOpen.ts',

@@ -100,12 +100,12 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'VotersStayCrowded',
-    focus: 'loseZone',
+    focus: 'loseHost',
     rule: 'P5',
-    what: 'a voter that shares its zone is never exchanged',
+    what: 'a voter that shares its host or zone is never exchanged',
     foundBy: ['SpreadRestored'],
     seeds: 30,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/controller/membership.ts',
