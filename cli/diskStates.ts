@@ -9,24 +9,25 @@ const MINUTE = 60;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** By node id; a node that nobody tells of is left out. */
-export async function diskStates(
+/** The metadata leader's status, through any node; null if none can get it. */
+export async function leaderStatus(
   nodes: readonly { readonly httpAddress: string; readonly isAlive: boolean }[],
-): Promise<ReadonlyMap<number, DiskStatus>> {
+): Promise<ClusterStatus | null> {
   const asked = nodes
     .filter(({ isAlive }) => isAlive)
     .map(async ({ httpAddress }) => {
-      const status = await readAdmin(httpAddress, '/cluster', READ_TIMEOUT_MS);
-      return statesIn(status as ClusterStatus);
+      const status = (await readAdmin(httpAddress, '/cluster', READ_TIMEOUT_MS)) as ClusterStatus;
+      if (!status.leader.isFresh) throw new Error('This node only remembers the cluster');
+      return status;
     });
-  return await Promise.any(asked).catch(() => new Map<number, DiskStatus>());
+  return await Promise.any(asked).catch(() => null);
 }
 
-/** @throws {Error} When the node only remembers the cluster: another one may know. */
-function statesIn({ nodes }: ClusterStatus): ReadonlyMap<number, DiskStatus> {
+/** By node id; a node that nobody tells of is left out. */
+export function diskStates(status: ClusterStatus | null): ReadonlyMap<number, DiskStatus> {
   const states = new Map<number, DiskStatus>();
-  for (const { nodeId, disk } of nodes) if (disk !== undefined) states.set(nodeId, disk);
-  if (states.size === 0) throw new Error('It does not know');
+  for (const { nodeId, disk } of status?.nodes ?? [])
+    if (disk !== undefined) states.set(nodeId, disk);
   return states;
 }
 

@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: Segments of a Walrus cluster have too few replicas.
           description: For 15 minutes, {{ $value }} segments of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have had fewer intact replicas than their topic asks for.
+      - alert: WalrusFailureDomainCritical
+        expr: max by (namespace, walrus_cluster, kind) (walrus_cluster_failure_domains_critical) > 0 and max by (namespace, walrus_cluster, kind) (walrus_cluster_failure_domains) > 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A Walrus cluster would not survive the loss of one zone or host.
+          description: "For 15 minutes, {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has depended on {{ $value }} of its {{ $labels.kind }}s: losing one would stop writes or reads."
       - alert: WalrusCopiesDamaged
         expr: sum by (namespace, walrus_cluster, pod) (walrus_replicas{state="damaged"}) > 0
         for: 15m

@@ -6,8 +6,9 @@ import { askAdmin } from '../adminPort.ts';
 import { askAnyNode } from '../anyNode.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
-import { diskStates, diskText } from '../diskStates.ts';
+import { diskStates, diskText, leaderStatus } from '../diskStates.ts';
 import { EXIT } from '../output.ts';
+import { survivalText } from '../survival.ts';
 import { UsageError } from '../usageError.ts';
 
 const NO_LEADER = `The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters. ${LOST_QUORUM_ADVICE}.`;
@@ -19,7 +20,10 @@ export const clusterStatus: CommandBody = {
     const cluster = await (await context.client()).admin.describeCluster();
     const { raft } = cluster;
     const hasLeader = raft.leader !== undefined;
-    const disks = await diskStates(cluster.nodes);
+    const status = await leaderStatus(cluster.nodes);
+    const disks = diskStates(status);
+    const hosts = new Map(status?.nodes.map(({ nodeId, host }) => [nodeId, host]));
+    const failureDomains = status?.failureDomains;
     const rows = cluster.nodes.map((node) => {
       const isMember = ({ nodeId }: { nodeId: number }): boolean => nodeId === node.nodeId;
       const role = raft.voters.some(isMember) ? 'voter' : 'learner';
@@ -31,18 +35,23 @@ export const clusterStatus: CommandBody = {
         node.httpAddress,
         node.zone,
         node.diskId,
+        hosts.get(node.nodeId) ?? '',
         diskText(disks.get(node.nodeId)),
       ];
     });
-    const head = ['NODE', 'STATE', 'METADATA', 'CLIENTS', 'HTTP', 'ZONE', 'DISK', 'SPACE'];
+    const head = ['NODE', 'STATE', 'METADATA', 'CLIENTS', 'HTTP', 'ZONE', 'DISK', 'HOST', 'SPACE'];
     const lost = cluster.disks.filter(({ state }) => state === 'LOST').length;
     context.output.note(`cluster ${cluster.clusterId}, term ${raft.term}, ${lost} retired disks`);
-    if (!hasLeader) context.output.note(NO_LEADER);
+    context.output.note(hasLeader ? survivalText(failureDomains) : NO_LEADER);
     for (const { fullReason } of disks.values()) {
       if (fullReason !== '') context.output.note(fullReason);
     }
-    const nodes = cluster.nodes.map((node) => ({ ...node, space: disks.get(node.nodeId) }));
-    context.output.table({ ...cluster, nodes }, [head, ...rows]);
+    const nodes = cluster.nodes.map((node) => ({
+      ...node,
+      host: hosts.get(node.nodeId),
+      space: disks.get(node.nodeId),
+    }));
+    context.output.table({ ...cluster, nodes, failureDomains }, [head, ...rows]);
     return undefined;
   },
 };

@@ -9,6 +9,7 @@ import type { Facts } from '../doctor/facts.ts';
 import type { Finding } from '../doctor/finding.ts';
 import { gatherFacts } from '../doctor/gather.ts';
 import { EXIT } from '../output.ts';
+import { survivalText } from '../survival.ts';
 import { UsageError } from '../usageError.ts';
 import { counted } from '../values.ts';
 
@@ -38,6 +39,7 @@ export const doctor: CommandBody = {
     });
     const findings = diagnose(facts);
     const said = findings.length > 0 ? findings.map(describe) : ['Nothing is wrong.'];
+    if (facts.leaderId !== null) said.push(survivalText(facts.failureDomains));
     context.output.result({ findings, facts }, [...said, lookedAt(facts)]);
     if (findings.some(({ severity }) => severity === 'critical')) return EXIT.unavailable;
     return findings.some(({ severity }) => severity === 'warning') ? EXIT.failure : EXIT.ok;

@@ -11,6 +11,7 @@ import {
   waitingNodes,
 } from './findings/metadata.ts';
 import { disksFailed, disksFull, disksSlow, partitionsFull } from './findings/disks.ts';
+import { domainsCritical } from './findings/domains.ts';
 import { groupsNearLimit } from './findings/groupLimits.ts';
 import {
   clocksDiffer,
@@ -46,6 +47,7 @@ const CHECKS: readonly Check[] = [
   segmentsUnderReplicated,
   disksFull,
   disksSlow,
+  domainsCritical,
   unreachableAddresses,
   clocksDiffer,
   tooFewVoters,

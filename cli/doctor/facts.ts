@@ -67,6 +67,7 @@ export interface Facts {
   readonly waiting: readonly WaitingNode[];
   readonly departures: readonly Departure[];
   readonly segments: ClusterStatus['segments'] | null;
+  readonly failureDomains?: ClusterStatus['failureDomains'];
   readonly upgrade: UpgradeStatus | null;
   readonly groupUsage?: ClusterStatus['groupUsage'];
   readonly groups: readonly GroupFacts[] | null;

@@ -54,7 +54,7 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     clientProblem: described.problem,
     httpProblem: heard.problem,
     leaderId,
-    wantedVoters: status?.metadataVoters ?? null,
+    ...redundancyOf(status),
     nodes,
     waiting: heard.waiting.filter(({ nodeId }) => nodes.every((node) => node.nodeId !== nodeId)),
     upgrade: heard.upgrade ?? (await upgradeFromRelease(nodes)),
@@ -62,6 +62,12 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     groupUsage: status?.groupUsage,
     ...records,
   };
+}
+
+function redundancyOf(
+  status: ClusterStatus | null,
+): Pick<Facts, 'wantedVoters' | 'failureDomains'> {
+  return { wantedVoters: status?.metadataVoters ?? null, failureDomains: status?.failureDomains };
 }
 
 /** For when the node that was asked, or the metadata leader, is too old to report an upgrade. */

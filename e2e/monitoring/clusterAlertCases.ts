@@ -22,6 +22,13 @@ function histogram(name: string, [fast, slow, slower]: readonly [string, string,
   };
 }
 
+function domains(kind: string, count: number, critical: number): Series {
+  return {
+    [of(1, 'walrus_cluster_failure_domains', `kind="${kind}"`)]: `${count}x30`,
+    [of(1, 'walrus_cluster_failure_domains_critical', `kind="${kind}"`)]: `${critical}x30`,
+  };
+}
+
 function disk(used: number): Series {
   return {
     [of(2, 'walrus_disk_used_bytes')]: `${used}x30`,
@@ -156,6 +163,16 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
       series: { [of(1, 'walrus_cluster_segments_under_replicated')]: '7x10 0x30' },
       at: '16m',
     },
+  },
+  {
+    alert: 'WalrusFailureDomainCritical',
+    fires: {
+      series: domains('zone', 3, 1),
+      at: '16m',
+      labels: { ...CLUSTER, kind: 'zone' },
+      value: '1',
+    },
+    silent: { series: { ...domains('zone', 1, 1), ...domains('host', 3, 0) }, at: '16m' },
   },
   {
     alert: 'WalrusCopiesDamaged',

@@ -1,4 +1,5 @@
 /** The values that a node reports when its metrics are read. */
+import type { FailureDomains } from '../../protocol/admin/failureDomains.ts';
 import type { MemberStatus } from '../../protocol/admin/types.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import { describeNodes } from '../controller/nodeList.ts';
@@ -49,7 +50,7 @@ export function snapshotOf({ parts, server, transport }: SnapshotSources): Metri
 
 function clusterCounts(parts: NodeParts): ClusterCounts {
   const view = clusterView(parts, 'Heartbeats');
-  const { nodes, segments, groupUsage } = clusterStatusOf(view);
+  const { nodes, segments, groupUsage, failureDomains } = clusterStatusOf(view);
   const { nodes: described, movingCopies } = describeNodes(view, parts.controller);
   const leaving = described.filter(({ departure }) => departure !== undefined);
   const up = nodes.filter(({ isAlive }) => isAlive);
@@ -62,9 +63,18 @@ function clusterCounts(parts: NodeParts): ClusterCounts {
     unavailable,
     disks: diskCounts(up),
     groupUsage,
+    domains: failureDomains === undefined ? null : domainCounts(failureDomains),
     movingCopies,
     leavingCopies: leaving.reduce((sum, { copies }) => sum + copies, 0),
     leavingBytes: leaving.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0),
+  };
+}
+
+function domainCounts({ zone, host, misplacedSegments }: FailureDomains): ClusterCounts['domains'] {
+  return {
+    counts: { zone: zone.count, host: host.count },
+    critical: { zone: zone.critical.length, host: host.critical.length },
+    misplacedSegments,
   };
 }
 

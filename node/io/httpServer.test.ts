@@ -46,6 +46,7 @@ const SNAPSHOT: MetricsSnapshot = {
     movingCopies: 8,
     leavingCopies: 9,
     leavingBytes: 10,
+    domains: { counts: { zone: 3, host: 6 }, critical: { zone: 1, host: 0 }, misplacedSegments: 2 },
   },
   groups: {
     groups: [

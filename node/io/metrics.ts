@@ -7,6 +7,8 @@ import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { CLUSTER_GAUGES } from './clusterGauges.ts';
+import type { GaugeSpec } from './clusterGauges.ts';
 import { registerGroupGauges } from './groupGauges.ts';
 import type {
   ClientProtocol,
@@ -268,17 +270,6 @@ function groupBytesOf(registry: Registry): Note {
   }).series();
 }
 
-/**
- * A gauge, and how to read it from a snapshot: a number, or numbers by label value; null if this
- * node has none.
- */
-interface GaugeSpec {
-  readonly name: string;
-  readonly help: string;
-  readonly label?: string;
-  readonly read: (snapshot: MetricsSnapshot) => number | Readonly<Record<string, number>> | null;
-}
-
 const GAUGES: readonly GaugeSpec[] = [
   {
     name: 'walrus_node_info',
@@ -376,55 +367,7 @@ const GAUGES: readonly GaugeSpec[] = [
     help: 'Bytes of client requests and replies in memory',
     read: ({ inFlightBytes }) => inFlightBytes,
   },
-  {
-    name: 'walrus_cluster_nodes',
-    help: 'Nodes of the cluster by state, reported by the metadata leader only',
-    label: 'state',
-    read: ({ cluster }) => cluster?.nodes ?? null,
-  },
-  {
-    name: 'walrus_groups_usage_ratio',
-    help: 'The used share of each limit on consumer groups, reported by the metadata leader only',
-    label: 'limit',
-    read: ({ cluster }) => cluster?.groupUsage ?? null,
-  },
-  {
-    name: 'walrus_cluster_disks',
-    help: 'Disks in trouble by state, reported by the metadata leader only',
-    label: 'state',
-    read: ({ cluster }) => cluster?.disks ?? null,
-  },
-  {
-    name: 'walrus_cluster_segments',
-    help: 'Segments of the cluster by state, reported by the metadata leader only',
-    label: 'state',
-    read: ({ cluster }) => cluster?.segments ?? null,
-  },
-  {
-    name: 'walrus_cluster_segments_under_replicated',
-    help: 'Segments with fewer whole copies than their topic asks for, reported by the metadata leader only',
-    read: ({ cluster }) => cluster?.underReplicated ?? null,
-  },
-  {
-    name: 'walrus_cluster_segments_unavailable',
-    help: 'Unsealed segments without their ack quorum, reported by the metadata leader only',
-    read: ({ cluster }) => cluster?.unavailable ?? null,
-  },
-  {
-    name: 'walrus_cluster_moving_copies',
-    help: 'Segment copies that are moving from one node to another, reported by the metadata leader only',
-    read: ({ cluster }) => cluster?.movingCopies ?? null,
-  },
-  {
-    name: 'walrus_cluster_leaving_copies',
-    help: 'Segment copies still on nodes that are being decommissioned, reported by the metadata leader only',
-    read: ({ cluster }) => cluster?.leavingCopies ?? null,
-  },
-  {
-    name: 'walrus_cluster_leaving_bytes',
-    help: 'Bytes still on nodes that are being decommissioned, reported by the metadata leader only',
-    read: ({ cluster }) => cluster?.leavingBytes ?? null,
-  },
+  ...CLUSTER_GAUGES,
 ];
 
 /** Registers the gauges. `source` is called once per scrape, however many gauges there are. */

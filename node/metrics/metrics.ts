@@ -70,6 +70,13 @@ export interface ClusterCounts {
   /** What nodes that leave the cluster still have on their disks. */
   readonly leavingCopies: number;
   readonly leavingBytes: number;
+  /** null until the leader has examined every segment. */
+  readonly domains: {
+    readonly counts: Readonly<Record<'zone' | 'host', number>>;
+    /** Those whose loss the cluster would not survive. */
+    readonly critical: Readonly<Record<'zone' | 'host', number>>;
+    readonly misplacedSegments: number;
+  } | null;
   /** How much of each limit on consumer groups is used; 1 is all. */
   readonly groupUsage?: Readonly<Record<string, number>> | undefined;
 }

@@ -108,6 +108,16 @@ export const CLUSTER_RULES: readonly Rule[] = [
     description: `For 15 minutes, {{ $value }} segments of ${OF} have had fewer intact replicas than their topic asks for.`,
   },
   {
+    alert: 'WalrusFailureDomainCritical',
+    severity: 'warning',
+    for: '15m',
+    expr: (select) =>
+      `max by (${CLUSTER}, kind) (${select('walrus_cluster_failure_domains_critical')}) > 0 and ` +
+      `max by (${CLUSTER}, kind) (${select('walrus_cluster_failure_domains')}) > 1`,
+    summary: 'A Walrus cluster would not survive the loss of one zone or host.',
+    description: `For 15 minutes, ${OF} has depended on {{ $value }} of its {{ $labels.kind }}s: losing one would stop writes or reads.`,
+  },
+  {
     alert: 'WalrusCopiesDamaged',
     severity: 'warning',
     for: '15m',

@@ -1,0 +1,82 @@
+/** The gauges about the whole cluster. */
+import type { MetricsSnapshot } from '../metrics/metrics.ts';
+
+/**
+ * A gauge, and how to read it from a snapshot: a number, or numbers by label value; null if this
+ * node has none.
+ */
+export interface GaugeSpec {
+  readonly name: string;
+  readonly help: string;
+  readonly label?: string;
+  readonly read: (snapshot: MetricsSnapshot) => number | Readonly<Record<string, number>> | null;
+}
+
+export const CLUSTER_GAUGES: readonly GaugeSpec[] = [
+  {
+    name: 'walrus_cluster_nodes',
+    help: 'Nodes of the cluster by state, reported by the metadata leader only',
+    label: 'state',
+    read: ({ cluster }) => cluster?.nodes ?? null,
+  },
+  {
+    name: 'walrus_groups_usage_ratio',
+    help: 'The used share of each limit on consumer groups, reported by the metadata leader only',
+    label: 'limit',
+    read: ({ cluster }) => cluster?.groupUsage ?? null,
+  },
+  {
+    name: 'walrus_cluster_disks',
+    help: 'Disks in trouble by state, reported by the metadata leader only',
+    label: 'state',
+    read: ({ cluster }) => cluster?.disks ?? null,
+  },
+  {
+    name: 'walrus_cluster_segments',
+    help: 'Segments of the cluster by state, reported by the metadata leader only',
+    label: 'state',
+    read: ({ cluster }) => cluster?.segments ?? null,
+  },
+  {
+    name: 'walrus_cluster_segments_under_replicated',
+    help: 'Segments with fewer whole copies than their topic asks for, reported by the metadata leader only',
+    read: ({ cluster }) => cluster?.underReplicated ?? null,
+  },
+  {
+    name: 'walrus_cluster_segments_unavailable',
+    help: 'Unsealed segments without their ack quorum, reported by the metadata leader only',
+    read: ({ cluster }) => cluster?.unavailable ?? null,
+  },
+  {
+    name: 'walrus_cluster_failure_domains',
+    help: 'Zones and hosts that have nodes, reported by the metadata leader only',
+    label: 'kind',
+    read: ({ cluster }) => cluster?.domains?.counts ?? null,
+  },
+  {
+    name: 'walrus_cluster_failure_domains_critical',
+    help: 'Zones and hosts whose loss the cluster would not survive, reported by the metadata leader only',
+    label: 'kind',
+    read: ({ cluster }) => cluster?.domains?.critical ?? null,
+  },
+  {
+    name: 'walrus_cluster_segments_misplaced',
+    help: 'Segments whose replicas share a zone or host needlessly, reported by the metadata leader only',
+    read: ({ cluster }) => cluster?.domains?.misplacedSegments ?? null,
+  },
+  {
+    name: 'walrus_cluster_moving_copies',
+    help: 'Segment copies that are moving from one node to another, reported by the metadata leader only',
+    read: ({ cluster }) => cluster?.movingCopies ?? null,
+  },
+  {
+    name: 'walrus_cluster_leaving_copies',
+    help: 'Segment copies still on nodes that are being decommissioned, reported by the metadata leader only',
+    read: ({ cluster }) => cluster?.leavingCopies ?? null,
+  },
+  {
+    name: 'walrus_cluster_leaving_bytes',
+    help: 'Bytes still on nodes that are being decommissioned, reported by the metadata leader only',
+    read: ({ cluster }) => cluster?.leavingBytes ?? null,
+  },
+];
