@@ -12,6 +12,8 @@ export interface TlsError {
 
 const UNTRUSTED =
   'its certificate is not signed by an authority that this side trusts: check the file with the authorities (CA)';
+const WITHOUT_ROOT =
+  'its certificate leads only to an intermediate CA that this side trusts: add the CAs up to the root to the CA file';
 const OWN_REFUSED =
   'it does not accept the certificate of this side: check its authority and dates';
 const WITHOUT_TLS = 'it does not speak TLS on this port: turn TLS on there, or connect without';
@@ -24,6 +26,7 @@ const PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/^CERT_HAS_EXPIRED$/, 'its certificate has expired: renew it'],
   [/^CERT_NOT_YET_VALID$/, 'its certificate is not valid yet: check the clocks of both sides'],
   [/^INVALID_PURPOSE$/, 'its certificate is for another purpose (extended key usage)'],
+  [/^UNABLE_TO_GET_ISSUER_CERT$/, WITHOUT_ROOT],
   [/SELF_SIGNED|UNABLE_TO_(GET|VERIFY)|CERT_(UNTRUSTED|SIGNATURE)|INVALID_CA/, UNTRUSTED],
   [ANSWERS_WITHOUT_TLS, WITHOUT_TLS],
   [/PROTOCOL_VERSION$|NO_SHARED_CIPHER$|UNSUPPORTED_PROTOCOL$/, 'both need TLS 1.2 or newer'],

@@ -98,17 +98,35 @@ function checkPair(
   throw unusable('certificate', certFile, why);
 }
 
-/** Whether the certificates lead to one of the authorities. */
-export function isSigned(
+/**
+ * Explains why a peer with the same CA file would reject the certificate. OpenSSL trusts a chain
+ * only if it ends in a self-signed root from that file.
+ * @returns the end of a sentence that begins with "it"; null if the certificate is trusted.
+ */
+export function trustProblem({ chain, authorities }: TlsMaterial, caFile: string): string | null {
+  const issuers = new Set(firstIssuers(chain, authorities));
+  // Iteration also visits what is added, each CA once.
+  for (const ca of issuers) {
+    if (ca.checkIssued(ca)) return null;
+    for (const parent of authorities) if (isIssuer(parent, ca)) issuers.add(parent);
+  }
+  const last = [...issuers].at(-1);
+  if (last === undefined) return `is not signed by an authority in ${caFile}`;
+  const missing = last.issuer.replaceAll('\n', ', ');
+  return `leads only to an intermediate CA in ${caFile}. Add the CAs up to the root to that file, starting with ${missing}`;
+}
+
+/** The trusted CAs that the chain reaches first. From there, OpenSSL ignores the rest of it. */
+function firstIssuers(
   chain: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
-): boolean {
+): readonly X509Certificate[] {
   for (const [index, each] of chain.entries()) {
-    if (authorities.some((authority) => isIssuer(authority, each))) return true;
+    const issuers = authorities.filter((authority) => isIssuer(authority, each));
     const next = chain[index + 1];
-    if (next === undefined || !isIssuer(next, each)) return false;
+    if (issuers.length > 0 || next === undefined || !isIssuer(next, each)) return issuers;
   }
-  return false;
+  return [];
 }
 
 export function isIssuer(issuer: X509Certificate, certificate: X509Certificate): boolean {

@@ -4,7 +4,7 @@
  */
 import { X509Certificate, createHash } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
-import { isIssuer, isSigned, readTlsFiles } from '../../client/io/tlsFiles.ts';
+import { isIssuer, readTlsFiles, trustProblem } from '../../client/io/tlsFiles.ts';
 import type { CertificateView } from './types.ts';
 
 /** How many Secrets are remembered. */
@@ -60,11 +60,13 @@ const foundIn = remembered<Found>((name, texts, authority) => {
   const signer = parsed(authority);
   try {
     const files = { certFile: 'tls.crt', keyFile: 'tls.key', caFile: 'ca.crt' };
-    const { chain, authorities } = readTlsFiles(files, (key) => {
+    const material = readTlsFiles(files, (key) => {
       const text = texts[key] ?? '';
       if (text === '') throw new Error(`the Secret ${name} has no ${key}`);
       return Buffer.from(text);
     });
+    const { chain, authorities } = material;
+    const untrusted = trustProblem(material, files.caFile);
     const [own] = chain;
     if (own === undefined) throw new Error(`the Secret ${name} has no certificate`);
     const purposes = own.keyUsage as readonly string[] | undefined; // undefined: all
@@ -72,7 +74,7 @@ const foundIn = remembered<Found>((name, texts, authority) => {
       ...validityOf(own),
       isForServersOnly: purposes?.includes(CLIENT_PURPOSE) === false,
       names: (own.subjectAltName ?? '').split(', ').flatMap((each) => each.split('DNS:')[1] ?? []),
-      problem: isSigned(chain, authorities) ? null : 'no authority in its ca.crt has signed it',
+      problem: untrusted === null ? null : `it ${untrusted}`,
       isOfAuthority: signer !== null && isIssuer(signer, own),
       trustsAuthority: authorities.some(({ raw }) => signer?.raw.equals(raw) === true),
     };

@@ -30,6 +30,14 @@ function forServersOnly(): Readonly<Record<string, string>> {
   return { 'tls.crt': own.certificate, 'tls.key': own.key, 'ca.crt': issuer.certificate };
 }
 
+function withoutRoot(): Readonly<Record<string, string>> {
+  const root = makeCertificate({ name: 'root' });
+  const issuer = makeCertificate({ name: 'intermediate', issuer: root, isAuthority: true });
+  const hosts = [`${NAME}.${NAMESPACE}.svc`, `*.${NAME}-nodes.${NAMESPACE}.svc`];
+  const own = makeCertificate({ name: NAME, issuer, hosts });
+  return { 'tls.crt': own.certificate, 'tls.key': own.key, 'ca.crt': issuer.certificate };
+}
+
 class SecureWorld extends World {
   operator: OperatorProcess | null = null;
 
@@ -139,12 +147,14 @@ describe('TLS', () => {
     ['a Secret that is missing', { secretName: 'missing' }],
     ['a Secret without a certificate', { secretName: 'empty' }],
     ['a certificate that nodes cannot show each other', { secretName: 'servers' }],
+    ['a ca.crt without a root CA', { secretName: 'intermediate' }],
   ])(
     'is not lowered for %s',
     async (_, source) => {
       const world = await SecureWorld.with(allPorts('Required'));
       world.putSecret('empty', {});
       world.putSecret('servers', forServersOnly());
+      world.putSecret('intermediate', withoutRoot());
       const state = (): unknown => [
         world.tlsOfPods,
         world.server.all('Pod').map(({ metadata }) => metadata.uid),

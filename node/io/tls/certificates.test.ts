@@ -107,6 +107,15 @@ describe('Certificates', () => {
     expect((await open(write(newDirectory(), { validDays: 30 }))).lines).toEqual([]);
   });
 
+  test('rejects a CA file with only an intermediate CA, until the root is added', async () => {
+    const middle = makeCertificate({ name: 'middle', issuer: authority, isAuthority: true });
+    const node = makeCertificate({ name: 'node', issuer: middle });
+    const files = writeCertificate(newDirectory(), node, middle);
+    await expect(open(files, true)).rejects.toThrow(/intermediate CA .* with CN=authority$/);
+    fs.appendFileSync(files.caFile, authority.certificate);
+    await expect(open(files, true)).resolves.toBeDefined();
+  });
+
   test('accepts a certificate of an authority below the trusted one', async () => {
     const middle = makeCertificate({ name: 'middle', issuer: authority, isAuthority: true });
     const node = makeCertificate({ name: 'node', issuer: middle });

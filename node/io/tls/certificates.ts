@@ -10,7 +10,7 @@ import { bytesEqual } from '../../../base/bytes.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError, messageOf } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/log.ts';
-import { isSigned, readTlsFiles } from '../../../client/io/tlsFiles.ts';
+import { readTlsFiles, trustProblem } from '../../../client/io/tlsFiles.ts';
 import type { TlsFiles, TlsMaterial } from '../../../client/io/tlsFiles.ts';
 
 /** How soon a change of the files is noticed. */
@@ -182,15 +182,13 @@ function materialOf({ files, isForPeers }: CertificatesOptions, contents: Conten
     if ('bytes' in content) return content.bytes;
     throw content.error;
   });
-  const { chain, authorities } = material;
-  const purposes = chain[0]?.keyUsage as readonly string[] | undefined; // undefined: all
-  const problem = !isForPeers
-    ? null
-    : !isSigned(chain, authorities)
-      ? `is not signed by an authority in ${files.caFile ?? ''}`
-      : purposes?.includes(CLIENT_PURPOSE) === false
-        ? 'is for servers only: nodes are also clients of each other (extended key usage)'
-        : null;
+  if (!isForPeers) return material;
+  const purposes = material.chain[0]?.keyUsage as readonly string[] | undefined; // undefined: all
+  const problem =
+    trustProblem(material, files.caFile ?? '') ??
+    (purposes?.includes(CLIENT_PURPOSE) === false
+      ? 'is for servers only: nodes are also clients of each other (extended key usage)'
+      : null);
   if (problem === null) return material;
   const message = `Other nodes would refuse the certificate in ${files.certFile ?? ''}: it ${problem}`;
   throw new WalrusError('INVALID_CONFIG', message);
