@@ -56,3 +56,8 @@ export function certificateSource({ spec }: WalrusCluster): 'operator' | 'cert-m
 export function hasAccessControl({ spec }: WalrusCluster): boolean {
   return (spec.security?.accessControl ?? 'Disabled') !== 'Disabled';
 }
+
+/** Whether the operator's CA outlives the WalrusCluster. It does when the volumes do. */
+export function retainsAuthority({ spec }: WalrusCluster): boolean {
+  return spec.storage.retention?.onDelete !== 'Delete';
+}

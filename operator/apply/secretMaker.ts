@@ -1,15 +1,17 @@
 /** Makes the Secrets of a cluster as a plan orders them (plan/certificates.ts). */
 import { randomBytes } from 'node:crypto';
 import { pemBlocks } from '../../base/pem.ts';
-import { wantedTls } from '../api/security.ts';
+import { retainsAuthority, wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
+import { child, retained } from '../desired/object.ts';
 import { PASSWORD_KEY, TOKEN_KEY, certificateNames } from '../desired/security.ts';
 import type { SecretOrder } from '../plan/certificates.ts';
 import { makeAuthority, makeNodeCertificate } from './certificates.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
 
+const TLS_TYPE = 'kubernetes.io/tls';
 const RANDOM_BYTES = 32;
 /** Of RFC 5280, appendix A: ub-common-name. */
 const COMMON_NAME_LENGTH_MAX = 64;
@@ -38,7 +40,12 @@ export class SecretMaker {
         const called = `${name} in ${namespace}`.slice(0, COMMON_NAME_LENGTH_MAX);
         const { certificate, key } = makeAuthority(called, order);
         const texts = { 'tls.crt': certificate, 'tls.key': key };
-        await this.#writeTls(cluster, authority, texts);
+        await this.#writeAuthority(cluster, texts);
+        break;
+      }
+      case 'Retention': {
+        const present = await this.#secrets.read(cluster, authority);
+        if (present !== null) await this.#writeAuthority(cluster, present.texts);
         break;
       }
       case 'Trust': {
@@ -73,8 +80,15 @@ export class SecretMaker {
     return (await this.#secrets.read(cluster, name))?.texts ?? {};
   }
 
+  async #writeAuthority(cluster: WalrusCluster, texts: Texts): Promise<void> {
+    const name = namesOf(cluster).authority;
+    const owned = child(cluster, ['v1', 'Secret'], { name }, { type: TLS_TYPE });
+    const object = retainsAuthority(cluster) ? retained(cluster, owned) : owned;
+    await this.#secrets.write(cluster, object, texts);
+  }
+
   async #writeTls(cluster: WalrusCluster, name: string, texts: Texts): Promise<void> {
-    await this.#secrets.writeOwn(cluster, { name, type: 'kubernetes.io/tls' }, texts);
+    await this.#secrets.writeOwn(cluster, { name, type: TLS_TYPE }, texts);
   }
 }
 

@@ -2,7 +2,7 @@
 import { crc32c } from '../../base/crc32c.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { APPLIED_ANNOTATION } from '../api/walrusCluster.ts';
-import { labelsOf } from './names.ts';
+import { claimLabelsOf, labelsOf } from './names.ts';
 import type { KubernetesObject, OwnerReference } from './types.ts';
 
 function ownerOf({ apiVersion, kind, metadata: { name, uid } }: WalrusCluster): OwnerReference {
@@ -60,4 +60,10 @@ export function child(
     },
     ...content,
   };
+}
+
+/** Makes a child outlive its cluster. A new cluster of that name adopts it by its labels. */
+export function retained(cluster: WalrusCluster, object: KubernetesObject): KubernetesObject {
+  const { name, namespace } = object.metadata;
+  return { ...object, metadata: { name, namespace, labels: claimLabelsOf(cluster) } };
 }

@@ -112,6 +112,7 @@ export async function readSecrets(
   const security = {
     certificate: certificate === undefined ? null : certificateView(wanted, certificate.texts, use),
     authority: authorityView(signer),
+    isAuthorityRetained: found.get(authority)?.ownerUid === '',
     hasAccess: keys.token !== '' && keys.password !== '',
     foreign: own.filter((name) => found.get(name)?.isOwn === false),
     problem: null,

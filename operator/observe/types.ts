@@ -204,6 +204,8 @@ export interface SecurityView {
   readonly certificate: CertificateView | null;
   /** The authority that the operator has made; null: there is none, or it cannot be used. */
   readonly authority: Pick<CertificateView, 'fromMs' | 'untilMs'> | null;
+  /** Whether the Secret of that CA has no owner, so that it outlives the WalrusCluster. */
+  readonly isAuthorityRetained: boolean;
   /** Whether the operator has a token and a password for the cluster. */
   readonly hasAccess: boolean;
   /** Secrets with names that the operator needs, and that are not its own. */
@@ -240,6 +242,7 @@ export interface Observed {
 /** Of a cluster without TLS and access control. */
 export const NO_SECURITY: SecurityView = {
   ...{ certificate: null, authority: null, hasAccess: false, foreign: [], problem: null },
+  isAuthorityRetained: false,
 };
 
 /**

@@ -5,7 +5,12 @@
  * A new authority is trusted by everybody before it signs anything: first, the nodes get it beside
  * the former one, and some time later a certificate of it.
  */
-import { certificateSource, hasAccessControl, wantedTls } from '../api/security.ts';
+import {
+  certificateSource,
+  hasAccessControl,
+  retainsAuthority,
+  wantedTls,
+} from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { CERTIFICATE_KIND } from '../desired/certificate.ts';
 import { durationMs } from '../desired/duration.ts';
@@ -34,6 +39,8 @@ interface Validity {
 export type SecretOrder =
   | { readonly type: 'Access' }
   | ({ readonly type: 'Authority' } & Validity)
+  /** Give the CA the retention of the volumes. */
+  | { readonly type: 'Retention' }
   /** Add the authority to those that nodes trust. */
   | { readonly type: 'Trust' }
   | ({
@@ -52,8 +59,17 @@ export function secretOrders({ cluster, security, nowMs }: Seen): readonly Secre
   const isOwn = wantedTls(cluster).secretName !== '' && certificateSource(cluster) === 'operator';
   return [
     ...(needsAccess ? [{ type: 'Access' } as const] : []),
+    ...retentionOrders(cluster, security),
     ...(isOwn ? certificateOrders(cluster, security, nowMs) : []),
   ];
+}
+
+function retentionOrders(
+  cluster: WalrusCluster,
+  { authority, isAuthorityRetained }: SecurityView,
+): readonly SecretOrder[] {
+  const isDone = authority === null || isAuthorityRetained === retainsAuthority(cluster);
+  return isDone ? [] : [{ type: 'Retention' }];
 }
 
 function certificateOrders(

@@ -234,3 +234,25 @@ test('no pod restarts for access control while the operator cannot make its Secr
   expect(uids()).not.toEqual(before);
   expect(world.breaches).toEqual([]);
 });
+
+// With Delete, the Secret is as 0.2.0 made it for every cluster.
+test.each([
+  ['Retain', 'Retain'],
+  ['Delete', 'Retain'],
+  ['Retain', 'Delete'],
+] as const)(
+  'the CA has the retention of the volumes: %s, then %s',
+  async (first, last) => {
+    const storage = (onDelete: typeof first) => ({ size: '1Gi', retention: { onDelete } });
+    const world = await SecureWorld.with({ ...allPorts('Required'), storage: storage(first) });
+    const ca = world.textOf(`${NAME}-tls`, 'ca.crt');
+    await world.change({ storage: storage(last) });
+    world.server.remove('WalrusCluster', NAMESPACE, NAME);
+    await world.run(10_000);
+    world.apply(NAME, allPorts('Required'));
+    await world.run(10_000);
+    const shown = new X509Certificate(world.textOf(`${NAME}-tls`, 'tls.crt'));
+    expect(shown.verify(new X509Certificate(ca).publicKey)).toBe(last === 'Retain');
+  },
+  STORY_MS_MAX,
+);
