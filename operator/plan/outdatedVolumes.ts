@@ -4,6 +4,9 @@ import { isSmaller } from '../observe/types.ts';
 import type { ClaimView } from '../observe/types.ts';
 import type { Situation } from './situation.ts';
 
+/** The driver's gRPC status for a volume in use, and the resizer's event for each skipped retry. */
+const IN_USE = /code = FailedPrecondition|only supports offline expansion/;
+
 export interface OutdatedVolumes {
   /** Of another StorageClass than the wanted one. */
   readonly moved: readonly ClaimView[];
@@ -20,9 +23,24 @@ export function claimsOf({ observed, places }: Situation): readonly ClaimView[] 
 }
 
 /** If its class is not known, the API server is asked by trying. */
-export function mayGrow({ observed }: Situation, { volume }: ClaimView): boolean {
-  const name = volume.storageClass ?? '';
-  return name !== '' && observed.expandable.get(name) !== false;
+export function mayGrow(situation: Situation, claim: ClaimView): boolean {
+  const name = claim.volume.storageClass ?? '';
+  const isAllowed = name !== '' && situation.observed.expandable.get(name) !== false;
+  return isAllowed && !expandsOnlyOffline(situation, claim);
+}
+
+/**
+ * Whether the driver has rejected the expansion of a volume of this class because it is in use. The
+ * CSI resizer then retries only while no pod uses the claim. A restart does not achieve that: the
+ * StatefulSet re-creates the pod at once.
+ */
+export function expandsOnlyOffline(situation: Situation, claim: ClaimView): boolean {
+  return claimsOf(situation).some(({ name, volume }) => {
+    const isOfClass = volume.storageClass === claim.volume.storageClass;
+    if (!isOfClass || volume.fileSystemPendingSinceMs !== null) return false;
+    const warning = situation.observed.warnings.get(`PersistentVolumeClaim/${name}`) ?? '';
+    return IN_USE.test(volume.problem) || IN_USE.test(warning);
+  });
 }
 
 export function outdatedVolumes(situation: Situation): OutdatedVolumes {

@@ -13,7 +13,13 @@ import { isSmaller, placesHeld } from '../observe/types.ts';
 import type { ClaimView, StatefulSetView } from '../observe/types.ts';
 import { hasFullDisk, whyFull } from './disks.ts';
 import { awaitCopies, replaceVolumes } from './newVolumes.ts';
-import { claimsOf, mayGrow, outdatedVolumes, wasRefused } from './outdatedVolumes.ts';
+import {
+  claimsOf,
+  expandsOnlyOffline,
+  mayGrow,
+  outdatedVolumes,
+  wasRefused,
+} from './outdatedVolumes.ts';
 import { restart } from './rolling.ts';
 import { isPaused, isRevisionKnown } from './situation.ts';
 import type { Place, Situation } from './situation.ts';
@@ -265,7 +271,7 @@ function replaceOthers(situation: Situation, wanted: NewVolume, isQuiet: boolean
   const what =
     moved.length > 0
       ? `Not of the StorageClass ${wanted.storageClassName}: ${volumesOf(moved)}. Kubernetes cannot move a volume to another class`
-      : `Smaller than ${wanted.size}: ${volumesOf(fixed)}. ${whyFixed(first)}`;
+      : `Smaller than ${wanted.size}: ${volumesOf(fixed)}. ${whyFixed(situation, first)}`;
   const finding: Finding = {
     type: 'ConfigurationValid',
     reason: moved.length > 0 ? 'OtherStorageClass' : 'VolumesCannotGrow',
@@ -274,8 +280,11 @@ function replaceOthers(situation: Situation, wanted: NewVolume, isQuiet: boolean
   return [...dropped, { findings: [finding], isLast: false }];
 }
 
-function whyFixed({ volume }: ClaimView): string {
-  const name = volume.storageClass ?? '';
+function whyFixed(situation: Situation, claim: ClaimView): string {
+  const name = claim.volume.storageClass ?? '';
+  if (expandsOnlyOffline(situation, claim)) {
+    return `The driver of the StorageClass ${name} does not expand volumes that are in use`;
+  }
   return name === ''
     ? 'Kubernetes does not grow volumes without a StorageClass'
     : `The StorageClass ${name} does not let volumes grow (allowVolumeExpansion)`;

@@ -29,6 +29,8 @@ export class ModelVolumes {
   readonly #server: FakeApiServer;
   /** The driver grows a file system only when a pod starts with it. */
   isRemountNeeded = false;
+  /** The driver rejects volumes in use, and this is where the resizer reports it. */
+  offlineOnly: 'condition' | 'event' | null = null;
   /** How many grew at once, at most. */
   atOnceMax = 0;
   /** Pods that use the volumes, by claim, when their file systems began to wait. */
@@ -77,6 +79,7 @@ export class ModelVolumes {
     const [condition] = status.conditions ?? [];
     const pod = this.#server.find('Pod', namespace, name.slice(name.indexOf('-') + 1));
     if (condition === undefined) this.#report(claim, 'Resizing');
+    else if (this.offlineOnly !== null) this.#reject(claim);
     else if (condition.type === 'Resizing') {
       this.#waiting.set(name, pod?.metadata.uid ?? '');
       this.#report(claim, 'FileSystemResizePending');
@@ -84,6 +87,24 @@ export class ModelVolumes {
       const done = { phase: 'Bound', capacity: spec.resources.requests };
       this.#put(namespace, name, { status: done });
     }
+  }
+
+  #reject(claim: Stored): void {
+    const { namespace, name } = claim.metadata;
+    if (this.offlineOnly === 'condition') {
+      const message = 'rpc error: code = FailedPrecondition desc = the volume is attached';
+      const conditions = [{ type: 'ControllerResizeError', status: 'True', message }];
+      this.#put(namespace, name, { status: { ...asClaim(claim).status, conditions } });
+      return;
+    }
+    this.#server.put({
+      kind: 'Event',
+      metadata: { namespace, name },
+      involvedObject: { kind: 'PersistentVolumeClaim', name },
+      type: 'Warning',
+      reason: 'VolumeResizeFailed',
+      message: 'CSI driver disk.example.com only supports offline expansion',
+    });
   }
 
   #report(claim: Stored, type: string): void {

@@ -162,3 +162,31 @@ test('without the right to read classes, the answer of the API server is told', 
   expect(world.kubernetes.volumes.sizes()).toEqual(sizes('20Gi', '20Gi', '20Gi'));
   expect(world.breaches).toEqual([]);
 });
+
+test.each([
+  ['condition', 3],
+  ['event', 5],
+] as const)(
+  'a driver that only expands offline is reported (by %s), and %i volumes are replaced on request',
+  async (report, replicas) => {
+    const world = await begun();
+    world.apply(NAME, { replicas });
+    await world.settle(NAME, 5 * MINUTE_MS);
+    const before = podUids(world);
+    world.kubernetes.volumes.offlineOnly = report;
+    world.apply(NAME, { storage: { size: '20Gi' } });
+    await world.run(MINUTE_MS);
+    expect(condition(world, 'ConfigurationValid')).toMatch(
+      /^False VolumesCannotGrow .* does not expand volumes that are in use.*replaceVolumes to true/,
+    );
+    expect(world.clusterOf(NAME).status?.operation).toBeUndefined();
+    expect(podUids(world)).toEqual(before);
+    world.apply(NAME, { storage: { size: '20Gi', replaceVolumes: true } });
+    await world.settle(NAME, 20 * MINUTE_MS);
+    expect(world.breaches).toEqual([]);
+    expect(world.kubernetes.volumes.sizes()).toEqual(
+      sizes(...Array<string>(replicas).fill('20Gi')),
+    );
+  },
+  MINUTE_MS,
+);
