@@ -14,6 +14,7 @@ import type { KeyObject } from 'node:crypto';
 import { assert } from '../../base/assert.ts';
 import { encodeUtf8 } from '../../base/bytes.ts';
 import { bitString, integer, objectId, sequence, tagged, time, utf8 } from '../../base/der.ts';
+import { ipBytes } from '../desired/ipAddress.ts';
 
 /** A certificate and its private key, in PEM. */
 export interface KeyPair {
@@ -61,13 +62,18 @@ export function makeAuthority(name: string, validity: Validity): KeyPair {
 /**
  * Makes the certificate that all nodes of a cluster show, as servers and as clients of each other.
  *
- * @param hosts - DNS names, also with a wildcard.
+ * @param hosts - DNS names, also with a wildcard, and IP addresses.
  */
 export function makeNodeCertificate(
   { name, hosts, ...validity }: Validity & { name: string; hosts: readonly string[] },
   authority: KeyPair,
 ): KeyPair {
-  const names = hosts.map((host) => tagged(0x82, encodeUtf8(host)));
+  const names = hosts.map((host) => {
+    const address = ipBytes(host);
+    return address === null
+      ? tagged(0x82, encodeUtf8(host))
+      : tagged(0x87, Uint8Array.from(address));
+  });
   const extensions = [
     extension('constraints', sequence(), { isCritical: true }),
     // digitalSignature

@@ -5,7 +5,7 @@ import { retainsAuthority, wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
 import { child, retained } from '../desired/object.ts';
-import { PASSWORD_KEY, TOKEN_KEY, certificateNames } from '../desired/security.ts';
+import { PASSWORD_KEY, TOKEN_KEY } from '../desired/security.ts';
 import type { SecretOrder } from '../plan/certificates.ts';
 import { makeAuthority, makeNodeCertificate } from './certificates.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
@@ -60,7 +60,7 @@ export class SecretMaker {
           cluster,
           authority,
         );
-        const wanted = { name: cluster.metadata.name, hosts: certificateNames(cluster), ...order };
+        const wanted = { name: cluster.metadata.name, ...order };
         const made = makeNodeCertificate(wanted, { certificate, key });
         const texts = {
           'tls.crt': made.certificate,

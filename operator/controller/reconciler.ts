@@ -24,6 +24,7 @@ import { answerOf } from '../plan/answers.ts';
 import { followsStatefulSet, refusal } from '../plan/children.ts';
 import { isUsable } from '../plan/certificates.ts';
 import { difference } from '../plan/containment.ts';
+import { advertisedHosts } from '../plan/listeners.ts';
 import { plan } from '../plan/plan.ts';
 import { BUSY } from '../plan/refusedAction.ts';
 import type { RefusedAction } from '../plan/refusedAction.ts';
@@ -169,7 +170,8 @@ export class Reconciler {
     const kept = await security.keep(observed);
     const tls = tlsStage(observed, isUsable(observed));
     const nodesCount = observed.statefulSet?.replicas ?? 0;
-    const wanted = desired(cluster, { defaults, tls, nodesCount });
+    const advertised = advertisedHosts(observed);
+    const wanted = desired(cluster, { defaults, tls, nodesCount, advertised });
     const newClusterId = randomHex(random, CLUSTER_ID_BYTES);
     const refusedAction = this.#refused.get(cluster.metadata.uid) ?? null;
     const answers = this.#answers;

@@ -2,6 +2,7 @@
 import { certificateSource, wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { durationMs } from './duration.ts';
+import { isIp } from './ipAddress.ts';
 import { namesOf } from './names.ts';
 import { child } from './object.ts';
 import { certificateNames } from './security.ts';
@@ -12,12 +13,21 @@ export const CERTIFICATE_KIND = 'Certificate';
 /** As the operator does it for its own certificates. */
 const RENEWAL_SHARE = 1 / 3;
 
-/** Nothing, unless the spec names an issuer. */
-export function certificates(cluster: WalrusCluster): readonly KubernetesObject[] {
+/**
+ * Nothing, unless the spec names an issuer.
+ * @param advertised - Only its IP addresses are requested: an issuer that is restricted to the
+ *   user's domains would reject the names that a cloud gives to hosts and load balancers.
+ */
+export function certificates(
+  cluster: WalrusCluster,
+  advertised: readonly string[],
+): readonly KubernetesObject[] {
   const { issuerRef, certificateLifetime = '' } = cluster.spec.security?.tls ?? {};
   const { secretName } = wantedTls(cluster);
   if (secretName === '' || certificateSource(cluster) !== 'cert-manager') return [];
   const lifetimeMs = durationMs(certificateLifetime);
+  const names = certificateNames(cluster);
+  const ipAddresses = [...new Set([...names, ...advertised])].filter(isIp);
   return [
     child(
       cluster,
@@ -28,7 +38,8 @@ export function certificates(cluster: WalrusCluster): readonly KubernetesObject[
           secretName,
           issuerRef,
           commonName: cluster.metadata.name,
-          dnsNames: certificateNames(cluster),
+          dnsNames: names.filter((name) => !isIp(name)),
+          ...(ipAddresses.length === 0 ? {} : { ipAddresses }),
           usages: ['digital signature', 'server auth', 'client auth'],
           privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy: 'Always' },
           duration: goDuration(lifetimeMs),

@@ -25,7 +25,7 @@ function versionOf(version: string | undefined, defaults: OperatorDefaults): str
 
 export function desired(
   cluster: WalrusCluster,
-  { defaults, tls = firstStage(cluster), nodesCount = 0 }: DesiredOptions,
+  { defaults, tls = firstStage(cluster), nodesCount = 0, advertised = [] }: DesiredOptions,
 ): Desired {
   const image = imageOf(cluster, defaults);
   return {
@@ -40,7 +40,7 @@ export function desired(
       ...listenerServices(cluster, Math.max(nodesCount, cluster.spec.replicas)),
       disruptionBudget(cluster),
       ...(cluster.spec.networkPolicy ? [networkPolicy(cluster, defaults)] : []),
-      ...certificates(cluster),
+      ...certificates(cluster, advertised),
       ...monitoringObjects(cluster, { ...defaults, tls }),
     ].map(marked),
   };

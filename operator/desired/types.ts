@@ -49,6 +49,8 @@ export interface DesiredOptions {
   readonly tls?: TlsStage;
   /** How many nodes there are, which may be more than the spec asks for. */
   readonly nodesCount?: number;
+  /** The hosts that external listeners advertise. */
+  readonly advertised?: readonly string[];
 }
 
 /**

@@ -73,7 +73,9 @@ const foundIn = remembered<Found>((name, texts, authority) => {
     return {
       ...validityOf(own),
       isForServersOnly: purposes?.includes(CLIENT_PURPOSE) === false,
-      names: (own.subjectAltName ?? '').split(', ').flatMap((each) => each.split('DNS:')[1] ?? []),
+      names: (own.subjectAltName ?? '')
+        .split(', ')
+        .flatMap((each) => each.split(/^(?:DNS|IP Address):/)[1] ?? []),
       problem: untrusted === null ? null : `it ${untrusted}`,
       isOfAuthority: signer !== null && isIssuer(signer, own),
       trustsAuthority: authorities.some(({ raw }) => signer?.raw.equals(raw) === true),

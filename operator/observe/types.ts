@@ -188,7 +188,7 @@ export interface LeavingNode {
 export interface CertificateView {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** DNS names, also with a wildcard. */
+  /** DNS names, also with a wildcard, and IP addresses. */
   readonly names: readonly string[];
   /** Why nodes could not use the Secret, as the end of a sentence; null if they can. */
   readonly problem: string | null;

@@ -14,9 +14,11 @@ import {
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { CERTIFICATE_KIND } from '../desired/certificate.ts';
 import { durationMs } from '../desired/duration.ts';
+import { hostKey } from '../desired/ipAddress.ts';
 import { FIRST_ORDINAL, nodeHost, podName } from '../desired/names.ts';
 import { certificateNames, serverNameOf } from '../desired/security.ts';
 import type { CertificateView, Observed, SecurityView } from '../observe/types.ts';
+import { advertisedHosts } from './listeners.ts';
 import type { Finding } from './step.ts';
 
 const DAY_MS = 86_400_000;
@@ -47,11 +49,11 @@ export type SecretOrder =
       readonly type: 'Certificate';
       /** Nodes may still have one of the former authority. */
       readonly keepsFormer: boolean;
+      readonly hosts: readonly string[];
     } & Validity);
 
-type Seen = Pick<Observed, 'cluster' | 'security' | 'nowMs' | 'unserved'>;
-
-export function secretOrders({ cluster, security, nowMs }: Seen): readonly SecretOrder[] {
+export function secretOrders(seen: Observed): readonly SecretOrder[] {
+  const { cluster, security } = seen;
   const { metadata, spec } = cluster;
   const isLeftAlone = spec.paused || metadata.deletionTimestamp !== undefined;
   if (isLeftAlone || security.problem !== null || security.foreign.length > 0) return [];
@@ -60,7 +62,7 @@ export function secretOrders({ cluster, security, nowMs }: Seen): readonly Secre
   return [
     ...(needsAccess ? [{ type: 'Access' } as const] : []),
     ...retentionOrders(cluster, security),
-    ...(isOwn ? certificateOrders(cluster, security, nowMs) : []),
+    ...(isOwn ? certificateOrders(seen) : []),
   ];
 }
 
@@ -72,22 +74,28 @@ function retentionOrders(
   return isDone ? [] : [{ type: 'Retention' }];
 }
 
-function certificateOrders(
-  cluster: WalrusCluster,
-  { authority, certificate }: SecurityView,
-  nowMs: number,
-): readonly SecretOrder[] {
+function certificateOrders(seen: Observed): readonly SecretOrder[] {
+  const { cluster, security, nowMs } = seen;
+  const { authority, certificate } = security;
+  const names = certificateNames(cluster);
+  const hosts = [...names, ...advertisedHosts(seen).filter((host) => !covers(names, host))];
   const lifetimeMs = lifetimeOf(cluster);
   const fromMs = nowMs - CLOCK_SKEW_MS;
   const keepsFormer = certificate?.isOfAuthority === false;
-  const next = { type: 'Certificate', keepsFormer, fromMs, untilMs: nowMs + lifetimeMs } as const;
+  const next = {
+    type: 'Certificate',
+    keepsFormer,
+    hosts,
+    fromMs,
+    untilMs: nowMs + lifetimeMs,
+  } as const;
   if (authority === null || authority.untilMs - nowMs < AUTHORITY_LEFT_MS) {
     const made = { type: 'Authority', fromMs, untilMs: nowMs + AUTHORITY_MS } as const;
     return [made, isValid(certificate, nowMs) ? { type: 'Trust' } : next];
   }
   if (!isValid(certificate, nowMs)) return [next];
   if (!certificate.trustsAuthority) return [{ type: 'Trust' }];
-  return isChanged(cluster, certificate, { authority, lifetimeMs, nowMs }) ? [next] : [];
+  return isChanged(hosts, certificate, { authority, lifetimeMs, nowMs }) ? [next] : [];
 }
 
 function isValid(
@@ -108,31 +116,32 @@ function lifetimeOf({ spec }: WalrusCluster): number {
 }
 
 /** Whether a certificate that can be used is to be replaced. */
-function isChanged(cluster: WalrusCluster, certificate: CertificateView, times: Times): boolean {
+function isChanged(hosts: readonly string[], certificate: CertificateView, times: Times): boolean {
   const { authority, lifetimeMs, nowMs } = times;
-  if (certificate.isOfAuthority) return isDue(cluster, certificate, times);
+  if (certificate.isOfAuthority) return isDue(hosts, certificate, times);
   const trustedMs = nowMs - authority.fromMs - CLOCK_SKEW_MS;
   return trustedMs > Math.min(SPREAD_MS, lifetimeMs / 4);
 }
 
 /** Old, for another time than the spec asks for, or without a name. */
 function isDue(
-  cluster: WalrusCluster,
+  hosts: readonly string[],
   { fromMs, untilMs, names }: CertificateView,
   { nowMs, lifetimeMs }: Times,
 ): boolean {
   const leftMs = untilMs - nowMs;
   const isOld = leftMs < (untilMs - fromMs) * RENEWAL_SHARE || leftMs > lifetimeMs;
-  return isOld || certificateNames(cluster).some((name) => !names.includes(name));
+  const present = new Set(names.map(hostKey));
+  return isOld || hosts.some((host) => !present.has(hostKey(host)));
 }
 
 /** Whether pods may get the certificate that the spec names. */
-export function isUsable(seen: Seen): boolean {
+export function isUsable(seen: Observed): boolean {
   return wantedTls(seen.cluster).secretName === '' || problemOf(seen) === null;
 }
 
 /** What somebody has to do for the certificates. */
-export function securityFindings(seen: Seen): readonly Finding[] {
+export function securityFindings(seen: Observed): readonly Finding[] {
   const { security } = seen;
   if (security.foreign.length > 0) {
     const message = `Secrets with names that the cluster needs do not belong to it: ${security.foreign.join(', ')}. Delete them, or give the WalrusCluster another name`;
@@ -145,7 +154,7 @@ export function securityFindings(seen: Seen): readonly Finding[] {
   return [{ type: 'ConfigurationValid', reason: 'CertificateUnusable', message }];
 }
 
-function problemOf({ cluster, security, nowMs, unserved }: Seen): string | null {
+function problemOf({ cluster, security, nowMs, unserved }: Observed): string | null {
   const { certificate, problem } = security;
   const { secretName } = wantedTls(cluster);
   if (problem !== null) return problem;

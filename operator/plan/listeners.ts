@@ -129,6 +129,18 @@ export function bootstrapServers(
   });
 }
 
+/** Lists the hosts in all addresses that clients get, for the certificate. */
+export function advertisedHosts(observed: Observed): readonly string[] {
+  if (externalListeners(observed.cluster).length === 0) return [];
+  const { places } = situationOf(observed);
+  const addresses = [
+    ...places.flatMap((place) => Object.values(addressesOf(observed, place).addresses)),
+    ...bootstrapServers(observed).flatMap((listener) => listener.bootstrapServers.split(',')),
+  ];
+  const hosts = addresses.flatMap((address) => /^\[?([\w.:-]+)\]?:\d+$/.exec(address)?.[1] ?? []);
+  return [...new Set(hosts)].sort();
+}
+
 export function toldOutside({ observed, places }: Situation): Judgement<'ListenersReady'> {
   const listeners = externalListeners(observed.cluster);
   if (listeners.length === 0) return ['False', 'NotRequested', ''];

@@ -5,6 +5,7 @@ import { makeCertificate } from '../../base/testing/certificates.ts';
 import { TLS_PORTS, wantedTls } from '../api/security.ts';
 import type { PodTls, TlsMode } from '../api/security.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
+import { certificates } from '../desired/certificate.ts';
 import { tlsOfPod } from '../desired/security.ts';
 import { NAMESPACE, World } from './world.ts';
 import type { OperatorProcess } from './world.ts';
@@ -256,3 +257,38 @@ test.each([
   },
   STORY_MS_MAX,
 );
+
+test(
+  'the certificate follows the advertised addresses, and is reissued only for a new one',
+  async () => {
+    const external = [
+      { name: 'hosts', type: 'NodePort', port: 9094 },
+      { name: 'cloud', type: 'LoadBalancer', port: 9095 },
+    ] as const;
+    const world = await SecureWorld.with({ ...allPorts('Required'), listeners: { external } });
+    const shown = async (): Promise<X509Certificate> => {
+      await world.run(30_000);
+      return new X509Certificate(world.textOf(`${NAME}-tls`, 'tls.crt'));
+    };
+    const first = await shown();
+    for (const node of [1, 2, 3]) expect(first.checkIP(`192.0.2.${node}`)).toBeDefined();
+    for (const name of ['cloud', 'cloud-3'])
+      expect(first.checkHost(`sea-${name}.balancer.example.com`)).toBeDefined();
+    expect((await shown()).serialNumber).toBe(first.serialNumber);
+    world.kubernetes.moveHost(NAMESPACE, `${NAME}-2`);
+    expect((await shown()).checkIP('192.0.2.12')).toBeDefined();
+    expect(world.actions).not.toContain('RestartPod');
+  },
+  STORY_MS_MAX,
+);
+
+test('cert-manager is asked for the advertised IP addresses', () => {
+  const world = new World();
+  const issuerRef = { name: 'ca', kind: 'Issuer', group: 'cert-manager.io' };
+  world.apply(NAME, allPorts('Required', { issuerRef, dnsNames: ['192.0.2.9'] }));
+  const [order] = certificates(world.clusterOf(NAME), ['2001:db8::1', 'balancer.example.com']);
+  expect(order?.['spec']).toMatchObject({
+    ipAddresses: ['192.0.2.9', '2001:db8::1'],
+    dnsNames: expect.not.arrayContaining(['192.0.2.9']),
+  });
+});
