@@ -72,7 +72,7 @@ export const HONOURED_CONFIGS = {
     type: int(1),
     default: '1',
     broker: 'min.insync.replicas',
-    help: '`acks=all` always waits for a majority of the replicas. With a higher value, it waits for all of them.',
+    help: '`acks=all` always waits for a majority of the replicas. With a higher value, it waits for that many.',
   },
   'retention.bytes': {
     type: long(),

@@ -155,6 +155,12 @@ export function hostName(): TUnsafe<string> {
   return formed({ maxLength: 253, pattern: String.raw`^(\*\.)?${DNS_NAME}$`, words });
 }
 
+/** A range of IP addresses. Kubernetes checks the numbers when it gets the Service. */
+export function cidr(): TUnsafe<string> {
+  const pattern = String.raw`^([0-9]+(\.[0-9]+){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)/[0-9]{1,3}$`;
+  return formed({ maxLength: 43, pattern, words: 'a CIDR range, such as 192.0.2.0/24' });
+}
+
 /** The name of a further listener. The names of its Services end with it. */
 export function listenerName(): TUnsafe<string> {
   const words = 'lower-case letters and digits';

@@ -1,6 +1,15 @@
 /** `spec.listeners` of a WalrusCluster: how clients reach the nodes. */
 import { Type } from '@sinclair/typebox';
-import { annotations, described, hostTemplate, listenerName, object, oneOf } from './fields.ts';
+import {
+  annotations,
+  cidr,
+  described,
+  hostTemplate,
+  listOf,
+  listenerName,
+  object,
+  oneOf,
+} from './fields.ts';
 import { keyed } from './statusSchema.ts';
 
 const SERVICE_TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer'] as const;
@@ -8,6 +17,15 @@ const EXTERNAL_MAX = 4;
 const PORT = 9094;
 /** Those of clients, nodes and HTTP. */
 const USED_PORTS = [9091, 6001, 9191];
+const SOURCE_RANGES_MAX = 32;
+
+const nodePort = Type.Integer({ minimum: 1, maximum: 65535 });
+const loadBalancerSourceRanges = Type.Optional(
+  described(
+    'The client addresses that the load balancers accept. Only for LoadBalancer. Default: all.',
+    listOf(cidr(), SOURCE_RANGES_MAX),
+  ),
+);
 
 const external = object(
   {
@@ -35,8 +53,29 @@ const external = object(
         hostTemplate(),
       ),
     ),
+    bootstrapNodePort: Type.Optional(
+      described(
+        'The NodePort of the Service that leads to any node. Default: Kubernetes chooses one.',
+        nodePort,
+      ),
+    ),
+    firstNodePort: Type.Optional(
+      described(
+        'The NodePort of node 1. Node 2 gets the next port, and so on: leave a gap for future nodes. Default: Kubernetes chooses them.',
+        nodePort,
+      ),
+    ),
+    loadBalancerSourceRanges,
   },
   [
+    {
+      rule: "self.type != 'ClusterIP' || !(has(self.bootstrapNodePort) || has(self.firstNodePort))",
+      message: 'bootstrapNodePort and firstNodePort need the type NodePort or LoadBalancer',
+    },
+    {
+      rule: "self.type == 'LoadBalancer' || !has(self.loadBalancerSourceRanges)",
+      message: 'loadBalancerSourceRanges needs the type LoadBalancer',
+    },
     {
       rule: "self.name != 'admin' && self.name != 'nodes'",
       message: 'name cannot be admin or nodes: other Services of the cluster have these names',
@@ -57,15 +96,31 @@ export const listeners = object(
     client: Type.Optional(
       described(
         'The Service of the client port.',
-        object({
-          serviceType: described('The type of the Service.', oneOf(SERVICE_TYPES, 'ClusterIP')),
-          annotations: Type.Optional(
-            described(
-              "Annotations of the Service, for example to configure your cloud's load balancer.",
-              annotations(),
+        object(
+          {
+            serviceType: described('The type of the Service.', oneOf(SERVICE_TYPES, 'ClusterIP')),
+            annotations: Type.Optional(
+              described(
+                "Annotations of the Service, for example to configure your cloud's load balancer.",
+                annotations(),
+              ),
             ),
-          ),
-        }),
+            nodePort: Type.Optional(
+              described('The NodePort of the Service. Default: Kubernetes chooses one.', nodePort),
+            ),
+            loadBalancerSourceRanges,
+          },
+          [
+            {
+              rule: "self.serviceType != 'ClusterIP' || !has(self.nodePort)",
+              message: 'nodePort needs the serviceType NodePort or LoadBalancer',
+            },
+            {
+              rule: "self.serviceType == 'LoadBalancer' || !has(self.loadBalancerSourceRanges)",
+              message: 'loadBalancerSourceRanges needs the serviceType LoadBalancer',
+            },
+          ],
+        ),
       ),
     ),
     external: Type.Optional(

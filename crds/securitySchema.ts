@@ -68,7 +68,7 @@ const tls = object(
     ),
     dnsNames: Type.Optional(
       described(
-        'More host names for the certificates, such as that of a load balancer. Not for secretName.',
+        'More host names or IPv4 addresses for the certificates, such as that of a load balancer. Not for secretName.',
         listOf(hostName(), DNS_NAMES_MAX),
       ),
     ),

@@ -210,6 +210,11 @@ spec:
                   description: How clients reach the nodes.
                   properties:
                     client:
+                      x-kubernetes-validations:
+                        - rule: self.serviceType != 'ClusterIP' || !has(self.nodePort)
+                          message: nodePort needs the serviceType NodePort or LoadBalancer
+                        - rule: self.serviceType == 'LoadBalancer' || !has(self.loadBalancerSourceRanges)
+                          message: loadBalancerSourceRanges needs the serviceType LoadBalancer
                       type: object
                       description: The Service of the client port.
                       properties:
@@ -232,6 +237,22 @@ spec:
                                 key.lowerAscii().matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                               message: must be annotations with keys such as name or example.com/name
                           description: Annotations of the Service, for example to configure your cloud's load balancer.
+                        nodePort:
+                          minimum: 1
+                          maximum: 65535
+                          type: integer
+                          description: "The NodePort of the Service. Default: Kubernetes chooses one."
+                        loadBalancerSourceRanges:
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          description: "The client addresses that the load balancers accept. Only for LoadBalancer. Default: all."
+                          items:
+                            type: string
+                            maxLength: 43
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)/[0-9]{1,3}$')
+                                message: must be a CIDR range, such as 192.0.2.0/24
                     external:
                       type: array
                       maxItems: 4
@@ -243,6 +264,10 @@ spec:
                         restarts the nodes, and an address that changes does not."
                       items:
                         x-kubernetes-validations:
+                          - rule: self.type != 'ClusterIP' || !(has(self.bootstrapNodePort) || has(self.firstNodePort))
+                            message: bootstrapNodePort and firstNodePort need the type NodePort or LoadBalancer
+                          - rule: self.type == 'LoadBalancer' || !has(self.loadBalancerSourceRanges)
+                            message: loadBalancerSourceRanges needs the type LoadBalancer
                           - rule: self.name != 'admin' && self.name != 'nodes'
                             message: "name cannot be admin or nodes: other Services of the cluster have these names"
                           - rule: self.port != 9091 && self.port != 6001 && self.port != 9191
@@ -296,6 +321,28 @@ spec:
                                 message: must be a host name, such as node-{nodeId}.example.com, with {nodeId} before the first dot
                             description: "The host that clients are told for each node, such as node-{nodeId}.example.com. You make these names in
                               DNS. Default: the address of the host, or of the load balancer."
+                          bootstrapNodePort:
+                            minimum: 1
+                            maximum: 65535
+                            type: integer
+                            description: "The NodePort of the Service that leads to any node. Default: Kubernetes chooses one."
+                          firstNodePort:
+                            minimum: 1
+                            maximum: 65535
+                            type: integer
+                            description: "The NodePort of node 1. Node 2 gets the next port, and so on: leave a gap for future nodes. Default:
+                              Kubernetes chooses them."
+                          loadBalancerSourceRanges:
+                            type: array
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            description: "The client addresses that the load balancers accept. Only for LoadBalancer. Default: all."
+                            items:
+                              type: string
+                              maxLength: 43
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([0-9]+(\.[0-9]+){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)/[0-9]{1,3}$')
+                                  message: must be a CIDR range, such as 192.0.2.0/24
                 config:
                   x-kubernetes-validations:
                     - rule: "!has(self.maxConnectionInFlightBytes) || double(self.maxConnectionInFlightBytes.find('^[0-9]+')) * {'': 1.0,
@@ -730,7 +777,8 @@ spec:
                           type: array
                           maxItems: 16
                           x-kubernetes-list-type: atomic
-                          description: More host names for the certificates, such as that of a load balancer. Not for secretName.
+                          description: More host names or IPv4 addresses for the certificates, such as that of a load balancer. Not for
+                            secretName.
                           items:
                             type: string
                             maxLength: 253
@@ -1271,7 +1319,7 @@ spec:
                     min.insync.replicas:
                       maxLength: 4096
                       type: string
-                      description: "`acks=all` always waits for a majority of the replicas. With a higher value, it waits for all of them. A
+                      description: "`acks=all` always waits for a majority of the replicas. With a higher value, it waits for that many. A
                         string with an integer from 1 to 2147483647."
                     preallocate:
                       type: string

@@ -102,14 +102,26 @@ const NO_SECURITIES: readonly (readonly [Fields, string])[] = [
 
 const EXTERNAL = { name: 'external', type: 'NodePort', port: 9094 };
 const TEMPLATE = 'must be a host name, such as node-{nodeId}.example.com';
+const RANGES = { loadBalancerSourceRanges: ['192.0.2.0/24', '2001:db8::/32'] };
 const LISTENERS: readonly (readonly Fields[])[] = [
   [],
+  [{ ...EXTERNAL, bootstrapNodePort: 30_010, firstNodePort: 30_011 }],
+  [{ ...EXTERNAL, type: 'LoadBalancer', ...RANGES }],
   [EXTERNAL, { ...EXTERNAL, name: 'tls', port: 9095 }],
   [{ ...EXTERNAL, advertisedHostTemplate: 'hosts.example.com' }],
   [{ ...EXTERNAL, type: 'LoadBalancer', advertisedHostTemplate: 'node-{nodeId}-a.example.com' }],
 ];
 const NO_LISTENERS: readonly (readonly [readonly Fields[], string])[] = [
   [[{ name: 'external' }], 'type'],
+  [
+    [{ ...EXTERNAL, type: 'ClusterIP', firstNodePort: 30_011 }],
+    'bootstrapNodePort and firstNodePort need the type',
+  ],
+  [[{ ...EXTERNAL, ...RANGES }], 'loadBalancerSourceRanges needs the type'],
+  [
+    [{ ...EXTERNAL, type: 'LoadBalancer', loadBalancerSourceRanges: ['192.0.2.1'] }],
+    'must be a CIDR range',
+  ],
   [[{ ...EXTERNAL, name: 'Outside' }], 'must be lower-case letters and digits'],
   [[{ ...EXTERNAL, name: 'nodes' }], 'name cannot be admin or nodes'],
   [[{ ...EXTERNAL, port: 9191 }], 'port cannot be 9091, 6001, 9191'],
@@ -229,6 +241,15 @@ export const CREATIONS: readonly Creation[] = [
   { spec: { imagePullSecrets: [{ name: 'pull.me' }] } },
   { spec: { imagePullSecrets: [{ name: '' }] }, refusal: 'spec.imagePullSecrets' },
   { spec: { listeners: { client: { serviceType: 'ExternalName' } } }, refusal: 'serviceType' },
+  { spec: { listeners: { client: { serviceType: 'LoadBalancer', nodePort: 30_010, ...RANGES } } } },
+  {
+    spec: { listeners: { client: { nodePort: 30_010 } } },
+    refusal: 'nodePort needs the serviceType',
+  },
+  {
+    spec: { listeners: { client: RANGES } },
+    refusal: 'loadBalancerSourceRanges needs the serviceType',
+  },
   ...LISTENERS.map((external) => ({ spec: { listeners: { external } } })),
   ...NO_LISTENERS.map(([external, refusal]) => ({ spec: { listeners: { external } }, refusal })),
   { spec: { monitoring: { namespaces: ['monitoring', 'team-a'] } } },

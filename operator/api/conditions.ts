@@ -88,7 +88,7 @@ export const CONDITION_REASONS = {
     ScaleInRefused:
       'The cluster refuses to let a node go: the others have too little room, a topic has more copies than nodes would remain, or an upgrade is not final yet. The message says which. Fix the cause, or set spec.replicas back. The operator retries at least every minute. Nothing else waits for it.',
     VolumesCannotGrow:
-      'Volumes are smaller than spec.storage.size, and their StorageClass does not let them grow, or the API server refuses it. New nodes get larger volumes. Set spec.storage.replaceVolumes to replace the others, or set spec.storage.size back. Nothing else waits for it.',
+      'Volumes are smaller than spec.storage.size, and their StorageClass does not let them grow, their driver only expands offline, or the API server refuses it. New nodes get larger volumes. Set spec.storage.replaceVolumes to replace the others, or set spec.storage.size back. Nothing else waits for it.',
     VolumesCannotShrink:
       'spec.storage.size is smaller than the volumes, and Kubernetes cannot make a volume smaller. Set it back to the size in the message. Nothing else waits for it.',
     OtherStorageClass:

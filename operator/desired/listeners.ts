@@ -5,6 +5,7 @@
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { FIRST_ORDINAL, podName, selectorOf } from './names.ts';
 import { child } from './object.ts';
+import { exposed } from './services.ts';
 import type { KubernetesObject } from './types.ts';
 
 type Listeners = NonNullable<WalrusCluster['spec']['listeners']>;
@@ -51,6 +52,14 @@ function servicesOf(nodesCount: number): readonly (number | null)[] {
   return [null, ...Array.from({ length: nodesCount }, (_, index) => FIRST_ORDINAL + index)];
 }
 
+function pinnedPort(
+  { bootstrapNodePort, firstNodePort }: ExternalListener,
+  ordinal: number | null,
+): number | undefined {
+  if (ordinal === null) return bootstrapNodePort;
+  return firstNodePort === undefined ? undefined : firstNodePort + ordinal - FIRST_ORDINAL;
+}
+
 function service(
   cluster: WalrusCluster,
   listener: ExternalListener,
@@ -82,7 +91,10 @@ function service(
       spec: {
         type,
         ...ofNode,
-        ports: [{ name: 'client', port, targetPort: port, protocol: 'TCP' }],
+        ...exposed(
+          { name: 'client', port, targetPort: port, protocol: 'TCP' },
+          { ...listener, nodePort: pinnedPort(listener, ordinal) },
+        ),
       },
     },
   );

@@ -30,6 +30,19 @@ export function nodesService(cluster: WalrusCluster): KubernetesObject {
   );
 }
 
+interface Exposure {
+  readonly nodePort?: number | undefined;
+  readonly loadBalancerSourceRanges?: readonly string[];
+}
+
+/** Builds the part of a Service's spec that says where clients connect, and from where. */
+export function exposed(port: object, { nodePort, loadBalancerSourceRanges }: Exposure): object {
+  return {
+    ports: [nodePort === undefined ? port : { ...port, nodePort }],
+    ...(loadBalancerSourceRanges === undefined ? {} : { loadBalancerSourceRanges }),
+  };
+}
+
 export function clientService(cluster: WalrusCluster): KubernetesObject {
   const client = cluster.spec.listeners?.client;
   const { annotations } = client ?? {};
@@ -41,7 +54,7 @@ export function clientService(cluster: WalrusCluster): KubernetesObject {
       spec: {
         type: client?.serviceType ?? 'ClusterIP',
         selector: selectorOf(cluster),
-        ports: [CLIENT],
+        ...exposed(CLIENT, client ?? {}),
       },
     },
   );

@@ -125,3 +125,28 @@ test(
   },
   STORY_MS_MAX,
 );
+
+test(
+  'pinned ports and source ranges reach the Services without a restart',
+  async () => {
+    const listener = { name: 'outside', type: 'NodePort', port: 9094 } as const;
+    const world = await OpenWorld.with([listener]);
+    const { restartsCount } = world;
+    await world.expose([{ ...listener, bootstrapNodePort: 30_050, firstNodePort: 30_061 }]);
+    expect(world.nodePortOf('sea-outside')).toBe(30_050);
+    expect(world.told).toEqual(
+      [1, 2, 3].map((node) => ({ outside: `192.0.2.${node}:3006${node}` })),
+    );
+
+    const ranges = { loadBalancerSourceRanges: ['198.51.100.0/24'] };
+    const client = { serviceType: 'LoadBalancer', nodePort: 30_070, ...ranges } as const;
+    const external = [{ ...listener, type: 'LoadBalancer', ...ranges }] as const;
+    world.apply(NAME, { listeners: { client, external } });
+    await world.run(TELL_MS);
+    for (const name of ['sea', 'sea-outside', 'sea-outside-3'])
+      expect(world.server.find('Service', NAMESPACE, name)?.['spec']).toMatchObject(ranges);
+    expect(world.nodePortOf('sea')).toBe(30_070);
+    expect(world.restartsCount).toBe(restartsCount);
+  },
+  STORY_MS_MAX,
+);

@@ -263,7 +263,7 @@ spec:
                     min.insync.replicas:
                       maxLength: 4096
                       type: string
-                      description: "`acks=all` always waits for a majority of the replicas. With a higher value, it waits for all of them. A
+                      description: "`acks=all` always waits for a majority of the replicas. With a higher value, it waits for that many. A
                         string with an integer from 1 to 2147483647."
                     preallocate:
                       type: string
