@@ -2,7 +2,7 @@
  * The definitions, the operator and the nodes of each release, upgraded to those of this checkout
  * as docs/kubernetes.md says.
  */
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -24,12 +24,12 @@ const TEST_MS_MAX = 900_000;
 let sea: TestedCluster;
 let directory = '';
 
-beforeAll(async () => {
+beforeEach(async () => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
   sea = await TestedCluster.open('upgrade-e2e', 'sea');
 });
 
-afterAll(async () => {
+afterEach(async () => {
   await sea.remove();
   fs.rmSync(directory, { recursive: true });
 });

@@ -1,5 +1,6 @@
 /** A rolling upgrade, node by node among the other faults, from the latest release. */
 import path from 'node:path';
+import { FEATURE_LEVEL_MAX } from '../../node/state/featureLevel.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
 import { finishUpgrade as askToFinish } from './adminPort.ts';
 import { WHOLE_MS_MAX } from './cluster.ts';
@@ -32,6 +33,6 @@ export const finishUpgrade: LongFault = async ({ cluster }) => {
 /** Waits until all that is new may be used. A cluster whose nodes restart early would wait long. */
 export async function reachLevel(cluster: Cluster): Promise<void> {
   await waitFor('the upgrade can be finished', WHOLE_MS_MAX, async () => {
-    return (await askToFinish(cluster)) > 1;
+    return (await askToFinish(cluster)) === FEATURE_LEVEL_MAX;
   });
 }

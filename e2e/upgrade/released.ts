@@ -8,6 +8,7 @@ const ROOT = path.resolve(import.meta.dirname, '..', '..');
 /** Every release and its commit, the oldest first. */
 export const RELEASES = {
   '0.1.0': '6460b86b1a735d48a0273ec7ed7922b25b1d4243',
+  '0.2.0': 'f9ea5bda8cb4515736163a7b497cc0ce8ebfd79a',
 } as const;
 
 /** Whether the history has a commit: a shallow clone, or an archive, has none. */

@@ -1,24 +1,28 @@
 /** A cluster of each release is rolled to this version node by node, under load, and keeps all. */
-import { afterEach, expect, test } from '@jest/globals';
+import { afterAll, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
+import { finishUpgrade } from '../chaos/adminPort.ts';
 import { Cluster } from '../chaos/cluster.ts';
+import { reachLevel } from '../chaos/upgrade.ts';
 import { waitFor } from '../chaos/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { outputOf } from '../kafka/clientProcess.ts';
+import { KAFKA_TOPIC, KafkaUse, NEW_TOPIC } from './kafkaUse.ts';
 import { RELEASES, checkOut, isKnown } from './released.ts';
 
 const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
-const TEST_MS_MAX = 240_000;
+const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
 /** Records that are awaited at once. */
 const WINDOW = 20;
 
 const cleanups: (() => Promise<void> | void)[] = [];
-afterEach(async () => {
+afterAll(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 }, TEST_MS_MAX);
 
@@ -35,10 +39,10 @@ async function send(client: Client, signal: AbortSignal): Promise<number> {
   return count;
 }
 
-async function valuesThrough(address: string): Promise<string[]> {
+async function valuesThrough(address: string, topic: string): Promise<string[]> {
   const client = await connect({ addresses: [address] });
   const values: string[] = [];
-  const consumer = await client.consumer({ topic: TOPIC, until: 'latest' });
+  const consumer = await client.consumer({ topic, until: 'latest' });
   for await (const { value } of consumer) values.push(String(value));
   await client.close();
   return values;
@@ -84,66 +88,124 @@ async function expectToldOfOlderNodes({ addresses }: Cluster): Promise<void> {
 }
 
 /** Restarts node after node with a version, as a rolling upgrade does. */
-async function roll(cluster: Cluster, command: readonly string[]): Promise<void> {
+async function roll(
+  cluster: Cluster,
+  command: readonly string[],
+  check: (isFirstUpgraded: boolean) => Promise<void>,
+): Promise<void> {
   for (const node of cluster.nodes) {
     await node.stop();
     cluster.startNode(node, { command });
     await cluster.waitUntilReady();
-    // Whichever versions run beside each other, and whichever of them is asked.
-    expect(await accessAnswers(cluster)).toEqual(['FEATURE_UNAVAILABLE']);
-    await waitFor('its copies are whole', TEST_MS_MAX, async () => {
+    await waitFor('its replicas are complete', TEST_MS_MAX, async () => {
       return (await cluster.segments([TOPIC]))?.lackingCount === 0;
     });
-    if (command === PRESENT && node === cluster.nodes[0]) await expectToldOfOlderNodes(cluster);
+    await check(command === PRESENT && node === cluster.nodes[0]);
   }
 }
 
-/** Makes the upgrade final. @returns the feature level. */
-async function finish({ nodes }: Cluster): Promise<number> {
-  const url = `http://127.0.0.1:${nodes[0]?.ports.http}/admin/v1/upgrade`;
-  const response = await fetch(url, { method: 'POST' });
-  const { featureLevel } = (await response.json()) as { featureLevel?: number };
-  return featureLevel ?? 0;
+interface Released {
+  readonly cluster: Cluster;
+  readonly client: Client;
+  readonly folder: string;
+  readonly command: readonly string[];
 }
 
-for (const [version, commit] of Object.entries(RELEASES)) {
+async function start(commit: string): Promise<Released> {
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
+  cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
+  const folder = path.join(directory, 'released');
+  const command = checkOut(commit, folder);
+  const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s'];
+  const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
+  cleanups.push(() => cluster.end());
+  await cluster.createTopic(TOPIC);
+  await waitFor('all vote', TEST_MS_MAX, async () => (await cluster.votersCount()) === 3);
+  const client = await connect({ addresses: cluster.addresses });
+  cleanups.push(() => client.abort());
+  return { cluster, client, folder, command };
+}
+
+/**
+ * Rolls the cluster to this version and finalizes the upgrade, while numbers are produced.
+ * @param check - Runs after each restart.
+ * @param loads - Further producers, by topic.
+ */
+async function upgrade(
+  { cluster, client, command }: Released,
+  check: (isFirstUpgraded: boolean) => Promise<void>,
+  loads: Record<string, (signal: AbortSignal) => Promise<number>> = {},
+): Promise<void> {
+  const stop = new AbortController();
+  const rollAll = async (): Promise<void> => {
+    for (const each of effort([PRESENT], [PRESENT, command, PRESENT]))
+      await roll(cluster, each, check);
+    await reachLevel(cluster);
+    expect(await accessAnswers(cluster)).toEqual(['done']);
+    const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);
+    expect(told.out).toContain('the upgrade is final');
+  };
+  const all = { [TOPIC]: (signal: AbortSignal) => send(client, signal), ...loads };
+  const verified = Object.entries(all).map(async ([topic, load]) => {
+    const count = await load(stop.signal);
+    expect(count).toBeGreaterThan(topic === TOPIC ? 5 * WINDOW : 5);
+    const wanted = Array.from({ length: count }, (_, i) => String(i));
+    for (const address of cluster.addresses)
+      expect(await valuesThrough(address, topic)).toEqual(wanted);
+  });
+  const rolled = rollAll().finally(() => stop.abort());
+  // No node may be started after the test has ended.
+  await Promise.allSettled([rolled, ...verified]);
+  await Promise.all([...verified, rolled]);
+}
+
+const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void>> = {
+  '0.1.0': (released) =>
+    upgrade(released, async (isFirstUpgraded) => {
+      // Whichever versions run beside each other, and whichever of them is asked.
+      expect(await accessAnswers(released.cluster)).toEqual(['FEATURE_UNAVAILABLE']);
+      if (isFirstUpgraded) await expectToldOfOlderNodes(released.cluster);
+    }),
+
+  '0.2.0': async (released) => {
+    const { cluster, client, folder } = released;
+    await waitFor('level 2', TEST_MS_MAX, async () => (await finishUpgrade(cluster)) === 2);
+    const kafka = new KafkaUse(cluster.addresses, client);
+    cleanups.push(() => kafka.close());
+    await kafka.prepare();
+    const check = async (isFirstUpgraded: boolean): Promise<void> => {
+      expect(await accessAnswers(cluster)).toEqual(['done']);
+      await kafka.expectKept();
+      if (isFirstUpgraded) expect(await finishUpgrade(cluster)).toBeLessThan(3);
+    };
+    await upgrade(released, check, { [KAFKA_TOPIC]: (signal) => kafka.send(signal) });
+    await kafka.expectKept();
+
+    await kafka.useLevel3();
+    const program = [process.execPath, path.join(__dirname, 'releasedClient.mjs')];
+    const args = [folder, cluster.addresses.join(), NEW_TOPIC];
+    const printed = await outputOf([...program, ...args], path.join(folder, 'client.log'));
+    expect(JSON.parse(printed.join(''))).toMatchObject({
+      values: ['a', 'b'],
+      // It is not shown group ids that it would reject.
+      groups: ['busy', 'idle', 'library', 'reset'],
+      offsets: { idle: [1], library: [2] },
+      topics: [TOPIC, KAFKA_TOPIC, NEW_TOPIC],
+      settings: { retentionMs: { value: 86_400_000 } },
+      users: ['ann', 'bob'],
+    });
+  },
+};
+
+for (const version of Object.keys(RELEASES) as (keyof typeof RELEASES)[]) {
   // A clone without history has nothing to begin with.
-  const testOfHistory = isKnown(commit) ? test : test.skip;
+  const testOfHistory = isKnown(RELEASES[version]) ? test.concurrent : test.skip;
   testOfHistory(
     `a cluster of ${version} rolls to this version under load, and may roll back before it is final`,
     async () => {
-      const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
-      cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-      const released = checkOut(commit, path.join(directory, 'released'));
-      const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s'];
-      const cluster = await Cluster.start({
-        nodesCount: 3,
-        directory,
-        command: released,
-        settings,
-      });
-      cleanups.push(() => cluster.end());
-      await cluster.createTopic(TOPIC);
-      await waitFor('all vote', TEST_MS_MAX, async () => (await cluster.votersCount()) === 3);
-
-      const client = await connect({ addresses: cluster.addresses });
-      cleanups.push(() => client.abort());
-      const stop = new AbortController();
-      const sending = send(client, stop.signal);
-      const versions = effort([PRESENT], [PRESENT, released, PRESENT]);
-      for (const command of versions) await roll(cluster, command);
-      await waitFor('every node is ready for the new level', TEST_MS_MAX, async () => {
-        return (await finish(cluster)) > 1;
-      });
-      expect(await accessAnswers(cluster)).toEqual(['done']);
-      const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);
-      expect(told.out).toContain('the upgrade is final');
-      stop.abort();
-      const count = await sending;
-      expect(count).toBeGreaterThan(100);
-      const wanted = Array.from({ length: count }, (_, i) => String(i));
-      for (const address of cluster.addresses) expect(await valuesThrough(address)).toEqual(wanted);
-      expect(cluster.failures).toEqual([]);
+      const released = await start(RELEASES[version]);
+      await TRIALS[version](released);
+      expect(released.cluster.failures).toEqual([]);
     },
     TEST_MS_MAX,
   );
