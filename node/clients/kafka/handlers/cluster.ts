@@ -15,7 +15,8 @@ import { describeQuorum } from '../quorum.ts';
 import type { Handlers } from './types.ts';
 
 export const CLUSTER_HANDLERS: Handlers = {
-  Fetch: { versions: [4, 17], serve: fetch },
+  // kafka-replica-verification sends its newest version without negotiating.
+  Fetch: { versions: [4, 18], serve: fetch },
   ListOffsets: { versions: [1, 11], serve: listOffsets },
   OffsetForLeaderEpoch: { versions: [2, 4], serve: offsetForLeaderEpoch },
   Metadata: { versions: [0, 12], serve: metadata },
