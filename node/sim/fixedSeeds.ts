@@ -84,4 +84,5 @@ export const FIXED_SEEDS: readonly FixedSeed[] = [
     focus: 'replacedCoordinator',
     reason: 'a commit that reached the metadata leader twice put a group back behind its newer one',
   },
+  { seed: 1, focus: 'forcedRecovery', reason: 'a cluster is recovered from its last disk' },
 ];

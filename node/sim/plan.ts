@@ -221,6 +221,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
 
 /** Scenarios that a random run does not draw like the others. */
 const SPECIAL: readonly ScenarioKind[] = [
+  'forcedRecovery',
   'replaceNode',
   'calmDeparture',
   'loseZone',

@@ -18,6 +18,8 @@ export const PROPERTIES = [
   'StateMachineSafety',
   'ElectionSafety',
   'OneCluster',
+  'SurvivorKept',
+  'IdNeverReused',
   'KnownFormats',
   'RuinedDiskRefused',
   'LeaseHeld',

@@ -17,6 +17,7 @@ import { watchLease } from './checkers/leaseHeld.ts';
 import { SpreadChecker } from './checkers/spread.ts';
 import { StateMachineSafety } from './checkers/stateMachineSafety.ts';
 import type { SimPartition } from './clientPort.ts';
+import { runForcedRecovery } from './forcedRecovery.ts';
 import { GroupUser } from './groupUser.ts';
 import { History, TEXT_TOPIC, TextHistory, Violation } from './history.ts';
 import { isAnyLeaving } from './leavingScenarios.ts';
@@ -130,6 +131,7 @@ class SimRun {
     this.#retention = this.#retentionUser();
     this.#group = this.#groupUser();
     this.#cluster.onOpened((machine, parts) => {
+      if (this.#isForced) return; // terms and indexes of two generations cannot be compared
       this.#retention?.watch(parts);
       this.#group?.watch(machine);
       this.#safety.watch(machine.nodeId, parts);
@@ -164,7 +166,7 @@ class SimRun {
     // eslint-disable-next-line no-restricted-globals -- the run's own process, not a simulated one
     process.on('unhandledRejection', onRejection);
     try {
-      await this.#run();
+      await (this.#isForced ? this.#runForced() : this.#run());
       return null;
     } catch (error) {
       const property = propertyOf(error);
@@ -174,6 +176,16 @@ class SimRun {
       // eslint-disable-next-line no-restricted-globals -- as above
       process.off('unhandledRejection', onRejection);
     }
+  }
+
+  get #isForced(): boolean {
+    return this.#plan.scenarios.includes('forcedRecovery');
+  }
+
+  async #runForced(): Promise<void> {
+    await this.#begin();
+    const world = { cluster: this.#cluster, random: this.#random, history: this.#history };
+    await runForcedRecovery({ ...world, portOf: this.#ports.portOf });
   }
 
   async #run(): Promise<void> {

@@ -9,6 +9,7 @@ import { APPEND_ORDER_BUGS } from './appendOrder.ts';
 import { BEGINNING_BUGS } from './beginning.ts';
 import { CLOSING_BUGS } from './closing.ts';
 import { DAMAGE_BUGS } from './damage.ts';
+import { FORCED_RECOVERY_BUGS } from './forcedRecovery.ts';
 import { GROUP_BUGS } from './groups.ts';
 import { METADATA_BUGS } from './metadata.ts';
 import { MOVING_BUGS } from './moving.ts';
@@ -32,6 +33,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...PLACEMENT_BUGS,
   ...MOVING_BUGS,
   ...VERSION_BUGS,
+  ...FORCED_RECOVERY_BUGS,
   ...GROUP_BUGS,
 ];
 

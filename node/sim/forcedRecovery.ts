@@ -1,0 +1,293 @@
+/**
+ * A run of its own (`--focus forcedRecovery`), because it loses acknowledged records on purpose.
+ * All disks but one are lost under load, up to twice. The survivor may be stale or damaged, its
+ * recovery is interrupted by power failures, and the lost disks return together (F1-F5).
+ */
+import { assertDefined } from '../../base/assert.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import { between, chance, pick } from '../../base/random.ts';
+import type { Random } from '../../base/random.ts';
+import { RAFT_DIRECTORY } from '../rescue/markers.ts';
+import { recoverCluster } from '../rescue/recover.ts';
+import type { RecoveryOutcome } from '../rescue/recover.ts';
+import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import { unsealedSegment, votersWanted } from '../state/queries.ts';
+import { checkCopiesWhole, firstNamedCopy } from './checkers/copiesWhole.ts';
+import { checkIdsUnused, checkKept, highestIds, recordsOn } from './checkers/survivor.ts';
+import type { HeldRecord } from './checkers/survivor.ts';
+import type { ClientPort, SimPartition } from './clientPort.ts';
+import { batchSpots, rotBody } from './copyRot.ts';
+import { Violation } from './history.ts';
+import type { FinalLog, History } from './history.ts';
+import { SimProducer } from './producer.ts';
+import { readAll } from './reader.ts';
+import type { Machine, SimCluster } from './simCluster.ts';
+import type { SimDisk, SimDiskState } from './simDisk.ts';
+import { SimClock, SimProcess } from './simProcess.ts';
+import { metadataLeader } from './stage.ts';
+
+const WAIT_MS_MAX = 120_000;
+const RECORDS = 40;
+/** How long lost disks may try to return. */
+const RETURN_MS = 5000;
+const TOPICS = [
+  { name: 'replicated', partitions: 2, replicas: 3, ackQuorum: 2 },
+  { name: 'single', partitions: 2, replicas: 1, ackQuorum: 1 },
+];
+
+interface RecoveryWorld {
+  readonly cluster: SimCluster;
+  readonly random: Random;
+  readonly history: History;
+  readonly portOf: (machine: Machine) => ClientPort;
+}
+
+/** Runs on a cluster that has started. @throws {Violation} */
+export async function runForcedRecovery(world: RecoveryWorld): Promise<void> {
+  const run = new RecoveryRun(world);
+  for (const topic of TOPICS) await run.createTopic(topic);
+  for (let round = between(world.random, 1, 2); round > 0; round -= 1) await run.disaster();
+}
+
+class RecoveryRun {
+  readonly #world: RecoveryWorld;
+  #producerCount = 0;
+  /** Producers end with the disaster. */
+  #disasterCount = 0;
+
+  constructor(world: RecoveryWorld) {
+    this.#world = world;
+  }
+
+  async createTopic(topic: Parameters<ClientPort['createTopic']>[0]): Promise<void> {
+    const { cluster, portOf } = this.#world;
+    let isCreated = false;
+    const attempt = (): void =>
+      portOf(pick(this.#world.random, cluster.machines)).createTopic(topic, (error) => {
+        if (error === null) isCreated = true;
+        else cluster.scheduler.schedule(50, attempt);
+      });
+    attempt();
+    await cluster.runUntil(() => isCreated, WAIT_MS_MAX);
+  }
+
+  async disaster(): Promise<void> {
+    const { cluster, random, history } = this.#world;
+    const survivor = pick(random, cluster.machines);
+    const others = cluster.machines.filter((machine) => machine !== survivor);
+    await this.#untilRestored();
+    await this.#write();
+    const earlier = survivor.disk.snapshotState();
+    await this.#runUpToLoss(survivor);
+    const ids = highestIds(cluster);
+    const held = this.#damage(survivor, recordsOn(survivor));
+    this.#disasterCount += 1;
+    for (const machine of cluster.machines) cluster.crash(machine);
+    cluster.network.heal();
+    if (chance(random, 0.3)) putBackLog(survivor.disk, earlier);
+    await this.#recover(survivor);
+    checkIdsUnused(ids, metadataOn(survivor));
+    await this.#bringBack(others, survivor);
+    for (const machine of others) machine.disk.wipe();
+    for (const machine of cluster.machines) cluster.start(machine);
+    await this.#untilRestored();
+    const { length } = history.appends;
+    await this.#write();
+    const [before, after] = [history.appends.slice(0, length), history.appends.slice(length)];
+    for (const machine of cluster.machines) {
+      checkKept({ held, before, after }, await this.#readAll(machine));
+    }
+    await this.#untilRestored();
+    checkCopiesWhole(cluster);
+  }
+
+  /** The others may continue without the survivor, and use ids and offsets that it never sees. */
+  async #runUpToLoss(survivor: Machine): Promise<void> {
+    const { cluster, random } = this.#world;
+    this.#startProducers();
+    await cluster.run(between(random, 10, 200));
+    if (chance(random, 0.3)) return;
+    cluster.network.isolate(survivor.address);
+    await cluster.run(between(random, 4000, 9000));
+    const leader = metadataLeader(cluster);
+    if (leader === undefined) return;
+    const topic = {
+      name: `unseen-${this.#disasterCount}`,
+      partitions: 1,
+      replicas: 3,
+      ackQuorum: 2,
+    };
+    this.#world.portOf(leader).createTopic(topic, () => undefined);
+    const allocation = leader.parts?.metadata.propose({ type: 'AllocateProducerIds', count: 100 });
+    allocation?.catch((error: unknown) => isWalrusError(error) || cluster.bugs.push(error));
+    this.#startProducers();
+    await cluster.run(between(random, 100, 500));
+  }
+
+  /** May damage one batch. @returns the records that stay intact. */
+  #damage(survivor: Machine, held: readonly HeldRecord[]): readonly HeldRecord[] {
+    const { random } = this.#world;
+    if (held.length === 0 || chance(random, 0.5)) return held;
+    const { segmentId, offset } = pick(random, held);
+    const spots = batchSpots(survivor, segmentId);
+    const at = spots.findLastIndex(({ baseOffset }) => baseOffset <= offset);
+    const [spot, next] = [spots[at], spots[at + 1]];
+    if (spot?.isProven !== true || next === undefined) return held;
+    rotBody(survivor, spot);
+    return held.filter(
+      (each) =>
+        each.segmentId !== segmentId ||
+        each.offset < spot.baseOffset ||
+        each.offset >= next.baseOffset,
+    );
+  }
+
+  /** Each attempt gets further before the power fails. Some are finished by the node's start. */
+  async #recover(survivor: Machine): Promise<void> {
+    const { cluster, random } = this.#world;
+    const { disk } = survivor;
+    for (let steps = 0; (await this.#attempt(survivor, steps)) === null;) {
+      steps += between(random, 1, 2 + Math.floor(steps / 20));
+      const isBegun = disk.list(RAFT_DIRECTORY).some((name) => name.startsWith('recovering'));
+      if (isBegun && chance(random, 0.1)) break;
+    }
+    cluster.start(survivor);
+    await cluster.runUntil(() => survivor.isServing, WAIT_MS_MAX);
+    cluster.crash(survivor);
+    if ((await this.#attempt(survivor, Infinity)) !== 'Needless') {
+      throw new Violation('SurvivorKept', 'a repeated recovery changes the cluster again');
+    }
+    cluster.start(survivor);
+    await cluster.runUntil(() => survivor.isServing, WAIT_MS_MAX);
+  }
+
+  /** @returns null if the power failed first, after that many disk operations. */
+  async #attempt(machine: Machine, steps: number): Promise<RecoveryOutcome | null> {
+    const { cluster, random } = this.#world;
+    const { disk } = machine;
+    machine.process = new SimProcess();
+    const clock = new SimClock(cluster.scheduler, machine.process, machine.wall);
+    machine.clock = clock;
+    disk.failAfter(steps);
+    try {
+      return await cluster.settled(recoverCluster({ disk, clock, random }, () => true));
+    } catch (error) {
+      if (!isWalrusError(error, 'DISK_FAILED')) throw error;
+      return null;
+    } finally {
+      cluster.crash(machine);
+      disk.heal();
+    }
+  }
+
+  /** The lost disks must stop once they reach the survivor, and stay out when it is down. */
+  async #bringBack(others: readonly Machine[], survivor: Machine): Promise<void> {
+    const { cluster, random } = this.#world;
+    const checkFenced = async (): Promise<void> => {
+      await cluster.run(RETURN_MS);
+      const serving = others.filter((machine) => machine.isRunning);
+      if (serving.some(({ parts }) => parts?.session.isFresh === true)) {
+        throw new Violation('OneCluster', 'lost disks work as a cluster after its recovery');
+      }
+      for (const machine of serving) cluster.kill(machine);
+    };
+    // Out of its reach, they elect a leader with a higher term first.
+    if (chance(random, 0.5)) cluster.network.isolate(survivor.address);
+    for (const machine of others) cluster.start(machine);
+    await cluster.run(RETURN_MS);
+    cluster.network.heal();
+    await cluster.run(RETURN_MS);
+    await checkFenced();
+    if (!survivor.isServing) throw new Violation('OneCluster', 'lost disks stopped the survivor');
+    cluster.crash(survivor);
+    for (const machine of others) cluster.start(machine);
+    await checkFenced();
+  }
+
+  async #untilRestored(): Promise<void> {
+    const { cluster } = this.#world;
+    const isRestored = ({ isServing, parts }: Machine): boolean => {
+      if (!isServing || parts === null) return false;
+      const { metadata } = parts.metadata;
+      if (metadata.underReplicated.size + metadata.recovering.size > 0) return false;
+      return parts.raft.status().configuration.voters.length === votersWanted(metadata);
+    };
+    await cluster.runUntil(
+      () => cluster.machines.every(isRestored) && firstNamedCopy(cluster) === null,
+      WAIT_MS_MAX,
+    );
+  }
+
+  async #write(): Promise<void> {
+    const { cluster } = this.#world;
+    const producers = this.#startProducers();
+    await cluster.runUntil(() => producers.every(({ isDone }) => isDone), WAIT_MS_MAX);
+    await cluster.run(1000);
+  }
+
+  #startProducers(): SimProducer[] {
+    const born = this.#disasterCount;
+    const portOf = (machine: Machine): ClientPort => {
+      const port = this.#world.portOf(machine);
+      return born === this.#disasterCount ? port : { ...port, produce: () => undefined };
+    };
+    return TOPICS.flatMap(({ name, partitions }) => partitionsOf(name, partitions)).map(
+      (partition) => {
+        this.#producerCount += 1;
+        const pace = { recordCount: RECORDS, windowMax: 3, paceMs: 20 };
+        const producerId = this.#producerCount;
+        const producer = new SimProducer({
+          ...this.#world,
+          ...pace,
+          portOf,
+          partition,
+          producerId,
+        });
+        producer.start();
+        return producer;
+      },
+    );
+  }
+
+  async #readAll(machine: Machine): Promise<FinalLog[]> {
+    const metadata = metadataOn(machine);
+    const acknowledged = this.#world.history.acknowledged();
+    const logs: FinalLog[] = [];
+    for (const { name, partitions } of metadata.topics.values()) {
+      for (const partition of partitionsOf(name, partitions.length)) {
+        const from = partitions[partition.partition]?.logStartOffset ?? 0;
+        const ends = acknowledged
+          .filter(({ topic }) => topic === partition.log)
+          .map(({ offset }) => (offset ?? 0) + 1);
+        const end = Math.max(
+          unsealedSegment(metadata, name, partition.partition)?.baseOffset ?? 0,
+          ...ends,
+        );
+        logs.push(await readAll({ ...this.#world, partition }, machine, { from, end }));
+      }
+    }
+    return logs;
+  }
+}
+
+function metadataOn({ parts }: Machine): IndexedMetadata {
+  return assertDefined(parts, 'The machine runs').metadata.metadata;
+}
+
+function partitionsOf(topic: string, length: number): SimPartition[] {
+  return Array.from({ length }, (_, partition) => ({
+    topic,
+    partition,
+    log: `${topic}-${partition}`,
+  }));
+}
+
+/** Makes the metadata older than the records. */
+function putBackLog(disk: SimDisk, earlier: SimDiskState): void {
+  const now = disk.snapshotState();
+  const files = new Map([
+    ...[...now.files].filter(([path]) => !path.startsWith(RAFT_DIRECTORY)),
+    ...[...earlier.files].filter(([path]) => path.startsWith(RAFT_DIRECTORY)),
+  ]);
+  disk.restoreState({ ...now, files });
+}
