@@ -60,6 +60,8 @@ async function alter(
       if (refusal !== null) throw refusal;
       checkAlteration(resource, owner);
       if (owner === 'topic') checkTopicName(name);
+      // A node has no dynamic configs of its own to delete.
+      else if (name !== '') return { resourceType, resourceName: name };
       await router.barrier();
       const present =
         owner === 'topic' ? (await router.findTopic(name)).settings : router.metadata.topicDefaults;
@@ -98,7 +100,8 @@ function checkAlteration({ resourceName, configs }: Alteration, owner: ConfigOwn
   }
   if (owner === 'topic' && resourceName === '')
     throw new WalrusError('MALFORMED', 'The topic name is empty');
-  if (owner === 'broker' && resourceName !== '') {
+  const setsValue = configs.some(({ configOperation }) => configOperation !== OPERATION.DELETE);
+  if (owner === 'broker' && resourceName !== '' && setsValue) {
     throw invalidConfig(
       'all nodes share their dynamic configs; omit the broker id (--entity-default)',
     );

@@ -108,6 +108,21 @@ describe('in a healthy cluster', () => {
     ]);
   });
 
+  test('deleting a config of one node succeeds, and leaves the cluster default', async () => {
+    for (const [resourceName, configOperation] of [
+      ['', 0],
+      ['1', 1],
+    ] as const) {
+      const configs = [{ name: 'log.retention.ms', value: '86400000', configOperation }];
+      const resources = [{ resourceType: 4, resourceName, configs }];
+      const { responses } = await stage.call(KAFKA_APIS.IncrementalAlterConfigs, { resources });
+      expect(responses).toMatchObject([{ errorCode: 0 }]);
+    }
+    expect(Object.values(stage.node().parts!.metadata.metadata.topicDefaults)).toEqual([
+      '86400000',
+    ]);
+  });
+
   test('config resources are listed by type', async () => {
     const { configResources } = await stage.call(ListConfigResources, { resourceTypes: [4] });
     expect(configResources.map(({ resourceName }) => resourceName).sort()).toEqual([
