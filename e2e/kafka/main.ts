@@ -15,19 +15,29 @@ import { ClientProcess } from './clientProcess.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
 import { randomSequence } from './differential/randomSequence.ts';
 import { runDifferential } from './differential/run.ts';
+import { USER_SCENARIOS } from './differential/userScenarios.ts';
 import { wireScenarios } from './differential/wireScenarios.ts';
 import { runFailover } from './failover.ts';
 import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
+import { runStockTools } from './stockTools.ts';
 
-const SHORT = { sequences: 12, producers: 1200, groups: 200, rollovers: 100, rollingRestarts: 1 };
+const SHORT = {
+  sequences: 12,
+  producers: 1200,
+  groups: 200,
+  rollovers: 100,
+  rollingRestarts: 1,
+  takesTurns: true,
+};
 const FULL = {
   sequences: 200,
   producers: 5000,
   groups: 10_100,
   rollovers: 300,
   rollingRestarts: 3,
+  takesTurns: false,
 };
 const PROBLEMS_SHOWN_MAX = 40;
 const USAGE = `npm run e2e:kafka -- [SUITE...] [options]: real Kafka clients against real nodes
@@ -35,6 +45,7 @@ const USAGE = `npm run e2e:kafka -- [SUITE...] [options]: real Kafka clients aga
 Suites, by default all:
   differential        compares the results of the same scenarios on Kafka and on Walrus
   acceptance          default clients through rollovers and a rolling restart
+  tools               Kafka's cluster tools work, or print why they do not apply
   failover            clients in groups while nodes are killed
 
   --short             the short form, as in CI
@@ -65,11 +76,17 @@ const SUITES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
     const seed = integer('--seed', values.seed);
     const length = integer('--count', values.count ?? extent.sequences);
     const sequences = Array.from({ length }, (_, index) => randomSequence(seed + index));
-    const scenarios = [...CLIENT_SCENARIOS, ...wireScenarios(extent), ...sequences];
+    const scenarios = [
+      ...USER_SCENARIOS,
+      ...CLIENT_SCENARIOS,
+      ...wireScenarios(extent),
+      ...sequences,
+    ];
     return withSelected(scenarios, (all) => runDifferential(run, all));
   },
   acceptance: (run) =>
     withSelected(applicationsOf(run.installed), (all) => runAcceptance(run, all, extent)),
+  tools: (run) => withSelected([{ name: 'tools' }], () => runStockTools(run)),
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
 };
 

@@ -18,8 +18,15 @@ const SINGLE_BROKER = [
   'transaction.state.log.replication.factor=1',
   'transaction.state.log.min.isr=1',
   'transaction.state.log.num.partitions=1',
+  'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT',
+  'sasl.enabled.mechanisms=SCRAM-SHA-256',
+  'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=' +
+    'org.apache.kafka.common.security.scram.ScramLoginModule required;',
   // Test records have fixed timestamps, which retention would soon delete.
   'log.initial.task.delay.ms=86400000',
+  // They also span decades. Kafka would roll segments, and then its search by timestamp misses
+  // records that follow a segment of deleted ones.
+  'log.roll.ms=9223372036854775807',
   'offsets.retention.check.interval.ms=86400000',
 ];
 
@@ -42,12 +49,24 @@ export async function startWalrus(directory: string, segmentRecords: number): Pr
   return cluster;
 }
 
-/** Starts one Kafka broker, which runs until `ClientProcess.killAll`. @returns its address. */
-export async function startKafka(directory: string, javaFolder: string): Promise<string> {
-  const ports = await freePorts(2);
+/** Starts one Kafka broker, which runs until `ClientProcess.killAll`. */
+export async function startKafka(
+  directory: string,
+  javaFolder: string,
+): Promise<{ readonly address: string; readonly saslAddress: string }> {
+  const ports = await freePorts(3);
+  const [address = '', controller = '', saslAddress = ''] = ports.map((port) => `${HOST}:${port}`);
+  const listeners = `PLAINTEXT://${address},SASL_PLAINTEXT://${saslAddress}`;
+  // Of two lines with the same key, the later one counts.
+  const settings = [
+    settingsOf(0, ports.slice(0, 2), directory),
+    `listeners=${listeners},CONTROLLER://${controller}`,
+    `advertised.listeners=${listeners}`,
+    ...SINGLE_BROKER,
+  ];
   const file = path.join(directory, 'kafka.properties');
   const logFile = path.join(directory, 'kafka.log');
-  fs.writeFileSync(file, settingsOf(0, ports, directory) + SINGLE_BROKER.join('\n'));
+  fs.writeFileSync(file, settings.join('\n'));
   const java = javaCommand(javaFolder);
   const format = ['format', '--cluster-id', newClusterId(), '--config', file];
   await outputOf([...java, 'kafka.tools.StorageTool', ...format], logFile);
@@ -56,5 +75,5 @@ export async function startKafka(directory: string, javaFolder: string): Promise
     if (broker.hasEnded) throw new Error(`Kafka exited, see ${logFile}`);
     return fs.readFileSync(logFile, 'utf8').includes(STARTED);
   });
-  return `${HOST}:${ports[0] ?? 0}`;
+  return { address, saslAddress };
 }

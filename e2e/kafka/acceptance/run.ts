@@ -13,6 +13,8 @@ export interface Extent {
   /** For each producer. */
   readonly rollovers: number;
   readonly rollingRestarts: number;
+  /** One application at a time goes through its rollovers, which spares a slow host. */
+  readonly takesTurns: boolean;
 }
 
 export async function runAcceptance(
@@ -24,20 +26,23 @@ export async function runAcceptance(
   run.onEnd(() => cluster.end());
   const logDir = path.join(run.directory, 'logs');
   const workloads = applications.map((each) => new Workload(each, cluster, logDir));
-  const runPhase = async (phase: Phase): Promise<void> => {
-    const outcomes = await Promise.all(workloads.map((each) => each.run(phase)));
+  const runPhase = async (phase: Phase, active = workloads): Promise<void> => {
+    const outcomes = await Promise.all(active.map((each) => each.run(phase)));
     for (const outcome of outcomes.flat()) run.report(outcome);
   };
   try {
     await Promise.all(workloads.map((each) => each.start()));
     const isOver = (count: number): boolean => count >= extent.rollovers;
-    await runPhase({
+    const phase = {
       name: 'rollovers',
       tickMs: 20,
       recordsPerTick: 50,
       restartsNodes: false,
       isOver,
-    });
+    };
+    for (const turn of extent.takesTurns ? workloads.map((each) => [each]) : [workloads]) {
+      await runPhase(phase, turn);
+    }
     for (let round = 0; round < extent.rollingRestarts; round += 1) {
       let hasRolled = false;
       await Promise.all([

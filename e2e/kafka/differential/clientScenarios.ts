@@ -9,7 +9,7 @@ import { outputOf } from '../clientProcess.ts';
 import { PROGRAMS } from '../groupClients.ts';
 import { javaCommand } from '../install.ts';
 import type { Installed } from '../install.ts';
-import type { Scenario } from './scenario.ts';
+import type { Scenario, Target } from './scenario.ts';
 import { TIMEOUT_MS, scripted } from './session.ts';
 
 const KCAT_RECORDS = 50_000;
@@ -24,14 +24,23 @@ const COMMANDS = {
   kafkajs: ({ node }) => [process.execPath, file('kafkajs.mjs'), node],
 } satisfies Record<string, (installed: Required<Installed>) => string[]>;
 
+/** Runs a client's program, and records what it prints. */
+export async function observeProgram(
+  target: Target,
+  client: keyof typeof COMMANDS,
+  args: readonly string[],
+): Promise<void> {
+  const command = [...COMMANDS[client](target.installed), ...args];
+  for (const line of await outputOf(command, target.logFile)) {
+    const [action = '', ...result] = line.split('\t');
+    target.observe({ action, result: result.join('\t') });
+  }
+}
+
 function program(client: keyof typeof COMMANDS, scenario: string): Scenario {
-  return scripted(`${client}-${scenario}`, async ({ target }) => {
-    const command = [...COMMANDS[client](target.installed), target.addresses.join(), scenario];
-    for (const line of await outputOf(command, target.logFile)) {
-      const [action = '', ...result] = line.split('\t');
-      target.observe({ action, result: result.join('\t') });
-    }
-  });
+  return scripted(`${client}-${scenario}`, ({ target }) =>
+    observeProgram(target, client, [target.addresses.join(), scenario]),
+  );
 }
 
 /** Pipelines 50 batches without idempotence. On Walrus, each of them causes a rollover. */

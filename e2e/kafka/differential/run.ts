@@ -12,9 +12,9 @@ import type { Scenario, Target, Versions } from './scenario.ts';
 
 /** Every second or third batch of a random sequence causes a rollover. */
 const SEGMENT_RECORDS = 5;
-const CONCURRENT_SCENARIOS = 3;
+const CONCURRENT_SCENARIOS = 4;
 
-interface Side extends Pick<Target, 'addresses' | 'versions' | 'installed'> {
+interface Side extends Omit<Target, 'logFile' | 'observe'> {
   readonly name: string;
   readonly directory: string;
 }
@@ -23,10 +23,18 @@ export async function runDifferential(run: Run, scenarios: readonly Scenario[]):
   const { directory, installed } = run;
   const cluster = await startWalrus(directory, SEGMENT_RECORDS);
   run.onEnd(() => cluster.end());
-  const broker = await startKafka(directory, installed.java);
-  const versions = await commonVersions(broker, cluster.addresses[0] ?? '');
-  const kafka = { name: 'Kafka', addresses: [broker], versions, installed, directory };
-  const walrus = { ...kafka, name: 'Walrus', addresses: cluster.addresses };
+  const [node = ''] = cluster.addresses;
+  const { address, saslAddress } = await startKafka(directory, installed.java);
+  const versions = await commonVersions(address, node);
+  const kafka = {
+    name: 'Kafka',
+    addresses: [address],
+    saslAddress,
+    versions,
+    installed,
+    directory,
+  };
+  const walrus = { ...kafka, name: 'Walrus', addresses: cluster.addresses, saslAddress: node };
   const queue = scenarios.values();
   const work = async (): Promise<void> => {
     for (const scenario of queue) run.report(await runOnBoth(scenario, kafka, walrus));

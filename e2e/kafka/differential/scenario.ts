@@ -7,6 +7,8 @@ export type Versions = ReadonlyMap<number, readonly [number, number]>;
 
 export interface Target {
   readonly addresses: readonly string[];
+  /** Accepts SCRAM-SHA-256 without TLS. */
+  readonly saslAddress: string;
   readonly versions: Versions;
   readonly installed: Required<Installed>;
   /** For the standard error of client programs. */

@@ -8,7 +8,7 @@ const LONG_MAX = '9223372036854775807';
 const CONFIGS: Readonly<Record<string, readonly string[]>> = {
   'retention.ms': ['-1', '604800000', LONG_MAX, '-2', ' 86400000 ', '1e9'],
   'retention.bytes': ['-1', '1073741824', LONG_MAX],
-  'segment.ms': ['604800000', LONG_MAX, '0'],
+  'segment.ms': ['3153600000000', LONG_MAX, '0'],
   'segment.bytes': ['1048576', '1073741824', '2147483647', '13'],
   'max.message.bytes': ['2000', '1048588', '5242880', '-1'],
   'min.insync.replicas': ['1', '2', '0'],
@@ -65,7 +65,10 @@ async function createTopic(world: World): Promise<void> {
       topics.map((each) => ({
         ...each,
         topicId: validateOnly ? null : each.topicId,
-        configs: each.configs?.filter(({ configSource }) => configSource === SET_ON_TOPIC),
+        configs: each.configs
+          ?.filter(({ configSource }) => configSource === SET_ON_TOPIC)
+          // Only here, Kafka echoes the spelling of the request.
+          .map((entry) => ({ ...entry, value: entry.value?.trim().toLowerCase() })),
       })),
   });
   if (!validateOnly) await refreshAfter(world, topic.name, response);

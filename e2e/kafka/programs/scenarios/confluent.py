@@ -6,11 +6,13 @@ import time
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-SERVERS, SCENARIO = sys.argv[1:]
+SERVERS, SCENARIO, *LOGIN = sys.argv[1:]
 NAME = f"confluent-{SCENARIO}"
 BASE = {"bootstrap.servers": SERVERS}
+if LOGIN:
+    BASE |= {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanisms": "SCRAM-SHA-256"}
+    BASE |= {"sasl.username": LOGIN[0], "sasl.password": LOGIN[1]}
 TIMEOUT = 120
-admin = AdminClient(BASE)
 
 
 def observe(action, result):
@@ -18,6 +20,7 @@ def observe(action, result):
 
 
 def create(topic, config):
+    admin = AdminClient(BASE)
     admin.create_topics([NewTopic(topic, 1, config=config)])[topic].result()
 
 
@@ -116,6 +119,31 @@ def auto_creation():
     consumer.close()
     observe("a producer creates it", send(Producer(BASE), topic, ["a"]))
     observe("read", [each.value() for each in read(topic)])
+
+
+def recreated_user():
+    results = []
+
+    def failed(error):
+        if error.code() == KafkaError._AUTHENTICATION:
+            results.append(error.name())
+
+    producer = Producer({**BASE, "error_cb": failed})
+    producer.produce(NAME, "a", on_delivery=lambda error, _: results.append(error or "stored"))
+    while not results:
+        producer.poll(0.1)
+    observe(f"produce with the {LOGIN[1]} password", results[0])
+
+
+def throttled_member():
+    send(Producer({**BASE, "batch.size": 100_000}), NAME, [b"x" * 1000] * 1400)
+    assignments = []
+    consumer = consumer_of(NAME, {"session.timeout.ms": 10_000, "enable.auto.commit": False})
+    consumer.subscribe([NAME], on_assign=lambda _, partitions: assignments.append(len(partitions)))
+    observe("records", len(until_end(consumer)))
+    observe("commit", [each.error for each in consumer.commit(asynchronous=False)])
+    observe("assignments", assignments)
+    consumer.close()
 
 
 globals()[SCENARIO.replace("-", "_")]()

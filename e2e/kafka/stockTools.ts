@@ -1,0 +1,76 @@
+/** Kafka's tools for the cluster: each works, or prints why it does not apply (docs/kafka-api.md). */
+import fs from 'node:fs';
+import path from 'node:path';
+import { ClientProcess } from './clientProcess.ts';
+import { javaCommand } from './install.ts';
+import type { Run } from './outcome.ts';
+import { startWalrus } from './servers.ts';
+
+const TOOL_MS_MAX = 120_000;
+const SEGMENT_RECORDS = 200;
+const SERVER = '--bootstrap-server ADDRESS';
+const REASSIGN = `reassign.ReassignPartitionsCommand ${SERVER}`;
+/** It reports until it is stopped. */
+const ENDLESS = 'ReplicaVerificationTool';
+
+/** A class of `org.apache.kafka.tools` with its arguments, and what it must print. In order. */
+const CASES: readonly (readonly [string, RegExp])[] = [
+  [
+    `ProducerPerformance ${SERVER} --topic t --num-records 500 --record-size 9 --throughput -1`,
+    /500 records sent/,
+  ],
+  [`GetOffsetShell ${SERVER} --topic t`, /t:0:500/],
+  [
+    `${ENDLESS} --broker-list ADDRESS --report-interval-ms 500 --time -2`,
+    /max lag is 0 for partition t-0 at offset 500/,
+  ],
+  [`ClusterTool list-endpoints ${SERVER} --include-fenced-brokers`, /^5 .* unfenced/m],
+  [`LogDirsCommand ${SERVER} --describe`, /"partition":"t-0","size":[1-9]/],
+  [`MetadataQuorumCommand ${SERVER} describe --replication`, /Leader[^]*Follower/],
+  [
+    'MetadataQuorumCommand --bootstrap-controller ADDRESS describe --status',
+    /use --bootstrap-server/,
+  ],
+  [`FeatureCommand ${SERVER} describe`, /walrus.version .* FinalizedVersionLevel: [1-9]/],
+  [
+    `LeaderElectionCommand ${SERVER} --election-type preferred --topic t --partition 0`,
+    /already elected/,
+  ],
+  [`${REASSIGN} --execute --reassignment-json-file PLAN`, /Manual reassignment does not apply/],
+  [
+    `${REASSIGN} --verify --reassignment-json-file PLAN`,
+    /Clearing topic-level throttles(?![^]*Error)/,
+  ],
+];
+
+/** Runs the tools against five nodes. */
+export async function runStockTools(run: Run): Promise<void> {
+  const cluster = await startWalrus(run.directory, SEGMENT_RECORDS);
+  run.onEnd(() => cluster.end());
+  const plan = path.join(run.directory, 'plan.json');
+  const partitions = [{ topic: 't', partition: 0, replicas: [1] }];
+  fs.writeFileSync(plan, JSON.stringify({ version: 1, partitions }));
+  const values: Record<string, string> = { ADDRESS: cluster.addresses.join(','), PLAN: plan };
+  for (const [index, [name, expected]] of CASES.entries()) {
+    const args = `org.apache.kafka.tools.${name}`.split(' ').map((word) => values[word] ?? word);
+    const logFile = path.join(run.directory, `tool-${index}.log`);
+    const problems: string[] = [];
+    let output = '';
+    const tool = new ClientProcess(
+      [...javaCommand(run.installed.java), ...args],
+      logFile,
+      (line) => {
+        output += `${line}\n`;
+        if (name.startsWith(ENDLESS) && expected.test(line)) void tool.stop('SIGKILL');
+      },
+    );
+    const timer = setTimeout(() => {
+      problems.push('it hangs');
+      void tool.stop('SIGKILL');
+    }, TOOL_MS_MAX);
+    await tool.finish().finally(() => clearTimeout(timer));
+    output += fs.readFileSync(logFile, 'utf8');
+    if (!expected.test(output)) problems.push(`expected ${String(expected)}, got:\n${output}`);
+    run.report({ name: name.replace(` ${SERVER}`, ''), problems });
+  }
+}
