@@ -8,6 +8,7 @@ import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
 import type { WantedPartition } from '../services/fetchService.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { gapBatch } from './gapBatch.ts';
 
 type Request = RequestOf<typeof api>;
 type Response = ResponseOf<typeof api>;
@@ -48,7 +49,7 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
   const maxWaitMs = answers.size > 0 && wanted.size === 0 ? 0 : limits.maxWaitMs;
   const results = await read({ ...limits, maxWaitMs, partitions: [...wanted.values()] }, call);
   for (const [index, asked] of [...wanted.keys()].entries()) {
-    answers.set(asked, answerOf(results[index] ?? gone(), request, call));
+    answers.set(asked, answerOf(overGap(results[index] ?? gone(), asked), request, call));
   }
   return {
     responses: request.topics.map(({ topic, topicId, partitions }) => ({
@@ -90,6 +91,13 @@ function partitionOf(topic: string, asked: Asked): WantedPartition {
     Number.MAX_SAFE_INTEGER,
   ) as Offset;
   return { topic, partition, offset: from, maxBytes: Math.max(1, partitionMaxBytes) };
+}
+
+/** A fetch that has skipped a hole and found nothing behind it must still move the consumer. */
+function overGap(result: FetchResult, { fetchOffset }: Asked): FetchResult {
+  if (result instanceof WalrusError || result.batches.length > 0) return result;
+  const hasSkipped = result.nextOffset > fetchOffset && fetchOffset >= 0;
+  return hasSkipped ? { ...result, batches: gapBatch(result.nextOffset) } : result;
 }
 
 function gone(): WalrusError {

@@ -138,7 +138,8 @@ export class HighWatermarks {
   async #attempt(queries: readonly Query[], { isAfterBarrier, timeoutMs }: Attempt): Promise<void> {
     const led = queries.flatMap((query) => {
       const leadership = this.#router.leadership(query.name);
-      if (leadership === undefined || leadership.type === 'Nobody') return [];
+      if (leadership === undefined) return [];
+      if (leadership.type === 'Nobody' && !isNeverLed(leadership.segment)) return [];
       const address = leadership.type === 'There' ? leadership.address : null;
       return [{ query, address, segment: leadership.segment, record: this.#recordOf(query.name) }];
     });
@@ -187,11 +188,12 @@ export class HighWatermarks {
   }
 
   #endOf(segment: SegmentRecord | undefined): SegmentEnd | undefined {
-    if (segment?.state === 'SEALED') {
-      const end = nextBaseOffset(segment);
+    if (segment === undefined) return undefined;
+    if (segment.state === 'SEALED' || isNeverLed(segment)) {
+      const end = segment.state === 'SEALED' ? nextBaseOffset(segment) : segment.baseOffset;
       return { highWatermark: end, logEndOffset: end, isLast: false };
     }
-    if (segment?.state !== 'OPEN' || !this.#router.isMine(segment)) return undefined;
+    if (segment.state !== 'OPEN' || !this.#router.isMine(segment)) return undefined;
     const { host, segments } = this.#context.parts;
     const { segmentId, baseOffset } = segment;
     return {
@@ -223,6 +225,11 @@ export class HighWatermarks {
   #lastSegment({ topic, partition }: PartitionName): SegmentRecord | undefined {
     return unsealedSegment(this.#router.metadata, topic, partition);
   }
+}
+
+/** A forced recovery leaves such a segment until enough nodes have joined. It stays empty. */
+function isNeverLed({ leaderBootEpoch }: SegmentRecord): boolean {
+  return leaderBootEpoch === 0;
 }
 
 function unavailable(error: unknown): undefined {
