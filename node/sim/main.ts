@@ -13,7 +13,8 @@ import { FIXED_SEEDS } from './fixedSeeds.ts';
 import { huntAll, measureAll } from './hunt.ts';
 import type { Share } from './hunt.ts';
 import { runSeedsInJobs } from './jobs.ts';
-import type { RunResult, runSeed as RunSeed } from './run.ts';
+import type { runSeed as RunSeed } from './run.ts';
+import type { RunResult } from './runResult.ts';
 import type { ScenarioKind } from './scenarios.ts';
 
 function print(line: string): void {

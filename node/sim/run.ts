@@ -3,9 +3,8 @@
  * everything must finish. Finally, the whole log is read through every node, and the history is
  * checked.
  */
-import { AssertionError, assertDefined } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import { isWalrusError, messageOf } from '../../base/errors.ts';
 import { SeededRandom, pick } from '../../base/random.ts';
 import { CONFIRM_MS_MAX } from '../clients/cursors/partitionCursor.ts';
 import { HISTORY_CHECKERS } from './checkers/index.ts';
@@ -28,8 +27,8 @@ import { PipeliningUser } from './pipeliningUser.ts';
 import { drawPlan } from './plan.ts';
 import type { RunPlan } from './plan.ts';
 import { SimProducer } from './producer.ts';
-import { CRASH } from './properties.ts';
-import type { Property } from './properties.ts';
+import { failureOf } from './runResult.ts';
+import type { RunResult } from './runResult.ts';
 import { RetentionUser } from './retentionUser.ts';
 import { SimReader, readAll } from './reader.ts';
 import { ServerPorts } from './serverPort.ts';
@@ -55,27 +54,6 @@ const LEAVING: readonly ScenarioKind[] = ['replaceNode', 'calmDeparture'];
 /** The id of clusters that the operator creates. */
 const CLUSTER_ID = 'c'.repeat(32);
 
-export interface RunResult {
-  readonly seed: number;
-  /** The broken property and what was seen; null if there is none. */
-  readonly failure: {
-    readonly property: Property | typeof CRASH;
-    readonly message: string;
-    readonly stack: string;
-  } | null;
-  /** The number of events, to find the place of a failure. */
-  readonly step: number;
-  readonly virtualMs: number;
-  /**
-   * A digest of every delivered message and every written byte, in order. Equal seeds give equal
-   * digests.
-   */
-  readonly digest: number;
-  readonly acknowledged: number;
-  readonly reads: number;
-  readonly faults: Readonly<Record<string, number>>;
-}
-
 export interface RunOptions {
   /** Called with a line for everything that happens. */
   readonly trace?: ((line: string) => void) | undefined;
@@ -88,12 +66,6 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
   const run = new SimRun(seed, options);
   const failure = await run.execute();
   return run.result(failure);
-}
-
-function propertyOf(error: unknown): Property | typeof CRASH {
-  if (error instanceof Violation) return error.property;
-  if (error instanceof AssertionError) return 'Assertion';
-  return isWalrusError(error) ? 'Progress' : CRASH;
 }
 
 class SimRun {
@@ -169,9 +141,7 @@ class SimRun {
       await (this.#isForced ? this.#runForced() : this.#run());
       return null;
     } catch (error) {
-      const property = propertyOf(error);
-      const stack = error instanceof Error ? (error.stack ?? '') : '';
-      return { property, message: messageOf(error), stack };
+      return failureOf(error);
     } finally {
       // eslint-disable-next-line no-restricted-globals -- as above
       process.off('unhandledRejection', onRejection);
