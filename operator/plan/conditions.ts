@@ -111,7 +111,8 @@ function notServing(situation: Situation, operation: Operation | null): Judgemen
     return ['False', 'NodesUnreachable', `${problem}. ${why}`];
   }
   const step = whatIsDone(situation, operation, missing);
-  if (step !== null) return ['False', 'InProgress', step];
+  // No operation makes progress without a quorum.
+  if (step !== null && recoveryAdvice(situation) === '') return ['False', 'InProgress', step];
   return ['False', 'NodesNotReady', whoDoesNotServe(situation, missing)];
 }
 

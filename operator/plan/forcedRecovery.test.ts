@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { assertDefined } from '../../base/assert.ts';
 import type { NodeStatus } from '../../protocol/admin/types.ts';
 import { RECOVER_FROM_ANNOTATION } from '../api/walrusCluster.ts';
+import { conditionsOf } from './conditions.ts';
 import { forceRecovery, recoveryAdvice } from './forcedRecovery.ts';
 import { replaceDisk } from './lostDisk.ts';
 import { situationOf } from './situation.ts';
@@ -38,6 +39,16 @@ test('a lost quorum is recovered only with the annotation that the status names'
     diskId: 'd',
     recovery: 1,
   });
+});
+
+test('the conditions name the annotation also when a restarted survivor knows no members', () => {
+  const { observed } = situation('', { hasLostQuorum: true, phase: 'Registering' }, []);
+  const restarted = situationOf({ ...observed, admin: { ...observed.admin, cluster: null } });
+  const waiting = { kind: 'Bootstrap', ordinal: null, step: 'waiting', blockedBy: null } as const;
+  const advising = conditionsOf(restarted, waiting, []).filter(({ message }) =>
+    message.includes('recover-from=d.1'),
+  );
+  expect(advising.map(({ type }) => type)).toEqual(['Ready', 'Available']);
 });
 
 test.each<[string, string, Partial<NodeStatus>]>([

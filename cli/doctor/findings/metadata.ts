@@ -54,9 +54,23 @@ export const waitingNodes: Check = ({ waiting, nodes }) =>
     command: `curl http://${httpAddress}/readyz`,
   }));
 
+/** A node that restarts without a quorum cannot apply its log, so it may know no members. */
+const noMembers: Check = ({ addresses, clientProblem, waiting }) => {
+  if (clientProblem !== null || waiting.length > 0) return [];
+  return [
+    {
+      severity: 'critical',
+      what: `The node at ${listed(addresses)} has found no metadata leader since it started`,
+      why: `It serves nothing without a majority of the voters. ${LOST_QUORUM_ADVICE}`,
+      command: 'walrus cluster recover --help   # only if the other nodes cannot return',
+    },
+  ];
+};
+
 export const noLeader: Check = (facts) => {
   const voters = facts.nodes.filter(({ isVoter }) => isVoter);
-  if (facts.leaderId !== null || voters.length === 0) return [];
+  if (facts.leaderId !== null) return [];
+  if (voters.length === 0) return noMembers(facts);
   const silent = voters.filter((voter) => !isUp(voter));
   const needed = majorityOf(voters);
   const [first = voters[0] as NodeFacts] = silent;

@@ -1,0 +1,152 @@
+/** Real processes lose two of three disks, and come back by following what the commands print. */
+import { afterEach, expect, test } from '@jest/globals';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { crc32 } from 'node:zlib';
+import { assertDefined } from '../../base/assert.ts';
+import { testInFull } from '../../base/testing/testInFull.ts';
+import { connect } from '../../client/index.ts';
+import { Cluster } from '../chaos/cluster.ts';
+import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import { waitFor } from '../chaos/wait.ts';
+import { walrus } from '../cli/walrus.ts';
+import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
+
+const TEST_MS_MAX = 300_000;
+const WAIT_MS_MAX = 90_000;
+const CURRENT = ['cli/walrus.mjs', 'node'];
+const RECORDS = 'one\ntwo\n';
+const hasKcat = spawnSync('kcat', ['-V']).status === 0;
+
+let directory: string;
+let cluster: Cluster;
+let survivor: NodeProcess;
+let lost: readonly NodeProcess[];
+
+afterEach(async () => {
+  await cluster.end();
+  expect(cluster.failures).toEqual([]);
+  fs.rmSync(directory, { recursive: true });
+}, TEST_MS_MAX);
+
+async function ok(node: NodeProcess, ...args: string[]): Promise<string> {
+  const { code, out, err } = await walrus(node.clientAddress, args);
+  if (code !== 0) throw new Error(`walrus ${args.join(' ')}: ${err}`);
+  return out;
+}
+
+async function until(node: NodeProcess, args: string[], wanted: RegExp): Promise<void> {
+  await waitFor(`${args.join(' ')} says ${wanted.source}`, WAIT_MS_MAX, async () =>
+    wanted.test((await walrus(node.clientAddress, args)).out),
+  );
+}
+
+function recover(...flags: string[]): ReturnType<typeof walrus> {
+  return walrus('', ['cluster', 'recover', '--data-dir', survivor.dataDir, ...flags]);
+}
+
+function dump({ dataDir }: NodeProcess): ReturnType<typeof walrus> {
+  return walrus('', ['dump', '--data-dir', dataDir, '--format', 'value']);
+}
+
+function fingerprint({ dataDir }: NodeProcess): unknown[] {
+  return ['', ...fs.readdirSync(dataDir, { recursive: true, encoding: 'utf8' })].map((name) => {
+    const file = path.join(dataDir, name);
+    const stats = fs.statSync(file);
+    return [name, stats.mtimeMs, stats.isFile() ? crc32(fs.readFileSync(file)) : 0];
+  });
+}
+
+async function expectRecords(node: NodeProcess, records: string): Promise<void> {
+  expect(await ok(node, 'consume', 'orders')).toBe(records);
+  if (!hasKcat) return;
+  const args = ['-qCe', '-b', node.clientAddress, '-t', 'orders', '-X', 'check.crcs=true'];
+  const { status, stdout } = spawnSync('kcat', args, { encoding: 'utf8', timeout: WAIT_MS_MAX });
+  expect([status, stdout]).toEqual([0, records]);
+}
+
+async function begin(commit?: string): Promise<void> {
+  directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-quorum-'));
+  const command = commit === undefined ? CURRENT : checkOut(commit, path.join(directory, 'old'));
+  cluster = await Cluster.start({ nodesCount: 3, directory, command, settings: [] });
+  survivor = assertDefined(cluster.nodes[2], 'There are three nodes');
+  lost = cluster.nodes.slice(0, 2);
+  await until(survivor, ['cluster', 'status'], /( voter .*){2}/s);
+  await cluster.createTopic('orders');
+  for (const value of ['one', 'two']) await ok(survivor, 'put', 'orders', value);
+  await until(survivor, ['cluster', 'can-restart', '1'], /may be/);
+  for (const node of cluster.nodes) node.command = CURRENT;
+}
+
+async function recoverAndStart(): Promise<void> {
+  const before = fingerprint(survivor);
+  expect(await dump(survivor)).toEqual({ code: 0, out: RECORDS, err: '' });
+  expect((await recover()).out).toMatch(/^orders +0 +2 +- +from 2 on .*Nothing was changed/ms);
+  expect(fingerprint(survivor)).toEqual(before);
+  expect((await recover('--yes')).out).toContain(`--join ${survivor.peerAddress}`);
+  expect((await recover('--yes')).out).toContain('Nothing to recover');
+  cluster.startNode(survivor);
+  await waitFor('the survivor serves', WAIT_MS_MAX, () => survivor.isReady());
+  expect(await ok(survivor, 'consume', 'orders')).toBe(RECORDS);
+}
+
+async function replaceLost(): Promise<void> {
+  for (const node of lost) {
+    fs.rmSync(node.dataDir, { recursive: true });
+    cluster.startNode(node);
+  }
+  await cluster.waitUntilReady();
+  await until(survivor, ['segment', 'list'], /\.\.2 .*\d,\d,\d/);
+  await expectRecords(survivor, RECORDS); // the log ends with the gap
+  await ok(survivor, 'put', 'orders', 'new');
+  for (const node of lost) await expectRecords(node, `${RECORDS}new\n`);
+  for (const value of ['one', 'two', 'new']) {
+    expect(await ok(survivor, 'get', 'orders')).toContain(value);
+  }
+}
+
+testInFull(
+  'a stale survivor becomes the cluster, and two old disks that return together are fenced',
+  async () => {
+    await begin();
+    expect((await recover('--yes')).err).toContain('DATA_DIR_LOCKED');
+    expect((await dump(survivor)).err).toContain('DATA_DIR_LOCKED');
+    await survivor.kill();
+    const other = assertDefined(lost[0], 'There are three nodes');
+    const client = await connect({ addresses: cluster.addresses });
+    const producer = await client.producer({ topic: 'orders' });
+    await producer.deliver({ value: 'missed' });
+    expect((await recover('--yes')).err).toContain('has a metadata leader');
+    for (const node of lost) await node.kill();
+    cluster.startNode(survivor);
+    await until(survivor, ['doctor'], /^critical: .*walrus cluster recover --data-dir/s);
+    await survivor.kill();
+    await recoverAndStart();
+    for (const node of lost) cluster.startNode(node, { mayEnd: true });
+    for (const node of lost) {
+      expect((await node.ended()).code).toBe(1);
+      expect(node.readLog()).toMatch(/This disk is fenced.*walrus dump/);
+    }
+    expect((await dump(other)).out).toBe(`${RECORDS}missed\n`);
+    await replaceLost();
+    await producer.deliver({ value: 'resumed' });
+    await client.close();
+    await expectRecords(survivor, `${RECORDS}new\nresumed\n`);
+  },
+  TEST_MS_MAX,
+);
+
+for (const [release, commit] of Object.entries(RELEASES)) {
+  (isKnown(commit) ? testInFull : test.skip)(
+    `a disk of release ${release} is exported and recovered`,
+    async () => {
+      await begin(commit);
+      await Promise.all(cluster.nodes.map((node) => node.kill()));
+      await recoverAndStart();
+      await replaceLost();
+    },
+    TEST_MS_MAX,
+  );
+}
