@@ -17,7 +17,8 @@ import { scramMathOf } from '../protocol/scram.ts';
 import type { NodeSettings } from './config/config.ts';
 import { adminGate } from './io/adminGate.ts';
 import { adminRoutes } from './io/adminRoutes.ts';
-import { nodeBuffers } from './io/buffers.ts';
+import { loweredSettings } from './config/memoryLimit.ts';
+import { memoryLimitBytes, nodeBuffers } from './io/buffers.ts';
 import { ClientPorts } from './io/clientPorts.ts';
 import { ConsoleLogger } from './io/consoleLogger.ts';
 import { startHttpServer } from './io/httpServer.ts';
@@ -28,6 +29,7 @@ import { installNativeCrc32c } from './io/nativeCrc32c.ts';
 import { RealClock } from './io/realClock.ts';
 import { RealDisk } from './io/realDisk.ts';
 import { RealRandom } from './io/realRandom.ts';
+import { limitsOf } from './io/serverLimits.ts';
 import { TcpNetwork } from './io/tcpNetwork.ts';
 import { NodeTls } from './io/tls/nodeTls.ts';
 import { timingOf } from './config/timing.ts';
@@ -38,7 +40,6 @@ import type { AdminNode } from './admin/adminApi.ts';
 import { LeaderAdmin } from './admin/leaderAdmin.ts';
 import { AuditLog } from './clients/access/auditLog.ts';
 import { ClientServer } from './clients/clientServer.ts';
-import type { ServerLimits } from './clients/serverContext.ts';
 import type { GroupLag } from './clients/lag/groupLag.ts';
 import { REFUSALS_COUNT_MAX } from './clients/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
@@ -97,7 +98,10 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
   // Its timers end with the node.
   const clock = new ClockScope(new RealClock());
   const tls = await NodeTls.open({ settings, clock, logger });
-  const node = new NodeProcess({ settings, logger, clock, tls });
+  const lowered = loweredSettings(settings, memoryLimitBytes());
+  if (Object.keys(lowered).length > 0)
+    logger.log('info', 'lowered to fit the memory limit', lowered);
+  const node = new NodeProcess({ settings: { ...settings, ...lowered }, logger, clock, tls });
   await node.listen();
   return node;
 }
@@ -452,17 +456,4 @@ function auditLoggerOf({ auditFile, nodeId: id }: NodeSettings, logger: Logger):
 
 function noop(): void {
   // Nobody listens.
-}
-
-function limitsOf(settings: NodeSettings): ServerLimits {
-  return {
-    maxConnections: settings.maxConnections,
-    maxFrameBytes: settings.maxFrameBytes,
-    maxConnectionInFlightBytes: settings.maxConnectionInFlightBytes,
-    maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
-    maxFetchBytes: settings.maxFetchBytes,
-    requestTimeoutMs: settings.requestTimeout,
-    groupRetentionMs: settings.groupRetention,
-    autoCreateTopics: settings.autoCreateTopics,
-  };
 }

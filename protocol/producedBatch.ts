@@ -20,11 +20,12 @@ import { RecordIterator } from './recordIterator.ts';
  * Checks the records of the batch at `at`, also compressed ones. A wrong `maxTimestamp` is
  * corrected, as Kafka's brokers do: some producers leave it out, and reading from a time depends on
  * it.
+ * @param maxBytes - The most that the records may take once they are decompressed.
  * @returns the size of the largest record: its key, value and headers.
  * @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE, MALFORMED for control batches,
  *   UNSUPPORTED_VERSION for transactional ones.
  */
-export function checkProducedBatch(bytes: Uint8Array, at: number): number {
+export function checkProducedBatch(bytes: Uint8Array, at: number, maxBytes?: number): number {
   if (isControl(bytes, at)) {
     throw new WalrusError('MALFORMED', 'Cannot append a control batch: only nodes write them', {
       details: { problem: 'CONTROL' },
@@ -34,7 +35,9 @@ export function checkProducedBatch(bytes: Uint8Array, at: number): number {
     const why = 'there are no transactions here, so readers would see its records before a commit';
     throw new WalrusError('UNSUPPORTED_VERSION', `Cannot append a transactional batch: ${why}`);
   }
-  const { latestMs, largestBytes } = checkRecords(new CheckedRecords(bytes, at));
+  const { latestMs, largestBytes } = checkRecords(
+    new CheckedRecords(bytes, at, undefined, maxBytes),
+  );
   const isLogTime = (attributesOf(bytes, at) & BATCH_ATTRIBUTE.LOG_APPEND_TIME) !== 0;
   if (!isLogTime && latestMs !== maxTimestampOf(bytes, at)) setMaxTimestamp(bytes, at, latestMs);
   return largestBytes;

@@ -112,10 +112,11 @@ export class RecordIterator {
    * Begins before the first record of the batch at `at`. The CRC must have been checked
    * (`validateBatch`).
    * @param earlier - An iterator of the same batch, whose decompressed data is reused.
+   * @param maxBytes - The most that the records may take once they are decompressed.
    * @throws {WalrusError} CORRUPT_BATCH if the header or the compressed data is wrong, TOO_LARGE if
    *   it would take too much memory, UNSUPPORTED_VERSION if this program does not have the codec.
    */
-  constructor(bytes: Uint8Array, at = 0, earlier?: RecordIterator) {
+  constructor(bytes: Uint8Array, at = 0, earlier?: RecordIterator, maxBytes?: number) {
     const problem = validateBatchHeader(bytes, at, bytes.length);
     if (problem !== null) throw batchError(problem);
     const start = at + BATCH_HEADER_BYTES;
@@ -124,7 +125,8 @@ export class RecordIterator {
     const isPlain = codec === 'none';
     this.bytes = isPlain
       ? bytes
-      : (earlier?.bytes ?? likeGiven(bytes, decompress(codec, bytes.subarray(start, end))));
+      : (earlier?.bytes ??
+        likeGiven(bytes, decompress(codec, bytes.subarray(start, end), maxBytes)));
     this.#end = isPlain ? end : this.bytes.length;
     this.#cursor = new VarintCursor(this.bytes, isPlain ? start : 0, this.#end);
     this.#count = recordsCountOf(bytes, at);

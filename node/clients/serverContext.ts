@@ -19,6 +19,8 @@ export interface ServerLimits {
   readonly maxConnectionInFlightBytes: number;
   /** The same for all connections together. Beyond it, writes get OVERLOADED. */
   readonly maxNodeInFlightBytes: number;
+  /** The largest batch, also decompressed, that the node's memory allows. Default: 64 MiB. */
+  readonly maxBatchBytes?: number;
   readonly maxFetchBytes: number;
   /** When a request without a time of its own fails with TIMED_OUT. */
   readonly requestTimeoutMs: number;

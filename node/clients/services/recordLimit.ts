@@ -7,8 +7,12 @@ import type { ServerContext, ServerLimits } from '../serverContext.ts';
 
 /** The largest text or binary request to a topic. It must fit into its connection's memory. */
 export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number {
-  const { maxFrameBytes, maxConnectionInFlightBytes } = limits;
-  const wantedBytes = Math.min(maxRecordBytes + REQUEST_OVERHEAD_BYTES, FRAME_LIMIT_BYTES_MAX);
+  const {
+    maxFrameBytes,
+    maxConnectionInFlightBytes,
+    maxBatchBytes = FRAME_LIMIT_BYTES_MAX,
+  } = limits;
+  const wantedBytes = Math.min(maxRecordBytes + REQUEST_OVERHEAD_BYTES, maxBatchBytes);
   return Math.max(maxFrameBytes, Math.min(wantedBytes, maxConnectionInFlightBytes));
 }
 

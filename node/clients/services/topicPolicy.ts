@@ -1,5 +1,5 @@
 /** What a topic's configs mean for the batches that are appended to it, in every protocol. */
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -51,7 +51,7 @@ export function admitBatches(
   if (problem !== null) throw batchError(problem);
   if (found.length === 0) throw new WalrusError('MALFORMED', 'A Produce request has no batch');
   return found.map((batch) => {
-    checkRecordSize(context, topic, { batch, recordBytes: checkProducedBatch(batch, 0) });
+    checkRecordSize(context, topic, { batch, recordBytes: checkWithinMemory(context, batch) });
     checkTimestampBounds(context, topic, batch);
     const stored = conformBatch(context, topic, batch);
     const isInflated = stored.length > batch.length && compressionOf(batch) !== 'none';
@@ -59,6 +59,22 @@ export function admitBatches(
     const why = `with its compression.type, it takes ${stored.length} bytes, more than max.message.bytes`;
     throw new WalrusError('TOO_LARGE', `Cannot append a batch to topic ${topic}: ${why}`);
   });
+}
+
+/** As `checkProducedBatch`, on a node whose memory limit may not allow the largest batches. */
+function checkWithinMemory({ limits }: ServerContext, batch: Uint8Array): number {
+  const { maxBatchBytes = FRAME_LIMIT_BYTES_MAX } = limits;
+  if (maxBatchBytes === FRAME_LIMIT_BYTES_MAX) return checkProducedBatch(batch, 0);
+  try {
+    if (batch.length <= maxBatchBytes) return checkProducedBatch(batch, 0, maxBatchBytes);
+  } catch (error) {
+    if (!isWalrusError(error, 'TOO_LARGE')) throw error;
+  }
+  const what = `Cannot append a batch of more than ${maxBatchBytes} uncompressed bytes`;
+  throw new WalrusError(
+    'TOO_LARGE',
+    `${what}: send smaller ones, or raise the nodes' memory limit`,
+  );
 }
 
 function checkRecordSize(

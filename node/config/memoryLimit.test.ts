@@ -1,0 +1,25 @@
+import { expect, test } from '@jest/globals';
+import { GIB, MIB } from '../../base/units.ts';
+import { resolveConfig } from './config.ts';
+import { loweredSettings, memoryShares } from './memoryLimit.ts';
+
+const { settings } = resolveConfig({ argv: ['--max-frame-bytes', '64MiB'], env: {} });
+
+test.each([GIB, Infinity])(
+  'a memory limit of %d bytes allows the largest batches',
+  (limitBytes) => {
+    expect([loweredSettings(settings, limitBytes), memoryShares(limitBytes).batchBytes]).toEqual([
+      {},
+      64 * MIB,
+    ]);
+  },
+);
+
+test('the smallest limit of the CRD lowers batches and queues', () => {
+  expect(loweredSettings(settings, 256 * MIB)).toEqual({
+    maxFrameBytes: 5_592_405,
+    maxConnectionInFlightBytes: 16 * MIB,
+    maxNodeInFlightBytes: 16 * MIB,
+    maxPeerQueueBytes: 16 * MIB,
+  });
+});

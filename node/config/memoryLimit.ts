@@ -1,0 +1,37 @@
+/** What a node can afford under the memory limit of its container. Pure. */
+import { FRAME_LIMIT_BYTES_MAX } from '../../base/frameLimit.ts';
+import { MIB } from '../../base/units.ts';
+import type { NodeSettings } from './settings.ts';
+
+/** Code, heap and staging buffers of a busy node. */
+const BASE_BYTES = 192 * MIB;
+const SPARE_BYTES_MIN = 16 * MIB;
+/** A batch is in memory this often at once: received, queued, staged, replicated, read, garbage. */
+const BATCH_SHARES = 12;
+/** Clients' requests, the queues to two peers, and free buffers. */
+const QUEUE_SHARES = 4;
+
+/** @param limitBytes - Infinity without a limit. */
+export function memoryShares(limitBytes: number): { batchBytes: number; queueBytes: number } {
+  const spareBytes = Math.max(SPARE_BYTES_MIN, limitBytes - BASE_BYTES);
+  return {
+    batchBytes: Math.min(FRAME_LIMIT_BYTES_MAX, Math.floor(spareBytes / BATCH_SHARES)),
+    queueBytes: Math.floor(spareBytes / QUEUE_SHARES),
+  };
+}
+
+/** The settings that do not fit into the limit, with the values that do. */
+export function loweredSettings(
+  settings: NodeSettings,
+  limitBytes: number,
+): Record<string, number> {
+  const { batchBytes, queueBytes } = memoryShares(limitBytes);
+  const caps = [
+    ['maxFrameBytes', batchBytes],
+    ['maxFetchBytes', queueBytes],
+    ['maxConnectionInFlightBytes', queueBytes],
+    ['maxNodeInFlightBytes', queueBytes],
+    ['maxPeerQueueBytes', queueBytes],
+  ] as const;
+  return Object.fromEntries(caps.filter(([name, cap]) => settings[name] > cap));
+}
