@@ -154,6 +154,14 @@ groups:
         annotations:
           summary: A consumer group of a Walrus cluster makes no progress.
           description: The group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its position has not moved.
+      - alert: WalrusLimitNear
+        expr: max by (namespace, walrus_cluster, limit) (walrus_limit_usage_ratio) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A Walrus cluster approaches a limit of its metadata.
+          description: "{{ $labels.namespace }}/{{ $labels.walrus_cluster }} uses {{ $value | humanizePercentage }} of the limit {{ $labels.limit }}. Run walrus doctor for the remedy."
       - alert: WalrusCertificateExpires
         expr: walrus_tls_certificate_expires_in_seconds < 1209600 and walrus_tls_certificate_expires_in_seconds < 0.2 * walrus_tls_certificate_lifetime_seconds
         for: 5m

@@ -7,6 +7,7 @@ import { askAnyNode } from '../anyNode.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
 import { diskStates, diskText, leaderStatus } from '../diskStates.ts';
+import { limitsNear } from '../doctor/findings/limits.ts';
 import { EXIT } from '../output.ts';
 import { survivalText } from '../survival.ts';
 import { UsageError } from '../usageError.ts';
@@ -43,6 +44,7 @@ export const clusterStatus: CommandBody = {
     const lost = cluster.disks.filter(({ state }) => state === 'LOST').length;
     context.output.note(`cluster ${cluster.clusterId}, term ${raft.term}, ${lost} retired disks`);
     context.output.note(hasLeader ? survivalText(failureDomains) : NO_LEADER);
+    for (const { what, why } of limitsNear(status ?? {})) context.output.note(`${what}. ${why}.`);
     for (const { fullReason } of disks.values()) {
       if (fullReason !== '') context.output.note(fullReason);
     }

@@ -12,7 +12,7 @@ import {
 } from './findings/metadata.ts';
 import { disksFailed, disksFull, disksSlow, partitionsFull } from './findings/disks.ts';
 import { domainsCritical } from './findings/domains.ts';
-import { groupsNearLimit } from './findings/groupLimits.ts';
+import { limitsNear } from './findings/limits.ts';
 import {
   clocksDiffer,
   nodesBehind,
@@ -51,7 +51,7 @@ const CHECKS: readonly Check[] = [
   unreachableAddresses,
   clocksDiffer,
   tooFewVoters,
-  groupsNearLimit,
+  limitsNear,
   groupsBelowStart,
   groupsStuck,
   nodesLeaving,

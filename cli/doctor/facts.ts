@@ -69,6 +69,6 @@ export interface Facts {
   readonly segments: ClusterStatus['segments'] | null;
   readonly failureDomains?: ClusterStatus['failureDomains'];
   readonly upgrade: UpgradeStatus | null;
-  readonly groupUsage?: ClusterStatus['groupUsage'];
+  readonly limits?: ClusterStatus['limits'];
   readonly groups: readonly GroupFacts[] | null;
 }

@@ -59,7 +59,7 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     waiting: heard.waiting.filter(({ nodeId }) => nodes.every((node) => node.nodeId !== nodeId)),
     upgrade: heard.upgrade ?? (await upgradeFromRelease(nodes)),
     segments: status?.segments ?? null,
-    groupUsage: status?.groupUsage,
+    limits: status?.limits,
     ...records,
   };
 }

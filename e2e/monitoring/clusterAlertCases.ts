@@ -293,6 +293,19 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     },
   },
   {
+    alert: 'WalrusLimitNear',
+    fires: {
+      series: { [of(1, 'walrus_limit_usage_ratio', 'limit="segments"')]: '0.8x30' },
+      at: '12m',
+      labels: { ...CLUSTER, limit: 'segments' },
+      value: '80%',
+    },
+    silent: {
+      series: { [of(1, 'walrus_limit_usage_ratio', 'limit="segments"')]: '0.79x30' },
+      at: '20m',
+    },
+  },
+  {
     alert: 'WalrusCertificateExpires',
     fires: {
       series: {

@@ -5,10 +5,10 @@ import { hasAckQuorum } from '../controller/restartVerdict.ts';
 import type { ClusterView, MemberView } from '../controller/clusterView.ts';
 import { locationOf } from '../controller/failureDomains.ts';
 import { survivalOf } from '../controller/survival.ts';
-import { groupUsageOf } from '../state/groupQueries.ts';
 import { neediestTopic } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import { limitUsageOf } from './limitUsage.ts';
 
 export function clusterStatusOf(view: ClusterView): ClusterStatus {
   const { metadata, epoch, leaderId, isFresh, members, spread = null } = view;
@@ -21,7 +21,7 @@ export function clusterStatusOf(view: ClusterView): ClusterStatus {
     topics: metadata.topics.size,
     replicasMax: neediestTopic(metadata)?.replication.replicas ?? 1,
     segments: segmentCounts(view),
-    groupUsage: groupUsageOf(metadata),
+    limits: limitUsageOf(metadata),
     ...(spread === null ? {} : { failureDomains: survivalOf(view, spread) }),
   };
 }

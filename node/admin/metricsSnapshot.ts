@@ -50,7 +50,7 @@ export function snapshotOf({ parts, server, transport }: SnapshotSources): Metri
 
 function clusterCounts(parts: NodeParts): ClusterCounts {
   const view = clusterView(parts, 'Heartbeats');
-  const { nodes, segments, groupUsage, failureDomains } = clusterStatusOf(view);
+  const { nodes, segments, limits = {}, failureDomains } = clusterStatusOf(view);
   const { nodes: described, movingCopies } = describeNodes(view, parts.controller);
   const leaving = described.filter(({ departure }) => departure !== undefined);
   const up = nodes.filter(({ isAlive }) => isAlive);
@@ -62,7 +62,9 @@ function clusterCounts(parts: NodeParts): ClusterCounts {
     underReplicated,
     unavailable,
     disks: diskCounts(up),
-    groupUsage,
+    limitUsage: Object.fromEntries(
+      Object.entries(limits).map(([name, { used, max }]) => [name, used / max]),
+    ),
     domains: failureDomains === undefined ? null : domainCounts(failureDomains),
     movingCopies,
     leavingCopies: leaving.reduce((sum, { copies }) => sum + copies, 0),

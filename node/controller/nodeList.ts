@@ -1,10 +1,12 @@
 /** The nodes and what each has, for people. Called on the metadata leader. */
+import { LIMITS } from '../../protocol/admin/limits.ts';
 import type {
   DescribeNodesResponse,
   NodeDescription,
 } from '../../protocol/client/describeNodes.ts';
-import { unsealedSegmentsOn } from '../state/queries.ts';
-import type { LeavingNode } from '../state/types.ts';
+import { MAX_SEGMENTS, MAX_SEGMENTS_PER_PARTITION } from '../state/limits.ts';
+import { hasRoomForSegment, unsealedSegmentsOn } from '../state/queries.ts';
+import type { LeavingNode, Metadata, SegmentRecord } from '../state/types.ts';
 import type { ClusterView, MemberView } from './clusterView.ts';
 import type { Controller } from './controller.ts';
 
@@ -42,7 +44,8 @@ function departureOf(
 ): NodeDescription['departure'] {
   const { nodeId, diskId } = record;
   const { departures } = sources.mover;
-  const openCopies = unsealedSegmentsOn(metadata, diskId).length;
+  const open = unsealedSegmentsOn(metadata, diskId);
+  const openCopies = open.length;
   const deletions = metadata.formerByDisk.get(diskId)?.size ?? 0;
   const copies = (metadata.segmentsByDisk.get(diskId)?.size ?? 0) - openCopies - deletions;
   const { homeless } = departures;
@@ -51,7 +54,18 @@ function departureOf(
       ? `no other node can take ${homeless} of the copies now: each has one already, shares a host with one, is down, or lacks room`
       : copies > 0 && !isAlive
         ? 'the node is down: copies that only it has wait for it'
-        : '';
+        : segmentLimitProblem(metadata, open);
   const remainingMs = departures.remainingMs(nodeId) ?? undefined;
   return { sinceMs: leaving.sinceMs, openCopies, copies, deletions, remainingMs, problem };
+}
+
+/** An open segment leaves a node by rolling over, which adds a segment. '' if all of them can. */
+function segmentLimitProblem(metadata: Metadata, open: readonly SegmentRecord[]): string {
+  const stuck = open.find(({ topic, partition }) => !hasRoomForSegment(metadata, topic, partition));
+  if (stuck === undefined) return '';
+  const why =
+    metadata.segments.size >= MAX_SEGMENTS
+      ? `the cluster is at its limit of ${MAX_SEGMENTS} segments: ${LIMITS.segments.remedy}`
+      : `the partition is at its limit of ${MAX_SEGMENTS_PER_PARTITION} segments: ${LIMITS.partition_segments.remedy}`;
+  return `the open segment of ${stuck.topic}/${stuck.partition} cannot roll over, because ${why}`;
 }

@@ -20,10 +20,10 @@ export const CLUSTER_GAUGES: readonly GaugeSpec[] = [
     read: ({ cluster }) => cluster?.nodes ?? null,
   },
   {
-    name: 'walrus_groups_usage_ratio',
-    help: 'The used share of each limit on consumer groups, reported by the metadata leader only',
+    name: 'walrus_limit_usage_ratio',
+    help: 'The used share of each metadata limit, reported by the metadata leader only',
     label: 'limit',
-    read: ({ cluster }) => cluster?.groupUsage ?? null,
+    read: ({ cluster }) => cluster?.limitUsage ?? null,
   },
   {
     name: 'walrus_cluster_disks',

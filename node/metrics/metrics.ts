@@ -77,8 +77,8 @@ export interface ClusterCounts {
     readonly critical: Readonly<Record<'zone' | 'host', number>>;
     readonly misplacedSegments: number;
   } | null;
-  /** How much of each limit on consumer groups is used; 1 is all. */
-  readonly groupUsage?: Readonly<Record<string, number>> | undefined;
+  /** How much of each metadata limit is used; 1 is all. */
+  readonly limitUsage?: Readonly<Record<string, number>> | undefined;
 }
 
 /** How far a group is behind in one topic. */

@@ -3,7 +3,7 @@ import { SHARED_GROUP } from '../../base/groupId.ts';
 import { logIndex } from '../../base/units.ts';
 import type { LogIndex } from '../../base/units.ts';
 import { GROUPS_LEVEL } from './featureLevel.ts';
-import { MAX_MEMBERS_BYTES, MAX_OFFSETS_BYTES, maxGroupsAt } from './limits.ts';
+import { MAX_OFFSETS_BYTES, maxGroupsAt } from './limits.ts';
 import type { GroupRecord, Metadata } from './types.ts';
 
 const NO_RECORD: GroupRecord = {
@@ -30,21 +30,10 @@ export function isIdleSince(metadata: Metadata, group: string, index: LogIndex):
   return !isInUse && groupRecordOf(metadata, group).activeAt <= index && group !== SHARED_GROUP;
 }
 
-/** Returns how much of each limit the groups use; 1 means all of it. */
-export function groupUsageOf(
-  metadata: Metadata,
-): Readonly<Record<'groups' | 'offsets' | 'members', number>> {
-  const { featureLevel, groups, offsetsBytes, membersBytes } = metadata;
-  return {
-    groups: groups.size / maxGroupsAt(featureLevel),
-    offsets: featureLevel < GROUPS_LEVEL ? 0 : offsetsBytes / MAX_OFFSETS_BYTES,
-    members: membersBytes / MAX_MEMBERS_BYTES,
-  };
-}
-
 /** Tells whether a limit of the cluster keeps a group from committing to a further partition. */
 export function isFullFor(metadata: Metadata, group: string): boolean {
   if (group === SHARED_GROUP && metadata.featureLevel >= GROUPS_LEVEL) return false;
-  const { groups, offsets } = groupUsageOf(metadata);
-  return offsets >= 1 || (groups >= 1 && !metadata.groups.has(group));
+  const { featureLevel, groups, offsetsBytes } = metadata;
+  if (featureLevel >= GROUPS_LEVEL && offsetsBytes >= MAX_OFFSETS_BYTES) return true;
+  return groups.size >= maxGroupsAt(featureLevel) && !groups.has(group);
 }

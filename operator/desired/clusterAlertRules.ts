@@ -1,4 +1,5 @@
 /** Alerts on the metrics of the nodes (node/io/metrics.ts). */
+import { LIMIT_WARNING_RATIO } from '../../protocol/admin/limits.ts';
 import { SHARED_GROUP } from '../../protocol/topicName.ts';
 import type { Rule, Select } from './alertRule.ts';
 
@@ -193,6 +194,15 @@ export const CLUSTER_RULES: readonly Rule[] = [
       `max by (${CLUSTER}, group, topic) (${select('walrus_group_stalled_seconds', OF_GROUPS)}) > 900`,
     summary: 'A consumer group of a Walrus cluster makes no progress.',
     description: `The group {{ $labels.group }} of ${OF} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its position has not moved.`,
+  },
+  {
+    alert: 'WalrusLimitNear',
+    severity: 'warning',
+    for: '5m',
+    expr: (select) =>
+      `max by (${CLUSTER}, limit) (${select('walrus_limit_usage_ratio')}) >= ${LIMIT_WARNING_RATIO}`,
+    summary: 'A Walrus cluster approaches a limit of its metadata.',
+    description: `${OF} uses {{ $value | humanizePercentage }} of the limit {{ $labels.limit }}. Run walrus doctor for the remedy.`,
   },
   {
     alert: 'WalrusCertificateExpires',

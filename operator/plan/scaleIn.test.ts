@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { ModelCluster } from './testing/model.ts';
 import { checkSmaller } from './testing/removals.ts';
 import { conditionOf, settle } from './testing/randomRuns.ts';
@@ -37,6 +37,19 @@ describe('fewer nodes', () => {
     expect(cluster.nodes.members).toEqual([1, 2, 3]);
     expect(cluster.observe().claims.map(({ ordinal }) => ordinal)).toEqual([1, 2, 3]);
     expect(cluster.violations).toEqual([]);
+  });
+
+  test('a condition says why a decommission waits', () => {
+    const cluster = wanting(4);
+    passes(cluster, 3);
+    const observed = cluster.observe();
+    const problem = 'the cluster is at its limit of 1000000 segments';
+    const leaving = new Map([[5, { ...observed.admin.leaving.get(5)!, problem }]]);
+    jest
+      .spyOn(cluster, 'observe')
+      .mockReturnValue({ ...observed, admin: { ...observed.admin, leaving } });
+    const { conditions } = cluster.pass();
+    expect(conditions.find(({ type }) => type === 'Progressing')?.message).toContain(problem);
   });
 
   test('a node that is wanted again half-way stays', () => {

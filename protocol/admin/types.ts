@@ -27,6 +27,7 @@
  */
 import type { GroupMember } from '../client/describeGroup.ts';
 import type { FailureDomains } from './failureDomains.ts';
+import type { LimitUsage } from './limits.ts';
 
 /** The phase of a node. */
 export type NodePhase =
@@ -147,8 +148,8 @@ export interface ClusterStatus {
   readonly replicasMax?: number;
   /** Absent until the metadata leader has examined every segment, and up to release 0.2.0. */
   readonly failureDomains?: FailureDomains;
-  /** How much of each limit on consumer groups is used; 1 is all. Absent up to release 0.2.0. */
-  readonly groupUsage?: Readonly<Record<'groups' | 'offsets' | 'members', number>>;
+  /** The usage of each metadata limit, by name. Absent up to release 0.2.0. */
+  readonly limits?: Readonly<Record<string, LimitUsage>>;
   readonly segments: {
     readonly open: number;
     readonly recovering: number;

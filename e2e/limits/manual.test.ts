@@ -1,0 +1,31 @@
+/** docs/limits.md agrees with the code. */
+import { expect, test } from '@jest/globals';
+import fs from 'node:fs';
+import { limitUsageOf } from '../../node/admin/limitUsage.ts';
+import { GROUPS_LEVEL } from '../../node/state/featureLevel.ts';
+import * as bounds from '../../node/state/limits.ts';
+import { MutableMetadata } from '../../node/state/mutableMetadata.ts';
+import { LIMITS } from '../../protocol/admin/limits.ts';
+import type { LimitName } from '../../protocol/admin/limits.ts';
+
+const manual = fs.readFileSync('docs/limits.md', 'utf8');
+
+test('the manual lists exactly the bounds of the metadata, with their values', () => {
+  const rows = [...manual.matchAll(/\| ([\d,]+) .*\| `(\w+)` \|$/gm)];
+  const actual = Object.entries(bounds).map(([name, bound]) => {
+    const value = typeof bound === 'number' ? bound : bound(Infinity);
+    return [value.toLocaleString('en-US'), name].join(' ');
+  });
+  expect(new Set(rows.map((row) => row.slice(1).join(' ')))).toEqual(new Set(actual));
+});
+
+test('the manual has the maximum, effect and remedy that doctor reports', () => {
+  const metadata = new MutableMetadata();
+  metadata.featureLevel = GROUPS_LEVEL;
+  for (const [name, { max }] of Object.entries(limitUsageOf(metadata))) {
+    const { unit, effect, remedy } = LIMITS[name as LimitName];
+    expect(manual).toContain(
+      `| \`${name}\` | ${max.toLocaleString('en-US')} ${unit} | ${effect} | ${remedy} |`,
+    );
+  }
+});

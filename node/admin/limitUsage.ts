@@ -1,0 +1,58 @@
+/** Measures the metadata against its limits, without visiting each segment or offset. Pure. */
+import type { LimitName, LimitUsage } from '../../protocol/admin/limits.ts';
+import { GROUPS_LEVEL } from '../state/featureLevel.ts';
+import {
+  MAX_DISKS,
+  MAX_MEMBERS_BYTES,
+  MAX_NODES,
+  MAX_OFFSETS_BYTES,
+  MAX_POSITIONS_PER_GROUP,
+  MAX_RULES,
+  MAX_SEGMENTS,
+  MAX_SEGMENTS_PER_PARTITION,
+  MAX_TOPICS,
+  MAX_USERS,
+  maxGroupsAt,
+} from '../state/limits.ts';
+import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+
+/** Returns the usage of each limit that a cluster can grow into. */
+export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, LimitUsage> {
+  const { featureLevel, offsetsBytes } = metadata;
+  return {
+    nodes: { used: metadata.nodes.size, max: MAX_NODES },
+    disks: { used: metadata.disks.size, max: MAX_DISKS },
+    topics: { used: metadata.topics.size, max: MAX_TOPICS },
+    segments: { used: metadata.segments.size, max: MAX_SEGMENTS },
+    partition_segments: largestPartition(metadata),
+    groups: { used: metadata.groups.size, max: maxGroupsAt(featureLevel) },
+    offset_bytes: { used: featureLevel < GROUPS_LEVEL ? 0 : offsetsBytes, max: MAX_OFFSETS_BYTES },
+    group_offsets: largestGroup(metadata),
+    active_groups: { used: metadata.coordinators.size, max: maxGroupsAt(featureLevel) },
+    member_bytes: { used: metadata.membersBytes, max: MAX_MEMBERS_BYTES },
+    users: { used: metadata.users.size, max: MAX_USERS },
+    quotas: { used: metadata.userLimits.size, max: MAX_USERS },
+    acls: { used: metadata.rules.size, max: MAX_RULES },
+  };
+}
+
+function largestPartition({ topics }: IndexedMetadata): LimitUsage {
+  let usage: LimitUsage = { used: 0, max: MAX_SEGMENTS_PER_PARTITION };
+  for (const [topic, { partitions }] of topics) {
+    for (const [partition, { segments }] of partitions.entries()) {
+      const used = segments.length;
+      if (used > usage.used) usage = { ...usage, used, largest: `${topic}/${partition}` };
+    }
+  }
+  return usage;
+}
+
+function largestGroup({ groups }: IndexedMetadata): LimitUsage {
+  let usage: LimitUsage = { used: 0, max: MAX_POSITIONS_PER_GROUP };
+  for (const [group, topics] of groups) {
+    let used = 0;
+    for (const offsets of topics.values()) used += offsets.size;
+    if (used > usage.used) usage = { ...usage, used, largest: group };
+  }
+  return usage;
+}

@@ -1,0 +1,97 @@
+/** The metadata limits that a cluster can grow into, and what to do about each (docs/limits.md). */
+
+/** `walrus doctor` and the alert warn from this share of a limit on. */
+export const LIMIT_WARNING_RATIO = 0.8;
+
+const FREE_SEGMENTS =
+  'delete old records (`walrus topic delete-records`) or shorten the retention (`walrus topic alter`)';
+const NO_ROLLOVER = 'segments stop rolling over, and decommissions wait';
+const EVICTION = {
+  effect:
+    'groups idle for over seven days lose their offsets; without such groups, new groups cannot commit',
+  remedy: 'delete unused groups (`walrus group delete`), or set `groupRetention` on the nodes',
+  command: 'walrus group list',
+};
+
+/** By the value of the metric's label. `command` shows what uses the limit. */
+export const LIMITS = {
+  nodes: {
+    unit: 'nodes',
+    effect: 'no further node can join',
+    remedy: 'use larger nodes and remove others (`walrus node decommission`)',
+    command: 'walrus node list',
+  },
+  disks: {
+    unit: 'current and retired disks',
+    effect: 'no node can join or replace its disk',
+    remedy:
+      'stop whatever keeps replacing disks, and plan a move to a new cluster: this count never falls',
+    command: 'walrus cluster status',
+  },
+  topics: {
+    unit: 'topics',
+    effect: 'no topic can be created',
+    remedy: 'delete unused topics (`walrus topic delete`)',
+    command: 'walrus topic list',
+  },
+  segments: {
+    unit: 'segments',
+    effect: `no topic or partition can be created, ${NO_ROLLOVER}`,
+    remedy: `${FREE_SEGMENTS}, or delete topics; a deleted segment counts while a node with a replica is down`,
+    command: 'walrus topic list',
+  },
+  partition_segments: {
+    unit: 'segments in one partition',
+    effect: `its ${NO_ROLLOVER}`,
+    remedy: FREE_SEGMENTS,
+    command: 'walrus topic list',
+  },
+  groups: { unit: 'groups with committed offsets', ...EVICTION },
+  offset_bytes: { unit: 'bytes of committed offsets', ...EVICTION },
+  group_offsets: {
+    unit: 'committed offsets in one group',
+    effect: 'the group cannot commit to further partitions',
+    remedy:
+      'read further topics with another group, or delete unused topics (`walrus topic delete`)',
+    command: 'walrus group list',
+  },
+  active_groups: {
+    unit: 'groups with a coordinator',
+    effect: 'consumers cannot join further groups',
+    remedy: 'stop the consumers of groups that you do not need',
+    command: 'walrus group list',
+  },
+  member_bytes: {
+    unit: 'bytes of stored group members',
+    effect: 'further groups rebalance when their coordinator changes',
+    remedy: 'stop consumers that you do not need',
+    command: 'walrus group list',
+  },
+  users: {
+    unit: 'users',
+    effect: 'no user can be created',
+    remedy: 'delete unused users (`walrus user delete`)',
+    command: 'walrus user list',
+  },
+  quotas: {
+    unit: 'users with quotas',
+    effect: 'no further user can get a quota',
+    remedy: "set a common quota for `'*'`, and reset others to `default` (`walrus user limit`)",
+    command: 'walrus user limits',
+  },
+  acls: {
+    unit: 'ACLs',
+    effect: 'no ACL can be added',
+    remedy: 'remove ACLs (`walrus acl remove`); one ACL for a prefix can replace many',
+    command: 'walrus acl list',
+  },
+} as const;
+
+export type LimitName = keyof typeof LIMITS;
+
+export interface LimitUsage {
+  readonly used: number;
+  readonly max: number;
+  /** For a limit per partition or group: the one that uses the most. */
+  readonly largest?: string;
+}
