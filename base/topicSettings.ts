@@ -32,7 +32,7 @@ export const TOPIC_SETTINGS = {
     min: 1,
     max: 1024 * 1024 * GIB,
     mayBeUnlimited: true,
-    help: 'Deletes the oldest sealed segments of a partition, but keeps at least this many bytes of sealed segments.',
+    help: 'Deletes the oldest sealed segments of a partition, but keeps at least this many bytes, counting the open segment.',
   },
   segmentBytes: {
     config: 'segment.bytes',

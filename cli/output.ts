@@ -60,7 +60,7 @@ const HINTS: Hints = {
   METADATA_UNAVAILABLE:
     'is a quorum of the nodes up? See `walrus cluster status`, and `walrus cluster recover --help` if their disks are lost',
   DISK_FULL:
-    'set a retention (`walrus topic alter TOPIC --retention-bytes SIZE`), delete records or topics, or give the nodes more space',
+    'give the nodes more space, or delete records permanently: `walrus topic alter TOPIC --retention-bytes SIZE` keeps the newest SIZE of each partition, rounded up to whole segments; `walrus topic delete-records TOPIC --before latest` keeps none',
   DISK_FAILED: 'see `walrus cluster status`, and look at the disk of the node that it names',
   TIMED_OUT: 'is a quorum of the nodes up? See `walrus cluster status`',
 };

@@ -134,8 +134,8 @@ export class Admin {
     return describedSettings(await this.#settings(undefined).catch(explainVersion));
   }
 
-  #settings(topic: string | undefined): ReturnType<typeof requestSettings> {
-    return requestSettings((api) => this.#pool.call(api, { topic }, this.#options));
+  #settings(topic: string | undefined, wantsSizes = false): ReturnType<typeof requestSettings> {
+    return requestSettings((api) => this.#pool.call(api, { topic, wantsSizes }, this.#options));
   }
 
   /** @throws {WalrusError} TOPIC_NOT_FOUND */
@@ -205,6 +205,26 @@ export class Admin {
   async sealedBytes(topic: string): Promise<number> {
     checkArgument('The topic of sealedBytes()', topic, STRING);
     return (await this.#settings(topic).catch(explainVersion)).sealedBytes ?? 0;
+  }
+
+  /**
+   * The size of one replica of a topic, and of each segment by id. It includes open segments, unless
+   * their leader does not respond or the cluster is below feature level 3.
+   * @throws {WalrusError} TOPIC_NOT_FOUND; FEATURE_UNAVAILABLE from a node of release 0.1.0.
+   */
+  async topicSize(
+    topic: string,
+  ): Promise<{
+    readonly sizeBytes: number;
+    readonly sealedBytes: number;
+    readonly segments: ReadonlyMap<number, number>;
+  }> {
+    checkArgument('The topic of topicSize()', topic, STRING);
+    const { sizes, sealedBytes = 0 } = await this.#settings(topic, true).catch(explainVersion);
+    const total = sizes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const segments = new Map(sizes.map(({ segmentId, sizeBytes }) => [segmentId, sizeBytes]));
+    // Release 0.2.0 returns only the sealed bytes.
+    return { sizeBytes: Math.max(total, sealedBytes), sealedBytes, segments };
   }
 
   /** Nodes, disks and the metadata group, as one node sees them. */

@@ -1175,8 +1175,8 @@ spec:
                     retentionBytes:
                       type: string
                       maxLength: 16
-                      description: Deletes the oldest sealed segments of a partition, but keeps at least this many bytes of sealed segments.
-                        From 1B to 1048576GiB, or unlimited.
+                      description: Deletes the oldest sealed segments of a partition, but keeps at least this many bytes, counting the open
+                        segment. From 1B to 1048576GiB, or unlimited.
                       x-kubernetes-validations:
                         - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
                             'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
@@ -1415,7 +1415,8 @@ spec:
                     retentionBytes:
                       maxLength: 32
                       type: string
-                      description: Deletes the oldest sealed segments of a partition, but keeps at least this many bytes of sealed segments.
+                      description: Deletes the oldest sealed segments of a partition, but keeps at least this many bytes, counting the open
+                        segment.
                     segmentBytes:
                       maxLength: 32
                       type: string

@@ -2,6 +2,7 @@
 import type { SegmentDescription } from '../../client/index.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
+import { describeWithSizes, sizeCell } from '../topicSize.ts';
 import { UsageError } from '../usageError.ts';
 
 export const segmentSeal: CommandBody = {
@@ -59,7 +60,7 @@ export const segmentList: CommandBody = {
     const rows: string[][] = [];
     const segments: unknown[] = [];
     for (const name of names) {
-      const topic = await admin.describeTopic(name);
+      const topic = await describeWithSizes(admin, name);
       for (const { partition, segments: found } of topic.partitions) {
         for (const segment of found) {
           segments.push({ topic: name, partition, ...segment });
@@ -70,12 +71,13 @@ export const segmentList: CommandBody = {
             `${segment.baseOffset}..${segment.endOffset ?? ''}`,
             String(segment.leader.nodeId),
             segment.ensemble.map(({ nodeId }) => nodeId).join(','),
+            sizeCell(segment.sizeBytes),
             remarkOf(segment),
           ]);
         }
       }
     }
-    const head = ['SEGMENT', 'PARTITION', 'STATE', 'OFFSETS', 'LEADER', 'NODES', ''];
+    const head = ['SEGMENT', 'PARTITION', 'STATE', 'OFFSETS', 'LEADER', 'NODES', 'SIZE', ''];
     context.output.table(segments, [head, ...rows]);
     return undefined;
   },

@@ -1,7 +1,6 @@
 /** `walrus topic ...`. */
-import { sizeText } from '../../base/units.ts';
-import { WalrusError, isWalrusError } from '../../client/index.ts';
-import type { Admin, TopicSettingUpdates, TopicSettingValues } from '../../client/index.ts';
+import { WalrusError } from '../../client/index.ts';
+import type { TopicSettingUpdates, TopicSettingValues } from '../../client/index.ts';
 import { mapAtOnce } from '../atOnce.ts';
 import type { CommandBody, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
@@ -12,6 +11,7 @@ import {
   settingRows,
   settingsOf,
 } from '../topicSettings.ts';
+import { describeWithSizes, sizeCell, topicSizeOf } from '../topicSize.ts';
 import { UsageError } from '../usageError.ts';
 import { remarkOnFrames, topicOf } from './topicAlter.ts';
 
@@ -102,37 +102,26 @@ export const topicList: CommandBody = {
   args: [],
   flags: {},
   notes: [
-    'SIZE is the size of one copy of the sealed segments. It leaves out open segments, and includes a segment a few seconds after it is sealed. It is `-` if the node that answers runs release 0.1.0.',
+    'SIZE is the size of one replica of all partitions. It includes each open segment whose leader responds. It is `-` if the node that answers runs release 0.1.0.',
   ],
   async run(context) {
     const { admin } = await context.client();
-    const topics = await mapAtOnce(await admin.listTopics(), ASKED_AT_ONCE_MAX, async (topic) => ({
-      ...topic,
-      sealedBytes: await sealedBytesOf(admin, topic.name),
-    }));
+    const topics = await mapAtOnce(await admin.listTopics(), ASKED_AT_ONCE_MAX, async (topic) => {
+      const { sealedBytes = null, sizeBytes = null } = (await topicSizeOf(admin, topic.name)) ?? {};
+      return { ...topic, sealedBytes, sizeBytes };
+    });
     const rows = topics.map((topic) => [
       topic.name,
       String(topic.partitions.length),
       `${topic.replicas}/${topic.ackQuorum}`,
       topic.partitions.map(({ leader }) => leader ?? '-').join(','),
-      topic.sealedBytes === null ? '-' : sizeText(topic.sealedBytes),
+      sizeCell(topic.sizeBytes),
     ]);
     const head = ['TOPIC', 'PARTITIONS', 'REPLICAS', 'LEADERS', 'SIZE'];
     context.output.table(topics, [head, ...rows]);
     return undefined;
   },
 };
-
-/** null if it is unknown: a topic that was deleted meanwhile must not fail the whole list. */
-async function sealedBytesOf(admin: Admin, topic: string): Promise<number | null> {
-  try {
-    return await admin.sealedBytes(topic);
-  } catch (error) {
-    if (isWalrusError(error, 'TOPIC_NOT_FOUND', 'FEATURE_UNAVAILABLE', 'NOT_AUTHORIZED'))
-      return null;
-    throw error;
-  }
-}
 
 export const topicDescribe: CommandBody = {
   args: [{ name: 'TOPIC', description: 'the topic; none with --defaults', isOptional: true }],
@@ -151,7 +140,7 @@ export const topicDescribe: CommandBody = {
       context.output.table({ settings }, rows);
       return undefined;
     }
-    const topic = await admin.describeTopic(name);
+    const topic = await describeWithSizes(admin, name);
     const rows = topic.partitions.flatMap(({ partition, segments }) =>
       segments.map((segment) => [
         String(partition),
@@ -160,10 +149,11 @@ export const topicDescribe: CommandBody = {
         `${segment.baseOffset}..${segment.endOffset ?? ''}`,
         String(segment.leader.nodeId),
         segment.ensemble.map(({ nodeId }) => nodeId).join(','),
+        sizeCell(segment.sizeBytes),
         notesOf(segment),
       ]),
     );
-    const head = ['PARTITION', 'SEGMENT', 'STATE', 'OFFSETS', 'LEADER', 'NODES', ''];
+    const head = ['PARTITION', 'SEGMENT', 'STATE', 'OFFSETS', 'LEADER', 'NODES', 'SIZE', ''];
     context.output.note(`${topic.name}: replicas ${topic.replicas}, ack quorum ${topic.ackQuorum}`);
     for (const [setting, value, source] of settingRows(topic.settings)) {
       context.output.note(`  ${setting}: ${value} (${source})`);
@@ -213,9 +203,7 @@ export const topicDeleteRecords: CommandBody = {
       description: 'Only this partition. Required with an offset if the topic has several.',
     },
   },
-  notes: [
-    'Readers see the change at once. Disk space is freed in whole segments. The last segment with records stays until a later one is sealed.',
-  ],
+  notes: ['Readers see the change at once. Disk space is freed in whole segments, within seconds.'],
   async run(context) {
     const topic = argumentOf(context, 0);
     const before = (textOf(context, 'before') ?? '').toLowerCase();

@@ -67,12 +67,13 @@ Retention deletes whole segments, the oldest first, and never the open one.
 
 - **By age**: the age counts from when the segment was sealed, not from the times of its records. So a record stays for at least \`--retention\`, and at
   most for as long again as its segment was open. Old records that you import are not deleted at once.
-- **By size**: the sealed segments that are left have at least \`--retention-bytes\`. A partition takes up to this, one more sealed segment and the open one, on
+- **By size**: the segments that are left, including the open one, have at least \`--retention-bytes\`. A partition takes up to this and one more segment, on
   each of its replicas. With both limits, a segment goes when the first one says so.
-- **Space** is released within seconds, and USED in \`walrus node list\` falls; the files of a disk do not shrink. FREE, which decides whether a disk is full, counts only
-  chunks of 4 MiB that are entirely free. The first 1.1 MiB of each segment lie in small blocks that share chunks with other segments. New segments reuse such blocks, but
-  FREE rises only once all blocks of a chunk are released, so deleting small segments may leave it unchanged. The last sealed segment with records keeps its space
-  until the next one is sealed, although its records cannot be read any more: a topic that nobody writes to keeps the bytes of one segment.
+- **Space** is released within seconds, and USED in \`walrus node list\` falls; the files of a disk do not shrink. This also works on a full disk and for an idle topic.
+  FREE includes freed blocks of every size, except 4 MiB of each small size. A batch needs one block that can hold it, so a disk with only small free blocks rejects large batches.
+- **Segment size**: without \`--segment-bytes\`, a segment is sealed at the smallest of \`maxSegmentBytes\`, \`--retention-bytes\` and 1/64 of its leader's volume (about 160 MiB of 10 GiB;
+  less if the node leads more than five partitions). The last two never reduce it below 16 MiB. Retention by size cannot shrink a partition that is one large segment:
+  use \`walrus topic delete-records\` or \`--retention\`, which delete all of it.
 - **Small segments** take more space than their records. A copy grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each, so a segment of 256 KiB takes 1.1 MiB, and one
   of 1.2 MiB takes 5.1 MiB. \`--retention-bytes\` and \`walrus topic list\` count the records; USED and \`DISK_FULL\` count the blocks. With segments of 64 MiB or more,
   the difference is at most about 6 %.

@@ -122,7 +122,11 @@ export class Controller {
       knowAll: () => this.#knowAll(),
     });
     this.#sizes = new SegmentSizes(options);
-    this.#retention = new RetentionRounds({ ...options, wallMs: () => this.facts.wallMs() });
+    this.#retention = new RetentionRounds({
+      ...options,
+      roller: this.#roller,
+      wallMs: () => this.facts.wallMs(),
+    });
     this.mover = new Mover({
       ...options,
       sessions: this.sessions,

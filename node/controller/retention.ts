@@ -1,19 +1,19 @@
 /**
- * What retention deletes next (S5). Pure: it goes by the metadata alone, and never looks at
+ * What retention deletes next (S5). Pure: it goes by metadata and sizes, and never looks at
  * records or their timestamps.
  *
  * - By age: a sealed segment goes `retentionMs` after it was sealed.
- * - By size: the oldest sealed segment goes while the sealed ones after it have at least
- *   `retentionBytes`. This is Kafka's rule (`deleteRetentionSizeBreachedSegments`), but for the
- *   open segment, which Kafka counts: the metadata does not know its size. A size that is not known
- *   yet counts as 0.
+ * - By size: the oldest sealed segment goes while those after it, the open one included, have at
+ *   least `retentionBytes`. This is Kafka's rule (`deleteRetentionSizeBreachedSegments`). A size
+ *   that is not known yet counts as 0.
  *
  * Segments go from the oldest on, so a partition never gets a gap. The open one never goes.
  */
 import { assert } from '../../base/assert.ts';
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { CommandOf } from '../state/commands.ts';
-import { nextBaseOffset, segmentAt } from '../state/queries.ts';
+import { SPACE_LEVEL } from '../state/featureLevel.ts';
+import { newestSnapshotAt, nextBaseOffset, segmentAt } from '../state/queries.ts';
 import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../state/types.ts';
 
 /**
@@ -21,6 +21,10 @@ import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../s
  * the next ones.
  */
 export const EXPIRED_COUNT_MAX = 50;
+
+/** How long an open segment gets to replicate its snapshot. It doubles with each failed attempt. */
+const RELEASE_DELAY_MS_MIN = 2000;
+const RELEASE_DELAY_MS_MAX = 300_000;
 
 export type RetentionReason = 'age' | 'bytes';
 
@@ -67,9 +71,9 @@ function countByAge(
 function countBySize(
   metadata: Metadata,
   { segments }: PartitionRecord,
-  retentionBytes: number,
+  { retentionBytes, openBytes }: { readonly retentionBytes: number; readonly openBytes: number },
 ): number {
-  let laterBytes = 0;
+  let laterBytes = openBytes;
   for (let at = segments.length - 2; at >= 0; at -= 1) {
     if (laterBytes >= retentionBytes) return at + 1;
     laterBytes += segmentAt(metadata, segments, at).sizeBytes ?? 0;
@@ -84,7 +88,12 @@ function countBySize(
  */
 export function nextExpiry(
   metadata: Metadata,
-  at: { readonly topic: TopicRecord; readonly partition: number; readonly settings: TopicSettings },
+  at: {
+    readonly topic: TopicRecord;
+    readonly partition: number;
+    readonly settings: TopicSettings;
+    readonly openBytes?: number;
+  },
   nowMs: number | null,
 ): Expiry | null {
   const { retentionMs, retentionBytes } = at.settings;
@@ -94,11 +103,14 @@ export function nextExpiry(
     retentionMs === undefined || nowMs === null
       ? 0
       : countByAge(metadata, record, { retentionMs, nowMs });
-  const tooMany = retentionBytes === undefined ? 0 : countBySize(metadata, record, retentionBytes);
+  const tooMany =
+    retentionBytes === undefined
+      ? 0
+      : countBySize(metadata, record, { retentionBytes, openBytes: at.openBytes ?? 0 });
   return expiryOf(metadata, at, 'age', old) ?? expiryOf(metadata, at, 'bytes', tooMany);
 }
 
-/** @returns null when the log begins behind all of these segments already (ADR 0111 keeps one). */
+/** @returns null when the log begins behind all of these segments already. */
 function expiryOf(
   metadata: Metadata,
   { topic, partition }: { readonly topic: TopicRecord; readonly partition: number },
@@ -125,4 +137,23 @@ function expiryOf(
     segmentCount: expired.length,
     sizeBytes: expired.reduce((sum, { sizeBytes }) => sum + (sizeBytes ?? 0), 0),
   };
+}
+
+/**
+ * Whether to seal the open segment now, even if it is empty, because a segment below the log start
+ * stays only for its producer snapshot (ADR 0203).
+ */
+export function isReleaseDue(
+  metadata: Metadata,
+  { segments, logStartOffset }: PartitionRecord,
+  nowMs: number,
+): boolean {
+  const open = segmentAt(metadata, segments, segments.length - 1);
+  if (metadata.featureLevel < SPACE_LEVEL || open.state !== 'OPEN') return false;
+  const at = newestSnapshotAt(metadata, segments);
+  const held = segmentAt(metadata, segments, at);
+  if ((held.endOffset ?? 0) <= held.baseOffset || open.baseOffset > logStartOffset) return false;
+  const attemptCount = segments.length - at - 2;
+  const ageMs = Math.abs(nowMs - open.openedAtMs); // the clock may have been put back
+  return ageMs >= Math.min(RELEASE_DELAY_MS_MIN * 2 ** attemptCount, RELEASE_DELAY_MS_MAX);
 }

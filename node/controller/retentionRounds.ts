@@ -5,12 +5,16 @@
 import type { Clock } from '../../base/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
+import type { SegmentId } from '../../base/units.ts';
 import type { MetadataService, Propose } from '../metadata/types.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import { settingsOf } from '../state/queries.ts';
-import type { Metadata } from '../state/types.ts';
-import { nextExpiry } from './retention.ts';
+import type { PeerRpc } from '../peers/types.ts';
+import { segmentAt, settingsOf } from '../state/queries.ts';
+import type { Metadata, SegmentRecord, TopicRecord } from '../state/types.ts';
+import { committedSizes } from './committedSizes.ts';
+import { isReleaseDue, nextExpiry } from './retention.ts';
 import type { Expiry } from './retention.ts';
+import type { Roller } from './roller.ts';
 
 /** The pause after a round in which nothing was due. */
 export const RETENTION_INTERVAL_MS = 1000;
@@ -24,6 +28,8 @@ export interface RetentionOptions {
   readonly logger: Logger;
   readonly metadata: MetadataService;
   readonly metrics: Metrics;
+  readonly rpc: PeerRpc;
+  readonly roller: Pick<Roller, 'ask'>;
   /** The time by most nodes' clocks; null when it is not known. */
   readonly wallMs: () => number | null;
 }
@@ -32,22 +38,8 @@ export interface RetentionOptions {
 interface Look {
   readonly segmentCount: number;
   readonly expiry: Expiry | null;
-}
-
-/** Looks at every partition once. Topics may come and go meanwhile. */
-function* round(metadata: Metadata, wallMs: () => number | null): Generator<Look, void> {
-  for (const name of metadata.topics.keys()) {
-    const settings = settingsOf(metadata, name);
-    const isLimited = settings.retentionMs !== undefined || settings.retentionBytes !== undefined;
-    if (!isLimited) yield { segmentCount: 0, expiry: null };
-    for (let partition = 0; isLimited; partition += 1) {
-      const topic = metadata.topics.get(name);
-      const record = topic?.partitions[partition];
-      if (topic === undefined || record === undefined) break;
-      const expiry = nextExpiry(metadata, { topic, partition, settings }, wallMs());
-      yield { segmentCount: record.segments.length, expiry };
-    }
-  }
+  /** The open segment, if it must be sealed to release a deleted one. */
+  readonly toSeal: SegmentRecord | null;
 }
 
 export class RetentionRounds {
@@ -56,6 +48,9 @@ export class RetentionRounds {
   #hasFound = false;
   #nextMs = 0;
   #isDeleting = false;
+  /** Sizes of open segments after an earlier round. They only grow, so a stale one is safe. */
+  #openBytes: ReadonlyMap<SegmentId, number> = new Map();
+  #isMeasuring = false;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
@@ -65,9 +60,63 @@ export class RetentionRounds {
   pass(): void {
     const { metadata, clock } = this.#options;
     if (this.#isDeleting || clock.monotonicMs() < this.#nextMs) return;
-    this.#round ??= round(metadata.metadata, this.#options.wallMs);
+    this.#round ??= this.#looks(metadata.metadata);
     const due = this.#lookOn(this.#round);
     if (due.length > 0) void this.#delete(due, metadata.asLeader());
+  }
+
+  /** Looks at every partition once. Topics may come and go meanwhile. */
+  *#looks(metadata: Metadata): Generator<Look, void> {
+    const { clock } = this.#options;
+    const toMeasure: SegmentRecord[] = [];
+    for (const name of metadata.topics.keys()) {
+      for (let partition = 0; ; partition += 1) {
+        const topic = metadata.topics.get(name);
+        const record = topic?.partitions[partition];
+        if (topic === undefined || record === undefined) break;
+        const { segments } = record;
+        const open = segmentAt(metadata, segments, segments.length - 1);
+        if (open.baseOffset <= record.logStartOffset) {
+          const toSeal = isReleaseDue(metadata, record, clock.wallMs()) ? open : null;
+          yield { segmentCount: 0, expiry: null, toSeal };
+        } else yield this.#lookAtSealed({ topic, partition, open }, toMeasure);
+      }
+    }
+    void this.#measure(metadata, toMeasure);
+  }
+
+  /** Applies the limits to a partition, and adds its open segment to `toMeasure` if that counts. */
+  #lookAtSealed(
+    {
+      topic,
+      partition,
+      open,
+    }: { readonly topic: TopicRecord; readonly partition: number; readonly open: SegmentRecord },
+    toMeasure: SegmentRecord[],
+  ): Look {
+    const { metadata } = this.#options.metadata;
+    const settings = settingsOf(metadata, topic.name);
+    if (settings.retentionBytes !== undefined) toMeasure.push(open);
+    else if (settings.retentionMs === undefined)
+      return { segmentCount: 0, expiry: null, toSeal: null };
+    const openBytes = this.#openBytes.get(open.segmentId) ?? 0;
+    const expiry = nextExpiry(
+      metadata,
+      { topic, partition, settings, openBytes },
+      this.#options.wallMs(),
+    );
+    return {
+      segmentCount: topic.partitions[partition]?.segments.length ?? 0,
+      expiry,
+      toSeal: null,
+    };
+  }
+
+  async #measure(metadata: Metadata, segments: readonly SegmentRecord[]): Promise<void> {
+    if (this.#isMeasuring) return;
+    this.#isMeasuring = true;
+    this.#openBytes = await committedSizes(this.#options.rpc, metadata, segments);
+    this.#isMeasuring = false;
   }
 
   #lookOn(looks: Generator<Look, void>): readonly Expiry[] {
@@ -80,6 +129,9 @@ export class RetentionRounds {
       }
       count += 1 + look.value.segmentCount;
       if (look.value.expiry !== null) due.push(look.value.expiry);
+      if (look.value.toSeal === null) continue;
+      this.#options.roller.ask(look.value.toSeal);
+      count += LOOKED_AT_COUNT_MAX / COMMAND_COUNT_MAX; // a seal is a command, too
     }
     this.#hasFound ||= due.length > 0;
     return due;

@@ -61,9 +61,16 @@ export class SegmentSizes {
     this.#isAsking = true;
     try {
       const propose = metadata.asLeader();
-      const byAddress = Map.groupBy(segmentIds, (id) => this.#addressFor(id));
-      const asked = [...byAddress].map(([address, ids]) => this.#ask(address, ids));
-      const sizes = (await Promise.all(asked)).flat();
+      const questions = segmentIds.flatMap((id) =>
+        this.#addressesFor(id).map((address) => ({ id, address })),
+      );
+      const asked = [...Map.groupBy(questions, ({ address }) => address)].map(([address, some]) =>
+        this.#ask(
+          address,
+          some.map(({ id }) => id),
+        ),
+      );
+      const sizes = this.#confirmed((await Promise.all(asked)).flat());
       if (sizes.length > 0) await propose({ type: 'NoteSizes', sizes });
     } catch (error) {
       if (!isWalrusError(error)) throw error;
@@ -73,20 +80,29 @@ export class SegmentSizes {
     }
   }
 
-  /** Whom to ask about a segment this time; null when nobody can tell. */
-  #addressFor(segmentId: SegmentId): string | null {
+  /** Whom to ask this time: one replica, or all of an empty segment. */
+  #addressesFor(segmentId: SegmentId): readonly string[] {
     const { metadata } = this.#options.metadata;
-    const { ensemble = [] } = metadata.segments.get(segmentId) ?? {};
-    const addresses = ensemble.flatMap((place) => registeredAddress(metadata, place) ?? []);
-    return addresses[this.#round % addresses.length] ?? null;
+    const segment = metadata.segments.get(segmentId);
+    if (segment === undefined) return [];
+    const addresses = segment.ensemble.flatMap((place) => registeredAddress(metadata, place) ?? []);
+    if (segment.endOffset === segment.baseOffset) return [...new Set(addresses)];
+    return addresses.filter((_, at) => at === this.#round % addresses.length);
+  }
+
+  /** The size of an empty segment deletes earlier snapshots, so it needs a quorum (ADR 0203). */
+  #confirmed(responses: readonly SegmentSize[]): readonly SegmentSize[] {
+    const { segments } = this.#options.metadata.metadata;
+    return [...Map.groupBy(responses, ({ segmentId }) => segmentId)].flatMap(([id, same]) => {
+      const segment = segments.get(id);
+      if (segment === undefined) return [];
+      const needed = segment.endOffset === segment.baseOffset ? segment.ackQuorum : 1;
+      return same.length >= needed ? same.slice(0, 1) : [];
+    });
   }
 
   /** The next round asks another node for what this one does not tell. */
-  async #ask(
-    address: string | null,
-    segmentIds: readonly SegmentId[],
-  ): Promise<readonly SegmentSize[]> {
-    if (address === null) return [];
+  async #ask(address: string, segmentIds: readonly SegmentId[]): Promise<readonly SegmentSize[]> {
     try {
       const { rpc } = this.#options;
       return (await rpc.call(address, SEGMENT_SIZES, { segmentIds }, SIZES_TIMEOUT_MS)).sizes;

@@ -65,6 +65,7 @@ export class DiskSpace {
   readonly #options: DiskSpaceOptions;
   readonly #forecast = new FillForecast();
   #level: SpaceLevel = 'Enough';
+  #capacityBytes = Infinity;
   #refusal: { readonly error: WalrusError; readonly atMs: number } | null = null;
 
   constructor(options: DiskSpaceOptions) {
@@ -73,6 +74,11 @@ export class DiskSpace {
 
   get level(): SpaceLevel {
     return this.#level;
+  }
+
+  /** What Walrus has and can have of the disk, as of the last look. */
+  get capacityBytes(): number {
+    return this.#capacityBytes;
   }
 
   /** As FillForecast. */
@@ -85,6 +91,7 @@ export class DiskSpace {
     const { clock, storage, marks, logger } = this.#options;
     const usage = storage.usage();
     const { roomBytes } = usage;
+    this.#capacityBytes = usage.allocatedBytes + usage.freeBytes;
     const isStuck = isWalrusError(storage.problem, 'DISK_FULL');
     const level = isStuck ? 'Full' : nextLevel(this.#level, roomBytes, marksFor(marks, usage));
     const nowMs = clock.monotonicMs();

@@ -19,7 +19,7 @@ import type { Offset, SegmentId } from '../../base/units.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { ReplicaHost } from '../replication/replicaHost.ts';
 import type { MetadataChange } from '../state/change.ts';
-import { isMember, segmentsOnDisk } from '../state/queries.ts';
+import { isMember, partitionRecord, segmentsOnDisk } from '../state/queries.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import type { ReadSegmentResponse } from '../../protocol/peer/replicas.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
@@ -168,9 +168,20 @@ export class Repair {
     const { diskId } = this.#options.self;
     const isPartial = segment.partialPlaces.some((place) => place.diskId === diskId);
     if (!isPartial && !isMember(segment, diskId)) return false;
-    const replica = this.#options.host.replica(segment.segmentId);
-    const tail = replica?.tail ?? segment.baseOffset;
-    return isPartial || tail < segment.endOffset || this.#isDamaged(segment.segmentId);
+    return (
+      isPartial ||
+      this.#missesEnd(segment) ||
+      this.#missesSnapshot(segment) ||
+      this.#isDamaged(segment.segmentId)
+    );
+  }
+
+  /** An empty segment whose predecessors are deleted needs its snapshot everywhere (ADR 0203). */
+  #missesSnapshot({ segmentId, topic, partition, baseOffset, sizeBytes }: SegmentRecord): boolean {
+    if (sizeBytes !== 0 || baseOffset === 0) return false;
+    const { host, metadata } = this.#options;
+    const isFirst = partitionRecord(metadata.metadata, topic, partition)?.segments[0] === segmentId;
+    return isFirst && (host.replica(segmentId)?.producerSnapshot.length ?? 0) === 0;
   }
 
   #isDamaged(segmentId: SegmentId): boolean {
@@ -257,6 +268,7 @@ export class Repair {
         next: () => {
           const replica = host.replica(segmentId);
           if (replica === undefined) return baseOffset; // also an empty segment has a copy
+          if (this.#missesSnapshot(segment)) return baseOffset;
           return replica.tail < sealed.tail ? replica.tail : null;
         },
         take: async (piece) => {

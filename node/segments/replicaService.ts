@@ -1,6 +1,7 @@
 /** Answers requests of other nodes to this disk's replicas: fence, copy, read (R2, R5, S2). */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
+import { COMMITTED_SIZES } from '../../protocol/peer/committedSizes.ts';
 import {
   COPY_SEGMENT,
   FENCE_SEGMENT,
@@ -42,8 +43,16 @@ export function serveReplicas(rpc: PeerRpc, host: ReplicaHost, metadata: Metadat
     const producerSnapshot = snapshotFor(host.replica(segment.segmentId), request.from);
     return { nextOffset, producerSnapshot, batches: bytes };
   });
-  rpc.handle(SEGMENT_SIZES, ({ segmentIds }) => ({
-    sizes: segmentIds.slice(0, SEGMENT_SIZES_COUNT_MAX).flatMap((id) => service.sizeOf(id)),
+  rpc.handle(SEGMENT_SIZES, async ({ segmentIds }) => {
+    const sizes = segmentIds.slice(0, SEGMENT_SIZES_COUNT_MAX).flatMap((id) => service.sizeOf(id));
+    const withRecords = sizes.filter(({ sizeBytes }) => sizeBytes > 0);
+    if (withRecords.length === sizes.length) return { sizes };
+    // The size of an empty segment promises that its snapshot is durable (ADR 0203).
+    const error = await new Promise((resolve) => host.flushCatalog(resolve));
+    return { sizes: error === null ? sizes : withRecords };
+  });
+  rpc.handle(COMMITTED_SIZES, ({ segmentIds }) => ({
+    sizes: segmentIds.flatMap((id) => service.committedSizeOf(id)),
   }));
 }
 
@@ -111,6 +120,20 @@ class ReplicaService {
     try {
       if (replica?.digestAt(segment.endOffset) !== segment.digest) return [];
       const sizeBytes = replica.sizeAt(segment.endOffset);
+      return sizeBytes === null ? [] : [{ segmentId, sizeBytes }];
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return []; // it has just been found damaged
+    }
+  }
+
+  /** The bytes below the high watermark: a seal may still cut off the rest. */
+  committedSizeOf(segmentId: SegmentId): SegmentSizesResponse['sizes'] {
+    const segment = this.#metadata.metadata.segments.get(segmentId);
+    const replica = this.#host.replica(segmentId);
+    if (segment === undefined || replica === undefined) return [];
+    try {
+      const sizeBytes = replica.sizeAt(this.#host.committedOffset(segment));
       return sizeBytes === null ? [] : [{ segmentId, sizeBytes }];
     } catch (error) {
       if (!isWalrusError(error)) throw error;

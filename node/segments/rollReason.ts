@@ -1,5 +1,6 @@
 /** Decides when a segment is full or old. Pure. */
 import type { TopicSettings } from '../../base/topicSettings.ts';
+import { MIB } from '../../base/units.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { SEGMENT_ENTRIES_MAX } from '../replication/segmentLeader.ts';
 import { settingsOf } from '../state/queries.ts';
@@ -10,16 +11,35 @@ import type { ClusterConfig, Metadata } from '../state/types.ts';
  */
 export type RollReason = Parameters<Metrics['rolled']>[0];
 
-/** The largest segments of a topic: as its settings say, else as the cluster's config does. */
+/** Smaller segments would waste much of their last block. */
+const FITTED_BYTES_MIN = 16 * MIB;
+const SEGMENTS_PER_VOLUME_MIN = 64;
+/** A disk has about three open replicas for each that it leads. They get a quarter of it. */
+const SEGMENTS_PER_LED_PARTITION = 12;
+
+/** The segment size at which most of a full volume is sealed, so that retention can free it. */
+export function volumeShareBytes(capacityBytes: number, ledCount: number): number {
+  return capacityBytes / Math.max(SEGMENTS_PER_VOLUME_MIN, SEGMENTS_PER_LED_PARTITION * ledCount);
+}
+
+/**
+ * The largest segments of a topic: as its settings say, else as the cluster's config does, reduced
+ * to fit the volume and the topic's retention.
+ */
 export function segmentLimits(
   metadata: Metadata,
   topic: string,
+  shareBytes: number,
 ): Pick<ClusterConfig, 'maxSegmentEntries' | 'maxSegmentBytes'> {
   const { maxSegmentEntries, maxSegmentBytes } = metadata.config;
   const settings = settingsOf(metadata, topic);
+  const fittedBytes = Math.max(
+    FITTED_BYTES_MIN,
+    Math.min(shareBytes, settings.retentionBytes ?? Infinity),
+  );
   return {
     maxSegmentEntries: Number(settings['segment.entries'] ?? maxSegmentEntries),
-    maxSegmentBytes: settings.segmentBytes ?? maxSegmentBytes,
+    maxSegmentBytes: settings.segmentBytes ?? Math.min(maxSegmentBytes, fittedBytes),
   };
 }
 

@@ -35,7 +35,7 @@ import { drainLeader } from './drainLeader.ts';
 import { LeaderReport } from './leaderReport.ts';
 import { cleanUpProducers } from './producerCleanup.ts';
 import { ProducerLoader } from './producerLoader.ts';
-import { segmentAgeMaxMs, segmentLimits, whyFull } from './rollReason.ts';
+import { segmentAgeMaxMs, segmentLimits, volumeShareBytes, whyFull } from './rollReason.ts';
 import type { RollReason } from './rollReason.ts';
 import type { DiskSpace } from './diskSpace.ts';
 import { MemberDisks } from './memberDisks.ts';
@@ -227,7 +227,8 @@ export class SegmentManager implements SegmentAppender {
     if (leader.state !== 'Open') return null;
     const { metadata } = this.#options.metadata;
     const entries = leader.tail - leader.segment.baseOffset;
-    const limits = segmentLimits(metadata, leader.segment.topic);
+    const shareBytes = volumeShareBytes(this.#options.space.capacityBytes, this.#leaders.size);
+    const limits = segmentLimits(metadata, leader.segment.topic, shareBytes);
     return whyFull({ entries, sizeBytes: leader.sizeBytes }, limits, this.#hasRoomAfter(leader));
   }
 

@@ -9,7 +9,7 @@
  * |------:|----------------------------------------------------------------------------------|
  * |     1 | release 0.1.0                                                                    |
  * |     2 | release 0.2.0: topic settings, more partitions, segment sizes, nodes that leave, users, access rules and limits, groups with members, listeners, unread copies; snapshot 4 |
- * |     3 | the creation index of users, users with one SCRAM mechanism, stored group members, group expiry, 100,000 groups, any text as a group id (also in ACLs), negative committed offsets, committed leader epochs, host labels, further topic configs; snapshot 5 |
+ * |     3 | the creation index of users, users with one SCRAM mechanism, stored group members, group expiry, 100,000 groups, any text as a group id (also in ACLs), negative committed offsets, committed leader epochs, host labels, further topic configs, sizes of open segments, deletion of the last segment with records; snapshot 5 |
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { CommandType } from './commands.ts';
@@ -20,6 +20,8 @@ export const FEATURE_LEVEL_MAX = 3;
 export const UNREAD_LEVEL = 2;
 /** The level from which the metadata stores the members and the activity of groups. */
 export const GROUPS_LEVEL = 3;
+/** The level from which open segments have a size, and an empty one can hold the only snapshot. */
+export const SPACE_LEVEL = 3;
 
 /** Commands that need a level above 1; RaiseFeatureLevel goes ahead of its own level. */
 const COMMAND_LEVELS: { readonly [T in CommandType]?: number } = {

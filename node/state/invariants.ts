@@ -180,7 +180,9 @@ function assertPartition(
   const last = assertDefined(segments.at(-1), `${what} must have a segment`);
   const start = partition.logStartOffset;
   assert(first.baseOffset <= start && start <= last.baseOffset, `${what} has a wrong start`);
-  const hasSnapshot = segments.some(({ baseOffset, endOffset }) => (endOffset ?? 0) > baseOffset);
+  const hasSnapshot = segments.some(
+    ({ baseOffset, endOffset, sizeBytes }) => (endOffset ?? 0) > baseOffset || sizeBytes !== null,
+  );
   assert(first.baseOffset === 0 || hasSnapshot, `${what} has lost its producers' last snapshot`);
 }
 

@@ -55,6 +55,24 @@ export class BlockAllocator {
   }
 
   /**
+   * Free chunks and blocks. A chunk's worth of each small class does not count: every disk has about
+   * that much left over, and would never be reported full while it rejects large batches.
+   */
+  get freeBytes(): number {
+    return this.#freeBlocks.reduce(
+      (sum, { length }, blockClass) =>
+        sum + Math.max(0, length * blockBytes(blockClass) - CHUNK_BYTES),
+      this.#freeChunks.length * CHUNK_BYTES,
+    );
+  }
+
+  /** The largest class that has a free block of at least this size; null if there is none. */
+  freeClassFor(sizeBytes: number): number | null {
+    const blockClass = this.#freeBlocks.findLastIndex(({ length }) => length > 0);
+    return blockClass >= 0 && blockBytes(blockClass) >= sizeBytes ? blockClass : null;
+  }
+
+  /**
    * The address of a free block.
    * @throws {WalrusError} DISK_FULL
    */

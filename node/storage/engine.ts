@@ -19,7 +19,6 @@ import { FramePeeker } from './framePeeker.ts';
 import {
   BALLAST_BYTES,
   blockBytes,
-  CHUNK_BYTES,
   LARGE_BLOCKS_FORMAT_VERSION,
   LOCK_PATH,
   STORAGE_DIRECTORY,
@@ -346,14 +345,13 @@ export class Engine implements StorageEngine {
     const { allocator, arenas } = this.#context;
     const diskFreeBytes = this.#freeBytes() ?? 0;
     const freeBytes = Math.max(0, diskFreeBytes - BALLAST_BYTES);
-    const freeChunkBytes = allocator.freeChunkCount * CHUNK_BYTES;
     const growthBytes = Math.max(0, freeBytes - arenas.promisedBytes);
     return {
       usedBytes: allocator.usedBytes,
       allocatedBytes: arenas.allocatedBytes,
       freeBytes,
       // Others have filled the disk: what is left is for the metadata.
-      roomBytes: diskFreeBytes < CREATE_FREE_BYTES_MIN ? 0 : freeChunkBytes + growthBytes,
+      roomBytes: diskFreeBytes < CREATE_FREE_BYTES_MIN ? 0 : allocator.freeBytes + growthBytes,
     };
   }
 

@@ -178,9 +178,7 @@ export class ReplicaLog implements CommitMember {
     const { blocks, segmentId } = this.record;
     if (!this.writeStaged()) this.#context.commit.assertWritable(0);
     this.restIndex();
-    let blockClass = Math.min(blocks.length, CHUNK_CLASS);
-    while (blockBytes(blockClass) < BLOCK_DATA_START + frameSize) blockClass += 1;
-    const address = this.#allocate(blockClass);
+    const { address, blockClass } = this.#allocate(BLOCK_DATA_START + frameSize);
     if (blockClass > CHUNK_CLASS) this.#context.noteLargeBlock();
     const { boot, count } = nextBlockEpoch();
     const block = { address, blockClass, boot, count, end: BLOCK_DATA_START };
@@ -203,11 +201,16 @@ export class ReplicaLog implements CommitMember {
     return block;
   }
 
-  #allocate(blockClass: number): number {
+  /** Takes a block of the next class or, on a full disk, any free one that is large enough. */
+  #allocate(sizeBytes: number): Pick<BlockRef, 'address' | 'blockClass'> {
     const { allocator, commit } = this.#context;
+    let blockClass = Math.min(this.record.blocks.length, CHUNK_CLASS);
+    while (blockBytes(blockClass) < sizeBytes) blockClass += 1;
     try {
-      return allocator.allocate(blockClass);
+      return { address: allocator.allocate(blockClass), blockClass };
     } catch (error) {
+      const other = isWalrusError(error, 'DISK_FULL') ? allocator.freeClassFor(sizeBytes) : null;
+      if (other !== null) return { address: allocator.allocate(other), blockClass: other };
       // Creating a new arena or its name has failed. This is as final as any other failed write
       // (W3).
       if (!isWalrusError(error, 'DISK_FULL')) commit.fail(error);

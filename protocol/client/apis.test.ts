@@ -391,7 +391,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     empty,
   ],
   DescribeSettings: [
-    fc.record({ topic: maybe(name) }),
+    fc.record({ topic: maybe(name), wantsSizes: maybe(fc.boolean()) }),
     fc.record({
       settings: list(
         fc.record({
@@ -402,6 +402,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
       ),
       frameRecordBytes: count,
       sealedBytes: maybe(count),
+      sizes: list(fc.record({ segmentId: fc.integer({ min: 1 }), sizeBytes: count })),
       configs: list(
         fc.record({ name: text, value: text, source: fc.constantFrom('topic', 'default') }),
       ),

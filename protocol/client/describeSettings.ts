@@ -2,14 +2,16 @@
  * DescribeSettings: the settings that hold for a topic, where each comes from, and the size that
  * its retention applies to.
  */
-import { choice, list, omissible, since, struct, text, u64 } from '../../base/fields.ts';
+import { bool, choice, list, omissible, since, struct, text, u64 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { SETTING_NAME } from '../../base/topicSettingFields.ts';
-import { TOPIC_NAME, apiOf } from './codec.ts';
+import { SEGMENT_ID, TOPIC_NAME, apiOf } from './codec.ts';
 
 const REQUEST = struct({
   /** undefined: the cluster's defaults. */
   topic: omissible(TOPIC_NAME),
+  /** Whether to return `sizes`, for which the node asks the leaders. */
+  wantsSizes: { ...omissible(bool), ...since(1, omissible(bool), undefined) },
 });
 export type DescribeSettingsRequest = ValueOf<typeof REQUEST>;
 
@@ -31,6 +33,8 @@ const RESPONSE = struct({
   sealedBytes: omissible(u64),
   /** The configs without an alias that are set. A client skips names that it does not know. */
   configs: since(1, list(struct({ name: text, value: text, source: SOURCE })), []),
+  /** Of one replica of each segment whose size is known, open ones included. */
+  sizes: since(1, list(struct({ segmentId: SEGMENT_ID, sizeBytes: u64 })), []),
 });
 export type DescribeSettingsResponse = ValueOf<typeof RESPONSE>;
 

@@ -18,6 +18,7 @@ import type {
   TopicInfo,
 } from '../../../protocol/client/metadata.ts';
 import { clusterView } from '../../controller/clusterView.ts';
+import { committedSizes } from '../../controller/committedSizes.ts';
 import { addressForClients } from '../../state/queries.ts';
 import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
 import type { Member } from '../../raft/types.ts';
@@ -105,11 +106,21 @@ export class DescribeService {
   }
 
   /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */
-  async settings({ topic }: DescribeSettingsRequest): Promise<DescribeSettingsResponse> {
+  async settings({
+    topic,
+    wantsSizes,
+  }: DescribeSettingsRequest): Promise<DescribeSettingsResponse> {
     const found = topic === undefined ? undefined : await this.#router.findTopic(topic);
     const { metadata } = this.#router;
     const described = describeSettings(metadata, found?.settings ?? {}, this.#context.limits);
-    return { ...described, sealedBytes: found && sealedBytesOf(metadata, found) };
+    const sealedBytes = found && sealedBytesOf(metadata, found);
+    if (found === undefined || wantsSizes !== true) return { ...described, sealedBytes, sizes: [] };
+    const segments = found.partitions
+      .flatMap((partition) => partition.segments)
+      .flatMap((id) => metadata.segments.get(id) ?? []);
+    const known = await committedSizes(this.#context.parts.rpc, metadata, segments);
+    const sizes = [...known].map(([segmentId, sizeBytes]) => ({ segmentId, sizeBytes }));
+    return { ...described, sealedBytes, sizes };
   }
 
   /** The metadata leader's list, for the clients who ask. */

@@ -22,7 +22,7 @@ export function describeSettings(
   { config, topicDefaults }: Metadata,
   own: TopicSettings,
   limits: ServerLimits,
-): DescribeSettingsResponse {
+): Omit<DescribeSettingsResponse, 'sizes'> {
   const effective = effectiveSettings(topicDefaults, own);
   const frameRecordBytes = recordRoom(batchRoom(frameLimitFor(limits, effective.maxRecordBytes)));
   const builtIn: Readonly<Record<TopicSettingName, number>> = {

@@ -282,7 +282,8 @@ function checkSeal(
 /**
  * ADR 0111: while a topic exists, a segment goes only when a later sealed one that stays has
  * records, and so a snapshot of the producers' state. One without records and without a hole also
- * goes when a copy of a later one is known to have that snapshot: it has told its size.
+ * goes when a copy of a later one is known to have that snapshot: it has told its size. From level
+ * 3, a size that this very command records is enough for any segment (ADR 0203).
  */
 function checkRetention(before: Before, after: Metadata): void {
   for (const segment of before.segments.values()) {
@@ -297,7 +298,10 @@ function checkRetention(before: Before, after: Metadata): void {
     const isBelowStart = next <= partition.logStartOffset;
     assert(isTraceless || isBelowStart, 'Records go only below the log start');
     const later = partition.segments.filter((id) => id > segment.segmentId);
-    const hasSnapshot = later.some((id) => isSnapshotKnown(after.segments.get(id), isTraceless));
+    const hasSnapshot = later.some((id) => {
+      const isFresh = after.featureLevel >= 3 && before.segments.get(id)?.sizeBytes === null;
+      return isSnapshotKnown(after.segments.get(id), isTraceless || isFresh);
+    });
     assert(hasSnapshot, `Segment ${segment.segmentId} is deleted with the last snapshot`);
   }
 }
