@@ -23,6 +23,8 @@ export function wholePagesBytes(length: number): number {
 export interface DiskFile {
   /** The present length in bytes. */
   sizeBytes(): number;
+  /** How much of that length takes no space yet. Absent if the file is never sparse. */
+  holeBytes?(): number;
   /** Writes all of `bytes` at `position`, growing the file where needed. */
   write(bytes: Uint8Array, position: number): void;
   /**

@@ -38,6 +38,12 @@ class RealFile implements DiskFile {
     this.#fd = fd;
   }
 
+  holeBytes(): number {
+    this.#assertOpen();
+    const { size, blocks } = guarded('read the size of', this.#path, () => fs.fstatSync(this.#fd));
+    return Math.max(0, size - blocks * 512); // the unit of st_blocks
+  }
+
   sizeBytes(): number {
     this.#assertOpen();
     return guarded('read the size of', this.#path, () => fs.fstatSync(this.#fd).size);

@@ -41,6 +41,10 @@ class MeteredFile implements DiskFile {
     this.#metrics = metrics;
   }
 
+  holeBytes(): number {
+    return this.#file.holeBytes?.() ?? 0;
+  }
+
   sizeBytes(): number {
     return this.#file.sizeBytes();
   }

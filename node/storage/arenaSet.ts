@@ -27,6 +27,8 @@ interface Arena {
   aside: DiskFile | null;
   frontierChunks: number;
   sizeBytes: number;
+  /** As last measured; undefined after a write. */
+  holeBytes?: number | undefined;
 }
 
 /** Bytes that are only in memory, with their place on the disk. */
@@ -154,11 +156,15 @@ export class ArenaSet {
     this.#arenaOf(address).frontierChunks += count;
   }
 
-  /** What the files still grow by when the blocks that were given out are filled. */
+  /**
+   * What the files still grow by when all their blocks are filled. That includes the unwritten ends
+   * of blocks, or their next owners would use up the ballast.
+   */
   get promisedBytes(): number {
     let promised = 0;
     for (const arena of this.#arenas.values()) {
       promised += Math.max(0, arena.frontierChunks * CHUNK_BYTES - arena.sizeBytes);
+      promised += holeBytesOf(arena);
     }
     return promised;
   }
@@ -177,6 +183,7 @@ export class ArenaSet {
     const position = address % ARENA_BYTES;
     if (!this.#dirty.includes(arena)) this.#dirty.push(arena);
     arena.file.write(bytes, position);
+    arena.holeBytes = undefined;
     arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
   }
 
@@ -187,6 +194,7 @@ export class ArenaSet {
     if (!this.#dirty.includes(arena)) this.#dirty.push(arena);
     if (!arena.file.writeDirect(parts, position)) return false;
     const length = parts.reduce((sum, part) => sum + part.length, 0);
+    arena.holeBytes = undefined;
     arena.sizeBytes = Math.max(arena.sizeBytes, position + wholePagesBytes(length));
     return true;
   }
@@ -196,6 +204,7 @@ export class ArenaSet {
     const arena = this.#arenaOf(address);
     const position = address % ARENA_BYTES;
     arena.file.write(bytes, position);
+    arena.holeBytes = undefined;
     arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
   }
 
@@ -251,6 +260,7 @@ export class ArenaSet {
 
   close(): void {
     for (const arena of this.#arenas.values()) {
+      arena.holeBytes ??= 0; // a closed file cannot be measured
       arena.aside?.close();
       arena.file.close();
     }
@@ -264,4 +274,13 @@ export class ArenaSet {
 
 function arenaOf(address: number): number {
   return Math.floor(address / ARENA_BYTES);
+}
+
+function holeBytesOf(arena: Arena): number {
+  try {
+    return (arena.holeBytes ??= arena.file.holeBytes?.() ?? 0);
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    return 0; // the next write reports a failed disk
+  }
 }
