@@ -385,7 +385,14 @@ export class WalrusNode {
     const leads = { ...core, clock, logger, session, segments, controller };
     const drain = new Drain({ ...leads, leaderlessMs });
     const services = { space, session, segments, controller, repair, scrub, deletion, drain };
-    const parts = { ...core, ...this.#watchers(core), rpc, host, ...services };
+    const parts = {
+      ...core,
+      ...this.#watchers(core),
+      rpc,
+      host,
+      ...services,
+      starvation: this.#starvation,
+    };
     this.#route(parts);
     return parts;
   }

@@ -175,8 +175,6 @@ export async function checkSpaceReturns(cluster: Cluster, logBytes: number): Pro
     await waitFor(`all of ${RETAINED_TOPIC} is deleted`, WHOLE_MS_MAX, async () => {
       return (await logStart(cluster)) >= endOffset;
     });
-    // The last segment with records keeps its space until a later one is sealed (ADR 0111).
-    await cluster.append(RETAINED_TOPIC, 'one more');
     await waitFor(`${RETAINED_TOPIC} gives its space back`, WHOLE_MS_MAX, async () => {
       after = await usedBytes(cluster);
       return before - after >= COPIES_GONE * logBytes;

@@ -37,5 +37,7 @@ export interface NodeParts {
   readonly repair: Repair;
   readonly scrub: Scrub;
   readonly deletion: Deletion;
+  /** How much longer to wait for nodes while any of them gets too little CPU. */
+  readonly starvation: { readonly graceMs: number };
   readonly drain: Drain;
 }

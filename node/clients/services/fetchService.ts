@@ -17,7 +17,7 @@ import type {
   FetchedPartition,
 } from '../../../protocol/client/fetch.ts';
 import { batchSizeOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
-import { LEADER_WAIT_MS } from './highWatermarks.ts';
+import { leaderWaitMs } from './highWatermarks.ts';
 import type { HighWatermarks, PartitionEnd } from './highWatermarks.ts';
 import { partitionNotFound } from './logReader.ts';
 import type { LogReader } from './logReader.ts';
@@ -159,7 +159,10 @@ export class FetchService {
     if (!partitions.every((wanted) => router.knowsPartition(wanted))) await router.barrier();
     const ends = isNode
       ? partitions.map((wanted) => reader.watermarks.asLeader(wanted))
-      : await reader.watermarks.confirm(partitions, needsTrueEnd ? LEADER_WAIT_MS : CONFIRM_MS_MAX);
+      : await reader.watermarks.confirm(
+          partitions,
+          needsTrueEnd ? leaderWaitMs(context) : CONFIRM_MS_MAX,
+        );
     const cached = reader.whenCached(partitions);
     if (cached !== null) await cached;
     return {

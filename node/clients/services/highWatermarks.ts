@@ -18,7 +18,7 @@ import type { PartitionName, Router } from './router.ts';
 import { within } from './within.ts';
 
 /** The longest wait for a leader. Every client waits longer for its response. */
-export const LEADER_WAIT_MS = 1500;
+const LEADER_WAIT_MS = 1500;
 /** The wait for a leader that has just failed to respond, so that other partitions keep flowing. */
 const PROBE_MS = 100;
 /** How often such a leader gets the full wait again. */
@@ -27,6 +27,11 @@ const FULL_WAIT_INTERVAL_MS = 10_000;
 export const OFFLINE_AFTER_MS = 30_000;
 const RETRY_MS_MIN = 2;
 const RETRY_MS_MAX = 100;
+
+/** On starved nodes a rollover takes seconds, and kafkajs rejoins its group after any error. */
+export function leaderWaitMs({ parts }: ServerContext): number {
+  return LEADER_WAIT_MS + parts.starvation.graceMs;
+}
 
 export interface PartitionEnd {
   readonly highWatermark: Offset;

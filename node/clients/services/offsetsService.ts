@@ -11,7 +11,7 @@ import type {
   ListOffsetsResponse,
 } from '../../../protocol/client/listOffsets.ts';
 import type { FindTimeResponse } from '../../../protocol/peer/replicas.ts';
-import { LEADER_WAIT_MS } from './highWatermarks.ts';
+import { leaderWaitMs } from './highWatermarks.ts';
 import type { PartitionEnd } from './highWatermarks.ts';
 import type { LogReader } from './logReader.ts';
 import type { Progress } from './progress.ts';
@@ -119,7 +119,8 @@ export class OffsetsService {
     ask: (timeoutMs: number) => Promise<Answer>,
   ): Promise<Answer> {
     const { clock, limits } = this.#services.context;
-    const deadlineMs = clock.monotonicMs() + Math.min(LEADER_WAIT_MS, limits.requestTimeoutMs);
+    const deadlineMs =
+      clock.monotonicMs() + Math.min(leaderWaitMs(this.#services.context), limits.requestTimeoutMs);
     for (;;) {
       try {
         const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());

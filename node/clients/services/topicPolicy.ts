@@ -49,7 +49,10 @@ export function admitBatches(
   const found: Uint8Array[] = [];
   const problem = walkBatches(batches, (at, size) => found.push(batches.subarray(at, at + size)));
   if (problem !== null) throw batchError(problem);
-  if (found.length === 0) throw new WalrusError('MALFORMED', 'A Produce request has no batch');
+  if (found.length === 0)
+    throw new WalrusError('MALFORMED', 'A Produce request has no batch', {
+      details: { problem: 'EMPTY' },
+    });
   return found.map((batch) => {
     checkRecordSize(context, topic, { batch, recordBytes: checkWithinMemory(context, batch) });
     checkTimestampBounds(context, topic, batch);
