@@ -5,6 +5,8 @@ export default {
   // Jest leaves a core to itself, which is half of a small machine. And tests with real nodes
   // mostly wait.
   maxWorkers: Math.ceil(1.5 * os.availableParallelism()),
+  // A worker keeps memory from each file, and its later tests get several times slower.
+  workerIdleMemoryLimit: '500MB',
   testSequencer: '<rootDir>/jest.sequencer.mjs',
   testMatch: ['**/*.test.ts'],
   setupFiles: ['<rootDir>/jest.setup.ts'],

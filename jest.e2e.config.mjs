@@ -7,5 +7,6 @@ export default {
   globalSetup: '<rootDir>/e2e/setup.ts',
   globalTeardown: '<rootDir>/e2e/teardown.ts',
   maxWorkers: 1, // they break the nodes of one cluster
+  workerIdleMemoryLimit: undefined, // a limit would move the tests out of this process
   testTimeout: 300_000,
 };

@@ -208,13 +208,11 @@ export class Admin {
   }
 
   /**
-   * The size of one replica of a topic, and of each segment by id. It includes open segments, unless
-   * their leader does not respond or the cluster is below feature level 3.
+   * The size of one replica of a topic, and of each segment by id. It includes open segments,
+   * unless their leader does not respond or the cluster is below feature level 3.
    * @throws {WalrusError} TOPIC_NOT_FOUND; FEATURE_UNAVAILABLE from a node of release 0.1.0.
    */
-  async topicSize(
-    topic: string,
-  ): Promise<{
+  async topicSize(topic: string): Promise<{
     readonly sizeBytes: number;
     readonly sealedBytes: number;
     readonly segments: ReadonlyMap<number, number>;

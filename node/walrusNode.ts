@@ -367,7 +367,8 @@ export class WalrusNode {
     const { metrics, buffers } = this.#world;
     const { moves } = this.#options;
     const leading = { clock, random, logger, rpc, metadata, raft, metrics, buffers, timing, moves };
-    const controller = new Controller({ ...leading, starvation: this.#starvation });
+    const starvation = this.#starvation;
+    const controller = new Controller({ ...leading, starvation });
     const repairing = { self, clock, logger, metadata, host, rpc, metrics, buffers };
     const repair = new Repair({ ...repairing, moveBytesPerSecond: moves.bytesPerSecond });
     const { diskId } = self;
@@ -385,14 +386,7 @@ export class WalrusNode {
     const leads = { ...core, clock, logger, session, segments, controller };
     const drain = new Drain({ ...leads, leaderlessMs });
     const services = { space, session, segments, controller, repair, scrub, deletion, drain };
-    const parts = {
-      ...core,
-      ...this.#watchers(core),
-      rpc,
-      host,
-      ...services,
-      starvation: this.#starvation,
-    };
+    const parts = { ...core, ...this.#watchers(core), rpc, host, starvation, ...services };
     this.#route(parts);
     return parts;
   }

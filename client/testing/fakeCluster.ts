@@ -230,7 +230,7 @@ export class FakeCluster {
 
   #serveOthers(call: AnyRequest): Answer {
     if (call.name === 'DescribeSettings')
-      return { settings: [], configs: [], frameRecordBytes: LIMIT_BYTES };
+      return { settings: [], configs: [], sizes: [], frameRecordBytes: LIMIT_BYTES };
     if (call.name === 'CommitPositions') return this.#commit(call.request);
     if (call.name !== 'FetchPositions') {
       return new WalrusError('UNKNOWN_COMMAND', `The fake does not serve ${call.name}`);

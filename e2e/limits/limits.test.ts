@@ -1,4 +1,6 @@
-/** Real nodes reach their limits, which are lowered for this, and the printed advice is followed. */
+/**
+ * Real nodes reach their limits, which are lowered for this, and the printed advice is followed.
+ */
 import { afterAll, expect } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';

@@ -176,7 +176,9 @@ function targetsFor(
     );
 }
 
-/** For each of these sealed segments, a move that lowers its crowding, if one can begin now (P3). */
+/**
+ * For each of these sealed segments, a move that lowers its crowding, if one can begin now (P3).
+ */
 export function spreadOut(view: MoveView, ids: Iterable<SegmentId>): readonly Move[] {
   const loads = loadsOf(view);
   const moves: Move[] = [];

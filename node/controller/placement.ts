@@ -1,6 +1,7 @@
 /**
  * Where a new segment goes (W7): the best disks by the placement rule (failureDomains.ts), of those
- * the least loaded, the leader on another node than before. Pure: the caller gathers the candidates.
+ * the least loaded, the leader on another node than before. Pure: the caller gathers the
+ * candidates.
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';

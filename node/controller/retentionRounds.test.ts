@@ -35,7 +35,8 @@ describe('retention', () => {
     expect(cluster.machines.map(startIn)).toEqual([0, 0, 0]);
     await cluster.run(10_000);
     expect(cluster.machines.map(startIn)).toEqual([45, 45, 45]);
-    // ADR 0203: an empty one with the snapshot, and the open one, whose members may have nothing yet.
+    // ADR 0203: an empty one with the snapshot, and the open one, whose members may have nothing
+    // yet.
     expect(Math.max(...cluster.machines.map(copiesOn))).toBeLessThanOrEqual(2);
   });
 

@@ -1,6 +1,7 @@
 /**
  * Restores the spread over zones and hosts, as the metadata leader (P3): it rolls misplaced open
- * segments and moves replicas of sealed ones. A new leader finds the remaining work in the metadata.
+ * segments and moves replicas of sealed ones. A new leader finds the remaining work in the
+ * metadata.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { SegmentId } from '../../base/units.ts';

@@ -9,7 +9,9 @@ import { memoryShares } from '../config/memoryLimit.ts';
 /** The most free buffers that are kept for later batches and frames. */
 const FREE_BYTES_MAX = 32 * MIB;
 const CHECK_INTERVAL_MS = 2;
-/** Above this share of the limit, garbage is collected whenever buffers have grown by the second. */
+/**
+ * Above this share of the limit, garbage is collected whenever buffers have grown by the second.
+ */
 const TIGHT_SHARE = 0.7;
 const GARBAGE_SHARE = 1 / 32;
 

@@ -9,10 +9,7 @@ test('bulk streams wait in line once a turn has used its time, and small chunks 
   const turns = new ReadTurns(clock as Clock);
   const waiting = new Set<number>();
   const read = (id: number, sizeBytes: number): void =>
-    turns.read(
-      { setYielding: (is) => void (is ? waiting.add(id) : waiting.delete(id)) },
-      sizeBytes,
-    );
+    turns.read({ setYielding: (is) => void waiting[is ? 'add' : 'delete'](id) }, sizeBytes);
   read(-1, 100_000);
   nowMs += TURN_MS_MAX;
   read(-2, 100);

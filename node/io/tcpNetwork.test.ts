@@ -90,10 +90,13 @@ for (const sharesBuffer of [true, false]) {
 
     test('carries bytes both ways on many connections that share a read buffer', async () => {
       const address = await listen(network, echo);
-      const clients = Array.from({ length: 20 }, (_, index) => {
+      // Before connecting: on a busy machine, this can outlast the connect timeout.
+      const payloads = Array.from({ length: 20 }, (_, index) =>
+        new Uint8Array(300_000).map((_byte, i) => (i * 7 + index) & 0xff),
+      );
+      const clients = payloads.map((sent) => {
         const recorder = new Recorder();
         const stream = connect(network, address, recorder);
-        const sent = new Uint8Array(300_000).map((_byte, i) => (i * 7 + index) & 0xff);
         for (let at = 0; at < sent.length; at += 1000) stream.write(sent.slice(at, at + 1000));
         return { recorder, stream, sent };
       });

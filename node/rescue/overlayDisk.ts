@@ -1,6 +1,7 @@
 /**
  * A disk whose changes stay in memory. Opening the storage engine or the Raft log writes to them,
- * for example to cut off a torn write. On an overlay, the same code reads a disk without changing it.
+ * for example to cut off a torn write. On an overlay, the same code reads a disk without changing
+ * it.
  */
 import { PAGE_BYTES } from '../../base/disk.ts';
 import type { Disk, DiskFile, DiskLock } from '../../base/disk.ts';

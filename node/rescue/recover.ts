@@ -1,7 +1,8 @@
 /**
  * Forced recovery: makes one surviving disk the whole cluster (F1-F5, ADR 0201).
  *
- *   marker `recovering`  ->  new replicas  ->  snapshot of the new metadata  ->  marker `generation`
+ *   marker `recovering`  ->  new replicas  ->  snapshot of the new metadata  ->  marker
+ * `generation`
  *
  * Each step is durable before the next, and none removes a record. After the first, the next run or
  * the next start of the node finishes the rest.

@@ -101,7 +101,8 @@ export class Drain {
   get isHandingOver(): boolean {
     if (this.isLeaderless || this.#options.session.aliveNodeIds.size <= 1) return false;
     const { hasHeir } = this;
-    // Until the metadata leader knows of the drain, this node stays a coordinator and may get segments.
+    // Until the metadata leader knows of the drain, this node stays a coordinator and may get
+    // segments.
     if (hasHeir && this.#options.session.stayingNodeIds.has(this.#options.identity.nodeId))
       return true;
     return [...this.#led()].some((id) => hasHeir || this.#ledAtStop.has(id));

@@ -1,4 +1,6 @@
-/** The first step of a close: waits, for a bounded time, until the appended batches are committed. */
+/**
+ * The first step of a close: waits, for a bounded time, until the appended batches are committed.
+ */
 import type { Clock } from '../../base/clock.ts';
 import type { SegmentLeader } from '../replication/segmentLeader.ts';
 import type { Session } from './types.ts';

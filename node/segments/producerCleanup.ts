@@ -1,6 +1,6 @@
 /**
- * Frees the producer state of sealed segments that no leader will begin from, so that its memory and
- * disk space do not grow with the number of segments (ADR 0191).
+ * Frees the producer state of sealed segments that no leader will begin from, so that its memory
+ * and disk space do not grow with the number of segments (ADR 0191).
  *
  * A leader needs the newest sealed segment with records, whose replicas all have a snapshot. The
  * snapshot of the one before stays too, for when those replicas are damaged.

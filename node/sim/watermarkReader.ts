@@ -1,7 +1,7 @@
 /**
- * A Kafka consumer that fetches through changing nodes and checks each response (HighWatermark): the
- * high watermark covers all that was acknowledged or reported before the request, and no offset up
- * to it is out of range.
+ * A Kafka consumer that fetches through changing nodes and checks each response (HighWatermark):
+ * the high watermark covers all that was acknowledged or reported before the request, and no offset
+ * up to it is out of range.
  */
 import { isWalrusError } from '../../base/errors.ts';
 import { between, pick } from '../../base/random.ts';

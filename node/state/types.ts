@@ -137,7 +137,9 @@ export interface SegmentRecord {
 
 /** Where a consumer group continues to read in one partition. */
 export interface GroupPosition {
-  /** The next offset to read; undefined if `rawOffset` is negative, which consumers take as none. */
+  /**
+   * The next offset to read; undefined if `rawOffset` is negative, which consumers take as none.
+   */
   readonly offset: Offset | undefined;
   /** The offset as it was committed. */
   readonly rawOffset: number;
@@ -238,7 +240,9 @@ export interface Metadata {
   readonly coordinators: ReadonlyMap<string, GroupCoordinator>;
   /** A group that has been inactive since before feature level 3 may have none. */
   readonly groupRecords: ReadonlyMap<string, GroupRecord>;
-  /** Of groups with members, as their coordinator has encoded them; no bytes if they did not fit. */
+  /**
+   * Of groups with members, as their coordinator has encoded them; no bytes if they did not fit.
+   */
   readonly groupMembers: ReadonlyMap<string, Uint8Array>;
   /** The sizes of `groups` and `groupMembers`, for their limits. */
   readonly offsetsBytes: number;

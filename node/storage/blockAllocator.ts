@@ -55,8 +55,8 @@ export class BlockAllocator {
   }
 
   /**
-   * Free chunks and blocks. A chunk's worth of each small class does not count: every disk has about
-   * that much left over, and would never be reported full while it rejects large batches.
+   * Free chunks and blocks. A chunk's worth of each small class does not count: every disk has
+   * about that much left over, and would never be reported full while it rejects large batches.
    */
   get freeBytes(): number {
     return this.#freeBlocks.reduce(

@@ -143,7 +143,9 @@ export interface Replica {
    * @throws {WalrusError} DISK_FULL, DISK_FAILED
    */
   learnProducers(producerSnapshot: Uint8Array): void;
-  /** Frees the producer snapshot. It may be back after a restart, until the catalog is rewritten. */
+  /**
+   * Frees the producer snapshot. It may be back after a restart, until the catalog is rewritten.
+   */
   dropProducers(): void;
   /** The digest up to an offset at a batch boundary; null when the replica has no such boundary. */
   digestAt(end: Offset): string | null;

@@ -1,4 +1,6 @@
-/** Changes the codec of a batch. The encoders come from libraries, which a node installs at start. */
+/**
+ * Changes the codec of a batch. The encoders come from libraries, which a node installs at start.
+ */
 import { BATCH_HEADER_BYTES, compressionOf, withRecords } from '../recordBatch.ts';
 import type { Compression } from '../recordBatch.ts';
 import { decompress } from './decompress.ts';

@@ -1,6 +1,7 @@
 /**
- * No temporary failure gets a code that a client takes as final in that API. The lists come from the
- * response handlers of Java (October 2024), librdkafka (July 2026), franz-go 1.22.4 and kafkajs 2.2.4.
+ * No temporary failure gets a code that a client takes as final in that API. The lists come from
+ * the response handlers of Java (October 2024), librdkafka (July 2026), franz-go 1.22.4 and kafkajs
+ * 2.2.4.
  */
 import { expect, test } from '@jest/globals';
 import { ERROR_CODES, WalrusError } from '../../base/errors.ts';

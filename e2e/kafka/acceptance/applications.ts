@@ -63,7 +63,8 @@ export function applicationsOf({ java, python, node }: Required<Installed>): App
     program('confluent', [path.join(python, 'venv/bin/python'), file('confluent.py')]),
     {
       ...program('kafkajs', [process.execPath, file('kafkajs.mjs'), node]),
-      // It loses records when it retries a send to several partitions, on Kafka too (docs/kafka.md).
+      // It loses records when it retries a send to several partitions, on Kafka too
+      // (docs/kafka.md).
       restartArguments: [String(PARTITIONS)],
       rejoinsOnDisconnect: true,
     },

@@ -36,7 +36,9 @@ export class PartitionQueue {
   readonly #name: PartitionName;
   #waiting: QueuedBatch[] = [];
   #run: RunSender | null = null;
-  /** Whether a tick has passed since the run was cut off, so that its segment may be tried again. */
+  /**
+   * Whether a tick has passed since the run was cut off, so that its segment may be tried again.
+   */
   #hasRested = false;
   /** When the run's segment was first seen to have a successor. */
   #replacedMs: number | null = null;

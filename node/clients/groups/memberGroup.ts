@@ -49,7 +49,9 @@ export interface MemberGroupOptions {
   readonly memory: GroupMemory;
   /** Called in the turn in which `stored()` changes. */
   readonly onChange: () => void;
-  /** Whether a quota delays the requests of a connection. Its member does not time out meanwhile. */
+  /**
+   * Whether a quota delays the requests of a connection. Its member does not time out meanwhile.
+   */
   readonly isThrottled: (clientAddress: string) => boolean;
 }
 

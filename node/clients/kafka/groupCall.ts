@@ -25,7 +25,8 @@ export function numberOf(problem: GroupProblem | null): number {
 
 /**
  * Returns the error code of a failure. A temporary one gets NOT_COORDINATOR, on which clients find
- * the coordinator again and retry. The two APIs that need no coordinator get what clients retry there.
+ * the coordinator again and retry. The two APIs that need no coordinator get what clients retry
+ * there.
  */
 export function groupFailureOf(call: KafkaCall, error: unknown): number {
   const { errorCode } = failureOf(call, error);

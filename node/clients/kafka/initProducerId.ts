@@ -1,6 +1,6 @@
 /**
- * InitProducerId: a new id at epoch 0. As on Kafka, a producer without a transactional id gets a new
- * one even if it names its present one; it may also bump its epoch without asking (KIP-360).
+ * InitProducerId: a new id at epoch 0. As on Kafka, a producer without a transactional id gets a
+ * new one even if it names its present one; it may also bump its epoch without asking (KIP-360).
  */
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Kafka's requests about replicas and leaders. Walrus places both automatically, segment by segment,
- * so these report what it does and accept only what is already so.
+ * Kafka's requests about replicas and leaders. Walrus places both automatically, segment by
+ * segment, so these report what it does and accept only what is already so.
  */
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
@@ -23,7 +23,9 @@ interface Outcome {
   readonly errorMessage?: string;
 }
 
-/** ListPartitionReassignments: for each partition, the oldest segment with a replica on the move. */
+/**
+ * ListPartitionReassignments: for each partition, the oldest segment with a replica on the move.
+ */
 export async function listPartitionReassignments(
   { topics }: RequestOf<typeof listApi>,
   call: KafkaCall,

@@ -20,7 +20,9 @@ type Partition = NonNullable<Topic['partitionResponses']>[number];
  * waits for `acks=0`, so its batches stay queued until they are safe.
  */
 const ACKS: Readonly<Record<number, Acks>> = { 0: 'quorum', 1: 'leader', [-1]: 'quorum' };
-/** Kafka applies a request's timeout only with `acks=all`. Other batches wait at least this long. */
+/**
+ * Kafka applies a request's timeout only with `acks=all`. Other batches wait at least this long.
+ */
 const TIMEOUT_MS_MIN = 30_000;
 /** From this version on, a response can name the leader and its address (KIP-951). */
 const FIRST_WITH_LEADER = 10;

@@ -12,7 +12,9 @@ function roundedUp(factor: number): number {
   return factor % 2 === 0 ? factor + 1 : factor;
 }
 
-/** Maps a replication factor to replicas and their quorum. @throws {WalrusError} INVALID_REPLICATION */
+/**
+ * Maps a replication factor to replicas and their quorum. @throws {WalrusError} INVALID_REPLICATION
+ */
 export function replicationOf({ nodes }: Metadata, factor: number): Replication {
   const replicas = roundedUp(factor);
   const replication = { replicas, ackQuorum: (replicas + 1) / 2 };

@@ -1,4 +1,6 @@
-/** Kafka applies concurrent changes of users and ACLs in turn, so its clients expect no conflict. */
+/**
+ * Kafka applies concurrent changes of users and ACLs in turn, so its clients expect no conflict.
+ */
 import { isWalrusError } from '../../../base/errors.ts';
 
 /** Each conflict means that another change has succeeded, so this many can run at once. */

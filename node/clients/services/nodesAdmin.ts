@@ -57,7 +57,9 @@ export class NodesAdmin {
     return await this.#askLeader({ api: DESCRIBE_QUORUM, request: EMPTY });
   }
 
-  /** Describes the upgrade, or finalizes it. @throws {WalrusError} METADATA_UNAVAILABLE, CONFLICT */
+  /**
+   * Describes the upgrade, or finalizes it. @throws {WalrusError} METADATA_UNAVAILABLE, CONFLICT
+   */
   async upgrade(finish: boolean): Promise<UpgradeStatus> {
     return await this.#askLeader({ api: UPGRADE, request: { finish } });
   }

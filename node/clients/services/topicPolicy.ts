@@ -129,7 +129,9 @@ export function stampBatch(context: ServerContext, topic: string, batch: Uint8Ar
   return nowMs;
 }
 
-/** `min.insync.replicas`, capped at the replication factor as in Kafka; 0 if a quorum satisfies it. */
+/**
+ * `min.insync.replicas`, capped at the replication factor as in Kafka; 0 if a quorum satisfies it.
+ */
 export function replicasBeyondQuorum(context: ServerContext, topic: string): number {
   const { 'min.insync.replicas': wanted } = policyOf(context, topic);
   if (wanted === undefined) return 0;
@@ -140,7 +142,8 @@ export function replicasBeyondQuorum(context: ServerContext, topic: string): num
 }
 
 /**
- * Runs on the leader: how many members must store a batch for which a producer has requested `acks`.
+ * Runs on the leader: how many members must store a batch for which a producer has requested
+ * `acks`.
  * @returns an error if too few are alive. The batch would be stored, time out, and be stored again.
  */
 export function ackLevelOf(

@@ -13,6 +13,11 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: RECEIVER,
+        find: '([index]) => index >= this.#next',
+        replace: '([, slot]) => slot.held !== null',
+      },
+      {
+        file: RECEIVER,
         find: 'const slot = this.#slots.get(this.#next);',
         replace: 'const slot = [...this.#slots.values()].find(({ held }) => held !== null);',
       },
@@ -51,7 +56,8 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     ],
     foundBy: ['AppendOrder'],
     focus: 'starvedLeader',
-    seeds: 40,
+    seeds: 60,
+    knownSeed: 17,
   },
   {
     name: 'WaitingOvertakesCutOff',

@@ -61,7 +61,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['GroupPositions'],
     seeds: 150,
-    knownSeed: 8,
+    knownSeed: 46,
     changes: [
       {
         file: 'node/clients/groups/groupCoordinator.ts',

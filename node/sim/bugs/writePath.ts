@@ -90,7 +90,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a restarted node resumes the segments that it led',
     foundBy: LOSS,
     seeds: 20,
-    knownSeed: 2,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/state/queries.ts',

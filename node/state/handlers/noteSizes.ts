@@ -1,8 +1,8 @@
 /**
  * NoteSizes: how large sealed segments are, for retention by size. Copies are equally large. Only a
  * copy with a snapshot of the producers tells that its segment is empty, so empty segments before
- * one of known size are not needed any more. From level 3, every proposer waits for a quorum of such
- * replicas, so segments below the log start go too (ADR 0203).
+ * one of known size are not needed any more. From level 3, every proposer waits for a quorum of
+ * such replicas, so segments below the log start go too (ADR 0203).
  */
 import type { ApplyResult, CommandOf } from '../commands.ts';
 import { SPACE_LEVEL } from '../featureLevel.ts';

@@ -1,8 +1,8 @@
 /**
  * Decides which segments are deleted after the log start has moved (S3, ADR 0111). A sealed segment
- * gets its tombstone only when a later sealed one has a producer snapshot on a quorum. Without it, a
- * late retry would be stored twice. That holds for every segment with records, and for an empty one
- * at the moment when its size is recorded (ADR 0203).
+ * gets its tombstone only when a later sealed one has a producer snapshot on a quorum. Without it,
+ * a late retry would be stored twice. That holds for every segment with records, and for an empty
+ * one at the moment when its size is recorded (ADR 0203).
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { MutableMetadata, MutablePartition } from '../mutableMetadata.ts';
