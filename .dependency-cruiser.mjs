@@ -8,9 +8,9 @@ const OUTSIDE =
 const PRODUCT = '^(base|protocol|node|client|cli|operator)/';
 
 /**
- * The rooms of a node (ARCHITECTURE.md): each may import those before it, never those behind it.
+ * The modules of a node (ARCHITECTURE.md): each may import those before it, never those behind it.
  */
-const ROOMS = [
+const MODULES = [
   'storage',
   'raft',
   'state',
@@ -23,7 +23,11 @@ const ROOMS = [
   'segments',
   'rescue',
   'start',
-  'clients',
+  'log',
+  'security',
+  'coordinators',
+  'services',
+  'frontends',
   'admin',
 ];
 
@@ -77,12 +81,12 @@ export default {
       { path: PRODUCT, pathNot: `${OUTSIDE}|${TESTS}` },
       { dependencyTypes: ['npm', 'npm-dev', 'npm-optional', 'npm-peer', 'npm-no-pkg'] },
     ),
-    ...ROOMS.slice(0, -1).map((room, index) =>
+    ...MODULES.slice(0, -1).map((name, index) =>
       rule(
-        `${room}-is-below`,
-        `node/${room} imports no room that builds on it.`,
-        { path: `^node/${room}/`, pathNot: TESTS },
-        { path: `^node/(walrusNode|main)\\.ts$|^node/(${ROOMS.slice(index + 1).join('|')})/` },
+        `${name}-is-below`,
+        `node/${name} imports no module that builds on it.`,
+        { path: `^node/${name}/`, pathNot: TESTS },
+        { path: `^node/(walrusNode|main)\\.ts$|^node/(${MODULES.slice(index + 1).join('|')})/` },
       ),
     ),
     rule(

@@ -11,7 +11,7 @@ import { isWithoutTls, tlsProblem } from '../base/tlsProblem.ts';
 import type { TlsError } from '../base/tlsProblem.ts';
 import { adminTokenHeader } from '../client/io/adminToken.ts';
 import { ClientTls } from '../client/io/clientTls.ts';
-import { presentTls } from './tlsFlags.ts';
+import { presentTls } from './parsing/tlsFlags.ts';
 
 export interface AdminRequest {
   /** `host:port`. */

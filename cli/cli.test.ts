@@ -8,16 +8,16 @@ import { loadCommand } from './command.ts';
 import type { Command } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { dispatch } from './dispatch.ts';
-import { cliDocument } from './help.ts';
+import { cliDocument } from './output/help.ts';
 import { DevCluster } from './dev/devCluster.ts';
 import { checkPorts } from './dev/ports.ts';
-import { completeLine } from './completion.ts';
+import { completeLine } from './parsing/completion.ts';
 import { replicationOf } from './commands/topic.ts';
-import { Output, exitCodeOf, outputFailure } from './output.ts';
-import { GLOBAL_FLAGS, findCommand, parseArguments, unknownCommand } from './parse.ts';
-import { runPrompt } from './prompt.ts';
-import { RecordCutter } from './recordCutter.ts';
-import { untilAborted } from './untilAborted.ts';
+import { Output, exitCodeOf, outputFailure } from './output/output.ts';
+import { GLOBAL_FLAGS, findCommand, parseArguments, unknownCommand } from './parsing/parse.ts';
+import { runPrompt } from './input/prompt.ts';
+import { RecordCutter } from './input/recordCutter.ts';
+import { untilAborted } from './input/untilAborted.ts';
 import {
   DEFAULT_ADDRESSES,
   addressesOf,
@@ -25,8 +25,8 @@ import {
   progressText,
   startPosition,
   withDateHint,
-} from './values.ts';
-import { splitWords } from './words.ts';
+} from './parsing/values.ts';
+import { splitWords } from './parsing/words.ts';
 import { WalrusError } from '../base/errors.ts';
 import { SETTING_NAMES, flagsOf } from '../node/config/settings.ts';
 

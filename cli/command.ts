@@ -3,8 +3,8 @@
  * made from.
  */
 import type { Client, ClientOptions, TlsOptions } from '../client/index.ts';
-import type { Hints, Output } from './output.ts';
-import { UsageError } from './usageError.ts';
+import type { Hints, Output } from './output/output.ts';
+import { UsageError } from './parsing/usageError.ts';
 
 export type FlagKind = 'switch' | 'text' | 'integer' | 'list';
 

@@ -5,14 +5,14 @@ import type { Client, TlsOptions } from '../client/index.ts';
 import { loadCommand } from './command.ts';
 import type { Command, CommandContext, Given, SignIn } from './command.ts';
 import { COMMANDS } from './commands.ts';
-import { commandHelp, overview } from './help.ts';
-import { EXIT, Output, exitCodeOf } from './output.ts';
-import type { Streams } from './output.ts';
-import { findCommand, groupOf, parseArguments, unknownCommand } from './parse.ts';
+import { commandHelp, overview } from './output/help.ts';
+import { EXIT, Output, exitCodeOf } from './output/output.ts';
+import type { Streams } from './output/output.ts';
+import { findCommand, groupOf, parseArguments, unknownCommand } from './parsing/parse.ts';
 import { firstReachable } from './reachable.ts';
-import { setPresentTls, tlsOf } from './tlsFlags.ts';
-import { signInOf } from './userFlags.ts';
-import { DEFAULT_ADDRESSES, addressesOf } from './values.ts';
+import { setPresentTls, tlsOf } from './parsing/tlsFlags.ts';
+import { signInOf } from './parsing/userFlags.ts';
+import { DEFAULT_ADDRESSES, addressesOf } from './parsing/values.ts';
 
 /**
  * How long to look for a cluster. With a wrong address, nobody wants to wait for the whole request

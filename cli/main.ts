@@ -12,7 +12,7 @@ for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   });
 }
 const { dispatch } = await import('./dispatch.ts');
-const { EXIT, Output, outputFailure } = await import('./output.ts');
+const { EXIT, Output, outputFailure } = await import('./output/output.ts');
 const argv = process.argv.slice(2);
 const streams = {
   out: (content: string | Uint8Array, done?: () => void): void =>

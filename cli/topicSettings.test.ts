@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { CompletionSource } from './completion.ts';
-import { completeWord } from './completion.ts';
+import type { CompletionSource } from './parsing/completion.ts';
+import { completeWord } from './parsing/completion.ts';
 import { COMMANDS } from './commands.ts';
 import { frameRemark, settingRows, settingsOf } from './topicSettings.ts';
 

@@ -5,8 +5,8 @@ import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../base/topicSettings.ts';
 import type { DescribedSetting, DescribedSettings, TopicSettingUpdates } from '../client/index.ts';
 import type { FlagSpec, Given } from './command.ts';
 import { textOf } from './command.ts';
-import { PLAIN_NUMBER, numberFlags, numbersOf, showNumber } from './numberFlags.ts';
-import { UsageError } from './usageError.ts';
+import { PLAIN_NUMBER, numberFlags, numbersOf, showNumber } from './parsing/numberFlags.ts';
+import { UsageError } from './parsing/usageError.ts';
 
 /** Of every command that sets them. */
 export const SETTING_FLAGS: Readonly<Record<string, FlagSpec>> = {

@@ -5,7 +5,7 @@ import { settingsOf } from './clientOptions.ts';
 import type { Client } from './client.ts';
 import { connect, connectText } from './index.ts';
 import type { ClientOptions, NewTopic } from './index.ts';
-import { EXPIRY_CHECK_MS } from './partitionSender.ts';
+import { EXPIRY_CHECK_MS } from './producer/partitionSender.ts';
 import { FakeCluster } from './testing/fakeCluster.ts';
 import { numbered } from './testing/records.ts';
 

@@ -2,22 +2,22 @@
 import type { Timer } from '../base/clock.ts';
 import { WalrusError } from '../base/errors.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/recordRoom.ts';
-import { Admin } from './admin.ts';
+import { Admin } from './admin/admin.ts';
 import { settingsOf } from './clientOptions.ts';
 import type { ClientOptions } from './clientOptions.ts';
 import { timeoutMsOf, untilClosed } from './closing.ts';
 import type { CloseOptions } from './closing.ts';
-import { Consumer } from './consumer.ts';
-import type { ConsumerOptions } from './consumerOptions.ts';
-import { MetadataCache } from './metadataCache.ts';
-import { EXPIRY_CHECK_MS } from './partitionSender.ts';
-import type { SenderContext } from './partitionSender.ts';
-import { ConnectionPool, closed } from './pool.ts';
-import { Producer } from './producer.ts';
-import { checkProducerOptions } from './producerOptions.ts';
-import type { ProducerOptions } from './producerOptions.ts';
-import { Subscription } from './subscription.ts';
-import type { SubscriptionOptions } from './subscriptionOptions.ts';
+import { Consumer } from './consumer/consumer.ts';
+import type { ConsumerOptions } from './consumer/consumerOptions.ts';
+import { MetadataCache } from './net/metadataCache.ts';
+import { EXPIRY_CHECK_MS } from './producer/partitionSender.ts';
+import type { SenderContext } from './producer/partitionSender.ts';
+import { ConnectionPool, closed } from './net/pool.ts';
+import { Producer } from './producer/producer.ts';
+import { checkProducerOptions } from './producer/producerOptions.ts';
+import type { ProducerOptions } from './producer/producerOptions.ts';
+import { Subscription } from './consumer/subscription.ts';
+import type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
 import type { ClientWorld } from './world.ts';
 
 /**

@@ -11,9 +11,9 @@ import {
 } from '../base/arguments.ts';
 import type { Kind, OptionsOf } from '../base/arguments.ts';
 import { WalrusError } from '../base/errors.ts';
-import type { Credentials } from './credentials.ts';
-import { TLS } from './tlsOptions.ts';
-import type { TlsOptions } from './tlsOptions.ts';
+import type { Credentials } from './net/credentials.ts';
+import { TLS } from './net/tlsOptions.ts';
+import type { TlsOptions } from './net/tlsOptions.ts';
 
 /** How to connect to a cluster. Times in ms. */
 export interface ClientOptions {

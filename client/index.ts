@@ -9,8 +9,8 @@ import type { ClientOptions } from './clientOptions.ts';
 import { systemWorld, useNativeCrc32c } from './io/system.ts';
 import { TextClient } from './textClient.ts';
 import type { TextReply } from './textClient.ts';
-import { TLS, checkTls } from './tlsOptions.ts';
-import type { TlsOptions } from './tlsOptions.ts';
+import { TLS, checkTls } from './net/tlsOptions.ts';
+import type { TlsOptions } from './net/tlsOptions.ts';
 
 export { WalrusError, isWalrusError } from '../base/errors.ts';
 export type { ErrorCode } from '../base/errors.ts';
@@ -23,8 +23,8 @@ export type { SegmentDescription } from '../protocol/client/describeTopic.ts';
 export type { OutgoingHeader, OutgoingRecord } from '../protocol/outgoingRecord.ts';
 export type { RecordHeader } from '../protocol/recordBatchBuilder.ts';
 export type { RecordIterator } from '../protocol/recordIterator.ts';
-export type { AccessRuleChanges, AccessRuleOptions, NewUser } from './access.ts';
-export type { Admin, GroupLag, GroupStatus, TopicDescription } from './admin.ts';
+export type { AccessRuleChanges, AccessRuleOptions, NewUser } from './admin/access.ts';
+export type { Admin, GroupLag, GroupStatus, TopicDescription } from './admin/admin.ts';
 export type { Client } from './client.ts';
 export type { ClientOptions } from './clientOptions.ts';
 export type { CloseOptions } from './closing.ts';
@@ -33,26 +33,26 @@ export type {
   ConsumedHeader,
   ConsumedRecord,
   VisitedRecord,
-} from './consumedBatch.ts';
-export type { Consumer, NewPosition, PartitionPosition } from './consumer.ts';
-export type { ConsumerOptions, SkippedRecords } from './consumerOptions.ts';
-export type { GroupMove } from './groupMove.ts';
-export type { ProducerCounts } from './deliveries.ts';
-export type { Producer, StoredRecord } from './producer.ts';
-export type { ProducerOptions } from './producerOptions.ts';
-export type { StartAt, StartPosition } from './startPosition.ts';
-export type { NewTopicPosition, Subscription, TopicPosition } from './subscription.ts';
-export type { SubscriptionOptions } from './subscriptionOptions.ts';
+} from './consumer/consumedBatch.ts';
+export type { Consumer, NewPosition, PartitionPosition } from './consumer/consumer.ts';
+export type { ConsumerOptions, SkippedRecords } from './consumer/consumerOptions.ts';
+export type { GroupMove } from './admin/offsetReset.ts';
+export type { ProducerCounts } from './producer/deliveries.ts';
+export type { Producer, StoredRecord } from './producer/producer.ts';
+export type { ProducerOptions } from './producer/producerOptions.ts';
+export type { StartAt, StartPosition } from './consumer/startPosition.ts';
+export type { NewTopicPosition, Subscription, TopicPosition } from './consumer/subscription.ts';
+export type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
 export type { TextClient, TextReply, TextRequest } from './textClient.ts';
-export type { TlsOptions } from './tlsOptions.ts';
+export type { TlsOptions } from './net/tlsOptions.ts';
 export type {
   DescribedSetting,
   DescribedSettings,
   TopicSettingUpdates,
   TopicSettingValues,
-} from './topicSettings.ts';
-export type { NewTopic, TopicChanges } from './topics.ts';
-export type { LimitedUser, UserLimitUpdates, UserLimitValues } from './userLimits.ts';
+} from './admin/topicSettings.ts';
+export type { NewTopic, TopicChanges } from './admin/topics.ts';
+export type { LimitedUser, UserLimitUpdates, UserLimitValues } from './admin/quotas.ts';
 
 /**
  * Connects to a cluster. Returns at once; the first request finds a node that answers.

@@ -12,8 +12,8 @@ import {
 } from '../protocol/text.ts';
 import type { TextCommand, TextReply as ParsedReply } from '../protocol/text.ts';
 import { invalidTopicName, nameProblem } from '../protocol/topicName.ts';
-import { passwordOf } from './credentials.ts';
-import type { Credentials } from './credentials.ts';
+import { passwordOf } from './net/credentials.ts';
+import type { Credentials } from './net/credentials.ts';
 import type { ClientWorld } from './world.ts';
 
 const REPLY_BYTES_MAX = 256 * MIB;

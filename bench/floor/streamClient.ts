@@ -13,7 +13,7 @@ import v8 from 'node:v8';
 import { crc32c } from '../../base/crc32c.ts';
 import { keepFreedMemory } from '../../client/io/freedMemory.ts';
 import { useNativeCrc32c } from '../../client/io/system.ts';
-import { WIDE_WINDOW_BYTES } from '../../client/partitionSender.ts';
+import { WIDE_WINDOW_BYTES } from '../../client/producer/partitionSender.ts';
 import { BATCH_BYTES, WARM_UP_MS } from '../peers/batches.ts';
 import { openSocket } from '../wire.ts';
 import type { Sample } from '../types.ts';

@@ -7,8 +7,8 @@ import type { CommandContext } from '../command.ts';
 import { integerOf } from '../command.ts';
 import { replicationOf } from '../commands/topic.ts';
 import { firstReachable } from '../reachable.ts';
-import { unlessAborted } from '../untilAborted.ts';
-import { DEFAULT_ADDRESSES } from '../values.ts';
+import { unlessAborted } from '../input/untilAborted.ts';
+import { DEFAULT_ADDRESSES } from '../parsing/values.ts';
 
 /** The result is printed after the deletion, so a stuck cluster must not delay that for long. */
 const DELETE_MS_MAX = 5000;

@@ -4,8 +4,8 @@ import { KIB, MIB } from '../../base/units.ts';
 import type { Acks } from '../../client/index.ts';
 import type { FlagSpec, Given } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
-import { UsageError } from '../usageError.ts';
-import { durationMs } from '../values.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { durationMs } from '../parsing/values.ts';
 
 const CONNECTIONS_MAX = 1000;
 /** The largest frame that nodes can be set to accept. */

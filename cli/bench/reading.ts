@@ -1,10 +1,10 @@
 /** Reads a topic from its start to its present end, and measures how long that takes. */
 import type { Client, Consumer } from '../../client/index.ts';
 import type { CommandContext } from '../command.ts';
-import { ProgressLine } from '../progress.ts';
-import { unlessAborted } from '../untilAborted.ts';
-import { UsageError } from '../usageError.ts';
-import { progressText } from '../values.ts';
+import { ProgressLine } from '../output/progress.ts';
+import { unlessAborted } from '../input/untilAborted.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { progressText } from '../parsing/values.ts';
 import { withClients } from './cluster.ts';
 
 /** What was read. `bytes` counts the values. */

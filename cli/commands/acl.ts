@@ -4,8 +4,8 @@ import { nearest } from '../../base/nearest.ts';
 import type { AccessRule } from '../../client/index.ts';
 import type { CommandBody, CommandContext, FlagSpec, Given } from '../command.ts';
 import { argumentOf, isGiven } from '../command.ts';
-import { EXIT } from '../output.ts';
-import { UsageError } from '../usageError.ts';
+import { EXIT } from '../output/output.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 const ANY = '*';
 

@@ -11,7 +11,7 @@ import type { Measurement } from '../bench/report.ts';
 import { write } from '../bench/writing.ts';
 import type { CommandBody, CommandContext, FlagSpec } from '../command.ts';
 import { integerOf, textOf } from '../command.ts';
-import { EXIT } from '../output.ts';
+import { EXIT } from '../output/output.ts';
 
 /** Without `--records`, `bench consume` fills its topic up to the first of these. */
 const FILL_RECORDS_MAX = 5_000_000;

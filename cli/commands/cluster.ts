@@ -6,11 +6,11 @@ import { askAdmin } from '../adminPort.ts';
 import { askAnyNode } from '../anyNode.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
-import { diskStates, diskText, leaderStatus } from '../diskStates.ts';
+import { diskStates, diskText, leaderStatus } from '../output/diskStates.ts';
 import { limitsNear } from '../doctor/findings/limits.ts';
-import { EXIT } from '../output.ts';
-import { survivalText } from '../survival.ts';
-import { UsageError } from '../usageError.ts';
+import { EXIT } from '../output/output.ts';
+import { survivalText } from '../output/survival.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 const NO_LEADER = `The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters. ${LOST_QUORUM_ADVICE}.`;
 

@@ -9,9 +9,9 @@ import type { ClusterStatus } from '../../protocol/admin/types.ts';
 import { readAdmin } from '../adminPort.ts';
 import { isGiven } from '../command.ts';
 import type { CommandBody } from '../command.ts';
-import { DATA_DIR_FLAG, dataDirOf } from '../dataDirFlag.ts';
+import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
 import { listed } from '../doctor/finding.ts';
-import type { Output } from '../output.ts';
+import type { Output } from '../output/output.ts';
 
 /** How long another node may take to say that the cluster has a leader. */
 const PROBE_TIMEOUT_MS = 3000;

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { Output } from '../output.ts';
+import { Output } from '../output/output.ts';
 import type { CommandContext } from '../command.ts';
 import { completion } from './completion.ts';
 

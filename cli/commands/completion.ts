@@ -1,9 +1,9 @@
 /** `walrus completion`: what a shell needs to complete command lines. */
 import type { CommandBody } from '../command.ts';
 import { textOf } from '../command.ts';
-import { completeWord, wordsOf } from '../completion.ts';
-import { completionSource } from '../completionSource.ts';
-import { UsageError } from '../usageError.ts';
+import { completeWord, wordsOf } from '../parsing/completion.ts';
+import { completionSource } from '../parsing/completionSource.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 /**
  * The scripts ask `walrus` itself, so they know everything that the installed version knows. If it

@@ -11,14 +11,14 @@ import type {
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import { giveUpWhenStuck } from '../giveUpWhenStuck.ts';
-import { EXIT } from '../output.ts';
-import type { Output } from '../output.ts';
-import { ProgressLine } from '../progress.ts';
-import { formatterOf } from '../recordFormat.ts';
-import type { Formatter } from '../recordFormat.ts';
-import { unlessAborted } from '../untilAborted.ts';
-import { UsageError } from '../usageError.ts';
-import { POSITIONS, progressText, startPosition, withDateHint } from '../values.ts';
+import { EXIT } from '../output/output.ts';
+import type { Output } from '../output/output.ts';
+import { ProgressLine } from '../output/progress.ts';
+import { formatterOf } from '../output/recordFormat.ts';
+import type { Formatter } from '../output/recordFormat.ts';
+import { unlessAborted } from '../input/untilAborted.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { POSITIONS, progressText, startPosition, withDateHint } from '../parsing/values.ts';
 
 const COMMIT_INTERVAL_MS = 1000;
 const POSITION_LOST =

@@ -8,10 +8,10 @@ import { diagnose } from '../doctor/diagnose.ts';
 import type { Facts } from '../doctor/facts.ts';
 import type { Finding } from '../doctor/finding.ts';
 import { gatherFacts } from '../doctor/gather.ts';
-import { EXIT } from '../output.ts';
-import { survivalText } from '../survival.ts';
-import { UsageError } from '../usageError.ts';
-import { counted } from '../values.ts';
+import { EXIT } from '../output/output.ts';
+import { survivalText } from '../output/survival.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { counted } from '../parsing/values.ts';
 
 export const doctor: CommandBody = {
   args: [],

@@ -6,9 +6,9 @@ import type { DrainStatus } from '../../protocol/admin/types.ts';
 import { askAdmin } from '../adminPort.ts';
 import type { CommandBody } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
-import { EXIT } from '../output.ts';
-import { UsageError } from '../usageError.ts';
-import { durationMs } from '../values.ts';
+import { EXIT } from '../output/output.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { durationMs } from '../parsing/values.ts';
 
 const DEFAULT_HTTP_PORT = '9191';
 const DEFAULT_WAIT = '30s';

@@ -1,12 +1,12 @@
 /** `walrus dump`. Exits with 1 if it skipped damage. Records are written as by `walrus consume`. */
 import { isWalrusError } from '../../base/errors.ts';
-import { ConsumedBatch } from '../../client/consumedBatch.ts';
-import type { BatchReader } from '../../client/consumedBatch.ts';
+import { ConsumedBatch } from '../../client/consumer/consumedBatch.ts';
+import type { BatchReader } from '../../client/consumer/consumedBatch.ts';
 import { dumpDirectory } from '../../node/io/stoppedNode.ts';
 import type { CommandBody } from '../command.ts';
-import { DATA_DIR_FLAG, dataDirOf } from '../dataDirFlag.ts';
-import { EXIT } from '../output.ts';
-import { formatterOf } from '../recordFormat.ts';
+import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
+import { EXIT } from '../output/output.ts';
+import { formatterOf } from '../output/recordFormat.ts';
 
 const READER: BatchReader = { sinceMs: -Infinity, onUnreadable: () => undefined };
 

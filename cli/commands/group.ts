@@ -2,11 +2,11 @@
 import { quoted } from '../../base/quoting.ts';
 import type { Admin, GroupLag, GroupMember, GroupMove, GroupPosition } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
-import { ageText } from '../ageText.ts';
+import { ageText } from '../output/ageText.ts';
 import { argumentOf, isGiven, textOf } from '../command.ts';
-import { memberRows } from '../groupMembers.ts';
-import { UsageError } from '../usageError.ts';
-import { POSITIONS, startPosition, withDateHint } from '../values.ts';
+import { memberRows } from '../output/groupMembers.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { POSITIONS, startPosition, withDateHint } from '../parsing/values.ts';
 
 /** How many partitions without a position are named. */
 const NAMED_MAX = 10;

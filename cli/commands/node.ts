@@ -12,8 +12,8 @@ import {
 import { SETTING_NAMES, flagsOf, settingOf } from '../../node/config/settings.ts';
 import type { RunningNode } from '../../node/main.ts';
 import type { CommandBody } from '../command.ts';
-import { EXIT } from '../output.ts';
-import { decodeText } from '../textEncoding.ts';
+import { EXIT } from '../output/output.ts';
+import { decodeText } from '../input/textEncoding.ts';
 
 /** How long the process may keep running after its node has stopped. */
 const EXIT_MS_MAX = 2000;

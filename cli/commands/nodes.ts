@@ -4,9 +4,9 @@ import { sizeText } from '../../base/units.ts';
 import type { NodeDescription } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf, isGiven } from '../command.ts';
-import { EXIT } from '../output.ts';
-import { UsageError } from '../usageError.ts';
-import { counted } from '../values.ts';
+import { EXIT } from '../output/output.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { counted } from '../parsing/values.ts';
 
 const POLL_MS = 1000;
 

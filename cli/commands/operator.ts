@@ -3,7 +3,7 @@ import os from 'node:os';
 import process from 'node:process';
 import type { CommandBody, Given } from '../command.ts';
 import { integerOf, textOf } from '../command.ts';
-import { UsageError } from '../usageError.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 const DEFAULTS = {
   leaseName: 'walrus-operator',

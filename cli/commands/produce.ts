@@ -6,16 +6,16 @@ import type { Acks, Producer, ProducerCounts } from '../../client/index.ts';
 import type { CommandBody, CommandContext, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import { giveUpWhenStuck } from '../giveUpWhenStuck.ts';
-import { STDIN_FILE, checkFiles, chunksOf, inputName } from '../inputFiles.ts';
-import { inputRemarks } from '../inputRemarks.ts';
-import { EXIT } from '../output.ts';
-import { partitionHint, unknownFlag } from '../parse.ts';
-import { ProgressLine } from '../progress.ts';
-import { RecordCutter } from '../recordCutter.ts';
-import { encodingOf } from '../textEncoding.ts';
-import { UsageError } from '../usageError.ts';
-import { unlessAborted, untilAborted } from '../untilAborted.ts';
-import { delimiterBytes, progressText } from '../values.ts';
+import { STDIN_FILE, checkFiles, chunksOf, inputName } from '../input/inputFiles.ts';
+import { inputRemarks } from '../input/inputRemarks.ts';
+import { EXIT } from '../output/output.ts';
+import { partitionHint, unknownFlag } from '../parsing/parse.ts';
+import { ProgressLine } from '../output/progress.ts';
+import { RecordCutter } from '../input/recordCutter.ts';
+import { encodingOf } from '../input/textEncoding.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { unlessAborted, untilAborted } from '../input/untilAborted.ts';
+import { delimiterBytes, progressText } from '../parsing/values.ts';
 
 const WAITING =
   'walrus: interrupted, waiting for the nodes to store what was read; press Ctrl-C again to stop at once';

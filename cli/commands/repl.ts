@@ -4,10 +4,10 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import type { CommandBody } from '../command.ts';
-import { completeLine } from '../completion.ts';
-import { completionSource } from '../completionSource.ts';
-import { runPrompt } from '../prompt.ts';
-import { UsageError } from '../usageError.ts';
+import { completeLine } from '../parsing/completion.ts';
+import { completionSource } from '../parsing/completionSource.ts';
+import { runPrompt } from '../input/prompt.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 export const repl: CommandBody = {
   endsBySignal: true,

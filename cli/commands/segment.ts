@@ -2,8 +2,8 @@
 import type { SegmentDescription } from '../../client/index.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
-import { describeWithSizes, sizeCell } from '../topicSize.ts';
-import { UsageError } from '../usageError.ts';
+import { describeWithSizes, sizeCell } from '../output/topicSize.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 export const segmentSeal: CommandBody = {
   args: [{ name: 'SEGMENT', description: 'the segment id, see `walrus topic describe`' }],

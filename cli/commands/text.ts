@@ -3,7 +3,7 @@ import { WalrusError, connectText, textFailure } from '../../client/index.ts';
 import type { TextReply } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf } from '../command.ts';
-import { EXIT } from '../output.ts';
+import { EXIT } from '../output/output.ts';
 import { firstReachable } from '../reachable.ts';
 
 type TextRequest = Parameters<ReturnType<typeof connectText>['send']>[0];

@@ -11,8 +11,8 @@ import {
   settingRows,
   settingsOf,
 } from '../topicSettings.ts';
-import { describeWithSizes, sizeCell, topicSizeOf } from '../topicSize.ts';
-import { UsageError } from '../usageError.ts';
+import { describeWithSizes, sizeCell, topicSizeOf } from '../output/topicSize.ts';
+import { UsageError } from '../parsing/usageError.ts';
 import { remarkOnFrames, topicOf } from './topicAlter.ts';
 
 const ASKED_AT_ONCE_MAX = 16;

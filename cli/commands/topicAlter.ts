@@ -2,7 +2,7 @@
 import type { CommandBody, CommandContext } from '../command.ts';
 import { integerOf, isGiven } from '../command.ts';
 import { SETTING_FLAGS, SETTING_VALUES, frameRemark, settingsOf } from '../topicSettings.ts';
-import { UsageError } from '../usageError.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 export const topicAlter: CommandBody = {
   args: [{ name: 'TOPIC', description: 'the topic; none with --defaults', isOptional: true }],

@@ -5,11 +5,11 @@ import { WalrusError } from '../../client/index.ts';
 import type { LimitedUser } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf } from '../command.ts';
-import { numberFlags, numbersOf } from '../numberFlags.ts';
-import { PASSWORD_FLAGS, PASSWORD_NOTE, newPassword } from '../newPassword.ts';
-import { UsageError } from '../usageError.ts';
-import { limitRows, limitRowsOf } from '../userLimits.ts';
-import { counted } from '../values.ts';
+import { numberFlags, numbersOf } from '../parsing/numberFlags.ts';
+import { PASSWORD_FLAGS, PASSWORD_NOTE, newPassword } from '../input/newPassword.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { limitRows, limitRowsOf } from '../output/quotas.ts';
+import { counted } from '../parsing/values.ts';
 
 const NAME = { name: 'USER', description: 'the name of the user' };
 

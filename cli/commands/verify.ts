@@ -5,10 +5,10 @@
 import { sizeText } from '../../base/units.ts';
 import type { CommandBody } from '../command.ts';
 import { integerOf } from '../command.ts';
-import { EXIT } from '../output.ts';
-import { ProgressLine } from '../progress.ts';
-import { unlessAborted } from '../untilAborted.ts';
-import { counted } from '../values.ts';
+import { EXIT } from '../output/output.ts';
+import { ProgressLine } from '../output/progress.ts';
+import { unlessAborted } from '../input/untilAborted.ts';
+import { counted } from '../parsing/values.ts';
 import { Verification } from '../verify/verification.ts';
 import type { BadCopy, Totals, Unchecked } from '../verify/verification.ts';
 

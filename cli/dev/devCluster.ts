@@ -14,13 +14,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isWalrusError } from '../../base/errors.ts';
 import { lockFile } from '../../node/io/fileLock.ts';
 import { connect } from '../../client/index.ts';
-import type { Output } from '../output.ts';
+import type { Output } from '../output/output.ts';
 import { NodeProcess } from './nodeProcess.ts';
-import { UsageError } from '../usageError.ts';
+import { UsageError } from '../parsing/usageError.ts';
 import { HOST } from './ports.ts';
 import type { NodePorts } from './ports.ts';
 import { nodeState } from './nodeState.ts';
-import { DEFAULT_ADDRESSES } from '../values.ts';
+import { DEFAULT_ADDRESSES } from '../parsing/values.ts';
 
 /** The supervisor locks the data directory with it, and each node its own. */
 const LOCK_FILE = 'LOCK';

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import process from 'node:process';
 import readline from 'node:readline';
-import { EXIT } from '../output.ts';
-import type { Output } from '../output.ts';
+import { EXIT } from '../output/output.ts';
+import type { Output } from '../output/output.ts';
 
 const RESTART_MS = 1000;
 const RESTART_MAX_MS = 30_000;

@@ -1,7 +1,7 @@
 /** The ports of a cluster on this machine. */
 import net from 'node:net';
 import { WalrusError } from '../../base/errors.ts';
-import { UsageError } from '../usageError.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 export const HOST = '127.0.0.1';
 

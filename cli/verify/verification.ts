@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isWalrusError } from '../../client/index.ts';
 import type { Admin, SegmentDescription } from '../../client/index.ts';
 import { mapAtOnce } from '../atOnce.ts';
-import { explainedMessage } from '../output.ts';
+import { explainedMessage } from '../output/output.ts';
 
 /** How many nodes read at the same time. */
 const NODES_COUNT_MAX = 16;

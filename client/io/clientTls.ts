@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import tls from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
-import type { TlsOptions } from '../tlsOptions.ts';
+import type { TlsOptions } from '../net/tlsOptions.ts';
 import { readTlsFiles } from './tlsFiles.ts';
 
 export class ClientTls {

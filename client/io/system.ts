@@ -9,7 +9,7 @@ import { HostAddresses } from '../../base/hostAddresses.ts';
 import type { Random } from '../../base/random.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
 import { scramMathOf } from '../../protocol/scram.ts';
-import type { TlsOptions } from '../tlsOptions.ts';
+import type { TlsOptions } from '../net/tlsOptions.ts';
 import type { ClientWorld } from '../world.ts';
 import { ClientTls } from './clientTls.ts';
 import { TcpConnection } from './tcpConnection.ts';

@@ -1,6 +1,6 @@
 /** Records of tests: numbered values. */
-import type { Consumer } from '../consumer.ts';
-import type { Producer } from '../producer.ts';
+import type { Consumer } from '../consumer/consumer.ts';
+import type { Producer } from '../producer/producer.ts';
 
 /** The bytes of a text. */
 export function bytesOf(text: string): Uint8Array {

@@ -3,7 +3,7 @@
  * process shows needs one: its standard input, its signals and its end.
  */
 import { dispatch } from '../../cli/dispatch.ts';
-import { addressesOf } from '../../cli/values.ts';
+import { addressesOf } from '../../cli/parsing/values.ts';
 
 export interface Outcome {
   readonly code: number | null;

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
 import { offset as toOffset } from '../../base/units.ts';
-import { Connection } from '../../client/connection.ts';
+import { Connection } from '../../client/net/connection.ts';
 import { systemWorld } from '../../client/io/system.ts';
 import { isWalrusError } from '../../client/index.ts';
 import { APIS } from '../../protocol/client/apis.ts';

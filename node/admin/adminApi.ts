@@ -34,8 +34,8 @@ import {
   SET_VOTERS,
   UPGRADE,
 } from '../../protocol/peer/admin.ts';
-import type { GroupLag } from '../clients/lag/groupLag.ts';
-import { AccessAdmin } from '../clients/services/accessAdmin.ts';
+import type { GroupLag } from '../coordinators/lag/groupLag.ts';
+import { AccessAdmin } from '../services/admin/accessAdmin.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { clusterStatusOf } from './clusterStatus.ts';

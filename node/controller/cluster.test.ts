@@ -6,7 +6,7 @@ import type { Offset } from '../../base/units.ts';
 import { MAX_SEGMENTS } from '../state/limits.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { Machine } from '../sim/simCluster.ts';
-import type { UncleanEnd } from './recovery.ts';
+import type { UncleanEnd } from './recovery/recovery.ts';
 import { Scenario, values } from './testing/scenario.ts';
 
 /** Rots the batch with the value of this number on a machine's disk. */

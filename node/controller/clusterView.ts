@@ -13,9 +13,9 @@ import { registeredDisk } from '../state/queries.ts';
 import type { NodeRecord } from '../state/types.ts';
 import { CAUGHT_UP_LAG_MAX } from './membership.ts';
 import type { DiskStatus } from '../../protocol/admin/types.ts';
-import type { DiskRanks } from './diskRanks.ts';
-import type { Sessions } from './sessions.ts';
-import type { SpreadFindings } from './spreadSurvey.ts';
+import type { DiskRanks } from './liveness/diskRanks.ts';
+import type { Sessions } from './liveness/sessions.ts';
+import type { SpreadFindings } from './placement/spreadSurvey.ts';
 
 /** The state of a node. */
 export interface MemberView {

@@ -6,7 +6,7 @@ import { nodeId } from '../../base/units.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { RaftNode, ServerId } from '../raft/types.ts';
 import { nodeOfServer } from '../raft/types.ts';
-import type { Sessions } from './sessions.ts';
+import type { Sessions } from './liveness/sessions.ts';
 
 /**
  * Resolves once another node leads, or at once if the wanted one already does.

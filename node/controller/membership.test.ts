@@ -8,7 +8,7 @@ import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { CONFIG, place, TestCluster } from '../state/testing/fixture.ts';
 import { nextMembershipChange, heirOf } from './membership.ts';
-import { Sessions } from './sessions.ts';
+import { Sessions } from './liveness/sessions.ts';
 
 /** A leader 1 of the voters 1 to 4 and the learner 5. */
 function statusOf(peers: readonly [number, number, boolean][]): RaftStatus {

@@ -9,9 +9,9 @@ import { nodeOfServer, serverId } from '../raft/types.ts';
 import type { Member, MembershipChange, RaftStatus, ServerId } from '../raft/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { registeredPlaces, votersWanted } from '../state/queries.ts';
-import { crowding, locationOf } from './failureDomains.ts';
-import type { Location } from './failureDomains.ts';
-import type { Sessions } from './sessions.ts';
+import { crowding, locationOf } from './placement/failureDomains.ts';
+import type { Location } from './placement/failureDomains.ts';
+import type { Sessions } from './liveness/sessions.ts';
 
 /** How many entries a server may be behind to be promoted, or to be preferred over another one. */
 export const CAUGHT_UP_LAG_MAX = 100;

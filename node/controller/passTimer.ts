@@ -2,7 +2,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { untilNextMultiple } from '../../base/timeGrid.ts';
 import type { RaftStatus } from '../raft/types.ts';
-import type { Sessions } from './sessions.ts';
+import type { Sessions } from './liveness/sessions.ts';
 
 export const PASS_INTERVAL_MS = 100;
 /** In a calm cluster, a pass shares its wake-up with Raft's heartbeat. */

@@ -18,7 +18,7 @@ import { isUnsealed, underReplicatedSegments, votersWanted } from '../state/quer
 import type { SegmentRecord } from '../state/types.ts';
 import { mayBeDamaged } from './clusterView.ts';
 import type { ClusterView, MemberView } from './clusterView.ts';
-import { replicationOf } from './failureDetector.ts';
+import { replicationOf } from './liveness/failureDetector.ts';
 
 /** The reason of a refusal, and the text for people. */
 interface Refusal {

@@ -7,8 +7,8 @@ import fs from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NextFunction, Request, Response } from 'express';
 import { WalrusError, messageOf } from '../../base/errors.ts';
-import type { AccessOptions } from '../clients/access/accessControl.ts';
-import type { AuditLog } from '../clients/access/auditLog.ts';
+import type { AccessOptions } from '../security/authorizer.ts';
+import type { AuditLog } from '../security/auditLog.ts';
 
 export interface AdminGateOptions {
   readonly mode: AccessOptions['mode'];

@@ -10,7 +10,7 @@ import { SILENT } from '../../base/log.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { AdminApi } from '../admin/adminApi.ts';
 import { refusal } from '../start/refusal.ts';
-import { AuditLog } from '../clients/access/auditLog.ts';
+import { AuditLog } from '../security/auditLog.ts';
 import { adminGate } from './adminGate.ts';
 import { RealClock } from './realClock.ts';
 import { adminRoutes } from './adminRoutes.ts';

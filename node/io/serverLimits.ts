@@ -1,5 +1,5 @@
 /** The limits of the client port, from the settings and the memory limit. */
-import type { ServerLimits } from '../clients/serverContext.ts';
+import type { ServerLimits } from '../start/serverContext.ts';
 import type { NodeSettings } from '../config/config.ts';
 import { memoryShares } from '../config/memoryLimit.ts';
 import { memoryLimitBytes } from './buffers.ts';

@@ -13,8 +13,8 @@ import { isUnsealed } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskIdentity, StorageEngine } from '../storage/types.ts';
 import type { DiskSpace } from './diskSpace.ts';
-import type { Repair } from './repair.ts';
-import type { SegmentManager } from './segmentManager.ts';
+import type { Repair } from './repair/repair.ts';
+import type { SegmentManager } from './lead/segmentManager.ts';
 import type { MetadataService } from '../metadata/types.ts';
 
 export interface Reporter {

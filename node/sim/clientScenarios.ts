@@ -4,7 +4,7 @@
  */
 import { between, chance, pick } from '../../base/random.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
-import { OPEN_MS_MAX } from '../segments/leaderReport.ts';
+import { OPEN_MS_MAX } from '../segments/lead/leaderReport.ts';
 import { SHARING_GROUP, TEXT_TOPIC } from './history.ts';
 import { drawSegment, machineOf, metadataLeader, metadataOf, whenState } from './stage.ts';
 import type { Machine, SimCluster } from './simCluster.ts';

@@ -4,7 +4,7 @@ import { decodeUtf8 } from '../../base/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { between } from '../../base/random.ts';
 import { Client } from '../../client/client.ts';
-import type { Subscription } from '../../client/subscription.ts';
+import type { Subscription } from '../../client/consumer/subscription.ts';
 import { SHARING_GROUP } from './history.ts';
 import type { MemberOptions, SharingMember } from './sharingMember.ts';
 import { clientAddressOf } from './simClients.ts';

@@ -3,8 +3,8 @@
  * behind (R3, R5).
  */
 import { between, chance, pick } from '../../base/random.ts';
-import { LEADER_GONE_MS_MAX } from '../controller/recovery.ts';
-import { STUCK_MS } from '../controller/sessions.ts';
+import { LEADER_GONE_MS_MAX } from '../controller/recovery/recovery.ts';
+import { STUCK_MS } from '../controller/liveness/sessions.ts';
 import { nodeOfServer } from '../raft/types.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import { Violation } from './history.ts';

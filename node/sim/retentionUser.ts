@@ -9,7 +9,7 @@ import { between, pick } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import type { TopicSettingChanges } from '../../base/topicSettings.ts';
 import { Client } from '../../client/client.ts';
-import type { SkippedRecords } from '../../client/consumerOptions.ts';
+import type { SkippedRecords } from '../../client/consumer/consumerOptions.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { partitionRecord } from '../state/queries.ts';
 import { checkRetention, unknownCopy } from './checkers/retention.ts';

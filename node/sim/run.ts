@@ -6,7 +6,7 @@
 import { assertDefined } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { SeededRandom, pick } from '../../base/random.ts';
-import { CONFIRM_MS_MAX } from '../clients/cursors/partitionCursor.ts';
+import { CONFIRM_MS_MAX } from '../coordinators/cursors/partitionCursor.ts';
 import { HISTORY_CHECKERS } from './checkers/index.ts';
 import { checkCopiesWhole, firstNamedCopy } from './checkers/copiesWhole.ts';
 import { checkEmptySegments } from './checkers/emptySegments.ts';

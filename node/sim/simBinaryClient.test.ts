@@ -17,8 +17,8 @@ import {
   FOREIGN_RECORDS,
   withRecords,
 } from '../../protocol/testing/foreignBatches.ts';
-import type { ClientServer } from '../clients/clientServer.ts';
-import type { ServerLimits } from '../clients/serverContext.ts';
+import type { ClientServer } from '../frontends/clientServer.ts';
+import type { ServerLimits } from '../start/serverContext.ts';
 import type { MutableMetadata } from '../state/mutableMetadata.ts';
 import { firstBadCopy } from './checkers/copiesWhole.ts';
 import { batchSpots, forgeBatch, rotBody } from './copyRot.ts';

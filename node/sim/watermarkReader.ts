@@ -8,7 +8,7 @@ import { between, pick } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
-import { OFFLINE_AFTER_MS } from '../clients/services/highWatermarks.ts';
+import { OFFLINE_AFTER_MS } from '../log/read/highWatermarks.ts';
 import type { SimPartition } from './clientPort.ts';
 import { Violation } from './history.ts';
 import type { History } from './history.ts';

@@ -11,12 +11,12 @@ import type { QuorumWatch } from './quorumWatch.ts';
 import type { RaftMetadata } from '../metadata/metadataService.ts';
 import type { Heartbeat } from '../segments/heartbeat.ts';
 import type { DiskSpace } from '../segments/diskSpace.ts';
-import type { SegmentManager } from '../segments/segmentManager.ts';
+import type { SegmentManager } from '../segments/lead/segmentManager.ts';
 import type { Controller } from '../controller/controller.ts';
-import type { Repair } from '../segments/repair.ts';
-import type { Scrub } from '../segments/scrub.ts';
+import type { Repair } from '../segments/repair/repair.ts';
+import type { Scrub } from '../segments/repair/scrub.ts';
 import type { Deletion } from '../segments/deletion.ts';
-import type { Drain } from '../segments/drain.ts';
+import type { Drain } from '../segments/lead/drain.ts';
 
 /** The parts of a started node, for the code that serves clients. */
 export interface NodeParts {

@@ -6,7 +6,7 @@ import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
 import { child, retained } from '../desired/object.ts';
 import { PASSWORD_KEY, TOKEN_KEY } from '../desired/security.ts';
-import type { SecretOrder } from '../plan/certificates.ts';
+import type { SecretOrder } from '../plan/security/certificates.ts';
 import { makeAuthority, makeNodeCertificate } from './certificates.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';

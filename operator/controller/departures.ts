@@ -8,7 +8,7 @@ import type { Applier } from '../apply/applier.ts';
 import type { EventRecorder } from '../apply/events.ts';
 import { AdminRefusal } from '../observe/adminClient.ts';
 import type { Observed } from '../observe/types.ts';
-import { refusedDeparture } from '../plan/scaleIn.ts';
+import { refusedDeparture } from '../plan/scale/scaleIn.ts';
 import type { Finding } from '../plan/step.ts';
 import type { Departure } from '../plan/types.ts';
 

@@ -14,8 +14,8 @@ import { AdminRefusal } from '../observe/adminClient.ts';
 import type { AdminClient } from '../observe/adminClient.ts';
 import type { ClusterAccess } from '../observe/clusterAccess.ts';
 import type { Observed } from '../observe/types.ts';
-import { secretOrders, securityFindings } from '../plan/certificates.ts';
-import type { SecretOrder } from '../plan/certificates.ts';
+import { secretOrders, securityFindings } from '../plan/security/certificates.ts';
+import type { SecretOrder } from '../plan/security/certificates.ts';
 import { refusal } from '../plan/children.ts';
 import type { Finding } from '../plan/step.ts';
 

@@ -28,8 +28,8 @@ import {
   userHolders,
   userStatusOf,
   userWords,
-} from '../plan/users.ts';
-import type { FoundUser, UserFacts } from '../plan/users.ts';
+} from '../plan/security/users.ts';
+import type { FoundUser, UserFacts } from '../plan/security/users.ts';
 import { RETRY_MS, reach } from './place.ts';
 import type { Place, Reachable } from './place.ts';
 import { Reports } from './reports.ts';

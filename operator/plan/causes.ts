@@ -2,8 +2,8 @@
 import { listed } from '../api/text.ts';
 import { FIRST_ORDINAL, NODE, claimName, kubectl, namesOf, podName } from '../desired/names.ts';
 import type { Observed, PodView } from '../observe/types.ts';
-import { whyFull } from './disks.ts';
-import { whyStranded } from './lostDisk.ts';
+import { whyFull } from './volumes/disks.ts';
+import { whyStranded } from './volumes/lostDisk.ts';
 import { hostsOf, isOnSilentHost, whyHostsAreSilent } from './silentHosts.ts';
 import { waitedMs } from './situation.ts';
 import type { Situation } from './situation.ts';

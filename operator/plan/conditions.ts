@@ -4,11 +4,11 @@ import type { Condition, ConditionType, Judgement, ReasonOf } from '../api/condi
 import { CONDITION_TYPES } from '../api/conditions.ts';
 import { MESSAGE_BYTES_MAX, cutText, nodesOf } from '../api/text.ts';
 import { whatToDo, whyDown, whyNobodyServes } from './causes.ts';
-import { blockedByFullDisks, worstDisk } from './disks.ts';
-import { recoveryAdvice } from './forcedRecovery.ts';
+import { blockedByFullDisks, worstDisk } from './volumes/disks.ts';
+import { recoveryAdvice } from './volumes/forcedRecovery.ts';
 import { toldOutside } from './listeners.ts';
 import { monitored } from './monitoring.ts';
-import { isRejoining } from './rejoining.ts';
+import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
 import type { Finding } from './step.ts';

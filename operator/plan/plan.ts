@@ -10,25 +10,31 @@ import { bootstrap, identify, noteBegun } from './bootstrap.ts';
 import type { Answers } from './answers.ts';
 import { childWrites, namesTaken } from './children.ts';
 import { conditionsOf } from './conditions.ts';
-import { forceRecovery } from './forcedRecovery.ts';
-import { replaceDisk } from './lostDisk.ts';
+import { forceRecovery } from './volumes/forcedRecovery.ts';
+import { replaceDisk } from './volumes/lostDisk.ts';
 import { tellOfMonitoring } from './monitoring.ts';
-import { forgetDisk } from './newVolumes.ts';
-import { recover } from './recovery.ts';
-import { inTurn, replacedNext, whileReplacing } from './replacing.ts';
+import { forgetDisk } from './volumes/newVolumes.ts';
+import { recover } from './rollout/recovery.ts';
+import { inTurn, replacedNext, whileReplacing } from './rollout/replacing.ts';
 import { withRefusal } from './refusedAction.ts';
 import type { RefusedAction } from './refusedAction.ts';
-import { roll, stillSaid } from './rolling.ts';
-import { keep, withRefusedDeparture } from './scaleIn.ts';
-import { scale } from './scaling.ts';
+import { roll, stillSaid } from './rollout/rolling.ts';
+import { keep, withRefusedDeparture } from './scale/scaleIn.ts';
+import { scale } from './scale/scaling.ts';
 import { situationOf } from './situation.ts';
 import type { Situation } from './situation.ts';
 import { STEP_BYTES_MAX, withoutAction } from './step.ts';
 import type { Finding, Step } from './step.ts';
 import type { Operation, Plan, Write } from './types.ts';
-import { followTls } from './tls.ts';
-import { changeVolumes, keepNewVolume, remount, remountFull, replacesSet } from './volumes.ts';
-import { changeVoters } from './voters.ts';
+import { followTls } from './security/tls.ts';
+import {
+  changeVolumes,
+  keepNewVolume,
+  remount,
+  remountFull,
+  replacesSet,
+} from './volumes/volumes.ts';
+import { changeVoters } from './scale/voters.ts';
 
 export interface PlanInput {
   readonly desired: Desired;

@@ -54,7 +54,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['NoRefusedRestart'],
     changes: [
       {
-        file: 'operator/plan/rolling.ts',
+        file: 'operator/plan/rollout/rolling.ts',
         find: 'if (!canRestart.isAllowed) return refused(ordinal, canRestart);',
         replace: '',
       },
@@ -68,7 +68,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['LeaderMovesFirst'],
     changes: [
       {
-        file: 'operator/plan/rolling.ts',
+        file: 'operator/plan/rollout/rolling.ts',
         find: 'if (ordinal === term.leader && hasHeir(situation, ordinal))',
         replace: 'if (ordinal < 0)',
       },
@@ -81,7 +81,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['Converges'],
     changes: [
       {
-        file: 'operator/plan/rolling.ts',
+        file: 'operator/plan/rollout/rolling.ts',
         find: 'if (ordinal === term.leader && hasHeir(situation, ordinal))',
         replace: 'if (ordinal === term.leader && situation.places.length > 1)',
       },
@@ -108,7 +108,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['StopsWhereItFails'],
     changes: [
       {
-        file: 'operator/plan/recovery.ts',
+        file: 'operator/plan/rollout/recovery.ts',
         find: 'if (failing !== null) return isLong && !mayComeBack(pod, failing);',
         replace: 'if (failing !== null) return true;',
       },
@@ -121,7 +121,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['StopsWhereItFails'],
     changes: [
       {
-        file: 'operator/plan/recovery.ts',
+        file: 'operator/plan/rollout/recovery.ts',
         find: 'if (isLong && LASTING_TROUBLES.has(pod.trouble)) return true;',
         replace: 'if (isLong && LASTING_TROUBLES.size > 0) return true;',
       },
@@ -134,7 +134,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['StopsWhereItFails'],
     changes: [
       {
-        file: 'operator/plan/recovery.ts',
+        file: 'operator/plan/rollout/recovery.ts',
         find: 'return coming.every((place) => !mayComeBack(pod, place));',
         replace: 'return coming.every((place) => place.isCurrent);',
       },
@@ -147,7 +147,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['StopsWhereItFails'],
     changes: [
       {
-        file: 'operator/plan/replacing.ts',
+        file: 'operator/plan/rollout/replacing.ts',
         find: 'if (uid !== null && isAwaited(situation, uid)) return uid;',
         replace: 'void isAwaited;',
       },
@@ -173,7 +173,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['PausedRestartsNobody'],
     changes: [
       {
-        file: 'operator/plan/recovery.ts',
+        file: 'operator/plan/rollout/recovery.ts',
         find: 'if (!isRevisionKnown(situation) || isPaused(situation)) return null;',
         replace: 'if (!isRevisionKnown(situation)) return null;',
       },
@@ -341,7 +341,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['Converges', 'NeverShrinks'],
     changes: [
       {
-        file: 'operator/plan/scaling.ts',
+        file: 'operator/plan/scale/scaling.ts',
         find: 'const wanted = observed.cluster.spec.replicas;',
         replace:
           'const wanted = observed.admin.cluster?.nodes.length ?? observed.cluster.spec.replicas;',
@@ -420,7 +420,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['NeverShrinks'],
     changes: [
       {
-        file: 'operator/plan/scaling.ts',
+        file: 'operator/plan/scale/scaling.ts',
         find: 'places.length > placesKept(observed);',
         replace: 'placesKept(observed) > 0;',
       },
@@ -433,7 +433,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['NeverShrinks'],
     changes: [
       {
-        file: 'operator/plan/scaling.ts',
+        file: 'operator/plan/scale/scaling.ts',
         find: 'return isTakenBack(situation) ?',
         replace: 'return typeof isTakenBack === "function" ?',
       },
@@ -446,12 +446,12 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['NeverShrinks'],
     changes: [
       {
-        file: 'operator/plan/scaleIn.ts',
+        file: 'operator/plan/scale/scaleIn.ts',
         find: 'if (hasLeft(last)) return removal(situation, statefulSet, last);',
         replace: 'if (typeof hasLeft !== "function") return null;',
       },
       {
-        file: 'operator/plan/scaleIn.ts',
+        file: 'operator/plan/scale/scaleIn.ts',
         find: 'if (last.member !== null) return decommission(situation, last);',
         replace:
           'if (!situation.observed.admin.leaving.has(ordinal)) return decommission(situation, last); else return removal(situation, statefulSet, last);',
@@ -465,7 +465,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['GivesUpOnlyLost'],
     changes: [
       {
-        file: 'operator/plan/lostDisk.ts',
+        file: 'operator/plan/volumes/lostDisk.ts',
         find: "if (volume.state === 'HostGone' && whyNotYet(situation, stranded) === null) {",
         replace: 'if (whyNotYet(situation, stranded) === null) {',
       },
@@ -478,12 +478,12 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['GivesUpOnlyLost'],
     changes: [
       {
-        file: 'operator/plan/lostDisk.ts',
+        file: 'operator/plan/volumes/lostDisk.ts',
         find: 'if (gone.length > 1) {',
         replace: 'if (gone.length > places.length) {',
       },
       {
-        file: 'operator/plan/lostDisk.ts',
+        file: 'operator/plan/volumes/lostDisk.ts',
         find: 'if (others.some(({ isWhole }) => !isWhole)) {',
         replace: 'if (others.length === 0) {',
       },
@@ -496,7 +496,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['GivesUpOnlyLost'],
     changes: [
       {
-        file: 'operator/plan/lostDisk.ts',
+        file: 'operator/plan/volumes/lostDisk.ts',
         find: 'if (observed.nowMs - pod.createdAtMs > HOLD_MS) return null;',
         replace: 'if (observed.nowMs > HOLD_MS) return null;',
       },
@@ -509,7 +509,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['KeepsItsHost'],
     changes: [
       {
-        file: 'operator/plan/rolling.ts',
+        file: 'operator/plan/rollout/rolling.ts',
         find: 'if (homeless !== null) return hostWanted(situation, ordinal, homeless);',
         replace: 'if (homeless?.ordinal === 0) return hostWanted(ordinal, homeless);',
       },
@@ -535,7 +535,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['GrowsWhole'],
     changes: [
       {
-        file: 'operator/plan/scaling.ts',
+        file: 'operator/plan/scale/scaling.ts',
         find: 'if (missing !== undefined)',
         replace: 'if (missing?.ordinal === -1)',
       },
@@ -548,7 +548,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['VotersAreThere'],
     changes: [
       {
-        file: 'operator/plan/voters.ts',
+        file: 'operator/plan/scale/voters.ts',
         find: 'if (!areThere) return waiting(`waiting for the nodes before changing from ${change}`);',
         replace: '',
       },
@@ -587,7 +587,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['OneCopyMissing'],
     changes: [
       {
-        file: 'operator/plan/newVolumes.ts',
+        file: 'operator/plan/volumes/newVolumes.ts',
         find: 'return missing === 0 ? null :',
         replace: 'return missing >= 0 ? null :',
       },
@@ -605,7 +605,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     foundBy: ['EmptiesFirst'],
     changes: [
       {
-        file: 'operator/plan/newVolumes.ts',
+        file: 'operator/plan/volumes/newVolumes.ts',
         find: 'if (nodes.length > replicasMax) return',
         replace: 'if (nodes.length < replicasMax) return',
       },

@@ -1,7 +1,7 @@
 /** Disks that have failed, are full or slow. */
 import { sizeText } from '../../../base/units.ts';
-import { ageText } from '../../ageText.ts';
-import { counted } from '../../values.ts';
+import { ageText } from '../../output/ageText.ts';
+import { counted } from '../../parsing/values.ts';
 import type { Check } from '../finding.ts';
 
 const FREE_SPACE =

@@ -5,8 +5,8 @@ import type {
   DomainKind,
   FailureDomains,
 } from '../../../protocol/admin/failureDomains.ts';
-import { domainNames } from '../../survival.ts';
-import { counted } from '../../values.ts';
+import { domainNames } from '../../output/survival.ts';
+import { counted } from '../../parsing/values.ts';
 import type { Facts } from '../facts.ts';
 import { nodesText, startCommand } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';

@@ -1,9 +1,9 @@
 /** Planted bugs in the order of appends (O1-O6). */
 import type { PlantedBug } from './types.ts';
 
-const RECEIVER = 'node/clients/append/runReceiver.ts';
-const SENDER = 'node/clients/append/runSender.ts';
-const QUEUE = 'node/clients/append/partitionQueue.ts';
+const RECEIVER = 'node/log/append/runReceiver.ts';
+const SENDER = 'node/log/append/runSender.ts';
+const QUEUE = 'node/log/append/partitionQueue.ts';
 
 export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
   {
@@ -80,7 +80,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     what: 'Metadata sends a producer without idempotence to the new leader while it has batches in flight',
     changes: [
       {
-        file: 'node/clients/kafka/leaderPins.ts',
+        file: 'node/frontends/kafka/leaderPins.ts',
         find: 'return found[0]?.nodeId;',
         replace: 'return undefined;',
       },
@@ -95,7 +95,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     what: 'a close does not wait for records that the leader alone has acknowledged',
     changes: [
       {
-        file: 'node/segments/drainLeader.ts',
+        file: 'node/segments/lead/drainLeader.ts',
         find: 'leader.awaitedMemberCount > 0 &&',
         replace: 'false &&',
       },

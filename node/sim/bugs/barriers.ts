@@ -7,10 +7,10 @@ import type { PlantedBug } from './types.ts';
 
 export const LEADER = 'node/replication/segmentLeader.ts';
 export const HOST = 'node/replication/replicaHost.ts';
-export const RECOVERY = 'node/controller/recovery.ts';
-export const EVIDENCE = 'node/controller/evidence.ts';
-export const COPIES = 'node/controller/recoveryCopies.ts';
-export const MANAGER = 'node/segments/segmentManager.ts';
+export const RECOVERY = 'node/controller/recovery/recovery.ts';
+export const EVIDENCE = 'node/controller/recovery/evidence.ts';
+export const COPIES = 'node/controller/recovery/recoveryCopies.ts';
+export const MANAGER = 'node/segments/lead/segmentManager.ts';
 
 /** How the loss of acknowledged records shows: the offset has another record, or none. */
 export const LOSS: PlantedBug['foundBy'] = ['AcknowledgedNotLost', 'OffsetNeverReused'];

@@ -1,7 +1,7 @@
 /** Planted bugs of groups with members: who has what, and whose commits count. */
 import type { PlantedBug } from './types.ts';
 
-const GROUP = 'node/clients/groups/memberGroup.ts';
+const GROUP = 'node/coordinators/groups/classic/classicGroup.ts';
 
 export const GROUP_BUGS: readonly PlantedBug[] = [
   {
@@ -14,7 +14,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     knownSeed: 10,
     changes: [
       {
-        file: 'node/clients/groups/shareOut.ts',
+        file: 'node/coordinators/groups/assignor.ts',
         find: '(readers.get(keyOf(partition)) ?? memberId) === memberId;',
         replace: '(readers.get(keyOf(partition)) ?? memberId) !== undefined;',
       },
@@ -64,7 +64,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     knownSeed: 46,
     changes: [
       {
-        file: 'node/clients/groups/groupCoordinator.ts',
+        file: 'node/coordinators/groups/groupCoordinator.ts',
         find: 'const { lastApplied: unchangedSince } = this.#metadata;',
         replace: 'const unchangedSince = logIndex(Number.MAX_SAFE_INTEGER);',
       },
@@ -96,7 +96,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     knownSeed: 6,
     changes: [
       {
-        file: 'node/clients/groups/coordinatedGroup.ts',
+        file: 'node/coordinators/groups/coordinatedGroup.ts',
         find: 'members: decodeMembers(stored)',
         replace: 'members: null',
       },
@@ -112,7 +112,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/clients/groups/groupCoordinator.ts',
+        file: 'node/coordinators/groups/groupCoordinator.ts',
         find: 'if (!led.isClosed) await led.whenStored;',
         replace: '',
       },

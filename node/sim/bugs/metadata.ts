@@ -53,7 +53,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     seeds: 10,
     changes: [
       {
-        file: 'node/controller/sessions.ts',
+        file: 'node/controller/liveness/sessions.ts',
         find: 'session.atMs - session.dueMs >= stuckMs;',
         replace: 'session.atMs - session.dueMs >= 1000 * stuckMs;',
       },
@@ -69,12 +69,12 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/placement.ts',
+        file: 'node/controller/placement/placement.ts',
         find: 'isHealthy && !isDraining && diskRank < rank,',
         replace: 'isHealthy && !isDraining && diskRank < rank - 2,',
       },
       {
-        file: 'node/controller/placement.ts',
+        file: 'node/controller/placement/placement.ts',
         find: 'total(best, penalty) < total(present, penalty);',
         replace:
           'best.filter((one) => one.isHealthy).length > present.filter((one) => one.isHealthy).length;',
@@ -90,7 +90,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/controller/stuckLeader.ts',
+        file: 'node/controller/liveness/stuckLeader.ts',
         find: 'this.#stuckPasses = isMoving ? 0 : this.#stuckPasses + 1;',
         replace: 'this.#stuckPasses = isMoving ? 0 : 0;',
       },

@@ -32,12 +32,12 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/segments/repair.ts',
+        file: 'node/segments/repair/repair.ts',
         find: 'else await this.#complete(segment);',
         replace: 'else if (!this.#isMove(segmentId)) await this.#complete(segment);',
       },
       {
-        file: 'node/segments/copyOffer.ts',
+        file: 'node/segments/repair/copyOffer.ts',
         find: 'if (!isWhole(replica, current)) {',
         replace:
           'if (!isWhole(replica, current) && metadata.metadata.moves.get(segmentId)?.to.diskId !== self.diskId) {',
@@ -54,7 +54,7 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/mover.ts',
+        file: 'node/controller/placement/mover.ts',
         find: 'for (const segment of open.slice(0, CLOSE_COUNT_MAX)) roller.ask(segment);',
         replace: '',
       },

@@ -12,7 +12,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/failureDomains.ts',
+        file: 'node/controller/placement/failureDomains.ts',
         find: 'const UNHEALTHY = STEP ** 4;',
         replace: 'const UNHEALTHY = STEP ** 6;',
       },
@@ -28,7 +28,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/replicationPlan.ts',
+        file: 'node/controller/placement/replicationPlan.ts',
         find: 'onFreestHosts(pool, siblings)',
         replace: 'pool',
       },
@@ -44,7 +44,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/failureDomains.ts',
+        file: 'node/controller/placement/failureDomains.ts',
         find: 'const SAME_ZONE = STEP;',
         replace: 'const SAME_ZONE = 0;',
       },
@@ -60,7 +60,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/spreader.ts',
+        file: 'node/controller/placement/spreader.ts',
         find: 'this.#options.roller.ask(segment);',
         replace: '',
       },
@@ -76,7 +76,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/spreader.ts',
+        file: 'node/controller/placement/spreader.ts',
         find: 'spreadOut(view, sealed)',
         replace: 'spreadOut(view, [])',
       },
@@ -92,7 +92,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/movePlan.ts',
+        file: 'node/controller/placement/movePlan.ts',
         find: 'crowding(target, replica.siblings) <= before',
         replace: 'true',
       },
@@ -124,7 +124,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/controller/survival.ts',
+        file: 'node/controller/placement/survival.ts',
         find: 'upAt(segment.ensemble), segment.ackQuorum',
         replace: 'upAt(segment.ensemble), 1',
       },

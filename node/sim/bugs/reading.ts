@@ -2,7 +2,7 @@
 import { HOST, LOSS, RECOVERY } from './barriers.ts';
 import type { PlantedBug } from './types.ts';
 
-const CURSORS = 'node/clients/cursors/sharedCursors.ts';
+const CURSORS = 'node/coordinators/cursors/sharedCursors.ts';
 
 export const READING_BUGS: readonly PlantedBug[] = [
   {
@@ -45,7 +45,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 30,
     changes: [
       {
-        file: 'node/clients/services/highWatermarks.ts',
+        file: 'node/log/read/highWatermarks.ts',
         find: 'end: this.asLeader(name) }',
         replace: 'end: { highWatermark: this.known(name), logEndOffset: null } }',
       },
@@ -59,7 +59,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 30,
     changes: [
       {
-        file: 'node/clients/services/fetchService.ts',
+        file: 'node/log/read/fetcher.ts',
         find: '// A lagging replica must not hold its readers back.',
         replace: 'if (at > found.committedOffset) return this.#outOfRange(wanted);',
       },
@@ -73,7 +73,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 30,
     changes: [
       {
-        file: 'node/clients/services/highWatermarks.ts',
+        file: 'node/log/read/highWatermarks.ts',
         find: '!(end.isLast || isAfterBarrier)',
         replace: '(isAfterBarrier && timeoutMs < 0)',
       },
@@ -167,7 +167,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 40,
     changes: [
       {
-        file: 'node/clients/cursors/partitionCursor.ts',
+        file: 'node/coordinators/cursors/partitionCursor.ts',
         find: 'const lowest = this.#underWay.lowestBelow(this.#position);',
         replace:
           'const lowest = this.#underWay.lowestBelow(this.#position);\n    if (lowest >= 0) return this.#position;',
@@ -183,12 +183,12 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 40,
     changes: [
       {
-        file: 'node/clients/cursors/underWay.ts',
+        file: 'node/coordinators/cursors/inFlight.ts',
         find: 'return this.#held.size === 0 || this.#taker === taker;',
         replace: 'return this.#held.size >= 0 || this.#taker === taker;',
       },
       {
-        file: 'node/clients/cursors/underWay.ts',
+        file: 'node/coordinators/cursors/inFlight.ts',
         find: 'return this.#taker === taker && this.#held.delete(at);',
         replace: 'return this.#held.delete(at);',
       },
@@ -204,7 +204,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     knownSeed: 3,
     changes: [
       {
-        file: 'node/clients/cursors/underWay.ts',
+        file: 'node/coordinators/cursors/inFlight.ts',
         find: 'call.received === last.sequence',
         replace: 'call.received !== -1',
       },
@@ -219,7 +219,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/clients/cursors/receipts.ts',
+        file: 'node/coordinators/cursors/receipts.ts',
         find: 'each.settle(isInOrder && releasedAtMs !== null);',
         replace: 'each.settle(isInOrder || releasedAtMs !== undefined);',
       },
@@ -234,7 +234,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/clients/cursors/receipts.ts',
+        file: 'node/coordinators/cursors/receipts.ts',
         find: 'this.#groups.push(group);',
         replace: 'this.#groups.push(group);\n    this.#settleFirst(-1);',
       },
@@ -248,7 +248,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/clients/services/router.ts',
+        file: 'node/log/router.ts',
         find: '    await this.barrier();\n    const found',
         replace: '    const found',
       },
@@ -264,7 +264,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     knownSeed: 2,
     changes: [
       {
-        file: 'client/groupPositions.ts',
+        file: 'client/consumer/groupOffsets.ts',
         find: 'unchangedSince: this.#knownAt,',
         replace: 'unchangedSince: this.#knownAt === -1 ? 0 : undefined,',
       },
@@ -279,7 +279,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     knownSeed: 2,
     changes: [
       {
-        file: 'client/consumer.ts',
+        file: 'client/consumer/consumer.ts',
         find: 'read: { partition }, position: offset',
         replace: 'read: { partition, fetchOffset: offset }',
       },
@@ -293,7 +293,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/clients/binary/binarySession.ts',
+        file: 'node/frontends/binary/binarySession.ts',
         find: 'this.#stream.write(part, index === last ? onReleased : undefined);',
         replace:
           'this.#stream.write(part, index === last ? onReleased : undefined);\n' +

@@ -1,7 +1,7 @@
 /** Planted bugs of retention. */
 import type { PlantedBug } from './types.ts';
 
-const RETENTION = 'node/controller/retention.ts';
+const RETENTION = 'node/controller/retention/retention.ts';
 
 export const RETENTION_BUGS: readonly PlantedBug[] = [
   {

@@ -98,7 +98,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
         replace: 'segment.leaderBootEpoch <= self.bootEpoch',
       },
       {
-        file: 'node/controller/failureDetector.ts',
+        file: 'node/controller/liveness/failureDetector.ts',
         find: '&& leaderBootEpoch === disk.bootEpoch;',
         replace: '&& leaderBootEpoch <= disk.bootEpoch;',
       },
@@ -160,7 +160,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     knownSeed: 2,
     changes: [
       {
-        file: 'node/segments/producerLoader.ts',
+        file: 'node/segments/lead/producerLoader.ts',
         find: 'const unfolded: SegmentRecord[] = [];',
         replace:
           'const unfolded: SegmentRecord[] = [];\n    if (segment.segmentId > 0) return new ProducerStates();',
@@ -251,7 +251,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     knownSeed: 28,
     changes: [
       {
-        file: 'node/segments/producerLoader.ts',
+        file: 'node/segments/lead/producerLoader.ts',
         find: 'for (const previous of unfolded.reverse()) await this.#fold(previous, states);',
         replace: '',
       },

@@ -2,9 +2,9 @@
  * A group with members, seen at its coordinators and in the metadata while a run goes on: who has
  * which partition, whose commits are taken, and where the group is.
  */
-import type { GroupCoordinator } from '../../clients/groups/groupCoordinator.ts';
-import { PROTOCOL, shareOf, wishesOf } from '../../clients/groups/membership.ts';
-import type { GenerationClaim, GroupDescription } from '../../clients/groups/types.ts';
+import type { GroupCoordinator } from '../../coordinators/groups/groupCoordinator.ts';
+import { PROTOCOL, shareOf, wishesOf } from '../../coordinators/groups/membership.ts';
+import type { GenerationClaim, GroupDescription } from '../../coordinators/groups/types.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import type { GroupPosition } from '../../state/types.ts';

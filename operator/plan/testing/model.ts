@@ -18,7 +18,7 @@ import { NO_SECURITY } from '../../observe/types.ts';
 import type { ChildView, ClaimView, Observed, PodView, VolumeView } from '../../observe/types.ts';
 import { keyOf } from '../children.ts';
 import { plan } from '../plan.ts';
-import { refusedDeparture } from '../scaleIn.ts';
+import { refusedDeparture } from '../scale/scaleIn.ts';
 import { statusOf } from '../status.ts';
 import type { Finding } from '../step.ts';
 import type { Plan, RiskyAction, Write } from '../types.ts';

@@ -1,0 +1,113 @@
+/**
+ * Asks for a new password: at the terminal without showing it, or from a file or the environment.
+ * Never as an argument, which everybody on the machine can see.
+ */
+import fs from 'node:fs';
+import process from 'node:process';
+import readline from 'node:readline';
+import { Writable } from 'node:stream';
+import { messageOf } from '../../base/errors.ts';
+import { textOf } from '../command.ts';
+import type { CommandContext, FlagSpec } from '../command.ts';
+import { STDIN_FILE, checkFiles, inputName } from './inputFiles.ts';
+import { decodeText } from './textEncoding.ts';
+import { UsageError } from '../parsing/usageError.ts';
+
+const VARIABLE = 'WALRUS_NEW_PASSWORD';
+
+export const PASSWORD_FLAGS: Readonly<Record<string, FlagSpec>> = {
+  'new-password-file': {
+    kind: 'text',
+    value: 'FILE',
+    description: 'A file with the new password; `-` reads standard input.',
+    default: `$${VARIABLE}, or the password that you type`,
+  },
+};
+
+export const PASSWORD_NOTE =
+  'A byte-order mark and a line feed at the end of the file are not part of the password.';
+
+/**
+ * The new password of a user.
+ * @throws {UsageError} when there is none.
+ */
+export async function newPassword(context: CommandContext, user: string): Promise<string> {
+  const file = textOf(context, 'new-password-file');
+  if (file !== undefined) return passwordIn(file, context.isAtPrompt);
+  const given = process.env[VARIABLE] ?? '';
+  if (given !== '') return onlyLine(given, `$${VARIABLE}`);
+  if (process.stdin.isTTY && !context.isAtPrompt) {
+    const say = (text: string): void => void process.stderr.write(text);
+    return await typedPassword(user, { input: process.stdin, say });
+  }
+  throw new UsageError(`A password is needed: give --new-password-file FILE, or set ${VARIABLE}`);
+}
+
+/**
+ * The password in a file.
+ * @param isAtPrompt - Whether standard input belongs to the prompt.
+ */
+export function passwordIn(file: string, isAtPrompt: boolean): string {
+  if (file === STDIN_FILE && isAtPrompt) {
+    throw new UsageError('The password needs a file here, because the prompt reads commands');
+  }
+  checkFiles([file]);
+  try {
+    const bytes = fs.readFileSync(file === STDIN_FILE ? 0 : file);
+    return onlyLine(decodeText(bytes), inputName(file));
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(`Cannot read the password in ${inputName(file)}: ${messageOf(error)}`);
+  }
+}
+
+/** Editors and `echo` end the last line; no password is meant to have that end. */
+export function onlyLine(text: string, source: string): string {
+  const password = text.replace(/\r?\n$/, '');
+  if (password === '') throw new UsageError(`There is no password in ${source}: it is empty`);
+  if (!/[\r\n]/.test(password)) return password;
+  throw new UsageError(`There is more than a password in ${source}: it must have one line`);
+}
+
+interface Terminal {
+  readonly input: NodeJS.ReadableStream;
+  readonly say: (text: string) => void;
+}
+
+/** Asks twice, because nobody sees what they type. */
+export async function typedPassword(user: string, terminal: Terminal): Promise<string> {
+  return await unseen(terminal, async (ask) => {
+    const password = await ask(`New password for ${user}: `);
+    if (password === '') throw new UsageError('A password must have at least one character');
+    if ((await ask('The same again: ')) === password) return password;
+    throw new UsageError('The two passwords differ: nothing was changed');
+  });
+}
+
+/** Asks for what is typed, without showing it. */
+export async function unseen(
+  { input, say }: Terminal,
+  talk: (ask: (question: string) => Promise<string>) => Promise<string>,
+): Promise<string> {
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const terminal = readline.createInterface({
+    input,
+    output,
+    terminal: true,
+    historySize: 0,
+  });
+  // The terminal no longer turns Ctrl-C into a signal.
+  terminal.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
+  const lines = terminal[Symbol.asyncIterator]();
+  const ask = async (question: string): Promise<string> => {
+    say(question);
+    const line = await lines.next();
+    say('\n');
+    return line.done === true ? '' : line.value;
+  };
+  try {
+    return await talk(ask);
+  } finally {
+    terminal.close();
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * Splits a byte stream into records at a delimiter. What follows the last delimiter is a record
+ * too, unless it is empty. All chunks go through one buffer. This copies each byte once, but
+ * creates no garbage, however long the stream is.
+ */
+import { WalrusError } from '../../base/errors.ts';
+import { sizeAdvice } from '../../base/frameLimit.ts';
+
+const LINE_FEED = 0x0a;
+
+export interface RecordCutterOptions {
+  /** At least one byte. */
+  readonly delimiter: Uint8Array;
+  /** Leaves the delimiter at the end of each record. */
+  readonly keepsDelimiter: boolean;
+  readonly maxRecordBytes: number;
+  /** The name of the file, for messages. */
+  readonly name: string;
+}
+
+export class RecordCutter {
+  /** The present record is a range of `bytes`, once `next()` has returned true. */
+  bytes: Buffer = Buffer.alloc(0);
+  start = 0;
+  length = 0;
+  /** The number of the record, from 1. */
+  number = 0;
+  readonly #options: RecordCutterOptions;
+  readonly #delimiter: Buffer;
+  /** Bytes that were added but not split yet are in `#at .. #end` of the buffer. */
+  #buffer: Buffer = Buffer.alloc(0);
+  #at = 0;
+  #end = 0;
+
+  constructor(options: RecordCutterOptions) {
+    this.#options = options;
+    this.#delimiter = Buffer.from(options.delimiter);
+  }
+
+  /**
+   * Adds the next chunk and copies it. Call it after `next()` has returned false. The present
+   * record is no longer valid then.
+   */
+  push(chunk: Uint8Array): void {
+    const rest = this.#end - this.#at;
+    const needed = rest + chunk.length;
+    const old = this.#buffer;
+    if (needed > old.length) this.#buffer = Buffer.allocUnsafeSlow(needed + chunk.length);
+    this.#buffer.set(old.subarray(this.#at, this.#end), 0);
+    this.#buffer.set(chunk, rest);
+    this.#at = 0;
+    this.#end = needed;
+  }
+
+  /** Moves to the next complete record. */
+  next(): boolean {
+    const end = this.#buffer.indexOf(this.#delimiter, this.#at);
+    const next = end + this.#delimiter.length;
+    // There may be bytes of earlier chunks after the end.
+    if (end < 0 || next > this.#end) {
+      this.#checkSize(this.#end - this.#at, this.number + 1);
+      return false;
+    }
+    this.#set(this.#options.keepsDelimiter ? next : end);
+    this.#at = next;
+    return true;
+  }
+
+  /** Removes the first bytes of the present record. */
+  skip(count: number): void {
+    this.start += count;
+    this.length -= count;
+  }
+
+  /** Moves to the rest after the end of the stream. */
+  last(): boolean {
+    if (this.#at >= this.#end) return false;
+    this.#set(this.#end);
+    this.#at = this.#end;
+    return true;
+  }
+
+  #set(end: number): void {
+    this.bytes = this.#buffer;
+    this.start = this.#at;
+    this.length = end - this.#at;
+    this.number += 1;
+    this.#checkSize(this.length, this.number);
+  }
+
+  #checkSize(sizeBytes: number, number: number): void {
+    const { maxRecordBytes, name } = this.#options;
+    if (sizeBytes <= maxRecordBytes) return;
+    const noun = this.#delimiter.at(-1) === LINE_FEED ? 'Line' : 'Record';
+    const message =
+      `${noun} ${number} of ${name} is larger than the ${maxRecordBytes} bytes that the nodes take: ` +
+      sizeAdvice('choose another --delimiter', maxRecordBytes);
+    throw new WalrusError('TOO_LARGE', message, { details: { maxRecordBytes, name, number } });
+  }
+}

@@ -1,0 +1,20 @@
+/** Says whether the cluster would survive the loss of a zone or host, for status and doctor. */
+import { DOMAIN_KINDS } from '../../protocol/admin/failureDomains.ts';
+import type { CriticalDomain, FailureDomains } from '../../protocol/admin/failureDomains.ts';
+import { listed } from '../doctor/finding.ts';
+
+/** `a, b and 3 more`. */
+export function domainNames(critical: readonly CriticalDomain[]): string {
+  return listed(critical.map(({ name }) => (name === '' ? '(unlabeled)' : name)));
+}
+
+/** One line: `Survives the loss of any one zone: no (needs a, b); of any one host: yes.` */
+export function survivalText(domains: FailureDomains | undefined): string {
+  if (domains === undefined) return 'Survives the loss of any one zone or host: unknown.';
+  const answers = DOMAIN_KINDS.map((kind) => {
+    const { count, critical } = domains[kind];
+    const why = count === 1 ? 'there is only one' : `needs ${domainNames(critical)}`;
+    return `of any one ${kind}: ${critical.length === 0 ? 'yes' : `no (${why})`}`;
+  });
+  return `Survives the loss ${answers.join('; ')}.`;
+}

@@ -1,0 +1,60 @@
+/** The flags with which every command signs in. What reads the password is loaded when needed. */
+import process from 'node:process';
+import type { FlagSpec, Given, SignIn } from '../command.ts';
+import { textOf } from '../command.ts';
+import { UsageError } from './usageError.ts';
+
+export const USER_FLAGS: Readonly<Record<string, FlagSpec>> = {
+  user: {
+    kind: 'text',
+    value: 'NAME',
+    description: 'Signs in as this user.',
+    default: '$WALRUS_USER',
+  },
+  'password-file': {
+    kind: 'text',
+    value: 'FILE',
+    description: 'A file with the password of that user.',
+    default: '$WALRUS_PASSWORD, $WALRUS_PASSWORD_FILE, or the password that you type',
+  },
+};
+
+/**
+ * @param isAtPrompt - Whether standard input belongs to the prompt.
+ * @returns null if no user is named.
+ * @throws {UsageError} for a password without a user.
+ */
+export function signInOf(given: Given, isAtPrompt: boolean): SignIn | null {
+  const user = textOf(given, 'user') ?? process.env['WALRUS_USER'] ?? '';
+  const file = textOf(given, 'password-file');
+  if (user === '') {
+    if (file === undefined) return null;
+    throw new UsageError('--password-file needs the name of the user, too: give --user');
+  }
+  let known: Promise<string> | null = null;
+  return {
+    user,
+    password: () => (known ??= passwordOf(user, file, isAtPrompt)),
+  };
+}
+
+/** Asks once, however many connections need it. */
+async function passwordOf(
+  user: string,
+  file: string | undefined,
+  isAtPrompt: boolean,
+): Promise<string> {
+  const { onlyLine, passwordIn, unseen } = await import('../input/newPassword.ts');
+  if (file !== undefined) return passwordIn(file, isAtPrompt);
+  const given = process.env['WALRUS_PASSWORD'] ?? '';
+  if (given !== '') return onlyLine(given, '$WALRUS_PASSWORD');
+  const usual = process.env['WALRUS_PASSWORD_FILE'] ?? '';
+  if (usual !== '') return passwordIn(usual, isAtPrompt);
+  if (!process.stdin.isTTY || isAtPrompt) {
+    throw new UsageError(
+      `The password of ${user} is needed: give --password-file, or set WALRUS_PASSWORD`,
+    );
+  }
+  const say = (text: string): void => void process.stderr.write(text);
+  return await unseen({ input: process.stdin, say }, (ask) => ask(`Password of ${user}: `));
+}

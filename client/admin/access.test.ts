@@ -1,0 +1,58 @@
+import { expect, test } from '@jest/globals';
+import { isPassword } from '../../protocol/scram.ts';
+import { rulesToSend, userToSend } from './access.ts';
+import type { AccessRuleOptions, NewUser } from './access.ts';
+import { systemWorld } from '../io/system.ts';
+
+const RULE: AccessRuleOptions = {
+  principal: 'alice',
+  resource: 'topic',
+  name: 'orders',
+  operation: 'Read',
+};
+
+test('userToSend() makes verifiers that fit the password, each time others', () => {
+  const world = systemWorld();
+  const { scram } = world;
+  const user = userToSend(world, { name: 'alice', password: 'pässword ' });
+  const fits = (password: string) => [
+    isPassword(scram!, 'SCRAM-SHA-256', password, user.sha256),
+    isPassword(scram!, 'SCRAM-SHA-512', password, user.sha512),
+  ];
+  expect([fits('pässword '), fits('pässword')]).toEqual([
+    [true, true],
+    [false, false],
+  ]);
+  const salts = [user, userToSend(world, { name: 'alice', password: 'pässword ' })];
+  expect(salts[0]?.sha256.salt).not.toEqual(salts[1]?.sha256.salt);
+});
+
+test.each<[unknown, string]>([
+  [{ name: 'alice', password: '' }, 'a string that is not empty'],
+  [{ name: 'alice' }, 'Option "password" of putUser() is missing'],
+  [{ name: '*', password: 'x' }, '* stands for everybody'],
+  [{ name: 'alice', pasword: 'x' }, 'did you mean "password"?'],
+])('putUser() refuses %j', (user, message) => {
+  expect(() => userToSend(systemWorld(), user as NewUser)).toThrow(message);
+});
+
+test('rulesToSend() fills in what is usual', () => {
+  const cluster: AccessRuleOptions = { principal: '*', resource: 'cluster', operation: 'Describe' };
+  const usual = { pattern: 'literal', effect: 'allow' };
+  expect(rulesToSend({ add: [RULE, cluster] })).toEqual({
+    add: [
+      { ...RULE, ...usual },
+      { ...cluster, ...usual, name: '*' },
+    ],
+    remove: [],
+  });
+});
+
+test.each<[object, string]>([
+  [{ add: RULE }, 'must be a list of rules'],
+  [{ add: [{ ...RULE, operation: 'read' }] }, 'must be one of "All", "Read"'],
+  [{ add: [{ ...RULE, name: undefined }] }, 'no topic has a name like ""'],
+  [{ remove: [{ ...RULE, resource: 'cluster' }] }, 'the cluster has no name but *'],
+])('alterRules() refuses %j', (changes, message) => {
+  expect(() => rulesToSend(changes)).toThrow(message);
+});

@@ -1,0 +1,109 @@
+/** Users and access rules, as programs write them and as requests carry them. */
+import { ANY, OPERATIONS, RESOURCES, ruleProblem, userNameProblem } from '../../base/access.ts';
+import type { AccessRule, ScramVerifier, UserRecord } from '../../base/access.ts';
+import {
+  NON_EMPTY_STRING,
+  STRING,
+  checkOptions,
+  listOf,
+  oneOf,
+  required,
+} from '../../base/arguments.ts';
+import type { Kind, OptionsOf } from '../../base/arguments.ts';
+import { assertDefined } from '../../base/assert.ts';
+import { WalrusError } from '../../base/errors.ts';
+import { SCRAM_ITERATIONS } from '../../base/limits.ts';
+import { randomBytes } from '../../base/random.ts';
+import type { AlterRulesRequest } from '../../protocol/client/alterRules.ts';
+import { SCRAM_SALT_BYTES, makeVerifier } from '../../protocol/scram.ts';
+import type { ScramMechanism } from '../../protocol/scram.ts';
+import type { ClientWorld } from '../world.ts';
+
+/** A user, or a new password for one. */
+export interface NewUser {
+  readonly name: string;
+  /** It stays in this process: the cluster gets what checks it. */
+  readonly password: string;
+}
+
+/** A rule to add or to remove. */
+export interface AccessRuleOptions {
+  /** The name of a user, or `*` for everybody. */
+  readonly principal: string;
+  readonly resource: AccessRule['resource'];
+  /** Of the topic or group; `*` for all of them. The cluster has none. */
+  readonly name?: string;
+  /** `prefix`: every name that begins with `name`. Default `literal`. */
+  readonly pattern?: AccessRule['pattern'];
+  readonly operation: AccessRule['operation'];
+  /** A rule that denies wins over all that allow. Default `allow`. */
+  readonly effect?: AccessRule['effect'];
+}
+
+/** Changes of the access rules, which take effect together. */
+export interface AccessRuleChanges {
+  readonly add?: readonly AccessRuleOptions[];
+  readonly remove?: readonly AccessRuleOptions[];
+}
+
+const NEW_USER: OptionsOf<NewUser> = {
+  call: 'putUser()',
+  main: 'name',
+  kinds: { name: required(STRING), password: required(NON_EMPTY_STRING) },
+};
+
+const RULE: OptionsOf<AccessRuleOptions> = {
+  call: 'a rule of alterRules()',
+  main: 'principal',
+  kinds: {
+    principal: required(STRING),
+    resource: required(oneOf(...RESOURCES)),
+    name: STRING,
+    pattern: oneOf('literal', 'prefix'),
+    operation: required(oneOf(...OPERATIONS)),
+    effect: oneOf('allow', 'deny'),
+  },
+};
+
+/** Each rule is checked by itself. */
+const RULES: Kind = listOf('rules', { wanted: 'a rule', accepts: () => true });
+
+const CHANGES: OptionsOf<AccessRuleChanges> = {
+  call: 'alterRules()',
+  main: 'add',
+  kinds: { add: RULES, remove: RULES },
+};
+
+/**
+ * Makes what checks the password, for each mechanism.
+ * @throws {WalrusError} INVALID_CONFIG
+ */
+export function userToSend({ random, scram }: ClientWorld, user: NewUser): UserRecord {
+  const { name, password } = checkOptions(NEW_USER, user);
+  const problem = userNameProblem(name);
+  if (problem !== null) {
+    throw new WalrusError('INVALID_CONFIG', `The name of a user is invalid: ${problem}`);
+  }
+  const math = assertDefined(scram, 'A client that sets passwords needs the functions of SCRAM');
+  const verifier = (mechanism: ScramMechanism): ScramVerifier =>
+    makeVerifier(math, mechanism, password, {
+      salt: randomBytes(random, SCRAM_SALT_BYTES),
+      iterations: SCRAM_ITERATIONS,
+    });
+  return { name, sha256: verifier('SCRAM-SHA-256'), sha512: verifier('SCRAM-SHA-512') };
+}
+
+/** @throws {WalrusError} INVALID_CONFIG */
+export function rulesToSend(changes: AccessRuleChanges): AlterRulesRequest {
+  const { add = [], remove = [] } = checkOptions(CHANGES, changes);
+  return { add: add.map(ruleToSend), remove: remove.map(ruleToSend) };
+}
+
+function ruleToSend(options: AccessRuleOptions): AccessRule {
+  const given = checkOptions(RULE, options);
+  const name = given.resource === 'cluster' ? ANY : '';
+  const rule: AccessRule = { name, pattern: 'literal', effect: 'allow', ...given };
+  const problem = ruleProblem(rule);
+  if (problem === null) return rule;
+  throw new WalrusError('INVALID_CONFIG', `An access rule is invalid: ${problem}`);
+}

@@ -1,0 +1,95 @@
+/** Setting the positions of a group, against a scripted cluster. */
+import { describe, expect, test } from '@jest/globals';
+import { offset } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { GroupMove } from './offsetReset.ts';
+import { FakeCluster } from '../testing/fakeCluster.ts';
+import { bytesOf } from '../testing/records.ts';
+
+/**
+ * Topics `one` and `two`, the latter with two partitions; each partition holds the offsets 3 to 9.
+ */
+async function filled(): Promise<FakeCluster> {
+  const cluster = new FakeCluster(3);
+  cluster.addTopic('one');
+  cluster.addTopic('two', 2);
+  const client = cluster.client();
+  for (const [topic, partition] of [
+    ['one', 0],
+    ['two', 0],
+    ['two', 1],
+  ] as const) {
+    const producer = await cluster.until(client.producer({ topic, partition }));
+    for (let i = 0; i < 9; i += 1) void producer.sendValue(bytesOf(String(i)));
+    await cluster.until(producer.close());
+    cluster.log(topic, partition).trim(3);
+  }
+  return cluster;
+}
+
+async function move(cluster: FakeCluster, options: GroupMove): Promise<string[]> {
+  const moved = await cluster.until(cluster.client().admin.moveGroup('g', options));
+  const texts = moved.map(({ topic, partition, offset }) => `${topic}/${partition}@${offset}`);
+  const kept = [...cluster.positions].map(([place, { offset }]) => `${place}@${offset}`);
+  expect(kept).toEqual(expect.arrayContaining(texts));
+  return texts;
+}
+
+describe('moveGroup()', () => {
+  test('sets one partition, a topic, or all that the group reads', async () => {
+    const cluster = await filled();
+    expect(await move(cluster, { topic: 'two', to: 'latest' })).toEqual(['two/0@9', 'two/1@9']);
+    const to = { type: 'offset', offset: 5 } as const;
+    expect(await move(cluster, { topic: 'two', partition: 1, to })).toEqual(['two/1@5']);
+    expect(await move(cluster, { topic: 'one', to })).toEqual(['one/0@5']);
+    const all = ['one/0@3', 'two/0@3', 'two/1@3'];
+    expect(await move(cluster, { to: { type: 'earliest' } })).toEqual(all);
+  });
+
+  test.each([
+    [
+      { topic: 'one', to: { type: 'offset', offset: 10 } },
+      'OFFSET_OUT_OF_RANGE',
+      'it holds 3 to 9',
+    ],
+    [{ topic: 'one', to: { type: 'offset', offset: 2 } }, 'OFFSET_OUT_OF_RANGE', 'it holds 3 to 9'],
+    [{ topic: 'two', to: { type: 'offset', offset: 5 } }, 'INVALID_CONFIG', 'has 2 partitions'],
+    [{ topic: 'none', to: 'latest' }, 'TOPIC_NOT_FOUND', 'no topic none'],
+    [{ partition: 1, to: 'latest' }, 'INVALID_CONFIG', 'Name the topic of partition 1'],
+    [{ topic: 'one' }, 'INVALID_CONFIG', 'Option "to" of moveGroup() is missing'],
+  ] as const)('refuses %j and sets nothing', async (options, code, message) => {
+    const cluster = await filled();
+    await expect(move(cluster, options as GroupMove)).rejects.toMatchObject({
+      code,
+      message: expect.stringContaining(message),
+    });
+    expect(cluster.positions.size).toBe(0);
+  });
+
+  test('sets the position whatever another consumer commits meanwhile', async () => {
+    const cluster = await filled();
+    const consumer = await cluster.until(cluster.client().consumer({ topic: 'one', group: 'g' }));
+    let isDisturbed = false;
+    cluster.onRequest = ({ node, call }) => {
+      if (call.name !== 'CommitPositions' || isDisturbed) return undefined;
+      isDisturbed = true;
+      const other = { ...call.request, unchangedSince: undefined };
+      const positions = call.request.positions.map((each) => ({ ...each, offset: 4 as never }));
+      void cluster.serve(node, { ...call, request: { ...other, positions } });
+      return undefined;
+    };
+    expect(await move(cluster, { topic: 'one', to: 'latest' })).toEqual(['one/0@9']);
+    consumer.abort();
+  });
+});
+
+test('describeGroup() gives the positions alone if the cluster knows no more', async () => {
+  const cluster = new FakeCluster(1);
+  cluster.addTopic('t');
+  cluster.positions.set('t/0', { offset: offset(7), changedAt: 1 });
+  for (const node of cluster.nodes) {
+    node.apis = node.apis.filter(({ apiKey }) => apiKey !== APIS.DescribeGroup.apiKey);
+  }
+  const positions = await cluster.until(cluster.client().admin.describeGroup('g'));
+  expect(positions).toEqual([{ topic: 't', partition: 0, offset: 7 }]);
+});

@@ -1,0 +1,118 @@
+/** Sets where a group continues to read, within the records that its topics hold. */
+import { checkOptions, NON_EMPTY_STRING, required, wholeNumber } from '../../base/arguments.ts';
+import type { OptionsOf } from '../../base/arguments.ts';
+import { WalrusError } from '../../base/errors.ts';
+import type { Offset } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { Position } from '../../protocol/client/fetchPositions.ts';
+import type { OffsetPosition } from '../../protocol/client/listOffsets.ts';
+import { GroupPositions } from '../consumer/groupOffsets.ts';
+import type { ConnectionPool } from '../net/pool.ts';
+import { START_AT, startPosition } from '../consumer/startPosition.ts';
+import type { StartAt, StartPosition } from '../consumer/startPosition.ts';
+
+/** Which positions of a group to set, and to which value. */
+export interface GroupMove {
+  /** Default: every topic in which the group has positions. */
+  readonly topic?: string;
+  /** Of `topic`; default: all. */
+  readonly partition?: number;
+  /** For an offset, name the partition, unless the topic has only one. */
+  readonly to: StartAt;
+}
+
+const MOVE: OptionsOf<GroupMove> = {
+  call: 'moveGroup()',
+  main: 'to',
+  kinds: { topic: NON_EMPTY_STRING, partition: wholeNumber(0), to: required(START_AT) },
+};
+
+interface Place {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+export class GroupMover {
+  readonly #pool: ConnectionPool;
+  readonly #group: string;
+  readonly #timeoutMs: number;
+
+  constructor(pool: ConnectionPool, group: string, timeoutMs: number) {
+    this.#pool = pool;
+    this.#group = group;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Sets all positions of a topic, or none. @returns the new ones. */
+  async move(options: GroupMove): Promise<readonly Position[]> {
+    const { topic, partition, to } = checkOptions(MOVE, options);
+    const at = startPosition('option "to" of moveGroup()', to);
+    if (topic === undefined && partition !== undefined) {
+      throw new WalrusError('INVALID_CONFIG', `Name the topic of partition ${partition}, too`);
+    }
+    const moved: Position[] = [];
+    for (const name of topic === undefined ? await this.#topics() : [topic]) {
+      moved.push(...(await this.#moveTopic(name, partition, at)));
+    }
+    return moved;
+  }
+
+  async #topics(): Promise<string[]> {
+    const request = { group: this.#group };
+    const options = { timeoutMs: this.#timeoutMs };
+    const { positions } = await this.#pool.call(APIS.FetchPositions, request, options);
+    return [...new Set(positions.map(({ topic }) => topic))].sort();
+  }
+
+  async #moveTopic(
+    topic: string,
+    partition: number | undefined,
+    to: StartPosition,
+  ): Promise<readonly Position[]> {
+    const group = { pool: this.#pool, group: this.#group, topic, timeoutMs: this.#timeoutMs };
+    const positions = new GroupPositions(group);
+    const count = await this.#partitionsCount(topic);
+    if (to.type === 'offset' && partition === undefined && count > 1) {
+      const message = `Topic ${topic} has ${count} partitions: name the one that offset ${to.offset} belongs to`;
+      throw new WalrusError('INVALID_CONFIG', message);
+    }
+    const all = Array.from({ length: count }, (_, index) => index);
+    const wanted = partition === undefined ? all : [partition];
+    await positions.fetch(wanted);
+    const moved: (Place & { readonly offset: Offset })[] = [];
+    for (const each of wanted) {
+      const place = { topic, partition: each };
+      moved.push({ ...place, offset: await this.#offsetOf(place, to) });
+    }
+    await positions.commit(moved);
+    return moved;
+  }
+
+  async #partitionsCount(topic: string): Promise<number> {
+    const request = { topics: [topic] };
+    const options = { timeoutMs: this.#timeoutMs };
+    const { topics } = await this.#pool.call(APIS.Metadata, request, options);
+    const [found] = topics;
+    if (found !== undefined) return found.partitions.length;
+    throw new WalrusError('TOPIC_NOT_FOUND', `There is no topic ${topic}`, { details: { topic } });
+  }
+
+  async #offsetOf(place: Place, to: StartPosition): Promise<Offset> {
+    if (to.type !== 'offset') return await this.#ask(place, to);
+    const start = await this.#ask(place, { type: 'earliest' });
+    const end = await this.#ask(place, { type: 'latest' });
+    const { topic, partition } = place;
+    if (to.offset >= start && to.offset <= end) return to.offset as Offset;
+    const range = `it holds ${start} to ${end}`;
+    throw new WalrusError(
+      'OFFSET_OUT_OF_RANGE',
+      `Cannot set group ${this.#group} to ${to.offset} in ${topic}/${partition}: ${range}`,
+      { details: { topic, partition, logStartOffset: start, endOffset: end } },
+    );
+  }
+
+  async #ask(place: Place, at: OffsetPosition): Promise<Offset> {
+    const options = { timeoutMs: this.#timeoutMs };
+    return (await this.#pool.call(APIS.ListOffsets, { ...place, at }, options)).offset;
+  }
+}

@@ -1,0 +1,41 @@
+/** Limits of users, as programs write and read them, and as requests carry them. */
+import { USER_LIMITS } from '../../base/userLimits.ts';
+import type { UserLimitChanges } from '../../base/userLimits.ts';
+import type { ListUserLimitsResponse } from '../../protocol/client/listUserLimits.ts';
+import { numberOf, numbersToSend } from './namedNumbers.ts';
+
+/** How much of each node a user may take. */
+export interface UserLimitValues {
+  /** What the user may send to a node in a second. */
+  readonly produceBytesPerSecond?: number | 'unlimited';
+  /** What the user may get from a node in a second. */
+  readonly consumeBytesPerSecond?: number | 'unlimited';
+  readonly requestsPerSecond?: number | 'unlimited';
+  /** With each node. */
+  readonly connections?: number | 'unlimited';
+}
+
+/** Changes of limits: null goes back to the limit of `*`. */
+export type UserLimitUpdates = {
+  readonly [Name in keyof UserLimitValues]: UserLimitValues[Name] | null;
+};
+
+/** The limits that are set for a user, or, as `*`, for each user without a limit. */
+export interface LimitedUser {
+  readonly user: string;
+  readonly limits: UserLimitValues;
+}
+
+/** @throws {WalrusError} INVALID_CONFIG */
+export function limitsToSend(limits: UserLimitUpdates): UserLimitChanges {
+  return numbersToSend({ call: 'limitUser()', kinds: USER_LIMITS, mayBeNull: true }, limits);
+}
+
+export function limitedUsers({ users }: ListUserLimitsResponse): LimitedUser[] {
+  return users.map(({ principal, limits }) => ({
+    user: principal,
+    limits: Object.fromEntries(
+      Object.entries(limits).map(([name, value]) => [name, numberOf(value)]),
+    ),
+  }));
+}

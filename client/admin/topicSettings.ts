@@ -1,0 +1,155 @@
+/** Topic settings as programs write and read them, and as requests carry them. */
+import { OBJECT, shown } from '../../base/arguments.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { UNLIMITED } from '../../base/namedNumbers.ts';
+import { isConfigName } from '../../base/topicConfigs.ts';
+import type { TopicConfigName } from '../../base/topicConfigs.ts';
+import { parseConfig } from '../../base/topicConfigValues.ts';
+import { TOPIC_SETTINGS } from '../../base/topicSettings.ts';
+import type {
+  TopicSettingChanges,
+  TopicSettingName,
+  TopicSettings,
+} from '../../base/topicSettings.ts';
+import { inVersion } from '../../protocol/client/codec.ts';
+import { describeSettings } from '../../protocol/client/describeSettings.ts';
+import type {
+  DescribeSettingsResponse,
+  SettingSource,
+} from '../../protocol/client/describeSettings.ts';
+import { numberOf, numbersToSend } from './namedNumbers.ts';
+
+/** Configs by their Kafka names: `'compression.type': 'zstd'`. */
+type ConfigValues = { readonly [Name in TopicConfigName]?: string | number | boolean };
+
+/** Settings of a topic. Sizes in bytes, times in ms. */
+export interface TopicSettingValues extends ConfigValues {
+  /** How long a sealed segment is kept after it was sealed. */
+  readonly retentionMs?: number | 'unlimited';
+  /** How much of a partition is kept. */
+  readonly retentionBytes?: number | 'unlimited';
+  /** A segment is closed at this size. */
+  readonly segmentBytes?: number;
+  /** A segment that has records is closed at this age. */
+  readonly segmentMs?: number;
+  /** Larger records (key, value and headers) are refused. */
+  readonly maxRecordBytes?: number;
+}
+
+/** Changes of settings: null takes one back to the default. */
+export type TopicSettingUpdates = {
+  readonly [Name in keyof TopicSettingValues]: TopicSettingValues[Name] | null;
+};
+
+/** A setting that holds. */
+export interface DescribedSetting {
+  readonly value: number | 'unlimited';
+  /** Set for the topic, for all topics of the cluster, or by nobody. */
+  readonly source: SettingSource;
+  /**
+   * The limit that really applies. Present only if it is lower than `value`: for `maxRecordBytes`,
+   * what fits into one request; for `segmentMs`, the retention.
+   */
+  readonly effective?: number;
+}
+
+export type DescribedSettings = {
+  readonly [Name in TopicSettingName]?: DescribedSetting;
+} & DescribedConfigs;
+
+/** The other configs that are set for a topic or for the cluster, by their Kafka names. */
+type DescribedConfigs = {
+  readonly [Name in TopicConfigName]?: { readonly value: string; readonly source: SettingSource };
+};
+
+/**
+ * The settings of a new topic, as a request carries them.
+ * @returns undefined when there are none.
+ * @throws {WalrusError} INVALID_CONFIG
+ */
+export function settingsToSend(
+  call: string,
+  settings: TopicSettingValues = {},
+): TopicSettings | undefined {
+  const values = valuesToSend(call, settings, false);
+  return Object.keys(values).length === 0 ? undefined : (values as TopicSettings);
+}
+
+/**
+ * Changes of settings, as a request carries them.
+ * @throws {WalrusError} INVALID_CONFIG
+ */
+export function changesToSend(
+  call: string,
+  settings: TopicSettingUpdates = {},
+): TopicSettingChanges {
+  return valuesToSend(call, settings, true);
+}
+
+function valuesToSend(
+  call: string,
+  settings: TopicSettingUpdates,
+  mayBeNull: boolean,
+): TopicSettingChanges {
+  const isObject = OBJECT.accepts(settings);
+  const entries = isObject ? Object.entries<unknown>(settings) : [];
+  const isConfig = (name: string): boolean => isConfigName(name) || name.includes('.');
+  const aliases = isObject
+    ? Object.fromEntries(entries.filter(([name]) => !isConfig(name)))
+    : settings;
+  const configs = entries
+    .filter(([name, value]) => isConfig(name) && value !== undefined)
+    .map(
+      ([name, value]) =>
+        [
+          name,
+          value === null && mayBeNull && isConfigName(name) ? null : configToSend(name, value),
+        ] as const,
+    );
+  return {
+    ...numbersToSend<TopicSettingName>({ call, kinds: TOPIC_SETTINGS, mayBeNull }, aliases),
+    ...Object.fromEntries(configs),
+  };
+}
+
+function configToSend(name: string, value: unknown): string {
+  const isScalar =
+    typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
+  const parsed = parseConfig(name, isScalar ? String(value) : shown(value));
+  if (parsed.problem === undefined) return parsed.value;
+  throw new WalrusError('INVALID_CONFIG', `Invalid config: ${parsed.problem}`);
+}
+
+/** Sends DescribeSettings, in version 0 if the node runs release 0.2.0. */
+export async function requestSettings(
+  send: (api: typeof describeSettings) => Promise<DescribeSettingsResponse>,
+): Promise<DescribeSettingsResponse> {
+  try {
+    return await send(describeSettings);
+  } catch (error) {
+    if (!isWalrusError(error, 'UNSUPPORTED_VERSION')) throw error;
+    return await send(inVersion(describeSettings, 0));
+  }
+}
+
+/** What a node says of the settings. */
+export function describedSettings({
+  settings,
+  frameRecordBytes,
+  configs,
+}: DescribeSettingsResponse): DescribedSettings {
+  const limits: TopicSettings = {
+    maxRecordBytes: frameRecordBytes,
+    segmentMs: settings.find(({ name }) => name === 'retentionMs')?.value ?? UNLIMITED,
+  };
+  const entries = settings.map(({ name, value, source }): [string, DescribedSetting] => {
+    const described = { value: numberOf(value), source } as const;
+    const { [name]: effective = UNLIMITED } = limits;
+    return [name, value > effective ? { ...described, effective } : described];
+  });
+  const known = configs.filter(({ name }) => isConfigName(name));
+  return {
+    ...Object.fromEntries(entries),
+    ...Object.fromEntries(known.map(({ name, ...config }) => [name, config])),
+  };
+}

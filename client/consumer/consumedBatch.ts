@@ -1,0 +1,164 @@
+/** A record batch, as a consumer returns it. */
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { Offset } from '../../base/units.ts';
+import type { RecordHeader } from '../../protocol/recordBatchBuilder.ts';
+import { RecordIterator } from '../../protocol/recordIterator.ts';
+
+/** A header of a record that was read. */
+export interface ConsumedHeader extends RecordHeader {
+  readonly value: Buffer | null;
+}
+
+/** A record and its position. Key and value are views of the batch. */
+export interface ConsumedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: Offset;
+  /** In ms since 1970. */
+  readonly timestampMs: number;
+  readonly key: Buffer | null;
+  /** null is a tombstone. */
+  readonly value: Buffer | null;
+  readonly headers: readonly ConsumedHeader[];
+}
+
+/** The present record of `ConsumedBatch.forEach`. */
+export interface VisitedRecord extends RecordIterator {
+  readonly bytes: Buffer;
+  key(): Buffer | null;
+  value(): Buffer | null;
+  headers(): ConsumedHeader[];
+}
+
+/** A fetched batch, and which of its records are wanted. */
+export interface FetchedBatch {
+  /** The whole batch in the format of protocol/recordBatch.ts. */
+  readonly bytes: Uint8Array;
+  readonly topic: string;
+  readonly partition: number;
+  /** The first record to read. It is not always the first one in `bytes`. */
+  readonly firstOffset: Offset;
+  /** The offset after the last record. */
+  readonly nextOffset: Offset;
+}
+
+/** What a batch needs from its consumer. */
+export interface BatchReader {
+  /** Older records are skipped. In ms since 1970. */
+  readonly sinceMs: number;
+  /** Called with the error of a batch that cannot be read, before the program gets it. */
+  onUnreadable(error: WalrusError): void;
+}
+
+const NO_HEADERS: readonly ConsumedHeader[] = [];
+
+export class ConsumedBatch implements FetchedBatch {
+  readonly bytes: Buffer;
+  readonly topic: string;
+  readonly partition: number;
+  readonly firstOffset: Offset;
+  readonly nextOffset: Offset;
+  readonly #reader: BatchReader;
+  /** The first pass over the records. Others may follow. */
+  readonly #records: VisitedRecord;
+  #recordsCount: number | undefined;
+
+  /** @throws {WalrusError} CORRUPT_BATCH, UNSUPPORTED_VERSION when it cannot be read. */
+  constructor(fetched: FetchedBatch, reader: BatchReader) {
+    const { bytes, topic, partition, firstOffset, nextOffset } = fetched;
+    // Use a Buffer, so that keys and values are Buffers, too.
+    this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.topic = topic;
+    this.partition = partition;
+    this.nextOffset = nextOffset;
+    this.#reader = reader;
+    this.firstOffset = firstOffset;
+    this.#records = this.#open();
+    if (reader.sinceMs === -Infinity) return;
+    this.firstOffset = this.#next(this.#records) ? this.#records.offset : nextOffset;
+  }
+
+  get sizeBytes(): number {
+    return this.bytes.length;
+  }
+
+  /** The number of records to read. */
+  get recordsCount(): number {
+    if (this.#reader.sinceMs === -Infinity) return this.nextOffset - this.firstOffset;
+    return (this.#recordsCount ??= this.#count());
+  }
+
+  /**
+   * Calls `visit` for each record in order, without creating an object for each. This is the fast
+   * way.
+   * @throws {WalrusError} CORRUPT_BATCH when the rest cannot be read.
+   */
+  forEach(visit: (record: VisitedRecord) => void): void {
+    const records = this.#open(this.#records);
+    const isRestWanted = this.#reader.sinceMs === -Infinity;
+    while (this.#next(records)) {
+      visit(records);
+      if (isRestWanted) RecordIterator.visitUsual(records, visit);
+    }
+  }
+
+  /** The records as objects. */
+  *toRecords(): Generator<ConsumedRecord, void, undefined> {
+    const { topic, partition } = this;
+    const records = this.#open(this.#records);
+    while (this.#next(records)) {
+      const { offset, timestampMs } = records;
+      const headers = records.headersCount === 0 ? NO_HEADERS : records.headers();
+      const [key, value] = [records.key(), records.value()];
+      yield { topic, partition, offset, timestampMs, key, value, headers };
+    }
+  }
+
+  #open(earlier?: VisitedRecord): VisitedRecord {
+    try {
+      return new RecordIterator(this.bytes, 0, earlier) as VisitedRecord;
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+  }
+
+  /** Moves to the next record that is wanted. */
+  #next(records: VisitedRecord): boolean {
+    const { firstOffset } = this;
+    const { sinceMs } = this.#reader;
+    try {
+      while (records.next()) {
+        if (records.offset >= firstOffset && records.timestampMs >= sinceMs) return true;
+      }
+      return false;
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+  }
+
+  #count(): number {
+    let count = 0;
+    this.forEach(() => (count += 1));
+    return count;
+  }
+
+  #unreadable(cause: unknown): unknown {
+    if (!isWalrusError(cause)) return cause;
+    const error = unreadable(this, cause);
+    this.#reader.onUnreadable(error);
+    return error;
+  }
+}
+
+/** @param batch - Without `nextOffset` if it is unknown where the batch ends. */
+export function unreadable(
+  batch: Omit<FetchedBatch, 'bytes' | 'nextOffset'> & Partial<FetchedBatch>,
+  cause: WalrusError,
+): WalrusError {
+  const { topic, partition, firstOffset: offset, nextOffset } = batch;
+  const end = nextOffset === undefined ? {} : { nextOffset };
+  const next = nextOffset === undefined ? '' : `; the next records begin at ${nextOffset}`;
+  const message = `Cannot read ${topic}/${partition} from offset ${offset}: ${cause.message}${next}`;
+  const details = { ...cause.details, topic, partition, offset, ...end };
+  return new WalrusError(cause.code, message, { details, cause });
+}

@@ -1,0 +1,256 @@
+/**
+ * Reads the records of a topic in the order of their offsets, each once per run, and keeps the
+ * positions of a group.
+ */
+import { checkArgument, wholeNumber } from '../../base/arguments.ts';
+import type { Kind } from '../../base/arguments.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { Offset } from '../../base/units.ts';
+import { offset as toOffset } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import { checkGroupName } from '../../protocol/topicName.ts';
+import type { ConsumedBatch, ConsumedRecord } from './consumedBatch.ts';
+import { settingsOf } from './consumerOptions.ts';
+import type { ConsumerOptions, ConsumerSettings } from './consumerOptions.ts';
+import { GroupPositions } from './groupOffsets.ts';
+import type { SenderContext } from '../producer/partitionSender.ts';
+import { Reading } from './reading.ts';
+import type { ReadPartition } from './readPartition.ts';
+import type { StartPosition } from './startPosition.ts';
+
+/** The next record to read of a partition. */
+export interface PartitionPosition {
+  readonly partition: number;
+  readonly offset: Offset;
+}
+
+/** A position to commit. */
+export type NewPosition = Readonly<Record<keyof PartitionPosition, number>>;
+
+const PARTITION = wholeNumber(0, 2 ** 32 - 1);
+const OFFSET = wholeNumber(0);
+const POSITIONS: Kind = {
+  wanted: 'a list like [{ partition: 0, offset: 17 }]',
+  accepts: (value) => Array.isArray(value) && value.every(isPosition),
+};
+
+function isPosition(value: unknown): boolean {
+  const { partition, offset } = (value ?? {}) as Partial<NewPosition>;
+  return PARTITION.accepts(partition) && OFFSET.accepts(offset);
+}
+
+/**
+ * How long a consumer that stops at the end waits to learn where that is before it begins to read.
+ */
+const END_WAIT_MS = 1000;
+
+export class Consumer {
+  readonly #context: SenderContext;
+  readonly #options: ConsumerSettings;
+  readonly #reading: Reading;
+  /** null without a group. */
+  readonly #group: GroupPositions | null;
+  readonly #onClose: () => void;
+  /** Ends the watch for new partitions. */
+  #unwatch: () => void = () => undefined;
+  #isAdding = false;
+  #isClosed = false;
+
+  private constructor(context: SenderContext, options: ConsumerSettings, onClose: () => void) {
+    this.#context = context;
+    this.#options = options;
+    this.#reading = new Reading(context, options);
+    this.#onClose = onClose;
+    const { group, topic, requestTimeoutMs: timeoutMs } = options;
+    this.#group =
+      group === undefined
+        ? null
+        : new GroupPositions({ pool: context.pool, group, topic, timeoutMs });
+  }
+
+  /** Created by `Client.consumer`, which finds the positions to begin at. */
+  static async start(
+    context: SenderContext,
+    options: ConsumerOptions,
+    onClose: () => void,
+  ): Promise<Consumer> {
+    const settings = settingsOf(options);
+    if (settings.group !== undefined) checkGroupName(settings.group);
+    const consumer = new Consumer(context, settings, onClose);
+    await consumer.#findPositions();
+    return consumer;
+  }
+
+  /** The next record to return, for each partition. */
+  get positions(): PartitionPosition[] {
+    return this.#reading.cursors.map(({ read: { partition }, position: offset }) => ({
+      partition,
+      offset,
+    }));
+  }
+
+  /**
+   * Returns whole batches, in order within each partition, until `until` or `close`.
+   * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
+   *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
+   */
+  batches(): AsyncGenerator<ConsumedBatch, void, undefined> {
+    return this.#reading.batches();
+  }
+
+  /** Returns single records. Slower than `batches`. */
+  [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord, void, undefined> {
+    return this.#reading.records();
+  }
+
+  /**
+   * Saves positions for the group, by default those after all returned records. The last commit
+   * wins, whichever consumer of the group it comes from. Positions may go back.
+   * @param positions - The next record to read of each partition.
+   * @throws {WalrusError} INVALID_CONFIG without a group.
+   */
+  async commit(positions: readonly NewPosition[] = this.positions): Promise<void> {
+    if (this.#group === null) {
+      throw new WalrusError('INVALID_CONFIG', 'Cannot commit positions: the consumer has no group');
+    }
+    checkArgument('The argument of commit()', positions, POSITIONS);
+    await this.#checkEnds(positions);
+    await this.#group.commit(
+      positions.map(({ partition, offset }) => ({ partition, offset: toOffset(offset) })),
+    );
+  }
+
+  /**
+   * A position beyond the records that were read may also be beyond the end. The group would then
+   * be stuck there.
+   */
+  async #checkEnds(positions: readonly NewPosition[]): Promise<void> {
+    for (const { partition, offset } of positions) {
+      const read = this.#reading.partitions.find((each) => each.partition === partition);
+      if (read !== undefined && offset <= read.fetchOffset) continue;
+      const end = await this.#offsetAt(partition, { type: 'latest' });
+      if (offset > end) throw this.#beyondEnd(toOffset(offset), end);
+    }
+  }
+
+  /** Commits the positions if there is a group, then ends. */
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.abort();
+    if (this.#group !== null) await this.commit();
+  }
+
+  /** Ends without committing. */
+  abort(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#unwatch();
+    this.#reading.ahead.stop();
+    this.#onClose();
+  }
+
+  async #findPositions(): Promise<void> {
+    const { topic, from } = this.#options;
+    const { partitions: infos } = await this.#context.metadata.refresh(topic);
+    const wanted = [
+      ...new Set(this.#options.partitions ?? infos.map(({ partition }) => partition)),
+    ];
+    const missing = wanted.find((partition) => infos[partition] === undefined);
+    if (missing !== undefined) {
+      const message = `There is no partition ${missing} of ${topic}: it has ${infos.length}`;
+      throw new WalrusError('PARTITION_NOT_FOUND', message);
+    }
+    const committed = await this.#group?.fetch(wanted);
+    for (const partition of wanted) {
+      const known = committed?.get(partition); // it takes precedence over the option `from`
+      const start = known ?? (await this.#offsetAt(partition, from));
+      const isNamed = known === undefined && from.type === 'offset';
+      const sinceMs = known === undefined && from.type === 'time' ? from.timestampMs : -Infinity;
+      this.#reading.add({ topic, partition, start, isNamed, sinceMs });
+    }
+    if (this.#options.until === 'latest') await this.#findEnds();
+    else if (this.#options.partitions === undefined) {
+      const { metadata } = this.#context;
+      this.#unwatch = metadata.watchPartitions(topic, (count) => void this.#addNew(count));
+    }
+  }
+
+  /**
+   * Reads partitions that the topic has got meanwhile from their beginning, or from where the group
+   * is. After a failure the next look at the metadata tries again.
+   */
+  async #addNew(count: number): Promise<void> {
+    const { topic } = this.#options;
+    const first = this.#reading.partitions.length;
+    if (this.#isAdding || count <= first) return;
+    this.#isAdding = true;
+    try {
+      const added = Array.from({ length: count - first }, (_, i) => first + i);
+      const committed = await this.#group?.fetch(added);
+      for (const partition of added) {
+        const known = committed?.get(partition);
+        const start = known ?? (await this.#offsetAt(partition, { type: 'earliest' }));
+        if (this.#isClosed) return;
+        this.#reading.add({ topic, partition, start, isNamed: false, sinceMs: -Infinity });
+      }
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+    } finally {
+      this.#isAdding = false;
+    }
+    this.#reading.ahead.changed();
+  }
+
+  /**
+   * Asks where the partitions end. If the answers take too long, the consumer begins without them.
+   */
+  async #findEnds(): Promise<void> {
+    const { clock } = this.#context.world;
+    const asking = Promise.all(this.#reading.partitions.map((each) => this.#findEnd(each)));
+    await new Promise<void>((resolve, reject) => {
+      const timer = clock.setTimer(END_WAIT_MS, resolve);
+      asking.then(() => resolve(), reject).finally(() => timer.cancel());
+    });
+  }
+
+  async #findEnd(partition: ReadPartition): Promise<void> {
+    const { fetchOffset: start, isNamed } = partition;
+    try {
+      const end = await this.#offsetAt(partition.partition, { type: 'latest' });
+      if (start > end) throw isNamed ? this.#beyondEnd(start, end) : this.#stray(partition, end);
+      partition.end = end;
+      this.#reading.ahead.changed();
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      if (!error.retriable) {
+        this.#reading.ahead.fail(error); // also when the ends are no longer waited for
+        throw error;
+      }
+      partition.endFailure = error;
+      this.#reading.ahead.changed();
+    }
+  }
+
+  /** For a group whose position is beyond the end: it would wait for records that do not exist. */
+  #stray({ partition, fetchOffset }: ReadPartition, end: Offset): WalrusError {
+    const { topic, group = '' } = this.#options;
+    const message =
+      `The position of group ${group} in ${topic}/${partition} is ${fetchOffset}, beyond the end ${end}: ` +
+      'set it back, for example with `walrus group reset`';
+    return new WalrusError('OFFSET_OUT_OF_RANGE', message, { details: { topic, partition, end } });
+  }
+
+  #beyondEnd(start: Offset, end: Offset): WalrusError {
+    const { topic } = this.#options;
+    const message = `Cannot go to offset ${start} of ${topic}: its end is ${end}`;
+    return new WalrusError('OFFSET_OUT_OF_RANGE', message, { details: { topic, end } });
+  }
+
+  async #offsetAt(partition: number, at: StartPosition): Promise<Offset> {
+    if (at.type === 'offset') return toOffset(at.offset);
+    const { topic, requestTimeoutMs: timeoutMs } = this.#options;
+    const request = { topic, partition, at };
+    const answer = await this.#context.pool.call(APIS.ListOffsets, request, { timeoutMs });
+    return answer.offset;
+  }
+}

@@ -1,0 +1,328 @@
+/**
+ * Fetches records ahead of a consumer, up to a limit, from each partition's leader or any other
+ * node. It copes with changing leaders and dead nodes. Records are returned in the order of each
+ * partition's offsets.
+ */
+import type { Timer } from '../../base/clock.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { lastingFailure } from '../../base/lastingFailure.ts';
+import type { Offset } from '../../base/units.ts';
+import type { FetchedPartition } from '../../protocol/client/fetch.ts';
+import {
+  baseOffsetOf,
+  batchError,
+  isControl,
+  nextOffsetOf,
+  validateBatch,
+  validateBatchHeader,
+  walkBatches,
+} from '../../protocol/recordBatch.ts';
+import { unreadable } from './consumedBatch.ts';
+import type { FetchedBatch } from './consumedBatch.ts';
+import type { FetchSettings, SkippedRecords } from './consumerOptions.ts';
+import { FetchPipeline } from './fetchPipeline.ts';
+import { LEADER_CHECK_MS } from '../producer/partitionSender.ts';
+import type { SenderContext } from '../producer/partitionSender.ts';
+import type { ReadPartition } from './readPartition.ts';
+import { deletedRecords, stuckError } from './readPartition.ts';
+import { backOffMs } from '../world.ts';
+
+/** What comes next in a partition: records, or the information that some are missing. */
+export type Fetched = FetchedBatch | SkippedRecords;
+
+/**
+ * A batch's CRC is checked when its turn comes. So the next fetch leaves before that, and the node
+ * reads while the client checks.
+ */
+interface UncheckedBatch extends FetchedBatch {
+  readonly uncheckedOf: ReadPartition;
+}
+
+export class FetchAhead {
+  readonly #context: SenderContext;
+  readonly #options: FetchSettings;
+  readonly #partitions: readonly ReadPartition[];
+  readonly #pipeline: FetchPipeline;
+  readonly #ready: (Fetched | UncheckedBatch)[] = [];
+  #bufferedBytes = 0;
+  /** Nodes with a pending fetch. */
+  readonly #busyRoutes = new Set<string>();
+  /** Thrown once everything before it has been returned. */
+  #error: WalrusError | null = null;
+  #isStopped = false;
+  #wake: (() => void) | null = null;
+
+  constructor(
+    context: SenderContext,
+    options: FetchSettings,
+    partitions: readonly ReadPartition[],
+  ) {
+    this.#context = context;
+    this.#options = options;
+    this.#partitions = partitions;
+    this.#pipeline = new FetchPipeline(context, options, () => this.#roomBytes());
+  }
+
+  /**
+   * @returns null once everything up to the ends of the partitions has been returned, or after
+   *   `stop`.
+   */
+  async next(): Promise<Fetched | null> {
+    for (;;) {
+      const next = this.#ready.shift();
+      if (next !== undefined) {
+        if (this.#take(next)) return next;
+        continue;
+      }
+      if (this.#error !== null) throw this.#error;
+      const unread = this.#partitions.filter((each) => each.fetchOffset < each.end);
+      const isAtEnd = unread.length === 0 && this.#options.until === 'latest';
+      if (this.#isStopped || isAtEnd) return null;
+      const stuck = unread.map((each) => this.#whyNoMore(each));
+      // As long as another partition continues, there is more to return.
+      const [reason = null] = stuck;
+      if (reason !== null && !stuck.includes(null)) throw reason;
+      this.#fetchMore();
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+  }
+
+  /** Puts back the rest of the last returned batch. */
+  putBack(batch: FetchedBatch): void {
+    if (this.#isStopped) return;
+    this.#ready.unshift(batch);
+    this.#bufferedBytes += batch.bytes.length;
+  }
+
+  /** Reads a partition no more, and drops what was fetched of it. */
+  drop(partition: ReadPartition): void {
+    partition.isOver = true;
+    const isKept = (each: Fetched): boolean =>
+      each.topic !== partition.topic || each.partition !== partition.partition;
+    const kept = this.#ready.filter(isKept);
+    this.#ready.splice(0, Infinity, ...kept);
+    this.#bufferedBytes = kept.reduce(
+      (sum, each) => sum + ('bytes' in each ? each.bytes.length : 0),
+      0,
+    );
+    this.changed();
+  }
+
+  /** Stops fetching. `next` throws this error once everything fetched has been returned. */
+  fail(error: WalrusError): void {
+    this.#error ??= error;
+    this.changed();
+  }
+
+  /** Stops fetching and drops everything that has not been returned. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#ready.length = 0;
+    this.#pipeline.clear();
+    this.changed();
+  }
+
+  /** Something that `next` waits for may have changed. */
+  changed(): void {
+    this.#fetchMore();
+    const wake = this.#wake;
+    this.#wake = null;
+    wake?.();
+  }
+
+  /** @returns false for a damaged batch. */
+  #take(next: Fetched | UncheckedBatch): boolean {
+    if ('bytes' in next) this.#bufferedBytes -= next.bytes.length;
+    if ('uncheckedOf' in next && !this.#check(next)) return false;
+    this.#fetchMore();
+    return true;
+  }
+
+  /** @returns whether the CRC is right. If not, nothing more of the partition is returned. */
+  #check({ bytes, topic, partition, firstOffset, uncheckedOf }: UncheckedBatch): boolean {
+    const problem = validateBatch(bytes, 0, bytes.length);
+    if (problem === null) return true;
+    const known = this.#error?.details;
+    // An error of this partition is about later records.
+    if (known?.['topic'] === topic && known['partition'] === partition) this.#error = null;
+    this.#error ??= unreadable({ topic, partition, firstOffset }, batchError(problem));
+    this.drop(uncheckedOf);
+    return false;
+  }
+
+  #whyNoMore(partition: ReadPartition): WalrusError | null {
+    if (this.#options.until === 'never') return null;
+    return stuckError(partition, this.#context.world.clock.monotonicMs());
+  }
+
+  /** How much more may be fetched now. */
+  #roomBytes(): number {
+    if (this.#isStopped || this.#error !== null) return 0;
+    return this.#options.maxBufferedBytes - this.#bufferedBytes;
+  }
+
+  /** Asks every node that leads a partition without a pending fetch, as long as there is room. */
+  #fetchMore(): void {
+    if (this.#roomBytes() <= 0) return;
+    const byRoute = new Map<string, ReadPartition[]>();
+    for (const partition of this.#partitions) {
+      if (partition.isBusy || partition.fetchOffset >= partition.end) continue;
+      const route = this.#routeOf(partition);
+      if (this.#busyRoutes.has(route)) continue;
+      const group = byRoute.get(route);
+      if (group === undefined) byRoute.set(route, [partition]);
+      else group.push(partition);
+    }
+    for (const [route, partitions] of byRoute) this.#fetch(route, partitions);
+  }
+
+  #routeOf({ topic, partition }: ReadPartition): string {
+    const { metadata, pool } = this.#context;
+    const leader = metadata.leaderAddress(topic, partition);
+    return leader === undefined || pool.isResting(leader) ? pool.any().address : leader;
+  }
+
+  #fetch(route: string, partitions: readonly ReadPartition[]): void {
+    // Who reads all partitions wants to hear of new ones.
+    if (this.#options.partitions === undefined) this.#follow(route, partitions);
+    this.#busyRoutes.add(route);
+    for (const partition of partitions) partition.isBusy = true;
+    this.#unlessDeposed(route, partitions, this.#pipeline.ask(route, partitions))
+      .then(
+        ({ results }) => {
+          this.#busyRoutes.delete(route);
+          for (const [index, partition] of partitions.entries()) {
+            const result =
+              results[index] ??
+              new WalrusError('MALFORMED', `${route} left out a result of a fetch`);
+            if (result instanceof WalrusError) this.#failed(partition, result);
+            else this.#fetched(partition, result);
+          }
+        },
+        (error: unknown) => {
+          this.#busyRoutes.delete(route);
+          if (!isWalrusError(error)) throw error;
+          for (const partition of partitions) this.#failed(partition, error);
+        },
+      )
+      .finally(() => this.changed());
+  }
+
+  #follow(route: string, partitions: readonly ReadPartition[]): void {
+    const topics = new Set(partitions.map(({ topic }) => topic));
+    for (const topic of topics) this.#context.metadata.follow(topic, route);
+  }
+
+  /**
+   * The answer, or TIMED_OUT once other nodes lead all partitions that the leader was asked for: a
+   * node without power cannot say that it no longer leads. It has until the next check to answer.
+   */
+  #unlessDeposed<Answer>(
+    route: string,
+    partitions: readonly ReadPartition[],
+    answer: Promise<Answer>,
+  ): Promise<Answer> {
+    const { metadata, world } = this.#context;
+    const leaderOf = ({ topic, partition }: ReadPartition): string | undefined =>
+      metadata.leaderAddress(topic, partition);
+    // Every answer is useful if the node was not asked as the leader.
+    if (partitions.some((each) => leaderOf(each) !== route)) return answer;
+    return new Promise((resolve, reject) => {
+      let wasDeposed = false;
+      const look = (): Timer =>
+        world.clock.setTimer(LEADER_CHECK_MS, () => {
+          if (this.#isStopped) return;
+          this.#follow(route, partitions);
+          const isDeposed = partitions.every((each) => (leaderOf(each) ?? route) !== route);
+          if (isDeposed && wasDeposed) {
+            const topics = [...new Set(partitions.map(({ topic }) => topic))].join(', ');
+            const message = `${route} does not answer, and no longer leads ${topics}`;
+            reject(new WalrusError('TIMED_OUT', message));
+            return;
+          }
+          wasDeposed = isDeposed;
+          timer = look();
+        });
+      let timer = look();
+      answer.then(resolve, reject).finally(() => timer.cancel());
+    });
+  }
+
+  #fetched(partition: ReadPartition, result: FetchedPartition): void {
+    partition.isBusy = false;
+    partition.isNamed = false;
+    partition.failures = 0;
+    partition.failure = null;
+    partition.progressMs = this.#context.world.clock.monotonicMs();
+    if (this.#isStopped || partition.isOver) return;
+    partition.isAtEnd = result.nextOffset <= partition.fetchOffset;
+    const problem = this.#takeBatches(partition, result.batches);
+    if (problem !== null) {
+      this.#error ??= problem;
+      return;
+    }
+    // Skip what has no records for readers: control batches, and records that were given up.
+    if (result.nextOffset > partition.fetchOffset) partition.fetchOffset = result.nextOffset;
+  }
+
+  #takeBatches(partition: ReadPartition, bytes: Uint8Array): WalrusError | null {
+    const { topic } = partition;
+    const isWanted = (at: number): boolean =>
+      !isControl(bytes, at) &&
+      nextOffsetOf(bytes, at) > partition.fetchOffset &&
+      Math.max(baseOffsetOf(bytes, at), partition.fetchOffset) < partition.end;
+    const visit = (at: number, sizeBytes: number): void => {
+      const nextOffset = nextOffsetOf(bytes, at);
+      if (isWanted(at)) {
+        const firstOffset = Math.max(baseOffsetOf(bytes, at), partition.fetchOffset) as Offset;
+        const place = { topic, partition: partition.partition, firstOffset, nextOffset };
+        const batch = bytes.subarray(at, at + sizeBytes);
+        this.#ready.push({ bytes: batch, ...place, uncheckedOf: partition });
+        this.#bufferedBytes += sizeBytes;
+      }
+      if (nextOffset > partition.fetchOffset) partition.fetchOffset = nextOffset;
+    };
+    // A batch that is passed over is checked now: damage may be why it does not seem wanted.
+    const problem = walkBatches(
+      bytes,
+      visit,
+      (_, at, limit) =>
+        validateBatchHeader(bytes, at, limit) ??
+        (isWanted(at) ? null : validateBatch(bytes, at, limit)),
+    );
+    if (problem === null) return null;
+    const { partition: number, fetchOffset: firstOffset } = partition;
+    return unreadable({ topic, partition: number, firstOffset }, batchError(problem));
+  }
+
+  #failed(partition: ReadPartition, error: WalrusError): void {
+    const { world, metadata } = this.#context;
+    if (this.#isStopped || partition.isOver) return;
+    if (!error.retriable) {
+      this.#refused(partition, error);
+      return;
+    }
+    partition.failures += 1;
+    partition.failure = lastingFailure(partition.failure, error);
+    partition.isAtEnd = false;
+    metadata.refreshSoon(partition.topic);
+    world.clock.setTimer(backOffMs(world, partition.failures), () => {
+      partition.isBusy = false;
+      this.changed();
+    });
+  }
+
+  /** Skips deleted records. Every other failure ends the reading. */
+  #refused(partition: ReadPartition, error: WalrusError): void {
+    const skipped = deletedRecords(partition, error);
+    if (skipped === null || partition.isNamed || this.#options.failIfDeleted) {
+      this.#error ??= error;
+      return;
+    }
+    partition.isBusy = false;
+    partition.fetchOffset = skipped.to;
+    this.#ready.push(skipped);
+  }
+}

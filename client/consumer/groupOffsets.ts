@@ -1,0 +1,76 @@
+/**
+ * The positions of a group in one topic, as one consumer reads and commits them. The last commit
+ * wins. But an attempt with an unknown outcome that is applied late does not: each commit says from
+ * when its consumer knows the positions, and is refused if any of them has changed since.
+ *
+ * Commits are sent one after the other, so an older one of the same consumer can never follow a
+ * newer one.
+ */
+import type { WalrusError } from '../../base/errors.ts';
+import type { Offset } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { NewPosition } from '../../protocol/client/commitPositions.ts';
+import type { ConnectionPool } from '../net/pool.ts';
+
+export interface GroupPositionsOptions {
+  readonly pool: ConnectionPool;
+  readonly group: string;
+  readonly topic: string;
+  readonly timeoutMs: number;
+}
+
+export class GroupPositions {
+  readonly #options: GroupPositionsOptions;
+  /** The metadata epoch of the known positions; undefined before the first answer. */
+  #knownAt: number | undefined;
+  /** Resolves when the last requested commit has ended. */
+  #commits: Promise<void> = Promise.resolve();
+
+  constructor(options: GroupPositionsOptions) {
+    this.#options = options;
+  }
+
+  /** The committed positions of partitions. Those without a position are left out. */
+  async fetch(wanted: readonly number[]): Promise<Map<number, Offset>> {
+    const { pool, group, topic, timeoutMs } = this.#options;
+    const partitions = wanted.map((partition) => ({ topic, partition }));
+    const request = { group, partitions };
+    const answer = await pool.call(APIS.FetchPositions, request, { timeoutMs });
+    this.#knownAt = answer.metadataEpoch;
+    const found = new Map<number, Offset>();
+    for (const { partition, offset } of answer.positions) {
+      if (offset !== undefined) found.set(partition, offset);
+    }
+    return found;
+  }
+
+  /** Saves positions for the group, whatever others have committed in the meantime. */
+  commit(positions: readonly Omit<NewPosition, 'topic'>[]): Promise<void> {
+    const { topic } = this.#options;
+    const named = positions.map((position) => ({ topic, ...position }));
+    const done = this.#commits.then(() => this.#commit(named));
+    this.#commits = done.catch(() => undefined); // the caller of that commit gets the error
+    return done;
+  }
+
+  async #commit(positions: readonly NewPosition[]): Promise<void> {
+    const { pool, group, timeoutMs } = this.#options;
+    const request = () => ({ group, unchangedSince: this.#knownAt, positions });
+    const { metadataEpoch } = await pool.call(APIS.CommitPositions, request(), {
+      timeoutMs,
+      retry: (error) => {
+        this.#learnFrom(error);
+        return request();
+      },
+    });
+    this.#knownAt = metadataEpoch;
+  }
+
+  /**
+   * Another consumer, or an earlier attempt of this one, has committed. Continues with the new
+   * epoch.
+   */
+  #learnFrom({ code, details }: WalrusError): void {
+    if (code === 'CONFLICT') this.#knownAt = Number(details['metadataEpoch']);
+  }
+}

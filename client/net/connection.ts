@@ -1,0 +1,398 @@
+/**
+ * One connection to one node: the handshake, then pipelined requests, which are matched with their
+ * answers by correlation id.
+ *
+ * - Requests are written in the order of the calls, including those made before the handshake.
+ * - If a node does not answer within a request's time, it counts as dead. The connection closes, so
+ *   that everything on it fails together and is sent elsewhere.
+ */
+import type { Timer } from '../../base/clock.ts';
+import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
+import { sizeAdvice } from '../../base/frameLimit.ts';
+import type { ByteStream } from '../../base/network.ts';
+import { OpenRequests } from '../../base/openRequests.ts';
+import { MIB } from '../../base/units.ts';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { AnyApi, Api } from '../../protocol/client/codec.ts';
+import {
+  begunResponse,
+  correlationIdOf,
+  decodeResponse,
+  encodeRequest,
+} from '../../protocol/client/frames.ts';
+import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
+import { CLIENT_MAGIC } from '../../protocol/dialect.ts';
+import { FRAME_HEADER_BYTES, FrameDecoder } from '../../protocol/frame.ts';
+import { signIn } from './credentials.ts';
+import type { Credentials } from './credentials.ts';
+import type { ClientWorld } from '../world.ts';
+
+/** The largest response: the most that a node may return for a fetch, with room for its header. */
+const RESPONSE_BYTES_MAX = 272 * MIB;
+/** Responses up to this size are not copied while they arrive. */
+const USUAL_RESPONSE_BYTES_MAX = 8 * MIB;
+/** How many requests may wait for an answer on one connection. */
+const IN_FLIGHT_COUNT_MAX = 4096;
+const CORRELATION_MODULUS = 2 ** 32;
+/** How long a node can keep a request waiting because the user exceeds a limit. */
+export const SLOWED_MS_MAX = 10 * 60_000;
+/**
+ * No request has the id 0. A node uses it to say why it ends the connection, or that requests wait
+ * because the user exceeds a limit.
+ */
+const FIRST_CORRELATION_ID = 1;
+
+export interface ConnectionOptions {
+  /** `host:port`. */
+  readonly address: string;
+  readonly clientName: string;
+  /** Signs in before any request is sent. */
+  readonly credentials?: Credentials | undefined;
+  /** The time for connecting and the handshake together, in ms. */
+  readonly connectTimeoutMs: number;
+  /** The largest request that a topic allows, which may exceed the limit in the handshake. */
+  readonly topicFrameBytes?: () => number;
+  /** Called once, when the connection is over. */
+  readonly onClosed: (error: WalrusError) => void;
+  readonly onOpen: (node: HandshakeResponse) => void;
+}
+
+/** Asks for the beginning of a response before the rest has arrived. */
+export interface HeadWatch {
+  readonly sizeBytes: number;
+  /**
+   * Called at most once, and not if the rest arrives together with the head.
+   * @param bytes - At least `sizeBytes` of the body, valid during the call.
+   */
+  onArrived(bytes: Uint8Array): void;
+}
+
+interface Waiting {
+  readonly api: AnyApi;
+  readonly timeoutMs: number;
+  /** The latest that it may time out. */
+  readonly untilMs: number;
+  timer: Timer;
+  head: HeadWatch | undefined;
+  readonly resolve: (response: unknown) => void;
+  readonly reject: (error: WalrusError) => void;
+}
+
+export class Connection {
+  readonly address: string;
+  readonly #world: ClientWorld;
+  readonly #options: ConnectionOptions;
+  readonly #stream: ByteStream;
+  readonly #decoder: FrameDecoder;
+  readonly #waiting = new OpenRequests<Waiting>();
+  /** Requests from before the handshake, in order. */
+  #unsent: (() => void)[] = [];
+  #node: HandshakeResponse | null = null;
+  #error: WalrusError | null = null;
+  readonly #connectTimer: Timer;
+  #nextCorrelationId = FIRST_CORRELATION_ID;
+
+  constructor(world: ClientWorld, options: ConnectionOptions) {
+    this.#world = world;
+    this.#options = options;
+    this.address = options.address;
+    this.#decoder = new FrameDecoder({
+      maxFrameBytes: RESPONSE_BYTES_MAX,
+      trustedBytes: USUAL_RESPONSE_BYTES_MAX,
+      allocate: world.allocate,
+      what: 'response',
+      onFrame: (frame, isOwned) => this.#onFrame(frame, isOwned),
+    });
+    this.#stream = world.network.connect(options.address, {
+      onOpen: () => this.#handshake(),
+      onData: (chunk) => this.#onData(chunk),
+      room: () => this.#decoder.room,
+      onDrain: () => undefined,
+      onClose: (error) =>
+        this.#fail(isWalrusError(error) ? error : this.#failed('the node closed it', error)),
+    });
+    const { connectTimeoutMs } = options;
+    this.#connectTimer = world.clock.setTimer(connectTimeoutMs, () => {
+      this.#fail(this.#failed(`no answer within ${connectTimeoutMs} ms`, null));
+    });
+  }
+
+  /** Whether the handshake is complete and the connection is open. */
+  get isOpen(): boolean {
+    return this.#node !== null && this.#error === null;
+  }
+
+  get isClosed(): boolean {
+    return this.#error !== null;
+  }
+
+  /** What the node reported about itself; null before the handshake. */
+  get node(): HandshakeResponse | null {
+    return this.#node;
+  }
+
+  /** Whether the node has said that it knows a request. */
+  speaks(api: AnyApi): boolean {
+    return this.isOpen && this.#versionProblem(api) === null;
+  }
+
+  /**
+   * Sends a request.
+   * @param timeoutMs - After this time, the connection is closed.
+   * @throws {WalrusError} the node's answer, CONNECTION_FAILED, TIMED_OUT, UNSUPPORTED_VERSION,
+   *   OVERLOADED.
+   */
+  request<Request, Response>(
+    api: Api<Request, Response>,
+    request: Request,
+    timeoutMs: number,
+    head?: HeadWatch,
+  ): Promise<Response> {
+    if (this.#error !== null) return Promise.reject(this.#error);
+    if (this.#waiting.size + this.#unsent.length >= IN_FLIGHT_COUNT_MAX) {
+      const message = `${IN_FLIGHT_COUNT_MAX} requests to ${this.address} wait for an answer`;
+      return Promise.reject(new WalrusError('OVERLOADED', message));
+    }
+    return new Promise<Response>((resolve, reject) => {
+      const send = (): void => {
+        const problem = this.#error ?? this.#versionProblem(api);
+        if (problem !== null) reject(problem);
+        else
+          this.#send<Request, Response>(api, request, {
+            timeoutMs,
+            head,
+            resolve: (each) => resolve(each),
+            reject,
+          });
+      };
+      if (this.#node === null) this.#unsent.push(send);
+      else send();
+    });
+  }
+
+  /** Closes the connection. Requests that wait for an answer fail. */
+  close(error = this.#failed('it was closed by this side', null)): void {
+    this.#fail(error);
+  }
+
+  #handshake(): void {
+    const { clientName, connectTimeoutMs: timeoutMs } = this.#options;
+    this.#connectTimer.cancel();
+    this.#stream.write(CLIENT_MAGIC.slice());
+    const request = { clientName, clientVersion: SOFTWARE_VERSION };
+    this.#send(APIS.Handshake, request, {
+      timeoutMs,
+      resolve: (node) => this.#signIn(node),
+      reject: (error) => this.#fail(error),
+    });
+  }
+
+  #signIn(node: HandshakeResponse): void {
+    const { credentials, connectTimeoutMs: timeoutMs } = this.#options;
+    if (credentials === undefined) {
+      this.#onReady(node);
+      return;
+    }
+    signIn(
+      this.#world,
+      credentials,
+      node,
+      (request) =>
+        new Promise((resolve, reject) => {
+          this.#send(APIS.Authenticate, request, { timeoutMs, resolve, reject });
+        }),
+    ).then(
+      () => this.#onReady(node),
+      (error: unknown) =>
+        this.#fail(
+          isWalrusError(error) ? this.#refused(error) : this.#failed(messageOf(error), error),
+        ),
+    );
+  }
+
+  #onReady(node: HandshakeResponse): void {
+    if (this.#error !== null) return;
+
+    this.#node = node;
+    this.#options.onOpen(node);
+    const unsent = this.#unsent;
+    this.#unsent = [];
+    for (const send of unsent) send();
+  }
+
+  #versionProblem(api: AnyApi): WalrusError | null {
+    const spoken = this.#node?.apis.find(({ apiKey }) => apiKey === api.apiKey);
+    const version = api.maxVersion;
+    if (spoken !== undefined && version >= spoken.minVersion && version <= spoken.maxVersion) {
+      return null;
+    }
+    const theirs =
+      spoken === undefined
+        ? 'runs an older version of Walrus and has to be upgraded first'
+        : `speaks ${spoken.minVersion} to ${spoken.maxVersion}`;
+    return new WalrusError(
+      'UNSUPPORTED_VERSION',
+      `Cannot send ${api.name} in version ${version} to ${this.address}: the node ${theirs}`,
+    );
+  }
+
+  /** A frame beyond the node's limit would end the connection, with all its pending requests. */
+  #sizeProblem(api: AnyApi, parts: readonly Uint8Array[]): WalrusError | null {
+    const limitBytes = Math.max(
+      this.#node?.maxFrameBytes ?? Infinity,
+      this.#options.topicFrameBytes?.() ?? 0,
+    );
+    const sizeBytes = parts.reduce((sum, part) => sum + part.length, -FRAME_HEADER_BYTES);
+    if (sizeBytes <= limitBytes) return null;
+    return new WalrusError(
+      'TOO_LARGE',
+      `Cannot send a ${api.name} of ${sizeBytes} bytes to ${this.address}: the node takes up to ` +
+        `${limitBytes}; ${sizeAdvice('send less at once', limitBytes)}`,
+      { details: { sizeBytes, limitBytes } },
+    );
+  }
+
+  #send<Request, Response>(
+    api: Api<Request, Response>,
+    request: Request,
+    options: {
+      readonly timeoutMs: number;
+      readonly head?: HeadWatch | undefined;
+      readonly resolve: (response: Response) => void;
+      readonly reject: (error: WalrusError) => void;
+    },
+  ): void {
+    const { head, resolve, reject } = options;
+    const timeoutMs = Math.ceil(options.timeoutMs);
+    const id = this.#nextCorrelationId;
+    const parts = encodeRequest(api, id, request);
+    const problem = this.#sizeProblem(api, parts);
+    if (problem !== null) {
+      reject(problem);
+      return;
+    }
+    this.#nextCorrelationId = id + 1 < CORRELATION_MODULUS ? id + 1 : FIRST_CORRELATION_ID;
+    const untilMs = this.#world.clock.monotonicMs() + Math.max(timeoutMs, SLOWED_MS_MAX);
+    this.#waiting.add(id, {
+      ...{ api, timeoutMs, untilMs, head, reject },
+      timer: this.#world.clock.setTimer(timeoutMs, () => this.#timedOut(id)),
+      resolve: (value) => resolve(value as Response),
+    });
+    for (const part of parts) this.#stream.write(part);
+  }
+
+  #timedOut(id: number): void {
+    const waiting = this.#waiting.take(id);
+    if (waiting === undefined) return;
+    const { api, timeoutMs, reject } = waiting;
+    const message = `The outcome of ${api.name} is unknown: ${this.address} did not answer within ${timeoutMs} ms`;
+    reject(new WalrusError('TIMED_OUT', message));
+    this.#fail(this.#failed(`no answer within ${timeoutMs} ms`, null));
+  }
+
+  /** The node makes all requests wait, so their times begin again. */
+  #waitLonger(): void {
+    const { clock } = this.#world;
+    const nowMs = clock.monotonicMs();
+    for (const id of this.#waiting.ids()) {
+      const waiting = this.#waiting.get(id) as Waiting;
+      const waitMs = Math.max(0, Math.min(waiting.timeoutMs, waiting.untilMs - nowMs));
+      waiting.timer.cancel();
+      waiting.timer = clock.setTimer(waitMs, () => this.#timedOut(id));
+    }
+  }
+
+  #onData(chunk: Uint8Array): void {
+    let error: WalrusError | null;
+    try {
+      error = this.#decoder.push(chunk);
+      if (this.#decoder.pendingBytes > 0) this.#onBegun(this.#decoder.begun);
+    } catch (thrown) {
+      if (!isWalrusError(thrown)) throw thrown;
+      error = thrown;
+    }
+    if (error === null) return;
+    // Before the handshake, this is not a Walrus node at all. After it, the outcome of the pending
+    // requests is unknown.
+    this.#fail(this.#node === null ? this.#notANode(error) : this.#failed(error.message, error));
+  }
+
+  #onBegun(begun: Uint8Array): void {
+    const response = begunResponse(begun);
+    if (response === null) return;
+    const waiting = this.#waiting.get(response.correlationId);
+    if (waiting?.head === undefined || response.body.length < waiting.head.sizeBytes) return;
+    const { head } = waiting;
+    waiting.head = undefined;
+    head.onArrived(response.body);
+  }
+
+  #onFrame(frame: Uint8Array, isOwned: boolean): void {
+    const id = correlationIdOf(frame);
+    if (id < FIRST_CORRELATION_ID) this.#onNotice(frame);
+    const waiting = this.#waiting.take(id);
+    if (waiting === undefined) return; // it was given up in the meantime
+    waiting.timer.cancel();
+    // The decoded answer has views of the frame.
+    let response: unknown;
+    try {
+      response = decodeResponse(waiting.api, isOwned ? frame : frame.slice());
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const message = `The outcome of ${waiting.api.name} is unknown: the answer of ${this.address} cannot be read`;
+      waiting.reject(
+        this.#node === null ? error : new WalrusError('TIMED_OUT', message, { cause: error }),
+      );
+      throw error;
+    }
+    if (response instanceof WalrusError) waiting.reject(response);
+    else waiting.resolve(response);
+  }
+
+  /**
+   * The node says why it ends the connection: pending requests may or may not have taken effect. Or
+   * it only makes them wait.
+   */
+  #onNotice(frame: Uint8Array): void {
+    const reason = decodeResponse(APIS.Handshake, frame);
+    if (!(reason instanceof WalrusError)) this.#waitLonger();
+    else if (this.#node === null) this.#fail(this.#refused(reason));
+    else this.#fail(this.#failed(`${reason.message} (${reason.code})`, reason));
+  }
+
+  #refused(reason: WalrusError): WalrusError {
+    const { address } = this;
+    const message = `Refused by ${address}: ${reason.message}`;
+    return new WalrusError(reason.code, message, { details: { address }, cause: reason });
+  }
+
+  #notANode(cause: WalrusError): WalrusError {
+    const { address } = this;
+    const message = `What listens at ${address} does not speak the client protocol: give a node's client port`;
+    return new WalrusError('MALFORMED', message, { details: { address }, cause });
+  }
+
+  #failed(reason: string, cause: unknown): WalrusError {
+    const { address } = this;
+    const message = `The connection with ${address} failed: ${reason}`;
+    return new WalrusError('CONNECTION_FAILED', message, { details: { address }, cause });
+  }
+
+  #fail(error: WalrusError): void {
+    if (this.#error !== null) return;
+    this.#error = error;
+    this.#connectTimer.cancel();
+    this.#decoder.stop();
+    this.#stream.destroy();
+    const waiting = this.#waiting.ids().flatMap((id) => this.#waiting.take(id) ?? []);
+    const unsent = this.#unsent;
+    this.#unsent = [];
+    for (const each of waiting) {
+      each.timer.cancel();
+      each.reject(error);
+    }
+    for (const send of unsent) send();
+    this.#options.onClosed(error);
+  }
+}

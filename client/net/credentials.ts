@@ -1,0 +1,59 @@
+/** Signing in on a new connection, so that the node knows who sends what follows. */
+import { WalrusError, messageOf } from '../../base/errors.ts';
+import { randomHex } from '../../base/random.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type {
+  AuthenticateRequest,
+  AuthenticateResponse,
+} from '../../protocol/client/authenticate.ts';
+import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
+import { isSignedBy, provePassword, startScram } from '../../protocol/scram.ts';
+import type { ClientWorld } from '../world.ts';
+
+const MECHANISM = 'SCRAM-SHA-256';
+const NONCE_BYTES = 18;
+
+export interface Credentials {
+  readonly user: string;
+  /** A function is asked for each new connection. */
+  readonly password: string | (() => string | Promise<string>);
+}
+
+/**
+ * Proves to a node that this side knows the password, and lets the node prove the same.
+ * @param ask - Sends a request.
+ * @throws {WalrusError} AUTHENTICATION_FAILED, and what `ask` throws.
+ */
+export async function signIn(
+  { scram, random }: ClientWorld,
+  { user, password }: Credentials,
+  { apis }: HandshakeResponse,
+  ask: (request: AuthenticateRequest) => Promise<AuthenticateResponse>,
+): Promise<void> {
+  if (scram === undefined) throw failed('this environment has no cryptography');
+  if (!apis.some(({ apiKey }) => apiKey === APIS.Authenticate.apiKey)) {
+    throw failed('this node runs a version without users: update it, or connect without a user');
+  }
+  const given = await passwordOf(password);
+  const start = startScram(user, randomHex(random, NONCE_BYTES));
+  const challenge = await ask({ mechanism: MECHANISM, message: start.message });
+  const proof = provePassword(scram, MECHANISM, { start, password: given }, challenge.message);
+  const last = await ask({ mechanism: MECHANISM, message: proof.message });
+  if (last.isDone && isSignedBy(proof, last.message)) return;
+  throw failed('the node does not know the password itself: it may not belong to the cluster');
+}
+
+/** @throws {WalrusError} AUTHENTICATION_FAILED if the function of the program fails. */
+export async function passwordOf(password: Credentials['password']): Promise<string> {
+  try {
+    const given: unknown = typeof password === 'string' ? password : await password();
+    if (typeof given === 'string' && given !== '') return given;
+  } catch (cause) {
+    throw failed(`there is no password: ${messageOf(cause)}`, cause);
+  }
+  throw failed('the function for the password must return a string that is not empty');
+}
+
+function failed(reason: string, cause?: unknown): WalrusError {
+  return new WalrusError('AUTHENTICATION_FAILED', `Cannot sign in: ${reason}`, { cause });
+}

@@ -1,0 +1,63 @@
+/** A cluster that gets too little CPU slows down, and keeps its leaders. */
+import { expect, test } from '@jest/globals';
+import { GRACE_MS_MAX } from '../../peers/starvation.ts';
+import type { Machine } from '../../sim/simCluster.ts';
+import { metadataOf, termOf } from '../../sim/stage.ts';
+import { Scenario } from '../testing/scenario.ts';
+
+async function pause({ cluster }: Scenario, machines: readonly Machine[], forMs: number) {
+  for (const { process } of machines) process!.pause();
+  await cluster.run(forMs);
+  for (const { process } of machines) process!.resume();
+  await cluster.run(25);
+}
+
+/** As a CPU quota does. */
+async function throttle(scenario: Scenario, machines: readonly Machine[]): Promise<void> {
+  for (let i = 0; i < 30; i += 1) await pause(scenario, machines, i % 3 === 0 ? 275 : 75);
+}
+
+function leadersOf({ cluster }: Scenario): unknown {
+  return [cluster.machines.map(termOf), metadataOf(cluster)?.nextSegmentId];
+}
+
+async function failoverMs(scenario: Scenario): Promise<number> {
+  const { cluster } = scenario;
+  const startMs = cluster.scheduler.nowMs;
+  const before = metadataOf(cluster)!.nextSegmentId;
+  cluster.kill(scenario.leader());
+  await cluster.runUntil(() => (metadataOf(cluster)?.nextSegmentId ?? 0) > before, 60_000);
+  return cluster.scheduler.nowMs - startMs;
+}
+
+test.each([
+  ['the leader of a segment', (scenario: Scenario) => [scenario.leader()]],
+  ['the metadata leader', (scenario: Scenario) => [scenario.metadataLeader()]],
+  [
+    'all other voters',
+    (scenario: Scenario) => scenario.running().filter((one) => one !== scenario.metadataLeader()),
+  ],
+])('no leader changes if a CPU quota stalls %s for seconds', async (_, choose) => {
+  const scenario = await Scenario.start({});
+  await scenario.write(1);
+  const [before, starved] = [leadersOf(scenario), choose(scenario)];
+  await throttle(scenario, starved);
+  await pause(scenario, starved, 2500);
+  await scenario.cluster.run(2000);
+  expect(await scenario.write(1)).toEqual([1]);
+  expect(leadersOf(scenario)).toEqual(before);
+});
+
+test.each([
+  [0, 3000 + GRACE_MS_MAX],
+  [15_000, 3000],
+])(
+  'a leader that dies %d ms after it was starved is replaced within %d ms',
+  async (afterMs, withinMs) => {
+    const scenario = await Scenario.start({});
+    await scenario.write(1);
+    await throttle(scenario, [scenario.leader()]);
+    await scenario.cluster.run(afterMs);
+    expect(await failoverMs(scenario)).toBeLessThan(withinMs);
+  },
+);

@@ -1,0 +1,45 @@
+/**
+ * Chooses a segment to close so that nodes lead about equally many again. After a restart or a
+ * failure, other nodes lead what a node has led, and an idle topic never rolls by itself. Pure over
+ * the metadata and the candidates.
+ */
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import { segmentsLedBy } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import { replicationOf } from '../liveness/failureDetector.ts';
+import { bestEnsemble, choosePlacement } from './placement.ts';
+import type { Candidate } from './placement.ts';
+
+/**
+ * How many more segments one node may lead than another. Ordinary rolls cause as much of a
+ * difference.
+ */
+export const IMBALANCE_MAX = 2;
+
+/**
+ * Returns a segment of the node that leads most if its successor would even things out, else null.
+ */
+export function segmentToMove(
+  metadata: IndexedMetadata,
+  candidates: readonly Candidate[],
+): SegmentRecord | null {
+  const healthy = candidates.filter(({ isHealthy }) => isHealthy);
+  const able = healthy.filter(({ isDraining, isLeaving }) => !isDraining && !isLeaving);
+  const ranked = able.toSorted((a, b) => a.ledCount - b.ledCount);
+  const [least, most] = [ranked[0], ranked.at(-1)];
+  if (least === undefined || most === undefined) return null;
+  if (most.ledCount - least.ledCount <= IMBALANCE_MAX) return null;
+  const previous = { leader: most.place.nodeId, isAvoided: true };
+  const tried = new Set<string>();
+  for (const segment of segmentsLedBy(metadata, most.place.nodeId)) {
+    const replication = replicationOf(metadata, segment);
+    const kind = `${replication.replicas}/${replication.ackQuorum}`;
+    if (segment.state !== 'OPEN' || tried.has(kind)) continue;
+    tried.add(kind); // the next one of this kind would go to the same place
+    if (bestEnsemble(candidates, replication) === null) continue;
+    const { leader } = choosePlacement(candidates, replication, previous);
+    const heir = candidates.find(({ place }) => place.nodeId === leader.nodeId);
+    if (heir !== undefined && most.ledCount - heir.ledCount >= IMBALANCE_MAX) return segment;
+  }
+  return null;
+}

@@ -1,0 +1,81 @@
+/** How far nodes are that leave the cluster: what they still have, and how long it takes. */
+import type { NodeId } from '../../../base/units.ts';
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import { unsealedSegmentsOn } from '../../state/queries.ts';
+import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
+import { replicationOf } from '../liveness/failureDetector.ts';
+import type { Space } from './movePlan.ts';
+import { withoutLeaving } from './placement.ts';
+import type { Candidate } from './placement.ts';
+
+/** The time over which the rate is measured. */
+const RATE_WINDOW_MS = 30_000;
+
+interface Sample {
+  readonly atMs: number;
+  readonly bytes: number;
+}
+
+interface Look {
+  readonly nowMs: number;
+  readonly spaceOf: (id: NodeId) => Space | undefined;
+  /** Copies of leaving nodes that no other disk can take now. */
+  readonly homeless: number;
+}
+
+/** Measures while this node leads the metadata. */
+export class Departures {
+  readonly #samples = new Map<NodeId, Sample[]>();
+  /** Copies that no other disk can take now. */
+  homeless = 0;
+
+  /** Forgets everything: this node has just begun to lead the metadata. */
+  begin(): void {
+    this.#samples.clear();
+    this.homeless = 0;
+  }
+
+  /** Notes what each leaving node holds now. */
+  note({ leavingNodes }: IndexedMetadata, { nowMs, spaceOf, homeless }: Look): void {
+    this.homeless = homeless;
+    for (const id of this.#samples.keys()) if (!leavingNodes.has(id)) this.#samples.delete(id);
+    for (const id of leavingNodes.keys()) {
+      const bytes = spaceOf(id)?.usedBytes;
+      if (bytes === undefined) continue;
+      const samples = this.#samples.get(id) ?? [];
+      const recent = samples.filter(({ atMs }) => nowMs - atMs <= RATE_WINDOW_MS);
+      this.#samples.set(id, [...recent, { atMs: nowMs, bytes }]);
+    }
+  }
+
+  /** The time until a node is empty at the present rate; null while nothing is known. */
+  remainingMs(id: NodeId): number | null {
+    const samples = this.#samples.get(id) ?? [];
+    const [first, last] = [samples[0], samples.at(-1)];
+    if (first === undefined || last === undefined) return null;
+    const gone = first.bytes - last.bytes;
+    return gone <= 0 ? null : Math.round((last.bytes / gone) * (last.atMs - first.atMs));
+  }
+}
+
+/**
+ * Open segments with a copy on this disk that other disks could take over: once such a segment is
+ * closed, the next one has no copy here.
+ */
+export function openSegmentsOn(
+  metadata: IndexedMetadata,
+  { diskId }: ReplicaPlace,
+  candidates: readonly Candidate[],
+): readonly SegmentRecord[] {
+  return unsealedSegmentsOn(metadata, diskId).filter((segment) => {
+    if (segment.state !== 'OPEN') return false;
+    const { ackQuorum } = replicationOf(metadata, segment);
+    return !withoutLeaving(candidates, ackQuorum).some(({ isLeaving }) => isLeaving);
+  });
+}
+
+/** Whether a disk has only copies that it was told to delete. */
+export function isEmptied(metadata: IndexedMetadata, { diskId }: ReplicaPlace): boolean {
+  const countOf = (index: IndexedMetadata['formerByDisk']): number => index.get(diskId)?.size ?? 0;
+  return countOf(metadata.segmentsByDisk) === countOf(metadata.formerByDisk);
+}

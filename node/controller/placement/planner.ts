@@ -1,0 +1,121 @@
+/**
+ * Chooses places for new segments, as the metadata leader sees the cluster. Planned segments count
+ * as load at once: when many segments are recovered together, none of their successors is in the
+ * metadata yet when the next one is planned.
+ */
+import type { Random } from '../../../base/random.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import type { CommandOf, OpenPlan } from '../../state/commands.ts';
+import { isUnsealed } from '../../state/queries.ts';
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import type { Replication, ReplicaPlace, SegmentRecord } from '../../state/types.ts';
+import { gatherCandidates, planOpen } from './candidates.ts';
+import { replicationOf } from '../liveness/failureDetector.ts';
+import { crowding, penalty } from './failureDomains.ts';
+import { candidatesAt, withSegment } from './placement.ts';
+import type { Candidate } from './placement.ts';
+import type { DiskRanks } from '../liveness/diskRanks.ts';
+import { nextCopies } from './replicationPlan.ts';
+import { Sweep } from '../sweep.ts';
+import type { Sessions } from '../liveness/sessions.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+
+export class Planner {
+  readonly #metadata: MetadataService;
+  readonly #sessions: Sessions;
+  readonly #disks: Pick<DiskRanks, 'rankOf'>;
+  readonly #random: Random;
+  /**
+   * The plans for the successors of segments that are not sealed yet, as far as this node has
+   * applied.
+   */
+  readonly #plans = new Map<SegmentId, OpenPlan>();
+  readonly #underReplicated = new Sweep<SegmentId>();
+
+  constructor(
+    metadata: MetadataService,
+    known: { readonly sessions: Sessions; readonly disks: Pick<DiskRanks, 'rankOf'> },
+    random: Random,
+  ) {
+    this.#metadata = metadata;
+    this.#sessions = known.sessions;
+    this.#disks = known.disks;
+    this.#random = random;
+  }
+
+  /** Forgets all plans, because this node has just begun to lead the metadata. */
+  begin(): void {
+    this.#plans.clear();
+  }
+
+  /** The disks, including the planned load. */
+  candidates(): readonly Candidate[] {
+    const { metadata } = this.#metadata;
+    let candidates: readonly Candidate[] = gatherCandidates(metadata, this.#sessions, this.#disks);
+    for (const [segmentId, plan] of this.#plans) {
+      const segment = openSegment(metadata, segmentId);
+      if (segment === null) this.#plans.delete(segmentId);
+      else candidates = withSegment(candidates, plan, segment.leader);
+    }
+    return candidates;
+  }
+
+  /**
+   * Plans the successor of a segment. A leader that closes hands its partition to another node;
+   * after a recovery, only the load counts.
+   * @throws {WalrusError} NOT_ENOUGH_REPLICAS
+   */
+  successor(segment: SegmentRecord): OpenPlan {
+    this.#plans.delete(segment.segmentId);
+    const replication = replicationOf(this.#metadata.metadata, segment);
+    const previous = { leader: segment.leader.nodeId, isAvoided: segment.state === 'OPEN' };
+    const plan = planOpen(this.candidates(), { replication, previous }, this.#random);
+    this.#plans.set(segment.segmentId, plan);
+    return plan;
+  }
+
+  /**
+   * Plans the first segments of a topic.
+   * @throws {WalrusError} NOT_ENOUGH_REPLICAS
+   */
+  topic(partitionCount: number, replication: Replication): readonly OpenPlan[] {
+    let candidates = this.candidates();
+    return Array.from({ length: partitionCount }, () => {
+      const plan = planOpen(candidates, { replication, previous: null }, this.#random);
+      candidates = withSegment(candidates, plan, null);
+      return plan;
+    });
+  }
+
+  /** Plans new replicas for some of the sealed segments that have too few. */
+  repairs(): readonly CommandOf<'PlanCopies'>[] {
+    return nextCopies(this.#metadata.metadata, this.candidates(), this.#underReplicated);
+  }
+
+  /**
+   * Healthy disks with room for a recovery's copy, best first: apart from the holders, then apart
+   * from the members that may return. A holder's host is the last resort, because the partition
+   * accepts no writes until the seal.
+   */
+  freshPlaces(segment: SegmentRecord, holders: readonly ReplicaPlace[]): readonly ReplicaPlace[] {
+    const candidates = this.candidates();
+    const holding = candidatesAt(candidates, holders);
+    const members = candidatesAt(candidates, segment.ensemble);
+    const nodes = new Set(segment.ensemble.map((place) => place.nodeId));
+    return candidates
+      .filter((candidate) => candidate.isHealthy && candidate.diskRank < 2)
+      .sort(
+        (a, b) =>
+          Number(a.isLeaving) - Number(b.isLeaving) ||
+          penalty(a, holding) - penalty(b, holding) ||
+          crowding(a, members) - crowding(b, members) ||
+          Number(nodes.has(a.place.nodeId)) - Number(nodes.has(b.place.nodeId)),
+      )
+      .map((candidate) => candidate.place);
+  }
+}
+
+function openSegment(metadata: IndexedMetadata, segmentId: SegmentId): SegmentRecord | null {
+  const segment = metadata.segments.get(segmentId);
+  return segment !== undefined && isUnsealed(segment) ? segment : null;
+}

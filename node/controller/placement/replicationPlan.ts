@@ -1,0 +1,67 @@
+/**
+ * Plans where sealed segments get another copy (S2). Pure. The chosen nodes find themselves among a
+ * segment's partial places, copy it by themselves, and propose to become replicas once their copy
+ * is verified.
+ */
+import type { SegmentId } from '../../../base/units.ts';
+import type { Command } from '../../state/commands.ts';
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import { replicationOf } from '../liveness/failureDetector.ts';
+import { onFreestHosts, penalty } from './failureDomains.ts';
+import { candidatesAt } from './placement.ts';
+import type { Candidate } from './placement.ts';
+import type { Sweep } from '../sweep.ts';
+
+/** New copies planned in one pass, over all segments. */
+export const PLAN_COUNT_MAX = 16;
+/** Segments examined in one pass. Any number may be waiting for a host to return. */
+const EXAMINED_COUNT_MAX = 256;
+
+/** The PlanCopies commands to propose now. */
+export function nextCopies(
+  metadata: IndexedMetadata,
+  candidates: readonly Candidate[],
+  sweep: Sweep<SegmentId>,
+): Extract<Command, { type: 'PlanCopies' }>[] {
+  const commands: Extract<Command, { type: 'PlanCopies' }>[] = [];
+  for (const id of sweep.next(metadata.underReplicated, EXAMINED_COUNT_MAX)) {
+    const segment = metadata.segments.get(id);
+    if (segment?.state !== 'SEALED') continue;
+    const place = homeFor(metadata, segment, candidates);
+    if (place === null) continue;
+    commands.push({ type: 'PlanCopies', segmentId: segment.segmentId, places: [place] });
+    if (commands.length === PLAN_COUNT_MAX) break;
+  }
+  return commands;
+}
+
+/**
+ * The best disk by the placement rule, and of those the least loaded; null while there are enough
+ * copies, enough are on their way, or no disk may take one.
+ */
+function homeFor(
+  metadata: IndexedMetadata,
+  segment: SegmentRecord,
+  candidates: readonly Candidate[],
+): Candidate['place'] | null {
+  const underWay = candidatesAt(candidates, segment.partialPlaces).filter(takesCopies);
+  const siblings = [...candidatesAt(candidates, segment.ensemble), ...underWay];
+  if (siblings.length >= replicationOf(metadata, segment).replicas) return null;
+  const deleting = candidatesAt(candidates, segment.formerPlaces);
+  const pool = candidates.filter((one) => !one.isLeaving && !siblings.includes(one));
+  const free = onFreestHosts(pool, siblings).filter(
+    (one) => takesCopies(one) && !deleting.includes(one),
+  );
+  free.sort(
+    (a, b) =>
+      penalty(a, siblings) - penalty(b, siblings) ||
+      a.copyCount - b.copyCount ||
+      a.place.nodeId - b.place.nodeId,
+  );
+  return free[0]?.place ?? null;
+}
+
+function takesCopies({ isHealthy, diskRank }: Candidate): boolean {
+  return isHealthy && diskRank < 2;
+}

@@ -1,0 +1,93 @@
+/**
+ * Asks leaders to close their segments, so that the next ones get better places: a better ensemble
+ * (W6), a leader that does not drain, or a node that leads less. Each leader decides by itself, and
+ * may be gone already.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import type { Logger } from '../../../base/log.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
+import type { DamagedCopy } from '../../../protocol/peer/requests.ts';
+import { hasRoomForSegment } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import { segmentToMove } from './balance.ts';
+import { segmentsToRoll } from '../liveness/failureDetector.ts';
+import type { Candidate } from './placement.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { PeerRpc } from '../../peers/types.ts';
+
+/** The pause between two requests to roll the same segment to a better ensemble (W6). */
+export const ROLL_INTERVAL_MS = 5000;
+const ROLL_TIMEOUT_MS = 1000;
+/**
+ * How long the numbers of led segments must be uneven before one is moved: a node may be about to
+ * leave again.
+ */
+export const BALANCE_DELAY_MS = 5000;
+/** The pause between two moves. Each one delays producers for a moment. */
+export const BALANCE_INTERVAL_MS = 1000;
+
+export interface RollerOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly rpc: PeerRpc;
+  readonly metadata: MetadataService;
+}
+
+export class Roller {
+  readonly #options: RollerOptions;
+  readonly #askedMs = new Map<SegmentId, number>();
+  #unevenSinceMs: number | null = null;
+  #movedMs = 0;
+
+  constructor(options: RollerOptions) {
+    this.#options = options;
+  }
+
+  /** This node has just begun to lead the metadata. */
+  begin(): void {
+    this.#unevenSinceMs = null;
+  }
+
+  /** Checks once. */
+  pass(candidates: readonly Candidate[], damaged: readonly DamagedCopy[]): void {
+    const { metadata } = this.#options.metadata;
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [segmentId, atMs] of this.#askedMs) {
+      if (nowMs - atMs >= ROLL_INTERVAL_MS) this.#askedMs.delete(segmentId);
+    }
+    const toRoll = segmentsToRoll(metadata, candidates, damaged);
+    for (const segment of toRoll) this.ask(segment);
+    if (toRoll.length === 0) this.#balance(candidates, nowMs);
+    else this.#unevenSinceMs = null;
+  }
+
+  #balance(candidates: readonly Candidate[], nowMs: number): void {
+    const segment = segmentToMove(this.#options.metadata.metadata, candidates);
+    if (segment === null) {
+      this.#unevenSinceMs = null;
+      return;
+    }
+    this.#unevenSinceMs ??= nowMs;
+    const isSettled = nowMs - this.#unevenSinceMs >= BALANCE_DELAY_MS;
+    if (!isSettled || nowMs - this.#movedMs < BALANCE_INTERVAL_MS) return;
+    this.#movedMs = nowMs;
+    this.ask(segment);
+  }
+
+  /** Asks the leader of a segment to close it, unless it was asked a moment ago. */
+  ask({ segmentId, leader, topic, partition }: SegmentRecord): void {
+    const { rpc, logger, clock } = this.#options;
+    const { metadata } = this.#options.metadata;
+    if (this.#askedMs.has(segmentId) || !hasRoomForSegment(metadata, topic, partition)) return;
+    this.#askedMs.set(segmentId, clock.monotonicMs());
+    const address = metadata.nodes.get(leader.nodeId)?.peerAddress;
+    if (address === undefined) return;
+    rpc.call(address, ROLL_SEGMENT, { segmentId }, ROLL_TIMEOUT_MS).catch((error: unknown) => {
+      logger.log('info', 'cannot ask for a segment to be closed', {
+        segmentId,
+        error: String(error),
+      });
+    });
+  }
+}

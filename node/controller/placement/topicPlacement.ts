@@ -1,0 +1,95 @@
+/** New topics and new partitions: the metadata leader finds places for their first segments. */
+import { WalrusError } from '../../../base/errors.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import { whyNotCreated } from '../../state/handlers/createTopic.ts';
+import { MAX_PARTITIONS_PER_TOPIC } from '../../state/limits.ts';
+import { defaultReplication } from '../../state/queries.ts';
+import type { Replication } from '../../state/types.ts';
+import type { Planner } from './planner.ts';
+
+export interface TopicPlacementOptions {
+  /** The time for what is created. */
+  readonly wallMs: () => number;
+  readonly metadata: MetadataService;
+  readonly planner: Planner;
+  /** Resolves once this node knows the nodes that the metadata has. */
+  readonly knowAll: () => Promise<void>;
+}
+
+export interface PlacedTopic {
+  readonly name: string;
+  readonly partitions: number;
+  /** null: the cluster's default. */
+  readonly replication: Replication | null;
+  readonly settings?: TopicSettings | undefined;
+}
+
+export class TopicPlacement {
+  readonly #options: TopicPlacementOptions;
+
+  constructor(options: TopicPlacementOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Creates a topic; every partition gets its first segment. Only on the metadata leader.
+   * @returns the topic's id.
+   * @throws {WalrusError} NOT_LEADER, METADATA_UNAVAILABLE, NOT_ENOUGH_REPLICAS, and what the
+   *   metadata refuses (TOPIC_EXISTS ...).
+   */
+  async create({ settings, ...topic }: PlacedTopic): Promise<number> {
+    const { wallMs, metadata: service, planner, knowAll } = this.#options;
+    const propose = service.asLeader();
+    await knowAll();
+    const { metadata } = service;
+    const replication = topic.replication ?? defaultReplication(metadata);
+    // Refuse what can never work before looking for places: there is no point in retrying it.
+    const refusal = whyNotCreated(metadata, { ...topic, replication });
+    if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
+    const plans = planner.topic(topic.partitions, replication);
+    const created = { name: topic.name, replication, plans, nowMs: wallMs() };
+    const value = await propose(
+      settings === undefined // what every feature level understands
+        ? { type: 'CreateTopic', ...created }
+        : { type: 'CreateConfiguredTopic', ...created, settings },
+    );
+    return value.type === 'Topic' ? value.topicId : 0;
+  }
+
+  /**
+   * Gives a topic more partitions, up to `count`; a repeat changes nothing. Only on the metadata
+   * leader.
+   * @throws {WalrusError} NOT_LEADER, METADATA_UNAVAILABLE, NOT_ENOUGH_REPLICAS, TOPIC_NOT_FOUND,
+   *   INVALID_CONFIG when there are more already, LIMIT_REACHED, CONFLICT.
+   */
+  async addPartitions(name: string, count: number): Promise<void> {
+    const { wallMs, metadata: service, planner, knowAll } = this.#options;
+    const propose = service.asLeader();
+    await knowAll();
+    const topic = service.metadata.topics.get(name);
+    if (topic === undefined) {
+      throw new WalrusError('TOPIC_NOT_FOUND', `Topic ${name} does not exist`);
+    }
+    const { topicId, replication, partitions } = topic;
+    const partitionCount = partitions.length;
+    if (count === partitionCount) return;
+    checkCount(name, partitionCount, count);
+    const plans = planner.topic(count - partitionCount, replication);
+    const identity = { name, topicId };
+    const nowMs = wallMs();
+    await propose({ type: 'AddPartitions', topic: identity, partitionCount, plans, nowMs });
+  }
+}
+
+function checkCount(name: string, before: number, wanted: number): void {
+  const what = `Cannot give topic ${name} ${wanted} partitions`;
+  if (wanted < before) {
+    const why = `it has ${before}, and partitions cannot be taken away`;
+    throw new WalrusError('INVALID_CONFIG', `${what}: ${why}`);
+  }
+  if (wanted > MAX_PARTITIONS_PER_TOPIC) {
+    const why = `a topic has up to ${MAX_PARTITIONS_PER_TOPIC}`;
+    throw new WalrusError('LIMIT_REACHED', `${what}: ${why}`);
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * The copies that a recovery makes before its seal (R5): from a member that has everything up to
+ * the end, to others and to fresh disks, until W disks hold it durably. A disk counts only with the
+ * digest of the end.
+ */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
+import { COPY_SEGMENT } from '../../../protocol/peer/replicas.ts';
+import type { CopySegmentResponse, ReadSegmentResponse } from '../../../protocol/peer/replicas.ts';
+import { PIECE_TIMEOUT_MS, SegmentCopier } from '../../replication/segmentCopier.ts';
+import type { CopyTarget, SegmentCopierOptions } from '../../replication/segmentCopier.ts';
+import { registeredAddress } from '../../state/queries.ts';
+import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
+import type { ReplicaTail } from '../../storage/types.ts';
+import type { Evidence } from './evidence.ts';
+import type { MetadataService, Propose } from '../../metadata/types.ts';
+
+export interface RecoveryCopiesOptions extends SegmentCopierOptions {
+  readonly metadata: MetadataService;
+  /**
+   * Healthy disks that hold nothing of the segment, best first: for copies when members are missing
+   * (R5).
+   */
+  freshPlaces(segment: SegmentRecord, holders: readonly ReplicaPlace[]): readonly ReplicaPlace[];
+}
+
+/** What a recovery has found out. */
+export interface Found {
+  readonly evidence: readonly Evidence[];
+  readonly end: ReplicaTail;
+}
+
+/** One segment's copying. */
+interface Job {
+  readonly segment: SegmentRecord;
+  readonly end: ReplicaTail;
+  /** Who has everything up to the end, as far as is known. */
+  readonly holders: ReplicaPlace[];
+}
+
+export class RecoveryCopies {
+  readonly #options: RecoveryCopiesOptions;
+  readonly #copier: SegmentCopier;
+
+  constructor(options: RecoveryCopiesOptions) {
+    this.#options = options;
+    this.#copier = new SegmentCopier(options);
+  }
+
+  /**
+   * Resolves with the disks that hold everything up to the end durably, W or more.
+   * @throws {WalrusError} NOT_ENOUGH_REPLICAS; NOT_LEADER; what the metadata refuse
+   */
+  async make(
+    segment: SegmentRecord,
+    { evidence, end }: Found,
+    propose: Propose,
+  ): Promise<readonly ReplicaPlace[]> {
+    const holders = evidence
+      .filter(({ tail, digest }) => tail === end.tail && digest === end.digest)
+      .map(({ place }) => place);
+    const job: Job = { segment, end, holders };
+    const behind = evidence.filter(({ tail }) => tail < end.tail);
+    for (const { place, tail } of behind.sort((a, b) => b.tail - a.tail)) {
+      if (holders.length < segment.ackQuorum) await this.#fill(job, place, tail);
+    }
+    // Fresh disks are never evidence, only homes for a copy. Each is tried once.
+    const tried = new Set(segment.ensemble.map(({ diskId }) => diskId));
+    while (holders.length < segment.ackQuorum) {
+      const place = this.#options
+        .freshPlaces(segment, holders)
+        .find(({ diskId }) => !tried.has(diskId));
+      if (place === undefined) break;
+      tried.add(place.diskId);
+      const { segmentId, baseOffset } = segment;
+      await propose({ type: 'PlanCopies', segmentId, places: [place] });
+      await this.#fill(job, place, baseOffset);
+    }
+    if (holders.length >= segment.ackQuorum) return holders;
+    const have = `${holders.length} of ${segment.ackQuorum} disks hold it up to ${end.tail}`;
+    throw new WalrusError(
+      'NOT_ENOUGH_REPLICAS',
+      `Cannot seal segment ${segment.segmentId}: ${have}`,
+    );
+  }
+
+  /**
+   * Copies to one disk from whichever holder can be read; it is a holder, too, once it has the end.
+   */
+  async #fill(job: Job, to: ReplicaPlace, from: Offset): Promise<void> {
+    const { segment, end, holders } = job;
+    const sources = {
+      places: holders,
+      end: end.tail,
+      // It says that it has it, and cannot give it: nothing to build a seal on.
+      onFailure: (source: ReplicaPlace) => {
+        if (holders.includes(source)) holders.splice(holders.indexOf(source), 1);
+      },
+    };
+    const copy = this.#copyOn(job, to, from);
+    try {
+      await this.#copier.fill(segment, sources, copy);
+      if (copy.next() === null) holders.push(to);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const { segmentId } = segment;
+      const { nodeId } = to;
+      this.#options.logger.log('warn', 'a copy failed', { segmentId, nodeId, why: error.message });
+    }
+  }
+
+  /** Another node's disk, as what is copied to. */
+  #copyOn({ segment, end }: Job, to: ReplicaPlace, from: Offset): CopyTarget {
+    let next: Offset | null = from;
+    return {
+      next: () => next,
+      take: async (piece) => {
+        const { durableTail, digest } = await this.#write(segment, to, { end: end.tail, piece });
+        if (durableTail >= end.tail) {
+          if (digest !== end.digest) {
+            throw useless(`its digest at ${end.tail} is ${digest}, not ${end.digest}`);
+          }
+          next = null;
+        } else {
+          if (next === null || durableTail <= next) throw useless(`it does not get beyond ${next}`);
+          next = durableTail;
+        }
+      },
+    };
+  }
+
+  async #write(
+    { segmentId, token, epoch }: SegmentRecord,
+    to: ReplicaPlace,
+    { end: endOffset, piece }: { readonly end: Offset; readonly piece: ReadSegmentResponse },
+  ): Promise<CopySegmentResponse> {
+    const { rpc, metadata } = this.#options;
+    const { diskId } = to;
+    const address = registeredAddress(metadata.metadata, to);
+    if (address === null) throw useless(`disk ${diskId} is not its node's any more`);
+    const { producerSnapshot, batches } = piece;
+    const request = { segmentId, token, diskId, epoch, producerSnapshot, endOffset, batches };
+    return await rpc.call(address, COPY_SEGMENT, request, PIECE_TIMEOUT_MS);
+  }
+}
+
+function useless(why: string): WalrusError {
+  return new WalrusError('REPLICA_UNKNOWN', why);
+}

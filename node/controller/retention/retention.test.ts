@@ -1,0 +1,128 @@
+import { describe, expect, test } from '@jest/globals';
+import { UNLIMITED } from '../../../base/namedNumbers.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import { offset, segmentId } from '../../../base/units.ts';
+import { settingsOf } from '../../state/queries.ts';
+import { TestCluster, close, createTopic, place, plan } from '../../state/testing/fixture.ts';
+import { EXPIRED_COUNT_MAX, nextExpiry } from './retention.ts';
+
+interface Sealed {
+  readonly atMs: number;
+  readonly sizeBytes?: number;
+  /** Default 100. */
+  readonly records?: number;
+}
+
+/** A topic with these sealed segments and an open one; created at 1000. */
+function world(settings: TopicSettings, sealed: readonly Sealed[]): TestCluster {
+  const cluster = new TestCluster(3);
+  const boots = [1, 2, 3].map((node) => ({ diskId: place(node).diskId, bootEpoch: 1 }));
+  cluster.ok({ type: 'RaiseFeatureLevel', level: 2, boots });
+  cluster.ok(createTopic('t', plan(1, 1, 2, 3)));
+  let end = 0;
+  sealed.forEach(({ atMs, sizeBytes, records = 100 }, index) => {
+    const id = index + 1;
+    const { ensemble, leader } = cluster.segment(id);
+    end += records;
+    const next = { ...plan(id + 1, 1, 2, 3), leader, ensemble };
+    cluster.ok(close(id, { endOffset: offset(end), replicas: ensemble, next, nowMs: atMs }));
+    if (sizeBytes === undefined) return;
+    cluster.ok({ type: 'NoteSizes', sizes: [{ segmentId: segmentId(id), sizeBytes }] });
+  });
+  cluster.ok({ type: 'AlterSettings', topic: null, changes: settings });
+  return cluster;
+}
+
+function dueIn({ state }: TestCluster, nowMs: number | null) {
+  const topic = state.topics.get('t')!;
+  return nextExpiry(state, { topic, partition: 0, settings: settingsOf(state, 't') }, nowMs);
+}
+
+/** What is due: why, how many segments, and where the log begins then. */
+function due(settings: TopicSettings, sealed: readonly Sealed[], nowMs: number | null): unknown {
+  const expiry = dueIn(world(settings, sealed), nowMs);
+  return expiry && [expiry.reason, expiry.segmentCount, expiry.command.logStartOffset];
+}
+
+describe('by age', () => {
+  const sealed = [{ atMs: 2000 }, { atMs: 3000 }, { atMs: 4000 }];
+
+  test.each([
+    ['nothing is old', 11_999, null],
+    ['one is just old enough', 12_000, ['age', 1, 100]],
+    ['two are', 13_999, ['age', 2, 200]],
+    ['all are, but the open one stays', 1e12, ['age', 3, 300]],
+    ['nobody knows the time', null, null],
+    ['the clock went back to 1970', 0, null],
+  ])('%s', (_, nowMs, expected) => {
+    expect(due({ retentionMs: 10_000 }, sealed, nowMs)).toEqual(expected);
+  });
+
+  test('a time to come does not keep a segment for longer than the next one', () => {
+    const ahead = [{ atMs: 2000 }, { atMs: 4e12 }, { atMs: 4000 }, { atMs: 9000 }];
+    expect(due({ retentionMs: 10_000 }, ahead, 13_999)).toEqual(['age', 1, 100]);
+    expect(due({ retentionMs: 10_000 }, ahead, 14_000)).toEqual(['age', 3, 300]);
+  });
+
+  test('a segment is no older than when the one before it was sealed', () => {
+    const behind = [{ atMs: 50_000 }, { atMs: 1 }];
+    expect(due({ retentionMs: 10_000 }, behind, 59_999)).toBeNull();
+    expect(due({ retentionMs: 10_000 }, behind, 60_000)).toEqual(['age', 2, 200]);
+  });
+
+  test('forever is forever', () => {
+    expect(due({ retentionMs: UNLIMITED }, sealed, 1e15)).toBeNull();
+    expect(due({}, sealed, 1e15)).toBeNull();
+  });
+});
+
+describe('by size', () => {
+  const sealed = [1, 2, 3, 4].map((at) => ({ atMs: 1000 * at, sizeBytes: 1000 }));
+
+  test.each([
+    ['all are needed', 3001, null],
+    ['the others are enough', 3000, ['bytes', 1, 100]],
+    ['two are enough', 1001, ['bytes', 2, 200]],
+    ['the last one always stays', 1, ['bytes', 3, 300]],
+  ])('%s', (_, retentionBytes, expected) => {
+    expect(due({ retentionBytes }, sealed, null)).toEqual(expected);
+  });
+
+  test('what is not known yet counts as nothing', () => {
+    const unknown = [...sealed, { atMs: 9000 }];
+    expect(due({ retentionBytes: 4000 }, unknown, null)).toBeNull();
+    expect(due({ retentionBytes: 3000 }, unknown, null)).toEqual(['bytes', 1, 100]);
+  });
+
+  test('age comes first, and its bytes are counted', () => {
+    const both = world({ retentionBytes: 1, retentionMs: 10_000 }, sealed);
+    const first = dueIn(both, 12_000)!;
+    expect(first).toMatchObject({ reason: 'age', segmentCount: 2, sizeBytes: 2000 });
+    expect(dueIn(both.ok(first.command), 12_000)).toMatchObject({ reason: 'bytes' });
+  });
+});
+
+test('many go in parts, until nothing is due although one is kept (ADR 0111)', () => {
+  const count = 2 * EXPIRED_COUNT_MAX + 7;
+  const cluster = world(
+    { retentionMs: 1000 },
+    Array.from({ length: count }, () => ({ atMs: 2000 })),
+  );
+  const counts: number[] = [];
+  for (let next = dueIn(cluster, 5000); next !== null; next = dueIn(cluster, 5000)) {
+    counts.push(next.segmentCount);
+    cluster.ok(next.command);
+  }
+  expect(counts).toEqual([EXPIRED_COUNT_MAX, EXPIRED_COUNT_MAX, 7]);
+  const { logStartOffset, segments } = cluster.state.topics.get('t')!.partitions[0]!;
+  expect([logStartOffset, segments]).toEqual([100 * count, [count, count + 1]]);
+});
+
+test('empty segments do not stop it', () => {
+  const empty = Array.from({ length: EXPIRED_COUNT_MAX + 1 }, () => ({ atMs: 2000, records: 0 }));
+  const cluster = world({ retentionMs: 1000 }, [{ atMs: 2000 }, ...empty, { atMs: 2000 }]);
+  for (let next = dueIn(cluster, 5000); next !== null; next = dueIn(cluster, 5000)) {
+    cluster.ok(next.command);
+  }
+  expect(cluster.state.topics.get('t')!.partitions[0]!.logStartOffset).toBe(200);
+});

@@ -1,0 +1,159 @@
+/**
+ * What retention deletes next (S5). Pure: it goes by metadata and sizes, and never looks at
+ * records or their timestamps.
+ *
+ * - By age: a sealed segment goes `retentionMs` after it was sealed.
+ * - By size: the oldest sealed segment goes while those after it, the open one included, have at
+ *   least `retentionBytes`. This is Kafka's rule (`deleteRetentionSizeBreachedSegments`). A size
+ *   that is not known yet counts as 0.
+ *
+ * Segments go from the oldest on, so a partition never gets a gap. The open one never goes.
+ */
+import { assert } from '../../../base/assert.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import type { CommandOf } from '../../state/commands.ts';
+import { SPACE_LEVEL } from '../../state/featureLevel.ts';
+import { newestSnapshotAt, nextBaseOffset, segmentAt } from '../../state/queries.ts';
+import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
+
+/**
+ * Segments that one command deletes, so that no command takes long to apply. The rest follows with
+ * the next ones.
+ */
+export const EXPIRED_COUNT_MAX = 50;
+
+/** How long an open segment gets to replicate its snapshot. It doubles with each failed attempt. */
+const RELEASE_DELAY_MS_MIN = 2000;
+const RELEASE_DELAY_MS_MAX = 300_000;
+
+export type RetentionReason = 'age' | 'bytes';
+
+/** What is to be deleted of one partition. */
+export interface Expiry {
+  readonly command: CommandOf<'AdvanceLogStart'>;
+  readonly reason: RetentionReason;
+  readonly segmentCount: number;
+  /** Of one copy, as far as sizes are known. */
+  readonly sizeBytes: number;
+}
+
+/** When a segment was sealed; the open one is none of retention's. */
+function sealedAtMs({ segmentId, state, sealedAtMs: atMs }: SegmentRecord): number {
+  assert(state === 'SEALED' && atMs !== null, `Segment ${segmentId} must be sealed to be deleted`);
+  return atMs;
+}
+
+/**
+ * How many of the oldest segments are old enough. The clock of the metadata leader may have been
+ * wrong when it noted a time. So a segment counts as sealed no earlier than it was opened, or than
+ * those before it were sealed, and one that was sealed in the future goes together with a later
+ * one.
+ */
+function countByAge(
+  metadata: Metadata,
+  { segments, logStartOffset }: PartitionRecord,
+  { retentionMs, nowMs }: { readonly retentionMs: number; readonly nowMs: number },
+): number {
+  let latestMs = 0;
+  let old = 0;
+  for (let at = 0, count = 0; at < segments.length - 1 && count < EXPIRED_COUNT_MAX; at += 1) {
+    const segment = segmentAt(metadata, segments, at);
+    const times = [segment.openedAtMs, sealedAtMs(segment)];
+    latestMs = Math.max(latestMs, ...times.filter((atMs) => atMs <= nowMs));
+    if (nowMs - latestMs < retentionMs) break;
+    if (sealedAtMs(segment) <= nowMs) old = at + 1;
+    if (nextBaseOffset(segment) > logStartOffset) count += 1;
+  }
+  return old;
+}
+
+/** How many of the oldest segments are too many. */
+function countBySize(
+  metadata: Metadata,
+  { segments }: PartitionRecord,
+  { retentionBytes, openBytes }: { readonly retentionBytes: number; readonly openBytes: number },
+): number {
+  let laterBytes = openBytes;
+  for (let at = segments.length - 2; at >= 0; at -= 1) {
+    if (laterBytes >= retentionBytes) return at + 1;
+    laterBytes += segmentAt(metadata, segments, at).sizeBytes ?? 0;
+  }
+  return 0;
+}
+
+/**
+ * What is due in a partition, or null.
+ * @param settings - Those that hold for the topic (`settingsOf`).
+ * @param nowMs - By the clocks of most nodes; null when they are not known: then nothing is old.
+ */
+export function nextExpiry(
+  metadata: Metadata,
+  at: {
+    readonly topic: TopicRecord;
+    readonly partition: number;
+    readonly settings: TopicSettings;
+    readonly openBytes?: number;
+  },
+  nowMs: number | null,
+): Expiry | null {
+  const { retentionMs, retentionBytes } = at.settings;
+  const record = at.topic.partitions[at.partition];
+  if (record === undefined) return null;
+  const old =
+    retentionMs === undefined || nowMs === null
+      ? 0
+      : countByAge(metadata, record, { retentionMs, nowMs });
+  const tooMany =
+    retentionBytes === undefined
+      ? 0
+      : countBySize(metadata, record, { retentionBytes, openBytes: at.openBytes ?? 0 });
+  return expiryOf(metadata, at, 'age', old) ?? expiryOf(metadata, at, 'bytes', tooMany);
+}
+
+/** @returns null when the log begins behind all of these segments already. */
+function expiryOf(
+  metadata: Metadata,
+  { topic, partition }: { readonly topic: TopicRecord; readonly partition: number },
+  reason: RetentionReason,
+  count: number,
+): Expiry | null {
+  const { segments = [], logStartOffset = 0 } = topic.partitions[partition] ?? {};
+  const expired: SegmentRecord[] = [];
+  for (let at = 0; at < count && expired.length < EXPIRED_COUNT_MAX; at += 1) {
+    const segment = segmentAt(metadata, segments, at);
+    if (nextBaseOffset(segment) > logStartOffset) expired.push(segment);
+  }
+  const last = expired.at(-1);
+  if (last === undefined) return null;
+  return {
+    command: {
+      type: 'AdvanceLogStart',
+      topic: topic.name,
+      topicId: topic.topicId,
+      partition,
+      logStartOffset: nextBaseOffset(last),
+    },
+    reason,
+    segmentCount: expired.length,
+    sizeBytes: expired.reduce((sum, { sizeBytes }) => sum + (sizeBytes ?? 0), 0),
+  };
+}
+
+/**
+ * Whether to seal the open segment now, even if it is empty, because a segment below the log start
+ * stays only for its producer snapshot (ADR 0203).
+ */
+export function isReleaseDue(
+  metadata: Metadata,
+  { segments, logStartOffset }: PartitionRecord,
+  nowMs: number,
+): boolean {
+  const open = segmentAt(metadata, segments, segments.length - 1);
+  if (metadata.featureLevel < SPACE_LEVEL || open.state !== 'OPEN') return false;
+  const at = newestSnapshotAt(metadata, segments);
+  const held = segmentAt(metadata, segments, at);
+  if ((held.endOffset ?? 0) <= held.baseOffset || open.baseOffset > logStartOffset) return false;
+  const attemptCount = segments.length - at - 2;
+  const ageMs = Math.abs(nowMs - open.openedAtMs); // the clock may have been put back
+  return ageMs >= Math.min(RELEASE_DELAY_MS_MIN * 2 ** attemptCount, RELEASE_DELAY_MS_MAX);
+}

@@ -1,0 +1,111 @@
+/** The positions of consumer groups: CommitPositions, FetchPositions, DeleteGroup, ListGroups. */
+import { assert } from '../../../base/assert.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { quoted } from '../../../base/quoting.ts';
+import { logIndex } from '../../../base/units.ts';
+import type {
+  CommitPositionsRequest,
+  CommitPositionsResponse,
+} from '../../../protocol/client/commitPositions.ts';
+import type {
+  FetchPositionsRequest,
+  FetchPositionsResponse,
+  Position,
+} from '../../../protocol/client/fetchPositions.ts';
+import type { ListGroupsResponse } from '../../../protocol/client/listGroups.ts';
+import { SHARED_GROUP } from '../../../protocol/topicName.ts';
+import type { PositionsCommit } from '../../state/commands.ts';
+import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
+import { hasGroup } from '../../state/groupQueries.ts';
+import { checkGroupLevel } from './groupLevel.ts';
+import { reasonOf } from './offsetCommitter.ts';
+import type { OffsetCommitter } from './offsetCommitter.ts';
+import type { Router } from '../../log/router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+export class CommittedOffsets {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+  readonly #committer: OffsetCommitter;
+
+  constructor(context: ServerContext, router: Router, committer: OffsetCommitter) {
+    this.#context = context;
+    this.#router = router;
+    this.#committer = committer;
+  }
+
+  /**
+   * Commits all positions or none.
+   * @throws {WalrusError} CONFLICT, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, LIMIT_REACHED ... of the
+   *   first refused; TOO_LARGE.
+   */
+  async commit(request: CommitPositionsRequest): Promise<CommitPositionsResponse> {
+    const { group, unchangedSince, positions } = request;
+    checkGroupLevel(this.#router.metadata, group);
+    const commit: PositionsCommit = {
+      group,
+      ...(unchangedSince === undefined ? {} : { unchangedSince: logIndex(unchangedSince) }),
+      positions,
+    };
+    const outcome = await this.#committer.commit(positions.length, () => commit);
+    assert(outcome !== null, 'This commit is never given up');
+    const { index: metadataEpoch, refusal } = outcome;
+    if (refusal === null) return { metadataEpoch };
+    const { topic, partition } = positions[refusal.position] ?? { topic: '', partition: 0 };
+    const message = `Cannot commit the position of group ${quoted(group)} in ${topic}/${partition}`;
+    const details = { topic, partition, metadataEpoch };
+    throw new WalrusError(refusal.code, `${message}: ${reasonOf(refusal.code)}`, { details });
+  }
+
+  /**
+   * The positions that are committed now, including the latest ones of other nodes.
+   * @throws {WalrusError} GROUP_NOT_FOUND when all positions are asked for and there are none.
+   */
+  async fetch({ group, partitions }: FetchPositionsRequest): Promise<FetchPositionsResponse> {
+    await this.#router.barrier();
+    const { groups, lastApplied: metadataEpoch } = this.#router.metadata;
+    const known = groups.get(group);
+    if (partitions !== undefined) {
+      return {
+        metadataEpoch,
+        positions: partitions.map(({ topic, partition }) => ({
+          topic,
+          partition,
+          offset: known?.get(topic)?.get(partition)?.offset,
+        })),
+      };
+    }
+    if (known === undefined) throw groupNotFound(group);
+    const positions: Position[] = [];
+    for (const [topic, offsets] of known) {
+      for (const [partition, { offset }] of offsets) positions.push({ topic, partition, offset });
+    }
+    return { metadataEpoch, positions };
+  }
+
+  /** @throws {WalrusError} GROUP_NOT_FOUND; CONFLICT when the group commits at the same time. */
+  async delete(group: string): Promise<void> {
+    await this.#router.barrier();
+    const { metadata } = this.#router;
+    const isEmpty = metadata.featureLevel >= GROUPS_LEVEL && !metadata.groupMembers.has(group);
+    // Of a group with members, only the offsets can be deleted.
+    const isFound = isEmpty ? hasGroup(metadata, group) : metadata.groups.has(group);
+    if (!isFound) throw groupNotFound(group);
+    const { lastApplied: unchangedSince } = metadata;
+    const command = { type: 'DeleteGroup', group, unchangedSince } as const;
+    const result = await this.#context.parts.metadata.propose(command);
+    if (!result.ok) throw new WalrusError(result.code, result.message);
+  }
+
+  async list(): Promise<ListGroupsResponse> {
+    await this.#router.barrier();
+    const groups = [...this.#router.metadata.groups.keys()];
+    return { groups: groups.filter((group) => group !== SHARED_GROUP && group !== '').sort() };
+  }
+}
+
+/** The error for a group that has no positions. */
+export function groupNotFound(group: string): WalrusError {
+  const message = `There is no group ${quoted(group)}: no positions are saved under this name`;
+  return new WalrusError('GROUP_NOT_FOUND', message, { details: { group } });
+}

@@ -1,0 +1,126 @@
+/**
+ * A group on its coordinator, for one epoch. It stores each change of the members in the metadata,
+ * one command at a time. If a command fails, its outcome may be unknown, so the group closes: the
+ * next epoch fences that command and continues from whatever is stored.
+ */
+import { isWalrusError } from '../../../base/errors.ts';
+import type { LogIndex } from '../../../base/units.ts';
+import type { CommandOf } from '../../state/commands.ts';
+import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
+import { groupRecordOf } from '../../state/groupQueries.ts';
+import { MAX_COMMAND_PAYLOAD_BYTES } from '../../state/limits.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { ClassicGroup } from './classic/classicGroup.ts';
+import type { GroupMemory } from './classic/members.ts';
+import { decodeMembers, encodeMembers } from './classic/storedMembers.ts';
+
+/** How much is kept of a client id in a member id, and of the protocol type of an empty group. */
+const LABEL_LENGTH_MAX = 200;
+
+export interface CoordinatedGroupOptions {
+  readonly context: ServerContext;
+  readonly name: string;
+  readonly epoch: LogIndex;
+  readonly memory: GroupMemory;
+  readonly onClosed: () => void;
+}
+
+export class CoordinatedGroup {
+  readonly #options: CoordinatedGroupOptions;
+  readonly group: ClassicGroup;
+  readonly epoch: LogIndex;
+  /** When it was last seen with members. */
+  usedMs: number;
+  /** Resolves after the last command that is planned. */
+  #storing = Promise.resolve();
+  /** Whether that command has yet to read the members. */
+  #isPlanned = false;
+  #isClosed = false;
+  #hasWarned = false;
+
+  /** Restores the group from the metadata, which must have applied the epoch. */
+  constructor(options: CoordinatedGroupOptions) {
+    this.#options = options;
+    const { context, name, epoch, memory } = options;
+    const { clock, paces, parts } = context;
+    this.epoch = epoch;
+    this.usedMs = clock.monotonicMs();
+    let idCount = 0;
+    this.group = new ClassicGroup({
+      clock,
+      memory,
+      newMemberId: (prefix) => `${label(prefix)}-${epoch}-${(idCount += 1)}`,
+      onChange: () => this.store(),
+      isThrottled: (address) => paces.isThrottled(address),
+    });
+    const { metadata } = parts.metadata;
+    const stored = metadata.groupMembers.get(name);
+    this.group.restore({ ...groupRecordOf(metadata, name), members: decodeMembers(stored) });
+    if (stored !== undefined && this.group.isEmpty) this.store();
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Resolves once all changes so far are stored, or the group has closed. */
+  get whenStored(): Promise<void> {
+    return this.#storing;
+  }
+
+  /** Stores the members after this turn, if the feature level allows it. */
+  store(): void {
+    const { context } = this.#options;
+    if (this.#isPlanned || context.parts.metadata.metadata.featureLevel < GROUPS_LEVEL) return;
+    this.#isPlanned = true;
+    this.#storing = this.#storing
+      .then(() => this.#propose())
+      .catch((error: unknown) => {
+        if (!isWalrusError(error)) context.onBug(error);
+        this.close();
+      });
+  }
+
+  async #propose(): Promise<void> {
+    this.#isPlanned = false;
+    if (this.#isClosed) return;
+    const { context, name: group } = this.#options;
+    const { metadata } = context.parts;
+    const result = await metadata.propose(this.#command());
+    if (!result.ok) this.close();
+    else if (metadata.metadata.groupMembers.get(group)?.length === 0 && !this.#hasWarned) {
+      this.#hasWarned = true;
+      const what = 'the members of a group do not fit into the metadata';
+      context.logger.log('warn', `${what}: it will rebalance if its coordinator changes`, {
+        group,
+      });
+    }
+  }
+
+  #command(): CommandOf<'StoreMembers'> {
+    const { context, name: group, epoch } = this.#options;
+    const { generation, protocolType, members } = this.group.stored();
+    const encoded = members === null ? null : encodeMembers(members);
+    return {
+      type: 'StoreMembers',
+      group,
+      epoch,
+      unchangedSince: context.parts.metadata.metadata.lastApplied,
+      protocolType: label(protocolType),
+      generation,
+      members: (encoded?.length ?? 0) > MAX_COMMAND_PAYLOAD_BYTES ? new Uint8Array(0) : encoded,
+    };
+  }
+
+  /** Tells the waiting members to find the coordinator again. What is stored stays. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.group.close();
+    this.#options.onClosed();
+  }
+}
+
+function label(text: string): string {
+  return text.slice(0, LABEL_LENGTH_MAX).toWellFormed();
+}

@@ -1,0 +1,58 @@
+/** Who is in a group, whichever node coordinates it, and whatever protocol its members speak. */
+import { isWalrusError } from '../../../base/errors.ts';
+import type { GroupMember } from '../../../protocol/client/describeGroup.ts';
+import type { Share } from '../../../protocol/client/joinGroup.ts';
+import { GROUP_MEMBERS } from '../../../protocol/peer/groups.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { Router } from '../../log/router.ts';
+import type { GroupCoordinator } from './groupCoordinator.ts';
+import { shareOf } from './membership.ts';
+import type { DescribedMember } from './types.ts';
+
+/** How long the coordinator may take to answer. */
+const ASK_TIMEOUT_MS = 1000;
+
+export class DescribedMembers {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+
+  /** Registers the request of other nodes. */
+  constructor(context: ServerContext, router: Router, coordinator: GroupCoordinator) {
+    this.#context = context;
+    this.#router = router;
+    context.parts.rpc.handle(GROUP_MEMBERS, async ({ group }) => {
+      if (coordinator.describe(group) === null) await coordinator.load(group);
+      return { members: (coordinator.describe(group)?.members ?? []).map(describe) };
+    });
+  }
+
+  /** undefined while the coordinator does not answer. */
+  async of(group: string): Promise<readonly GroupMember[] | undefined> {
+    const coordinator = this.#router.metadata.coordinators.get(group);
+    if (coordinator === undefined) return [];
+    const address = this.#router.addressOf(coordinator.nodeId);
+    if (address === null) return undefined;
+    try {
+      const { rpc } = this.#context.parts;
+      return (await rpc.call(address, GROUP_MEMBERS, { group }, ASK_TIMEOUT_MS)).members;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return undefined;
+    }
+  }
+}
+
+function describe(member: DescribedMember): GroupMember {
+  const { memberId, clientId: clientName, clientAddress: address, assignment } = member;
+  return { memberId, clientName, address, reads: readsOf(assignment) };
+}
+
+/** Members that are no consumers, such as workers of Kafka Connect, share something else. */
+function readsOf(assignment: Uint8Array): Share {
+  try {
+    return shareOf(assignment);
+  } catch (error) {
+    if (!isWalrusError(error, 'MALFORMED')) throw error;
+    return [];
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Deletes idle groups: those past the retention, if one is set, and the longest idle ones when a
+ * commit meets a limit of the cluster. A group is idle while it has neither members nor commits.
+ */
+import type { Timer } from '../../../base/clock.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
+import { groupRecordOf, hasGroup, isFullFor, isIdleSince } from '../../state/groupQueries.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+/** How often the metadata leader looks for idle groups. */
+const PASS_MS = 60_000;
+/** A group can be evicted only after this idle time: Kafka's default retention of offsets. */
+const EVICTABLE_MS = 7 * 24 * 3_600_000;
+/** How many groups one command deletes, and so one eviction. */
+const BATCH_COUNT = 100;
+/** How long an eviction that found nothing is not repeated: it scans all groups. */
+const EVICTION_PAUSE_MS = 1000;
+
+interface IdleGroup {
+  readonly group: string;
+  readonly idleMs: number;
+}
+
+export class GroupExpiry {
+  readonly #context: ServerContext;
+  #timer: Timer | null = null;
+  #evicting: Promise<void> | null = null;
+  #nextEvictionMs = -Infinity;
+
+  constructor(context: ServerContext) {
+    this.#context = context;
+    this.#schedule();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  /**
+   * Evicts idle groups until this group can commit.
+   * @returns whether it can.
+   * @throws {WalrusError} The failure of a proposal.
+   */
+  async evictFor(group: string): Promise<boolean> {
+    const { clock, parts } = this.#context;
+    while (isFullFor(parts.metadata.metadata, group)) {
+      if (clock.monotonicMs() < this.#nextEvictionMs) return false;
+      this.#evicting ??= this.#evict().finally(() => (this.#evicting = null));
+      await this.#evicting;
+    }
+    return true;
+  }
+
+  async #evict(): Promise<void> {
+    const oldest = this.#idleFor(EVICTABLE_MS)
+      .sort((a, b) => b.idleMs - a.idleMs)
+      .slice(0, BATCH_COUNT);
+    if ((await this.#expire(oldest, 'limit')) > 0) return;
+    this.#nextEvictionMs = this.#context.clock.monotonicMs() + EVICTION_PAUSE_MS;
+  }
+
+  #schedule(): void {
+    this.#timer = this.#context.clock.setTimer(PASS_MS, () => {
+      this.#pass()
+        .catch((error: unknown) => {
+          if (!isWalrusError(error)) this.#context.onBug(error); // otherwise, the next pass retries
+        })
+        .finally(() => {
+          if (this.#timer !== null) this.#schedule();
+        });
+    });
+  }
+
+  async #pass(): Promise<void> {
+    const { clock, parts, limits } = this.#context;
+    const { metadata, isLeader } = parts.metadata;
+    if (!isLeader || metadata.featureLevel < GROUPS_LEVEL) return;
+    const unchangedSince = metadata.lastApplied;
+    const isNewlyIdle = (group: string): boolean =>
+      groupRecordOf(metadata, group).idleSinceMs === null &&
+      isIdleSince(metadata, group, unchangedSince);
+    if ([...metadata.groups.keys()].some(isNewlyIdle)) {
+      const nowMs = Math.floor(clock.wallMs());
+      await parts.metadata.propose({ type: 'MarkIdleGroups', unchangedSince, nowMs });
+    }
+    const { groupRetentionMs = 0 } = limits;
+    if (groupRetentionMs > 0) await this.#expire(this.#idleFor(groupRetentionMs), 'retention');
+  }
+
+  #idleFor(atLeastMs: number): IdleGroup[] {
+    const { clock, parts } = this.#context;
+    const nowMs = clock.wallMs();
+    const found: IdleGroup[] = [];
+    for (const [group, { idleSinceMs }] of parts.metadata.metadata.groupRecords) {
+      if (idleSinceMs === null || nowMs - idleSinceMs < atLeastMs) continue;
+      found.push({ group, idleMs: nowMs - idleSinceMs });
+    }
+    return found;
+  }
+
+  /**
+   * @param idle - Chosen in this turn.
+   * @returns how many of them are gone.
+   */
+  async #expire(idle: readonly IdleGroup[], reason: 'limit' | 'retention'): Promise<number> {
+    const { logger, parts } = this.#context;
+    const { metadata } = parts.metadata;
+    const unchangedSince = metadata.lastApplied;
+    const level = reason === 'limit' ? 'warn' : 'info';
+    let count = 0;
+    for (let at = 0; at < idle.length; at += BATCH_COUNT) {
+      const batch = idle.slice(at, at + BATCH_COUNT);
+      const groups = batch.map(({ group }) => group);
+      await parts.metadata.propose({ type: 'ExpireGroups', groups, unchangedSince });
+      const gone = batch.filter(({ group }) => !hasGroup(metadata, group));
+      for (const each of gone) logger.log(level, 'deleted an idle group', { ...each, reason });
+      count += gone.length;
+    }
+    return count;
+  }
+}

@@ -1,0 +1,119 @@
+/** How far consumer groups are behind: DescribeGroup, the admin API and the metrics. */
+import type { DescribeGroupResponse, PositionLag } from '../../../protocol/client/describeGroup.ts';
+import type { Unread } from '../../../protocol/peer/lag.ts';
+import type { GroupLagReport } from '../../metrics/metrics.ts';
+import { nextReadable, partitionRecord } from '../../state/queries.ts';
+import type { DescribedMembers } from '../groups/describedMembers.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { groupNotFound } from '../groups/committedOffsets.ts';
+import type { LogReader } from '../../log/read/logReader.ts';
+import type { Router } from '../../log/router.ts';
+import { ChangedEnds } from './changedEnds.ts';
+import { LagReport } from './lagReport.ts';
+import { OffsetMoves } from './offsetMoves.ts';
+import { UnreadResponder } from './unreadResponder.ts';
+import { UnreadRecords } from './unreadRecords.ts';
+import type { PositionOf } from './unreadRecords.ts';
+
+export interface GroupLagServices {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly reader: LogReader;
+  readonly members: DescribedMembers;
+}
+
+export class GroupLag {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+  readonly #unread: UnreadRecords;
+  readonly #moves: OffsetMoves;
+  readonly #members: DescribedMembers;
+  #report: LagReport | null = null;
+
+  /** Registers the requests of other nodes. */
+  constructor(services: GroupLagServices) {
+    const { context, router } = services;
+    const { clock, parts } = context;
+    this.#context = context;
+    this.#router = router;
+    this.#members = services.members;
+    this.#unread = new UnreadRecords(context, router);
+    new UnreadResponder(services);
+    new ChangedEnds(parts);
+    const { metadata, session } = parts;
+    this.#moves = new OffsetMoves({ clock, metadata, isCurrent: () => session.isFresh });
+  }
+
+  /**
+   * Begins to watch positions, and to report all groups while this node leads the metadata.
+   * @param groupsMax - How many groups a report names; 0: there are no reports.
+   */
+  start(groupsMax: number): void {
+    const watched = { context: this.#context, unread: this.#unread, moves: this.#moves };
+    this.#moves.start();
+    this.#report = new LagReport({ ...watched, groupsMax });
+    this.#report.start();
+  }
+
+  stop(): void {
+    this.#moves.stop();
+    this.#report?.stop();
+  }
+
+  /** The latest report; null on every node but the metadata leader. */
+  get report(): GroupLagReport | null {
+    return this.#report?.latest ?? null;
+  }
+
+  /** The names of all groups, with that of the shared cursors. */
+  async names(): Promise<readonly string[]> {
+    await this.#router.barrier();
+    return [...this.#router.metadata.groups.keys()].sort();
+  }
+
+  /** @throws {WalrusError} GROUP_NOT_FOUND, METADATA_UNAVAILABLE */
+  async describe(group: string): Promise<DescribeGroupResponse> {
+    await this.#router.barrier();
+    const topics = this.#router.metadata.groups.get(group);
+    const asking = this.#members.of(group);
+    if (topics === undefined && (await asking)?.length === 0) throw groupNotFound(group);
+    const positions: PositionOf[] = [];
+    for (const [topic, ofTopic] of topics ?? []) {
+      for (const [partition, { offset }] of ofTopic) {
+        if (offset !== undefined) positions.push({ topic, partition, offset });
+      }
+    }
+    positions.sort((a, b) => compare(a.topic, b.topic) || a.partition - b.partition);
+    const [unread, members] = await Promise.all([this.#unread.after(positions), asking]);
+    return {
+      positions: positions.map((at, index) => this.#lagOf(group, at, unread[index] ?? null)),
+      ...(members === undefined ? {} : { members }),
+    };
+  }
+
+  #lagOf(group: string, position: PositionOf, unread: Unread | null): PositionLag {
+    const { metadata } = this.#router;
+    const { topic, partition, offset } = position;
+    const { logStartOffset = offset } = partitionRecord(metadata, topic, partition) ?? {};
+    const { forMs, isExact } = this.#moves.unmoved(group, position);
+    const known = {
+      topic,
+      partition,
+      offset,
+      logStartOffset,
+      isBelowStart: offset < logStartOffset,
+    };
+    const unmoved = isExact ? { unmovedMs: Math.round(forMs) } : {};
+    if (unread === null) return { ...known, ...unmoved };
+    const { endOffset, oldestMs } = unread;
+    const lag = Math.max(0, endOffset - nextReadable(metadata, position, offset));
+    const ageMs = oldestMs === undefined ? undefined : this.#context.clock.wallMs() - oldestMs;
+    const behindMs = lag === 0 ? 0 : ageMs;
+    const behind = behindMs === undefined ? {} : { behindMs: Math.max(0, behindMs) };
+    return { ...known, endOffset, lag, ...behind, ...unmoved };
+  }
+}
+
+function compare(a: string, b: string): number {
+  return a === b ? 0 : a < b ? -1 : 1;
+}

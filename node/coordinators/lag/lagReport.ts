@@ -1,0 +1,223 @@
+/**
+ * How far all groups are behind, for the metrics: the metadata leader works it out from time to
+ * time in the background. Only groups that have committed, and topics that have new records, are
+ * looked at again.
+ */
+import type { Offset } from '../../../base/units.ts';
+import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
+import { nextReadable } from '../../state/queries.ts';
+import type { GroupPosition, GroupPositions } from '../../state/types.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { PartitionEnds } from './partitionEnds.ts';
+import type { OffsetMoves } from './offsetMoves.ts';
+import type { PositionOf, UnreadRecords } from './unreadRecords.ts';
+
+/** Between two reports. */
+export const REPORT_INTERVAL_MS = 15_000;
+/** How many positions are looked at without a pause for other work. */
+const SLICE_COUNT = 10_000;
+/** For how many unread records one report asks when they came into the log. */
+const TIMES_COUNT_MAX = 5000;
+
+/** A position with unread records. */
+interface Unfinished extends PositionOf {
+  /** The oldest unread record. */
+  readonly next: Offset;
+  /** When it came into the log; null if nobody knows, undefined before anybody was asked. */
+  oldestMs: number | null | undefined;
+}
+
+interface TopicLag {
+  readonly records: number;
+  readonly unfinished: readonly Unfinished[];
+}
+
+interface GroupTotal {
+  readonly group: string;
+  /** By topic. */
+  readonly lags: ReadonlyMap<string, TopicLag>;
+  readonly records: number;
+}
+
+const NO_LAG: TopicLag = { records: 0, unfinished: [] };
+
+export interface LagReportOptions {
+  readonly context: ServerContext;
+  readonly unread: UnreadRecords;
+  readonly moves: OffsetMoves;
+  /** How many groups the report names; 0: there is none. */
+  readonly groupsMax: number;
+}
+
+export class LagReport {
+  readonly #options: LagReportOptions;
+  readonly #parts: NodeParts;
+  readonly #ends: PartitionEnds;
+  #lags = new Map<string, GroupTotal>();
+  readonly #changedGroups = new Set<string>();
+  readonly #changedTopics = new Set<string>();
+  #latest: GroupLagReport | null = null;
+  #isStopped = false;
+
+  constructor(options: LagReportOptions) {
+    this.#options = options;
+    this.#parts = options.context.parts;
+    this.#ends = new PartitionEnds(this.#parts);
+  }
+
+  /** null on every node but the metadata leader, and before its first report. */
+  get latest(): GroupLagReport | null {
+    const { isLeader, metadata } = this.#parts.metadata;
+    if (!isLeader || this.#latest === null) return null;
+    const groups = this.#latest.groups.filter(({ group }) => metadata.groups.has(group));
+    return { ...this.#latest, groups };
+  }
+
+  start(): void {
+    if (this.#options.groupsMax === 0) return;
+    this.#parts.metadata.onApplied(({ groups, topics, isRestored }) => {
+      if (isRestored) this.#forget();
+      // Also on a follower: it may lead again before it has forgotten its last report.
+      for (const group of groups) this.#changedGroups.add(group);
+      for (const topic of topics) this.#changedTopics.add(topic);
+    });
+    void this.#repeat();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  async #repeat(): Promise<void> {
+    while (!this.#isStopped) {
+      await this.#pause(REPORT_INTERVAL_MS);
+      if (this.#parts.metadata.isLeader) await this.#refresh();
+      else this.#forget();
+    }
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.#options.context.clock.setTimer(delayMs, resolve));
+  }
+
+  /** What this node knows is only kept up to date while it leads. */
+  #forget(): void {
+    this.#ends.forget();
+    this.#lags = new Map();
+    this.#changedGroups.clear();
+    this.#changedTopics.clear();
+    this.#latest = null;
+  }
+
+  async #refresh(): Promise<void> {
+    const topics = await this.#ends.refresh();
+    for (const topic of this.#changedTopics) topics.add(topic);
+    const groups = new Set(this.#changedGroups);
+    this.#changedTopics.clear();
+    this.#changedGroups.clear();
+    const ranked = await this.#update(groups, topics);
+    ranked.sort((a, b) => b.records - a.records);
+    const shown = ranked.slice(0, this.#options.groupsMax);
+    await this.#findTimes(shown.flatMap(({ lags }) => [...lags.values()]));
+    this.#latest = {
+      groups: shown.flatMap(({ group, lags }) =>
+        [...lags].map(([topic, lag]) => this.#shown(group, topic, lag)),
+      ),
+      leftOut: ranked.length - shown.length,
+    };
+  }
+
+  /** Updates the groups that these changes affect, and returns all groups. */
+  async #update(groups: ReadonlySet<string>, topics: ReadonlySet<string>): Promise<GroupTotal[]> {
+    const { metadata } = this.#parts.metadata;
+    const totals = this.#lags;
+    for (const group of groups) if (!metadata.groups.has(group)) totals.delete(group);
+    let count = 0;
+    for (const [group, positions] of metadata.groups) {
+      const before = totals.get(group)?.lags;
+      const isStale = (topic: string): boolean => groups.has(group) || topics.has(topic);
+      count += 1;
+      if (before === undefined || [...positions.keys()].some(isStale)) {
+        const lags = this.#lagsOf(positions, before, isStale);
+        for (const { size } of positions.values()) count += size;
+        totals.set(group, { group, lags, records: totalOf(lags) });
+      }
+      if (count < SLICE_COUNT) continue;
+      await this.#pause(0);
+      count = 0;
+    }
+    return [...totals.values()];
+  }
+
+  #lagsOf(
+    positions: GroupPositions,
+    before: GroupTotal['lags'] | undefined,
+    isStale: (topic: string) => boolean,
+  ): GroupTotal['lags'] {
+    const lags = new Map<string, TopicLag>();
+    for (const [topic, ofTopic] of positions) {
+      const known = before?.get(topic);
+      const isSame = known !== undefined && !isStale(topic);
+      lags.set(topic, isSame ? known : this.#lagOf(topic, ofTopic, known));
+    }
+    return lags;
+  }
+
+  #lagOf(
+    topic: string,
+    positions: ReadonlyMap<number, GroupPosition>,
+    before: TopicLag = NO_LAG,
+  ): TopicLag {
+    const { metadata } = this.#parts.metadata;
+    const known = new Map(before.unfinished.map((each) => [each.partition, each]));
+    const unfinished: Unfinished[] = [];
+    let records = 0;
+    for (const [partition, { offset }] of positions) {
+      if (offset === undefined) continue;
+      const next = nextReadable(metadata, { topic, partition }, offset);
+      const end = this.#ends.endOf(topic, partition) ?? next;
+      if (end <= next) continue;
+      records += end - next;
+      const earlier = known.get(partition);
+      const oldestMs = earlier?.next === next ? earlier.oldestMs : undefined;
+      unfinished.push({ topic, partition, offset, next, oldestMs });
+    }
+    return records === 0 ? NO_LAG : { records, unfinished: unfinished.slice() }; // without spare capacity
+  }
+
+  /** Each record is asked for once, however long a group stands before it. */
+  async #findTimes(lags: readonly TopicLag[]): Promise<void> {
+    const wanted = lags
+      .flatMap(({ unfinished }) => unfinished)
+      .filter(({ oldestMs }) => oldestMs === undefined)
+      .slice(0, TIMES_COUNT_MAX);
+    if (wanted.length === 0) return;
+    const found = await this.#options.unread.after(wanted);
+    for (const [index, position] of wanted.entries()) {
+      const unread = found[index] ?? null;
+      if (unread !== null) position.oldestMs = unread.oldestMs ?? null;
+    }
+  }
+
+  #shown(group: string, topic: string, { records, unfinished }: TopicLag): GroupTopicLag {
+    const nowMs = this.#options.context.clock.wallMs();
+    let behindMs = unfinished.length === 0 ? 0 : null;
+    let stalledMs = 0;
+    for (const position of unfinished) {
+      const { oldestMs = null } = position;
+      const ageMs = oldestMs === null ? null : Math.max(0, nowMs - oldestMs);
+      if (ageMs !== null) behindMs = Math.max(behindMs ?? 0, ageMs);
+      // A group that had read everything stands still since the next record came.
+      const { forMs } = this.#options.moves.unmoved(group, position);
+      stalledMs = Math.max(stalledMs, Math.min(forMs, ageMs ?? forMs));
+    }
+    return { group, topic, records, behindMs, stalledMs };
+  }
+}
+
+function totalOf(lags: ReadonlyMap<string, TopicLag>): number {
+  let total = 0;
+  for (const { records } of lags.values()) total += records;
+  return total;
+}

@@ -1,0 +1,112 @@
+/**
+ * A leader's answers about what there is to read after positions. An answer has the time of the
+ * oldest unread record if it was found soon enough.
+ */
+import { isWalrusError } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
+import { UNREAD_RECORDS } from '../../../protocol/peer/lag.ts';
+import type { Unread, UnreadRequest, UnreadResponse } from '../../../protocol/peer/lag.ts';
+import { baseTimestampOf } from '../../../protocol/recordBatch.ts';
+import { nextReadable, segmentContaining } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { LogReader } from '../../log/read/logReader.ts';
+import type { Router } from '../../log/router.ts';
+import { appendedAtMs } from './recordTime.ts';
+
+/** How long to look for times. The one who asks waits longer. */
+const READ_MS_MAX = 500;
+/** How long to read without a pause for other work. */
+const SLICE_MS = 5;
+/** How many records are read from other nodes for one answer. */
+const REMOTE_READS_MAX = 32;
+
+export interface AnswerServices {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly reader: LogReader;
+}
+
+/** The answers to one request, as far as they are known. */
+interface Answering {
+  readonly unread: (Unread | undefined)[];
+  readonly remote: Promise<void>[];
+  readonly untilMs: number;
+}
+
+export class UnreadResponder {
+  readonly #services: AnswerServices;
+
+  constructor(services: AnswerServices) {
+    this.#services = services;
+    services.context.parts.rpc.handle(UNREAD_RECORDS, (request) => this.#serve(request));
+  }
+
+  async #serve({ positions }: UnreadRequest): Promise<UnreadResponse> {
+    const { clock } = this.#services.context;
+    const untilMs = clock.monotonicMs() + READ_MS_MAX;
+    const answering: Answering = { unread: [], remote: [], untilMs };
+    let sliceMs = clock.monotonicMs();
+    for (const position of positions) {
+      this.#answer(answering, position);
+      if (clock.monotonicMs() < sliceMs + SLICE_MS) continue;
+      await this.#pause(0);
+      sliceMs = clock.monotonicMs();
+    }
+    if (answering.remote.length > 0) {
+      const leftMs = Math.max(0, untilMs - clock.monotonicMs());
+      await Promise.race([Promise.all(answering.remote), this.#pause(leftMs)]);
+    }
+    return { unread: [...answering.unread] };
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.#services.context.clock.setTimer(delayMs, resolve));
+  }
+
+  #answer(
+    { unread, remote, untilMs }: Answering,
+    { segmentId, offset }: UnreadRequest['positions'][number],
+  ): void {
+    const { router, context } = this.#services;
+    const segment = router.metadata.segments.get(segmentId);
+    const endOffset = segment === undefined ? null : this.#endOf(segment);
+    if (segment === undefined || endOffset === null) {
+      unread.push(undefined);
+      return;
+    }
+    const index = unread.push({ endOffset }) - 1;
+    const from = nextReadable(router.metadata, segment, offset);
+    if (from >= endOffset || context.clock.monotonicMs() >= untilMs) return;
+    const holder = segmentContaining(router.metadata, segment, from);
+    if (holder === undefined) return;
+    const note = (bytes: Uint8Array): void => {
+      const oldestMs = appendedAtMs(baseTimestampOf(bytes), holder, context.clock.wallMs());
+      if (oldestMs !== null) unread[index] = { endOffset, oldestMs };
+    };
+    const local = this.#services.reader.readHere(segment, from, 1);
+    if (local.type === 'Batches') note(local.read.bytes);
+    else if (local.type === 'Elsewhere' && remote.length < REMOTE_READS_MAX) {
+      remote.push(this.#readElsewhere(holder, from, note));
+    }
+  }
+
+  /** null: another node may lead by now. */
+  #endOf(segment: SegmentRecord): Offset | null {
+    const { router, context } = this.#services;
+    const isKnown = router.isMine(segment) && context.parts.segments.namesEnd(segment);
+    return isKnown ? context.parts.host.committedOffset(segment) : null;
+  }
+
+  async #readElsewhere(
+    segment: SegmentRecord,
+    from: Offset,
+    note: (bytes: Uint8Array) => void,
+  ): Promise<void> {
+    try {
+      note((await this.#services.reader.readElsewhere(segment, from, 1)).bytes);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error; // the time stays unknown
+    }
+  }
+}

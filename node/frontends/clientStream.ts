@@ -1,0 +1,130 @@
+/**
+ * What all protocols do with a connection: they stop reading from it while it has too many
+ * requests pending or reads its replies too slowly, and end it once everything has been sent.
+ */
+import type { ByteStream } from '../../base/network.ts';
+import type { ConnectionQuota } from '../security/quotas/connectionQuota.ts';
+import type { ServerContext } from '../start/serverContext.ts';
+
+/** How many requests of one connection may be pending, however small they are. */
+export const IN_FLIGHT_COUNT_MAX = 65_536;
+
+export class ClientStream {
+  readonly #context: ServerContext;
+  readonly #stream: ByteStream;
+  readonly #pace: ConnectionQuota;
+  /** As much is pending as may be. */
+  #isFull = false;
+  #isPaused = false;
+  #isOpen = true;
+
+  constructor(context: ServerContext, stream: ByteStream, pace: ConnectionQuota) {
+    this.#context = context;
+    this.#stream = stream;
+    this.#pace = pace;
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** Whether the client's requests are not read at the moment. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  get remoteAddress(): string {
+    return this.#stream.remoteAddress;
+  }
+
+  /** Bytes that are written, but not passed to the operating system yet. */
+  get pendingBytes(): number {
+    return this.#stream.pendingBytes;
+  }
+
+  /** Whether replies pile up, so that no request with a large reply should be started. */
+  get isCongested(): boolean {
+    return this.#stream.pendingBytes >= this.#context.limits.maxConnectionInFlightBytes;
+  }
+
+  /** Whether large replies have to wait, because the user has got too many bytes. */
+  get isSlowed(): boolean {
+    return !this.#pace.mayAnswer;
+  }
+
+  /** The most that one reply should have. */
+  get replyBytesMax(): number {
+    return this.#pace.answerBytesMax;
+  }
+
+  /** For Kafka's protocol, which counts only some responses and tells clients how long to wait. */
+  get throttle(): Pick<ConnectionQuota, 'waitMs' | 'fetched' | 'defersFetch'> {
+    return this.#pace;
+  }
+
+  /** Bytes have come from the client. */
+  received(bytes: number): void {
+    this.#pace.take('produceBytesPerSecond', bytes);
+  }
+
+  /**
+   * Requests have come. Every protocol tells, once for all that came together.
+   * @param isUrgent - Membership in a group depends on them.
+   */
+  requested(count: number, isUrgent = false): void {
+    this.#pace.take('requestsPerSecond', count, isUrgent);
+  }
+
+  /**
+   * Writes bytes. They are dropped if the stream is not open.
+   * @param onReleased - Called when the operating system has taken the bytes.
+   */
+  write(bytes: Uint8Array, onReleased?: () => void): void {
+    if (!this.#isOpen) return;
+    this.#pace.take('consumeBytesPerSecond', bytes.length);
+    this.#stream.write(bytes, onReleased);
+  }
+
+  /** As `write`, without counting the bytes against a quota. */
+  writeUncounted(bytes: Uint8Array, onReleased?: () => void): void {
+    if (this.#isOpen) this.#stream.write(bytes, onReleased);
+  }
+
+  /** As `write`, for replies after which no request is pending. */
+  writeLast(bytes: Uint8Array): void {
+    if (!this.#isOpen) return;
+    this.#pace.take('consumeBytesPerSecond', bytes.length);
+    if (this.#stream.writeLast === undefined) this.#stream.write(bytes);
+    else this.#stream.writeLast(bytes);
+  }
+
+  /**
+   * Pauses or resumes reading, depending on how much is pending and how fast the user is.
+   * @param isHeld - The session has a reason of its own to pause.
+   */
+  balance(inFlightBytes: number, inFlightCount: number, isHeld = false): void {
+    if (!this.#isOpen) return;
+    const { maxConnectionInFlightBytes: max } = this.#context.limits;
+    const bytes = inFlightBytes + this.#stream.pendingBytes;
+    if (bytes >= max || inFlightCount >= IN_FLIGHT_COUNT_MAX) this.#isFull = true;
+    else if (bytes <= max / 2 && inFlightCount <= IN_FLIGHT_COUNT_MAX / 2) this.#isFull = false;
+    const isPaused = isHeld || this.#isFull || !this.#pace.mayRead;
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    if (isPaused) this.#stream.pause();
+    else this.#stream.resume();
+  }
+
+  /** Sends what is written, then closes. */
+  end(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    this.#stream.end();
+  }
+
+  /** The stream has ended. */
+  closed(): void {
+    this.#isOpen = false;
+    this.#pace.end();
+  }
+}

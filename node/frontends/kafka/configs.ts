@@ -1,0 +1,104 @@
+/** Topic configs in Kafka's requests. The cluster's defaults appear as broker configs. */
+import { assertDefined } from '../../../base/assert.ts';
+import type { ConfigType } from '../../../base/configTypes.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { TOPIC_CONFIGS, TOPIC_CONFIG_NAMES } from '../../../base/topicConfigs.ts';
+import type { TopicConfigName } from '../../../base/topicConfigs.ts';
+import { parseConfig } from '../../../base/topicConfigValues.ts';
+import { textIn } from '../../../base/topicSettings.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import { BATCH_LOG_OVERHEAD_BYTES } from '../../../protocol/recordBatch.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+export type ConfigOwner = 'topic' | 'broker';
+
+/** Kafka's numbers for resource types, config sources and config types. */
+const OWNERS: Readonly<Record<number, ConfigOwner>> = { 2: 'topic', 4: 'broker' };
+export const SOURCE = { TOPIC: 1, CLUSTER: 3, NODE: 4, BUILT_IN: 5 } as const;
+export const TYPE: Readonly<Record<ConfigType['name'], number>> = {
+  boolean: 1,
+  string: 2,
+  int: 3,
+  long: 5,
+  double: 6,
+  list: 7,
+};
+
+export interface Resource {
+  readonly resourceType: number;
+  readonly resourceName: string;
+}
+
+/** @throws {WalrusError} MALFORMED */
+export function ownerOf({ resourceType }: Resource): ConfigOwner {
+  const owner = OWNERS[resourceType];
+  if (owner !== undefined) return owner;
+  throw new WalrusError('MALFORMED', 'In Walrus, only topics and brokers have configs');
+}
+
+export interface KafkaConfig {
+  readonly name: string;
+  readonly value: string | null;
+  readonly readOnly: boolean;
+  readonly configSource: number;
+  readonly configType: number;
+  /** Every value that is set, the one that applies first. */
+  readonly synonyms: readonly {
+    readonly name: string;
+    readonly value: string | null;
+    readonly source: number;
+  }[];
+  readonly documentation: string | null;
+}
+
+/** Describes all configs of a topic with these settings, or with null, the cluster's defaults. */
+export function configsOf(context: ServerContext, own: TopicSettings | null): KafkaConfig[] {
+  const { topicDefaults } = context.parts.metadata.metadata;
+  return TOPIC_CONFIG_NAMES.flatMap((name) => {
+    const { type, broker, help, isExtension = false } = TOPIC_CONFIGS[name];
+    const levels = [
+      { name, value: textIn(own ?? {}, name), source: SOURCE.TOPIC },
+      { name: broker ?? name, value: textIn(topicDefaults, name), source: SOURCE.CLUSTER },
+      { name: broker ?? name, value: builtInOf(context, name), source: SOURCE.BUILT_IN },
+    ];
+    const synonyms = levels.flatMap(({ value, ...level }) =>
+      value === undefined ? [] : [{ ...level, value }],
+    );
+    const { value, source } = assertDefined(synonyms[0], 'A config has a built-in value');
+    const shownName = own === null ? broker : name;
+    if (shownName === undefined || (isExtension && source === SOURCE.BUILT_IN)) return [];
+    return {
+      name: shownName,
+      value,
+      readOnly: false,
+      configSource: source,
+      configType: TYPE[type.name],
+      synonyms,
+      documentation: help,
+    };
+  });
+}
+
+function builtInOf({ parts, limits }: ServerContext, name: TopicConfigName): string | undefined {
+  const { config } = parts.metadata.metadata;
+  const ofNode: { readonly [Name in TopicConfigName]?: number } = {
+    'max.message.bytes': limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES,
+    'segment.bytes': config.maxSegmentBytes,
+    'segment.entries': config.maxSegmentEntries,
+    'segment.ms': config.maxSegmentAgeMs,
+  };
+  return TOPIC_CONFIGS[name].default ?? ofNode[name]?.toString();
+}
+
+/** Returns a value in its canonical form. @throws {WalrusError} INVALID_CONFIG */
+export function canonicalValue(name: string, text: string | null): string {
+  if (text === null) throw invalidConfig(`${name} needs a value, not null`);
+  const parsed = parseConfig(name, text);
+  if (parsed.problem !== undefined) throw invalidConfig(parsed.problem);
+  return parsed.value;
+}
+
+/** The error for a config that cannot be set. */
+export function invalidConfig(problem: string): WalrusError {
+  return new WalrusError('INVALID_CONFIG', `Invalid config: ${problem}`);
+}

@@ -1,0 +1,121 @@
+/** Fetch: batches as they are in the log. Nodes keep no fetch sessions: each request names all. */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
+import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
+import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
+import type { WantedPartition } from '../../log/read/fetcher.ts';
+import { failureOf } from './call.ts';
+import type { KafkaCall } from './call.ts';
+import { gapBatch } from './gapBatch.ts';
+
+type Request = RequestOf<typeof api>;
+type Response = ResponseOf<typeof api>;
+type Partition = NonNullable<NonNullable<Response['responses']>[number]['partitions']>[number];
+
+/** From this version on, topics are named by their ids. */
+const FIRST_WITH_IDS = 13;
+const NOTHING = new Uint8Array(0);
+const FAILED: Partition = { highWatermark: -1, records: NOTHING };
+const UNKNOWN_ID: Partition = { ...FAILED, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
+/** Java fetches again at once after a retriable error, so a response without records waits. */
+const ERROR_BACKOFF_MS = 100;
+
+export async function fetch(request: Request, call: KafkaCall): Promise<Response> {
+  if (request.sessionId !== 0) return { errorCode: KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND };
+  const limits = {
+    maxWaitMs: Math.max(0, request.maxWaitMs),
+    minBytes: Math.max(0, request.minBytes),
+    maxBytes: Math.max(1, request.maxBytes), // the first batch is always returned
+  };
+  const answers = new Map<Asked, Partition>();
+  const wanted = new Map<Asked, WantedPartition>();
+  for (const { topic: name, topicId, partitions } of request.topics) {
+    const topic = call.version < FIRST_WITH_IDS ? name : call.services.topicIds.nameOf(topicId);
+    for (const asked of partitions) {
+      if (topic === undefined) {
+        answers.set(asked, UNKNOWN_ID);
+        continue;
+      }
+      const partition = partitionOf(topic, asked);
+      const ours = { ...limits, partitions: [partition] };
+      const refusal = call.guard.refusal({ name: 'Fetch', request: ours });
+      if (refusal === null) wanted.set(asked, partition);
+      else answers.set(asked, answerOf(refusal, request, call));
+    }
+  }
+  // Nothing can come for a request of which every partition is refused.
+  const maxWaitMs = answers.size > 0 && wanted.size === 0 ? 0 : limits.maxWaitMs;
+  const results = await read({ ...limits, maxWaitMs, partitions: [...wanted.values()] }, call);
+  for (const [index, asked] of [...wanted.keys()].entries()) {
+    answers.set(asked, answerOf(overGap(results[index] ?? gone(), asked), request, call));
+  }
+  return {
+    responses: request.topics.map(({ topic, topicId, partitions }) => ({
+      topic,
+      topicId,
+      partitions: partitions.map((asked) => ({
+        partitionIndex: asked.partition,
+        ...answers.get(asked),
+      })),
+    })),
+  };
+}
+
+async function read(
+  request: FetchRequest,
+  { services, reservation }: KafkaCall,
+): Promise<readonly FetchResult[]> {
+  const { results } = await services.fetch
+    .fetch({ ...request, needsTrueEnd: true }, reservation)
+    .catch((error: unknown) => {
+      if (!isWalrusError(error) || !error.retriable) throw error;
+      return { results: request.partitions.map((): FetchResult => error) };
+    });
+  const isEmpty = results.every((each) => isWalrusError(each) || each.batches.length === 0);
+  if (isEmpty && results.some((each) => isWalrusError(each) && each.retriable)) {
+    const backoffMs = Math.min(request.maxWaitMs, ERROR_BACKOFF_MS);
+    await new Promise<void>((resolve) => services.context.clock.setTimer(backoffMs, resolve));
+  }
+  return results;
+}
+
+type Asked = Request['topics'][number]['partitions'][number];
+
+function partitionOf(topic: string, asked: Asked): WantedPartition {
+  const { partition, fetchOffset, partitionMaxBytes } = asked;
+  // A negative offset is out of range, like one beyond the end.
+  const from = Math.min(
+    fetchOffset < 0 ? Infinity : fetchOffset,
+    Number.MAX_SAFE_INTEGER,
+  ) as Offset;
+  return { topic, partition, offset: from, maxBytes: Math.max(1, partitionMaxBytes) };
+}
+
+/** A fetch that has skipped a hole and found nothing behind it must still move the consumer. */
+function overGap(result: FetchResult, { fetchOffset }: Asked): FetchResult {
+  if (result instanceof WalrusError || result.batches.length > 0) return result;
+  const hasSkipped = result.nextOffset > fetchOffset && fetchOffset >= 0;
+  return hasSkipped ? { ...result, batches: gapBatch(result.nextOffset) } : result;
+}
+
+function gone(): WalrusError {
+  return new WalrusError('SHUTTING_DOWN', 'The connection ends');
+}
+
+function answerOf(result: FetchResult, { isolationLevel }: Request, call: KafkaCall): Partition {
+  if (result instanceof WalrusError) {
+    const { errorCode } = failureOf(call, result);
+    return { ...FAILED, errorCode };
+  }
+  const { committedOffset, logStartOffset, batches } = result;
+  return {
+    highWatermark: committedOffset,
+    lastStableOffset: committedOffset,
+    logStartOffset,
+    // Only for those who ask for committed transactions, as Kafka does.
+    abortedTransactions: isolationLevel === 0 ? null : [],
+    records: batches,
+  };
+}

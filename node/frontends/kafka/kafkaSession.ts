@@ -1,0 +1,346 @@
+/**
+ * One connection of a Kafka client. Its protocol wants the responses in the order of the requests,
+ * and its brokers serve one request after the other. So does this, except that Produce requests
+ * which follow each other are served together: their appends begin in order.
+ *
+ * A client that has many requests under way, or does not read its responses, is not read from until
+ * there is room again. Every request that has arrived whole is served, also after the connection
+ * has closed and while the node stops: a producer with `acks=0` never sends it again.
+ */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { StreamHandlers } from '../../../base/network.ts';
+import { FrameDecoder } from '../../../protocol/frame.ts';
+import { encodeResponse } from '../../../protocol/kafka/frames.ts';
+import type { KafkaHeader } from '../../../protocol/kafka/frames.ts';
+import type { Guard } from '../../security/guard.ts';
+import type { ClientStream } from '../clientStream.ts';
+import { ResponseBudget } from '../../log/read/responseBudget.ts';
+import type { KafkaServices, KafkaSessionState } from './call.ts';
+import { DEFERRED_FETCH, RequestMeter, isConsuming } from './metering.ts';
+import { Redirects } from './redirects.ts';
+import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
+import type { ReceivedRequest } from './requests.ts';
+import type { Served } from './handlers.ts';
+
+/** The memory that a request takes in addition to its bytes. */
+const REQUEST_BYTES = 512;
+/** Lengths are signed. */
+const FRAME_BYTES_MAX = 2 ** 31 - 1;
+/** How often a paused large request checks whether the node has memory for it again. */
+const BUDGET_CHECK_MS = 10;
+const NOTHING = new Uint8Array(0);
+
+/** A request from its arrival until its response is written. */
+interface Entry {
+  readonly sizeBytes: number;
+  /** The request until it is begun. */
+  frame: Uint8Array;
+  /** What `frame` says, once somebody has looked. */
+  received: ReceivedRequest | null;
+  /** null: not answered yet. */
+  response: readonly Uint8Array[] | null;
+  /** The operating system has taken the answer. */
+  onSent: (() => void) | undefined;
+}
+
+export class KafkaSession implements StreamHandlers {
+  readonly #services: KafkaServices;
+  readonly #stream: ClientStream;
+  readonly #guard: Guard;
+  readonly #decoder: FrameDecoder;
+  readonly #room: ResponseBudget;
+  readonly #state: KafkaSessionState;
+  /** In the order of their arrival. Those that are being served come first. */
+  readonly #entries: Entry[] = [];
+  #servedCount = 0;
+  /** The request that is being served must be answered before the next one begins. */
+  #isAlone = false;
+  #inFlightBytes = 0;
+  /** What a request that has not come whole takes beyond the memory of a connection. */
+  #excessBytes = 0;
+  readonly #meter = new RequestMeter();
+  #isBudgetCheckPlanned = false;
+  /** After SaslHandshake 0, the SASL exchange has no Kafka headers. */
+  #hasBareTokens = false;
+  /** Nothing more is read. */
+  #isEnding = false;
+  /** The node is stopping, so requests no longer wait for quotas. */
+  #isStopping = false;
+  #onServed: (() => void) | null = null;
+
+  constructor(services: KafkaServices, stream: ClientStream, guard: Guard) {
+    this.#services = services;
+    this.#stream = stream;
+    this.#guard = guard;
+    const { limits, buffers } = services.context;
+    this.#state = { mechanism: null, connection: stream, redirects: new Redirects() };
+    const limitBytes = limits.maxConnectionInFlightBytes;
+    this.#room = new ResponseBudget({
+      limitBytes,
+      pool: buffers,
+      requestBytes: () => this.#inFlightBytes,
+      unsentBytes: () => stream.pendingBytes,
+      isSlowed: () => stream.isSlowed,
+      wantedBytesMax: () => stream.replyBytesMax,
+    });
+    this.#decoder = new FrameDecoder({
+      // Some clients send what they have for all partitions at once, whatever the limits.
+      maxFrameBytes: Math.min(limits.maxNodeInFlightBytes, FRAME_BYTES_MAX),
+      what: 'Kafka request',
+      remedy: 'let the client send less at once, or raise --max-node-in-flight-bytes',
+      isBigEndian: true,
+      pool: buffers,
+      onFrame: (frame) => this.#onFrame(frame),
+    });
+  }
+
+  get isIdle(): boolean {
+    return this.#servedCount === 0;
+  }
+
+  /** The node is stopping. Long polls are answered with what there is. */
+  finish(): void {
+    this.#isStopping = true;
+    this.#stopReading();
+    this.#room.endWaits();
+    this.#advance();
+  }
+
+  onData(chunk: Uint8Array): void {
+    if (this.#isEnding) return;
+    const error = this.#decoder.push(chunk) ?? this.#excess();
+    this.#meter.charge(this.#stream, this.#decoder.begun);
+    if (error !== null) this.#closeFor(error);
+    this.#balance();
+  }
+
+  onDrain(): void {
+    this.#advance();
+  }
+
+  onEnd(): void {
+    this.#stopReading();
+    this.#endIfDone();
+  }
+
+  onClose(): void {
+    this.#stream.closed();
+    this.#stopReading();
+    this.#room.close();
+    this.#advance();
+  }
+
+  /** After `onClose`: calls back once all requests are served. */
+  whenServed(callback: () => void): void {
+    this.#onServed = callback;
+    this.#endIfDone();
+  }
+
+  /** An error when large requests that have not come whole take too much, on all connections. */
+  #excess(): WalrusError | null {
+    const { budget, limits } = this.#services.context;
+    const { pendingBytes } = this.#decoder;
+    const bytes = Math.max(0, pendingBytes - limits.maxConnectionInFlightBytes);
+    budget.excessBytes += bytes - this.#excessBytes;
+    this.#excessBytes = bytes;
+    if (bytes === 0 || budget.excessBytes <= limits.maxNodeInFlightBytes) return null;
+    const message = `Cannot read a Kafka request of over ${pendingBytes} bytes`;
+    return new WalrusError('OVERLOADED', `${message}: too many large ones come at once`);
+  }
+
+  #stopReading(): void {
+    this.#isEnding = true;
+    this.#decoder.stop();
+    this.#excess();
+  }
+
+  #advance(): void {
+    this.#beginNext();
+    this.#balance();
+    this.#endIfDone();
+  }
+
+  #endIfDone(): void {
+    if (!this.#isEnding || this.#entries.length > 0) return;
+    this.#stream.end();
+    this.#onServed?.();
+    this.#onServed = null;
+  }
+
+  /**
+   * A node that is short of memory applies backpressure, because a rejected Produce would be lost
+   * or overtaken. Each connection still gets one request of ordinary size through at a time.
+   */
+  #balance(): void {
+    this.#room.changed();
+    const { length } = this.#entries;
+    const isHeld =
+      this.#services.context.budget.isExhausted && (length > 0 || this.#excessBytes > 0);
+    if (isHeld && length === 0) this.#planBudgetCheck();
+    this.#stream.balance(this.#inFlightBytes + this.#room.takenBytes, length, isHeld);
+  }
+
+  #planBudgetCheck(): void {
+    if (this.#isBudgetCheckPlanned) return;
+    this.#isBudgetCheckPlanned = true;
+    this.#services.context.clock.setTimer(BUDGET_CHECK_MS, () => {
+      this.#isBudgetCheckPlanned = false;
+      this.#balance();
+    });
+  }
+
+  #add(bytes: number): void {
+    this.#inFlightBytes += bytes;
+    this.#services.context.budget.inFlightBytes += bytes;
+  }
+
+  /** The protocol has no response to a request that cannot be served. Later ones are dropped. */
+  #refuse(error: WalrusError): void {
+    for (const { sizeBytes } of this.#entries.splice(this.#servedCount)) this.#add(-sizeBytes);
+    this.#closeFor(error);
+  }
+
+  /** Closes the connection after the pending requests. */
+  #closeFor(error: WalrusError): void {
+    const { logger, metrics } = this.#services.context;
+    metrics.failed('kafka', error.code);
+    logger.log('info', 'the connection of a Kafka client is closed', {
+      peer: this.#stream.remoteAddress,
+      reason: error.message,
+    });
+    this.#stopReading();
+    this.#endIfDone();
+  }
+
+  #onFrame(frame: Uint8Array): void {
+    const sizeBytes = frame.length + REQUEST_BYTES;
+    const entry: Entry = {
+      sizeBytes,
+      frame,
+      received: null,
+      response: null,
+      onSent: undefined,
+    };
+    const isNext = this.#entries.length === this.#servedCount;
+    this.#entries.push(entry);
+    this.#meter.add(frame);
+    this.#add(sizeBytes);
+    if (isNext && this.#begin(entry)) return;
+    entry.frame = frame.slice(); // it is valid during this call only
+    entry.received = null;
+  }
+
+  /** Begins what waits and may be served now. */
+  #beginNext(): void {
+    for (;;) {
+      const entry = this.#entries[this.#servedCount];
+      if (entry === undefined || !this.#begin(entry)) return;
+    }
+  }
+
+  /** @returns false if the request has to wait for its turn. */
+  #begin(entry: Entry): boolean {
+    if (this.#isAlone) return false;
+    try {
+      const received = (entry.received ??= this.#receive(entry.frame));
+      const isAlone = received.served.isConcurrent?.(received.request, this.#services) !== true;
+      if (this.#mustWait(received, isAlone)) return false;
+      this.#checkConnection(received.served);
+      this.#isAlone = isAlone;
+      this.#servedCount += 1;
+      entry.frame = NOTHING;
+      entry.received = null;
+      void this.#serve(entry, this.#orDeferred(received));
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      this.#refuse(error);
+    }
+    return true;
+  }
+
+  #receive(frame: Uint8Array): ReceivedRequest {
+    const isToken = this.#hasBareTokens && !this.#guard.signIn.isDone;
+    return isToken ? receiveBareToken(frame) : receive(frame);
+  }
+
+  /** @throws {WalrusError} if the client has to connect again. */
+  #checkConnection({ name, isSigningIn }: Served): void {
+    const error = isSigningIn ? null : (this.#guard.overload(name) ?? this.#guard.uncertainty());
+    if (error !== null) throw error;
+  }
+
+  #orDeferred(received: ReceivedRequest): ReceivedRequest {
+    const isDeferred = isConsuming(received.header.key) && this.#stream.throttle.defersFetch();
+    return isDeferred ? { ...received, served: DEFERRED_FETCH } : received;
+  }
+
+  #mustWait({ header }: ReceivedRequest, isAlone: boolean): boolean {
+    const { isOpen, isCongested, isSlowed } = this.#stream;
+    if (isAlone && this.#servedCount > 0) return true;
+    if (!isOpen) return false;
+    if (this.#isStopping) return isAlone && isCongested;
+    return isCongested || (isSlowed && isConsuming(header.key));
+  }
+
+  async #serve(entry: Entry, { header, served, request }: ReceivedRequest): Promise<void> {
+    const { context } = this.#services;
+    const startMs = context.clock.monotonicMs();
+    const reservation = this.#room.reservation();
+    let answer: readonly Uint8Array[] = [];
+    try {
+      const response = await served.serve(request, {
+        services: this.#services,
+        guard: this.#guard,
+        session: this.#state,
+        reservation,
+        api: served.name,
+        version: header.version,
+        client: { id: header.clientId, address: this.#stream.remoteAddress },
+      });
+      if (served.name === 'SaslHandshake') {
+        this.#hasBareTokens = header.version === 0 && this.#state.mechanism !== null;
+      }
+      if (response !== null) answer = this.#encode(served, header, response);
+    } catch (error) {
+      if (isWalrusError(error)) this.#refuse(error);
+      else context.onBug(error);
+    }
+    entry.response = answer;
+    entry.onSent = () => reservation.buffers.release();
+    this.#writeReady();
+    reservation.end();
+    context.metrics.requested('kafka', context.clock.monotonicMs() - startMs);
+    this.#advance();
+  }
+
+  /** Counts the response against the quota, and tells the client how long it has to wait. */
+  #encode(served: Served, header: KafkaHeader, response: object): readonly Uint8Array[] {
+    if (served === BARE_TOKEN) return [encodeBareToken(response as Uint8Array)];
+    const { api } = served;
+    const parts = encodeResponse(api, header, response);
+    const { throttle } = this.#stream;
+    const isFetch = isConsuming(header.key);
+    if (isFetch && served !== DEFERRED_FETCH)
+      throttle.fetched(parts.reduce((sum, { length }) => sum + length, 0));
+    const throttleTimeMs = Math.ceil(throttle.waitMs(isFetch));
+    if (throttleTimeMs === 0) return parts;
+    return encodeResponse(api, header, { ...response, throttleTimeMs });
+  }
+
+  /** Writes the responses whose turn it is. */
+  #writeReady(): void {
+    for (;;) {
+      const [first] = this.#entries;
+      const response = first?.response ?? null;
+      if (first === undefined || response === null) break;
+      this.#entries.shift();
+      this.#servedCount -= 1;
+      this.#add(-first.sizeBytes);
+      const last = response.length - 1;
+      for (const [index, part] of response.entries()) {
+        this.#stream.writeUncounted(part, index === last ? first.onSent : undefined);
+      }
+    }
+    if (this.#servedCount === 0) this.#isAlone = false;
+  }
+}

@@ -1,0 +1,87 @@
+/** ListOffsets: the beginning and the end of partitions, or records by their time. */
+import type { Offset } from '../../../base/units.ts';
+import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import type { listOffsets as api } from '../../../protocol/kafka/messages/listOffsets.ts';
+import type { PartitionName } from '../../log/router.ts';
+import { failureOf } from './call.ts';
+import type { KafkaCall, KafkaServices } from './call.ts';
+import { leaderEpochAt } from './leaderEpochs.ts';
+
+type Request = RequestOf<typeof api>;
+type Response = ResponseOf<typeof api>;
+type Partition = NonNullable<NonNullable<Response['topics']>[number]['partitions']>[number];
+
+/** Times that mean something else. */
+const EARLIEST = -2;
+const LATEST = -1;
+/** The record with the latest time. */
+const NEWEST = -3;
+const EARLIEST_LOCAL = -4;
+const LATEST_TIERED = -5;
+const EARLIEST_PENDING_UPLOAD = -6;
+/** The version that introduced each of them. */
+const FIRST_VERSIONS: Readonly<Record<number, number>> = {
+  [LATEST]: 1,
+  [EARLIEST]: 1,
+  [NEWEST]: 7,
+  [EARLIEST_LOCAL]: 8,
+  [LATEST_TIERED]: 9,
+  [EARLIEST_PENDING_UPLOAD]: 11,
+};
+
+export async function listOffsets({ topics }: Request, call: KafkaCall): Promise<Response> {
+  return {
+    topics: await Promise.all(
+      topics.map(async ({ name, partitions }) => ({
+        name,
+        partitions: await Promise.all(
+          partitions.map(async ({ partitionIndex, timestamp }) => ({
+            partitionIndex,
+            ...(await list({ topic: name, partition: partitionIndex }, timestamp, call)),
+          })),
+        ),
+      })),
+    ),
+  };
+}
+
+async function list(name: PartitionName, timestampMs: number, call: KafkaCall): Promise<Partition> {
+  const { guard, services, version } = call;
+  try {
+    const request = { ...name, at: { type: 'latest' } } as const;
+    const refusal = guard.refusal({ name: 'ListOffsets', request });
+    if (refusal !== null) throw refusal;
+    if (timestampMs < 0 && version < (FIRST_VERSIONS[timestampMs] ?? Infinity)) {
+      return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
+    }
+    const found = await find(name, timestampMs, services);
+    if (found === null) return {};
+    const leaderEpoch = leaderEpochAt(services.router.metadata, name, found.offset);
+    return { offset: found.offset, timestamp: found.timestampMs ?? -1, leaderEpoch };
+  } catch (error) {
+    return { errorCode: failureOf(call, error).errorCode };
+  }
+}
+
+async function find(
+  name: PartitionName,
+  timestampMs: number,
+  { offsets, router }: KafkaServices,
+): Promise<{ readonly offset: Offset; readonly timestampMs?: number } | null> {
+  switch (timestampMs) {
+    case EARLIEST:
+    case EARLIEST_LOCAL:
+      return await offsets.list({ ...name, at: { type: 'earliest' } });
+    case LATEST:
+      return await offsets.list({ ...name, at: { type: 'latest' } });
+    case NEWEST:
+      return await offsets.newest(name);
+    case LATEST_TIERED:
+    case EARLIEST_PENDING_UPLOAD:
+      await router.findPartition(name);
+      return null; // all records are on local disks
+    default:
+      return await offsets.since(name, Math.min(timestampMs, Number.MAX_SAFE_INTEGER));
+  }
+}

@@ -1,0 +1,251 @@
+/** The append path, as Kafka clients of a simulated five-node cluster see it. */
+import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { sleep } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { ORDERED_APPEND } from '../../../protocol/peer/forwarding.ts';
+import type { OrderedAppend } from '../../../protocol/peer/forwarding.ts';
+import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
+import type { ProducerInfo } from '../../../protocol/recordBatchBuilder.ts';
+import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
+import { SimCluster } from '../../sim/simCluster.ts';
+import type { Machine } from '../../sim/simCluster.ts';
+import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
+import { CALM_NETWORK } from '../../sim/simNetwork.ts';
+import { metadataOf } from '../../sim/stage.ts';
+import { reachLevel } from '../../sim/versionScenarios.ts';
+import { unsealedSegment } from '../../state/queries.ts';
+import { REDIRECT_AFTER_BYTES } from '../../frontends/kafka/redirects.ts';
+import { STALL_MS_MAX } from './stall.ts';
+
+const { CreateTopics, DeleteTopics, InitProducerId, Metadata, Produce } = KAFKA_APIS;
+/** Four of these fill a small segment. */
+const BATCH_BYTES = 20_000;
+const LARGE_SEGMENT_BYTES = 2 ** 30;
+
+let cluster: SimCluster;
+let clients: SimClients;
+let topic = '';
+
+beforeAll(async () => {
+  cluster = new SimCluster({ seed: 1, nodeCount: 5 });
+  clients = new SimClients(cluster);
+  await cluster.startAll();
+  await reachLevel(cluster);
+});
+afterEach(() => {
+  jest.restoreAllMocks();
+  cluster.network.faults = CALM_NETWORK;
+  expect(cluster.bugs).toEqual([]);
+});
+
+function connect(machine: Machine): SimKafkaClient {
+  return new SimKafkaClient(clients.streams, clientAddressOf(machine));
+}
+
+async function newTopic(segmentBytes = 65_536): Promise<void> {
+  topic += 't';
+  const configs = [{ name: 'segment.bytes', value: `${segmentBytes}` }];
+  const topics = [{ name: topic, numPartitions: 1, replicationFactor: 3, configs }];
+  await cluster.settled(connect(cluster.machines[0]!).call(CreateTopics, 4, { topics }));
+  await cluster.run(500);
+}
+
+function leader(): Machine {
+  return cluster.machines[unsealedSegment(metadataOf(cluster)!, topic, 0)!.leader.nodeId - 1]!;
+}
+
+function nonLeader(): Machine {
+  return cluster.machines.find((machine) => machine !== leader())!;
+}
+
+async function identityOf(client: SimKafkaClient): Promise<ProducerInfo> {
+  const identity = await cluster.settled(client.call(InitProducerId, 1, { transactionalId: null }));
+  return { ...identity, baseSequence: 0 };
+}
+
+interface Sending {
+  readonly count: number;
+  readonly acks?: number;
+  readonly version?: number;
+  readonly sizeBytes?: number;
+  readonly producer?: ProducerInfo | undefined;
+}
+
+/** Pipelines batches of one record. */
+function send(client: SimKafkaClient, sending: Sending) {
+  const { count, acks = -1, version = 10, sizeBytes = BATCH_BYTES, producer } = sending;
+  const responses = Array.from({ length: count }, async (_, i) => {
+    const builder = new RecordBatchBuilder({ maxBytes: 2 * sizeBytes });
+    builder.appendValue(new Uint8Array(sizeBytes), 0);
+    const records = builder.finish(
+      producer && { ...producer, baseSequence: producer.baseSequence + i },
+    );
+    const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
+    const response = await client.call(Produce, version, { acks, timeoutMs: 30_000, topicData });
+    return {
+      ...response.responses[0]!.partitionResponses[0]!,
+      nodeEndpoints: response.nodeEndpoints,
+    };
+  });
+  return Promise.all(responses);
+}
+
+async function expectStoredInOrder(sent: ReturnType<typeof send>, from = 0): Promise<void> {
+  const results = (await cluster.settled(sent)).map((each) => [each.errorCode, each.baseOffset]);
+  expect(results).toEqual(results.map((_, i) => [KAFKA_ERROR.NONE, from + i]));
+}
+
+/** Lets a test decide what becomes of the batches and probes that a node forwards. */
+function intercept(
+  machine: Machine,
+  handle: (request: OrderedAppend, pass: () => Promise<unknown>) => Promise<unknown>,
+): void {
+  const { rpc } = machine.parts!;
+  const call = rpc.call.bind(rpc);
+  jest.spyOn(rpc, 'call').mockImplementation((address, api, request, options) => {
+    const pass = () => call(address, api, request, options);
+    return api.apiKey === ORDERED_APPEND.apiKey ? handle(request as OrderedAppend, pass) : pass();
+  });
+}
+
+function lapseLease(machine: Machine) {
+  return jest.spyOn(machine.parts!.session, 'isFresh', 'get').mockReturnValue(false);
+}
+
+const NEVER = new Promise<never>(() => undefined);
+
+describe('pipelined batches are stored once and in order', () => {
+  test.each([
+    [-1, false],
+    [1, false],
+    [-1, true],
+  ])('through rollovers, with acks=%d, idempotent: %s', async (acks, isIdempotent) => {
+    await newTopic();
+    const client = connect(leader());
+    const identity = isIdempotent ? await identityOf(client) : undefined;
+    cluster.network.faults = { ...CALM_NETWORK, duplicateProbability: 0.2 };
+    const leaders = new Set<Machine>();
+    for (let from = 0; from < 40; from += 5) {
+      const producer = identity && { ...identity, baseSequence: from };
+      await expectStoredInOrder(send(client, { count: 5, acks, producer }), from);
+      leaders.add(leader());
+    }
+    expect(leaders.size).toBeGreaterThan(1);
+  });
+
+  test.each(['request', 'response'])('when a forwarded %s is lost', async (what) => {
+    await newTopic(LARGE_SEGMENT_BYTES);
+    let count = 0;
+    intercept(nonLeader(), (_, pass) => {
+      count += 1;
+      if (count !== 3) return pass();
+      return what === 'request' ? NEVER : pass().then(() => NEVER);
+    });
+    await expectStoredInOrder(send(connect(nonLeader()), { count: 8 }));
+    expect(count).toBeGreaterThan(8);
+  });
+
+  test('when a backlog takes longer than their timeout', async () => {
+    await newTopic(LARGE_SEGMENT_BYTES);
+    const { clock } = nonLeader();
+    intercept(nonLeader(), (_, pass) => pass().finally(() => sleep(clock!, 20_000)));
+    await expectStoredInOrder(send(connect(nonLeader()), { count: 200, sizeBytes: 200, acks: 1 }));
+  });
+
+  test('when the lease lapses for a while', async () => {
+    await newTopic(LARGE_SEGMENT_BYTES);
+    const client = connect(nonLeader());
+    const lapse = lapseLease(leader());
+    const early = send(client, { count: 3 });
+    await cluster.run(2 * STALL_MS_MAX);
+    lapse.mockRestore();
+    await expectStoredInOrder(send(client, { count: 3 }), 3);
+    await expectStoredInOrder(early);
+  });
+
+  test('when only the seal shows that a silent leader has not stored them', async () => {
+    await newTopic(LARGE_SEGMENT_BYTES);
+    const client = connect(nonLeader());
+    await expectStoredInOrder(send(client, { count: 2 }));
+    const { segmentId } = unsealedSegment(metadataOf(cluster)!, topic, 0)!;
+    intercept(nonLeader(), (request, pass) => (request.segmentId === segmentId ? NEVER : pass()));
+    const sent = send(client, { count: 3 });
+    await cluster.run(100);
+    leader().parts!.segments.closeAll();
+    await expectStoredInOrder(sent, 2);
+  });
+
+  test('when the leader runs a release without ordered appends', async () => {
+    await newTopic();
+    intercept(nonLeader(), () => Promise.reject(new WalrusError('UNKNOWN_COMMAND', 'unknown')));
+    await expectStoredInOrder(send(connect(nonLeader()), { count: 20 }));
+  });
+});
+
+test('a batch that may be stored gets REQUEST_TIMED_OUT, and is not sent again', async () => {
+  await newTopic(LARGE_SEGMENT_BYTES);
+  intercept(nonLeader(), (_, pass) => pass().then(() => NEVER));
+  const sent = send(connect(nonLeader()), { count: 1 });
+  await cluster.run(100);
+  leader().parts!.segments.closeAll();
+  expect(await cluster.settled(sent)).toMatchObject([{ errorCode: KAFKA_ERROR.REQUEST_TIMED_OUT }]);
+  await expectStoredInOrder(send(connect(leader()), { count: 1 }), 1);
+});
+
+test('an idempotent producer may try another node long before its timeout', async () => {
+  await newTopic();
+  const client = connect(leader());
+  const producer = await identityOf(client);
+  lapseLease(leader());
+  const results = await cluster.settled(send(client, { count: 2, producer }), STALL_MS_MAX + 500);
+  expect(results).toMatchObject(Array(2).fill({ errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }));
+});
+
+test('waiting batches fail when their topic is deleted', async () => {
+  await newTopic();
+  lapseLease(leader());
+  const sent = send(connect(leader()), { count: 1 });
+  await cluster.run(100);
+  await cluster.settled(connect(nonLeader()).call(DeleteTopics, 1, { topicNames: [topic] }));
+  const errorCode = KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION;
+  expect(await cluster.settled(sent, 1000)).toMatchObject([{ errorCode }]);
+});
+
+test('Metadata names the node of a non-idempotent producer until it disconnects', async () => {
+  const named = async () => {
+    const request = { topics: [{ name: topic }] };
+    const calls = cluster.machines.map((machine) => connect(machine).call(Metadata, 9, request));
+    const responses = await cluster.settled(Promise.all(calls));
+    return [...new Set(responses.map(({ topics }) => topics[0]!.partitions[0]!.leaderId))];
+  };
+  await newTopic();
+  const entry = nonLeader();
+  const client = connect(entry);
+  await expectStoredInOrder(send(client, { count: 1 }));
+  await cluster.run(5000);
+  expect(await named()).toEqual([entry.nodeId]);
+  client.stream.end();
+  await cluster.run(5000);
+  expect(await named()).toEqual([leader().nodeId]);
+});
+
+test('a busy idempotent producer is redirected only if its version can name the leader', async () => {
+  await newTopic(LARGE_SEGMENT_BYTES);
+  const client = connect(nonLeader());
+  const identity = await identityOf(client);
+  const from = (baseSequence: number) => ({ ...identity, baseSequence });
+  const sizeBytes = REDIRECT_AFTER_BYTES / 32;
+  await expectStoredInOrder(send(client, { count: 32, sizeBytes, producer: from(0) }));
+  await expectStoredInOrder(send(client, { count: 1, version: 9, producer: from(32) }), 32);
+  const { nodeId } = leader();
+  const redirect = {
+    errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
+    currentLeader: { leaderId: nodeId },
+    nodeEndpoints: expect.arrayContaining([expect.objectContaining({ nodeId, port: 9091 })]),
+  };
+  const retried = { count: 2, producer: from(33) };
+  expect(await cluster.settled(send(client, retried))).toMatchObject([redirect, redirect]);
+  await expectStoredInOrder(send(client, retried), 33); // a client that stays is served
+});

@@ -1,0 +1,89 @@
+/** The one path by which batches of all protocols get into the log (docs/adr/0190). */
+import type { Timer } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { innerMap } from '../../../base/innerMap.ts';
+import type { MetadataChange } from '../../state/change.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { topicNotFound } from '../router.ts';
+import type { PartitionName, Router } from '../router.ts';
+import { IncomingRuns } from './incomingRuns.ts';
+import { localLink } from './leaderLink.ts';
+import { PartitionQueue } from './partitionQueue.ts';
+import type { QueueServices } from './partitionQueue.ts';
+import { QueuedBatch } from './queuedBatch.ts';
+import type { Append } from './queuedBatch.ts';
+
+/** How often busy queues check their timeouts, and retry a segment that has cut batches off. */
+const TICK_MS = 50;
+
+export class AppendQueues {
+  readonly #services: QueueServices;
+  /** By topic and partition, until the topic is deleted. */
+  readonly #topics = new Map<string, Map<number, PartitionQueue>>();
+  /** Includes all queues that are not idle. */
+  readonly #busy = new Set<PartitionQueue>();
+  #timer: Timer | null = null;
+  #runCount = 0;
+
+  constructor(context: ServerContext, router: Router) {
+    const nextRun = (): number => (this.#runCount += 1);
+    this.#services = { context, router, nextRun, localLink: localLink(new IncomingRuns(context)) };
+    context.parts.metadata.onApplied((change) => this.#onApplied(change));
+  }
+
+  get isIdle(): boolean {
+    return [...this.#busy].every((queue) => queue.isIdle);
+  }
+
+  /** Appends a batch behind all that this node has received for the partition. */
+  append(name: PartitionName, append: Append): void {
+    const { router, context } = this.#services;
+    const topic = router.knownTopic(name.topic);
+    if (topic?.partitions[name.partition] === undefined) {
+      append.done(topicNotFound(name.topic), null);
+      return;
+    }
+    const queues = innerMap(this.#topics, name.topic);
+    let queue = queues.get(name.partition);
+    if (queue === undefined) {
+      queue = new PartitionQueue(this.#services, name, topic.topicId);
+      queues.set(name.partition, queue);
+    }
+    this.#busy.add(queue);
+    this.#tickSoon();
+    queue.add(new QueuedBatch(append, context.buffers, context.clock.monotonicMs()));
+  }
+
+  /** Fails all batches. */
+  stop(): void {
+    this.#timer?.cancel();
+    const error = new WalrusError('SHUTTING_DOWN', 'This node is stopping');
+    for (const queue of this.#busy) queue.stop(error);
+  }
+
+  #tickSoon(): void {
+    const { clock } = this.#services.context;
+    this.#timer ??= clock.setTimer(TICK_MS, () => {
+      this.#timer = null;
+      const nowMs = clock.monotonicMs();
+      for (const queue of this.#busy) {
+        queue.tick(nowMs);
+        if (queue.isIdle) this.#busy.delete(queue);
+      }
+      if (this.#busy.size > 0) this.#tickSoon();
+    });
+  }
+
+  #onApplied(change: MetadataChange): void {
+    for (const name of change.isRestored ? [...this.#topics.keys()] : change.topics) {
+      const topicId = this.#services.router.knownTopic(name)?.topicId;
+      const queues = [...(this.#topics.get(name)?.values() ?? [])];
+      const isDeleted = queues.some((queue) => queue.topicId !== topicId);
+      if (isDeleted) this.#topics.delete(name);
+      for (const queue of queues) {
+        if (isDeleted) queue.stop(topicNotFound(name));
+        else queue.advance();
+      }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+/** The producers that a partition knows, from whichever node leads it. */
+import { WalrusError } from '../../../base/errors.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import { LEADER_PRODUCERS } from '../../../protocol/peer/producers.ts';
+import type { ProducerEntry } from '../../replication/producerEntry.ts';
+import { decodeSnapshot } from '../../replication/producerSnapshot.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { PartitionName, Router } from '../router.ts';
+
+const REQUEST_TIMEOUT_MS = 2000;
+
+/** Registers the handler for other nodes. */
+export function serveLeaderProducers(context: ServerContext): void {
+  context.parts.rpc.handle(LEADER_PRODUCERS, ({ segmentId }) => snapshotHere(context, segmentId));
+}
+
+/**
+ * Lists a partition's producers, by id.
+ * @throws {WalrusError} Those of Router.findPartition; NOT_LEADER or TIMED_OUT between leaders.
+ */
+export async function leaderProducers(
+  { context, router }: { readonly context: ServerContext; readonly router: Router },
+  name: PartitionName,
+): Promise<ProducerEntry[]> {
+  await router.findPartition(name);
+  const leadership = router.leadership(name);
+  if (leadership === undefined) throw leaderChanging();
+  const { segmentId } = leadership.segment;
+  const { snapshot } = await (leadership.type === 'There'
+    ? context.parts.rpc.call(
+        leadership.address,
+        LEADER_PRODUCERS,
+        { segmentId },
+        REQUEST_TIMEOUT_MS,
+      )
+    : snapshotHere(context, segmentId));
+  return decodeSnapshot(snapshot).table.entries();
+}
+
+async function snapshotHere(
+  { parts: { segments, host } }: ServerContext,
+  segmentId: SegmentId,
+): Promise<{ snapshot: Uint8Array }> {
+  const leader = segments.leaders().find(({ segment }) => segment.segmentId === segmentId);
+  if (leader === undefined || !segments.namesEnd(leader.segment)) throw leaderChanging();
+  return { snapshot: await host.producersAt(leader.segment, leader.tail) };
+}
+
+function leaderChanging(): WalrusError {
+  return new WalrusError('NOT_LEADER', 'Cannot list the producers: the leader is changing');
+}

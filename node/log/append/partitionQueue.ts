@@ -1,0 +1,202 @@
+/**
+ * The batches that this node has received for one partition, in all protocols. They go to whichever
+ * node leads, and wait here while none does, so a producer sees a handover as a pause.
+ *
+ * Invariant (O4): a run begins only when the previous one is decided, and with the batches that it
+ * cut off. So batches are stored in the order of their arrival.
+ *
+ * Connections stop reading while their batches wait, which bounds the queue.
+ */
+import { WalrusError } from '../../../base/errors.ts';
+import { isLasting, lastingFailure } from '../../../base/lastingFailure.ts';
+import type { Verdict } from '../../../protocol/peer/forwarding.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { Leadership, PartitionName, Router } from '../router.ts';
+import { RemoteLink } from './leaderLink.ts';
+import type { LeaderLink } from './leaderLink.ts';
+import type { QueuedBatch } from './queuedBatch.ts';
+import { RunSender } from './runSender.ts';
+import { STALL_MS_MAX, notServed } from './stall.ts';
+
+/** How long the verdicts of a replaced leader are awaited if it is probably dead... */
+const LATE_VERDICT_MS = 100;
+/** ...and if it has closed its segment itself, but is gone or the batches can safely be retried. */
+const HANDED_OVER_VERDICT_MS = 1500;
+
+export interface QueueServices {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly localLink: LeaderLink;
+  readonly nextRun: () => number;
+}
+
+export class PartitionQueue {
+  readonly topicId: number;
+  readonly #services: QueueServices;
+  readonly #name: PartitionName;
+  #waiting: QueuedBatch[] = [];
+  #run: RunSender | null = null;
+  /**
+   * Whether a tick has passed since the run was cut off, so that its segment may be tried again.
+   */
+  #hasRested = false;
+  /** When the run's segment was first seen to have a successor. */
+  #replacedMs: number | null = null;
+  /** When a batch was last stored, and why batches have been cut off since. */
+  #progressMs = 0;
+  #failure: WalrusError | null = null;
+  #isAdvancing = false;
+
+  constructor(services: QueueServices, { topic, partition }: PartitionName, topicId: number) {
+    this.#services = services;
+    this.#name = { topic, partition };
+    this.topicId = topicId;
+  }
+
+  get isIdle(): boolean {
+    return this.#waiting.length === 0 && this.#run?.isUndecided !== true;
+  }
+
+  add(batch: QueuedBatch): void {
+    this.#waiting.push(batch);
+    this.advance();
+  }
+
+  /** Sends what may be sent now. Verdicts that arrive within the call do not nest. */
+  advance(): void {
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    while (this.#sendNext());
+    this.#isAdvancing = false;
+  }
+
+  #sendNext(): boolean {
+    if (this.#run?.isCutOff === true && !this.#run.isUndecided) {
+      const cutOff = this.#run.end();
+      if (cutOff.length > 0) this.#waiting = cutOff.concat(this.#waiting);
+    }
+    const next = this.#waiting[0];
+    if (next === undefined) return false;
+    const run = this.#currentRun();
+    if (run?.accepts(next) !== true) return false;
+    this.#waiting.shift();
+    next.noteProgress(this.#progressMs);
+    run.send(next);
+    return true;
+  }
+
+  /** The run to the open segment; null while there can be none. */
+  #currentRun(): RunSender | null {
+    const leadership = this.#services.router.leadership(this.#name);
+    if (leadership?.segment.topicId !== this.topicId || leadership.type === 'Nobody') return null;
+    const run = this.#run;
+    if (run === null) return this.#begin(leadership, null);
+    const isSame = run.segment.segmentId === leadership.segment.segmentId;
+    if (isSame && !run.isCutOff) return run;
+    if (run.isUndecided) return null;
+    if (!isSame) return this.#begin(leadership, null);
+    return this.#hasRested ? this.#begin(leadership, run) : null;
+  }
+
+  /** @param failed - The previous run, if the same segment has cut it off. */
+  #begin(leadership: Leadership, failed: RunSender | null): RunSender {
+    const { context, localLink, nextRun } = this.#services;
+    const { rpc, identity } = context.parts;
+    this.#hasRested = false;
+    this.#replacedMs = null;
+    this.#run = new RunSender({
+      clock: context.clock,
+      link:
+        failed?.link ??
+        (leadership.type === 'There' ? new RemoteLink(rpc, leadership.address) : localLink),
+      segment: leadership.segment,
+      sender: identity,
+      run: nextRun(),
+      failedCount: failed === null ? 0 : failed.failedCount + 1,
+      onVerdict: (verdict) => this.#onVerdict(verdict),
+    });
+    return this.#run;
+  }
+
+  #onVerdict(verdict: Verdict): void {
+    if (verdict.type === 'CutOff') this.#failure = lastingFailure(this.#failure, verdict.error);
+    if (verdict.type === 'Stored') {
+      this.#failure = null;
+      this.#progressMs = this.#services.context.clock.monotonicMs();
+    }
+    this.advance();
+  }
+
+  /** Handles timeouts and retries. Called regularly until the queue is idle. */
+  tick(nowMs: number): void {
+    this.#run?.tick(nowMs);
+    if (this.#run?.isUndecided === true) this.#watchSeal(this.#run, nowMs);
+    this.#expire(nowMs);
+    this.#hasRested = this.#run?.isCutOff === true;
+    this.advance();
+  }
+
+  #watchSeal(run: RunSender, nowMs: number): void {
+    const { router } = this.#services;
+    const { segmentId } = run.segment;
+    if (router.leadership(this.#name)?.segment.segmentId === segmentId) return;
+    const sealed = router.metadata.segments.get(segmentId);
+    run.sealedAt(sealed?.endOffset ?? Infinity);
+    this.#replacedMs ??= nowMs;
+    // Only the old leader can say whether a batch without a producer id may be sent again.
+    if (!run.isAllIdempotent && this.#canRespond(run)) return;
+    const graceMs = sealed?.epoch === 0 ? HANDED_OVER_VERDICT_MS : LATE_VERDICT_MS;
+    if (nowMs - this.#replacedMs >= graceMs) run.abandon();
+  }
+
+  /** Whether the process that led the run's segment is alive and answers probes. */
+  #canRespond({ segment: { leader, leaderBootEpoch }, link }: RunSender): boolean {
+    const { router, context } = this.#services;
+    const isSameBoot = router.metadata.disks.get(leader.diskId)?.bootEpoch === leaderBootEpoch;
+    return link.keepsOrder && isSameBoot && context.parts.session.aliveNodeIds.has(leader.nodeId);
+  }
+
+  /** An idempotent producer's later batches expire with its first: they would leave a gap. */
+  #expire(nowMs: number): void {
+    const isStalled = this.#isStalled(nowMs);
+    const producerIds = new Set<number>();
+    const expired: QueuedBatch[] = [];
+    this.#waiting = this.#waiting.filter((batch) => {
+      batch.noteProgress(this.#progressMs);
+      const { isIdempotent, producerId, deadlineMs, arrivedMs } = batch;
+      const mayRetry = isIdempotent && isStalled && nowMs - arrivedMs >= STALL_MS_MAX;
+      if (nowMs < deadlineMs && !mayRetry && !producerIds.has(producerId)) return true;
+      if (isIdempotent) producerIds.add(producerId);
+      expired.push(batch);
+      return false;
+    });
+    if (expired.length === 0) return;
+    const error = this.#whyWaiting();
+    for (const batch of expired) batch.fail(error);
+  }
+
+  /** A slow handover is no stall: only a cut-off node or a lasting problem is worth reporting. */
+  #isStalled(nowMs: number): boolean {
+    if (this.#run?.isUndecided === true || nowMs - this.#progressMs < STALL_MS_MAX) return false;
+    return !this.#services.context.parts.session.isFresh || isLasting(this.#whyWaiting());
+  }
+
+  #whyWaiting(): WalrusError {
+    const obstacle = this.#services.context.parts.segments.obstacleOf(this.#name);
+    if (obstacle !== null) return lastingFailure(this.#failure, notServed(this.#name, obstacle));
+    if (this.#run?.isUndecided !== true) return this.#failure ?? notServed(this.#name, null);
+    const { topic, partition } = this.#name;
+    const why = 'earlier batches are still waiting for their acknowledgement';
+    return new WalrusError('OVERLOADED', `Cannot append to ${topic}/${partition}: ${why}`);
+  }
+
+  /** Fails all batches: the node stops, or the topic is deleted. */
+  stop(error: WalrusError): void {
+    const batches = (this.#run?.end() ?? []).concat(this.#waiting);
+    this.#waiting = [];
+    for (const batch of batches) {
+      if (error.code === 'TOPIC_NOT_FOUND') batch.isInDoubt = false;
+      batch.fail(error);
+    }
+  }
+}

@@ -1,0 +1,165 @@
+/** What a topic's configs mean for the batches that are appended to it, in every protocol. */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import type { Acks } from '../../../protocol/client/produce.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
+import { recompress } from '../../../protocol/compression/recompress.ts';
+import { checkProducedBatch, checkTimestamps } from '../../../protocol/producedBatch.ts';
+import {
+  BATCH_LOG_OVERHEAD_BYTES,
+  batchError,
+  compressionOf,
+  setLogAppendTime,
+  walkBatches,
+} from '../../../protocol/recordBatch.ts';
+import type { Compression } from '../../../protocol/recordBatch.ts';
+import type { AckLevel } from '../../replication/pendingAppends.ts';
+import { settingsOf } from '../../state/queries.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { largerThanTopicTakes } from './recordLimit.ts';
+
+function policyOf({ parts }: ServerContext, topic: string): TopicSettings {
+  return settingsOf(parts.metadata.metadata, topic);
+}
+
+/** The largest batch that a Kafka client may send to a topic. */
+export function batchLimitOf(context: ServerContext, topic: string): number {
+  const { maxRecordBytes = 0, 'max.message.bytes': config } = policyOf(context, topic);
+  if (config !== undefined) return maxRecordBytes;
+  // The alias limits records, so a batch of many small ones may exceed it.
+  const usualBytes = context.limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES;
+  return Math.min(
+    Math.max(usualBytes, maxRecordBytes + REQUEST_OVERHEAD_BYTES),
+    FRAME_LIMIT_BYTES_MAX,
+  );
+}
+
+/**
+ * Validates a client's batches on the node that received them.
+ * @returns each batch as it is to be stored: a view of `batches`, or new bytes.
+ * @throws {WalrusError} if the topic rejects any of them.
+ */
+export function admitBatches(
+  context: ServerContext,
+  topic: string,
+  batches: Uint8Array,
+): Uint8Array[] {
+  const found: Uint8Array[] = [];
+  const problem = walkBatches(batches, (at, size) => found.push(batches.subarray(at, at + size)));
+  if (problem !== null) throw batchError(problem);
+  if (found.length === 0)
+    throw new WalrusError('MALFORMED', 'A Produce request has no batch', {
+      details: { problem: 'EMPTY' },
+    });
+  return found.map((batch) => {
+    checkRecordSize(context, topic, { batch, recordBytes: checkWithinMemory(context, batch) });
+    checkTimestampBounds(context, topic, batch);
+    const stored = conformBatch(context, topic, batch);
+    const isInflated = stored.length > batch.length && compressionOf(batch) !== 'none';
+    if (!isInflated || stored.length <= batchLimitOf(context, topic)) return stored;
+    const why = `with its compression.type, it takes ${stored.length} bytes, more than max.message.bytes`;
+    throw new WalrusError('TOO_LARGE', `Cannot append a batch to topic ${topic}: ${why}`);
+  });
+}
+
+/** As `checkProducedBatch`, on a node whose memory limit may not allow the largest batches. */
+function checkWithinMemory({ limits }: ServerContext, batch: Uint8Array): number {
+  const { maxBatchBytes = FRAME_LIMIT_BYTES_MAX } = limits;
+  if (maxBatchBytes === FRAME_LIMIT_BYTES_MAX) return checkProducedBatch(batch, 0);
+  try {
+    if (batch.length <= maxBatchBytes) return checkProducedBatch(batch, 0, maxBatchBytes);
+  } catch (error) {
+    if (!isWalrusError(error, 'TOO_LARGE')) throw error;
+  }
+  const what = `Cannot append a batch of more than ${maxBatchBytes} uncompressed bytes`;
+  throw new WalrusError(
+    'TOO_LARGE',
+    `${what}: send smaller ones, or raise the nodes' memory limit`,
+  );
+}
+
+function checkRecordSize(
+  context: ServerContext,
+  topic: string,
+  { batch, recordBytes }: { readonly batch: Uint8Array; readonly recordBytes: number },
+): void {
+  const policy = policyOf(context, topic);
+  const limitBytes = policy.maxRecordBytes ?? batchLimitOf(context, topic);
+  // Only the alias counts a record before compression.
+  const isAlias = policy.maxRecordBytes !== undefined && policy['max.message.bytes'] === undefined;
+  if (recordBytes > limitBytes && (isAlias || batch.length > limitBytes)) {
+    throw largerThanTopicTakes(topic, recordBytes, limitBytes);
+  }
+  const decompressedMax = Number(policy['max.decompressed.message.bytes'] ?? Infinity);
+  if (recordBytes <= decompressedMax || compressionOf(batch) === 'none') return;
+  const message = `has a record of ${recordBytes} bytes, and max.decompressed.message.bytes is ${decompressedMax}`;
+  throw batchError({ kind: 'RECORDS', message });
+}
+
+function checkTimestampBounds(context: ServerContext, topic: string, batch: Uint8Array): void {
+  const {
+    'message.timestamp.type': type,
+    'message.timestamp.before.max.ms': beforeMs,
+    'message.timestamp.after.max.ms': afterMs,
+  } = policyOf(context, topic);
+  if (type === 'LogAppendTime' || (beforeMs ?? afterMs) === undefined) return;
+  const nowMs = context.clock.wallMs();
+  checkTimestamps(batch, nowMs - Number(beforeMs ?? Infinity), nowMs + Number(afterMs ?? Infinity));
+}
+
+/** A valid batch in the form in which the topic stores it. */
+export function conformBatch(context: ServerContext, topic: string, batch: Uint8Array): Uint8Array {
+  const { 'compression.type': type = 'producer' } = policyOf(context, topic);
+  if (type === 'producer') return batch;
+  const stored = recompress(batch, type === 'uncompressed' ? 'none' : (type as Compression));
+  // Incompressible records grow a little, which the largest batches cannot afford.
+  return stored.length > FRAME_LIMIT_BYTES_MAX ? batch : stored;
+}
+
+/**
+ * Runs on the leader just before the append, and may change the batch in place.
+ * @returns the log append time, or -1 if the topic keeps the producer's timestamps.
+ */
+export function stampBatch(context: ServerContext, topic: string, batch: Uint8Array): number {
+  if (policyOf(context, topic)['message.timestamp.type'] !== 'LogAppendTime') return -1;
+  const nowMs = Math.floor(context.clock.wallMs());
+  setLogAppendTime(batch, nowMs);
+  return nowMs;
+}
+
+/**
+ * `min.insync.replicas`, capped at the replication factor as in Kafka; 0 if a quorum satisfies it.
+ */
+export function replicasBeyondQuorum(context: ServerContext, topic: string): number {
+  const { 'min.insync.replicas': wanted } = policyOf(context, topic);
+  if (wanted === undefined) return 0;
+  const { replicas = 1, ackQuorum = 1 } =
+    context.parts.metadata.metadata.topics.get(topic)?.replication ?? {};
+  const count = Math.min(Number(wanted), replicas);
+  return count > ackQuorum ? count : 0;
+}
+
+/**
+ * Runs on the leader: how many members must store a batch for which a producer has requested
+ * `acks`.
+ * @returns an error if too few are alive. The batch would be stored, time out, and be stored again.
+ */
+export function ackLevelOf(
+  context: ServerContext,
+  segmentId: SegmentId,
+  acks: Acks,
+): AckLevel | WalrusError {
+  const segment = context.parts.metadata.metadata.segments.get(segmentId);
+  if (segment === undefined || acks === 'leader') return acks;
+  const { topic, partition, ensemble } = segment;
+  const needed = replicasBeyondQuorum(context, topic);
+  if (needed === 0) return acks;
+  const { aliveNodeIds } = context.parts.session;
+  const liveCount = ensemble.filter(({ nodeId }) => aliveNodeIds.has(nodeId)).length;
+  if (liveCount >= needed)
+    return acks === 'quorum' && needed < ensemble.length ? 'allButOne' : 'all';
+  const why = `it has ${liveCount} live replicas, and with its min.insync.replicas it needs ${needed}`;
+  return new WalrusError('NOT_ENOUGH_REPLICAS', `Cannot append to ${topic}/${partition}: ${why}`);
+}

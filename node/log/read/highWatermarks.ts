@@ -1,0 +1,243 @@
+/**
+ * Where partitions end, on any node (docs/adr/0196). A confirmed high watermark covers everything
+ * that was committed before the call began, so it never goes backwards between nodes.
+ *
+ * A segment's end, as its leader gives it, is the end of the partition if the leader holds a lease
+ * and has not begun to close the segment, or if the segment was still the last one after a barrier.
+ */
+import { isWalrusError } from '../../../base/errors.ts';
+import { offset } from '../../../base/units.ts';
+import type { Offset, SegmentId } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import { SEGMENT_ENDS } from '../../../protocol/peer/watermarks.ts';
+import type { SegmentEnd } from '../../../protocol/peer/watermarks.ts';
+import { nextBaseOffset, partitionRecord, unsealedSegment } from '../../state/queries.ts';
+import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { PartitionName, Router } from '../router.ts';
+import { within } from './within.ts';
+
+/** The longest wait for a leader. Every client waits longer for its response. */
+const LEADER_WAIT_MS = 1500;
+/** The wait for a leader that has just failed to respond, so that other partitions keep flowing. */
+const PROBE_MS = 100;
+/** How often such a leader gets the full wait again. */
+const FULL_WAIT_INTERVAL_MS = 10_000;
+/** After this time without a leader, a partition is offline rather than failing over. */
+export const OFFLINE_AFTER_MS = 30_000;
+const RETRY_MS_MIN = 2;
+const RETRY_MS_MAX = 100;
+
+/** On starved nodes a rollover takes seconds, and kafkajs rejoins its group after any error. */
+export function leaderWaitMs({ parts }: ServerContext): number {
+  return LEADER_WAIT_MS + parts.starvation.graceMs;
+}
+
+export interface PartitionEnd {
+  readonly highWatermark: Offset;
+  /** null if the leader runs release 0.2.0 or earlier. */
+  readonly logEndOffset: Offset | null;
+}
+
+/** The time in which the leader of a segment has confirmed nothing. */
+interface Outage {
+  readonly segmentId: SegmentId;
+  readonly sinceMs: number;
+  readonly waitedAtMs: number;
+}
+
+interface Query {
+  readonly name: PartitionName;
+  end: PartitionEnd | null;
+}
+
+interface Attempt {
+  readonly isAfterBarrier: boolean;
+  readonly timeoutMs: number;
+}
+
+export class HighWatermarks {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+  readonly #highest = new WeakMap<PartitionRecord, Offset>();
+  readonly #outages = new WeakMap<PartitionRecord, Outage>();
+
+  constructor(context: ServerContext, router: Router) {
+    this.#context = context;
+    this.#router = router;
+    context.parts.rpc.handle(SEGMENT_ENDS, ({ segmentIds }) => ({
+      ends: segmentIds.map((id) => this.#endOf(router.metadata.segments.get(id))),
+    }));
+  }
+
+  /** The confirmed end, if this node can give it without waiting. */
+  asLeader(name: PartitionName): PartitionEnd | null {
+    const end = this.#endOf(this.#lastSegment(name));
+    return end?.isLast === true ? end : null;
+  }
+
+  /** The highest high watermark that this node has seen. The true one is no lower. */
+  known(name: PartitionName): Offset {
+    const [record, segment] = [this.#recordOf(name), this.#lastSegment(name)];
+    if (record === undefined || segment === undefined) return offset(0);
+    const local = this.#context.parts.host.committedOffset(segment);
+    return offset(Math.max(local, record.logStartOffset, this.#highest.get(record) ?? 0));
+  }
+
+  /** Whether a partition has had no leader for longer than a failover takes. */
+  isOffline(name: PartitionName): boolean {
+    const sinceMs = this.#outageOf(name)?.sinceMs ?? Infinity;
+    return this.#context.clock.monotonicMs() - sinceMs >= OFFLINE_AFTER_MS;
+  }
+
+  /** @returns the end of each partition; null if it does not exist or has no leader in time. */
+  async confirm(
+    names: readonly PartitionName[],
+    timeoutMs: number,
+  ): Promise<(PartitionEnd | null)[]> {
+    const queries = names.map((name): Query => ({ name, end: this.asLeader(name) }));
+    const pending = queries.filter((query) => this.#isPending(query));
+    if (pending.length > 0) {
+      const recentMs = this.#context.clock.monotonicMs() - FULL_WAIT_INTERVAL_MS;
+      const isFailing = ({ name }: Query): boolean =>
+        (this.#outageOf(name)?.waitedAtMs ?? -Infinity) > recentMs;
+      await Promise.all([
+        this.#attempt(pending.filter(isFailing), { isAfterBarrier: false, timeoutMs: PROBE_MS }),
+        this.#retry(
+          pending.filter((query) => !isFailing(query)),
+          timeoutMs,
+        ),
+      ]);
+    }
+    for (const { name, end } of queries) {
+      const record = this.#recordOf(name);
+      if (end !== null && record !== undefined) this.#outages.delete(record);
+    }
+    return queries.map(({ end }) => end);
+  }
+
+  #isPending({ name, end }: Query): boolean {
+    return end === null && this.#router.knowsPartition(name);
+  }
+
+  async #retry(queries: readonly Query[], timeoutMs: number): Promise<void> {
+    const { clock } = this.#context;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const leftMs = (): number => Math.max(1, deadlineMs - clock.monotonicMs());
+    let pending = queries;
+    let isAfterBarrier = false;
+    for (let pauseMs = RETRY_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX)) {
+      await this.#attempt(pending, { isAfterBarrier, timeoutMs: leftMs() });
+      pending = pending.filter((query) => this.#isPending(query));
+      if (pending.length === 0 || leftMs() <= pauseMs) break;
+      const barrier: Promise<boolean> | null = isAfterBarrier
+        ? null
+        : within(clock, leftMs(), this.#router.barrier());
+      if ((await barrier?.catch(unavailable)) === true) isAfterBarrier = true;
+      else await new Promise<void>((resolve) => clock.setTimer(pauseMs, resolve));
+    }
+    for (const { name } of pending) this.#noteOutage(name);
+  }
+
+  /** Sends one request to each leader. */
+  async #attempt(queries: readonly Query[], { isAfterBarrier, timeoutMs }: Attempt): Promise<void> {
+    const led = queries.flatMap((query) => {
+      const leadership = this.#router.leadership(query.name);
+      if (leadership === undefined) return [];
+      if (leadership.type === 'Nobody' && !isNeverLed(leadership.segment)) return [];
+      const address = leadership.type === 'There' ? leadership.address : null;
+      return [{ query, address, segment: leadership.segment, record: this.#recordOf(query.name) }];
+    });
+    const requests = [...Map.groupBy(led, ({ address }) => address)].map(
+      async ([address, group]) => {
+        const ends = await this.#request(
+          address,
+          group.map(({ segment }) => segment),
+          timeoutMs,
+        );
+        for (const [index, { query, record }] of group.entries()) {
+          const end = ends[index];
+          // The topic may have been replaced by another one of its name.
+          if (record === undefined || record !== this.#recordOf(query.name)) continue;
+          if (end === undefined || !(end.isLast || isAfterBarrier)) continue;
+          query.end = end;
+          this.#highest.set(record, offset(Math.max(end.highWatermark, this.known(query.name))));
+        }
+      },
+    );
+    await Promise.all(requests);
+  }
+
+  /** @param address - null for this node. */
+  async #request(
+    address: string | null,
+    segments: readonly SegmentRecord[],
+    timeoutMs: number,
+  ): Promise<readonly ((PartitionEnd & { readonly isLast: boolean }) | undefined)[]> {
+    if (address === null) return segments.map((segment) => this.#endOf(segment));
+    const { rpc } = this.#context.parts;
+    try {
+      const segmentIds = segments.map(({ segmentId }) => segmentId);
+      return (await rpc.call(address, SEGMENT_ENDS, { segmentIds }, timeoutMs)).ends;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      if (error.code !== 'UNKNOWN_COMMAND') return [];
+    }
+    // Releases up to 0.2.0 take one partition per request.
+    const ends = segments.map(async ({ topic, partition }) => {
+      const request = { topic, partition, at: { type: 'latest' } } as const;
+      const end = await rpc.call(address, APIS.ListOffsets, request, timeoutMs).catch(unavailable);
+      return end && { highWatermark: end.offset, logEndOffset: null, isLast: true };
+    });
+    return await Promise.all(ends);
+  }
+
+  #endOf(segment: SegmentRecord | undefined): SegmentEnd | undefined {
+    if (segment === undefined) return undefined;
+    if (segment.state === 'SEALED' || isNeverLed(segment)) {
+      const end = segment.state === 'SEALED' ? nextBaseOffset(segment) : segment.baseOffset;
+      return { highWatermark: end, logEndOffset: end, isLast: false };
+    }
+    if (segment.state !== 'OPEN' || !this.#router.isMine(segment)) return undefined;
+    const { host, segments } = this.#context.parts;
+    const { segmentId, baseOffset } = segment;
+    return {
+      highWatermark: host.committedOffset(segment),
+      logEndOffset: host.replica(segmentId)?.tail ?? baseOffset,
+      // The successor may commit records before this node has applied its own seal.
+      isLast: segments.namesEnd(segment) && segments.stageOf(segmentId) !== 'Closed',
+    };
+  }
+
+  #noteOutage(name: PartitionName): void {
+    const [record, segment] = [this.#recordOf(name), this.#lastSegment(name)];
+    if (record === undefined || segment === undefined) return;
+    const waitedAtMs = this.#context.clock.monotonicMs();
+    const sinceMs = this.#outageOf(name)?.sinceMs ?? waitedAtMs;
+    this.#outages.set(record, { segmentId: segment.segmentId, sinceMs, waitedAtMs });
+  }
+
+  #outageOf(name: PartitionName): Outage | undefined {
+    const record = this.#recordOf(name);
+    const outage = record && this.#outages.get(record);
+    return outage?.segmentId === record?.segments.at(-1) ? outage : undefined;
+  }
+
+  #recordOf({ topic, partition }: PartitionName): PartitionRecord | undefined {
+    return partitionRecord(this.#router.metadata, topic, partition);
+  }
+
+  #lastSegment({ topic, partition }: PartitionName): SegmentRecord | undefined {
+    return unsealedSegment(this.#router.metadata, topic, partition);
+  }
+}
+
+/** A forced recovery leaves such a segment until enough nodes have joined. It stays empty. */
+function isNeverLed({ leaderBootEpoch }: SegmentRecord): boolean {
+  return leaderBootEpoch === 0;
+}
+
+function unavailable(error: unknown): undefined {
+  if (!isWalrusError(error)) throw error;
+  return undefined;
+}

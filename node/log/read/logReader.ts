@@ -1,0 +1,162 @@
+/**
+ * Reads a partition's committed batches across its segments, from this node's copy as far as it is
+ * complete, otherwise from another node's. It never reads beyond the committed offset (W5) or
+ * the end of a sealed segment (S1), or from a copy that the metadata does not name.
+ */
+import { NEW_BUFFERS } from '../../../base/bufferPool.ts';
+import type { BufferSource } from '../../../base/bufferPool.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { offset } from '../../../base/units.ts';
+import type { Offset } from '../../../base/units.ts';
+import { READ_SEGMENT } from '../../../protocol/peer/replicas.ts';
+import {
+  isMember,
+  nextBaseOffset,
+  partitionRecord,
+  segmentContaining,
+} from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { ReadResult } from '../../storage/types.ts';
+import { HighWatermarks } from './highWatermarks.ts';
+import type { PartitionName, Router } from '../router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+/** How long another node may take to read. */
+const READ_TIMEOUT_MS = 3000;
+
+/** What is at an offset, as far as this node can tell without asking others. */
+export type LocalRead =
+  /** `bytes` is valid during this turn only. */
+  | { readonly type: 'Batches'; readonly read: ReadResult }
+  /** Nothing is committed there yet, as far as this node knows. */
+  | { readonly type: 'End'; readonly segment: SegmentRecord; readonly committedOffset: Offset }
+  /** Nothing will ever be there: go on at `to` (a hole, or the next segment). */
+  | { readonly type: 'Skip'; readonly to: Offset }
+  /** Retention has removed it. */
+  | { readonly type: 'Removed'; readonly logStartOffset: Offset }
+  /** Others have it. */
+  | { readonly type: 'Elsewhere'; readonly segment: SegmentRecord };
+
+interface ReadRange {
+  readonly maxBytes: number;
+  readonly buffers: BufferSource;
+}
+
+/** The error of a read from a partition that does not exist. */
+export function partitionNotFound({ topic, partition }: PartitionName): WalrusError {
+  return new WalrusError(
+    'PARTITION_NOT_FOUND',
+    `There is no partition ${partition} of topic ${topic}`,
+  );
+}
+
+export class LogReader {
+  readonly watermarks: HighWatermarks;
+  readonly #context: ServerContext;
+  readonly #router: Router;
+
+  constructor(context: ServerContext, router: Router) {
+    this.#context = context;
+    this.#router = router;
+    this.watermarks = new HighWatermarks(context, router);
+  }
+
+  /**
+   * @param buffers - Where the bytes are read to. A new buffer when absent.
+   * @throws {WalrusError} PARTITION_NOT_FOUND
+   */
+  readHere(name: PartitionName, from: Offset, maxBytes: number, buffers = NEW_BUFFERS): LocalRead {
+    const { metadata } = this.#router;
+    const record = partitionRecord(metadata, name.topic, name.partition);
+    if (record === undefined) throw partitionNotFound(name);
+    const { logStartOffset } = record;
+    if (from < logStartOffset) return { type: 'Removed', logStartOffset };
+    const segment = segmentContaining(metadata, name, from);
+    if (segment === undefined) return { type: 'Removed', logStartOffset };
+    if (segment.endOffset !== null && from >= segment.endOffset) {
+      return { type: 'Skip', to: offset(Math.max(from, nextBaseOffset(segment))) };
+    }
+    return this.#readSegment(segment, from, { maxBytes, buffers });
+  }
+
+  /** Resolves when reads at these offsets need not wait for the disk; null if they need not now. */
+  whenCached(
+    reads: readonly (PartitionName & { readonly offset: Offset })[],
+  ): Promise<unknown> | null {
+    const { readAhead } = this.#context.parts.host;
+    if (!readAhead.isBusy) return null;
+    const pending = reads.flatMap((read) => {
+      const segment = segmentContaining(this.#router.metadata, read, read.offset);
+      return segment === undefined ? [] : (readAhead.pending(segment.segmentId, read.offset) ?? []);
+    });
+    return pending.length === 0 ? null : Promise.all(pending);
+  }
+
+  #readSegment(segment: SegmentRecord, from: Offset, range: ReadRange): LocalRead {
+    const { host, self } = this.#context.parts;
+    if (!isMember(segment, self.diskId)) return { type: 'Elsewhere', segment };
+    if (host.replica(segment.segmentId) === undefined) {
+      // A member gets its copy of a new segment with the leader's first message.
+      const isSealed = segment.endOffset !== null;
+      if (isSealed) return { type: 'Elsewhere', segment };
+      return { type: 'End', segment, committedOffset: segment.baseOffset };
+    }
+    if (segment.endOffset === null) {
+      host.noteReader(segment.segmentId);
+      const committedOffset = host.committedOffset(segment);
+      // A damaged copy cannot tell its end: it may have lost committed records.
+      const isDamaged = host.replica(segment.segmentId)?.damage !== null;
+      if (from >= committedOffset && !isDamaged) return { type: 'End', segment, committedOffset };
+    }
+    try {
+      const read = host.read(segment, from, range);
+      // A member that lagged when the segment was closed has less than the sealed end.
+      return read.bytes.length === 0 ? { type: 'Elsewhere', segment } : { type: 'Batches', read };
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return { type: 'Elsewhere', segment };
+    }
+  }
+
+  /**
+   * Reads from the other copies of a sealed segment, one after the other.
+   * @throws {WalrusError} REPLICA_UNKNOWN if none can give it now.
+   */
+  async readElsewhere(segment: SegmentRecord, from: Offset, maxBytes: number): Promise<ReadResult> {
+    const { segmentId, endOffset } = segment;
+    if (endOffset !== null) {
+      for (const { address, diskId } of this.#router.otherHolders(segment)) {
+        const range = { from, limit: endOffset, maxBytes };
+        const read = await this.#ask(address, { segmentId, diskId, ...range });
+        if (read !== null && read.bytes.length > 0) return read;
+      }
+    }
+    const what = `segment ${segmentId} from offset ${from}`;
+    throw new WalrusError('REPLICA_UNKNOWN', `No copy of ${what} can be read now: try again`);
+  }
+
+  async #ask(
+    address: string,
+    request: Parameters<(typeof READ_SEGMENT)['writeRequest']>[1],
+  ): Promise<ReadResult | null> {
+    try {
+      const { rpc } = this.#context.parts;
+      const { batches, nextOffset } = await rpc.call(
+        address,
+        READ_SEGMENT,
+        request,
+        READ_TIMEOUT_MS,
+      );
+      return { bytes: batches, nextOffset };
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const { segmentId } = request;
+      this.#context.logger.log('info', 'a copy cannot be read', {
+        address,
+        segmentId,
+        code: error.code,
+      });
+      return null;
+    }
+  }
+}

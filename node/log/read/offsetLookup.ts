@@ -1,0 +1,210 @@
+/**
+ * ListOffsets: the earliest offset, the end as the leader knows it, or the first record at or after
+ * a time.
+ */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { offset } from '../../../base/units.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import type {
+  ListOffsetsRequest,
+  ListOffsetsResponse,
+} from '../../../protocol/client/listOffsets.ts';
+import type { FindTimeResponse } from '../../../protocol/peer/replicas.ts';
+import { leaderWaitMs } from './highWatermarks.ts';
+import type { PartitionEnd } from './highWatermarks.ts';
+import type { LogReader } from './logReader.ts';
+import type { Progress } from './progress.ts';
+import { scanRecords } from './recordScan.ts';
+import type { TimedOffset } from './recordScan.ts';
+import type { PartitionName, Router } from '../router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { TimeSearch } from './timeSearch.ts';
+import { endUnconfirmed } from './unconfirmedReads.ts';
+
+const RETRY_MS = 25;
+const NOTHING: FindTimeResponse = { isFound: false, offset: offset(0) };
+
+export interface OffsetServices {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly reader: LogReader;
+  readonly progress: Progress;
+}
+
+export class OffsetLookup {
+  readonly #services: OffsetServices;
+  readonly #times: TimeSearch;
+
+  constructor(services: OffsetServices) {
+    this.#services = services;
+    this.#times = new TimeSearch(services);
+    services.context.parts.rpc.handle(APIS.ListOffsets, (request) => this.#asLeader(request));
+  }
+
+  /**
+   * @throws {WalrusError} TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, NOT_LEADER if there is no leader in
+   *   time ...
+   */
+  async list(request: ListOffsetsRequest): Promise<ListOffsetsResponse> {
+    const { logStartOffset } = await this.#services.router.findPartition(request);
+    if (request.at.type === 'earliest') return { offset: logStartOffset };
+    if (request.at.type === 'time') {
+      const found = await this.#since(request, request.at.timestampMs);
+      if (found !== null) return { offset: found.offset };
+    }
+    return { offset: (await this.end(request)).highWatermark };
+  }
+
+  /**
+   * The first record at or after a time, and its time, or an earlier one where the record cannot be
+   * read now.
+   * @returns null if there is none.
+   * @throws {WalrusError} As `list`.
+   */
+  async since(name: PartitionName, timestampMs: number): Promise<TimedOffset | null> {
+    const request: ListOffsetsRequest = { ...name, at: { type: 'time', timestampMs } };
+    const found = await this.#since(request, timestampMs);
+    if (found?.isFound !== true) return null;
+    // The index gives no timestamp, and may have led to a record that has been deleted.
+    const scan = await scanRecords(
+      this.#services,
+      { ...name, offset: found.offset },
+      (record) => record.timestampMs >= timestampMs,
+    );
+    return scan.match ?? (scan.stoppedAt === null ? null : { offset: scan.stoppedAt, timestampMs });
+  }
+
+  /**
+   * The first record with the latest time.
+   * @returns null if there is none.
+   * @throws {WalrusError} As `list`.
+   */
+  async newest(name: PartitionName): Promise<TimedOffset | null> {
+    await this.end(name); // so that this node knows the newest segment
+    const partition = await this.#services.router.findPartition(name);
+    const request: ListOffsetsRequest = { ...name, at: { type: 'latest' } };
+    const segments = [...partition.segments].reverse(); // the last one is the most likely
+    let newest: TimedOffset | null = null;
+    for (const segmentId of segments) {
+      const open = segmentId === segments[0] ? request : null;
+      const since = (fromMs: number): Promise<FindTimeResponse | null> =>
+        this.#sinceIn(segmentId, fromMs, open);
+      const later: TimedOffset | null = await latestOf(since, newest?.timestampMs ?? 0);
+      newest = later ?? newest;
+    }
+    if (newest === null || newest.offset >= partition.logStartOffset) return newest;
+    const from = { ...name, offset: partition.logStartOffset };
+    return (await scanRecords(this.#services, from, () => false)).newest;
+  }
+
+  /**
+   * The confirmed end of a partition.
+   * @throws {WalrusError} As `list`.
+   */
+  async end(name: PartitionName): Promise<PartitionEnd> {
+    const { router, reader } = this.#services;
+    await router.findPartition(name);
+    return await this.#insist(name, async (timeoutMs) => {
+      const [end = null] = await reader.watermarks.confirm([name], timeoutMs);
+      if (end !== null) return end;
+      await router.findPartition(name); // it may have been deleted
+      throw endUnconfirmed(name);
+    });
+  }
+
+  /** Asks for what only a leader knows, until there is one. */
+  async #insist<Answer>(
+    request: PartitionName,
+    ask: (timeoutMs: number) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { clock, limits } = this.#services.context;
+    const deadlineMs =
+      clock.monotonicMs() + Math.min(leaderWaitMs(this.#services.context), limits.requestTimeoutMs);
+    for (;;) {
+      try {
+        const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());
+        return await ask(leftMs);
+      } catch (error) {
+        if (!isWalrusError(error) || !error.retriable) throw error;
+        if (clock.monotonicMs() + RETRY_MS >= deadlineMs) throw this.#endUnknown(request, error);
+      }
+      await new Promise<void>((resolve) => clock.setTimer(RETRY_MS, resolve));
+    }
+  }
+
+  #endUnknown({ topic, partition }: PartitionName, cause: WalrusError): WalrusError {
+    const { session } = this.#services.context.parts;
+    const what = `Cannot say where ${topic}/${partition} ends`;
+    if (session.isFresh) {
+      return new WalrusError('NOT_LEADER', `${what}: it has no leader at the moment`, { cause });
+    }
+    const why = 'this node has lost contact with the metadata leader';
+    return new WalrusError('METADATA_UNAVAILABLE', `${what}: ${why}`, { cause });
+  }
+
+  /** For nodes of releases up to 0.2.0. */
+  #asLeader(name: PartitionName): ListOffsetsResponse {
+    const end = this.#services.reader.watermarks.asLeader(name);
+    if (end === null) throw endUnconfirmed(name);
+    return { offset: end.highWatermark };
+  }
+
+  /** The first record at or after that time, or the end. */
+  async #since(request: ListOffsetsRequest, timestampMs: number): Promise<FindTimeResponse | null> {
+    const found = await this.#search(request, timestampMs);
+    if (found?.isFound !== false) return found;
+    // This node may not have known the newest segment. Once the end is confirmed, it does.
+    const { highWatermark } = await this.end(request);
+    return highWatermark > found.offset ? await this.#search(request, timestampMs) : found;
+  }
+
+  async #search(
+    request: ListOffsetsRequest,
+    timestampMs: number,
+  ): Promise<FindTimeResponse | null> {
+    const partition = await this.#services.router.findPartition(request);
+    const segments = [...partition.segments]; // retention shortens the list
+    let end = partition.logStartOffset;
+    for (const segmentId of segments) {
+      const isLast = segmentId === segments.at(-1);
+      const found = await this.#sinceIn(segmentId, timestampMs, isLast ? request : null);
+      if (found === null) return null;
+      end = offset(Math.max(end, found.offset));
+      if (found.isFound) return { isFound: true, offset: end };
+    }
+    return { isFound: false, offset: end };
+  }
+
+  /** @param open - Whose last segment it is; null if it is another one. */
+  async #sinceIn(
+    segmentId: SegmentId,
+    timestampMs: number,
+    open: ListOffsetsRequest | null,
+  ): Promise<FindTimeResponse | null> {
+    const search = async (): Promise<FindTimeResponse | null> => {
+      // It may have been sealed in the meantime.
+      const segment = this.#services.router.metadata.segments.get(segmentId);
+      if (segment === undefined || segment.endOffset === segment.baseOffset) return NOTHING;
+      return await this.#times.search(segment, timestampMs);
+    };
+    return await (open === null ? search() : this.#insist(open, search));
+  }
+}
+
+/** Halves the time in which the latest record can be, until it is known. */
+async function latestOf(
+  since: (fromMs: number) => Promise<FindTimeResponse | null>,
+  fromMs: number,
+): Promise<TimedOffset | null> {
+  let latest: TimedOffset | null = null;
+  let [lowMs, highMs] = [fromMs, Number.MAX_SAFE_INTEGER];
+  for (let atMs = fromMs; lowMs < highMs; atMs = lowMs + Math.floor((highMs - lowMs) / 2)) {
+    const found = await since(atMs);
+    if (found?.isFound === true) {
+      latest = { offset: found.offset, timestampMs: atMs };
+      lowMs = atMs + 1;
+    } else highMs = atMs;
+  }
+  return latest;
+}

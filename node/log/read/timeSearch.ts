@@ -1,0 +1,137 @@
+/**
+ * Finds the first committed record of a segment at or after a time. A node with a complete copy
+ * uses its index. Only the leader knows where an open segment ends.
+ */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
+import { FIND_TIME } from '../../../protocol/peer/replicas.ts';
+import type { FindTimeRequest, FindTimeResponse } from '../../../protocol/peer/replicas.ts';
+import {
+  baseOffsetOf,
+  batchSizeOf,
+  latestTimestampOf,
+  nextOffsetOf,
+} from '../../../protocol/recordBatch.ts';
+import { RecordIterator } from '../../../protocol/recordIterator.ts';
+import { isMember } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { LogReader } from './logReader.ts';
+import type { Router } from '../router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+const ASK_TIMEOUT_MS = 1000;
+/** How many bytes of a copy on another node are searched at a time. */
+const SCAN_BYTES = 1024 * 1024;
+
+export interface TimeSearchServices {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly reader: LogReader;
+}
+
+export class TimeSearch {
+  readonly #services: TimeSearchServices;
+
+  constructor(services: TimeSearchServices) {
+    this.#services = services;
+    services.context.parts.rpc.handle(FIND_TIME, (request) => this.#serve(request));
+  }
+
+  /**
+   * @returns null if the leader of an open segment runs a version that cannot search.
+   * @throws {WalrusError} REPLICA_UNKNOWN if no node can tell now.
+   */
+  async search(segment: SegmentRecord, timestampMs: number): Promise<FindTimeResponse | null> {
+    const found = this.#searchHere(segment, timestampMs);
+    if (found !== null) return found;
+    const { context, router } = this.#services;
+    const { segmentId } = segment;
+    let isLeaderOld = false;
+    for (const { address, diskId } of router.otherHolders(segment)) {
+      try {
+        const request = { segmentId, diskId, timestampMs };
+        return await context.parts.rpc.call(address, FIND_TIME, request, ASK_TIMEOUT_MS);
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        isLeaderOld ||= error.code === 'UNKNOWN_COMMAND' && diskId === segment.leader.diskId;
+      }
+    }
+    if (segment.endOffset !== null) return await this.#scan(segment, timestampMs);
+    if (isLeaderOld) return null;
+    throw cannotSay(segment);
+  }
+
+  /** @throws {WalrusError} REPLICA_UNKNOWN */
+  #serve({ segmentId, diskId, timestampMs }: FindTimeRequest): FindTimeResponse {
+    const { context, router } = this.#services;
+    const segment = router.metadata.segments.get(segmentId);
+    const isHere = segment !== undefined && diskId === context.parts.self.diskId;
+    const found = isHere ? this.#searchHere(segment, timestampMs) : null;
+    if (found === null) throw cannotSay({ segmentId });
+    return found;
+  }
+
+  /** null: this node cannot tell. */
+  #searchHere(segment: SegmentRecord, timestampMs: number): FindTimeResponse | null {
+    const { host, self } = this.#services.context.parts;
+    const replica = host.replica(segment.segmentId);
+    const end = segment.endOffset ?? host.committedOffset(segment);
+    if (replica === undefined || !isMember(segment, self.diskId)) return null;
+    if (replica.damage !== null || replica.tail < end) return null;
+    try {
+      const batchAt = replica.findByTime(timestampMs);
+      if (batchAt !== null && batchAt < end) {
+        const { bytes } = host.read(segment, batchAt, { maxBytes: 1 });
+        return { isFound: true, offset: firstSince(bytes, 0, timestampMs) };
+      }
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return null;
+    }
+    const isEndKnown = segment.endOffset !== null || this.#namesEnd(segment);
+    return isEndKnown ? { isFound: false, offset: end } : null;
+  }
+
+  #namesEnd(segment: SegmentRecord): boolean {
+    const { context, router } = this.#services;
+    return router.isMine(segment) && context.parts.segments.namesEnd(segment);
+  }
+
+  /**
+   * Searches a sealed segment batch by batch, because nodes of earlier versions can only return
+   * batches.
+   */
+  async #scan(segment: SegmentRecord, timestampMs: number): Promise<FindTimeResponse> {
+    const end = segment.endOffset ?? segment.baseOffset;
+    for (let from = segment.baseOffset; from < end;) {
+      const { reader } = this.#services;
+      const { bytes, nextOffset } = await reader.readElsewhere(segment, from, SCAN_BYTES);
+      for (let at = 0; at < bytes.length; at += batchSizeOf(bytes, at)) {
+        if (latestTimestampOf(bytes, at) < timestampMs) continue;
+        return { isFound: true, offset: firstSince(bytes, at, timestampMs) };
+      }
+      from = nextOffset;
+    }
+    return { isFound: false, offset: end };
+  }
+}
+
+/**
+ * Searches a batch whose header has that time or a later one. If the records cannot be read,
+ * returns the first one.
+ */
+function firstSince(bytes: Uint8Array, at: number, timestampMs: number): Offset {
+  try {
+    const records = new RecordIterator(bytes, at);
+    while (records.next()) if (records.timestampMs >= timestampMs) return records.offset;
+    return nextOffsetOf(bytes, at); // the header is wrong
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    return baseOffsetOf(bytes, at);
+  }
+}
+
+function cannotSay({ segmentId }: Pick<SegmentRecord, 'segmentId'>): WalrusError {
+  const what = `which records of segment ${segmentId} are of that time`;
+  return new WalrusError('REPLICA_UNKNOWN', `Cannot tell at the moment ${what}: try again`);
+}

@@ -1,0 +1,156 @@
+/**
+ * Finds out where a request goes: what a topic is, who leads a partition, which nodes have a copy.
+ * All of it comes from the metadata that is applied here. An unknown topic is looked up once more
+ * after a read barrier, so that a client finds what it has just created through another node.
+ */
+import { WalrusError } from '../../base/errors.ts';
+import type { NodeId } from '../../base/units.ts';
+import { unknownTopicMessage } from '../../protocol/text.ts';
+import { isLeader, unsealedSegment } from '../state/queries.ts';
+import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import type { PartitionRecord, SegmentRecord, TopicRecord } from '../state/types.ts';
+import type { NodeParts } from '../start/nodeParts.ts';
+
+/** A partition of a topic. */
+export interface PartitionName {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** A copy that another node has. */
+export interface Holder {
+  /** The node's peer address. */
+  readonly address: string;
+  readonly diskId: string;
+}
+
+/** Who leads a partition now. */
+export type Leadership =
+  | { readonly type: 'Here'; readonly segment: SegmentRecord }
+  | { readonly type: 'There'; readonly segment: SegmentRecord; readonly address: string }
+  /** Between two leaders. */
+  | { readonly type: 'Nobody'; readonly segment: SegmentRecord };
+
+export function topicNotFound(topic: string): WalrusError {
+  return new WalrusError('TOPIC_NOT_FOUND', unknownTopicMessage(topic), { details: { topic } });
+}
+
+export class Router {
+  readonly #parts: NodeParts;
+  /**
+   * The barrier that runs, and the next one, which serves all requests that arrive in the meantime.
+   */
+  #running: Promise<void> | null = null;
+  #next: Promise<void> | null = null;
+
+  constructor(parts: NodeParts) {
+    this.#parts = parts;
+  }
+
+  get metadata(): IndexedMetadata {
+    return this.#parts.metadata.metadata;
+  }
+
+  /** The topic as it is known here. */
+  knownTopic(name: string): TopicRecord | undefined {
+    return this.metadata.topics.get(name);
+  }
+
+  /** Whether a partition is known here: a topic may have got more of them a moment ago. */
+  knowsPartition({ topic, partition }: PartitionName): boolean {
+    return this.knownTopic(topic)?.partitions[partition] !== undefined;
+  }
+
+  /**
+   * Finds a topic. Waits for a barrier if it is not known.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE
+   */
+  async findTopic(name: string): Promise<TopicRecord> {
+    const known = this.knownTopic(name);
+    if (known !== undefined) return known;
+    await this.barrier();
+    const found = this.knownTopic(name);
+    if (found === undefined) throw topicNotFound(name);
+    return found;
+  }
+
+  /**
+   * Finds a partition. Waits for a barrier if it is not known.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, METADATA_UNAVAILABLE
+   */
+  async findPartition({ topic, partition }: PartitionName): Promise<PartitionRecord> {
+    if (!this.knowsPartition({ topic, partition })) await this.barrier();
+    const known = this.knownTopic(topic);
+    if (known === undefined) throw topicNotFound(topic);
+    const found = known.partitions[partition];
+    if (found === undefined) {
+      const message = `There is no partition ${partition} of topic ${topic}`;
+      throw new WalrusError('PARTITION_NOT_FOUND', message, { details: { topic, partition } });
+    }
+    return found;
+  }
+
+  /** Runs one barrier at a time. A request is never served by a barrier that began before it. */
+  barrier(): Promise<void> {
+    if (this.#running === null) return this.#runBarrier();
+    this.#next ??= this.#running
+      .catch(() => undefined) // those that wait for that barrier get the error
+      .then(() => {
+        this.#next = null;
+        return this.#runBarrier();
+      });
+    return this.#next;
+  }
+
+  #runBarrier(): Promise<void> {
+    const barrier = this.#parts.metadata.barrier().finally(() => {
+      this.#running = null;
+    });
+    this.#running = barrier;
+    return barrier;
+  }
+
+  /** Who leads a partition; undefined when it does not exist. */
+  leadership({ topic, partition }: PartitionName): Leadership | undefined {
+    const segment = unsealedSegment(this.metadata, topic, partition);
+    if (segment === undefined) return undefined;
+    if (segment.state !== 'OPEN') return { type: 'Nobody', segment };
+    if (this.isMine(segment)) return { type: 'Here', segment };
+    const { nodeId } = segment.leader;
+    // Led by an earlier boot of this node.
+    if (nodeId === this.#parts.self.nodeId) return { type: 'Nobody', segment };
+    const address = this.addressOf(nodeId);
+    return address === null ? { type: 'Nobody', segment } : { type: 'There', segment, address };
+  }
+
+  /** Whether this process leads an open segment. */
+  isMine(segment: SegmentRecord): boolean {
+    const { self, identity } = this.#parts;
+    return isLeader(segment, { diskId: self.diskId, bootEpoch: identity.bootEpoch });
+  }
+
+  /** A node's peer address. */
+  addressOf(nodeId: NodeId): string | null {
+    return this.metadata.nodes.get(nodeId)?.peerAddress ?? null;
+  }
+
+  /**
+   * Other nodes that have a copy of a segment: first the leader of an open one, then complete
+   * copies before damaged ones, and live nodes before others.
+   */
+  otherHolders(segment: SegmentRecord): Holder[] {
+    const { self, session } = this.#parts;
+    const damaged = session.damagedNodes(segment.segmentId);
+    const rank = (nodeId: NodeId): number =>
+      (nodeId === segment.leader.nodeId ? 0 : 1) +
+      (damaged.includes(nodeId) ? 2 : 0) +
+      (session.aliveNodeIds.has(nodeId) ? 0 : 4);
+    return segment.ensemble
+      .filter(({ diskId, nodeId }) => {
+        return diskId !== self.diskId && this.metadata.nodes.get(nodeId)?.diskId === diskId;
+      })
+      .sort((a, b) => rank(a.nodeId) - rank(b.nodeId))
+      .map(({ nodeId, diskId }) => ({ address: this.addressOf(nodeId) ?? '', diskId }))
+      .filter(({ address }) => address !== '');
+  }
+}

@@ -1,0 +1,289 @@
+/** Who may do what, through the real server: every request of every protocol. */
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { encodeUtf8 } from '../../base/bytes.ts';
+import { nodeId, offset, segmentId } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { ApiName } from '../../protocol/client/apis.ts';
+import type { AnyRequest } from '../../protocol/client/frames.ts';
+import type { AnyKafkaApi } from '../../protocol/kafka/api.ts';
+import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
+import { startScram } from '../../protocol/scram.ts';
+import { TEXT_COMMANDS, parseTextCommand } from '../../protocol/text.ts';
+import type { SimBinaryClient } from '../sim/simBinaryClient.ts';
+import { SERVED } from '../frontends/kafka/handlers.ts';
+import { KAFKA_SAMPLES } from '../frontends/testing/kafkaSamples/index.ts';
+import { ANN, MECHANISM, SecuredNode } from '../frontends/testing/securedNode.ts';
+import { needsOf } from './requirements.ts';
+import { FAILURE_COUNT_MAX, FAILURE_PAUSE_MS } from './authenticator.ts';
+
+const TOPIC = { topic: 'orders', partition: 0 };
+const DISK = 'ab'.repeat(16);
+/** One of each, harmless. */
+const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>['request'] } = {
+  Handshake: { clientName: 'test', clientVersion: '1' },
+  Authenticate: { mechanism: MECHANISM, message: startScram('ann', 'nonce').message },
+  Metadata: { topics: ['orders'] },
+  CreateTopic: { name: 'orders', partitions: 1, ifNotExists: true },
+  DeleteTopic: { name: 'none' },
+  InitProducer: {},
+  Produce: { ...TOPIC, acks: 'quorum', timeoutMs: 100, batches: new Uint8Array(0) },
+  Fetch: {
+    ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 1000 },
+    partitions: [{ ...TOPIC, offset: offset(0) }],
+  },
+  ListOffsets: { ...TOPIC, at: { type: 'latest' } },
+  CommitPositions: { group: 'readers', positions: [{ ...TOPIC, offset: offset(0) }] },
+  JoinGroup: {
+    ...{ group: 'readers', memberId: '', clientName: 'test', sessionTimeoutMs: 1000 },
+    ...{ topics: [{ topic: 'orders', partitionsCount: 1 }], reading: [] },
+  },
+  Heartbeat: { group: 'readers', memberId: '', generation: 0, positions: [] },
+  LeaveGroup: { group: 'readers', memberId: '' },
+  FetchPositions: { group: 'readers' },
+  DeleteGroup: { group: 'readers' },
+  ListGroups: {},
+  DescribeTopic: { topic: 'orders' },
+  DescribeCluster: {},
+  SealUnclean: { segmentId: segmentId(99), confirmedEnd: undefined },
+  GetNext: { topic: 'orders' },
+  DeleteRecords: { ...TOPIC, beforeOffset: offset(0) },
+  MarkDiskLost: { diskId: DISK, confirm: false },
+  TransferLeadership: { nodeId: nodeId(9) },
+  AlterTopic: { name: 'orders', changes: {} },
+  DescribeSettings: { topic: 'orders' },
+  DescribeGroup: { group: 'readers' },
+  DecommissionNode: { nodeId: nodeId(9), isLeaving: true },
+  DescribeNodes: {},
+  VerifySegment: { segmentId: segmentId(99), diskId: DISK, from: offset(0) },
+  PutUser: { ...ANN, name: 'carl' },
+  DeleteUser: { name: 'carl' },
+  ListUsers: {},
+  AlterRules: { add: [], remove: [] },
+  ListRules: {},
+  AlterUserLimits: { principal: 'carl', changes: {} },
+  ListUserLimits: {},
+  AwaitTopic: { topic: 'orders', metadataEpoch: 0, maxWaitMs: 0 },
+};
+const CALLS = Object.entries(SAMPLES).map(([name, request]) => ({ name, request }) as AnyRequest);
+const OPEN = ['Handshake', 'Authenticate', 'InitProducer', 'ListGroups'];
+
+const KAFKA_REFUSALS: readonly unknown[] = [
+  KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED,
+  KAFKA_ERROR.GROUP_AUTHORIZATION_FAILED,
+  KAFKA_ERROR.CLUSTER_AUTHORIZATION_FAILED,
+];
+
+/** Whether a response has a refusal by the access rules anywhere. */
+function isRefused(response: unknown): boolean {
+  if (typeof response !== 'object' || response === null) return false;
+  return Object.entries(response).some(
+    ([name, value]) => (name === 'errorCode' && KAFKA_REFUSALS.includes(value)) || isRefused(value),
+  );
+}
+
+describe('with access control on', () => {
+  let stage: SecuredNode;
+  beforeAll(async () => {
+    stage = await new SecuredNode('on').start();
+  });
+
+  test.each([...SERVED.values()])(
+    "Kafka's $name needs it, too",
+    async ({ name, api, versions }) => {
+      const sample = KAFKA_SAMPLES[name];
+      if (sample === undefined) throw new Error(`${name} needs a sample here`);
+      const { request, needs } = sample;
+      const ask = async (user?: string) =>
+        isRefused(
+          await stage.wait(
+            stage.kafka(user).call(api as AnyKafkaApi, sample.version ?? versions[0], request),
+          ),
+        );
+      const isOpen = needs.length === 0;
+      stage.allow('bob', needs);
+      expect([await ask(), await ask('ann')]).toEqual([!isOpen, !isOpen]);
+      stage.allow('ann', needs);
+      expect([await ask('ann'), await ask('root')]).toEqual([false, false]);
+    },
+  );
+
+  test.each(CALLS)('$name needs a user who may do it', async (call) => {
+    const expected = OPEN.includes(call.name) ? 'served' : 'NOT_AUTHORIZED';
+    stage.allow('bob', needsOf(call));
+    expect(await stage.outcome(stage.binary(), call)).toBe(expected);
+    expect(await stage.outcome(stage.binary('ann'), call)).toBe(expected);
+    stage.allow('ann', needsOf(call));
+    // Neither who has expired nor who cannot prove it is ann.
+    const whoIsAnn = stage.binary();
+    await expect(stage.signIn(whoIsAnn, 'ann', 'wrong')).rejects.toThrow('Cannot sign in');
+    expect(await stage.outcome(whoIsAnn, call)).toBe(expected);
+    const expired = () => stage.outcome(stage.binary(), call);
+    expect(await stage.withExpiredCertificate(expired)).toBe('CONNECTION_FAILED');
+    expect(await stage.outcome(stage.binary('ann'), call)).toBe('served');
+    stage.allow('nobody', []);
+    expect(await stage.outcome(stage.binary('root'), call)).toBe('served');
+  });
+
+  test.each(TEXT_COMMANDS)('the text command %s needs it, too', async (word) => {
+    const rest = { METRICS: '', AUTH: ' ann right', PUT: ' orders x' }[word as string] ?? ' orders';
+    const command = word + rest;
+    const expected = word === 'AUTH' ? /^OK/ : /\(NOT_AUTHORIZED\)$/;
+    stage.allow('bob', needsOf(parseTextCommand(encodeUtf8(command))));
+    expect(await stage.wait(stage.text(null).ask(command))).toMatch(expected);
+    stage.allow('ann', needsOf(parseTextCommand(encodeUtf8(command))));
+    const expired = () => stage.wait(stage.text().ask(command));
+    expect(await stage.withExpiredCertificate(expired)).toMatch(/it has expired \(TLS_FAILED\)$/);
+    const ann = stage.text(null);
+    if (word !== 'AUTH') {
+      expect(await stage.wait(ann.ask(command))).toMatch(expected);
+      expect(await stage.wait(ann.ask('AUTH ann wrong'))).toMatch(/\(AUTHENTICATION_FAILED\)$/);
+      expect(await stage.wait(ann.ask(command))).toMatch(expected);
+    }
+    expect(await stage.wait(ann.ask('AUTH ann right'))).toBe('OK');
+    if (word !== 'AUTH') {
+      expect(await stage.wait(ann.ask(command))).not.toMatch(/^ERR/);
+      stage.allow('ann', []);
+      expect(await stage.wait(ann.ask(command))).toMatch(/\(NOT_AUTHORIZED\)$/);
+    }
+  });
+
+  test('a password opens what its user may do, until the user is deleted', async () => {
+    stage.allow('ann', [{ operation: 'Describe', resource: 'topic', name: 'orders' }]);
+    const call: AnyRequest = { name: 'DescribeTopic', request: SAMPLES.DescribeTopic };
+    const client = stage.binary();
+    expect(await stage.outcome(client, call)).toBe('NOT_AUTHORIZED');
+    await stage.signIn(client, 'ann', 'right');
+    expect(await stage.outcome(client, call)).toBe('served');
+    await expect(stage.signIn(client, 'ann', 'right')).rejects.toThrow('belongs to ann');
+
+    await stage.deleteUser('ann');
+    expect(await stage.outcome(client, call)).toBe('NOT_AUTHORIZED');
+    await stage.putUser('ann');
+  });
+
+  test.each(['ann', 'unknown'])(
+    'a wrong password of "%s" fails after a pause, and only a few times',
+    async (user) => {
+      const client = stage.binary();
+      for (let count = 0; count < FAILURE_COUNT_MAX; count += 1) {
+        const startMs = stage.nowMs;
+        const failure = { code: 'AUTHENTICATION_FAILED', retriable: false };
+        await expect(stage.signIn(client, user, 'wrong')).rejects.toMatchObject(failure);
+        expect(stage.nowMs - startMs).toBeGreaterThanOrEqual(FAILURE_PAUSE_MS);
+      }
+      await expect(stage.signIn(client, 'ann', 'right')).rejects.toThrow('connect again');
+    },
+  );
+
+  test('a password in the text protocol needs TLS, and guesses take turns', async () => {
+    expect(await stage.wait(stage.text().ask('AUTH ann right'))).toContain('change it');
+    expect(await stage.wait(stage.text(null).ask('AUTH ann wrong'))).toMatch(
+      /\(AUTHENTICATION_FAILED\)$/,
+    );
+    const startMs = stage.nowMs;
+    const many = Array.from({ length: 20 }, () => stage.text(null).ask('AUTH ann wrong'));
+    for (const reply of await stage.wait(Promise.all(many)))
+      expect(reply).toMatch(/\(AUTHENTICATION_FAILED\)$/);
+    expect(stage.nowMs - startMs).toBeGreaterThan(FAILURE_PAUSE_MS + 900);
+  });
+
+  test('the client library signs in, and does not try a wrong password again', async () => {
+    stage.allow('ann', [{ operation: 'Describe', resource: 'topic', name: 'orders' }]);
+    let askedCount = 0;
+    const password = () => Promise.resolve(askedCount++ === 0 ? 'wrong' : 'right');
+    const client = stage.library({ user: 'ann', password });
+    const topics = () => stage.wait(client.admin.listTopics());
+    const startMs = stage.nowMs;
+    for (let i = 0; i < 3; i += 1) {
+      await expect(topics()).rejects.toMatchObject({ code: 'AUTHENTICATION_FAILED' });
+    }
+    expect([askedCount, stage.nowMs - startMs < 2000]).toEqual([1, true]);
+    await stage.run(5000);
+    expect((await topics()).map(({ name }) => name)).toEqual(['orders']);
+    client.abort();
+
+    const silent = stage.library({ user: 'ann', password: () => '' });
+    await expect(stage.wait(silent.admin.listTopics())).rejects.toThrow('must return a string');
+    silent.abort();
+    for (const half of [{ user: 'ann' }, { password: 'x' }, { user: 'ann', password: '' }]) {
+      expect(() => stage.library(half)).toThrow('connect() needs both to sign in');
+    }
+  });
+
+  test('a refusal names all that is missing', async () => {
+    stage.allow('ann', []);
+    const client = stage.binary('ann');
+    const asked = stage.wait(client.call(APIS.CommitPositions, SAMPLES.CommitPositions));
+    await expect(asked).rejects.toThrow(
+      'it needs Read on group readers, Read on topic orders; ' +
+        'walrus acl allow ann --read --group readers, walrus acl allow ann --read --topic orders',
+    );
+  });
+
+  test('lists have only what may be described', async () => {
+    const root = stage.binary('root');
+    await stage.wait(root.call(APIS.CreateTopic, { ...SAMPLES.CreateTopic, name: 'secret' }));
+    await stage.wait(root.call(APIS.CommitPositions, SAMPLES.CommitPositions));
+    const listed = async (client: SimBinaryClient) => {
+      const { topics } = await stage.wait(client.call(APIS.Metadata, {}));
+      const { groups } = await stage.wait(client.call(APIS.ListGroups, {}));
+      return [...topics.map(({ name }) => name), ...groups];
+    };
+    stage.allow('ann', [{ operation: 'Read', resource: 'topic', name: 'orders' }]);
+    expect(await listed(root)).toEqual(['orders', 'secret', 'readers']);
+    expect(await listed(stage.binary('ann'))).toEqual(['orders']);
+    expect(await listed(stage.binary())).toEqual([]);
+  });
+
+  test('the audit log has sign-ins, refusals and changes, one line each', async () => {
+    await stage.run(61_000);
+    stage.audit.length = 0;
+    const bob = stage.binary('b\nob\u2028');
+    for (let i = 0; i < 5; i += 1) {
+      await stage.outcome(bob, { name: 'CreateTopic', request: SAMPLES.CreateTopic });
+    }
+    await stage.outcome(stage.binary('root'), {
+      name: 'CreateTopic',
+      request: SAMPLES.CreateTopic,
+    });
+    await stage.signIn(stage.binary(), 'ann', 'right');
+    await stage.run(61_000);
+    const refusal = {
+      ...{ category: 'audit', event: 'refusal', user: 'b?ob?', outcome: 'refused' },
+      ...{ what: 'CreateTopic', on: 'Create on topic orders' },
+    };
+    const byCertificate = { event: 'sign-in', outcome: 'done', what: 'certificate' };
+    expect(stage.audit).toEqual([
+      expect.objectContaining({ ...byCertificate, user: 'b?ob?' }),
+      { ...refusal, address: expect.any(String) },
+      expect.objectContaining({ ...byCertificate, user: 'root' }),
+      expect.objectContaining({ event: 'change', user: 'root', on: 'topic orders' }),
+      expect.objectContaining({ event: 'sign-in', user: 'ann', outcome: 'done' }),
+      { ...refusal, address: expect.any(String), repeats: 4 },
+    ]);
+  });
+});
+
+test('with access control in mode log, everything is served, and refusals are logged', async () => {
+  const stage = await new SecuredNode('log').start();
+  stage.audit.length = 0;
+  const client = stage.binary();
+  for (const call of CALLS)
+    expect([call.name, await stage.outcome(client, call)]).toEqual([call.name, 'served']);
+  const text = stage.text();
+  expect(await stage.wait(text.ask('PUT orders x'))).toBe('OK');
+  const refused = stage.audit.filter(({ event }) => event === 'refusal');
+  expect(new Set(refused.map(({ outcome }) => outcome))).toEqual(new Set(['only logged']));
+  const names = CALLS.map(({ name }) => name).filter((name) => !OPEN.includes(name));
+  expect(refused.map(({ what }) => what)).toEqual([...names, 'PUT']);
+});
+
+test('with access control off, everything is served, and a password still signs in', async () => {
+  const stage = await new SecuredNode('off').start();
+  const client = stage.binary();
+  for (const call of CALLS) expect(await stage.outcome(client, call)).toBe('served');
+  await stage.signIn(stage.binary(), 'ann', 'right');
+  await expect(stage.signIn(stage.binary(), 'ann', 'wrong')).rejects.toThrow('Cannot sign in');
+  const signIns = ['certificate done', `${MECHANISM} done`, `${MECHANISM} failed`];
+  expect(stage.audit.map(({ what, outcome }) => `${what} ${outcome}`)).toEqual(signIns);
+});

@@ -1,0 +1,78 @@
+/** Planted bugs of the access rules: each one lets somebody do what the rules deny. */
+import { execFile } from 'node:child_process';
+import { expect, test } from '@jest/globals';
+import type { SourceChange } from '../../base/testing/plant.ts';
+
+const ROOT = process.cwd();
+const PROCESS_MS_MAX = 120_000;
+
+/** Conditions and values in the code, and what is there instead. */
+const BUGS: Readonly<Record<string, SourceChange>> = {
+  'a rule that denies is overlooked': {
+    file: 'node/state/accessRules.ts',
+    find: '(found.deny & DENYING[operation]) === 0',
+    replace: 'true',
+  },
+  'the binary protocol does not ask': {
+    file: 'node/frontends/binary/binarySession.ts',
+    find: 'refusal !== null',
+    replace: 'false',
+  },
+  'GET does not ask when the topic is known': {
+    file: 'node/frontends/text/textSession.ts',
+    find: "this.#guard.refusal({ type: 'GET', topic })",
+    replace: 'null',
+  },
+  'what was allowed once stays allowed': {
+    file: 'node/security/guard.ts',
+    find: 'version !== this.#knownAt || user !== this.#knownUser',
+    replace: 'this.#knownAt === -1',
+  },
+  'a change of the rules is not noticed': {
+    file: 'node/security/authorizer.ts',
+    find: 'this.isOff ? 0 : this.#metadata.metadata.accessVersion',
+    replace: '0',
+  },
+  'a user who is deleted goes on': {
+    file: 'node/security/authorizer.ts',
+    find: 'account?.isRevoked === true',
+    replace: 'false',
+  },
+  'a recreated user inherits the connections': {
+    file: 'node/security/accounts.ts',
+    find: '{ name, createdAt: user.createdAt, isRevoked: false }',
+    replace: `((source) => ({ name, createdAt: user.createdAt, set isRevoked(_) {},
+      get isRevoked() { return !source.metadata.users.has(name); } }))(this.#source)`,
+  },
+};
+
+/** All are planted in one process, which turns them on one by one. */
+const PROGRAM = `
+  const bugs = ${JSON.stringify(Object.entries(BUGS))};
+  const { plant } = await import('${ROOT}/base/testing/plant.ts');
+  const check = plant(bugs.map(([name, { file, find, replace }]) => {
+    const isOn = 'globalThis.planted === ' + JSON.stringify(name);
+    return { file, find, replace: '(' + isOn + ' ? ' + replace + ' : ' + find + ')' };
+  }));
+  const { accessTrial } = await import('${ROOT}/node/frontends/testing/accessTrial.ts');
+  check();
+  for (const name of ['none', ...bugs.map(([each]) => each)]) {
+    globalThis.planted = name;
+    const outcome = await accessTrial(1).then(() => 'all is well', ({ message }) => message);
+    console.log(name + ': ' + outcome);
+  }`;
+
+test(
+  'requests are served as the rules say, and every planted bug is found',
+  async () => {
+    const output = await new Promise<string>((resolve) => {
+      const args = ['--input-type=module', '--eval', PROGRAM];
+      execFile(process.execPath, args, (_error, stdout, stderr) => resolve(stdout + stderr));
+    });
+    const found = Object.keys(BUGS).map((name) =>
+      expect.stringMatching(`^${name}: .* is served against the rules$`),
+    );
+    expect(output.trim().split('\n')).toEqual(['none: all is well', ...found]);
+  },
+  PROCESS_MS_MAX,
+);

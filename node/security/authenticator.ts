@@ -1,0 +1,176 @@
+/**
+ * Signing in on one connection: by SCRAM in any protocol that can carry its messages, or with the
+ * password itself where the connection is encrypted.
+ *
+ * Guessing is slow: one attempt at a time, a pause after each failure, and few failures for a
+ * connection. A name that nobody has takes the same course as a wrong password.
+ *
+ * Clients do not retry AUTHENTICATION_FAILED, so a password is called wrong only if it was checked
+ * against the cluster's current credential. Otherwise, the error is retriable.
+ */
+import { WalrusError } from '../../base/errors.ts';
+import { randomHex } from '../../base/random.ts';
+import type {
+  AuthenticateRequest,
+  AuthenticateResponse,
+} from '../../protocol/client/authenticate.ts';
+import { SCRAM_MECHANISMS, challenge, checkProof, readScramStart } from '../../protocol/scram.ts';
+import type { ScramChallenge, ScramMechanism } from '../../protocol/scram.ts';
+import type { Caller } from './authorizer.ts';
+import type { AuditEvent, AuditLog } from './auditLog.ts';
+import type { Credential, Passwords } from './passwords.ts';
+
+const NONCE_BYTES = 18;
+/** After this time, a login continues with the users that this node knows. */
+const CATCH_UP_MS_MAX = 500;
+export const FAILURE_PAUSE_MS = 1000;
+/** After so many, only a new connection can sign in. */
+export const FAILURE_COUNT_MAX = 3;
+
+interface Attempt {
+  readonly passwords: Passwords;
+  /** null: the password itself is sent. */
+  readonly mechanism: ScramMechanism | null;
+  readonly credential: Credential;
+}
+
+export class Authenticator {
+  readonly #caller: Caller;
+  readonly #passwords: Passwords | null;
+  readonly #audit: AuditLog;
+  #pending: (Attempt & { readonly challenge: ScramChallenge }) | null = null;
+  #isBusy = false;
+  #failureCount = 0;
+  /** The last failure was not certain, so neither is the rejection of further attempts. */
+  #isInDoubt = false;
+
+  constructor(caller: Caller, passwords: Passwords | null, audit: AuditLog) {
+    this.#caller = caller;
+    this.#passwords = passwords;
+    this.#audit = audit;
+  }
+
+  /** Whether a user has authenticated with a password. */
+  get isDone(): boolean {
+    return this.#caller.account !== null;
+  }
+
+  /** The connection came with a certificate that names its user. */
+  byCertificate(): void {
+    this.#record({ user: this.#caller.user, outcome: 'done', what: 'certificate' });
+  }
+
+  /** The port does not take the certificate, or misses one. Anybody may have chosen its name. */
+  certificateRefused({ message }: WalrusError): void {
+    this.#record({ outcome: 'failed', what: 'certificate', reason: message });
+  }
+
+  /**
+   * Answers the next message of SCRAM.
+   * @throws {WalrusError} AUTHENTICATION_FAILED, MALFORMED, METADATA_UNAVAILABLE
+   */
+  async scram({ mechanism, message }: AuthenticateRequest): Promise<AuthenticateResponse> {
+    const passwords = this.#begin();
+    const pending = this.#pending;
+    this.#pending = null;
+    if (pending === null) {
+      const known = checkMechanism(mechanism);
+      const start = readScramStart(message);
+      const attempt = await this.#busy(attemptOf(passwords, start.userName, known));
+      const nonce = randomHex(passwords.random, NONCE_BYTES);
+      const sent = challenge(known, start, attempt.credential.verifier, nonce);
+      this.#pending = { ...attempt, challenge: sent };
+      return { message: sent.message, isDone: false };
+    }
+    const answer = checkProof(passwords.math, pending.challenge, message);
+    if (answer === null || !this.#admit(pending)) throw await this.#busy(this.#failed(pending));
+    return { message: answer, isDone: true };
+  }
+
+  /**
+   * Signs in with a password that was sent.
+   * @throws {WalrusError} AUTHENTICATION_FAILED, OVERLOADED, METADATA_UNAVAILABLE
+   */
+  async password(userName: string, password: string): Promise<void> {
+    const passwords = this.#begin();
+    if (!this.#caller.isEncrypted) {
+      throw refused('the password came without TLS, so change it, and connect with TLS');
+    }
+    const attempt = await this.#busy(attemptOf(passwords, userName, null));
+    const isRight = await this.#busy(passwords.check(attempt.credential, password));
+    if (!isRight || !this.#admit(attempt)) throw await this.#busy(this.#failed(attempt));
+  }
+
+  async #busy<Result>(step: Promise<Result>): Promise<Result> {
+    this.#isBusy = true;
+    try {
+      return await step;
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  /** @throws {WalrusError} AUTHENTICATION_FAILED if this connection may not try now. */
+  #begin(): Passwords {
+    const { user } = this.#caller;
+    if (this.#passwords === null) throw refused('this node has no passwords');
+    if (this.isDone)
+      throw refused(`this connection belongs to ${user}, connect again for another user`);
+    if (this.#isBusy) throw refused('the last attempt on this connection is not answered yet');
+    if (this.#failureCount >= FAILURE_COUNT_MAX) {
+      const error = refused('it has failed too often on this connection, connect again');
+      throw this.#isInDoubt ? new WalrusError('CONNECTION_FAILED', error.message) : error;
+    }
+    return this.#passwords;
+  }
+
+  /** The password is right. @returns false if its user has been deleted in the meantime. */
+  #admit({ credential: { account }, mechanism }: Attempt): boolean {
+    if (account === null || account.isRevoked) return false;
+    this.#caller.user = account.name;
+    this.#caller.account = account;
+    this.#record({ user: account.name, outcome: 'done', what: mechanism ?? 'password' });
+    return true;
+  }
+
+  #record(attempt: Omit<AuditEvent, 'event' | 'address'>): void {
+    this.#audit.record({ event: 'sign-in', ...attempt, address: this.#caller.address });
+  }
+
+  async #failed({ passwords, credential, mechanism }: Attempt): Promise<WalrusError> {
+    // The pause begins first, so that its end does not tell whether a line was written.
+    const pause = new Promise<void>((end) => passwords.clock.setTimer(FAILURE_PAUSE_MS, end));
+    const { userName: user } = credential;
+    const what = mechanism ?? 'password';
+    // A name that nobody has may be a password in the wrong place.
+    this.#record({ ...(passwords.hasUser(user) ? { user } : {}), outcome: 'failed', what });
+    this.#failureCount += 1;
+    const hasCaughtUp = await passwords.catchUp(FAILURE_PAUSE_MS);
+    const isCertain = hasCaughtUp && passwords.isCurrent(credential, mechanism);
+    this.#isInDoubt = !isCertain;
+    await pause;
+    if (isCertain) return refused('the user name and the password do not belong together');
+    const message = 'Cannot check the password: this node may lack the latest changes of users';
+    return new WalrusError('METADATA_UNAVAILABLE', `${message}, try again`);
+  }
+}
+
+async function attemptOf(
+  passwords: Passwords,
+  userName: string,
+  mechanism: ScramMechanism | null,
+): Promise<Attempt> {
+  // The user may just have been created through another node.
+  await passwords.catchUp(CATCH_UP_MS_MAX);
+  return { passwords, mechanism, credential: passwords.credentialOf(userName, mechanism) };
+}
+
+function refused(reason: string): WalrusError {
+  return new WalrusError('AUTHENTICATION_FAILED', `Cannot sign in: ${reason}`);
+}
+
+function checkMechanism(mechanism: string): ScramMechanism {
+  if (Object.hasOwn(SCRAM_MECHANISMS, mechanism)) return mechanism as ScramMechanism;
+  const known = Object.keys(SCRAM_MECHANISMS).join(' and ');
+  throw refused(`this node knows ${known}, not "${mechanism.slice(0, 40)}"`);
+}

@@ -1,0 +1,150 @@
+/**
+ * Decides what a client may do, for all protocols. Requests are checked on the node to which the
+ * client is connected; a node that they are forwarded to trusts it.
+ */
+import { ANY, hasPlainName, ruleProblem } from '../../base/access.ts';
+import type { Access } from '../../base/access.ts';
+import { WalrusError } from '../../base/errors.ts';
+import type { ByteStream } from '../../base/network.ts';
+import { quoted, shellWord } from '../../base/quoting.ts';
+import type { MetadataService } from '../metadata/types.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import { isAllowed } from '../state/access.ts';
+import type { Account } from './accounts.ts';
+import type { AuditLog } from './auditLog.ts';
+import type { Needs } from './requirements.ts';
+
+/** How many of the missing needs a refusal names. */
+const SHOWN_MAX = 3;
+/** How much of each name it shows. */
+const SHOWN_LENGTH_MAX = 1024;
+const CREATE_ANY_TOPIC: Access = { operation: 'Create', resource: 'cluster', name: '' };
+
+/** The user of connections that nobody has signed in on. */
+export const ANONYMOUS = 'anonymous';
+
+export interface AccessOptions {
+  /** `log`: what the rules do not allow is logged, and allowed. */
+  readonly mode: 'off' | 'log' | 'on';
+  /** Users who may do everything. */
+  readonly superUsers: readonly string[];
+}
+
+/** The other end of a connection. */
+export interface Caller {
+  /** Changes when somebody signs in. */
+  user: string;
+  /** Of the user who has authenticated with a password; null without one. */
+  account: Account | null;
+  readonly address: string;
+  readonly isEncrypted: boolean;
+}
+
+/** Who is connected, before anybody signs in with a password: the owner of the certificate. */
+export function callerOf({ remoteAddress, security = null }: ByteStream): Caller {
+  return {
+    user: security?.certificateName ?? ANONYMOUS,
+    account: null,
+    address: remoteAddress,
+    isEncrypted: security !== null,
+  };
+}
+
+export class Authorizer {
+  readonly #superUsers: ReadonlySet<string>;
+  readonly #metadata: MetadataService;
+  readonly #metrics: Metrics;
+  readonly audit: AuditLog;
+  readonly isOff: boolean;
+  readonly isEnforced: boolean;
+
+  constructor(options: {
+    readonly access: AccessOptions;
+    readonly metadata: MetadataService;
+    readonly metrics: Metrics;
+    readonly audit: AuditLog;
+  }) {
+    this.#superUsers = new Set(options.access.superUsers);
+    this.#metadata = options.metadata;
+    this.#metrics = options.metrics;
+    this.audit = options.audit;
+    this.isOff = options.access.mode === 'off';
+    this.isEnforced = options.access.mode === 'on';
+  }
+
+  /** What users may do is the same while this is. */
+  get version(): number {
+    return this.isOff ? 0 : this.#metadata.metadata.accessVersion;
+  }
+
+  /** What the caller may not do of all that a request needs. */
+  missing(caller: Caller, needs: Needs): Needs {
+    return needs.filter((need) => !this.#allows(caller, need));
+  }
+
+  /**
+   * Notes that a request is not allowed. @returns the refusal; null if it is served nevertheless.
+   * @param what - The name of the request.
+   * @param missing - At least one need.
+   */
+  refuse(caller: Caller, what: string, missing: Needs): WalrusError | null {
+    const isRefused = this.isEnforced;
+    this.#metrics.accessRefused(isRefused ? 'refused' : 'logged');
+    const outcome = isRefused ? 'refused' : 'only logged';
+    const { user, address } = caller;
+    this.audit.record({ event: 'refusal', user, address, outcome, what, on: showNeeds(missing) });
+    return isRefused ? notAuthorized(caller, missing) : null;
+  }
+
+  /** Whether a request that needs this would be served. */
+  permits(caller: Caller, access: Access): boolean {
+    return !this.isEnforced || this.#allows(caller, access);
+  }
+
+  #allows({ user, account }: Caller, access: Access): boolean {
+    const { metadata } = this.#metadata;
+    if (account?.isRevoked === true) return false;
+    if (this.#superUsers.has(user) || isAllowed(metadata, user, access)) return true;
+    return access.operation === 'Create' && isAllowed(metadata, user, CREATE_ANY_TOPIC);
+  }
+}
+
+/** `Write on topic orders`. */
+export function showNeed({ operation, resource, name }: Access): string {
+  return `${operation} on ${resource === 'cluster' ? 'the cluster' : `${resource} ${quoted(name.slice(0, SHOWN_LENGTH_MAX))}`}`;
+}
+
+function showNeeds(needs: Needs): string {
+  const shown = needs.slice(0, SHOWN_MAX).map(showNeed);
+  return (
+    shown.join(', ') + (needs.length > SHOWN_MAX ? ` and ${needs.length - SHOWN_MAX} more` : '')
+  );
+}
+
+function notAuthorized({ user, account }: Caller, needs: Needs): WalrusError {
+  const advice = user === ANONYMOUS ? 'sign in' : rulesFor(user, needs);
+  const remedy = account?.isRevoked !== true ? advice : 'the user has been deleted';
+  const message = `The user ${user} may not do this: it needs ${showNeeds(needs)}; ${remedy}`;
+  return new WalrusError('NOT_AUTHORIZED', message, { details: { user, ...needs[0] } });
+}
+
+/** The commands that would allow it. Other names could mean something to a shell. */
+function rulesFor(user: string, needs: Needs): string {
+  const flags = needs.slice(0, SHOWN_MAX).map(flagsFor);
+  if (!/^[\w.-]+$/.test(user) || flags.includes(null)) {
+    return 'whoever manages the access rules can allow it';
+  }
+  return flags.map((each) => `walrus acl allow ${user} ${each}`).join(', ');
+}
+
+/** null if no command allows exactly this. */
+function flagsFor(need: Access): string | null {
+  const { operation, resource, name } = need;
+  const flag = `--${operation.toLowerCase()}`;
+  if (resource === 'cluster') return `${flag} --cluster`;
+  const rule = { ...need, principal: ANY, pattern: 'literal', effect: 'allow' } as const;
+  if (name === ANY || ruleProblem(rule) !== null) return null;
+  if (hasPlainName(rule)) return `${flag} --${resource} ${name}`;
+  const word = shellWord(name);
+  return word === null ? null : `${flag} --literal-group ${word}`;
+}

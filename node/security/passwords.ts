@@ -1,0 +1,120 @@
+/** The passwords of all users, as far as a node knows them: what checks them. */
+import { isAbsent } from '../../base/access.ts';
+import type { ScramVerifier } from '../../base/access.ts';
+import type { Clock } from '../../base/clock.ts';
+import { bytesEqual, concatBytes } from '../../base/bytes.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import type { Random } from '../../base/random.ts';
+import { SCRAM_MECHANISMS, decoyVerifier, isPassword } from '../../protocol/scram.ts';
+import type { ScramMath, ScramMechanism } from '../../protocol/scram.ts';
+import { PacedBarrier } from '../metadata/pacedBarrier.ts';
+import type { MetadataService } from '../metadata/types.ts';
+import { userOf } from '../state/access.ts';
+import { Accounts } from './accounts.ts';
+import type { Account } from './accounts.ts';
+import { PasswordQueue } from './passwordQueue.ts';
+
+/** Logins within this time share one read barrier. */
+const BARRIER_INTERVAL_MS = 10;
+
+/** What a password is checked against. */
+export interface Credential {
+  readonly userName: string;
+  readonly mechanism: ScramMechanism;
+  readonly verifier: ScramVerifier;
+  /** null: there is no such credential, and no password fits the verifier. */
+  readonly account: Account | null;
+}
+
+export class Passwords {
+  readonly math: ScramMath;
+  readonly random: Random;
+  readonly clock: Clock;
+  readonly #metadata: MetadataService;
+  readonly #accounts: Accounts;
+  readonly #queue: PasswordQueue;
+  readonly #barrier: PacedBarrier;
+
+  constructor(options: {
+    readonly math: ScramMath;
+    readonly random: Random;
+    readonly clock: Clock;
+    readonly metadata: MetadataService;
+  }) {
+    this.math = options.math;
+    this.random = options.random;
+    this.clock = options.clock;
+    this.#metadata = options.metadata;
+    this.#accounts = new Accounts(options.metadata);
+    this.#queue = new PasswordQueue(options.clock);
+    this.#barrier = new PacedBarrier({
+      clock: options.clock,
+      intervalMs: BARRIER_INTERVAL_MS,
+      barrier: () => options.metadata.barrier(),
+    });
+  }
+
+  /** Whether there is such a user. No client may learn the answer. */
+  hasUser(userName: string): boolean {
+    return userOf(this.#metadata.metadata, userName) !== undefined;
+  }
+
+  /** Waits until this node knows all earlier changes of users. @returns false if it does not. */
+  catchUp(withinMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = this.clock.setTimer(withinMs, () => resolve(false));
+      void this.#barrier
+        .wait()
+        .then(
+          () => resolve(true),
+          (error: unknown) => {
+            if (!isWalrusError(error)) throw error;
+            resolve(false);
+          },
+        )
+        .finally(() => timer.cancel());
+    });
+  }
+
+  /** @param wanted - null for a password that is sent, which either mechanism can check. */
+  credentialOf(userName: string, wanted: ScramMechanism | null): Credential {
+    const user = userOf(this.#metadata.metadata, userName);
+    const lacksSha256 = user !== undefined && isAbsent(user.sha256);
+    const mechanism = wanted ?? (lacksSha256 ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256');
+    const verifier = user?.[SCRAM_MECHANISMS[mechanism].hash];
+    if (verifier !== undefined && !isAbsent(verifier)) {
+      return { userName, mechanism, verifier, account: this.#accounts.of(userName) };
+    }
+    const decoy = decoyVerifier(this.math, mechanism, this.#secret(), userName);
+    return { userName, mechanism, verifier: decoy, account: null };
+  }
+
+  /** Whether `credentialOf` would still return the same. */
+  isCurrent({ userName, verifier, account }: Credential, wanted: ScramMechanism | null): boolean {
+    const now = this.credentialOf(userName, wanted);
+    if (now.account !== account) return false;
+    return account === null || bytesEqual(now.verifier.storedKey, verifier.storedKey);
+  }
+
+  /**
+   * The same on all nodes: what they keep of the passwords of the first user, which no client ever
+   * gets. Without users, there is nothing to hide.
+   */
+  #secret(): Uint8Array {
+    const { users } = this.#metadata.metadata;
+    let first: string | null = null;
+    for (const name of users.keys()) if (first === null || name < first) first = name;
+    const user = first === null ? undefined : users.get(first);
+    return user === undefined
+      ? new Uint8Array(1)
+      : concatBytes([user.sha256.serverKey, user.sha512.serverKey]);
+  }
+
+  /**
+   * Checks a password that was sent.
+   * @throws {WalrusError} OVERLOADED if too many wait for it.
+   */
+  check({ userName, mechanism, verifier }: Credential, password: string): Promise<boolean> {
+    return this.#queue.run(userName, () => isPassword(this.math, mechanism, password, verifier));
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * Slows one connection down when its user exceeds a limit: what it sent too fast delays the next
+ * read, what it got too fast delays the next answers. It is never an error to be fast.
+ *
+ * Bytes and requests are counted through ClientStream; for Kafka, see kafka/metering.ts. A session
+ * asks the guard about each request, which counts the connection.
+ */
+import type { Clock, Timer } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import type { Caller } from '../authorizer.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { DEBT_MS_MAX } from './tokenBucket.ts';
+import type { FetchTurn, Rate, UserQuota } from './userQuotas.ts';
+
+/** How often a client that waits is told so. */
+const TELL_EVERY_MS = 1000;
+/** How long urgent requests wait for the debts of the user's other connections. */
+const URGENT_WAIT_MS_MAX = 1000;
+
+export interface QuotaOwner {
+  /** A wait is over. */
+  resumed(): void;
+  /** The client has to wait, or still has to. */
+  slowed(): void;
+}
+
+export class ConnectionQuota {
+  readonly #context: Pick<ServerContext, 'clock' | 'paces'>;
+  readonly #caller: Pick<Caller, 'user' | 'address'>;
+  readonly #reading: Wait;
+  readonly #answering: Wait;
+  /** null before the first request that needs to know who sends it. */
+  #user: UserQuota | null = null;
+  #fetchTurn: FetchTurn | null = null;
+  #hasEnded = false;
+  /** Most connections never wait, and need not look at their waits for each request. */
+  #hasWaited = false;
+  /** What was taken before. */
+  readonly #early: Record<Rate, number> = {
+    produceBytesPerSecond: 0,
+    consumeBytesPerSecond: 0,
+    requestsPerSecond: 0,
+  };
+
+  constructor(
+    context: Pick<ServerContext, 'clock' | 'paces'>,
+    caller: Pick<Caller, 'user' | 'address'>,
+    owner: QuotaOwner,
+  ) {
+    this.#context = context;
+    this.#caller = caller;
+    this.#reading = new Wait(context.clock, owner);
+    this.#answering = new Wait(context.clock, owner);
+  }
+
+  /** Whether more may be read. */
+  get mayRead(): boolean {
+    return !this.#hasWaited || !this.#reading.isOn;
+  }
+
+  /** Whether large answers may be made. */
+  get mayAnswer(): boolean {
+    return !this.#hasWaited || !this.#answering.isOn;
+  }
+
+  /** The most that one answer should have: what the user may get in a second. */
+  get answerBytesMax(): number {
+    return this.#user?.limitOf('consumeBytesPerSecond') ?? Infinity;
+  }
+
+  /** How long the client has to wait before its next request, or before its next Fetch. */
+  waitMs(isFetching: boolean): number {
+    if (!this.#hasWaited) return 0;
+    return Math.max(this.#reading.remainingMs, isFetching ? this.#answering.remainingMs : 0);
+  }
+
+  /** Counts a Fetch response to a Kafka client. */
+  fetched(bytes: number): void {
+    this.take('consumeBytesPerSecond', bytes);
+    this.#fetchTurn = this.#user?.nextFetchTurn(bytes) ?? null;
+  }
+
+  /** If a Fetch comes before its turn, begins another wait and returns true: it gets no records. */
+  defersFetch(): boolean {
+    const turn = this.#fetchTurn;
+    if (turn === null) return false;
+    const earlyMs = turn.atMs - this.#context.clock.monotonicMs();
+    if (earlyMs < 1 || turn.perSecond !== this.answerBytesMax) return false;
+    this.#wait('consumeBytesPerSecond', Math.min(earlyMs, DEBT_MS_MAX));
+    return true;
+  }
+
+  /** Counts the connection at its first request; an error if the user has too many. */
+  refusal(): WalrusError | null {
+    const isCounted = this.#user?.name === this.#caller.user;
+    // A request that outlives its connection must not count it again: nobody would undo that.
+    if (isCounted || this.#hasEnded) return null;
+    const { paces } = this.#context;
+    const user = paces.enter(this.#caller.user);
+    if (user instanceof WalrusError) return user;
+    if (this.#user !== null) paces.leave(this.#user);
+    this.#user = user;
+    for (const rate of Object.keys(this.#early) as Rate[]) {
+      this.take(rate, this.#early[rate], rate === 'requestsPerSecond');
+      this.#early[rate] = 0;
+    }
+    return null;
+  }
+
+  /** @param isUrgent - The connection pays for this amount, but hardly waits for older debts. */
+  take(rate: Rate, amount: number, isUrgent = false): void {
+    if (amount === 0) return;
+    if (this.#user === null) {
+      this.#early[rate] += amount;
+      return;
+    }
+    const debtMs = this.#user.take(rate, amount);
+    if (debtMs <= 0) return;
+    const ownMs = (1000 * amount) / this.#user.limitOf(rate);
+    const waitMs = isUrgent ? Math.min(debtMs, Math.max(ownMs, URGENT_WAIT_MS_MAX)) : debtMs;
+    this.#wait(rate, waitMs);
+  }
+
+  #wait(rate: Rate, waitMs: number): void {
+    const wait = rate === 'consumeBytesPerSecond' ? this.#answering : this.#reading;
+    if (wait.isOn) return; // it has a new look at the debt afterwards, with the next bytes
+    this.#hasWaited = true;
+    wait.begin(waitMs);
+    this.#user?.waits(rate, waitMs);
+    this.#context.paces.throttles(this.#caller.address, waitMs);
+  }
+
+  /** The connection has ended. */
+  end(): void {
+    this.#hasEnded = true;
+    this.#reading.end();
+    this.#answering.end();
+    if (this.#hasWaited) this.#context.paces.closed(this.#caller.address);
+    if (this.#user !== null) this.#context.paces.leave(this.#user);
+    this.#user = null;
+  }
+}
+
+class Wait {
+  readonly #clock: Clock;
+  readonly #owner: QuotaOwner;
+  #timer: Timer | null = null;
+  #untilMs = 0;
+  /** Waiting since the client was last told: many short waits delay a backlog like a long one. */
+  #untoldMs = 0;
+
+  constructor(clock: Clock, owner: QuotaOwner) {
+    this.#clock = clock;
+    this.#owner = owner;
+  }
+
+  get isOn(): boolean {
+    return this.#timer !== null;
+  }
+
+  get remainingMs(): number {
+    return this.isOn ? Math.max(0, this.#untilMs - this.#clock.monotonicMs()) : 0;
+  }
+
+  begin(waitMs: number): void {
+    this.#untilMs = this.#clock.monotonicMs() + waitMs;
+    this.#untoldMs += waitMs;
+    if (this.#untoldMs > TELL_EVERY_MS) {
+      this.#untoldMs = Math.min(waitMs, TELL_EVERY_MS);
+      // Not at once: a response may be half written.
+      this.#clock.defer(() => this.#owner.slowed());
+    }
+    this.#timer = this.#clock.setTimer(Math.min(waitMs, TELL_EVERY_MS), () => {
+      this.#timer = null;
+      if (waitMs > TELL_EVERY_MS) this.begin(waitMs - TELL_EVERY_MS);
+      else this.#owner.resumed();
+    });
+  }
+
+  end(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+}

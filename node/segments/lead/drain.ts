@@ -1,0 +1,187 @@
+/**
+ * Moves what this node leads to other nodes while it keeps running, so that a restart keeps nobody
+ * waiting. The segments go first: as long as this node leads the metadata, closing them is quick.
+ * If segments come back later, the metadata leader closes them, because it knows whether another
+ * node could lead them. A drain ends with the process.
+ */
+import type { Clock, Timer } from '../../../base/clock.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import type { Logger } from '../../../base/log.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import type { DrainStatus } from '../../../protocol/admin/types.ts';
+import type { RaftNode } from '../../raft/types.ts';
+import type { DiskIdentity } from '../../storage/types.ts';
+import { isLeader, segmentsLedBy } from '../../state/queries.ts';
+import { transferLeadership } from '../../controller/leadershipTransfer.ts';
+import type { SegmentManager } from './segmentManager.ts';
+import type { Sessions } from '../../controller/liveness/sessions.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { Session } from '../types.ts';
+
+/** How often a draining node checks whether it can hand over the metadata leadership. */
+const PASS_INTERVAL_MS = 50;
+/** How long segments that no other node can lead delay handing over the metadata leadership. */
+const SEGMENTS_MS_MAX = 5000;
+
+export interface DrainOptions {
+  readonly identity: DiskIdentity;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metadata: MetadataService;
+  readonly raft: RaftNode;
+  readonly session: Session;
+  readonly segments: SegmentManager;
+  /** Knows which nodes are alive while this node leads the metadata. */
+  readonly controller: { readonly sessions: Sessions };
+  /** As NodeTiming. */
+  readonly leaderlessMs: number;
+}
+
+export class Drain {
+  readonly #options: DrainOptions;
+  #isDraining = false;
+  #sinceMs = 0;
+  /** When this node last had a valid answer from the metadata leader, or when the drain began. */
+  #heardMs = 0;
+  /** What the process led when it was told to end. */
+  #ledAtStop: ReadonlySet<SegmentId> = new Set();
+  #timer: Timer | null = null;
+  #handingOver: Promise<void> | null = null;
+
+  constructor(options: DrainOptions) {
+    this.#options = options;
+  }
+
+  get isDraining(): boolean {
+    return this.#isDraining;
+  }
+
+  /** Begins the drain. A repeat changes nothing. */
+  begin(): void {
+    if (this.#isDraining) return;
+    this.#isDraining = true;
+    this.#sinceMs = this.#options.clock.monotonicMs();
+    this.#heardMs = this.#sinceMs;
+    if (this.hasHeir) this.#options.segments.closeAll();
+    this.#pass();
+  }
+
+  /**
+   * The process is about to end. Closes every segment, even if no other node takes over: that also
+   * commits which records clients have received.
+   */
+  beginStop(): void {
+    const { segments } = this.#options;
+    this.begin();
+    this.#ledAtStop = new Set(segments.ledSegmentIds);
+    segments.closeAll();
+  }
+
+  /** Ends the drain: this node can become a leader again. */
+  end(): void {
+    this.#isDraining = false;
+    this.#timer?.cancel();
+  }
+
+  /**
+   * Whether this node has not heard of a metadata leader for longer than an election takes. Then no
+   * node can confirm what is pending, or take over.
+   */
+  get isLeaderless(): boolean {
+    const { session, clock, leaderlessMs } = this.#options;
+    if (session.isFresh) return false;
+    return !this.#isDraining || clock.monotonicMs() - this.#heardMs >= leaderlessMs;
+  }
+
+  /**
+   * Whether a process that is about to end has to wait. It waits until other nodes lead what it
+   * leads. If all of them are stopping too, it only waits until what it led at first is closed,
+   * because they hand the successors from one to the next.
+   */
+  get isHandingOver(): boolean {
+    if (this.isLeaderless || this.#options.session.aliveNodeIds.size <= 1) return false;
+    const { hasHeir } = this;
+    // Until the metadata leader knows of the drain, this node stays a coordinator and may get
+    // segments.
+    if (hasHeir && this.#options.session.stayingNodeIds.has(this.#options.identity.nodeId))
+      return true;
+    return [...this.#led()].some((id) => hasHeir || this.#ledAtStop.has(id));
+  }
+
+  /**
+   * Whether another node could take over, according to the last answer of the metadata leader.
+   * Draining nodes do not count: if all nodes of a cluster are told to stop, they would otherwise
+   * hand their segments back and forth until the time is over.
+   */
+  get hasHeir(): boolean {
+    const { session, identity } = this.#options;
+    return !this.isLeaderless && [...session.stayingNodeIds].some((id) => id !== identity.nodeId);
+  }
+
+  #led(): ReadonlySet<SegmentId> {
+    const { metadata, identity, segments } = this.#options;
+    // A leader exists until this node knows of its seal.
+    const led = new Set(segments.ledSegmentIds);
+    for (const segment of segmentsLedBy(metadata.metadata, identity.nodeId)) {
+      if (isLeader(segment, identity)) led.add(segment.segmentId);
+    }
+    return led;
+  }
+
+  status(): DrainStatus {
+    const isDraining = this.#isDraining;
+    const ledSegments = this.#led().size;
+    const leadsMetadata = this.#options.metadata.isLeader;
+    return {
+      isDraining,
+      isDrained: isDraining && ledSegments === 0 && !leadsMetadata,
+      ledSegments,
+      leadsMetadata,
+      hasHeir: this.hasHeir,
+      soleCopies: this.#soleCopies(),
+    };
+  }
+
+  #soleCopies(): number {
+    const { metadata } = this.#options.metadata;
+    const { diskId } = this.#options.identity;
+    let count = 0;
+    for (const id of metadata.segmentsByDisk.get(diskId) ?? []) {
+      const segment = metadata.segments.get(id);
+      if (segment?.state !== 'SEALED' || segment.ensemble.length !== 1) continue;
+      const isEmpty = segment.endOffset === segment.baseOffset;
+      if (!isEmpty && segment.ensemble[0]?.diskId === diskId) count += 1;
+    }
+    return count;
+  }
+
+  #pass(): void {
+    if (!this.#isDraining) return;
+    const { clock, metadata, session } = this.#options;
+    if (session.isFresh) this.#heardMs = clock.monotonicMs();
+    const hasWaited = clock.monotonicMs() - this.#sinceMs >= SEGMENTS_MS_MAX;
+    if (metadata.isLeader && this.hasHeir && (hasWaited || this.#led().size === 0)) {
+      void this.handOverMetadata();
+    }
+    this.#timer = clock.setTimer(PASS_INTERVAL_MS, () => this.#pass());
+  }
+
+  /** Hands the leadership of the metadata to another node, if this one has it and there is one. */
+  handOverMetadata(): Promise<void> {
+    if (!this.#options.metadata.isLeader) return Promise.resolve();
+    this.#handingOver ??= this.#transfer().finally(() => {
+      this.#handingOver = null;
+    });
+    return this.#handingOver;
+  }
+
+  async #transfer(): Promise<void> {
+    const { raft, controller, logger } = this.#options;
+    try {
+      await transferLeadership(raft, controller.sessions, null);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      logger.log('info', 'the metadata leadership has not been handed over', { code: error.code });
+    }
+  }
+}

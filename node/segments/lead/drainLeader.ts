@@ -1,0 +1,44 @@
+/**
+ * The first step of a close: waits, for a bounded time, until the appended batches are committed.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import type { SegmentLeader } from '../../replication/segmentLeader.ts';
+import type { Session } from '../types.ts';
+
+/** How long a close waits for pending appends. The rest is cut off, and goes to the successor. */
+const DRAIN_MS_MAX = 500;
+/** How long it waits for batches that a seal would lose, or leave with an unknown outcome. */
+const ACKNOWLEDGED_DRAIN_MS_MAX = 30_000;
+
+/** Stops a leader's appends, and calls back once when its segment may be sealed. */
+export function drainLeader(
+  leader: SegmentLeader,
+  { clock, session }: { readonly clock: Clock; readonly session: Session },
+  onDrained: () => void,
+): void {
+  const deadlineMs = clock.monotonicMs() + ACKNOWLEDGED_DRAIN_MS_MAX;
+  let isDrained = false;
+  const drained = (): void => {
+    if (isDrained) return;
+    isDrained = true;
+    timer.cancel();
+    onDrained();
+  };
+  const check = (): void => {
+    const mustWait = leader.awaitedMemberCount > 0 && canCatchUp(leader, session);
+    if (mustWait && clock.monotonicMs() < deadlineMs) timer = clock.setTimer(DRAIN_MS_MAX, check);
+    else drained();
+  };
+  let timer = clock.setTimer(DRAIN_MS_MAX, check);
+  leader.beginClose(drained);
+}
+
+function canCatchUp(
+  { state, followers, awaitedMemberCount }: SegmentLeader,
+  session: Session,
+): boolean {
+  const able = followers.filter(
+    ({ place, trouble }) => trouble !== 'refuses' && session.aliveNodeIds.has(place.nodeId),
+  );
+  return state === 'Closing' && 1 + able.length >= awaitedMemberCount;
+}

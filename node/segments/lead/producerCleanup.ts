@@ -1,0 +1,47 @@
+/**
+ * Frees the producer state of sealed segments that no leader will begin from, so that its memory
+ * and disk space do not grow with the number of segments (ADR 0191).
+ *
+ * A leader needs the newest sealed segment with records, whose replicas all have a snapshot. The
+ * snapshot of the one before stays too, for when those replicas are damaged.
+ */
+import type { SegmentId } from '../../../base/units.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { ReplicaHost } from '../../replication/replicaHost.ts';
+import { partitionRecord, positionOf, segmentAt } from '../../state/queries.ts';
+import type { Metadata } from '../../state/types.ts';
+
+/** Cleans up after the first change of the metadata, and then after each seal or copy. */
+export function cleanUpProducers(service: MetadataService, host: ReplicaHost): void {
+  let isFirst = true;
+  service.onApplied((change) => {
+    for (const segmentId of isFirst || change.isRestored ? host.segmentIds() : change.segments) {
+      cleanUpTo(service.metadata, host, segmentId);
+    }
+    isFirst = false;
+  });
+}
+
+/** Visits a segment, and the earlier ones that its seal has superseded. */
+function cleanUpTo(metadata: Metadata, host: ReplicaHost, segmentId: SegmentId): void {
+  const segment = metadata.segments.get(segmentId);
+  if (segment?.state !== 'SEALED') return;
+  const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
+  const newest = withRecordsBefore(metadata, ids, ids.length);
+  const fallback = withRecordsBefore(metadata, ids, newest);
+  const end = positionOf(ids, segmentId);
+  const from = withRecordsBefore(metadata, ids, withRecordsBefore(metadata, ids, end));
+  for (const [index, id] of ids.slice(from, end + 1).entries()) {
+    if (from + index < newest) host.unloadProducers(id);
+    if (from + index < fallback) host.replica(id)?.dropProducers();
+  }
+}
+
+/** The position of the last sealed segment with records before `end`; 0 if there is none. */
+function withRecordsBefore(metadata: Metadata, ids: readonly SegmentId[], end: number): number {
+  for (let at = end - 1; at > 0; at -= 1) {
+    const { baseOffset, endOffset } = segmentAt(metadata, ids, at);
+    if (endOffset !== null && endOffset > baseOffset) return at;
+  }
+  return 0;
+}

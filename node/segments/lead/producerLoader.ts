@@ -1,0 +1,138 @@
+/**
+ * Loads what a new leader must know before it accepts its first batch: the producers' state at its
+ * base offset, from the partition's earlier segments. Without it, a retry would be stored twice.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { PRODUCER_SNAPSHOT } from '../../../protocol/peer/replicas.ts';
+import { ProducerResumptions } from '../../replication/producerResumptions.ts';
+import { ProducerStates } from '../../replication/producerStates.ts';
+import type { ReplicaHost } from '../../replication/replicaHost.ts';
+import { SegmentCopier } from '../../replication/segmentCopier.ts';
+import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
+import { partitionRecord } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+
+const ASK_TIMEOUT_MS = 1000;
+
+export interface ProducerLoaderOptions extends SegmentCopierOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly host: ReplicaHost;
+}
+
+export class ProducerLoader {
+  readonly #options: ProducerLoaderOptions;
+  readonly #copier: SegmentCopier;
+  readonly #resumptions: ProducerResumptions;
+
+  constructor(options: ProducerLoaderOptions) {
+    this.#options = options;
+    this.#copier = new SegmentCopier(options);
+    this.#resumptions = new ProducerResumptions(options.clock);
+    options.rpc.handle(PRODUCER_SNAPSHOT, async ({ segmentId, endOffset }) => {
+      const segment = options.metadata.metadata.segments.get(segmentId);
+      if (segment === undefined) {
+        throw new WalrusError(
+          'SEGMENT_NOT_FOUND',
+          `This node does not know segment ${segmentId} yet`,
+        );
+      }
+      const { featureLevel } = options.metadata.metadata;
+      return { snapshot: await options.host.producersAt(segment, endOffset, featureLevel) };
+    });
+  }
+
+  /**
+   * The state at a segment's base offset. It comes from the newest earlier segment of which some
+   * copy knows the state, and the records since. A copy that a fence created does not know it (ADR
+   * 0111).
+   * @throws {WalrusError} REPLICA_UNKNOWN when no copy can give it now: try again.
+   */
+  async load(segment: SegmentRecord): Promise<ProducerStates> {
+    const unfolded: SegmentRecord[] = [];
+    let states: ProducerStates | null = null;
+    for (let at = segment; states === null;) {
+      const previous = this.#predecessor(at);
+      if (previous === undefined) {
+        // A deleted segment is not the same as one that never existed.
+        if (at.baseOffset > 0) throw unknownAt(segment);
+        states = new ProducerStates();
+      } else {
+        states = await this.#ask(previous);
+        if (states === null) unfolded.push(previous);
+        at = previous;
+      }
+    }
+    for (const previous of unfolded.reverse()) await this.#fold(previous, states);
+    this.#open(segment, states);
+    return states;
+  }
+
+  #open(
+    { topicId, partition, baseOffset, openedAtMs }: SegmentRecord,
+    states: ProducerStates,
+  ): void {
+    const { featureLevel, nextProducerId } = this.#options.metadata.metadata;
+    states.open({ baseOffset, openedAtMs, featureLevel, nextProducerId }, (batch) => {
+      const key = `${topicId}/${partition}/${batch.producerId}/${batch.producerEpoch}`;
+      return this.#resumptions.confirms(key, batch.baseSequence);
+    });
+  }
+
+  /** Records every batch of a sealed segment, from any copy that can be read. */
+  async #fold(segment: SegmentRecord, states: ProducerStates): Promise<void> {
+    const end = segment.endOffset ?? segment.baseOffset;
+    let at = segment.baseOffset;
+    await this.#copier.fill(
+      segment,
+      { places: segment.ensemble, end },
+      {
+        next: () => (at < end ? at : null),
+        take: ({ batches, nextOffset }) => {
+          states.recordAll(batches, at);
+          at = nextOffset;
+        },
+      },
+    );
+  }
+
+  #predecessor(segment: SegmentRecord): SegmentRecord | undefined {
+    const { metadata } = this.#options.metadata;
+    const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
+    const at = ids.lastIndexOf(segment.segmentId); // the newest: found at once
+    const id = at > 0 ? ids[at - 1] : undefined;
+    return id === undefined ? undefined : metadata.segments.get(id);
+  }
+
+  async #ask(segment: SegmentRecord): Promise<ProducerStates | null> {
+    const end = segment.endOffset ?? segment.baseOffset;
+    const { host, rpc, logger } = this.#options;
+    try {
+      return ProducerStates.decode(await host.producersAt(segment, end));
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+    }
+    const request = { segmentId: segment.segmentId, endOffset: end };
+    for (const place of segment.ensemble) {
+      const address = this.#options.metadata.metadata.nodes.get(place.nodeId)?.peerAddress;
+      if (address === undefined || place.diskId === host.diskId) continue;
+      try {
+        const { snapshot } = await rpc.call(address, PRODUCER_SNAPSHOT, request, ASK_TIMEOUT_MS);
+        return ProducerStates.decode(snapshot);
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        logger.log('info', 'a replica cannot give the state of its producers', {
+          segmentId: segment.segmentId,
+          nodeId: place.nodeId,
+          code: error.code,
+        });
+      }
+    }
+    return null;
+  }
+}
+
+function unknownAt(segment: SegmentRecord): WalrusError {
+  const what = `the state of the producers of ${segment.topic}/${segment.partition} at ${segment.baseOffset}`;
+  return new WalrusError('REPLICA_UNKNOWN', `No replica can give ${what} at the moment`);
+}

@@ -1,0 +1,75 @@
+/** Decides when a segment is full or old. Pure. */
+import type { TopicSettings } from '../../../base/topicSettings.ts';
+import { MIB } from '../../../base/units.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import { SEGMENT_ENTRIES_MAX } from '../../replication/segmentLeader.ts';
+import { settingsOf } from '../../state/queries.ts';
+import type { ClusterConfig, Metadata } from '../../state/types.ts';
+
+/**
+ * Why a segment is closed: it is full or old, a better ensemble is possible, or its node drains.
+ */
+export type RollReason = Parameters<Metrics['rolled']>[0];
+
+/** Smaller segments would waste much of their last block. */
+const FITTED_BYTES_MIN = 16 * MIB;
+const SEGMENTS_PER_VOLUME_MIN = 64;
+/** A disk has about three open replicas for each that it leads. They get a quarter of it. */
+const SEGMENTS_PER_LED_PARTITION = 12;
+
+/** The segment size at which most of a full volume is sealed, so that retention can free it. */
+export function volumeShareBytes(capacityBytes: number, ledCount: number): number {
+  return capacityBytes / Math.max(SEGMENTS_PER_VOLUME_MIN, SEGMENTS_PER_LED_PARTITION * ledCount);
+}
+
+/**
+ * The largest segments of a topic: as its settings say, else as the cluster's config does, reduced
+ * to fit the volume and the topic's retention.
+ */
+export function segmentLimits(
+  metadata: Metadata,
+  topic: string,
+  shareBytes: number,
+): Pick<ClusterConfig, 'maxSegmentEntries' | 'maxSegmentBytes'> {
+  const { maxSegmentEntries, maxSegmentBytes } = metadata.config;
+  const settings = settingsOf(metadata, topic);
+  const fittedBytes = Math.max(
+    FITTED_BYTES_MIN,
+    Math.min(shareBytes, settings.retentionBytes ?? Infinity),
+  );
+  return {
+    maxSegmentEntries: Number(settings['segment.entries'] ?? maxSegmentEntries),
+    maxSegmentBytes: settings.segmentBytes ?? Math.min(maxSegmentBytes, fittedBytes),
+  };
+}
+
+/**
+ * Why a segment should be closed now; null if it is not full.
+ * @param hasRoom - Whether the metadata has room for a successor. Without it, a close is refused,
+ *   and a leader that has frozen itself for the close never continues; only a recovery does.
+ */
+export function whyFull(
+  { entries, sizeBytes }: { readonly entries: number; readonly sizeBytes: number },
+  {
+    maxSegmentEntries,
+    maxSegmentBytes,
+  }: Pick<ClusterConfig, 'maxSegmentEntries' | 'maxSegmentBytes'>,
+  hasRoom: boolean,
+): RollReason | null {
+  if (entries >= SEGMENT_ENTRIES_MAX) return 'entries';
+  if (!hasRoom) return null;
+  if (entries >= maxSegmentEntries) return 'entries';
+  return sizeBytes >= maxSegmentBytes ? 'bytes' : null;
+}
+
+/**
+ * At what age a segment with records is closed. Only sealed segments are deleted: so no segment
+ * gets older than the topic keeps its records, whatever else is set, and even if nobody writes to
+ * it.
+ */
+export function segmentAgeMaxMs(
+  { segmentMs, retentionMs = Infinity }: TopicSettings,
+  { maxSegmentAgeMs }: Pick<ClusterConfig, 'maxSegmentAgeMs'>,
+): number {
+  return Math.min(segmentMs ?? maxSegmentAgeMs, retentionMs);
+}

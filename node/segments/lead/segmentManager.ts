@@ -1,0 +1,470 @@
+/**
+ * The segments that this node leads. Opens them when the metadata names this node, closes them at
+ * their limits, ends them when they are sealed, and accepts appends for them.
+ *
+ * Invariant: a SegmentLeader exists only for a segment whose record names this disk and this boot
+ * (W1), and at most one per partition accepts appends.
+ */
+import { sleep } from '../../../base/clock.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { lastingFailure } from '../../../base/lastingFailure.ts';
+import type { Logger } from '../../../base/log.ts';
+import { untilNextMultiple } from '../../../base/timeGrid.ts';
+import type { NodeId, SegmentId } from '../../../base/units.ts';
+import type { AppendAck } from '../../../protocol/peer/append.ts';
+import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
+import { CLOSE_SEGMENT } from '../../../protocol/peer/requests.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import type { AckLevel, AppendCallback } from '../../replication/pendingAppends.ts';
+import type { ReplicaHost } from '../../replication/replicaHost.ts';
+import type { ProducerStates } from '../../replication/producerStates.ts';
+import { SegmentLeader } from '../../replication/segmentLeader.ts';
+import type { SegmentLeaderOptions } from '../../replication/segmentLeader.ts';
+import type { MetadataChange } from '../../state/change.ts';
+import {
+  hasRoomForSegment,
+  isLeader,
+  isUnsealed,
+  segmentsLedBy,
+  settingsOf,
+  unsealedSegment,
+} from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { ReplicaTail } from '../../storage/types.ts';
+import { drainLeader } from './drainLeader.ts';
+import { LeaderReport } from './leaderReport.ts';
+import { cleanUpProducers } from './producerCleanup.ts';
+import { ProducerLoader } from './producerLoader.ts';
+import { segmentAgeMaxMs, segmentLimits, volumeShareBytes, whyFull } from './rollReason.ts';
+import type { RollReason } from './rollReason.ts';
+import type { DiskSpace } from '../diskSpace.ts';
+import { MemberDisks } from './memberDisks.ts';
+import type { BeforeClose, LeaderStage, SegmentAppender, Session } from '../types.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { PeerRpc } from '../../peers/types.ts';
+
+/** How long a close waits for the shared cursors to be handed over. */
+export const BEFORE_CLOSE_MS_MAX = 1000;
+/**
+ * How long to wait before the request is repeated. A repeat is harmless, and the metadata leader
+ * may have died in the meantime.
+ */
+const CLOSE_TIMEOUT_MS = 500;
+const CLOSE_RETRY_MS = 50;
+const OPEN_RETRY_MS = 100;
+/** How often the ages of segments, and limits that have changed, are checked. */
+const AGE_CHECK_MS = 1000;
+
+export interface SegmentManagerOptions extends Pick<
+  SegmentLeaderOptions,
+  'self' | 'clock' | 'buffers' | 'sendAppend' | 'sendOpen'
+> {
+  readonly bootEpoch: number;
+  readonly logger: Logger;
+  readonly metadata: MetadataService;
+  readonly session: Session;
+  readonly host: ReplicaHost;
+  readonly rpc: PeerRpc;
+  readonly metrics: Metrics;
+  readonly space: DiskSpace;
+}
+
+export class SegmentManager implements SegmentAppender {
+  readonly #options: SegmentManagerOptions;
+  readonly #producers: ProducerLoader;
+  readonly #leaders = new Map<SegmentId, SegmentLeader>();
+  readonly #opening = new Set<SegmentId>();
+  /** Segments that are being closed; the close begins at the end of the turn at the latest. */
+  readonly #closing = new Set<SegmentId>();
+  /** Segments whose end has been proposed but is not in the metadata yet. */
+  readonly #sealing = new Set<SegmentId>();
+  /** Why the leader of a segment could not begin, or cannot continue. */
+  readonly #failures = new Map<SegmentId, WalrusError>();
+  readonly #report: LeaderReport;
+  readonly #onLeading: (() => void)[] = [];
+  readonly #beforeClose: BeforeClose[] = [];
+  readonly #disks: MemberDisks;
+  #isStopped = false;
+
+  constructor(options: SegmentManagerOptions) {
+    this.#options = options;
+    this.#report = new LeaderReport(options.clock);
+    this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
+    this.#producers = new ProducerLoader(options);
+    const { rpc, metadata } = options;
+    metadata.onApplied((change) => this.#onApplied(change));
+    cleanUpProducers(metadata, options.host);
+    rpc.handle(ROLL_SEGMENT, ({ segmentId }) => {
+      const leader = this.#leaders.get(segmentId);
+      if (leader?.state === 'Open') this.#close(leader, 'member');
+      return null;
+    });
+    this.#checkAges();
+  }
+
+  get ledSegmentIds(): readonly SegmentId[] {
+    return [...this.#leaders.keys()];
+  }
+
+  /** The leaders themselves, for status and metrics. */
+  leaders(): readonly SegmentLeader[] {
+    return [...this.#leaders.values()];
+  }
+
+  /** As LeaderReport. */
+  takeBehindNodeIds(): NodeId[] {
+    return this.#report.takeBehindNodeIds(this.#leaders);
+  }
+
+  /** As LeaderReport. */
+  takeUnledSegmentIds(): SegmentId[] {
+    const { metadata } = this.#options.metadata;
+    const led = metadata.unsealedByLeader.get(this.#options.self.nodeId) ?? [];
+    const isMine = (id: SegmentId): boolean => {
+      const segment = metadata.segments.get(id);
+      return segment !== undefined && this.#isMine(segment);
+    };
+    return this.#report.takeUnledSegmentIds(led, isMine, this.#leaders, this.#sealing);
+  }
+
+  /**
+   * Whether this node may say where an open segment that it should lead ends: as far as clocks can
+   * tell, no other node has taken its place. A frozen leader may already have a successor.
+   */
+  namesEnd({ segmentId }: SegmentRecord): boolean {
+    return this.#options.session.isFresh && this.#leaders.get(segmentId)?.state !== 'Frozen';
+  }
+
+  /** Adds something that must happen before a segment's end is proposed. */
+  beforeClose(hook: BeforeClose): void {
+    this.#beforeClose.push(hook);
+  }
+
+  /** Takes a member's answer. */
+  onAck(ack: AppendAck): void {
+    this.#leaders.get(ack.segmentId)?.onAck(ack);
+  }
+
+  /** Ends all leaders without answering anybody: the process is stopping. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#disks.stop();
+    for (const leader of this.#leaders.values()) leader.stop();
+  }
+
+  /** Closes every segment that this node leads, so that others take over (drain). */
+  closeAll(): void {
+    for (const leader of this.#leaders.values()) {
+      if (leader.state === 'Open') this.#close(leader, 'handover');
+    }
+  }
+
+  onLeading(listener: () => void): void {
+    this.#onLeading.push(listener);
+  }
+
+  stageOf(segmentId: SegmentId): LeaderStage {
+    const leader = this.#leaders.get(segmentId);
+    if (leader !== undefined) return leader.state === 'Open' ? 'Open' : 'Closed';
+    const { segments, nextSegmentId } = this.#options.metadata.metadata;
+    const segment = segments.get(segmentId);
+    const isMine = segment?.state === 'OPEN' && this.#isMine(segment);
+    return isMine || segmentId >= nextSegmentId ? 'Opening' : 'Closed';
+  }
+
+  append(
+    partition: { readonly topic: string; readonly partition: number },
+    batch: Uint8Array,
+    acks: AckLevel,
+    done: AppendCallback,
+  ): void {
+    const segment = unsealedSegment(
+      this.#options.metadata.metadata,
+      partition.topic,
+      partition.partition,
+    );
+    if (segment === undefined) {
+      done(
+        new WalrusError('TOPIC_NOT_FOUND', `There is no topic partition ${keyOf(partition)}`),
+        null,
+      );
+      return;
+    }
+    const leader = this.#leaders.get(segment.segmentId);
+    if (leader?.state === 'Open') {
+      leader.append(batch, acks, done);
+      const reason = this.#whyFull(leader);
+      if (reason !== null) this.#close(leader, reason);
+      return;
+    }
+    done(this.obstacleOf(partition) ?? notLeader(segment), null);
+  }
+
+  obstacleOf(partition: {
+    readonly topic: string;
+    readonly partition: number;
+  }): WalrusError | null {
+    const { metadata, host } = this.#options;
+    const segment = unsealedSegment(metadata.metadata, partition.topic, partition.partition);
+    if (segment === undefined) return null;
+    const leader = this.#leaders.get(segment.segmentId);
+    return [
+      this.#disks.obstacle(segment, leader),
+      this.#failures.get(segment.segmentId) ?? null,
+      this.#isMine(segment) ? host.diskProblem : null,
+    ].reduce<WalrusError | null>(
+      (soFar, next) => (next === null ? soFar : lastingFailure(soFar, next)),
+      null,
+    );
+  }
+
+  #isMine(segment: SegmentRecord): boolean {
+    const { self, bootEpoch } = this.#options;
+    return isLeader(segment, { diskId: self.diskId, bootEpoch });
+  }
+
+  #whyFull(leader: SegmentLeader): RollReason | null {
+    if (leader.state !== 'Open') return null;
+    const { metadata } = this.#options.metadata;
+    const entries = leader.tail - leader.segment.baseOffset;
+    const shareBytes = volumeShareBytes(this.#options.space.capacityBytes, this.#leaders.size);
+    const limits = segmentLimits(metadata, leader.segment.topic, shareBytes);
+    return whyFull({ entries, sizeBytes: leader.sizeBytes }, limits, this.#hasRoomAfter(leader));
+  }
+
+  #whyOld(leader: SegmentLeader): RollReason | null {
+    const { metadata } = this.#options.metadata;
+    const { topic, openedAtMs } = leader.segment;
+    const ageMs = this.#options.clock.wallMs() - openedAtMs;
+    const isOld = ageMs >= segmentAgeMaxMs(settingsOf(metadata, topic), metadata.config);
+    return isOld && this.#hasRoomAfter(leader) ? 'age' : null;
+  }
+
+  #hasRoomAfter({ segment }: SegmentLeader): boolean {
+    const { metadata } = this.#options.metadata;
+    return hasRoomForSegment(metadata, segment.topic, segment.partition);
+  }
+
+  #onApplied(change: MetadataChange): void {
+    if (this.#isStopped) return;
+    const { metadata } = this.#options.metadata;
+    const touched = change.isRestored
+      ? [
+          ...this.#leaders.keys(),
+          ...segmentsLedBy(metadata, this.#options.self.nodeId).map((segment) => segment.segmentId),
+        ]
+      : change.segments;
+    for (const segmentId of touched) {
+      const segment = metadata.segments.get(segmentId);
+      if (segment === undefined || !isUnsealed(segment)) this.#failures.delete(segmentId);
+      this.#follow(segmentId, segment);
+    }
+  }
+
+  /** Brings a segment's leader in line with its metadata record. */
+  #follow(segmentId: SegmentId, segment: SegmentRecord | undefined): void {
+    const leader = this.#leaders.get(segmentId);
+    switch (segment?.state) {
+      case undefined:
+      case 'DELETED':
+        if (leader !== undefined) this.#end(leader, null, false);
+        break;
+      case 'RECOVERING':
+        leader?.suspend();
+        break;
+      case 'SEALED':
+        this.#followSealed(segment, leader);
+        break;
+      case 'OPEN':
+        if (leader === undefined && this.#isMine(segment)) void this.#open(segment);
+        break;
+    }
+  }
+
+  #followSealed(segment: SegmentRecord, leader: SegmentLeader | undefined): void {
+    const { segmentId, endOffset, lossy } = segment;
+    if (leader !== undefined) this.#end(leader, endOffset, lossy !== null);
+    if (endOffset !== null) this.#options.host.setEnd(segmentId, endOffset);
+  }
+
+  #end(leader: SegmentLeader, endOffset: SegmentRecord['endOffset'], isLossy: boolean): void {
+    this.#leaders.delete(leader.segment.segmentId);
+    this.#closing.delete(leader.segment.segmentId);
+    this.#sealing.delete(leader.segment.segmentId);
+    leader.end(endOffset, isLossy);
+  }
+
+  async #open(segment: SegmentRecord): Promise<void> {
+    const { segmentId } = segment;
+    if (this.#opening.has(segmentId)) return;
+    this.#opening.add(segmentId);
+    try {
+      const producers = await this.#loadProducers(segment);
+      const current = this.#options.metadata.metadata.segments.get(segmentId);
+      if (producers === null || current === undefined || !this.#isMine(current)) return;
+      // If there already is a replica, a fence has created it, and a recovery is coming.
+      if (this.#isStopped || this.#options.host.replica(segmentId) !== undefined) return;
+      this.#lead(current, this.#options.host.createForLeader(current, producers), producers);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      this.#failures.set(segmentId, this.#options.space.explain(error));
+      this.#options.logger.log('error', 'cannot open a segment', {
+        segmentId,
+        error: error.message,
+      });
+      // A full disk may get space again before another node takes over.
+      this.#options.clock.setTimer(OPEN_RETRY_MS, () => {
+        const current = this.#options.metadata.metadata.segments.get(segmentId);
+        if (!this.#isStopped) this.#follow(segmentId, current);
+      });
+    } finally {
+      this.#opening.delete(segmentId);
+    }
+  }
+
+  /**
+   * Loads the producers' state. Retries until it is known, or the segment no longer belongs to this
+   * node: without the state, retries would be stored twice.
+   */
+  async #loadProducers(segment: SegmentRecord): Promise<ProducerStates | null> {
+    for (;;) {
+      try {
+        return await this.#producers.load(segment);
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        const { segmentId } = segment;
+        this.#failures.set(segmentId, error);
+        this.#options.logger.log('warn', 'cannot begin to lead a segment yet', {
+          segmentId,
+          why: error.message,
+        });
+      }
+      await sleep(this.#options.clock, OPEN_RETRY_MS);
+      const current = this.#options.metadata.metadata.segments.get(segment.segmentId);
+      if (this.#isStopped || current === undefined || !this.#isMine(current)) return null;
+    }
+  }
+
+  #lead(
+    segment: SegmentRecord,
+    replica: ReturnType<ReplicaHost['createForLeader']>,
+    producers: ProducerStates,
+  ): void {
+    const { host, session, metadata, logger } = this.#options;
+    const { segmentId } = segment;
+    const leader: SegmentLeader = new SegmentLeader({
+      segment,
+      self: this.#options.self,
+      replica,
+      producers,
+      clock: this.#options.clock,
+      buffers: this.#options.buffers,
+      sendAppend: (to, header, batches, onReleased) =>
+        this.#options.sendAppend(to, header, batches, onReleased),
+      sendOpen: (to, open) => this.#options.sendOpen(to, open),
+      room: this.#disks.roomOf(segment),
+      isLeaseHeld: () => {
+        const current = metadata.metadata.segments.get(segmentId);
+        return session.isFresh && current !== undefined && this.#isMine(current);
+      },
+      onCommitted: (committedOffset) => host.setCommitted(segmentId, committedOffset),
+      onDeposed: (reason) => {
+        this.#failures.set(segmentId, reason);
+        logger.log('warn', 'this node no longer leads a segment', {
+          segmentId,
+          reason: reason.message,
+        });
+      },
+    });
+    this.#leaders.set(segmentId, leader);
+    this.#failures.delete(segmentId);
+    for (const listener of this.#onLeading) listener();
+  }
+
+  #close(leader: SegmentLeader, reason: RollReason): void {
+    const { segmentId } = leader.segment;
+    if (this.#closing.has(segmentId)) return;
+    this.#closing.add(segmentId);
+    this.#options.logger.log('info', 'closing a segment', { segmentId, reason });
+    this.#options.metrics.rolled(reason);
+    // In a turn of its own: the drain may finish at once, while the caller is in the middle of an
+    // append.
+    this.#options.clock.defer(() => {
+      if (leader.state === 'Open')
+        drainLeader(leader, this.#options, () => void this.#seal(leader));
+    });
+  }
+
+  async #seal(leader: SegmentLeader): Promise<void> {
+    await this.#runBeforeClose(leader.segment);
+    if (leader.state !== 'Closing') return; // it was deposed or ended while it waited
+    const end = this.#freeze(leader);
+    if (end === null) return;
+    const { segmentId, token } = leader.segment;
+    this.#sealing.add(segmentId);
+    const request = { segmentId, token, endOffset: end.tail, digest: end.digest };
+    // The metadata decides the outcome. Until then, the leader stays frozen.
+    while (!this.#isStopped && this.#leaders.get(segmentId) === leader) {
+      const current = this.#options.metadata.metadata.segments.get(segmentId);
+      if (current?.state !== 'OPEN') return;
+      try {
+        const address = this.#options.metadata.leaderAddress;
+        if (address !== null)
+          await this.#options.rpc.call(address, CLOSE_SEGMENT, request, CLOSE_TIMEOUT_MS);
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        this.#options.logger.log('info', 'cannot close a segment yet', {
+          segmentId,
+          code: error.code,
+        });
+      }
+      await sleep(this.#options.clock, CLOSE_RETRY_MS);
+    }
+  }
+
+  /** null: this leader's copy is damaged, so a recovery has to find the end. */
+  #freeze(leader: SegmentLeader): ReplicaTail | null {
+    try {
+      return leader.freeze();
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const { segmentId } = leader.segment;
+      this.#options.logger.log('warn', 'cannot close a segment', { segmentId, why: error.message });
+      return null;
+    }
+  }
+
+  /**
+   * Runs the hooks, for a bounded time. What they hand over helps clients, but safety does not
+   * depend on it.
+   */
+  async #runBeforeClose(segment: SegmentRecord): Promise<void> {
+    if (this.#beforeClose.length === 0) return;
+    const hooks = Promise.allSettled(this.#beforeClose.map((hook) => hook(segment)));
+    await Promise.race([hooks, sleep(this.#options.clock, BEFORE_CLOSE_MS_MAX)]);
+  }
+
+  #checkAges(): void {
+    const { clock } = this.#options;
+    clock.setTimer(untilNextMultiple(clock, AGE_CHECK_MS), () => {
+      if (this.#isStopped) return;
+      for (const leader of this.#leaders.values()) {
+        if (leader.state !== 'Open' || leader.tail === leader.segment.baseOffset) continue;
+        // The limits may have changed since the last append.
+        const reason = this.#whyFull(leader) ?? this.#whyOld(leader);
+        if (reason !== null) this.#close(leader, reason);
+      }
+      this.#checkAges();
+    });
+  }
+}
+
+function keyOf({ topic, partition }: Pick<SegmentRecord, 'topic' | 'partition'>): string {
+  return `${topic}/${partition}`;
+}
+
+function notLeader(segment: SegmentRecord): WalrusError {
+  const { nodeId } = segment.leader;
+  const message = `This node has no open segment of ${keyOf(segment)}`;
+  return new WalrusError('NOT_LEADER', message, { details: { leader: nodeId } });
+}

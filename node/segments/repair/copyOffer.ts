@@ -1,0 +1,64 @@
+/**
+ * Tells the metadata that this disk has a whole copy of a sealed segment that it was planned for
+ * (S2, S6). What the copy is for is decided there.
+ */
+import { WalrusError } from '../../../base/errors.ts';
+import { replicationOf } from '../../controller/liveness/failureDetector.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { Command } from '../../state/commands.ts';
+import { levelOf } from '../../state/featureLevel.ts';
+import { isMember } from '../../state/queries.ts';
+import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
+import type { Replica } from '../../storage/types.ts';
+
+/**
+ * Offers the copy. Does nothing if the disk is a replica already, or the segment is gone.
+ * @param replica - Complete and durable.
+ * @throws {WalrusError} REPLICA_UNKNOWN if it is not what was sealed; and what the metadata
+ *   refuses.
+ */
+export async function offerCopy(
+  metadata: MetadataService,
+  self: ReplicaPlace,
+  replica: Replica | undefined,
+  segment: SegmentRecord,
+): Promise<void> {
+  const { segmentId } = segment;
+  const current = metadata.metadata.segments.get(segmentId);
+  if (current?.state !== 'SEALED' || isMember(current, self.diskId)) return;
+  if (!isWhole(replica, current)) {
+    throw new WalrusError('REPLICA_UNKNOWN', `The copy of segment ${segmentId} is not complete`);
+  }
+  // In the same turn as the look at the copy: a later order to delete it has a higher index.
+  const seenAt = metadata.metadata.lastApplied;
+  const hasOffers = metadata.metadata.featureLevel >= levelOf('OfferCopy');
+  const result = await metadata.propose(
+    hasOffers
+      ? { type: 'OfferCopy', segmentId, place: self, seenAt }
+      : releasedOffer(metadata, self, current),
+  );
+  if (!result.ok) throw new WalrusError(result.code, result.message);
+}
+
+function isWhole(replica: Replica | undefined, { endOffset, digest }: SegmentRecord): boolean {
+  if (replica === undefined || replica.damage !== null || endOffset === null) return false;
+  return replica.digestAt(endOffset) === digest;
+}
+
+/** What release 0.1.0 understands: this disk decides, and the metadata compares. */
+function releasedOffer(
+  { metadata }: MetadataService,
+  self: ReplicaPlace,
+  segment: SegmentRecord,
+): Command {
+  const { segmentId, ensemble: expected } = segment;
+  const kept = expected.filter(
+    (place) =>
+      metadata.disks.get(place.diskId)?.state === 'REGISTERED' && place.nodeId !== self.nodeId,
+  );
+  // Other nodes were faster. This copy is one too many, and its tombstone deletes it.
+  if (kept.length >= replicationOf(metadata, segment).replicas) {
+    return { type: 'DropCopies', segmentId, places: [self] };
+  }
+  return { type: 'ReplaceReplicas', segmentId, expected, replicas: [...kept, self] };
+}

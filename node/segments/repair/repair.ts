@@ -1,0 +1,409 @@
+/**
+ * Completes and repairs this disk's replicas of sealed segments (D1, S2): those that missed the end
+ * of the segment while this node was down, those that the metadata leader has planned here, and
+ * damaged ones. It copies what is missing from another replica and verifies the digest. Only then
+ * does it propose this disk as a replica.
+ *
+ * A damaged replica is built anew beside the damaged one, piece by piece. Pieces that this disk can
+ * still read come from here, the others from any replica that has them. So a segment can be
+ * repaired even if all replicas are damaged, in different places. The new copy replaces the damaged
+ * one only if it has the sealed digest. Otherwise, the damaged one stays, marked as damaged, and
+ * the repair is tried again later.
+ */
+import type { BufferPool } from '../../../base/bufferPool.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { Logger } from '../../../base/log.ts';
+import { KIB } from '../../../base/units.ts';
+import type { Offset, SegmentId } from '../../../base/units.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import type { ReplicaHost } from '../../replication/replicaHost.ts';
+import type { MetadataChange } from '../../state/change.ts';
+import { isMember, partitionRecord, segmentsOnDisk } from '../../state/queries.ts';
+import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
+import type { ReadSegmentResponse } from '../../../protocol/peer/replicas.ts';
+import { splitBatches } from '../../../protocol/recordBatch.ts';
+import { PIECE_BYTES_MAX, SegmentCopier } from '../../replication/segmentCopier.ts';
+import type { CopySources, CopyTarget } from '../../replication/segmentCopier.ts';
+import type { Rebuild, ReplicaTail } from '../../storage/types.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import { offerCopy } from './copyOffer.ts';
+import { CopyRate } from './copyRate.ts';
+import type { PeerRpc } from '../../peers/types.ts';
+
+/** How many copies a node makes at once: repairs must not slow down producers. */
+const REPAIR_COUNT_MAX = 2;
+/** Of these, copies that move here. They never keep a missing or damaged copy waiting. */
+const MOVE_COUNT_MAX = 1;
+/**
+ * How many copies a check of the whole state looks at. With more than that to do, the node is
+ * catching up in any case.
+ */
+const LOOKED_AT_COUNT_MAX = 10_000;
+/** Clients count as writing for this long after a commit. */
+const CLIENTS_MS = 1000;
+/** Pieces that move while clients write. Their appends wait while a piece is stored and synced. */
+const QUIET_PIECE_BYTES = 128 * KIB;
+/** The pause between two attempts for one segment. It doubles up to the maximum. */
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 16_000;
+
+export interface RepairOptions {
+  readonly self: ReplicaPlace;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metadata: MetadataService;
+  readonly host: ReplicaHost;
+  readonly rpc: PeerRpc;
+  readonly metrics: Metrics;
+  readonly buffers: BufferPool;
+  /** For copies that move here from another node. Copies that are missing are made at once. */
+  readonly moveBytesPerSecond: number;
+}
+
+/** The new copy of a damaged one, which is kept between attempts. */
+interface Renewal {
+  readonly rebuild: Rebuild;
+  /** Whether pieces may also come from the damaged copy. */
+  readonly usesOwn: boolean;
+}
+
+export class Repair {
+  readonly #options: RepairOptions;
+  readonly #copier: SegmentCopier;
+  readonly #moveRate: CopyRate;
+  /** Segments to look at, oldest first. */
+  readonly #queue = new Set<SegmentId>();
+  readonly #renewals = new Map<SegmentId, Renewal>();
+  /** Segments whose last attempt used pieces of the damaged copy and got a wrong digest. */
+  readonly #doubted = new Set<SegmentId>();
+  /** How long each segment waits after its next failure. */
+  readonly #delaysMs = new Map<SegmentId, number>();
+  readonly #running = new Set<SegmentId>();
+  /** As far as copies that move here have noticed. */
+  #lastCommit: { readonly count: number; readonly atMs: number } | null = null;
+  #lastSynced: Promise<void> = Promise.resolve();
+  #isStarted = false;
+  #isStopped = false;
+
+  constructor(options: RepairOptions) {
+    this.#options = options;
+    this.#copier = new SegmentCopier(options);
+    this.#moveRate = new CopyRate(options.clock, options.moveBytesPerSecond);
+    options.metadata.onApplied((change) => this.#onApplied(change));
+    options.host.onDamage((segmentId) => {
+      // Not while the read that has found the damage is still running.
+      options.clock.defer(() => this.#look(segmentId));
+    });
+  }
+
+  /**
+   * Segments whose copy here must be completed, repaired or checked, including those that wait for
+   * their next attempt.
+   */
+  incomplete(): ReadonlySet<SegmentId> {
+    return new Set([...this.#queue, ...this.#running, ...this.#delaysMs.keys()]);
+  }
+
+  /**
+   * Whether a copy that counts as a replica lacks the end of its segment, as far as is known. The
+   * metadata leader knows of damaged copies, and of those that do not count yet, in other ways.
+   */
+  isCatchingUp(): boolean {
+    const incomplete = this.incomplete();
+    if (!this.#isStarted || incomplete.size > LOOKED_AT_COUNT_MAX) return true;
+    const { segments } = this.#options.metadata.metadata;
+    for (const segmentId of incomplete) {
+      const segment = segments.get(segmentId);
+      if (segment !== undefined && this.#missesEnd(segment)) return true;
+    }
+    return false;
+  }
+
+  #missesEnd(segment: SegmentRecord): boolean {
+    if (segment.state !== 'SEALED' || segment.endOffset === null) return false;
+    if (!isMember(segment, this.#options.self.diskId)) return false;
+    const tail = this.#options.host.replica(segment.segmentId)?.tail ?? segment.baseOffset;
+    return tail < segment.endOffset && !this.#isDamaged(segment.segmentId);
+  }
+
+  /** Checks every segment of this disk once. Called after the node's start. */
+  start(): void {
+    this.#isStarted = true;
+    for (const { segmentId } of segmentsOnDisk(
+      this.#options.metadata.metadata,
+      this.#options.self.diskId,
+    )) {
+      this.#queue.add(segmentId);
+    }
+    this.#next();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#queue.clear();
+  }
+
+  #onApplied(change: MetadataChange): void {
+    if (change.isRestored) {
+      this.start();
+      return;
+    }
+    for (const segmentId of change.segments) {
+      const segment = this.#options.metadata.metadata.segments.get(segmentId);
+      if (segment !== undefined && this.#isIncomplete(segment)) this.#queue.add(segmentId);
+    }
+    this.#next();
+  }
+
+  #look(segmentId: SegmentId): void {
+    if (this.#isStopped) return;
+    this.#queue.add(segmentId);
+    this.#next();
+  }
+
+  /** Sealed segments of this disk that are incomplete or damaged here. */
+  #isIncomplete(segment: SegmentRecord): boolean {
+    if (segment.state !== 'SEALED' || segment.endOffset === null) return false;
+    const { diskId } = this.#options.self;
+    const isPartial = segment.partialPlaces.some((place) => place.diskId === diskId);
+    if (!isPartial && !isMember(segment, diskId)) return false;
+    return (
+      isPartial ||
+      this.#missesEnd(segment) ||
+      this.#missesSnapshot(segment) ||
+      this.#isDamaged(segment.segmentId)
+    );
+  }
+
+  /** An empty segment whose predecessors are deleted needs its snapshot everywhere (ADR 0203). */
+  #missesSnapshot({ segmentId, topic, partition, baseOffset, sizeBytes }: SegmentRecord): boolean {
+    if (sizeBytes !== 0 || baseOffset === 0) return false;
+    const { host, metadata } = this.#options;
+    const isFirst = partitionRecord(metadata.metadata, topic, partition)?.segments[0] === segmentId;
+    return isFirst && (host.replica(segmentId)?.producerSnapshot.length ?? 0) === 0;
+  }
+
+  #isDamaged(segmentId: SegmentId): boolean {
+    const replica = this.#options.host.replica(segmentId);
+    return replica !== undefined && replica.damage !== null;
+  }
+
+  #next(): void {
+    for (const segmentId of this.#queue) {
+      if (this.#isStopped || this.#running.size >= REPAIR_COUNT_MAX) return;
+      // It is checked again when the present attempt ends.
+      if (this.#running.has(segmentId) || this.#isLaterMove(segmentId)) continue;
+      this.#queue.delete(segmentId);
+      const segment = this.#options.metadata.metadata.segments.get(segmentId);
+      if (segment === undefined || !this.#isIncomplete(segment)) {
+        this.#forget(segmentId);
+        continue;
+      }
+      this.#running.add(segmentId);
+      void this.#repair(segment).finally(() => {
+        this.#running.delete(segmentId);
+        this.#next();
+      });
+    }
+  }
+
+  /** Whether a copy moves here, and not because the segment lacks one. */
+  #isMove(segmentId: SegmentId): boolean {
+    const { moves, underReplicated } = this.#options.metadata.metadata;
+    const isTarget = moves.get(segmentId)?.to.diskId === this.#options.self.diskId;
+    return isTarget && !underReplicated.has(segmentId);
+  }
+
+  #isLaterMove(segmentId: SegmentId): boolean {
+    if (!this.#isMove(segmentId)) return false;
+    return [...this.#running].filter((id) => this.#isMove(id)).length >= MOVE_COUNT_MAX;
+  }
+
+  #forget(segmentId: SegmentId): void {
+    this.#renewals.delete(segmentId);
+    this.#delaysMs.delete(segmentId);
+    this.#doubted.delete(segmentId);
+  }
+
+  async #repair(segment: SegmentRecord): Promise<void> {
+    const { segmentId } = segment;
+    const isDamaged = this.#isDamaged(segmentId);
+    try {
+      if (isDamaged) await this.#renew(segment);
+      else await this.#complete(segment);
+      const { self, metadata, host } = this.#options;
+      await offerCopy(metadata, self, host.replica(segmentId), segment);
+      this.#forget(segmentId);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      if (isDamaged) this.#options.metrics.repaired('failed');
+      this.#tryLater(segmentId, error);
+    }
+  }
+
+  #tryLater(segmentId: SegmentId, { code, message }: WalrusError): void {
+    const delayMs = this.#delaysMs.get(segmentId) ?? RETRY_MS_MIN;
+    this.#delaysMs.set(segmentId, Math.min(2 * delayMs, RETRY_MS_MAX));
+    const [level, what] = this.#isDamaged(segmentId)
+      ? (['warn', 'the repair of a damaged copy has to wait'] as const)
+      : (['info', 'copying a segment has to wait'] as const);
+    this.#options.logger.log(level, what, { segmentId, code, why: message, retryMs: delayMs });
+    this.#options.clock.setTimer(delayMs, () => this.#look(segmentId));
+  }
+
+  /** Copies what is missing, makes it durable, and verifies it. */
+  async #complete(segment: SegmentRecord): Promise<void> {
+    const { host } = this.#options;
+    const { segmentId, baseOffset } = segment;
+    const sealed = sealedTail(segment);
+    const pieceBytes = (): number =>
+      this.#isMove(segmentId) && this.#areClientsWriting(this.#options.clock.monotonicMs())
+        ? QUIET_PIECE_BYTES
+        : PIECE_BYTES_MAX;
+    await this.#copier.fill(
+      segment,
+      { ...this.#others(segment), pieceBytes },
+      {
+        next: () => {
+          const replica = host.replica(segmentId);
+          if (replica === undefined) return baseOffset; // also an empty segment has a copy
+          if (this.#missesSnapshot(segment)) return baseOffset;
+          return replica.tail < sealed.tail ? replica.tail : null;
+        },
+        take: async (piece) => {
+          if (this.#isMove(segmentId)) await this.#move(segmentId, piece);
+          else host.copy(segmentId, { epoch: null, ...piece });
+        },
+      },
+    );
+    await this.#flushed();
+    const digest = host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none';
+    if (digest === sealed.digest) return;
+    const problem = `its digest at ${sealed.tail} is ${digest}, but it was sealed with ${sealed.digest}`;
+    host.replica(segmentId)?.condemn(problem);
+    throw new WalrusError(
+      'CORRUPT_SEGMENT',
+      `The copy of segment ${segmentId} is wrong: ${problem}`,
+    );
+  }
+
+  /**
+   * Each piece has its own sync, so that no client waits for a long one. Without clients, the next
+   * piece does not wait for it.
+   */
+  async #move(segmentId: SegmentId, piece: ReadSegmentResponse): Promise<void> {
+    const { host, clock, metrics } = this.#options;
+    const { length: bytes } = piece.batches;
+    const startMs = clock.monotonicMs();
+    const areClientsWriting = this.#areClientsWriting(startMs);
+    host.copy(segmentId, { epoch: null, ...piece });
+    metrics.moved(bytes);
+    const before = this.#lastSynced;
+    const synced = this.#flushed();
+    this.#lastSynced = synced.catch(() => undefined); // a disk that has failed refuses the next one
+    await (areClientsWriting ? synced : before);
+    const tookMs = clock.monotonicMs() - startMs;
+    await this.#moveRate.copied({ bytes, tookMs, areClientsWriting });
+  }
+
+  #areClientsWriting(nowMs: number): boolean {
+    const { commitCount: count } = this.#options.host;
+    const last = this.#lastCommit;
+    if (count !== last?.count) {
+      this.#lastCommit = { count, atMs: last === null ? Number.NEGATIVE_INFINITY : nowMs };
+    }
+    return nowMs - (this.#lastCommit?.atMs ?? 0) < CLIENTS_MS;
+  }
+
+  /**
+   * Builds a damaged copy anew, and replaces it once the new one is complete, durable and verified.
+   */
+  async #renew(segment: SegmentRecord): Promise<void> {
+    const { segmentId } = segment;
+    const { host, logger, metrics } = this.#options;
+    const { rebuild, usesOwn } = this.#renewalOf(segmentId);
+    try {
+      const target = this.#renewalTarget(segment, { rebuild, usesOwn });
+      await this.#copier.fill(segment, this.#others(segment), target);
+      await host.finishRebuild(segmentId, rebuild, sealedTail(segment));
+    } catch (error) {
+      if (!isWalrusError(error, 'REPLICA_UNKNOWN', 'OVERLOADED')) {
+        this.#giveUp(segmentId, rebuild);
+        // If the pieces from here were wrong, the next attempt takes them from other nodes, and the
+        // one after that from here again.
+        if (usesOwn && isWalrusError(error, 'CORRUPT_SEGMENT')) this.#doubted.add(segmentId);
+        else this.#doubted.delete(segmentId);
+      }
+      throw error;
+    }
+    this.#renewals.delete(segmentId);
+    logger.log('info', 'repaired a damaged copy', { segmentId });
+    metrics.repaired('done');
+  }
+
+  #renewalOf(segmentId: SegmentId): Renewal {
+    const found = this.#renewals.get(segmentId);
+    if (found !== undefined) return found;
+    const usesOwn = !this.#doubted.has(segmentId);
+    const renewal = { rebuild: this.#options.host.beginRebuild(segmentId), usesOwn };
+    this.#renewals.set(segmentId, renewal);
+    return renewal;
+  }
+
+  /** Frees what a new copy has taken. */
+  #giveUp(segmentId: SegmentId, rebuild: Rebuild): void {
+    rebuild.abandon();
+    this.#renewals.delete(segmentId);
+  }
+
+  #others(segment: SegmentRecord): CopySources {
+    const places = segment.ensemble.filter(({ diskId }) => diskId !== this.#options.self.diskId);
+    return { places, end: sealedTail(segment).tail };
+  }
+
+  #renewalTarget(segment: SegmentRecord, { rebuild, usesOwn }: Renewal): CopyTarget {
+    const end = sealedTail(segment).tail;
+    const append = async (batches: Uint8Array): Promise<void> => {
+      for (const batch of splitBatches(batches)) rebuild.append(batch);
+      await this.#flushed(); // only one piece at a time is in memory
+    };
+    return {
+      next: async () => {
+        while (rebuild.tail < end) {
+          const own = usesOwn ? this.#readOwn(segment, rebuild.tail) : null;
+          if (own === null) return rebuild.tail;
+          await append(own);
+        }
+        return null;
+      },
+      take: ({ batches }) => append(batches),
+    };
+  }
+
+  /** null where the damaged copy cannot give anything. */
+  #readOwn(segment: SegmentRecord, from: Offset): Uint8Array | null {
+    try {
+      const range = { maxBytes: PIECE_BYTES_MAX, limit: sealedTail(segment).tail };
+      const { bytes } = this.#options.host.read(segment, from, range);
+      return bytes.length === 0 ? null : bytes;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return null;
+    }
+  }
+
+  #flushed(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#options.host.flush((error) => {
+        if (error === null) resolve();
+        else reject(error);
+      });
+    });
+  }
+}
+
+/** Where a sealed segment ends, and with which digest. */
+function sealedTail({ endOffset, baseOffset, digest }: SegmentRecord): ReplicaTail {
+  return { tail: endOffset ?? baseOffset, digest: digest ?? '' };
+}

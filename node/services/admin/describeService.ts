@@ -1,0 +1,186 @@
+/** Metadata and the Describe requests: the metadata as this node has applied it. */
+import { nodeId } from '../../../base/units.ts';
+import type { NodeId } from '../../../base/units.ts';
+import type { DescribeClusterResponse } from '../../../protocol/client/describeCluster.ts';
+import type { DescribeNodesResponse } from '../../../protocol/client/describeNodes.ts';
+import type {
+  DescribeSettingsRequest,
+  DescribeSettingsResponse,
+} from '../../../protocol/client/describeSettings.ts';
+import type {
+  DescribeTopicResponse,
+  PlaceDescription,
+  SegmentDescription,
+} from '../../../protocol/client/describeTopic.ts';
+import type {
+  MetadataRequest,
+  MetadataResponse,
+  TopicInfo,
+} from '../../../protocol/client/metadata.ts';
+import { clusterView } from '../../controller/clusterView.ts';
+import { committedSizes } from '../../controller/retention/committedSizes.ts';
+import { addressForClients } from '../../state/queries.ts';
+import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
+import type { Member } from '../../raft/types.ts';
+import type { Metadata, NodeRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
+import type { Router } from '../../log/router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { describeSettings } from './settingsDescription.ts';
+
+export class DescribeService {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+  readonly #listener: string | null;
+
+  /** @param listener - The one whose clients ask; null for the default one. */
+  constructor(context: ServerContext, router: Router, listener: string | null = null) {
+    this.#context = context;
+    this.#router = router;
+    this.#listener = listener;
+  }
+
+  /** Where the clients who ask find a node. */
+  addressOf(node: Pick<NodeRecord, 'nodeId' | 'clientAddress'>): string {
+    return addressForClients(this.#router.metadata, node, this.#listener);
+  }
+
+  /**
+   * Topics that are asked for by name and not known here are looked for again, once, after a
+   * barrier.
+   */
+  async metadata({ topics }: MetadataRequest): Promise<MetadataResponse> {
+    if (topics?.some((name) => this.#router.knownTopic(name) === undefined) === true) {
+      await this.#router.barrier();
+    }
+    const { metadata, leaderId, members } = clusterView(this.#context.parts, 'Memory');
+    const names = topics ?? [...metadata.topics.keys()].sort();
+    const known = names.map((name) => metadata.topics.get(name));
+    return {
+      metadataEpoch: metadata.lastApplied,
+      metadataLeader: leaderId ?? undefined,
+      nodes: [...members.values()].map(({ record, isAlive }) => ({
+        nodeId: record.nodeId,
+        clientAddress: this.addressOf(record),
+        zone: record.zone,
+        isAlive,
+      })),
+      topics: known
+        .filter((topic): topic is TopicRecord => topic !== undefined)
+        .map((topic) => this.#topicInfo(topic)),
+    };
+  }
+
+  #topicInfo({ name, topicId, replication, partitions }: TopicRecord): TopicInfo {
+    return {
+      name,
+      topicId,
+      ...replication,
+      partitions: partitions.flatMap(({ segments, logStartOffset }, partition) => {
+        const segment = this.#router.metadata.segments.get(segments.at(-1) ?? (0 as never));
+        if (segment === undefined) return [];
+        const leader = segment.state === 'OPEN' ? segment.leader.nodeId : undefined;
+        return [{ partition, leader, segmentId: segment.segmentId, logStartOffset }];
+      }),
+    };
+  }
+
+  /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */
+  async topic(name: string): Promise<DescribeTopicResponse> {
+    const topic = await this.#router.findTopic(name);
+    const { metadata } = this.#router;
+    const { session } = this.#context.parts;
+    return {
+      name,
+      topicId: topic.topicId,
+      ...topic.replication,
+      createdAtMs: topic.createdAtMs,
+      partitions: topic.partitions.map(({ logStartOffset, segments }, partition) => ({
+        partition,
+        logStartOffset,
+        segments: segments
+          .map((id) => metadata.segments.get(id))
+          .filter((segment): segment is SegmentRecord => segment !== undefined)
+          .map((segment) => describeSegment(segment, session.damagedNodes(segment.segmentId))),
+      })),
+    };
+  }
+
+  /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */
+  async settings({
+    topic,
+    wantsSizes,
+  }: DescribeSettingsRequest): Promise<DescribeSettingsResponse> {
+    const found = topic === undefined ? undefined : await this.#router.findTopic(topic);
+    const { metadata } = this.#router;
+    const described = describeSettings(metadata, found?.settings ?? {}, this.#context.limits);
+    const sealedBytes = found && sealedBytesOf(metadata, found);
+    if (found === undefined || wantsSizes !== true) return { ...described, sealedBytes, sizes: [] };
+    const segments = found.partitions
+      .flatMap((partition) => partition.segments)
+      .flatMap((id) => metadata.segments.get(id) ?? []);
+    const known = await committedSizes(this.#context.parts.rpc, metadata, segments);
+    const sizes = [...known].map(([segmentId, sizeBytes]) => ({ segmentId, sizeBytes }));
+    return { ...described, sealedBytes, sizes };
+  }
+
+  /** The metadata leader's list, for the clients who ask. */
+  nodes(all: DescribeNodesResponse): DescribeNodesResponse {
+    const nodes = all.nodes.map((node) => ({ ...node, clientAddress: this.addressOf(node) }));
+    return { ...all, nodes };
+  }
+
+  cluster(): DescribeClusterResponse {
+    const { metadata, leaderId, members, raft } = clusterView(this.#context.parts, 'Memory');
+    return {
+      clusterId: metadata.clusterId,
+      metadataEpoch: metadata.lastApplied,
+      nodes: [...members.values()].map(({ record, isAlive }) => ({
+        ...record,
+        clientAddress: this.addressOf(record),
+        isAlive,
+      })),
+      disks: [...metadata.disks.values()].sort((a, b) => a.nodeId - b.nodeId),
+      raft: {
+        term: raft.currentTerm,
+        leader: leaderId ?? undefined,
+        commitIndex: raft.commitIndex,
+        lastApplied: raft.lastApplied,
+        voters: raft.configuration.voters.map(describeMember),
+        learners: raft.configuration.learners.map(describeMember),
+      },
+    };
+  }
+}
+
+function describeSegment(
+  segment: SegmentRecord,
+  damagedNodes: readonly NodeId[],
+): SegmentDescription {
+  return {
+    segmentId: segment.segmentId,
+    state: segment.state,
+    baseOffset: segment.baseOffset,
+    endOffset: segment.endOffset ?? undefined,
+    epoch: segment.epoch,
+    leader: segment.leader,
+    ensemble: segment.ensemble,
+    damagedNodes: damagedNodes.filter((id) => segment.ensemble.some((at) => at.nodeId === id)),
+    digest: segment.digest ?? undefined,
+    isUnderReplicated: segment.isUnderReplicated,
+    lossy: segment.lossy ?? undefined,
+    openedAtMs: segment.openedAtMs,
+    sealedAtMs: segment.sealedAtMs ?? undefined,
+  };
+}
+
+function sealedBytesOf({ segments }: Metadata, { partitions }: TopicRecord): number {
+  let bytes = 0;
+  for (const partition of partitions) {
+    for (const id of partition.segments) bytes += segments.get(id)?.sizeBytes ?? 0;
+  }
+  return bytes;
+}
+
+function describeMember({ id }: Member): PlaceDescription {
+  return { nodeId: nodeId(nodeOfServer(id)), diskId: diskOfServer(id) };
+}

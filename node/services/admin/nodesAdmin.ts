@@ -1,0 +1,118 @@
+/**
+ * Requests about the set of nodes. Any node accepts them and passes them to the metadata leader;
+ * elections in between are hidden.
+ */
+import { WalrusError } from '../../../base/errors.ts';
+import { nodeId as asNodeId } from '../../../base/units.ts';
+import type { UpgradeStatus } from '../../../protocol/admin/types.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import { EMPTY } from '../../../protocol/client/codec.ts';
+import type { DecommissionNodeRequest } from '../../../protocol/client/decommissionNode.ts';
+import type { DescribeNodesResponse } from '../../../protocol/client/describeNodes.ts';
+import { UPGRADE } from '../../../protocol/peer/admin.ts';
+import { DESCRIBE_QUORUM } from '../../../protocol/peer/quorum.ts';
+import type { Quorum } from '../../../protocol/peer/quorum.ts';
+import { clusterView } from '../../controller/clusterView.ts';
+import { setLeaving } from '../../controller/placement/decommission.ts';
+import { describeNodes } from '../../controller/nodeList.ts';
+import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
+import type { RaftStatus } from '../../raft/types.ts';
+import { refusal } from '../../start/refusal.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { callLeader, isLeaderless } from './leaderRequests.ts';
+import type { LeaderCall } from './leaderRequests.ts';
+
+const ASK_TIMEOUT_MS = 6000;
+
+export class NodesAdmin {
+  readonly #context: ServerContext;
+
+  constructor(context: ServerContext) {
+    this.#context = context;
+    const { rpc } = context.parts;
+    rpc.handle(APIS.DescribeNodes, () => this.#describe());
+    rpc.handle(DESCRIBE_QUORUM, () => quorumOf(context.parts.raft.status()));
+    rpc.handle(UPGRADE, ({ finish }) => this.#upgrade(finish));
+    rpc.handle(APIS.DecommissionNode, async ({ nodeId, isLeaving }) => {
+      const { metadata, controller } = context.parts;
+      const spaceOf = controller.facts.of.bind(controller.facts);
+      const nowMs = context.clock.wallMs();
+      await setLeaving({ metadata, spaceOf, nowMs }, nodeId, isLeaving);
+      return EMPTY;
+    });
+  }
+
+  /** @throws {WalrusError} METADATA_UNAVAILABLE, and as `setLeaving` */
+  async decommission(request: DecommissionNodeRequest): Promise<typeof EMPTY> {
+    return await this.#callLeader({ api: APIS.DecommissionNode, request });
+  }
+
+  /** @throws {WalrusError} METADATA_UNAVAILABLE */
+  async describe(): Promise<DescribeNodesResponse> {
+    return await this.#callLeader({ api: APIS.DescribeNodes, request: EMPTY });
+  }
+
+  /** @throws {WalrusError} METADATA_UNAVAILABLE; UNKNOWN_COMMAND from a leader up to 0.2.0. */
+  async quorum(): Promise<Quorum> {
+    return await this.#callLeader({ api: DESCRIBE_QUORUM, request: EMPTY });
+  }
+
+  /**
+   * Describes the upgrade, or finalizes it. @throws {WalrusError} METADATA_UNAVAILABLE, CONFLICT
+   */
+  async upgrade(finish: boolean): Promise<UpgradeStatus> {
+    return await this.#callLeader({ api: UPGRADE, request: { finish } });
+  }
+
+  async #describe(): Promise<DescribeNodesResponse> {
+    const { parts } = this.#context;
+    await parts.controller.sessions.settled();
+    await parts.metadata.barrier();
+    if (!parts.metadata.isLeader) {
+      throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+    }
+    return describeNodes(clusterView(parts, 'Heartbeats'), parts.controller);
+  }
+
+  async #upgrade(isToFinish: boolean): Promise<UpgradeStatus> {
+    const { metadata, controller } = this.#context.parts;
+    const { levels, sessions } = controller;
+    await sessions.settled();
+    await metadata.barrier();
+    if (!metadata.isLeader) throw refusal('NoLeader', 'This node does not lead the metadata');
+    const status = isToFinish ? await levels.finish() : levels.status();
+    const { featureLevel, featureLevelMax, nodesBehind } = status;
+    if (!isToFinish || featureLevel === featureLevelMax) return status;
+    const why = `waits for nodes ${nodesBehind.join(', ')} to run this version and to answer`;
+    throw refusal('NodesBehind', `Cannot finish the upgrade yet: it ${why}`);
+  }
+
+  /** All of them may be repeated. */
+  async #callLeader<Request, Response>(call: LeaderCall<Request, Response>): Promise<Response> {
+    return await callLeader(this.#context, call, {
+      timeoutMs: ASK_TIMEOUT_MS,
+      isRetried: (error) => isLeaderless(error) || error.code === 'TIMED_OUT',
+    });
+  }
+}
+
+/** @throws {WalrusError} NOT_LEADER */
+function quorumOf(status: RaftStatus): Quorum {
+  if (status.role !== 'Leader')
+    throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+  const { voters, learners } = status.configuration;
+  const own = { id: status.id, matchIndex: status.lastIndex, isActive: true, hasAnswered: true };
+  const members = [...voters, ...learners].map(({ id, address }, index) => {
+    const progress = [own, ...status.progress].find((each) => each.id === id && each.hasAnswered);
+    return {
+      nodeId: asNodeId(nodeOfServer(id)),
+      diskId: diskOfServer(id),
+      address,
+      isVoter: index < voters.length,
+      matchIndex: progress?.matchIndex,
+      isActive: progress?.isActive ?? false,
+    };
+  });
+  const leaderId = asNodeId(nodeOfServer(status.id));
+  return { leaderId, term: status.currentTerm, commitIndex: status.commitIndex, members };
+}

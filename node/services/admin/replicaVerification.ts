@@ -1,0 +1,98 @@
+/** VerifySegment: any node passes it to the node with the disk, which reads its copy again. */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import type {
+  VerifySegmentRequest,
+  VerifySegmentResponse,
+} from '../../../protocol/client/verifySegment.ts';
+import { checkPiece } from '../../segments/repair/copyCheck.ts';
+import { isMember } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { Router } from '../../log/router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+/** For one piece, also from a slow disk. */
+const ASK_TIMEOUT_MS = 3000;
+
+export class ReplicaVerification {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+
+  constructor(context: ServerContext, router: Router) {
+    this.#context = context;
+    this.#router = router;
+    context.parts.rpc.handle(APIS.VerifySegment, (request) => this.#verifyHere(request));
+  }
+
+  /**
+   * @throws {WalrusError} DISK_REFUSED if no node uses the disk; REPLICA_UNKNOWN if its node does
+   *   not answer.
+   */
+  async verify(request: VerifySegmentRequest): Promise<VerifySegmentResponse> {
+    const { disks, nodes } = this.#router.metadata;
+    const node = nodes.get(disks.get(request.diskId)?.nodeId ?? (0 as never));
+    if (node?.diskId !== request.diskId) {
+      throw new WalrusError('DISK_REFUSED', `No node uses disk ${request.diskId} any more`);
+    }
+    const { rpc } = this.#context.parts;
+    try {
+      return await rpc.call(node.peerAddress, APIS.VerifySegment, request, ASK_TIMEOUT_MS);
+    } catch (cause) {
+      if (!isWalrusError(cause, 'TIMED_OUT')) throw cause;
+      const message = `Node ${node.nodeId} does not answer at ${node.peerAddress}`;
+      throw new WalrusError('REPLICA_UNKNOWN', message, { cause });
+    }
+  }
+
+  async #verifyHere(request: VerifySegmentRequest): Promise<VerifySegmentResponse> {
+    const { segmentId, diskId, from } = request;
+    // The change that sealed it, or that gave it to this disk, may not be applied here yet.
+    if (!isCopyOf(this.#segment(segmentId), diskId)) await this.#router.barrier();
+    const segment = this.#segment(segmentId);
+    if (!isCopyOf(segment, diskId) || diskId !== this.#context.parts.self.diskId) {
+      return { state: 'GONE', nextOffset: from, readBytes: 0, problem: '' };
+    }
+    return this.#verifyCopy(segment, request);
+  }
+
+  #segment(segmentId: SegmentId): SegmentRecord | undefined {
+    return this.#router.metadata.segments.get(segmentId);
+  }
+
+  #verifyCopy(
+    segment: SealedSegment,
+    { from }: Pick<VerifySegmentRequest, 'from'>,
+  ): VerifySegmentResponse {
+    const { metrics, parts } = this.#context;
+    const { segmentId, baseOffset, endOffset } = segment;
+    const replica = parts.host.replica(segmentId);
+    const answer = { nextOffset: from, readBytes: 0, problem: '' };
+    if (replica !== undefined && replica.damage !== null) {
+      return { ...answer, state: 'DAMAGED', problem: replica.damage.message };
+    }
+    // Of an empty segment a member may have nothing.
+    if (endOffset === baseOffset) return { ...answer, state: 'SOUND', nextOffset: endOffset };
+    if (replica === undefined || replica.tail < endOffset) {
+      const problem = `it has ${baseOffset}..${replica?.tail ?? baseOffset} of ${baseOffset}..${endOffset}`;
+      return { ...answer, state: 'INCOMPLETE', problem };
+    }
+    try {
+      const { bytes, nextOffset } = checkPiece(replica, segment, from);
+      metrics.scrubbed(bytes.length);
+      return { ...answer, state: 'SOUND', nextOffset, readBytes: bytes.length };
+    } catch (error) {
+      if (!isWalrusError(error, 'CORRUPT_SEGMENT')) throw error;
+      return { ...answer, state: 'DAMAGED', problem: error.message };
+    }
+  }
+}
+
+type SealedSegment = SegmentRecord & {
+  readonly endOffset: NonNullable<SegmentRecord['endOffset']>;
+};
+
+/** Whether a segment is sealed, and a disk counts as one of its replicas. */
+function isCopyOf(segment: SegmentRecord | undefined, diskId: string): segment is SealedSegment {
+  return segment?.state === 'SEALED' && segment.endOffset !== null && isMember(segment, diskId);
+}

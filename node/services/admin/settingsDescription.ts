@@ -1,0 +1,49 @@
+/** The settings that hold for a topic, and where each comes from. */
+import { effectiveSettings } from '../../../base/effectiveSettings.ts';
+import { UNLIMITED } from '../../../base/namedNumbers.ts';
+import {
+  TOPIC_SETTING_NAMES,
+  UNALIASED_CONFIG_NAMES,
+  numberIn,
+} from '../../../base/topicSettings.ts';
+import type { TopicSettingName, TopicSettings } from '../../../base/topicSettings.ts';
+import type { DescribeSettingsResponse } from '../../../protocol/client/describeSettings.ts';
+import { batchRoom, recordRoom } from '../../../protocol/client/recordRoom.ts';
+import { segmentAgeMaxMs } from '../../segments/lead/rollReason.ts';
+import type { Metadata } from '../../state/types.ts';
+import type { ServerLimits } from '../../start/serverContext.ts';
+import { frameLimitFor } from '../../log/append/recordLimit.ts';
+
+/**
+ * Describes all settings.
+ * @param own - Of the topic; none for the cluster's defaults.
+ */
+export function describeSettings(
+  { config, topicDefaults }: Metadata,
+  own: TopicSettings,
+  limits: ServerLimits,
+): Omit<DescribeSettingsResponse, 'sizes'> {
+  const effective = effectiveSettings(topicDefaults, own);
+  const frameRecordBytes = recordRoom(batchRoom(frameLimitFor(limits, effective.maxRecordBytes)));
+  const builtIn: Readonly<Record<TopicSettingName, number>> = {
+    retentionMs: UNLIMITED,
+    retentionBytes: UNLIMITED,
+    segmentBytes: config.maxSegmentBytes,
+    segmentMs: segmentAgeMaxMs(effective, config),
+    maxRecordBytes: frameRecordBytes,
+  };
+  const settings = TOPIC_SETTING_NAMES.map((name) => {
+    const set = numberIn(own, name);
+    if (set !== undefined) return { name, value: set, source: 'topic' } as const;
+    const common = numberIn(topicDefaults, name);
+    if (common !== undefined) return { name, value: common, source: 'default' } as const;
+    return { name, value: builtIn[name], source: 'built-in' } as const;
+  });
+  const configs = UNALIASED_CONFIG_NAMES.flatMap((name) => {
+    const value = effective[name];
+    return value === undefined
+      ? []
+      : [{ name, value, source: name in own ? 'topic' : 'default' } as const];
+  });
+  return { settings, frameRecordBytes, configs };
+}

@@ -1,0 +1,198 @@
+/**
+ * Creates, changes and deletes topics through the metadata leader, on any node that gets the
+ * request, and hides elections. Before it answers, it makes sure that this node knows of the
+ * change.
+ */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { CONFIGS_LEVEL, changedSettings, hasConfigs } from '../../../base/topicSettings.ts';
+import type { TopicSettingChanges, TopicSettings } from '../../../base/topicSettings.ts';
+import { alterTopicWith } from '../../../protocol/client/alterTopic.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import { EMPTY } from '../../../protocol/client/codec.ts';
+import type { AlterTopicRequest } from '../../../protocol/client/alterTopic.ts';
+import type {
+  CreateTopicRequest,
+  CreateTopicResponse,
+} from '../../../protocol/client/createTopic.ts';
+import { createTopicWith } from '../../../protocol/client/createTopic.ts';
+import type { Command, CommandType } from '../../state/commands.ts';
+import { checkLevel, levelOf } from '../../state/featureLevel.ts';
+import { whyNotCreated } from '../../state/handlers/createTopic.ts';
+import { defaultReplication } from '../../state/queries.ts';
+import type { Refusal } from '../../state/result.ts';
+import type { Replication } from '../../state/types.ts';
+import { callLeader } from './leaderRequests.ts';
+import { topicNotFound } from '../../log/router.ts';
+import type { Router } from '../../log/router.ts';
+import { storableChanges } from './settingChanges.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+const ASK_TIMEOUT_MS = 6000;
+
+export class TopicAdmin {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+
+  constructor(context: ServerContext, router: Router) {
+    this.#context = context;
+    this.#router = router;
+    const { rpc, controller } = context.parts;
+    rpc.handle(APIS.CreateTopic, (request) => this.#createAsLeader(request));
+    rpc.handle(APIS.AlterTopic, async ({ name = '', partitions = 0 }) => {
+      await controller.topics.addPartitions(name, partitions);
+      return EMPTY;
+    });
+  }
+
+  /**
+   * @throws {WalrusError} TOPIC_EXISTS, INVALID_REPLICATION, NOT_ENOUGH_REPLICAS,
+   *   METADATA_UNAVAILABLE, INVALID_CONFIG, FEATURE_UNAVAILABLE ...
+   */
+  async create(request: CreateTopicRequest): Promise<CreateTopicResponse> {
+    const known = this.#router.knownTopic(request.name);
+    if (known !== undefined && request.ifNotExists) return { topicId: known.topicId, isNew: false };
+    const settings = await this.#initialSettings(request);
+    const response = await this.#callLeader({ ...request, settings });
+    if (this.#router.knownTopic(request.name)?.topicId !== response.topicId) {
+      await this.#router.barrier();
+    }
+    return response;
+  }
+
+  /**
+   * Finds out whether a topic could be created, but for the places of its copies.
+   * @returns how many copies it would have.
+   * @throws {WalrusError} As `create`.
+   */
+  async check(request: CreateTopicRequest): Promise<Replication> {
+    await this.#router.barrier();
+    const { metadata } = this.#router;
+    const replication = replicationOf(request) ?? defaultReplication(metadata);
+    await this.#initialSettings(request);
+    throwRefusal(whyNotCreated(metadata, { ...request, replication }));
+    return replication;
+  }
+
+  /** undefined for none, which every feature level understands. */
+  async #initialSettings({
+    settings = {},
+  }: CreateTopicRequest): Promise<TopicSettings | undefined> {
+    const storable = await this.#storable(settings, {});
+    if (Object.keys(storable).length === 0) return undefined;
+    await this.#require('CreateConfiguredTopic');
+    return changedSettings({}, storable);
+  }
+
+  async #storable(
+    changes: TopicSettingChanges,
+    present: TopicSettings,
+  ): Promise<TopicSettingChanges> {
+    const mayLag = hasConfigs(changes) && this.#router.metadata.featureLevel < CONFIGS_LEVEL;
+    if (mayLag) await this.#router.barrier();
+    return storableChanges(changes, present, this.#router.metadata.featureLevel);
+  }
+
+  /** After an unknown outcome, a repeat is only safe if an existing topic counts as success. */
+  async #callLeader(request: CreateTopicRequest): Promise<CreateTopicResponse> {
+    const call = { api: createTopicWith(request.settings), request };
+    return await callLeader(this.#context, call, {
+      timeoutMs: ASK_TIMEOUT_MS,
+      isRetried: ({ code, retriable }) =>
+        retriable && (code !== 'TIMED_OUT' || request.ifNotExists),
+    });
+  }
+
+  async #createAsLeader(request: CreateTopicRequest): Promise<CreateTopicResponse> {
+    const { controller } = this.#context.parts;
+    const { name, partitions, ifNotExists, settings } = request;
+    try {
+      const replication = replicationOf(request);
+      return {
+        topicId: await controller.topics.create({ name, partitions, replication, settings }),
+        isNew: true,
+      };
+    } catch (error) {
+      const known = this.#router.knownTopic(name);
+      if (!ifNotExists || known === undefined || !isWalrusError(error, 'TOPIC_EXISTS')) throw error;
+      return { topicId: known.topicId, isNew: false };
+    }
+  }
+
+  /**
+   * Changes what is named: first the partitions, which need healthy disks, then the settings.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, FEATURE_UNAVAILABLE, LIMIT_REACHED,
+   *   NOT_ENOUGH_REPLICAS, METADATA_UNAVAILABLE, TIMED_OUT
+   */
+  async alter(
+    { name, changes: wanted, partitions }: AlterTopicRequest,
+    { isOnlyChecked = false }: { readonly isOnlyChecked?: boolean } = {},
+  ): Promise<void> {
+    await this.#require('AlterSettings');
+    if (name === undefined) {
+      if (partitions !== undefined) {
+        const message = 'Partitions have no default: name the topic that is to get more';
+        throw new WalrusError('INVALID_CONFIG', message);
+      }
+      const changes = await this.#storable(wanted, this.#router.metadata.topicDefaults);
+      if (!isOnlyChecked) await this.#propose({ type: 'AlterSettings', topic: null, changes });
+      return;
+    }
+    const { topicId, settings } = await this.#router.findTopic(name);
+    const changes = await this.#storable(wanted, settings);
+    if (isOnlyChecked) return;
+    if (partitions !== undefined) await this.#addPartitions(name, partitions);
+    if (Object.keys(changes).length === 0) return;
+    await this.#propose({ type: 'AlterSettings', topic: { name, topicId }, changes });
+  }
+
+  async #addPartitions(name: string, partitions: number): Promise<void> {
+    const call = { api: alterTopicWith({}), request: { name, partitions, changes: {} } };
+    await callLeader(this.#context, call, {
+      timeoutMs: ASK_TIMEOUT_MS,
+      isRetried: ({ retriable }) => retriable,
+    });
+    if (this.#router.knownTopic(name)?.partitions.length !== partitions) {
+      await this.#router.barrier();
+    }
+  }
+
+  /**
+   * A command that earlier versions do not know. The level may have risen without this node.
+   * @throws {WalrusError} FEATURE_UNAVAILABLE, METADATA_UNAVAILABLE
+   */
+  async #require(type: CommandType): Promise<void> {
+    if (levelOf(type) > this.#router.metadata.featureLevel) await this.#router.barrier();
+    checkLevel(type, this.#router.metadata.featureLevel);
+  }
+
+  async #propose(command: Command): Promise<void> {
+    const result = await this.#context.parts.metadata.propose(command);
+    if (!result.ok) throwRefusal(result);
+  }
+
+  /**
+   * @returns the id of the deleted topic.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE, TIMED_OUT
+   */
+  async delete(name: string): Promise<number> {
+    const { topicId } = await this.#router.findTopic(name);
+    const command = { type: 'DeleteTopic', name, topicId } as const;
+    const result = await this.#context.parts.metadata.propose(command);
+    if (result.ok) return topicId;
+    if (result.code === 'TOPIC_NOT_FOUND') throw topicNotFound(name);
+    throw new WalrusError(result.code, result.message);
+  }
+}
+
+function throwRefusal(refusal: Refusal | null): void {
+  if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
+}
+
+function replicationOf({ name, replicas, ackQuorum }: CreateTopicRequest): Replication | null {
+  if (replicas === undefined && ackQuorum === undefined) return null;
+  if (replicas !== undefined && ackQuorum !== undefined) return { replicas, ackQuorum };
+  throw new WalrusError(
+    'INVALID_REPLICATION',
+    `Cannot create topic ${name}: give both replicas and ack quorum, or neither`,
+  );
+}

@@ -1,0 +1,68 @@
+/** AwaitTopic: tells clients that a topic was created, deleted, or has other segments. */
+import type { LogIndex } from '../../../base/units.ts';
+import type { AwaitTopicRequest } from '../../../protocol/client/awaitTopic.ts';
+import type { MetadataChange } from '../../state/change.ts';
+import type { Reservation } from '../../log/read/responseBudget.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+/** The longest time that a request waits, whatever it asks for. */
+const WAIT_MS_MAX = 60_000;
+
+export class TopicWatch {
+  readonly #context: ServerContext;
+  /** When each topic was changed last, as far as that was after `#since`. */
+  readonly #changedAt = new Map<string, LogIndex>();
+  /** Earlier changes are not known here. */
+  #since: LogIndex;
+  readonly #waiting = new Map<string, Set<() => void>>();
+
+  constructor(context: ServerContext) {
+    this.#context = context;
+    const { metadata } = context.parts;
+    this.#since = metadata.metadata.lastApplied;
+    metadata.onApplied((change) => this.#onApplied(change));
+  }
+
+  /** Resolves once the topic has changed, the time is over, or the connection ends. */
+  changed(request: AwaitTopicRequest, reservation: Reservation): Promise<void> {
+    const { topic, metadataEpoch, maxWaitMs } = request;
+    const { clock, parts } = this.#context;
+    const changedAt = this.#changedAt.get(topic) ?? this.#since;
+    const isThere = parts.metadata.metadata.topics.has(topic);
+    if (!isThere || changedAt > metadataEpoch) return Promise.resolve();
+    return new Promise((resolve) => {
+      const waiting = this.#waiting.get(topic) ?? new Set();
+      this.#waiting.set(topic, waiting);
+      const end = { forget: (): void => undefined };
+      const finish = (): void => {
+        timer.cancel();
+        end.forget();
+        waiting.delete(finish);
+        if (waiting.size === 0 && this.#waiting.get(topic) === waiting) this.#waiting.delete(topic);
+        resolve();
+      };
+      const timer = clock.setTimer(Math.min(maxWaitMs, WAIT_MS_MAX), finish);
+      waiting.add(finish);
+      end.forget = reservation.onWaitsEnd(finish);
+    });
+  }
+
+  #onApplied({ isRestored, index, topics }: MetadataChange): void {
+    if (isRestored) {
+      this.#changedAt.clear();
+      this.#since = index;
+      for (const topic of [...this.#waiting.keys()]) this.#wake(topic);
+      return;
+    }
+    for (const topic of topics) {
+      if (this.#context.parts.metadata.metadata.topics.has(topic))
+        this.#changedAt.set(topic, index);
+      else this.#changedAt.delete(topic);
+      this.#wake(topic);
+    }
+  }
+
+  #wake(topic: string): void {
+    for (const finish of [...(this.#waiting.get(topic) ?? [])]) finish();
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Decides the template of a pod that is re-created: the last one that all pods had. So the drain or
+ * crash of a host moves no node to a new version, however long a change is stopped or paused. Only
+ * a pod that the operator restarts gets the wanted template: the StatefulSet gives it to the pod
+ * that it names.
+ */
+import { REPLACING_ANNOTATION } from '../../api/walrusCluster.ts';
+import type { Desired } from '../../desired/types.ts';
+import { isRevisionKnown } from '../situation.ts';
+import type { Place, Situation } from '../situation.ts';
+import { withoutAction } from '../step.ts';
+import type { Step } from '../step.ts';
+
+/**
+ * In place of a pod: no pod runs the last common template any more, for example after a first image
+ * that did not work.
+ */
+export const ANYBODY = 'anybody';
+/**
+ * If a pod is still there this long after its deletion was due, it is on a dead host, and may stay
+ * for ever. Other pods do not wait for it.
+ */
+const OVERDUE_MS = 600_000;
+
+/**
+ * @param replacing - UID of the pod that is replaced, or ANYBODY; null: no pod gets the wanted
+ *   template.
+ */
+export function whileReplacing(desired: Desired, replacing: string | null): Desired {
+  if (replacing === null) return desired;
+  const { metadata, ...content } = desired.statefulSet;
+  const annotations = { ...metadata.annotations, [REPLACING_ANNOTATION]: replacing };
+  const spec = { ...(content['spec'] as object), updateStrategy: { type: 'OnDelete' } };
+  return {
+    ...desired,
+    statefulSet: { ...content, metadata: { ...metadata, annotations }, spec },
+  };
+}
+
+/**
+ * The pod that the StatefulSet should name: one that is gone and has not been re-created yet, or
+ * the next one to restart. If the next one were named too early, it would be moved before it is
+ * known whether the new revision runs, and the pod before it would come back unchanged.
+ */
+export function replacedNext(situation: Situation, steps: readonly Step[]): string | null {
+  const uid = situation.statefulSet?.replacing ?? null;
+  if (uid !== null && isAwaited(situation, uid)) return uid;
+  const next = steps.find(({ risky }) => risky?.type === 'RestartPod')?.risky;
+  if (next?.type === 'RestartPod') return next.uid;
+  if (uid !== null && isStillNamed(situation, uid)) return uid;
+  return isForgotten(situation) ? ANYBODY : null;
+}
+
+function isStillNamed(situation: Situation, uid: string): boolean {
+  return !isRevisionKnown(situation) || isAway(situation, uid);
+}
+
+/** The next pod waits until it is known what has become of this one. */
+function isAwaited(situation: Situation, uid: string): boolean {
+  const old = situation.places.find(({ pod }) => pod?.uid === uid)?.pod ?? null;
+  if (old === null) return isAway(situation, uid);
+  return old.goneByMs !== null && situation.observed.nowMs < old.goneByMs + OVERDUE_MS;
+}
+
+function isAway({ observed, places }: Situation, uid: string): boolean {
+  const old = places.find(({ pod }) => pod?.uid === uid);
+  if (old === undefined) return uid !== ANYBODY && places.some(({ pod }) => pod === null);
+  // The node may report it before the API server does.
+  const phase = observed.admin.nodes.get(old.ordinal)?.phase;
+  return old.pod?.isDeleting === true || phase === 'Draining' || phase === 'Stopping';
+}
+
+/**
+ * Kubernetes keeps the former revision until all pods are ready with the next one, which may never
+ * happen.
+ */
+function isForgotten({ statefulSet, places }: Situation): boolean {
+  const isReady = ({ pod }: Place): boolean => pod?.isReady === true;
+  return (
+    places.some((place) => place.isCurrent && isReady(place)) &&
+    places.some((place) => !place.isCurrent || !isReady(place)) &&
+    places.every(({ pod }) => pod?.revision !== statefulSet?.currentRevision)
+  );
+}
+
+/**
+ * @param given - The pod that the StatefulSet is known to give the wanted template to. Others are
+ *   restarted once they are named.
+ */
+export function inTurn(step: Step, given: string | null): Step {
+  const { risky } = step;
+  return risky?.type === 'RestartPod' && risky.uid !== given ? withoutAction(step) : step;
+}

@@ -1,0 +1,386 @@
+/**
+ * Rolls out a changed template, one pod at a time: pods that are not ready first, the metadata
+ * leader last. Each restart waits until the node before is healthy again, and needs the consent of
+ * the nodes. If a pod of the new revision does not come up, the rollout stops.
+ */
+import type { Verdict } from '../../../protocol/admin/types.ts';
+import { nodesOf } from '../../api/text.ts';
+import { durationMs } from '../../desired/duration.ts';
+import { kubectl } from '../../desired/names.ts';
+import type { PodView } from '../../observe/types.ts';
+import { MISSING_MS, notMade, whyDown, whyNobodyServes, whyUnscheduled } from '../causes.ts';
+import { whyFull } from '../volumes/disks.ts';
+import {
+  awaited,
+  failingPlace,
+  failureOf,
+  homelessPlace,
+  isPaused,
+  isRevisionKnown,
+  lastFailure,
+  stillFailing,
+  waitedMs,
+} from '../situation.ts';
+import type { Place, Situation } from '../situation.ts';
+import { isRejoining } from '../volumes/rejoining.ts';
+import { POLL_MS } from '../step.ts';
+import type { Finding, Step } from '../step.ts';
+import type { Operation } from '../types.ts';
+
+const CATCH_UP_TIMEOUT = '10m';
+const OF_WHICH_WAITS_ARE_PART = ['Roll', 'Bootstrap', 'ScaleOut', 'ReplaceVolumes'] as const;
+
+const RESTARTING = 'restarting';
+/** Their nodes have not served before. */
+const NEW: ReadonlySet<Operation['kind']> = new Set(['Bootstrap', 'ScaleOut']);
+
+/** Operations that restart pods, so that the StatefulSet changes meanwhile. */
+const TAKEN_UP = ['Roll', 'Recover', 'ReplaceVolumes'] as const;
+
+export function roll(situation: Situation): Step | null {
+  if (!isRevisionKnown(situation)) return takingUp(situation);
+  // A pod that is being deleted comes back as a new one.
+  const outdated = situation.places.filter(
+    ({ pod, isCurrent }) => pod?.isDeleting === false && !isCurrent,
+  );
+  if (outdated.length === 0) return last(situation);
+  if (isPaused(situation)) {
+    const message = `Nodes that wait for a change: ${outdated.length}. spec.upgrade.strategy is Paused; set Rolling to continue`;
+    return blocked(null, { type: 'UpgradeBlocked', reason: 'StrategyPaused', message });
+  }
+  return (
+    newRevisionFails(situation) ??
+    unready(situation, outdated) ??
+    comingUp(situation, true) ??
+    next(situation, outdated)
+  );
+}
+
+/**
+ * No pod is outdated any more. The last restarted pod is part of the rollout until it is healthy.
+ */
+function last(situation: Situation): Step | null {
+  const isRolling = wasRolling(situation) || lastFailure(situation.observed) !== null;
+  return (isRolling ? newRevisionFails(situation) : null) ?? comingUp(situation, isRolling);
+}
+
+/**
+ * Another change is on its way. It is not known yet which pods it affects, so the rollout is not
+ * over.
+ */
+function takingUp({ isApplied, observed }: Situation): Step | null {
+  const { operation: last } = observed.cluster.status ?? {};
+  const kind = TAKEN_UP.find((candidate) => candidate === last?.kind);
+  if (last === undefined || kind === undefined) return null;
+  const { ordinal = null, step } = last;
+  // Only the pod that gets the wanted template has changed. What was in progress still is.
+  const isSame = isApplied || kind !== 'Roll';
+  return {
+    operation: isSame
+      ? { kind, ordinal, step, blockedBy: null }
+      : operation(null, 'applying the changed template'),
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+function operation(
+  ordinal: number | null,
+  step: string,
+  blockedBy: string | null = null,
+): Operation {
+  return { kind: 'Roll', ordinal, step, blockedBy };
+}
+
+function blocked(ordinal: number | null, finding: Finding): Step {
+  return {
+    operation: operation(
+      ordinal,
+      'the rolling restart is stopped',
+      `see ${finding.type} (${finding.reason})`,
+    ),
+    findings: [finding],
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+/** A member that is not healthy, and that the rollout waits for. */
+function comingUp(situation: Situation, isRolling: boolean): Step | null {
+  if (isSilent(situation)) {
+    const kind = kindOf(situation, null);
+    const step = 'waiting for the nodes to answer';
+    const blockedBy = whyNobodyServes(situation);
+    return {
+      operation: { kind: isRolling ? 'Roll' : kind, ordinal: null, step, blockedBy },
+      requeueAfterMs: POLL_MS,
+      isLast: true,
+    };
+  }
+  // A node that never joined is no concern of the rollout.
+  const missing = situation.places.filter(({ isWhole, member }) => member !== null && !isWhole);
+  const [down] = missing;
+  if (down === undefined) return null;
+  if (isRolling && isLate(situation, down)) return late(situation, down);
+  const ordinals = awaited(
+    situation,
+    missing.map(({ ordinal }) => ordinal),
+  );
+  const why = whyDown(situation, ...ordinals);
+  const kind = isRolling ? 'Roll' : kindOf(situation, down.ordinal);
+  const what = `waiting for ${nodesOf(ordinals)} to serve${NEW.has(kind) ? '' : ' again'}`;
+  return {
+    operation: {
+      kind,
+      ordinal: down.ordinal,
+      step: lastingStep(situation, down) ?? what,
+      // Without a leader, no node counts as healthy, and another node may be the cause.
+      blockedBy: why ?? (situation.leader === null ? whyNobodyServes(situation) : null),
+    },
+    // If its volume grows, that is what there is to tell.
+    ...(whyFull(situation, down.ordinal) === null ? {} : { isAside: true }),
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+/**
+ * The restart of a node lasts until it serves, and so does its return on a new disk; null: it is
+ * down for another reason.
+ */
+function lastingStep({ observed }: Situation, { ordinal }: Place): string | null {
+  const { kind, ordinal: last, step = '' } = observed.cluster.status?.operation ?? {};
+  if (isRejoining({ step }, ordinal)) return step;
+  const isSame = kind === 'Roll' && last === ordinal;
+  return isSame && step.startsWith(RESTARTING) ? step : null;
+}
+
+/**
+ * The node was restarted and is not healthy. Or it was not healthy before, and the nodes refuse its
+ * restart.
+ */
+function late(situation: Situation, { ordinal, isCurrent, canRestart }: Place): Step {
+  if (!isCurrent && canRestart?.isAllowed === false) return refused(ordinal, canRestart);
+  const trouble = whyDown(situation, ordinal);
+  const what = `Node ${ordinal} has not caught up within ${timeoutOf(situation)}. The rolling restart waits until it has`;
+  const message = trouble === null ? what : `${what}. ${trouble}`;
+  return blocked(ordinal, { type: 'UpgradeBlocked', reason: 'CatchUpTimedOut', message });
+}
+
+type Refusal = Extract<Verdict, { readonly isAllowed: false }>;
+
+function refused(ordinal: number, { reason, message: why }: Refusal): Step {
+  const message = `Node ${ordinal} cannot be restarted now, and the operator retries (${reason}: ${why})`;
+  return blocked(ordinal, { type: 'UpgradeBlocked', reason: 'RestartRefused', message });
+}
+
+/** The cluster has started, but no node answers. */
+function isSilent({ observed, bootstrapDisk }: Situation): boolean {
+  return bootstrapDisk !== null && observed.admin.cluster === null;
+}
+
+/**
+ * The operation that a wait belongs to. The last node of a rollout belongs to it until it is
+ * healthy, and so does a new node to the start or the growth of the cluster. A node that was
+ * healthy before is down.
+ */
+function kindOf({ observed }: Situation, ordinal: number | null): Operation['kind'] {
+  const { operation: last, nodes = [] } = observed.cluster.status ?? {};
+  const wasWhole = nodes.some(
+    ({ nodeId, ready, caughtUp }) =>
+      ready && caughtUp === true && (ordinal === null || ordinal === nodeId),
+  );
+  const kind = OF_WHICH_WAITS_ARE_PART.find((candidate) => candidate === last?.kind);
+  const isStopped =
+    kind === 'Roll' || (kind === 'ReplaceVolumes' && (last?.ordinal ?? null) === ordinal);
+  return kind === undefined || (wasWhole && !isStopped) ? 'Recover' : kind;
+}
+
+/** A pod of the new revision that does not run. */
+function newRevisionFails(situation: Situation): Step | null {
+  const failing = failingPlace(situation);
+  if (failing?.pod === undefined || failing.pod === null) return null;
+  const { ordinal, pod } = failing;
+  const what = failureOf(pod);
+  const said = lastFailure(situation.observed);
+  const cause = whyDown(situation, ordinal);
+  const why = cause === null ? '' : `. ${cause}`;
+  // Its trouble changes with each crash, but the message stays the same.
+  const message =
+    said?.startsWith(what) === true
+      ? said
+      : `${what} (${pod.trouble}). The rolling restart has stopped. Revert or fix the spec${why}`;
+  return blocked(ordinal, { type: 'UpgradeBlocked', reason: 'NewRevisionFails', message });
+}
+
+/**
+ * For a pass that cannot decide: repeats the message about a pod that has not become ready since.
+ */
+export function stillSaid(situation: Situation, findings: readonly Finding[]): readonly Finding[] {
+  const message = lastFailure(situation.observed);
+  if (message === null || stillFailing(situation) === null) return [];
+  if (findings.some(({ type }) => type === 'UpgradeBlocked')) return [];
+  return [{ type: 'UpgradeBlocked', reason: 'NewRevisionFails', message }];
+}
+
+function wasRolling({ observed }: Situation): boolean {
+  return observed.cluster.status?.operation?.kind === 'Roll';
+}
+
+function timeoutOf({ observed }: Situation): string {
+  return observed.cluster.spec.upgrade?.catchUpTimeout ?? CATCH_UP_TIMEOUT;
+}
+
+/**
+ * Counted from its restart, or from when it was first seen lagging, because that is when the
+ * rollout began to wait for it.
+ */
+function isLate(situation: Situation, { ordinal }: Place): boolean {
+  return wasRolling(situation) && waitedMs(situation, ordinal) > durationMs(timeoutOf(situation));
+}
+
+/**
+ * A member that is not healthy with its present revision: not ready, drained by hand, or lagging.
+ * Waiting for it might be useless, so it is restarted. This does not happen while a pod of the new
+ * revision is not healthy: a revision that does not work must not spread.
+ */
+function unready(situation: Situation, outdated: readonly Place[]): Step | null {
+  const isComing = situation.places.some(
+    ({ isCurrent, isWhole, member }) => isCurrent && !isWhole && member !== null,
+  );
+  if (isComing) return null;
+  const place = outdated.find(
+    ({ pod, member, isWhole, canRestart }) =>
+      member !== null && !isWhole && pod?.isDeleting === false && canRestart?.isAllowed === true,
+  );
+  return place === undefined ? null : restart(situation, place);
+}
+
+/**
+ * All members are healthy, so the next one is restarted. A node that never joined is not waited
+ * for: it is re-created once it is known to serve nothing.
+ */
+function next(situation: Situation, outdated: readonly Place[]): Step | null {
+  const isKnown = situation.observed.admin.cluster !== null;
+  const members = outdated.filter(({ member }) => member !== null);
+  if (isKnown && members.length === 0) return null;
+  const others = members.filter(({ ordinal }) => ordinal !== situation.leader);
+  return restart(situation, others.at(-1) ?? members[0]);
+}
+
+/** The metadata leader and the epoch in which it leads. */
+interface Term {
+  readonly leader: number;
+  readonly epoch: number;
+}
+
+function termOf({ leader, observed }: Situation): Term | null {
+  const epoch = observed.admin.cluster?.epoch;
+  return leader === null || epoch === undefined ? null : { leader, epoch };
+}
+
+function handOver({ leader, epoch }: Term): Step {
+  return {
+    risky: { type: 'TransferLeadership', from: leader, epoch },
+    operation: operation(leader, `moving the metadata leadership away from node ${leader}`),
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+export function restart(
+  situation: Situation,
+  place: Place | undefined,
+  why = whyOutdated(situation, place),
+): Step {
+  if (place?.pod === undefined || place.pod === null) return unknown('the nodes do not answer');
+  const { ordinal, pod, canRestart } = place;
+  const term = termOf(situation);
+  if (term === null) return unknown('the metadata has no leader');
+  const homeless = homelessPlace(situation);
+  if (homeless !== null) return hostWanted(situation, ordinal, homeless);
+  if (canRestart === null)
+    return unknown(`it is not known yet whether node ${ordinal} can be restarted`);
+  if (!canRestart.isAllowed) return refused(ordinal, canRestart);
+  if (ordinal === term.leader && hasHeir(situation, ordinal)) return handOver(term);
+  return {
+    risky: {
+      type: 'RestartPod',
+      ordinal,
+      name: pod.name,
+      uid: pod.uid,
+      isGated: true,
+      isWithinBudget: isBudgetOfMembers(situation),
+      epoch: canRestart.epoch,
+      why,
+    },
+    operation: operation(ordinal, `${RESTARTING} ${pod.name}, because ${why}`),
+    events: [
+      {
+        type: 'Normal',
+        reason: 'RestartingPod',
+        message: `Restarting ${pod.name}: ${why}`,
+        subject: pod.uid,
+      },
+    ],
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+function whyOutdated({ observed }: Situation, place: Place | undefined): string {
+  const { targetVersion } = observed.cluster.status ?? {};
+  const version = place?.node?.version;
+  const isKnown = targetVersion !== undefined && version !== undefined;
+  const isOther = isKnown && version !== targetVersion;
+  return isOther ? `it gets version ${targetVersion}` : 'its template has changed';
+}
+
+/** Between its creation and the scheduler's answer, a pod only waits. */
+function hostWanted(
+  situation: Situation,
+  ordinal: number,
+  { ordinal: homeless, pod }: Place,
+): Step {
+  const isLong = wasRolling(situation) && waitedMs(situation, null) > MISSING_MS;
+  if (pod === null && isLong) return podWanted(situation, homeless);
+  if (pod?.isUnscheduled !== true) return unknown(`node ${homeless} has no host yet`);
+  const message =
+    `${whyUnscheduled(situation.observed, pod)}. A restart of node ${ordinal} could give its host to node ${homeless}. Node ${ordinal}, whose volume is there, could then not come back. ` +
+    `${wayToHost(situation, pod)}, or set spec.replicas back if node ${homeless} is the last one`;
+  return blocked(ordinal, { type: 'UpgradeBlocked', reason: 'NodeWithoutHost', message });
+}
+
+function wayToHost({ observed }: Situation, { ordinal, name, trouble }: PodView): string {
+  if (trouble === 'SchedulingGated') return 'Have the gates removed by whoever set them';
+  if (trouble === 'SchedulerError')
+    return `See ${kubectl(observed.cluster, `describe pod ${name}`)}`;
+  return `Give node ${ordinal} a host (or let nodes share one: spec.placement.allowSharedHosts)`;
+}
+
+function podWanted({ observed }: Situation, ordinal: number): Step {
+  const mend = 'Fix the cause, or set spec.replicas back if it is the last node';
+  const message = `${notMade(observed, ordinal)}. ${mend}`;
+  return blocked(null, { type: 'UpgradeBlocked', reason: 'NodeWithoutHost', message });
+}
+
+/**
+ * A pod that never was a member and is not ready uses up the budget for ever, and says nothing
+ * about the members. In the meantime, nobody else can evict one of them.
+ */
+function isBudgetOfMembers({ places }: Situation): boolean {
+  return places.every(({ pod, member }) => member !== null || pod?.isReady === true);
+}
+
+/**
+ * Whether there is another voter. If only one was asked for, the metadata has no leader while that
+ * node restarts.
+ */
+function hasHeir({ observed }: Situation, leader: number): boolean {
+  const { nodes } = observed.admin.cluster ?? { nodes: [] };
+  return nodes.some(({ nodeId, role }) => role === 'Voter' && nodeId !== leader);
+}
+
+function unknown(why: string): Step {
+  return { operation: operation(null, 'waiting', why), requeueAfterMs: POLL_MS, isLast: true };
+}

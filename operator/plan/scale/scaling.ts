@@ -1,0 +1,123 @@
+/**
+ * Adds nodes one after the other; each must be a healthy member before the next one is added. The
+ * last ones are taken back at once if they were never more than a pod without a host. Others have
+ * to leave the cluster first (scaleIn.ts).
+ */
+import { FIRST_ORDINAL } from '../../desired/names.ts';
+import { placesKept } from '../../observe/types.ts';
+import type { StatefulSetView } from '../../observe/types.ts';
+import { whyDown } from '../causes.ts';
+import { hadMember, rejoiningStep } from '../volumes/rejoining.ts';
+import { shrink } from './scaleIn.ts';
+import type { Place, Situation } from '../situation.ts';
+import { POLL_MS } from '../step.ts';
+import type { Step } from '../step.ts';
+import type { RiskyAction } from '../types.ts';
+
+/** Nodes also join as part of these. */
+const JOINS_DURING = ['Bootstrap', 'ReplaceVolumes'] as const;
+
+export function scale(situation: Situation): Step | null {
+  const { observed, statefulSet, bootstrapDisk } = situation;
+  if (statefulSet === null) return null;
+  const wanted = observed.cluster.spec.replicas;
+  const { replicas } = statefulSet;
+  const held = placesKept(observed);
+  // Members, or volumes of an earlier cluster. With fewer nodes, some of the data would be out of
+  // reach.
+  if (bootstrapDisk !== null && replicas < held) return to(statefulSet, held);
+  if (wanted >= replicas) return grow(situation, statefulSet, wanted);
+  return isTakenBack(situation) ? takingBack(statefulSet) : shrink(situation, statefulSet);
+}
+
+function grow(situation: Situation, statefulSet: StatefulSetView, wanted: number): Step | null {
+  const { places, bootstrapDisk, observed } = situation;
+  const { replicas } = statefulSet;
+  // There is no cluster yet, so there is nothing to wait for: all nodes wait for its start.
+  if (bootstrapDisk === null) {
+    return wanted === replicas ? null : beginningWith(statefulSet, wanted);
+  }
+  // The members are not known. The rest of the plan waits for the nodes.
+  if (observed.admin.cluster === null) return null;
+  const joining = places.find(({ member }) => member === null);
+  if (joining !== undefined) {
+    return { ...waitingFor(situation, joining, 'to join'), isAside: true };
+  }
+  if (wanted === replicas) return null;
+  const missing = places.find(({ isWhole }) => !isWhole);
+  if (missing !== undefined)
+    return { ...waitingFor(situation, missing, 'to serve'), isAside: true };
+  return to(statefulSet, replicas + 1);
+}
+
+/**
+ * Nothing from the last place can be about to join: its claim has no volume, and without one its
+ * pod does not start.
+ */
+function isTakenBack(situation: Situation): boolean {
+  const { observed, places } = situation;
+  return isUnused(situation) && places.length > placesKept(observed);
+}
+
+/** According to a leader, the last place belongs to no member, and its pod has no host. */
+function isUnused({ places, leader, bootstrapDisk }: Situation): boolean {
+  const last = places.at(-1);
+  // No node joins before the cluster has started.
+  if (last === undefined || (bootstrapDisk !== null && leader === null)) return false;
+  const { pod, node, member } = last;
+  return member === null && node === null && (pod === null || pod.isUnscheduled);
+}
+
+function risky({ replicas, uid, resourceVersion }: StatefulSetView, size: number): RiskyAction {
+  return { type: 'Scale', from: replicas, to: size, uid, resourceVersion, left: null };
+}
+
+function to(statefulSet: StatefulSetView, size: number): Step {
+  const message = `Growing from ${statefulSet.replicas} to ${size} nodes`;
+  return {
+    risky: risky(statefulSet, size),
+    operation: { kind: 'ScaleOut', ordinal: size, step: `adding node ${size}`, blockedBy: null },
+    events: [{ type: 'Normal', reason: 'ScalingOut', message }],
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+/** A cluster that has not started gets another size. */
+function beginningWith(statefulSet: StatefulSetView, size: number): Step {
+  const step = `creating ${size} pods`;
+  return {
+    risky: risky(statefulSet, size),
+    operation: { kind: 'Bootstrap', ordinal: FIRST_ORDINAL, step, blockedBy: null },
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+function takingBack(statefulSet: StatefulSetView): Step {
+  const ordinal = statefulSet.replicas;
+  const step = `removing node ${ordinal}, which found no host and never joined`;
+  const message = `Removing node ${ordinal}, which found no host and never joined`;
+  return {
+    risky: risky(statefulSet, ordinal - 1),
+    operation: { kind: 'ScaleIn', ordinal, step, blockedBy: null },
+    events: [{ type: 'Normal', reason: 'ScalingIn', message }],
+    requeueAfterMs: POLL_MS,
+    isLast: true,
+  };
+}
+
+/** The wait does not keep the other nodes from being repaired or restarted. */
+function waitingFor(situation: Situation, place: Place, what: 'to join' | 'to serve'): Step {
+  const { ordinal } = place;
+  const last = situation.observed.cluster.status?.operation;
+  const otherwise = hadMember(situation, place) ? 'Recover' : 'ScaleOut';
+  const began = JOINS_DURING.find((kind) => kind === last?.kind) ?? otherwise;
+  const kind = what === 'to join' ? began : 'ScaleOut';
+  const step = kind === 'Recover' ? rejoiningStep(ordinal) : `waiting for node ${ordinal} ${what}`;
+  return {
+    operation: { kind, ordinal, step, blockedBy: whyDown(situation, ordinal) },
+    requeueAfterMs: POLL_MS,
+    isLast: false,
+  };
+}

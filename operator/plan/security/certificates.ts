@@ -1,0 +1,191 @@
+/**
+ * When the operator makes certificates, tokens and passwords, and what is wrong with those of
+ * others. Pure.
+ *
+ * A new authority is trusted by everybody before it signs anything: first, the nodes get it beside
+ * the former one, and some time later a certificate of it.
+ */
+import {
+  certificateSource,
+  hasAccessControl,
+  retainsAuthority,
+  wantedTls,
+} from '../../api/security.ts';
+import type { WalrusCluster } from '../../api/walrusCluster.ts';
+import { CERTIFICATE_KIND } from '../../desired/certificate.ts';
+import { durationMs } from '../../desired/duration.ts';
+import { hostKey } from '../../desired/ipAddress.ts';
+import { FIRST_ORDINAL, nodeHost, podName } from '../../desired/names.ts';
+import { certificateNames, serverNameOf } from '../../desired/security.ts';
+import type { CertificateView, Observed, SecurityView } from '../../observe/types.ts';
+import { advertisedHosts } from '../listeners.ts';
+import type { Finding } from '../step.ts';
+
+const DAY_MS = 86_400_000;
+const AUTHORITY_MS = 3650 * DAY_MS;
+/** More than any certificate that it signs is valid. */
+const AUTHORITY_LEFT_MS = 1095 * DAY_MS;
+/** A certificate is renewed when this part of its life is left. */
+const RENEWAL_SHARE = 1 / 3;
+/** The kubelet and the nodes have read a changed Secret by then. */
+const SPREAD_MS = 10 * 60_000;
+/** The clocks of machines differ: a certificate is valid since a little earlier. */
+const CLOCK_SKEW_MS = 5 * 60_000;
+
+interface Validity {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** A Secret to make or to change, in this order. */
+export type SecretOrder =
+  | { readonly type: 'Access' }
+  | ({ readonly type: 'Authority' } & Validity)
+  /** Give the CA the retention of the volumes. */
+  | { readonly type: 'Retention' }
+  /** Add the authority to those that nodes trust. */
+  | { readonly type: 'Trust' }
+  | ({
+      readonly type: 'Certificate';
+      /** Nodes may still have one of the former authority. */
+      readonly keepsFormer: boolean;
+      readonly hosts: readonly string[];
+    } & Validity);
+
+export function secretOrders(seen: Observed): readonly SecretOrder[] {
+  const { cluster, security } = seen;
+  const { metadata, spec } = cluster;
+  const isLeftAlone = spec.paused || metadata.deletionTimestamp !== undefined;
+  if (isLeftAlone || security.problem !== null || security.foreign.length > 0) return [];
+  const needsAccess = hasAccessControl(cluster) && !security.hasAccess;
+  const isOwn = wantedTls(cluster).secretName !== '' && certificateSource(cluster) === 'operator';
+  return [
+    ...(needsAccess ? [{ type: 'Access' } as const] : []),
+    ...retentionOrders(cluster, security),
+    ...(isOwn ? certificateOrders(seen) : []),
+  ];
+}
+
+function retentionOrders(
+  cluster: WalrusCluster,
+  { authority, isAuthorityRetained }: SecurityView,
+): readonly SecretOrder[] {
+  const isDone = authority === null || isAuthorityRetained === retainsAuthority(cluster);
+  return isDone ? [] : [{ type: 'Retention' }];
+}
+
+function certificateOrders(seen: Observed): readonly SecretOrder[] {
+  const { cluster, security, nowMs } = seen;
+  const { authority, certificate } = security;
+  const names = certificateNames(cluster);
+  const hosts = [...names, ...advertisedHosts(seen).filter((host) => !covers(names, host))];
+  const lifetimeMs = lifetimeOf(cluster);
+  const fromMs = nowMs - CLOCK_SKEW_MS;
+  const keepsFormer = certificate?.isOfAuthority === false;
+  const next = {
+    type: 'Certificate',
+    keepsFormer,
+    hosts,
+    fromMs,
+    untilMs: nowMs + lifetimeMs,
+  } as const;
+  if (authority === null || authority.untilMs - nowMs < AUTHORITY_LEFT_MS) {
+    const made = { type: 'Authority', fromMs, untilMs: nowMs + AUTHORITY_MS } as const;
+    return [made, isValid(certificate, nowMs) ? { type: 'Trust' } : next];
+  }
+  if (!isValid(certificate, nowMs)) return [next];
+  if (!certificate.trustsAuthority) return [{ type: 'Trust' }];
+  return isChanged(hosts, certificate, { authority, lifetimeMs, nowMs }) ? [next] : [];
+}
+
+function isValid(
+  certificate: CertificateView | null,
+  nowMs: number,
+): certificate is CertificateView {
+  return certificate?.problem === null && certificate.untilMs > nowMs;
+}
+
+interface Times {
+  readonly authority: Pick<CertificateView, 'fromMs'>;
+  readonly lifetimeMs: number;
+  readonly nowMs: number;
+}
+
+function lifetimeOf({ spec }: WalrusCluster): number {
+  return durationMs(spec.security?.tls?.certificateLifetime ?? '');
+}
+
+/** Whether a certificate that can be used is to be replaced. */
+function isChanged(hosts: readonly string[], certificate: CertificateView, times: Times): boolean {
+  const { authority, lifetimeMs, nowMs } = times;
+  if (certificate.isOfAuthority) return isDue(hosts, certificate, times);
+  const trustedMs = nowMs - authority.fromMs - CLOCK_SKEW_MS;
+  return trustedMs > Math.min(SPREAD_MS, lifetimeMs / 4);
+}
+
+/** Old, for another time than the spec asks for, or without a name. */
+function isDue(
+  hosts: readonly string[],
+  { fromMs, untilMs, names }: CertificateView,
+  { nowMs, lifetimeMs }: Times,
+): boolean {
+  const leftMs = untilMs - nowMs;
+  const isOld = leftMs < (untilMs - fromMs) * RENEWAL_SHARE || leftMs > lifetimeMs;
+  const present = new Set(names.map(hostKey));
+  return isOld || hosts.some((host) => !present.has(hostKey(host)));
+}
+
+/** Whether pods may get the certificate that the spec names. */
+export function isUsable(seen: Observed): boolean {
+  return wantedTls(seen.cluster).secretName === '' || problemOf(seen) === null;
+}
+
+/** What somebody has to do for the certificates. */
+export function securityFindings(seen: Observed): readonly Finding[] {
+  const { security } = seen;
+  if (security.foreign.length > 0) {
+    const message = `Secrets with names that the cluster needs do not belong to it: ${security.foreign.join(', ')}. Delete them, or give the WalrusCluster another name`;
+    return [{ type: 'ConfigurationValid', reason: 'ForeignObject', message }];
+  }
+  const problem = isUsable(seen) ? security.problem : problemOf(seen);
+  // What the operator makes itself is there with the next pass.
+  if (problem === null || secretOrders(seen).length > 0) return [];
+  const message = `${problem}. Until then, no node gets more TLS than it has`;
+  return [{ type: 'ConfigurationValid', reason: 'CertificateUnusable', message }];
+}
+
+function problemOf({ cluster, security, nowMs, unserved }: Observed): string | null {
+  const { certificate, problem } = security;
+  const { secretName } = wantedTls(cluster);
+  if (problem !== null) return problem;
+  if (certificate === null)
+    return `There is no Secret ${secretName} yet. ${whose(cluster, unserved)}`;
+  const about = `The certificate in the Secret ${secretName} cannot be used`;
+  if (certificate.problem !== null) return `${about}: ${certificate.problem}`;
+  if (certificate.untilMs <= nowMs) return `${about}: it has expired. Renew it`;
+  const missing = neededNames(cluster).find((name) => !covers(certificate.names, name));
+  return missing === undefined ? null : `${about}: it is not valid for ${missing}. Add that name`;
+}
+
+function whose(cluster: WalrusCluster, unserved: Observed['unserved']): string {
+  const absence = unserved.get(CERTIFICATE_KIND);
+  if (certificateSource(cluster) === 'cert-manager' && absence !== undefined) {
+    return `cert-manager cannot make it: ${absence}`;
+  }
+  return certificateSource(cluster) === 'cert-manager'
+    ? `cert-manager makes it: see kubectl describe certificate ${cluster.metadata.name}`
+    : 'Create it with tls.crt, tls.key and ca.crt';
+}
+
+/** By which nodes know each other, and the operator and clients the cluster. */
+function neededNames(cluster: WalrusCluster): readonly string[] {
+  const hosts = Array.from({ length: cluster.spec.replicas }, (_, index) =>
+    nodeHost(cluster, podName(cluster, FIRST_ORDINAL + index)),
+  );
+  return [serverNameOf(cluster), ...hosts];
+}
+
+/** A wildcard stands for one label. */
+function covers(names: readonly string[], host: string): boolean {
+  return names.includes(host) || names.includes(`*${host.slice(host.indexOf('.'))}`);
+}

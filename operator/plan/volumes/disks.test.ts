@@ -1,0 +1,34 @@
+import { expect, test } from '@jest/globals';
+import { ModelCluster } from '../testing/model.ts';
+import { conditionOf, settle } from '../testing/randomRuns.ts';
+
+test('full disks that stop writes are told by Ready and Available, with what to do', () => {
+  const cluster = new ModelCluster(3);
+  settle(cluster);
+  for (const node of [1, 2]) cluster.nodes.diskTroubles.set(node, 'Full');
+  cluster.nodes.full = 4;
+  const plan = cluster.pass();
+  expect(conditionOf(plan, 'Ready')).toBe('False DisksFull');
+  expect(conditionOf(plan, 'Available')).toBe('False DisksFull');
+  expect(plan.conditions.find(({ type }) => type === 'Available')?.message).toBe(
+    'Partitions that refuse records: 4. Delete records or topics, or enlarge the volumes. ' +
+      'The disk of node 1 is full. The disk of node 2 is full',
+  );
+  cluster.nodes.diskTroubles.clear();
+  cluster.nodes.full = 0;
+  expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
+});
+
+test.each([
+  ['Full', 'True DiskFull'],
+  ['Low', 'True DiskNearlyFull'],
+  ['Slow', 'True DiskSlow'],
+] as const)('one disk in trouble (%s) is told by Degraded alone', (trouble, condition) => {
+  const cluster = new ModelCluster(3);
+  settle(cluster);
+  cluster.nodes.diskTroubles.set(3, trouble);
+  const plan = cluster.pass();
+  expect(conditionOf(plan, 'Degraded')).toBe(condition);
+  expect(conditionOf(plan, 'Ready')).toBe('True AllNodesServe');
+  expect(conditionOf(plan, 'Available')).toBe('True QuorumServes');
+});

@@ -1,0 +1,64 @@
+/** Full, nearly full and slow disks, for the conditions: what is wrong, and what to do. */
+import type { DiskStatus } from '../../../protocol/admin/types.ts';
+import type { Judgement } from '../../api/conditions.ts';
+import type { Situation } from '../situation.ts';
+
+const MAKE_ROOM = 'Delete records or topics, or enlarge the volumes';
+
+interface NodeDisk {
+  readonly nodeId: number;
+  readonly disk: DiskStatus;
+}
+
+/** Why partitions refuse records, where full disks are the reason; else null. */
+export function blockedByFullDisks(situation: Situation): string | null {
+  const count = situation.observed.admin.cluster?.segments.full ?? 0;
+  if (count === 0) return null;
+  return `Partitions that refuse records: ${count}. ${MAKE_ROOM}. ${reasonsOf(disksOf(situation))}`;
+}
+
+/** What is wrong with disks that the others make up for; null when nothing is. */
+export function worstDisk(situation: Situation): Judgement<'Degraded'> | null {
+  const disks = disksOf(situation);
+  const full = disks.filter(({ disk }) => disk.space === 'Full');
+  if (full.length > 0) {
+    return ['True', 'DiskFull', `Full: ${named(full)}. ${MAKE_ROOM}. ${reasonsOf(full)}`];
+  }
+  const low = disks.filter(({ disk }) => disk.space === 'Low');
+  if (low.length > 0) {
+    return ['True', 'DiskNearlyFull', `Nearly full: ${named(low)}. ${MAKE_ROOM}, or add nodes`];
+  }
+  const slow = disks.filter(({ disk }) => disk.isSlow);
+  if (slow.length === 0) return null;
+  return ['True', 'DiskSlow', `Slow: ${named(slow)}. Look at the volumes and their hosts`];
+}
+
+/** Why a node does not catch up, where its full disk is the reason; else null. */
+export function whyFull(situation: Situation, nodeId: number): string | null {
+  const full = disksOf(situation).filter(
+    (candidate) => candidate.nodeId === nodeId && candidate.disk.space === 'Full',
+  );
+  return full.length === 0 ? null : `${reasonsOf(full)}. ${MAKE_ROOM}`;
+}
+
+export function hasFullDisk(situation: Situation): boolean {
+  return disksOf(situation).some(({ disk }) => disk.space === 'Full');
+}
+
+function disksOf({ observed }: Situation): readonly NodeDisk[] {
+  return (observed.admin.cluster?.nodes ?? []).flatMap(({ nodeId, disk }) =>
+    disk === undefined ? [] : [{ nodeId, disk }],
+  );
+}
+
+function reasonsOf(disks: readonly NodeDisk[]): string {
+  return disks
+    .map(({ disk }) => disk.fullReason)
+    .filter((reason) => reason !== '')
+    .join('. ');
+}
+
+function named(disks: readonly NodeDisk[]): string {
+  const ids = disks.map(({ nodeId }) => nodeId).join(', ');
+  return `the ${disks.length === 1 ? 'disk of node' : 'disks of nodes'} ${ids}`;
+}
