@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { SOFTWARE_VERSION } from '../base/version.ts';
 import { thisMachine } from '../scripts/image/base.ts';
 import { buildImage } from '../scripts/image/build.ts';
 import { LocalCluster } from './kube/cluster.ts';
@@ -13,7 +14,9 @@ import type { KubeCluster } from './kube/cluster.ts';
 import { ROOT } from './kube/root.ts';
 import { cacheRoot } from './kube/spec.ts';
 
-const VERSION = '0.1.0-e2e';
+const VERSION = `${SOFTWARE_VERSION}-e2e`;
+/** An archive that was used this recently may be in use by another run. */
+const ARCHIVE_KEPT_MS = 10 * 60_000;
 
 /**
  * Hashes what the image is made from, which is what .dockerignore lets through: names and contents.
@@ -52,9 +55,10 @@ export async function loadSuiteImage(cluster: KubeCluster): Promise<string> {
   const name = `walrus.local/walrus:e2e-${hash}`;
   const out = path.join(cacheRoot(process.env), `image-${hash}.tar`);
   if (!fs.existsSync(out)) {
-    removeOlder(path.dirname(out));
+    removeUnusedArchives(path.dirname(out));
     await buildImage({ root: ROOT, base: thisMachine(), out, name, version: VERSION });
   }
+  fs.utimesSync(out, new Date(), new Date());
   await cluster.loadImage(out);
   return name;
 }
@@ -77,8 +81,12 @@ export async function loadCrashingImage(cluster: LocalCluster): Promise<string> 
   return name;
 }
 
-function removeOlder(dir: string): void {
+function removeUnusedArchives(dir: string): void {
   if (!fs.existsSync(dir)) return;
-  for (const name of fs.readdirSync(dir))
-    if (/^image-[0-9a-f]+\.tar$/.test(name)) fs.rmSync(path.join(dir, name));
+  for (const name of fs.readdirSync(dir)) {
+    if (!/^image-[0-9a-f]+\.tar$/.test(name)) continue;
+    const file = path.join(dir, name);
+    const usedMs = fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    if (Date.now() - usedMs > ARCHIVE_KEPT_MS) fs.rmSync(file, { force: true });
+  }
 }

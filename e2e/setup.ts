@@ -3,7 +3,7 @@
  * is made, and removed.
  */
 import { ForeignCluster, openCluster, startCluster } from './kube/cluster.ts';
-import { DEFAULT_NAME } from './kube/spec.ts';
+import { suiteClusterName } from './kube/spec.ts';
 
 /** What the set-up tells the tear-down, in this process. */
 export const STARTED = 'WALRUS_E2E_STARTED';
@@ -14,8 +14,9 @@ export default async function setup(): Promise<void> {
     await new ForeignCluster(foreign).kubectl(['get', 'nodes']);
     return;
   }
-  const running = await openCluster(DEFAULT_NAME);
+  const name = suiteClusterName(process.env);
+  const running = await openCluster(name);
   if (running !== undefined && (await running.isReady())) return;
-  await startCluster({}, (line) => process.stderr.write(`e2e: ${line}\n`));
-  process.env[STARTED] = DEFAULT_NAME;
+  await startCluster({ name }, (line) => process.stderr.write(`e2e: ${line}\n`));
+  process.env[STARTED] = name;
 }

@@ -24,7 +24,7 @@ import {
 } from './node.ts';
 import type { NodeProgram } from './node.ts';
 import { freezeProgram, stopProgram, thawProgram } from './processes.ts';
-import { DEFAULTS, DEFAULT_NAME, namespaceOf, nodeNames, pathsOf, zoneOf } from './spec.ts';
+import { DEFAULTS, namespaceOf, nodeNames, pathsOf, suiteClusterName, zoneOf } from './spec.ts';
 import type { ClusterOptions, ClusterSpec } from './spec.ts';
 
 const API_MS_MAX = 60_000;
@@ -223,7 +223,9 @@ export async function openCluster(name: string): Promise<LocalCluster | undefine
 export async function suiteCluster(): Promise<LocalCluster | ForeignCluster> {
   const foreign = process.env['E2E_KUBECONFIG'] ?? '';
   if (foreign !== '') return new ForeignCluster(foreign);
-  const cluster = await openCluster(DEFAULT_NAME);
-  if (cluster === undefined) throw new Error('there is no cluster: run `npm run e2e:up`');
+  const name = suiteClusterName(process.env);
+  const cluster = await openCluster(name);
+  if (cluster === undefined)
+    throw new Error(`there is no cluster ${name}: run npm run e2e:up -- --name ${name}`);
   return cluster;
 }

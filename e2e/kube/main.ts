@@ -8,7 +8,7 @@ import { ForeignCluster, openCluster } from './cluster.ts';
 import { clusterNames, down, up } from './lifecycle.ts';
 import { USAGE, parseOptions } from './options.ts';
 import type { Options } from './options.ts';
-import { pathsOf } from './spec.ts';
+import { pathsOf, suiteClusterName } from './spec.ts';
 import type { ClusterSpec } from './spec.ts';
 
 const startedMs = performance.now();
@@ -55,7 +55,7 @@ async function loadImage(name: string, tag: string): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  const options = parseOptions(process.argv.slice(2));
+  const options = parseOptions(process.argv.slice(2), suiteClusterName(process.env));
   if (typeof options === 'string') {
     process.stderr.write(options);
     return options === USAGE ? 0 : 2;

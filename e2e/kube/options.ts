@@ -25,6 +25,7 @@ npm run e2e:down -- [options]   removes it and all that it has written
   --name NAME     which, default ${DEFAULT_NAME}
   --all           all of them
 
+E2E_CLUSTER=NAME changes the default of --name, and the cluster that npm run e2e uses.
 With E2E_KUBECONFIG=FILE another cluster is used: all of them only check that it answers.
 `;
 
@@ -33,14 +34,17 @@ const DISKS_MAX = 16;
 const TAG = /^\w[\w.-]{0,127}$/;
 
 /** Reads the arguments; a string is what to tell the user instead. */
-export function parseOptions(argv: readonly string[]): Options | string {
+export function parseOptions(
+  argv: readonly string[],
+  defaultName = DEFAULT_NAME,
+): Options | string {
   let values, positionals;
   try {
     ({ values, positionals } = parseArgs({
       args: [...argv],
       allowPositionals: true,
       options: {
-        name: { type: 'string', default: DEFAULT_NAME },
+        name: { type: 'string', default: defaultName },
         nodes: { type: 'string', default: String(DEFAULTS.nodeCount) },
         disks: { type: 'string', default: String(DEFAULTS.disksPerNode) },
         zones: { type: 'string', default: String(DEFAULTS.zoneCount) },

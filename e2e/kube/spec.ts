@@ -38,6 +38,14 @@ export const DEFAULTS: ClusterOptions = {
 /** Names become part of interfaces, cgroups and socket paths. */
 export const NAME = /^[a-z][a-z0-9-]{0,19}$/;
 
+/** The cluster that the suites use. Runs with different names can share a machine. */
+export function suiteClusterName(env: NodeJS.ProcessEnv): string {
+  const name = env['E2E_CLUSTER'] ?? '';
+  if (name === '') return DEFAULT_NAME;
+  if (!NAME.test(name)) throw new Error(`E2E_CLUSTER must match ${NAME.source}, not "${name}"`);
+  return name;
+}
+
 /**
  * Where things are kept between runs: outside of the checkout, by the rules of the XDG base
  * directories.
