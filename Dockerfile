@@ -1,5 +1,5 @@
 # The image of Walrus: one for nodes, operator and command line. For several architectures, compiled on that of the builder:
-#   docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/walrus:0.1.0 --push .
+#   docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/walrus:VERSION --push .
 # Its files are chosen in one place, scripts/image/files.ts, which `npm run image` also makes an archive from without an
 # engine: Node and the libraries it is linked to, packages for production, and compiled JavaScript. It has no shell. It
 # writes nowhere but to /data, so that its root file system may be read-only.
@@ -22,7 +22,7 @@ COPY --from=build /rootfs/packages/ /
 COPY --from=build /rootfs/program/ /
 LABEL org.opencontainers.image.title="walrus" \
       org.opencontainers.image.description="A distributed message streaming platform for Kubernetes" \
-      org.opencontainers.image.version="0.1.0" \
+      org.opencontainers.image.version="0.3.0-dev" \
       org.opencontainers.image.licenses="Apache-2.0"
 ENV PATH=/usr/bin \
     NODE_ENV=production \

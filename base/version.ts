@@ -1,5 +1,2 @@
-/**
- * The version of this software, as it tells it to users and peers; a test compares it with
- * package.json.
- */
-export const SOFTWARE_VERSION = '0.1.0';
+/** The version reported to users and peers. `npm version` copies it here from package.json. */
+export const SOFTWARE_VERSION = '0.3.0-dev';
