@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { pause, waitFor } from '../chaos/wait.ts';
+import { pause } from '../chaos/wait.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
 /** How long a host is off: long enough for writers to go on without it. */
@@ -74,7 +74,7 @@ describe('a WalrusCluster under load, while the host of the metadata leader lose
           await sea.kube.powerOff(cut);
           await sea.patch({ networkPolicy: true });
           const startMs = performance.now();
-          await waitFor('an operator acts again', OPERATOR_MS_MAX, async () => {
+          await sea.until('an operator acts again', OPERATOR_MS_MAX, async () => {
             const made = await sea.kubectl(['get', 'networkpolicy', '--output=name']);
             return made !== '';
           });

@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import tls from 'node:tls';
-import { waitFor } from '../chaos/wait.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
 const MS_MAX = 500_000;
@@ -39,7 +38,7 @@ describe('a WalrusCluster that is secured', () => {
 
   /** TLS comes in two steps, each of which restarts all pods. */
   async function changed(): Promise<void> {
-    await waitFor('all nodes serve', MS_MAX, async () => {
+    await sea.until('all nodes serve', MS_MAX, async () => {
       return (await sea.reason('Ready')) === 'AllNodesServe';
     });
   }
@@ -68,7 +67,7 @@ describe('a WalrusCluster that is secured', () => {
     };
     const metadata = { name: pod, namespace: sea.namespace };
     await sea.kube.apply([{ apiVersion: 'v1', kind: 'Pod', metadata, spec }]);
-    await waitFor(`${pod} has ended`, MS_MAX, async () => {
+    await sea.until(`${pod} has ended`, MS_MAX, async () => {
       const phase = await sea.kubectl(['get', 'pod', pod, '-o', 'jsonpath={.status.phase}']);
       return phase === 'Succeeded' || phase === 'Failed';
     });
@@ -128,7 +127,7 @@ describe('a WalrusCluster that is secured', () => {
       const { status } = await sea.pod(1);
       const serial = await serialAt(status.podIP ?? '');
       await sea.patch({ security: { tls: { certificateLifetime: '10m' } } });
-      await waitFor('another certificate is shown', MS_MAX, async () => {
+      await sea.until('another certificate is shown', MS_MAX, async () => {
         return (await serialAt(status.podIP ?? '')) !== serial;
       });
       await changed();

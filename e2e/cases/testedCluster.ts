@@ -156,7 +156,8 @@ export class TestedCluster {
 
   /** Of the spec as it is now: empty until the operator has seen it. */
   async status(): Promise<Status> {
-    const found = (await this.kube.get(['wc', this.name, '-n', this.namespace])) as {
+    const clusters = `/apis/walrus.io/v1alpha1/namespaces/${this.namespace}/walrusclusters`;
+    const found = (await this.kube.poll(`${clusters}/${this.name}`)) as {
       readonly metadata: { readonly generation: number };
       readonly status?: Status & { readonly observedGeneration?: number };
     };
@@ -201,9 +202,9 @@ export class TestedCluster {
     });
   }
 
-  /** `walrus` on this machine, with the address of the first pod. */
-  async walrus(args: readonly string[], input = ''): Promise<string> {
-    const { podIP = '' } = (await this.pod(1)).status;
+  /** `walrus` on this machine, with the address of one pod. */
+  async walrus(args: readonly string[], input = '', ordinal = 1): Promise<string> {
+    const { podIP = '' } = (await this.pod(ordinal)).status;
     const options = { input, timeoutMs: WALRUS_MS_MAX };
     return run(process.execPath, [WALRUS, ...args, '--addr', `${podIP}:9091`], options);
   }
@@ -229,8 +230,8 @@ export class TestedCluster {
 
   async pods(): Promise<readonly Pod[]> {
     const selector = `app.kubernetes.io/instance=${this.name}`;
-    const list = ['pods', '-n', this.namespace, '-l', selector];
-    return ((await this.kube.get(list)) as { items: readonly Pod[] }).items;
+    const list = `/api/v1/namespaces/${this.namespace}/pods?labelSelector=${selector}`;
+    return ((await this.kube.poll(list)) as { items: readonly Pod[] }).items;
   }
 
   async pod(ordinal: number): Promise<Pod> {
@@ -287,7 +288,7 @@ export class TestedCluster {
   /** Waits until a Node's condition Ready is this. */
   async nodeBecomes(node: string, ready: 'True' | 'Unknown'): Promise<void> {
     await waitFor(`${node} is ${ready}`, READY_MS_MAX, async () => {
-      const found = (await this.asked(() => this.kube.get(['node', node]))) as
+      const found = (await this.asked(() => this.kube.poll(`/api/v1/nodes/${node}`))) as
         Pick<Pod, 'status'> | undefined;
       const { conditions = [] } = found?.status ?? {};
       return conditions.find(({ type }) => type === 'Ready')?.status === ready;

@@ -50,7 +50,7 @@ describe('a WalrusCluster under load, whose volumes are replaced', () => {
     async () => {
       const report = await sea.underLoad('emptied', async () => {
         await sea.patch({ storage: { storageClassName: 'fast', replaceVolumes: true } });
-        await waitFor('all volumes are fast', MS_MAX, () => haveVolumesOf('fast'));
+        await sea.until('all volumes are fast', MS_MAX, () => haveVolumesOf('fast'));
       });
       expect(report).toMatchObject(WHOLE);
     },

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import fs from 'node:fs/promises';
+import path from 'node:path';
 import { waitFor } from '../chaos/wait.ts';
 import { LocalCluster, suiteCluster } from './cluster.ts';
 import { PAUSE_IMAGE } from './nodeFiles.ts';
@@ -89,7 +91,9 @@ describe('a cluster of this machine', () => {
   }
 
   async function pods(): Promise<readonly Pod[]> {
-    const { items } = (await cluster.get(['pods', '-n', NAMESPACE])) as { items: readonly Pod[] };
+    const { items } = (await cluster.poll(`/api/v1/namespaces/${NAMESPACE}/pods`)) as {
+      items: readonly Pod[];
+    };
     return items;
   }
 
@@ -99,8 +103,30 @@ describe('a cluster of this machine', () => {
 
   async function waitForNode(node: string, ...wanted: readonly string[]): Promise<void> {
     await waitFor(`${node} is ${wanted.join(' or ')}`, READY_MS_MAX, async () =>
-      wanted.includes(conditionOf((await cluster.get(['node', node])) as Conditioned) ?? ''),
+      wanted.includes(
+        conditionOf((await cluster.poll(`/api/v1/nodes/${node}`)) as Conditioned) ?? '',
+      ),
     );
+  }
+
+  async function podOn(node: string): Promise<string> {
+    return (await pods()).find(({ spec }) => spec.nodeName === node)?.metadata.name ?? '';
+  }
+
+  /** Asks containerd, since the pod's status is stale while its kubelet cannot report. */
+  async function containersOn(node: string): Promise<readonly string[]> {
+    return cluster.runningContainers(node, NAMESPACE, await podOn(node));
+  }
+
+  /** The volume as the running container sees it. */
+  async function mountedVolume(node: string): Promise<string> {
+    const [id] = await containersOn(node);
+    if (id === undefined) throw new Error(`no container runs on ${node}`);
+    for (const pid of await fs.readdir('/proc')) {
+      const cgroups = await fs.readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '');
+      if (cgroups.includes(id)) return `/proc/${pid}/root/data`;
+    }
+    throw new Error(`container ${id} has no process`);
   }
 
   const waitForAll = async (): Promise<void> =>
@@ -117,28 +143,42 @@ describe('a cluster of this machine', () => {
 
   test('a node that is cut off is lost to Kubernetes, and its pod runs on', async () => {
     const before = (await pods()).map(({ metadata }) => metadata.uid);
+    const containers = await containersOn('n2');
+    expect(containers).toHaveLength(1);
     await cluster.cutNetwork('n2');
     await waitForNode('n2', 'Unknown');
+    const meanwhile = await containersOn('n2');
     await cluster.healNetwork('n2');
     await waitForNode('n2', 'True');
     await waitForAll();
     expect((await pods()).map(({ metadata }) => metadata.uid)).toEqual(before);
+    expect([meanwhile, await containersOn('n2')]).toEqual([containers, containers]);
   });
 
   test('a node without power comes back with its disks', async () => {
+    const [container] = await containersOn('n3');
+    await fs.writeFile(path.join(await mountedVolume('n3'), 'marker'), 'kept');
     await cluster.powerOff('n3');
     await waitForNode('n3', 'Unknown');
     await cluster.powerOn('n3');
     await waitForNode('n3', 'True');
+    await waitFor('a new container runs', READY_MS_MAX, async () =>
+      (await containersOn('n3')).some((id) => id !== container),
+    );
     await waitForAll();
+    expect(await fs.readFile(path.join(await mountedVolume('n3'), 'marker'), 'utf8')).toBe('kept');
   });
 
   test('containers run on while their kubelet is stopped', async () => {
+    const containers = await containersOn('n1');
+    expect(containers).toHaveLength(1);
     await cluster.stopOnNode('n1', 'kubelet');
     await waitForNode('n1', 'Unknown');
+    const meanwhile = await containersOn('n1');
     await cluster.startOnNode('n1', 'kubelet');
     await waitForNode('n1', 'True');
     await waitForAll();
+    expect([meanwhile, await containersOn('n1')]).toEqual([containers, containers]);
   });
 
   test('the API server goes away and comes back', async () => {

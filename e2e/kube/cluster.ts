@@ -4,7 +4,8 @@
  */
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../chaos/wait.ts';
+import { apiGet } from './api.ts';
 import { auditedWrites } from './audit.ts';
 import type { AuditedWrite } from './audit.ts';
 import { run } from './commands.ts';
@@ -16,6 +17,7 @@ import { setCable } from './network.ts';
 import {
   importImage,
   killContainers,
+  runningContainers,
   startNode,
   startOnNode,
   stopNode,
@@ -28,6 +30,7 @@ import { DEFAULTS, namespaceOf, nodeNames, pathsOf, suiteClusterName, zoneOf } f
 import type { ClusterOptions, ClusterSpec } from './spec.ts';
 
 const API_MS_MAX = 60_000;
+const POLL_INTERVAL_MS = 250;
 
 /** What every cluster can do. */
 export interface KubeCluster {
@@ -89,6 +92,16 @@ export class LocalCluster implements KubeCluster {
     await this.kubectl(applyArguments(), listOf(objects));
   }
 
+  /**
+   * Reads an API path after a short pause. For loops: polling with kubectl takes a whole core.
+   * @throws {CommandError} from kubectl, which repeats a failed request to report the reason.
+   */
+  async poll(where: string): Promise<unknown> {
+    await pause(POLL_INTERVAL_MS);
+    const body = await apiGet(this.spec, where);
+    return JSON.parse(body ?? (await this.kubectl(['get', '--raw', where])));
+  }
+
   /** Whether all nodes are, and pods can be made. */
   async isReady(): Promise<boolean> {
     return isReady(this.spec);
@@ -111,6 +124,11 @@ export class LocalCluster implements KubeCluster {
   /** `kill -9` of the processes in a pod's containers; kubelet starts them again. */
   async killContainers(node: string, namespace: string, pod: string): Promise<void> {
     await killContainers(this.spec, node, { namespace, pod });
+  }
+
+  /** The ids of a pod's running containers, according to containerd. A restart changes them. */
+  async runningContainers(node: string, namespace: string, pod: string): Promise<string[]> {
+    return runningContainers(this.spec, node, { namespace, pod });
   }
 
   /** Pulls a node's network cable: it runs on, and nobody reaches it. */

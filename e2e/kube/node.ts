@@ -96,12 +96,17 @@ export async function imageDigest(spec: ClusterSpec, node: string, name: string)
   return digest;
 }
 
-/** Kills what runs in a pod's containers, not in its sandbox. */
-export async function killContainers(
+interface PodName {
+  readonly namespace: string;
+  readonly pod: string;
+}
+
+/** The ids of a pod's running containers, without its sandbox. */
+export async function runningContainers(
   spec: ClusterSpec,
   node: string,
-  { namespace, pod }: { readonly namespace: string; readonly pod: string },
-): Promise<void> {
+  { namespace, pod }: PodName,
+): Promise<string[]> {
   const labels = {
     'io.kubernetes.pod.namespace': namespace,
     'io.kubernetes.pod.name': pod,
@@ -114,8 +119,17 @@ export async function killContainers(
     .map((line) => line.trim().split(/\s+/))
     .filter(([, , state]) => state === 'RUNNING')
     .map(([id = '']) => id);
-  const killed = listed.split('\n').filter((id) => running.includes(id));
-  if (killed.length === 0) throw new Error(`no container of ${pod} runs on ${node}`);
+  return listed.split('\n').filter((id) => running.includes(id));
+}
+
+/** Kills what runs in a pod's containers, not in its sandbox. */
+export async function killContainers(
+  spec: ClusterSpec,
+  node: string,
+  name: PodName,
+): Promise<void> {
+  const killed = await runningContainers(spec, node, name);
+  if (killed.length === 0) throw new Error(`no container of ${name.pod} runs on ${node}`);
   for (const id of killed) await ctr(spec, node, ['tasks', 'kill', '--signal', 'SIGKILL', id]);
 }
 
