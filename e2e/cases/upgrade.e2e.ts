@@ -9,6 +9,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { FEATURE_LEVEL_MAX } from '../../node/state/featureLevel.ts';
 import { removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
@@ -67,10 +68,12 @@ for (const [version, commit] of Object.entries(RELEASES)) {
         await sea.helmInstall(['--reset-then-reuse-values']);
         await sea.replaced(before);
         await sea.ready();
+        const finished = await sea.walrus(['cluster', 'upgrade', '--finish', '--json']);
+        expect(JSON.parse(finished)).toMatchObject({ featureLevel: FEATURE_LEVEL_MAX });
       });
       expect(report).toMatchObject(WHOLE);
 
-      // What the earlier definition did not have.
+      // A field that the definition of 0.1.0 did not have.
       const upgraded = await sea.uids();
       await sea.patch({ config: { moveBytesPerSecond: MOVE_RATE } });
       await sea.replaced(upgraded);
