@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import path from 'node:path';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { ROOT } from '../kube/root.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 import type { Pod } from './testedCluster.ts';
@@ -7,7 +8,7 @@ import type { Pod } from './testedCluster.ts';
 const OPERATOR = path.join(ROOT, 'helm', 'walrus-operator.yaml');
 const EXAMPLE = path.join(ROOT, 'crds', 'examples', 'walrus-cluster.yaml');
 /** What both files name without a word about an image; as containerd writes it. */
-const PUBLISHED = 'docker.io/walrus/walrus:0.1.0';
+const PUBLISHED = `docker.io/walrus/walrus:${SOFTWARE_VERSION}`;
 const SYSTEM = 'walrus-system';
 
 /**

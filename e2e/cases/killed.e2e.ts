@@ -49,7 +49,7 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
     let most = 0;
     await sea.until('node 5 has given away a third of its copies', MS_MAX, async () => {
       const { step = '' } = (await sea.status()).operation ?? {};
-      const copies = Number(/^decommissioning node 5: (\d+) cop/.exec(step)?.[1] ?? 0);
+      const copies = Number(/^decommissioning node 5: (\d+) replica/.exec(step)?.[1] ?? 0);
       most = Math.max(most, copies);
       const isHalfWay = copies > 0 && copies <= (most * 2) / 3;
       if (isHalfWay) process.stderr.write(`turning round at "${step}", of ${most} copies\n`);

@@ -90,13 +90,13 @@ const NO_SECURITIES: readonly (readonly [Fields, string])[] = [
   [{ accessControl: 'On' }, 'spec.security.accessControl'],
   [
     { tls: { secretName: 'a', issuerRef: { name: 'b' } } },
-    'secretName and issuerRef exclude each other',
+    'secretName and issuerRef are mutually exclusive',
   ],
   [{ tls: { issuerRef: {} } }, 'issuerRef.name'],
   [{ tls: { dnsNames: ['walrus:9091'] } }, 'must be a host name'],
   [{ tls: { certificateLifetime: '9m' } }, 'must be a time in 10m..730d'],
-  [{ superUsers: ['a,b'] }, 'must be the name of a user'],
-  [{ superUsers: ['*'] }, 'must be the name of a user'],
+  [{ superUsers: ['a,b'] }, 'must be a user name'],
+  [{ superUsers: ['*'] }, 'must be a user name'],
   [{ clientNamespaces: ['Shop'] }, 'must be a namespace name'],
 ];
 

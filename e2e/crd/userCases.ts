@@ -1,7 +1,7 @@
 /** What the API server takes as a WalrusUser, and what it refuses, rule by rule. */
 import type { Change, Creation, Fields } from './cases.ts';
 
-const NAME = 'a topic or a group needs a name, and the cluster has none';
+const NAME = 'name is required for Topic and Group, and not allowed for Cluster';
 const RULE = { resource: 'Topic', name: 'orders', operations: ['Read'] };
 
 function user(spec: Fields, refusal?: string): Creation {
@@ -18,7 +18,7 @@ export const USER_CREATIONS: readonly Creation[] = [
   { spec: {}, refusal: 'cluster' },
   { spec: { cluster: 'Sea' }, refusal: 'must be the name of a WalrusCluster' },
   user({ userName: 'Ann Smith', deletionPolicy: 'Retain' }),
-  user({ userName: '*' }, 'must be the name of a user'),
+  user({ userName: '*' }, 'must be a user name'),
   user({ password: { secretName: 'mine' } }),
   user({ password: { key: 'password' } }, 'secretName'),
   user({ password: { secretName: 'mine', key: 'a b' } }, 'must be a key of a Secret'),
@@ -30,7 +30,7 @@ export const USER_CREATIONS: readonly Creation[] = [
   rule({ name: 'my app' }, 'must be a name such as'),
   rule({ name: '*-orders' }, 'must be a name such as'),
   rule({ operations: ['Fly'] }, 'operations'),
-  rule({ operations: ['Operate'] }, 'only the cluster is operated'),
+  rule({ operations: ['Operate'] }, 'Operate applies only to the Cluster resource'),
   rule({ resource: 'Cluster' }, NAME),
   user({ rules: [{ resource: 'Topic', operations: ['Read'] }] }, NAME),
   user({ rules: [{ resource: 'Cluster', operations: ['Operate', 'Describe'] }] }),
