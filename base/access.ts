@@ -88,7 +88,7 @@ export interface AccessRule {
 export function userNameProblem(name: string): string | null {
   if (name === '') return 'it is empty';
   if (name.length > NAME_LENGTH_MAX) return `it is longer than ${NAME_LENGTH_MAX} characters`;
-  if (name === ANY) return `${ANY} stands for everybody`;
+  if (name === ANY) return `${ANY} stands for all users`;
   if (/[\p{Cc}\p{Cs}]/u.test(name)) return 'it has a control character';
   return /^\s|\s$/.test(name) ? 'it begins or ends with white space' : null;
 }
@@ -104,7 +104,7 @@ export function ruleProblem(rule: AccessRule): string | null {
   if (resource === 'cluster') {
     return pattern === 'literal' && name === ANY ? null : `the cluster has no name but ${ANY}`;
   }
-  if (operation === 'Operate') return 'only the cluster is operated';
+  if (operation === 'Operate') return 'Operate applies only to the cluster';
   if (hasPlainName(rule)) return null;
   if (resource === 'group') return groupPatternProblem(name);
   return `no topic has a name like ${JSON.stringify(name.slice(0, NAME_LENGTH_MAX))}`;

@@ -146,7 +146,7 @@ describe('toBytes()', () => {
 
   test('refuses a string that no reader would get back', () => {
     expect(refusal(() => toBytes('The key', 'ab\ud83e'))).toBe(
-      'The key has half a character (a lone surrogate): cut text between characters, or mend it with toWellFormed()',
+      'The key has half a character (a lone surrogate): cut text between characters, or fix it with toWellFormed()',
     );
   });
 });

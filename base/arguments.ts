@@ -209,7 +209,7 @@ export function toBytes(what: string, value: unknown): Uint8Array {
   if (value instanceof Uint8Array) return value;
   if (typeof value === 'string') {
     if (value.isWellFormed()) return encodeUtf8(value);
-    const advice = 'cut text between characters, or mend it with toWellFormed()';
+    const advice = 'cut text between characters, or fix it with toWellFormed()';
     throw invalid(`${what} has half a character (a lone surrogate): ${advice}`);
   }
   const bytes = bytesOf(value);

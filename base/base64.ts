@@ -17,5 +17,5 @@ export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
     const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
     if (toBase64(bytes) === text) return bytes;
   }
-  throw new WalrusError('MALFORMED', 'Cannot read base64: it has other characters or an odd end');
+  throw new WalrusError('MALFORMED', 'Cannot read base64: it has invalid characters or padding');
 }

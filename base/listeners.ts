@@ -28,7 +28,7 @@ export function listenerAddressesProblem(addresses: readonly ListenerAddress[]):
   const names = new Set<string>();
   for (const { listener, address } of addresses) {
     if (!isListenerName(listener)) return `the name of a listener has ${LISTENER_NAMES}`;
-    if (names.has(listener)) return `listener ${listener} is there twice`;
+    if (names.has(listener)) return `listener ${listener} is listed twice`;
     names.add(listener);
     if (address.length > ADDRESS_LENGTH_MAX || parseAddress(address) === undefined)
       return `the address of listener ${listener} must be host:port`;

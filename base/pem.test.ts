@@ -35,8 +35,8 @@ describe('pemBlocks()', () => {
     ...{ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' },
   });
   test.each([
-    ['key', node.certificate, 'it only has a CERTIFICATE: are two files confused?'],
-    ['certificate', node.key, 'it only has a PRIVATE KEY: are two files confused?'],
+    ['key', node.certificate, 'it only has a CERTIFICATE: are two files swapped?'],
+    ['certificate', node.key, 'it only has a PRIVATE KEY: are two files swapped?'],
     ['certificate', ' \n', 'it is empty'],
     ['certificate', node.certificate.slice(0, 200), 'its end is missing'],
     ['certificate', 'hello', 'it is not in PEM, which has a line "-----BEGIN ..."'],

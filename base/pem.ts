@@ -62,7 +62,7 @@ function cut(text: string): Block[] {
 function absence(bytes: Uint8Array, text: string, blocks: readonly Block[]): string {
   if (text.trim() === '') return 'it is empty';
   const [other] = blocks;
-  if (other !== undefined) return `it only has a ${other.label}: are two files confused?`;
+  if (other !== undefined) return `it only has a ${other.label}: are two files swapped?`;
   if (text.includes(BEGINNING)) return 'its end is missing';
   const isDer = bytes[0] === 0x30;
   return isDer

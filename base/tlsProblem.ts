@@ -10,12 +10,11 @@ export interface TlsError {
   readonly cert?: { readonly subjectaltname?: string | undefined } | undefined;
 }
 
-const UNTRUSTED =
-  'its certificate is not signed by an authority that this side trusts: check the file with the authorities (CA)';
+const UNTRUSTED = 'its certificate is not signed by a trusted CA: check the CA file';
 const WITHOUT_ROOT =
   'its certificate leads only to an intermediate CA that this side trusts: add the CAs up to the root to the CA file';
 const OWN_REFUSED =
-  'it does not accept the certificate of this side: check its authority and dates';
+  'it does not accept the certificate of this side: check its CA and validity period';
 const WITHOUT_TLS = 'it does not speak TLS on this port: turn TLS on there, or connect without';
 
 /** The answer was not one of TLS, or a refusal as a whole. */
@@ -30,7 +29,10 @@ const PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/SELF_SIGNED|UNABLE_TO_(GET|VERIFY)|CERT_(UNTRUSTED|SIGNATURE)|INVALID_CA/, UNTRUSTED],
   [ANSWERS_WITHOUT_TLS, WITHOUT_TLS],
   [/PROTOCOL_VERSION$|NO_SHARED_CIPHER$|UNSUPPORTED_PROTOCOL$/, 'both need TLS 1.2 or newer'],
-  [/ALERT_CERTIFICATE_REQUIRED$/, 'it asks for a certificate of this side: give one with its key'],
+  [
+    /ALERT_CERTIFICATE_REQUIRED$/,
+    'it requires a client certificate (mTLS): provide one with its key',
+  ],
   [/ALERT_(UNKNOWN_CA|.*CERTIFICATE)/, OWN_REFUSED],
 ];
 

@@ -50,7 +50,7 @@ export const TOPIC_SETTINGS = {
     min: 1000,
     max: 10 * YEAR_MS,
     mayBeUnlimited: false,
-    help: 'Closes a segment that has records at this age.',
+    help: 'Closes a non-empty segment at this age.',
   },
   maxRecordBytes: {
     config: 'max.message.bytes',
@@ -59,7 +59,7 @@ export const TOPIC_SETTINGS = {
     min: 1,
     max: 64 * MIB,
     mayBeUnlimited: false,
-    help: 'Refuses larger records: key, value and headers together.',
+    help: 'Rejects larger records: key, value and headers together.',
   },
 } as const satisfies Record<string, NumberKind & { readonly config: TopicConfigName }>;
 

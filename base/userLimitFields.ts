@@ -4,5 +4,5 @@ import { USER_LIMIT_NAMES } from './userLimits.ts';
 
 export const { values: LIMITS, changes: LIMIT_CHANGES } = numberFields(
   USER_LIMIT_NAMES,
-  'a limit of users',
+  'a user quota',
 );

@@ -415,7 +415,7 @@ class NodeProcess implements RunningNode, AdminNode {
     await this.#clientPorts.close();
     const { parts } = this;
     parts?.drain.beginStop();
-    await step('answering requests', async () =>
+    await step('finishing requests', async () =>
       this.#server?.drain(deadlineMs - clock.monotonicMs()),
     );
     await step('handing segments over', () => this.#handOver(deadlineMs));

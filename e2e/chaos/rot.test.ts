@@ -90,7 +90,7 @@ testInFull(
       (await cluster.segments([TOPIC]))?.lackingCount === 0;
     await waitFor('the copies are repaired', LIMIT_MS / 2, isRepaired);
     expect(three.readLog()).toContain('A replica is damaged');
-    expect(three.readLog()).toContain('repaired a damaged copy');
+    expect(three.readLog()).toContain('repaired a damaged replica');
 
     // Alone it can read its own copies only.
     await Promise.all([one.kill(), two.kill()]);

@@ -187,7 +187,7 @@ test(
   'while it looks for a cluster to join',
   async () => {
     const node = await startNode('--join', '127.0.0.1:1');
-    await waitFor('it asks', START_MS_MAX, () => node.readLog().includes('does not answer yet'));
+    await waitFor('it asks', START_MS_MAX, () => node.readLog().includes('does not respond yet'));
     await expectStop(node);
   },
   TEST_MS_MAX,

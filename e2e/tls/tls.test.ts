@@ -150,7 +150,7 @@ test(
 );
 
 async function refusesPlainClients(addresses: readonly string[]): Promise<void> {
-  const why = 'This port only takes connections with TLS: turn TLS on in the client';
+  const why = 'This port requires TLS: turn TLS on in the client';
   const startMs = performance.now();
   const client = await connect({ addresses });
   const wanted = { code: 'TLS_FAILED', message: expect.stringContaining(why) };

@@ -289,7 +289,7 @@ export class AdminApi {
       return await this.#callLeader(api, request, timeoutMs);
     } catch (error) {
       if (!isUnanswered(error)) throw error;
-      const message = `The metadata leader does not answer: ${error.message}`;
+      const message = `The metadata leader does not respond: ${error.message}`;
       throw refusal('NoLeader', message, error);
     }
   }
@@ -306,7 +306,7 @@ export class AdminApi {
       return await this.#callLeader(api, request, MOVE_TIMEOUT_MS);
     } catch (cause) {
       if (!isUnanswered(cause)) throw cause;
-      const message = `It is unknown whether the request took effect, so repeat it: ${cause.message}`;
+      const message = `It is unknown whether the request took effect, so retry it: ${cause.message}`;
       throw new WalrusError('TIMED_OUT', message, { cause });
     }
   }

@@ -49,7 +49,7 @@ export class LeaderAdmin {
     const { metadata, controller } = this.#options;
     await controller.sessions.settled();
     await metadata.barrier(); // it also passes on a follower, which asks the leader
-    if (!metadata.isLeader) throw refusal('NoLeader', 'This node does not lead the metadata');
+    if (!metadata.isLeader) throw refusal('NoLeader', 'This node is not the metadata leader');
     return clusterView(this.#options, 'Heartbeats');
   }
 

@@ -114,7 +114,7 @@ export function listenerAddressesOf(body: unknown): ListenerAddress[] {
   const wanted = '{"addresses": {"LISTENER": "host:port"}}';
   const { addresses } = fieldsOf(body, wanted);
   const all = Object.entries(fieldsOf(addresses, wanted)).map(([listener, address]) => {
-    if (typeof address !== 'string') throw malformed(`An address is no text: send ${wanted}`);
+    if (typeof address !== 'string') throw malformed(`An address is not a string: send ${wanted}`);
     return { listener, address };
   });
   const problem = listenerAddressesProblem(all);

@@ -70,7 +70,7 @@ export const LISTENERS = {
 function portsProblem(ports: readonly ListenerPort[]): string | null {
   if (ports.length > LISTENERS_MAX) return `a node has up to ${LISTENERS_MAX} listeners`;
   const names = new Set(ports.map(({ listener }) => listener));
-  if (names.size < ports.length) return 'a listener is there twice';
+  if (names.size < ports.length) return 'a listener is listed twice';
   for (const { listener, port } of ports) {
     if (!isListenerName(listener)) return `the name of a listener has ${LISTENER_NAMES}`;
     if (port < 1 || port > 65535)

@@ -39,7 +39,7 @@ test.each([
   ['--client-listeners a=x', 'the port of listener a must be an integer in 1..65535'],
   ['--client-listeners a=0', 'the port of listener a must be an integer in 1..65535'],
   ['--client-listeners a.b=9094', 'the name of a listener has 1 to 32 letters, digits, - and _'],
-  ['--client-listeners a=9094,a=9095', 'a listener is there twice'],
+  ['--client-listeners a=9094,a=9095', 'a listener is listed twice'],
   [
     '--client-listeners a=9094 --client-listener-addresses a=host',
     'the address of listener a must be host:port',

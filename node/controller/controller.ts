@@ -178,7 +178,7 @@ export class Controller {
   /** @throws {WalrusError} NOT_LEADER, so that the caller finds the leader. */
   #checkLeads(): void {
     if (this.#options.metadata.isLeader) return;
-    throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+    throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
   }
 
   /**
@@ -205,7 +205,7 @@ export class Controller {
     if (raft.standing.currentTerm !== currentTerm) {
       throw new WalrusError(
         'NOT_LEADER',
-        'This node lost the metadata leadership while it answered, and has it again: repeat the request',
+        'This node lost and regained the metadata leadership during the request: retry it',
       );
     }
     return {

@@ -22,7 +22,7 @@ export async function transferLeadership(
 ): Promise<NodeId> {
   const { role, leaderId, configuration } = raft.status();
   if (role !== 'Leader' || leaderId === null) {
-    throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+    throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
   }
   const nodeOf = (id: ServerId): NodeId => nodeId(nodeOfServer(id));
   if (wanted === nodeOf(leaderId)) return wanted;
@@ -37,7 +37,7 @@ export async function transferLeadership(
     await raft.transferLeadership(heir.id);
     return nodeOf(heir.id);
   }
-  const what = 'Cannot transfer the leadership of the metadata';
+  const what = 'Cannot transfer the metadata leadership';
   if (wanted !== null && fit.length === 0) {
     const voters = [leaderId, ...others.map(({ id }) => id)].map(nodeOf).sort((a, b) => a - b);
     const message = `${what} to node ${wanted}: it does not vote; the voters are ${voters.join(', ')}`;

@@ -51,9 +51,9 @@ function departureOf(
   const { homeless } = departures;
   const problem =
     homeless > 0
-      ? `no other node can take ${homeless} of the copies now: each has one already, shares a host with one, is down, or lacks room`
+      ? `no other node can take ${homeless} of the replicas now: each has one already, shares a host with one, is down, or lacks free space`
       : copies > 0 && !isAlive
-        ? 'the node is down: copies that only it has wait for it'
+        ? 'the node is down: segments with no other replica cannot move until it returns'
         : segmentLimitProblem(metadata, open);
   const remainingMs = departures.remainingMs(nodeId) ?? undefined;
   return { sinceMs: leaving.sinceMs, openCopies, copies, deletions, remainingMs, problem };

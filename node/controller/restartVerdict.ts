@@ -133,7 +133,7 @@ function whyNotSealed(view: ClusterView, node: MemberView): Refusal | null {
     const isHolder = ensemble.some((place) => place.diskId === diskId);
     if (state !== 'SEALED' || !isHolder || mayBeDamaged(node, segmentId)) continue;
     if (isSingle(view, segment) || copiesUp(view, segment, nodeId) > 0) continue;
-    const message = `Node ${nodeId} has the only complete copy of ${nameOf(segment)} that is up`;
+    const message = `Node ${nodeId} has the only complete replica of ${nameOf(segment)} that is up`;
     return { reason: 'LastWholeCopy', message };
   }
   return null;
@@ -164,8 +164,8 @@ function problemOf(member: MemberView): string | null {
   if (!member.isDiskWritable) return 'has a failed disk';
   if (member.isDraining) return 'is draining';
   if (!member.hasMetadata) return 'may not have the metadata yet';
-  if (member.damagedSegmentIds.length >= DAMAGED_IDS_MAX) return 'has many damaged copies';
-  return member.isCatchingUp ? 'is catching up: some of its copies are not complete yet' : null;
+  if (member.damagedSegmentIds.length >= DAMAGED_IDS_MAX) return 'has many damaged replicas';
+  return member.isCatchingUp ? 'is catching up: some of its replicas are incomplete' : null;
 }
 
 function costOf(view: ClusterView, nodeId: NodeId): string {
@@ -180,7 +180,7 @@ function costOf(view: ClusterView, nodeId: NodeId): string {
   ).length;
   if (single > 0) {
     costs.push(
-      `it leads ${single} partitions without replicas: drain it first, so that other nodes take their writes`,
+      `it leads ${single} partitions with replication factor 1: drain it first, so that other nodes take their writes`,
     );
   }
   return costs.join('; ');

@@ -27,7 +27,7 @@ export const CLUSTER_GAUGES: readonly GaugeSpec[] = [
   },
   {
     name: 'walrus_cluster_disks',
-    help: 'Disks in trouble by state, reported by the metadata leader only',
+    help: 'Unhealthy disks by state, reported by the metadata leader only',
     label: 'state',
     read: ({ cluster }) => cluster?.disks ?? null,
   },
@@ -39,7 +39,7 @@ export const CLUSTER_GAUGES: readonly GaugeSpec[] = [
   },
   {
     name: 'walrus_cluster_segments_under_replicated',
-    help: 'Segments with fewer whole copies than their topic asks for, reported by the metadata leader only',
+    help: 'Segments with fewer complete replicas than their replication factor, reported by the metadata leader only',
     read: ({ cluster }) => cluster?.underReplicated ?? null,
   },
   {
@@ -66,12 +66,12 @@ export const CLUSTER_GAUGES: readonly GaugeSpec[] = [
   },
   {
     name: 'walrus_cluster_moving_copies',
-    help: 'Segment copies that are moving from one node to another, reported by the metadata leader only',
+    help: 'Segment replicas that are moving between nodes, reported by the metadata leader only',
     read: ({ cluster }) => cluster?.movingCopies ?? null,
   },
   {
     name: 'walrus_cluster_leaving_copies',
-    help: 'Segment copies still on nodes that are being decommissioned, reported by the metadata leader only',
+    help: 'Segment replicas still on nodes that are being decommissioned, reported by the metadata leader only',
     read: ({ cluster }) => cluster?.leavingCopies ?? null,
   },
   {

@@ -12,17 +12,17 @@ interface GroupGauge {
 const GAUGES: readonly GroupGauge[] = [
   {
     name: 'walrus_group_lag_records',
-    help: 'Records that a group has not read yet, reported by the metadata leader only',
+    help: 'Consumer lag: records after the committed offsets of a group, reported by the metadata leader only',
     read: ({ records }) => records,
   },
   {
     name: 'walrus_group_lag_seconds',
-    help: 'How long the oldest of them has been in the log, reported by the metadata leader only',
+    help: 'Age of the oldest record that a group has not consumed, reported by the metadata leader only',
     read: ({ behindMs }) => (behindMs === null ? null : behindMs / 1000),
   },
   {
     name: 'walrus_group_stalled_seconds',
-    help: 'How long a partition has had records that a group does not go on to read, reported by the metadata leader only',
+    help: 'How long a group has had lag on a partition without making progress, reported by the metadata leader only',
     read: ({ stalledMs }) => stalledMs / 1000,
   },
 ];

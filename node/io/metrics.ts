@@ -107,8 +107,8 @@ export class PrometheusMetrics implements Metrics {
 
     this.#appendedRecords = batched('walrus_appended_records_total', 'Records acknowledged');
     this.#appendedBytes = batched('walrus_appended_bytes_total', 'Bytes of acknowledged batches');
-    this.#readRecords = batched('walrus_read_records_total', 'Records given to clients');
-    this.#readBytes = batched('walrus_read_bytes_total', 'Bytes given to clients');
+    this.#readRecords = batched('walrus_read_records_total', 'Records sent to clients');
+    this.#readBytes = batched('walrus_read_bytes_total', 'Bytes sent to clients');
     this.#passedOver = counter(
       'walrus_unreadable_records_total',
       'Stored records that GET skipped because no replica can read them',
@@ -129,7 +129,7 @@ export class PrometheusMetrics implements Metrics {
     );
     this.#expiredBytes = byReason(
       'walrus_retention_bytes_total',
-      'Bytes of segments deleted by retention, by reason, of one copy each',
+      'Bytes of segments deleted by retention, by reason, counting one replica',
     );
     this.#recoverySeconds = seconds(
       'walrus_segment_recovery_seconds',
@@ -137,21 +137,21 @@ export class PrometheusMetrics implements Metrics {
     );
     this.#repairs = counter(
       'walrus_segment_repairs_total',
-      'Damaged segment copies that were repaired, and repairs that failed and are retried',
+      'Damaged segment replicas that were repaired, and repairs that failed and are retried',
       ['outcome'],
     );
-    this.#movedBytes = counter('walrus_moved_bytes_total', 'Bytes of copies that moved here');
+    this.#movedBytes = counter('walrus_moved_bytes_total', 'Bytes of replicas moved here');
     this.#scrubbedBytes = counter(
       'walrus_scrubbed_bytes_total',
       'Bytes of sealed segments verified in the background',
     );
     this.#refused = counter(
       'walrus_connections_refused_total',
-      'Connections refused because there were too many',
+      'Connections rejected at the connection limit',
     );
     this.#accessRefusals = counter(
       'walrus_access_refusals_total',
-      'Requests that the access rules do not allow: refused, or only logged',
+      'Requests denied by ACLs, by outcome: rejected or only logged',
       ['outcome'],
     );
     this.#slowedUsers = new SlowedUsers(registry);
@@ -252,7 +252,7 @@ export class PrometheusMetrics implements Metrics {
 function requestSecondsOf(registry: Registry): Record<ClientProtocol, Note> {
   const histogram = new BatchedHistogram({
     name: 'walrus_request_seconds',
-    help: 'Time to answer',
+    help: 'Request latency',
     labelNames: ['protocol'],
     buckets: SECONDS_BUCKETS,
     registers: [registry],
@@ -280,7 +280,7 @@ const GAUGES: readonly GaugeSpec[] = [
   { name: 'walrus_raft_term', help: 'Raft term', read: ({ raft }) => raft.term },
   {
     name: 'walrus_raft_role',
-    help: '1 for the present Raft role, 0 for the others',
+    help: '1 for the current Raft role, 0 for the others',
     label: 'role',
     read: ({ raft }) => Object.fromEntries(ROLES.map((role) => [role, Number(role === raft.role)])),
   },
@@ -364,7 +364,7 @@ const GAUGES: readonly GaugeSpec[] = [
   },
   {
     name: 'walrus_in_flight_bytes',
-    help: 'Bytes of client requests and replies in memory',
+    help: 'Bytes of client requests and responses in memory',
     read: ({ inFlightBytes }) => inFlightBytes,
   },
   ...CLUSTER_GAUGES,

@@ -16,7 +16,7 @@ export class SlowedUsers {
   constructor(registry: Registry) {
     this.#seconds = new Counter({
       name: 'walrus_user_slowed_seconds_total',
-      help: `Time that connections had to wait because their user exceeds a limit; the first ${USERS_MAX} users by name`,
+      help: `Time that connections were throttled by a user quota; the first ${USERS_MAX} users by name`,
       labelNames: ['user', 'limit'],
       registers: [registry],
     });

@@ -444,7 +444,7 @@ describe('TcpNetwork', () => {
     connect(impatient, '192.0.2.1:9', client);
     await client.closed();
     expect(client.events).toHaveLength(1);
-    expect(client.events[0]).toMatch(/no answer within 20 ms|ENETUNREACH|EHOSTUNREACH|ECONN/);
+    expect(client.events[0]).toMatch(/no response within 20 ms|ENETUNREACH|EHOSTUNREACH|ECONN/);
   });
 
   test('refuses an address that is none, not synchronously', async () => {

@@ -100,7 +100,7 @@ export class TcpStream implements ByteStream {
    */
   openWithin(timeoutMs: number, event: 'connect' | 'secureConnect', onOpen: () => void): void {
     this.#timer = setTimeout(() => {
-      this.#fail(connectionError(this.remoteAddress, `no answer within ${timeoutMs} ms`));
+      this.#fail(connectionError(this.remoteAddress, `no response within ${timeoutMs} ms`));
     }, timeoutMs);
     this.#open().once(event, () => {
       clearTimeout(this.#timer);

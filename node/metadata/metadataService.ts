@@ -157,7 +157,7 @@ export class RaftMetadata implements MetadataService {
     const raft = this.#attached();
     const { role, currentTerm } = raft.status();
     if (role !== 'Leader') {
-      throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+      throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
     }
     return async (command) => {
       const deadlineMs = this.#options.clock.monotonicMs() + PROPOSE_TIMEOUT_MS;

@@ -59,7 +59,7 @@ export type ReplicaState = 'open' | 'recovering' | 'sealed' | 'damaged' | 'quara
 export interface ClusterCounts {
   readonly nodes: Readonly<Record<'up' | 'down' | 'draining', number>>;
   readonly segments: Readonly<Record<'open' | 'recovering' | 'sealed', number>>;
-  /** Segments with fewer whole copies than their topic asks for. */
+  /** Segments with fewer complete replicas than their replication factor. */
   readonly underReplicated: number;
   /** Unsealed segments without their ack quorum. */
   readonly unavailable: number;
@@ -87,7 +87,7 @@ export interface GroupTopicLag {
   readonly topic: string;
   /** Unread records. */
   readonly records: number;
-  /** How long the oldest of them has been in the log; null if nobody knows. */
+  /** Age of the oldest record that a group has not consumed; null if nobody knows. */
   readonly behindMs: number | null;
   /** How long a partition has had unread records while the group's position there was the same. */
   readonly stalledMs: number;

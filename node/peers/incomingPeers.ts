@@ -176,7 +176,7 @@ export class IncomingPeers {
   #refuse(connection: Connection, decoder: FrameDecoder, error: WalrusError): void {
     const { stream, from, name } = connection;
     decoder.stop();
-    this.#trouble.report(name, 'A connection of a peer was refused', error);
+    this.#trouble.report(name, 'A peer connection was rejected', error);
     if (from !== undefined) {
       stream.destroy();
       return;

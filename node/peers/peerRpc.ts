@@ -140,7 +140,8 @@ export class TransportPeerRpc implements PeerRpc {
    */
   #timedOut(address: string, { name }: AnyApi): WalrusError {
     const cause = this.#options.transport.problemOf?.(address) ?? undefined;
-    const why = cause === undefined ? `${address} did not answer ${name} in time` : cause.message;
+    const why =
+      cause === undefined ? `${address} did not respond to ${name} in time` : cause.message;
     return new WalrusError('TIMED_OUT', `The outcome is unknown: ${why}`, { cause });
   }
 
@@ -176,7 +177,7 @@ export class TransportPeerRpc implements PeerRpc {
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       const { code } = error;
-      this.#options.logger.log('warn', 'a message of a peer cannot be read', {
+      this.#options.logger.log('warn', 'cannot decode a peer message', {
         nodeId: from.nodeId,
         code,
         why: error.message,
@@ -234,7 +235,7 @@ export class TransportPeerRpc implements PeerRpc {
     if (!this.#isOpen) {
       return new WalrusError(
         'METADATA_UNAVAILABLE',
-        'This node is starting: ask another one, or try again later',
+        'This node is starting: use another one, or retry later',
       );
     }
     return new WalrusError('UNKNOWN_COMMAND', `This node does not serve requests ${apiKey}`);
@@ -256,7 +257,7 @@ export class TransportPeerRpc implements PeerRpc {
     } catch (error) {
       release();
       if (!isWalrusError(error)) throw error;
-      this.#options.logger.log('debug', 'a request of a peer failed', {
+      this.#options.logger.log('debug', 'a peer request failed', {
         api: api.name,
         nodeId: from.nodeId,
         why: messageOf(error),

@@ -218,7 +218,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     }
     expect(b.received).toEqual([]);
     expect(b.log).toEqual([
-      `warn A connection of a peer was refused: The node at node1:6000 belongs to cluster ${CLUSTER}, ` +
+      `warn A peer connection was rejected: The node at node1:6000 belongs to cluster ${CLUSTER}, ` +
         `not to ${OTHER_CLUSTER}: check its addresses and data directory`,
     ]);
     // Each names the other, not itself.

@@ -4,7 +4,7 @@ import type { AppendStatus } from '../../protocol/peer/append.ts';
 
 /** This node's copy cannot give what is wanted. */
 export function askAnother(why: string): WalrusError {
-  return new WalrusError('REPLICA_UNKNOWN', `This node ${why}: ask another replica`);
+  return new WalrusError('REPLICA_UNKNOWN', `This node ${why}: try another replica`);
 }
 
 /** A failure is no evidence of what the copy holds (R3). */

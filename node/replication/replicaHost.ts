@@ -514,7 +514,7 @@ export class ReplicaHost {
       const what = `segment ${segment.segmentId} from offset ${from}`;
       throw new WalrusError(
         'REPLICA_UNKNOWN',
-        `This node has no copy of ${what}: read another replica`,
+        `This node has no replica of ${what}: read from another node`,
       );
     }
     return replica.read(from, limit, range.maxBytes, range.buffers);
@@ -528,7 +528,7 @@ export class ReplicaHost {
   async producersAt(segment: SegmentRecord, end: Offset, level?: number): Promise<Uint8Array> {
     const hosted = this.#find(segment.segmentId);
     if (hosted === undefined || hosted.replica.tail < end) {
-      throw askAnother(`has no copy of segment ${segment.segmentId} up to offset ${end}`);
+      throw askAnother(`has no replica of segment ${segment.segmentId} up to offset ${end}`);
     }
     const { replica } = hosted;
     if (hosted.producers !== null && replica.tail === end) return hosted.producers.encode(level);

@@ -155,6 +155,6 @@ export class SegmentCopier {
 }
 
 function unreadable({ segmentId }: SegmentRecord, from: Offset): WalrusError {
-  const message = `No replica of segment ${segmentId} can give what is at offset ${from} now`;
+  const message = `No replica of segment ${segmentId} can serve offset ${from} now`;
   return new WalrusError('REPLICA_UNKNOWN', message);
 }

@@ -231,7 +231,7 @@ export class SegmentLeader {
     const follower = this.followers.find((member) => member.place.diskId === ack.diskId);
     if (follower === undefined) return;
     if (ack.status === 'FENCED' || ack.status === 'REFUSED') {
-      const why = `member on node ${follower.place.nodeId} answers ${ack.status}`;
+      const why = `replica on node ${follower.place.nodeId} responded with ${ack.status}`;
       this.#depose(new WalrusError('FENCED', `Segment ${this.segment.segmentId}: ${why}`));
       return;
     }

@@ -166,7 +166,7 @@ async function copy(
     await sync();
   }
   if (target.digestAt(run.to) === run.digest) return;
-  const message = `Segment ${replica.segmentId} has new damage: repeat the recovery`;
+  const message = `Segment ${replica.segmentId} has new damage: run the recovery again`;
   throw new WalrusError('CORRUPT_SEGMENT', message);
 }
 

@@ -98,7 +98,8 @@ export class DiskSpace {
     this.#forecast.note(nowMs, roomBytes);
     if (level !== this.#level) {
       this.#level = level;
-      const what = level === 'Enough' ? 'the disk has room again' : `the disk is ${NAMES[level]}`;
+      const what =
+        level === 'Enough' ? 'the disk has free space again' : `the disk is ${NAMES[level]}`;
       const named = level === 'Enough' ? [] : this.#fillers().slice(0, NAMED_TOPICS_MAX);
       const topics = named.map(describeFiller).join(', ');
       logger.log(level === 'Enough' ? 'info' : 'warn', what, { roomBytes, topics });

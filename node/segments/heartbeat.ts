@@ -155,7 +155,7 @@ export class Heartbeat implements Session {
       else await this.#checkRefusal();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      logger.log('debug', 'a heartbeat was not answered', { address, code: error.code });
+      logger.log('debug', 'a heartbeat got no response', { address, code: error.code });
     } finally {
       if (this.#underWayTo === address) this.#underWayTo = null;
     }

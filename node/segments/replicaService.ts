@@ -147,7 +147,7 @@ class ReplicaService {
       // A disk that was not a member from the start is never evidence (R3).
       throw new WalrusError(
         'REPLICA_UNKNOWN',
-        `This disk is no member of segment ${segment.segmentId}`,
+        `This disk is not in the ensemble of segment ${segment.segmentId}`,
       );
     }
     if (segment.state === 'DELETED') {

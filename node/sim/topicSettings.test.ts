@@ -89,7 +89,7 @@ test('settings are told with their source, and change while the topic runs', asy
   await world.wait(admin.alterTopic('t', { partitions: 2 }));
   await expect(world.wait(admin.alterTopic('t', { partitions: 1 }))).rejects.toMatchObject({
     code: 'INVALID_CONFIG',
-    message: 'Cannot give topic t 1 partitions: it has 2, and partitions cannot be taken away',
+    message: 'Cannot give topic t 1 partitions: it has 2, and partitions cannot be removed',
   });
   await expect(world.wait(admin.alterTopic('u', { partitions: 1 }))).rejects.toMatchObject({
     code: 'TOPIC_NOT_FOUND',

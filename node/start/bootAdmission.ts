@@ -293,7 +293,7 @@ function refusalOf(
   return (
     `Disk ${diskId} of node ${nodeId} is an older state or a copy of that disk: ${problem}. ` +
     'Of two copies, only the one that was started first can continue. If that is the wrong one, stop it, mark the disk as lost ' +
-    '(walrus cluster mark-disk-lost), and keep this directory until no segment lacks a copy (walrus segment list). ' +
+    '(walrus cluster mark-disk-lost), and keep this directory until no segment is under-replicated (walrus segment list). ' +
     'Otherwise, this copy may lack records that it has acknowledged, and counts as lost: ' +
     'empty the data directory and start the node with --join and --replace-disk; the cluster copies its data back'
   );

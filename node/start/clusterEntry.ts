@@ -189,7 +189,7 @@ export class ClusterEntry {
       // A question has no outcome that could be unknown. Report the reason why there is no answer.
       const reason = isWalrusError(error.cause) ? error.cause : error;
       const { code, message: why } = reason;
-      logger.log('info', 'a member does not answer yet', { address, code, why });
+      logger.log('info', 'a member does not respond yet', { address, code, why });
       return code === 'WRONG_CLUSTER' && !isOtherGeneration(reason) ? reason : null;
     }
   }

@@ -41,7 +41,7 @@ export async function announceListeners(own: OwnListeners, world: World): Promis
       metadata.propose({ type: 'SetListenerAddresses', nodeId, addresses }),
     );
     if (why === null) return;
-    if (why !== lastWhy) logger.log('info', 'clients are not told the listeners yet', { why });
+    if (why !== lastWhy) logger.log('info', 'cannot advertise the listeners yet', { why });
     lastWhy = why;
     await new Promise<void>((resolve) => clock.setTimer(RETRY_MS, resolve));
   }

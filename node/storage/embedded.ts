@@ -110,7 +110,7 @@ export class EmbeddedStore {
     checkArgument('The name of a topic', name, STRING);
     const bytes = toBytes('The name of a topic', name);
     if (bytes.length === 0 || bytes.length > NAME_BYTES_MAX) {
-      const message = `Cannot make a topic: its name has ${bytes.length} bytes, not 1..${NAME_BYTES_MAX}`;
+      const message = `Cannot create a topic: its name has ${bytes.length} bytes, not 1..${NAME_BYTES_MAX}`;
       throw new WalrusError('INVALID_TOPIC_NAME', message);
     }
     const replica = this.engine.createReplica({

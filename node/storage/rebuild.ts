@@ -70,7 +70,7 @@ export class ReplicaRebuild implements Rebuild {
     this.#checkGoesOn();
     const digest = formatDigest(this.#log.digest);
     if (this.#log.tail !== sealed.tail || digest !== sealed.digest) {
-      const found = `the new copy has digest ${digest} at ${this.#log.tail}`;
+      const found = `the new replica has digest ${digest} at ${this.#log.tail}`;
       throw new WalrusError(
         'CORRUPT_SEGMENT',
         `Cannot repair segment ${this.#replica.segmentId}: ${found}, but it was sealed with ${sealed.digest} at ${sealed.tail}`,

@@ -102,7 +102,7 @@ export class StoredReplica implements Replica {
     this.#checkExists();
     const { record } = this.log;
     if (credentials.token !== record.token) {
-      const message = `Cannot append to segment ${record.segmentId}: the session token is another`;
+      const message = `Cannot append to segment ${record.segmentId}: the session token does not match`;
       throw new WalrusError('WRONG_TOKEN', message);
     }
     if (credentials.epoch !== record.fenceEpoch) {

@@ -79,7 +79,7 @@ function checkRoom(
     return !findPlace(allowed, sizeBytes === null ? averageBytes : replicaBytes(sizeBytes));
   });
   if (homeless.length === 0) return;
-  const why = `the other nodes have no room for ${homeless.length} of its ${ids.size} segments`;
+  const why = `the other nodes lack free space for ${homeless.length} of its ${ids.size} segments`;
   const then = 'add a node or larger disks, or delete what you do not need';
   throw new WalrusError('DISK_FULL', `Cannot decommission node ${leaving}: ${why}; ${then}`, {
     details: { reason: 'NoRoom' },

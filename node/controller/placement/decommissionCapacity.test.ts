@@ -50,7 +50,7 @@ test.each([
 ] as const)('it is refused when the only node without copies %s', async (_, spaces, count) => {
   await expect(leave(spaces)).rejects.toMatchObject({
     code: 'DISK_FULL',
-    message: expect.stringContaining(`no room for ${count} of its 3 segments`),
+    message: expect.stringContaining(`lack free space for ${count} of its 3 segments`),
     details: { reason: 'NoRoom' },
   });
 });

@@ -84,7 +84,7 @@ export class Roller {
     const address = metadata.nodes.get(leader.nodeId)?.peerAddress;
     if (address === undefined) return;
     rpc.call(address, ROLL_SEGMENT, { segmentId }, ROLL_TIMEOUT_MS).catch((error: unknown) => {
-      logger.log('info', 'cannot ask for a segment to be closed', {
+      logger.log('info', 'cannot request a segment rollover', {
         segmentId,
         error: String(error),
       });

@@ -85,7 +85,7 @@ export class TopicPlacement {
 function checkCount(name: string, before: number, wanted: number): void {
   const what = `Cannot give topic ${name} ${wanted} partitions`;
   if (wanted < before) {
-    const why = `it has ${before}, and partitions cannot be taken away`;
+    const why = `it has ${before}, and partitions cannot be removed`;
     throw new WalrusError('INVALID_CONFIG', `${what}: ${why}`);
   }
   if (wanted > MAX_PARTITIONS_PER_TOPIC) {

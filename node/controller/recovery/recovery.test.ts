@@ -154,7 +154,7 @@ describe('run()', () => {
   test('R3: members with different bytes up to the same offset are no evidence', async () => {
     members = { 1: { tail: 10 }, 2: { tail: 10, digest: WRONG }, 3: { tail: 4 } };
     await expect(settled(recovery.run(segment()))).rejects.toThrow(
-      '2 of the 3 replicas that answer hold different bytes',
+      '2 of the 3 replicas that respond hold different bytes',
     );
     expect(segment().state).toBe('RECOVERING');
   });

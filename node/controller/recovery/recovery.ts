@@ -245,7 +245,7 @@ export class Recovery {
     const { segmentId } = segment;
     throw new WalrusError(
       'REPLICA_UNKNOWN',
-      `Cannot seal segment ${segmentId} unclean: none of its replicas answers`,
+      `Cannot seal segment ${segmentId} unclean: none of its replicas responds`,
     );
   }
 
@@ -293,12 +293,12 @@ function tooFew(
   const apart = answers.length - evidence.length;
   const what =
     apart === 0
-      ? `only ${answers.length} of the ${needed} replicas that it needs answer`
-      : `${apart} of the ${answers.length} replicas that answer hold different bytes up to the same offset`;
+      ? `only ${answers.length} of the ${needed} required replicas respond`
+      : `${apart} of the ${answers.length} replicas that respond hold different bytes up to the same offset`;
   return new WalrusError('REPLICA_UNKNOWN', `Cannot recover segment ${segmentId}: ${what}`);
 }
 
 function endsElsewhere({ segmentId }: SegmentRecord, tail: Offset, end: Offset): WalrusError {
-  const why = `with the replicas that answer now, it would end at ${tail}, not at ${end}; look at it again`;
+  const why = `with the replicas that respond now, it would end at ${tail}, not at ${end}; review the new plan`;
   return new WalrusError('CONFLICT', `Cannot seal segment ${segmentId} unclean: ${why}`);
 }

@@ -137,7 +137,7 @@ export class RecoveryCopies {
     const { rpc, metadata } = this.#options;
     const { diskId } = to;
     const address = registeredAddress(metadata.metadata, to);
-    if (address === null) throw useless(`disk ${diskId} is not its node's any more`);
+    if (address === null) throw useless(`disk ${diskId} no longer belongs to its node`);
     const { producerSnapshot, batches } = piece;
     const request = { segmentId, token, diskId, epoch, producerSnapshot, endOffset, batches };
     return await rpc.call(address, COPY_SEGMENT, request, PIECE_TIMEOUT_MS);

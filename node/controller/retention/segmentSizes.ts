@@ -74,7 +74,7 @@ export class SegmentSizes {
       if (sizes.length > 0) await propose({ type: 'NoteSizes', sizes });
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      logger.log('info', 'cannot note the sizes of segments yet', { code: error.code });
+      logger.log('info', 'cannot record segment sizes yet', { code: error.code });
     } finally {
       this.#isAsking = false;
     }

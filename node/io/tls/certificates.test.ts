@@ -87,7 +87,7 @@ describe('Certificates', () => {
     for (const [reason, spoil] of bad) {
       spoil();
       await certificates.check();
-      expect(lines.at(-1)).toMatch(/^warn .*the node goes on with the earlier ones/);
+      expect(lines.at(-1)).toMatch(/^warn .*the node keeps the previous ones/);
       expect(lines.at(-1)).toContain(reason);
       expect(certificates.hasProblem).toBe(true);
     }

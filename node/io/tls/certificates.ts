@@ -122,14 +122,13 @@ export class Certificates {
       this.#material = material;
     } catch (error) {
       this.#hasProblem = true;
-      const message =
-        'The new files for TLS cannot be used: the node goes on with the earlier ones';
+      const message = 'The new TLS files cannot be used: the node keeps the previous ones';
       logger.log('warn', message, { reason: messageOf(error) });
       return;
     }
     this.#hasProblem = false;
     this.#warnedAtMs = Number.NEGATIVE_INFINITY;
-    logger.log('info', 'New connections use the new files for TLS', { expires: this.#expires });
+    logger.log('info', 'New connections use the new TLS files', { expires: this.#expires });
     for (const listener of this.#listeners) listener();
   }
 
@@ -147,7 +146,7 @@ export class Certificates {
     if (nowMs - this.#warnedAtMs < DAY_MS) return;
     this.#warnedAtMs = nowMs;
     const isOver = endMs <= nowMs;
-    const state = isOver ? 'has expired: others refuse it' : 'expires soon';
+    const state = isOver ? 'has expired: clients and peers reject it' : 'expires soon';
     logger.log(isOver ? 'error' : 'warn', `The certificate of this node ${state}; renew it`, {
       expires: this.#expires,
       file: files.certFile,
@@ -190,7 +189,7 @@ function materialOf({ files, isForPeers }: CertificatesOptions, contents: Conten
       ? 'is for servers only: nodes are also clients of each other (extended key usage)'
       : null);
   if (problem === null) return material;
-  const message = `Other nodes would refuse the certificate in ${files.certFile ?? ''}: it ${problem}`;
+  const message = `Other nodes would reject the certificate in ${files.certFile ?? ''}: it ${problem}`;
   throw new WalrusError('INVALID_CONFIG', message);
 }
 

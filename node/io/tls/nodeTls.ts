@@ -13,9 +13,9 @@ import { TlsGate } from './tlsGate.ts';
 import { registerTlsMetrics } from './tlsMetrics.ts';
 
 const REFUSALS = {
-  client: 'This port only takes connections with TLS: turn TLS on in the client (walrus: --tls)',
-  peer: 'This port only takes connections with TLS: set peerTls to optional on the other node first',
-  http: 'This port only takes HTTPS',
+  client: 'This port requires TLS: turn TLS on in the client (walrus: --tls)',
+  peer: 'This port requires TLS: set peerTls to optional on the other node first',
+  http: 'This port requires HTTPS',
 } as const;
 
 type Port = keyof typeof REFUSALS;

@@ -34,7 +34,8 @@ export function certificateOf(socket: tls.TLSSocket): ShownCertificate | null {
 /** For the port of clients (setting `tlsClientCertificates`). */
 export function clientRule(isRequired: boolean): CertificateRule {
   return (shown) => {
-    if (shown === null) return isRequired ? refused('this port asks for a certificate') : null;
+    if (shown === null)
+      return isRequired ? refused('this port requires a client certificate (mTLS)') : null;
     return shown.problem === null ? null : notTaken(shown.problem);
   };
 }
@@ -44,14 +45,14 @@ export function clientRule(isRequired: boolean): CertificateRule {
  * a node of them.
  */
 export function peerRule(shown: ShownCertificate | null): WalrusError | null {
-  if (shown === null) return refused('nodes show each other a certificate');
+  if (shown === null) return refused('nodes authenticate each other with certificates (mTLS)');
   if (shown.problem !== null) return notTaken(shown.problem);
   const wanted = 'it has no host names (subjectAltName), or is for clients only';
   return shown.isOfServer ? null : notTaken(`it is not that of a node: ${wanted}`);
 }
 
 function notTaken(problem: string): WalrusError {
-  return refused(`the certificate that you have shown is not accepted: ${problem}`);
+  return refused(`the client certificate was rejected: ${problem}`);
 }
 
 function refused(why: string): WalrusError {

@@ -140,17 +140,21 @@ describe('TlsGate', () => {
     expect(await ask(connectTls(port))).toBe(HELLO);
   });
 
-  const notTrusted = /^Connection refused: .* is not accepted: .* not signed by an authority/;
-  const hasExpired = /^Connection refused: .* is not accepted: .* has expired/;
+  const notTrusted = /^Connection refused: .* was rejected: .* not signed by a trusted CA/;
+  const hasExpired = /^Connection refused: .* was rejected: .* has expired/;
   const notOfNode = /^Connection refused: .* it is not that of a node/;
   const cases = [
     { of: 'clients, optional', rule: clientRule(false), shown: undefined, name: null },
     { of: 'clients, optional', rule: clientRule(false), shown: alice, name: 'alice' },
     { of: 'clients, optional', rule: clientRule(false), shown: stranger, refusal: notTrusted },
     { of: 'clients, optional', rule: clientRule(false), shown: former, refusal: hasExpired },
-    { of: 'clients, required', rule: clientRule(true), refusal: /asks for a certificate$/ },
+    {
+      of: 'clients, required',
+      rule: clientRule(true),
+      refusal: /requires a client certificate \(mTLS\)$/,
+    },
     { of: 'clients, required', rule: clientRule(true), shown: alice, name: 'alice' },
-    { of: 'nodes', rule: peerRule, refusal: /show each other a certificate$/ },
+    { of: 'nodes', rule: peerRule, refusal: /each other with certificates \(mTLS\)$/ },
     { of: 'nodes', rule: peerRule, shown: node, name: 'node' },
     { of: 'nodes', rule: peerRule, shown: alice, name: 'alice', refusal: notOfNode },
   ];

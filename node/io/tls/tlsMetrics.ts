@@ -28,7 +28,7 @@ export function registerTlsMetrics(registry: Registry, source: TlsMetricsSource)
   });
   new Gauge({
     name: 'walrus_tls_certificate_lifetime_seconds',
-    help: 'How long the certificate of this node is valid in all',
+    help: 'Total validity period of the certificate of this node',
     registers,
     collect(): void {
       this.set(certificates.lifetimeSeconds);
@@ -36,7 +36,7 @@ export function registerTlsMetrics(registry: Registry, source: TlsMetricsSource)
   });
   new Gauge({
     name: 'walrus_tls_files_unusable',
-    help: '1 while the files for TLS have changed and cannot be used, so that the earlier ones stay in use',
+    help: '1 while changed TLS files cannot be loaded, so the previous ones stay in use',
     registers,
     collect(): void {
       this.set(Number(certificates.hasProblem));
@@ -63,7 +63,7 @@ export function registerTlsMetrics(registry: Registry, source: TlsMetricsSource)
   });
   new Counter({
     name: 'walrus_tls_failures_total',
-    help: 'Connections of others whose TLS handshake failed',
+    help: 'Incoming connections whose TLS handshake failed',
     labelNames: ['port'],
     registers,
     collect(): void {

@@ -37,7 +37,7 @@ describe('what keeps a record from being stored', () => {
     const { code, message } = leader.parts!.segments.obstacleOf(PARTITION)!;
     expect(code).toBe('NOT_ENOUGH_REPLICAS');
     expect(message).toContain(`node ${full!.nodeId} cannot store it (a full or failed disk`);
-    expect(message).toContain(`node ${away!.nodeId} does not answer`);
+    expect(message).toContain(`node ${away!.nodeId} does not respond`);
   });
 
   test('is named by a leader that cannot begin', async () => {

@@ -11,8 +11,8 @@ import { evidenceNeeded } from '../../controller/recovery/evidence.ts';
 
 /** What can be wrong with a member, and the words for it. */
 const TROUBLES = {
-  refuses: 'cannot store it (a full or failed disk, or a damaged copy)',
-  silent: 'does not answer',
+  refuses: 'cannot store it (a full or failed disk, or a damaged replica)',
+  silent: 'does not respond',
   behind: 'has not written it to its disk yet (a full or slow one)',
 } as const;
 type Trouble = keyof typeof TROUBLES;

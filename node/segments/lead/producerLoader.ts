@@ -121,7 +121,7 @@ export class ProducerLoader {
         return ProducerStates.decode(snapshot);
       } catch (error) {
         if (!isWalrusError(error)) throw error;
-        logger.log('info', 'a replica cannot give the state of its producers', {
+        logger.log('info', 'a replica cannot provide its producer state', {
           segmentId: segment.segmentId,
           nodeId: place.nodeId,
           code: error.code,
@@ -133,6 +133,6 @@ export class ProducerLoader {
 }
 
 function unknownAt(segment: SegmentRecord): WalrusError {
-  const what = `the state of the producers of ${segment.topic}/${segment.partition} at ${segment.baseOffset}`;
-  return new WalrusError('REPLICA_UNKNOWN', `No replica can give ${what} at the moment`);
+  const what = `the producer state of ${segment.topic}/${segment.partition} at ${segment.baseOffset}`;
+  return new WalrusError('REPLICA_UNKNOWN', `No replica can provide ${what} at the moment`);
 }

@@ -27,7 +27,7 @@ export async function offerCopy(
   const current = metadata.metadata.segments.get(segmentId);
   if (current?.state !== 'SEALED' || isMember(current, self.diskId)) return;
   if (!isWhole(replica, current)) {
-    throw new WalrusError('REPLICA_UNKNOWN', `The copy of segment ${segmentId} is not complete`);
+    throw new WalrusError('REPLICA_UNKNOWN', `The replica of segment ${segmentId} is not complete`);
   }
   // In the same turn as the look at the copy: a later order to delete it has a higher index.
   const seenAt = metadata.metadata.lastApplied;

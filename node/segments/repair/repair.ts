@@ -246,7 +246,7 @@ export class Repair {
     const delayMs = this.#delaysMs.get(segmentId) ?? RETRY_MS_MIN;
     this.#delaysMs.set(segmentId, Math.min(2 * delayMs, RETRY_MS_MAX));
     const [level, what] = this.#isDamaged(segmentId)
-      ? (['warn', 'the repair of a damaged copy has to wait'] as const)
+      ? (['warn', 'the repair of a damaged replica has to wait'] as const)
       : (['info', 'copying a segment has to wait'] as const);
     this.#options.logger.log(level, what, { segmentId, code, why: message, retryMs: delayMs });
     this.#options.clock.setTimer(delayMs, () => this.#look(segmentId));
@@ -284,7 +284,7 @@ export class Repair {
     host.replica(segmentId)?.condemn(problem);
     throw new WalrusError(
       'CORRUPT_SEGMENT',
-      `The copy of segment ${segmentId} is wrong: ${problem}`,
+      `The replica of segment ${segmentId} is wrong: ${problem}`,
     );
   }
 
@@ -338,7 +338,7 @@ export class Repair {
       throw error;
     }
     this.#renewals.delete(segmentId);
-    logger.log('info', 'repaired a damaged copy', { segmentId });
+    logger.log('info', 'repaired a damaged replica', { segmentId });
     metrics.repaired('done');
   }
 

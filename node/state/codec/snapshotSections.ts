@@ -354,7 +354,7 @@ function readSegment(
   state: MutableMetadata,
 ): SegmentRecord {
   const id = SEGMENT_ID.read(reader);
-  if (state.segments.has(id)) reader.fail(`segment ${id} is there twice`);
+  if (state.segments.has(id)) reader.fail(`segment ${id} is listed twice`);
   const name = reader.text();
   return {
     segmentId: id,

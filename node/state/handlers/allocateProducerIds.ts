@@ -19,7 +19,7 @@ export function allocateProducerIds(
   }
   const first = state.nextProducerId;
   if (!isCount(first + count)) {
-    return refuse('LIMIT_REACHED', 'Cannot allocate producer ids: all of them are given out');
+    return refuse('LIMIT_REACHED', 'Cannot allocate producer ids: none are left');
   }
   state.nextProducerId = first + count;
   return accept({ type: 'ProducerIds', first, count });

@@ -25,10 +25,10 @@ export function alterRules(
     (rule) => (state.rules.changedAt(rule) ?? state.accessRemovedAt) <= unchangedSince,
   );
   if (!isUnchanged) {
-    return refuse('CONFLICT', 'Cannot change access rules: somebody else has just done so');
+    return refuse('CONFLICT', 'Cannot change ACLs: they were changed concurrently');
   }
   if (fresh.length > 0 && state.rules.size + fresh.length - gone.length > MAX_RULES) {
-    return refuse('LIMIT_REACHED', `Cannot add access rules: there can be ${MAX_RULES}`);
+    return refuse('LIMIT_REACHED', `Cannot add ACLs: the limit is ${MAX_RULES}`);
   }
   for (const rule of gone) state.removeRule(rule);
   for (const rule of fresh) state.addRule(rule);
@@ -37,12 +37,12 @@ export function alterRules(
 
 function checkRules(rules: readonly AccessRule[], featureLevel: number): Refusal | null {
   if (rules.length > MAX_RULES_PER_COMMAND) {
-    const bound = `${MAX_RULES_PER_COMMAND} are taken at once`;
+    const bound = `the limit is ${MAX_RULES_PER_COMMAND} per request`;
     return refuse('TOO_LARGE', `Cannot change ${rules.length} access rules: ${bound}`);
   }
   for (const rule of rules) {
     const problem = ruleProblem(rule);
-    if (problem !== null) return refuse('INVALID_CONFIG', `Cannot change access rules: ${problem}`);
+    if (problem !== null) return refuse('INVALID_CONFIG', `Cannot change ACLs: ${problem}`);
   }
   if (featureLevel >= ANY_GROUP_ID_LEVEL || rules.every(hasPlainName)) return null;
   const needs = `needs feature level ${ANY_GROUP_ID_LEVEL} (\`walrus cluster upgrade\`)`;

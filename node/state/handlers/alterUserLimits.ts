@@ -13,10 +13,13 @@ export function alterUserLimits(
   { principal, changes }: CommandOf<'AlterUserLimits'>,
 ): ApplyResult {
   const problem = limitsProblem(principal, changes);
-  if (problem !== null) return refuse('INVALID_CONFIG', `Cannot limit a user: ${problem}`);
+  if (problem !== null) return refuse('INVALID_CONFIG', `Cannot set quotas: ${problem}`);
   const known = state.userLimits.get(principal);
   if (known === undefined && state.userLimits.size >= MAX_USERS) {
-    return refuse('LIMIT_REACHED', `Cannot limit ${principal}: ${MAX_USERS} users have limits`);
+    return refuse(
+      'LIMIT_REACHED',
+      `Cannot set quotas for ${principal}: at most ${MAX_USERS} users can have quotas`,
+    );
   }
   const limits = withChanges(known ?? {}, changes);
   if (Object.keys(limits).length === 0) state.userLimits.delete(principal);

@@ -68,7 +68,7 @@ function commitAll<Commit extends AnyCommit>(
   if (count > MAX_POSITIONS_PER_COMMAND) {
     return refuse(
       'TOO_LARGE',
-      `Cannot commit ${count} positions at once: up to ${MAX_POSITIONS_PER_COMMAND} are taken`,
+      `Cannot commit ${count} offsets at once: the limit is ${MAX_POSITIONS_PER_COMMAND}`,
     );
   }
   const refused: RefusedCommit[] = [];

@@ -89,14 +89,14 @@ function checkReplication(
   if (!isSupportedReplication(replication)) {
     return refuse(
       'INVALID_REPLICATION',
-      `Cannot create topic ${name} with replicas ${replicas} and ack quorum ` +
+      `Cannot create topic ${name} with replication factor ${replicas} and ack quorum ` +
         `${ackQuorum}: it must be 1/1, 3/2 or 5/3`,
     );
   }
   if (replicas > state.nodes.size) {
     return refuse(
       'INVALID_REPLICATION',
-      `Cannot create topic ${name} with ${replicas} replicas: the cluster has ` +
+      `Cannot create topic ${name} with replication factor ${replicas}: the cluster has ` +
         `${state.nodes.size} nodes`,
     );
   }

@@ -11,12 +11,12 @@ export function nameCoordinator(
   state: MutableMetadata,
   { group, nodeId, expectedEpoch }: CommandOf<'NameCoordinator'>,
 ): ApplyResult {
-  const what = `Cannot name the coordinator of group ${quoted(group)}`;
+  const what = `Cannot assign the coordinator of group ${quoted(group)}`;
   if (!isGroupName(group, state.featureLevel))
     return refuse('MALFORMED', `${what}: the name is invalid`);
   const present = state.coordinators.get(group);
   if ((present?.epoch ?? 0) !== expectedEpoch) {
-    return refuse('CONFLICT', `${what}: it has been changed meanwhile`);
+    return refuse('CONFLICT', `${what}: it was changed concurrently`);
   }
   if (nodeId !== null && !state.nodes.has(nodeId)) {
     return refuse('NODE_NOT_FOUND', `${what}: there is no node ${nodeId}`);

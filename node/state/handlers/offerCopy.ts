@@ -20,15 +20,15 @@ export function offerCopy(state: MutableMetadata, command: CommandOf<'OfferCopy'
   const { segmentId, place, seenAt } = command;
   const segment = state.segments.get(segmentId);
   if (segment === undefined) {
-    return refuse('SEGMENT_NOT_FOUND', `Cannot use a copy of segment ${segmentId}: it is gone`);
+    return refuse('SEGMENT_NOT_FOUND', `Cannot use a replica of segment ${segmentId}: it is gone`);
   }
   if (segment.state === 'SEALED' && includesPlace(segment.ensemble, place)) return done();
   const isPlanned = segment.state === 'SEALED' && includesPlace(segment.partialPlaces, place);
   if (!isPlanned || segment.copyDroppedAt > seenAt) {
     const why = isPlanned
-      ? 'a copy was dropped since it was verified'
+      ? 'a replica was dropped since it was verified'
       : 'no repair or move needs it any more';
-    return refuse('CONFLICT', `Cannot use a copy of segment ${segmentId}: ${why}`);
+    return refuse('CONFLICT', `Cannot use a replica of segment ${segmentId}: ${why}`);
   }
   const ensemble = replicasWith(state, segment, place);
   const places = placesWithout([...segment.ensemble, place], ensemble);
@@ -41,7 +41,7 @@ export function offerCopy(state: MutableMetadata, command: CommandOf<'OfferCopy'
   const partialPlaces = placesWithout(segment.partialPlaces, [place]);
   if (length + partialPlaces.length > MAX_EXTRA_PLACES) {
     const why = `${length} disks still have to delete theirs`;
-    return refuse('LIMIT_REACHED', `Cannot use a copy of segment ${segmentId}: ${why}`);
+    return refuse('LIMIT_REACHED', `Cannot use a replica of segment ${segmentId}: ${why}`);
   }
   state.putSegment({
     ...segment,

@@ -44,7 +44,10 @@ function checkSize(plan: OpenPlan, replication: Replication): Refusal | null {
     );
   }
   if (size > replicas) {
-    return refuse('MALFORMED', `Cannot open a segment on ${size} disks: it has ${replicas} copies`);
+    return refuse(
+      'MALFORMED',
+      `Cannot open a segment on ${size} disks: its replication factor is ${replicas}`,
+    );
   }
   return null;
 }

@@ -30,7 +30,7 @@ export function areSamePlaces(a: readonly ReplicaPlace[], b: readonly ReplicaPla
 /** Two copies on one node would be lost together. */
 export function checkDistinctNodes(places: readonly ReplicaPlace[]): Refusal | null {
   if (new Set(places.map((place) => place.nodeId)).size === places.length) return null;
-  return refuse('MALFORMED', 'Cannot place two copies of a segment on one node');
+  return refuse('MALFORMED', 'Cannot place two replicas of a segment on one node');
 }
 
 /** Names the first place whose disk is not registered, for its node. */

@@ -25,7 +25,7 @@ export function planCopies(state: MutableMetadata, command: CommandOf<'PlanCopie
   if (command.places.some((place) => includesPlace(formerPlaces, place))) {
     return refuse(
       'CONFLICT',
-      `Cannot copy segment ${segmentId} to a disk that is deleting its copy`,
+      `Cannot copy segment ${segmentId} to a disk that is deleting its replica`,
     );
   }
   const partialPlaces = [...segment.partialPlaces];
@@ -68,14 +68,17 @@ export function dropCopies(state: MutableMetadata, command: CommandOf<'DropCopie
 function checkTooMany(state: MutableMetadata, segment: SegmentRecord): Refusal | null {
   const { segmentId, ensemble } = segment;
   if (segment.state !== 'SEALED') {
-    return refuse('CONFLICT', `Cannot drop copies of segment ${segmentId}: it is ${segment.state}`);
+    return refuse(
+      'CONFLICT',
+      `Cannot drop replicas of segment ${segmentId}: it is ${segment.state}`,
+    );
   }
   const wanted = state.topics.get(segment.topic)?.replication.replicas ?? 0;
   const count = state.registeredCount(ensemble);
   if (count >= wanted) return null;
   return refuse(
     'CONFLICT',
-    `Cannot drop copies of segment ${segmentId}: it has ${count} of ${wanted} replicas`,
+    `Cannot drop replicas of segment ${segmentId}: it has ${count} of ${wanted} replicas`,
   );
 }
 

@@ -28,7 +28,7 @@ function checkMove(
 ): Refusal | null {
   const { segmentId, ensemble } = segment;
   const conflict = (why: string): Refusal =>
-    refuse('CONFLICT', `Cannot move a copy of segment ${segmentId}: ${why}`);
+    refuse('CONFLICT', `Cannot move a replica of segment ${segmentId}: ${why}`);
   if (segment.state !== 'SEALED') return conflict(`it is ${segment.state}`);
   if (state.moves.has(segmentId)) return conflict('another one is moving');
   if (!includesPlace(ensemble, from)) return conflict(`node ${from.nodeId} has none`);

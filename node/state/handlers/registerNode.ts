@@ -48,7 +48,7 @@ function checkFields(command: Registration): Refusal | null {
     sessionTimeoutMs > MAX_SESSION_TIMEOUT_MS
   ) {
     const range = `1 to ${MAX_SESSION_TIMEOUT_MS} ms`;
-    return refuse('MALFORMED', `Cannot register a node: its session time-out is not ${range}`);
+    return refuse('MALFORMED', `Cannot register a node: its session timeout is not ${range}`);
   }
   const labels = [node.peerAddress, node.clientAddress, node.httpAddress, node.zone, node.version];
   if (!labels.every(isLabel)) {

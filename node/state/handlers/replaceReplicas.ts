@@ -50,7 +50,7 @@ export function replaceReplicas(state: MutableMetadata, command: ReplaceReplicas
     return refuse(
       'LIMIT_REACHED',
       `Cannot replace replicas of segment ${segment.segmentId}: ${length} disks have ` +
-        'still to delete their copies',
+        'yet to delete their replicas',
     );
   }
   state.putSegment({
@@ -83,7 +83,7 @@ function checkNotFormer(segment: SegmentRecord, command: ReplaceReplicas): Refus
   if (!command.replicas.some((place) => includesPlace(segment.formerPlaces, place))) return null;
   return refuse(
     'CONFLICT',
-    `Cannot replace replicas of segment ${segment.segmentId}: a new one is deleting its copy`,
+    `Cannot replace replicas of segment ${segment.segmentId}: a new one is deleting its replica`,
   );
 }
 

@@ -155,7 +155,7 @@ function checkRecovered(
   if (replicas.length > wanted) {
     return refuse(
       'MALFORMED',
-      `Cannot seal segment ${segment.segmentId} on ${replicas.length} disks: it has ${wanted} copies`,
+      `Cannot seal segment ${segment.segmentId} on ${replicas.length} disks: its replication factor is ${wanted}`,
     );
   }
   return checkRegistered(state, replicas);
@@ -170,7 +170,7 @@ function checkQuorum(
   if (count >= segment.ackQuorum) return null;
   return refuse(
     'NOT_ENOUGH_REPLICAS',
-    `Cannot seal segment ${segment.segmentId} with ${count} copies on registered disks: ` +
+    `Cannot seal segment ${segment.segmentId} with ${count} replicas on registered disks: ` +
       `it needs ${segment.ackQuorum}`,
   );
 }

@@ -49,7 +49,7 @@ export function deleteUser(
 function checkUnchanged(state: MutableMetadata, name: string, since: LogIndex): Refusal | null {
   const changedAt = state.users.get(name)?.changedAt ?? state.accessRemovedAt;
   if (changedAt <= since) return null;
-  return refuse('CONFLICT', `Cannot change user ${name}: somebody else has just done so`);
+  return refuse('CONFLICT', `Cannot change user ${name}: it was changed concurrently`);
 }
 
 function checkUser(user: UserRecord, featureLevel: number): Refusal | null {
@@ -68,7 +68,7 @@ function userProblem({ name, sha256, sha512 }: UserRecord): string | null {
   const isWhole = isVerifier(sha256, SHA256_BYTES) && isVerifier(sha512, SHA512_BYTES);
   return isWhole
     ? null
-    : 'what checks the password is not complete, or has too few or too many iterations';
+    : 'the SCRAM credential is incomplete, or its iteration count is out of range';
 }
 
 function isVerifier(verifier: ScramVerifier, keyBytes: number): boolean {
