@@ -59,7 +59,7 @@ describe('a WalrusCluster under load, whose volumes can grow', () => {
         await sea.becomes('Available', 'DisksFull');
         await sea.kubectl(['scale', 'wc/sea', '--replicas=3']);
         await sea.becomes('ConfigurationValid', 'ScaleInRefused');
-        expect(await sea.kubectl(['describe', 'wc', 'sea'])).toMatch(/other nodes have no room/);
+        expect(await sea.kubectl(['describe', 'wc', 'sea'])).toMatch(/other nodes lack free space/);
         await sea.patch({ storage: { size: '1Gi' } });
         await waitFor('three nodes are left', MS_MAX, async () => (await sea.uids()).size === 3);
         await sea.ready();
@@ -71,7 +71,7 @@ describe('a WalrusCluster under load, whose volumes can grow', () => {
 
   test('a size that the driver refuses can be corrected', async () => {
     await sea.patch({ storage: { size: '20Gi' } });
-    await waitFor("the driver's answer is in the status", MS_MAX, async () => {
+    await sea.until("the driver's answer is in the status", MS_MAX, async () => {
       return (await sea.kubectl(['describe', 'wc', 'sea'])).includes('20Gi is more than');
     });
     await sea.patch({ storage: { size: '1200Mi' } });

@@ -59,7 +59,7 @@ describe('the API server', () => {
     }
   }
 
-  test.each(['walrus-cluster', 'production', 'development', 'topics', 'users'])(
+  test.each(['walrus-cluster', 'production', 'development', 'one-host', 'topics', 'users'])(
     'takes the example %s',
     async (name) => {
       const file = path.join(ROOT, 'crds', 'examples', `${name}.yaml`);

@@ -2,7 +2,7 @@
  * The clients in a pod, seen from the test: their objects, their start, their end and what they
  * said.
  */
-import { waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../chaos/wait.ts';
 import { CommandError } from '../kube/commands.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
 import type { ClientsPlan } from './clients.ts';
@@ -13,6 +13,7 @@ import type { PodOutput } from './podLines.ts';
 const START_MS_MAX = 60_000;
 /** More than a producer tries. */
 const END_MS_MAX = 150_000;
+const POLL_INTERVAL_MS = 500;
 const LIFE_SECONDS_MAX = 900;
 const NODE = '/usr/bin/node';
 const STOP = "process.kill(1, 'SIGUSR2')";
@@ -44,9 +45,10 @@ export class InsideClients {
       pod(place, plan),
     ]);
     const clients = new InsideClients(place, plan);
-    await waitFor('the clients in the pod are served', START_MS_MAX, async () =>
-      (await clients.#output()).includes(READY_LINE),
-    );
+    await waitFor('the clients in the pod are served', START_MS_MAX, async () => {
+      await pause(POLL_INTERVAL_MS);
+      return (await clients.#output()).includes(READY_LINE);
+    });
     return clients;
   }
 
@@ -55,6 +57,7 @@ export class InsideClients {
     const { cluster, namespace, name } = this.#place;
     await cluster.kubectl(['exec', name, '-n', namespace, '--', NODE, '-e', STOP]);
     await waitFor('the clients in the pod have ended', END_MS_MAX, async () => {
+      await pause(POLL_INTERVAL_MS);
       const phase = await cluster.kubectl(['get', 'pod', name, '-n', namespace, ...PHASE]);
       return phase === 'Succeeded' || phase === 'Failed';
     });
