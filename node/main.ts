@@ -8,7 +8,7 @@ import { Registry } from 'prom-client';
 import { ClockScope } from '../base/clockScope.ts';
 import { WalrusError, isWalrusError, messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/log.ts';
-import { MIB, nodeId } from '../base/units.ts';
+import { nodeId } from '../base/units.ts';
 import { SOFTWARE_VERSION } from '../base/version.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
 import { installZlib } from '../protocol/compression/decompress.ts';
@@ -23,7 +23,7 @@ import { ClientPorts } from './io/clientPorts.ts';
 import { ConsoleLogger } from './io/consoleLogger.ts';
 import { startHttpServer } from './io/httpServer.ts';
 import type { Check, RunningHttpServer } from './io/httpServer.ts';
-import { PrometheusMetrics, addProcessMetrics, registerGauges } from './io/metrics.ts';
+import { PrometheusMetrics, addProcessMetrics } from './io/metrics.ts';
 import { nativeEncoders } from './io/encoders.ts';
 import { installNativeCrc32c } from './io/nativeCrc32c.ts';
 import { RealClock } from './io/realClock.ts';
@@ -32,7 +32,6 @@ import { RealRandom } from './io/realRandom.ts';
 import { limitsOf } from './io/serverLimits.ts';
 import { TcpNetwork } from './io/tcpNetwork.ts';
 import { NodeTls } from './io/tls/nodeTls.ts';
-import { timingOf } from './config/timing.ts';
 import { meteredDisk } from './metrics/meteredDisk.ts';
 import { snapshotOf } from './admin/metricsSnapshot.ts';
 import { AdminApi } from './admin/adminApi.ts';
@@ -47,9 +46,9 @@ import { announceListeners } from './start/ownListeners.ts';
 import { Shutdown } from './start/shutdown.ts';
 import { WalrusNode } from './walrusNode.ts';
 import type { NodeParts } from './start/nodeParts.ts';
+import { registerGauges } from './io/nodeGauges.ts';
+import { nodeOptionsOf } from './start/nodeOptions.ts';
 
-/** Disks that differ by less are left as they are. */
-const UNEVEN_BYTES_MIN = 32 * MIB;
 /** How often a stopping node checks whether other nodes lead its segments. */
 const HANDOVER_CHECK_MS = 20;
 /** How long each part of a node may take to close, after `shutdownTimeout`. */
@@ -279,32 +278,11 @@ class NodeProcess implements RunningNode, AdminNode {
     const settings = this.#settings;
     const disk = meteredDisk(new RealDisk(settings.dataDir), this.#clock, this.#metrics);
     const node = new WalrusNode(
-      {
-        nodeId: nodeId(settings.nodeId),
-        clusterId: settings.clusterId,
-        addresses: {
-          peer: this.#peerAddress,
-          client: this.clientAddress,
-          http: this.#advertised('http', this.ports.http),
-        },
-        // Without `join`, this node creates the cluster, even if other nodes are started with it.
-        join: settings.join.length === 0 ? [] : [...settings.join, ...settings.initialPeers],
-        replaceDisk: settings.replaceDisk,
-        zone: settings.zone,
-        host: settings.host,
-        version: SOFTWARE_VERSION,
-        clusterConfig: {
-          metadataVoters: settings.metadataVoters,
-          maxSegmentEntries: settings.maxSegmentEntries,
-          maxSegmentBytes: settings.maxSegmentBytes,
-          maxSegmentAgeMs: settings.maxSegmentAge,
-        },
-        timing: timingOf(settings),
-        space: { lowBytes: settings.diskLowBytes, fullBytes: settings.diskReserveBytes },
-        directWrites: settings.directWrites,
-        scrub: { intervalMs: settings.scrubInterval, bytesPerSecond: settings.scrubBytesPerSecond },
-        moves: { bytesPerSecond: settings.moveBytesPerSecond, unevenBytesMin: UNEVEN_BYTES_MIN },
-      },
+      nodeOptionsOf(settings, {
+        peer: this.#peerAddress,
+        client: this.clientAddress,
+        http: this.#advertised('http', this.ports.http),
+      }),
       {
         clock: this.#clock,
         random: this.#random,

@@ -15,37 +15,25 @@ import { WalrusError, isWalrusError } from '../base/errors.ts';
 import type { Logger } from '../base/log.ts';
 import type { PeerTransport } from '../base/network.ts';
 import type { Random } from '../base/random.ts';
-import type { NodeId } from '../base/units.ts';
-import {
-  decodeReplicationMessage,
-  encodeAppendAck,
-  encodeAppendHeader,
-  encodeOpen,
-} from '../protocol/peer/append.ts';
+import { encodeAppendAck, encodeAppendHeader, encodeOpen } from '../protocol/peer/append.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
 import { NODE_FACTS } from '../protocol/peer/nodeFacts.ts';
 import { CLUSTER_INFO } from '../protocol/peer/requests.ts';
 import { BootAdmission, serveBoots } from './start/bootAdmission.ts';
 import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterEntry.ts';
-import type { NodeAddresses } from './start/clusterEntry.ts';
 import type { NodeParts } from './start/nodeParts.ts';
-import type { NodeTiming } from './config/timing.ts';
 import { Controller } from './controller/controller.ts';
-import type { MoveSettings } from './controller/placement/mover.ts';
 import { Deletion } from './segments/deletion.ts';
 import { DiskSpace } from './segments/diskSpace.ts';
-import type { SpaceMarks } from './segments/diskSpace.ts';
 import { Drain } from './segments/lead/drain.ts';
 import { Heartbeat } from './segments/heartbeat.ts';
 import { RaftMetadata } from './metadata/metadataService.ts';
 import { nodeFacts, nodeReport } from './segments/nodeReport.ts';
 import { Repair } from './segments/repair/repair.ts';
 import { Scrub } from './segments/repair/scrub.ts';
-import type { ScrubSettings } from './segments/repair/scrub.ts';
 import { serveReplicas } from './segments/replicaService.ts';
 import { SegmentManager } from './segments/lead/segmentManager.ts';
 import type { Metrics } from './metrics/metrics.ts';
-import type { RaftDriverSettings } from './raft/driver/options.ts';
 import { RaftDriver } from './raft/driver/raftDriver.ts';
 import { serverId } from './raft/types.ts';
 import type { Configuration } from './raft/types.ts';
@@ -57,48 +45,16 @@ import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
 import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
-import { decodeRaftEnvelope, encodeRaftEnvelope } from './peers/raftEnvelope.ts';
+import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
-import type { ClusterConfig, ReplicaPlace } from './state/types.ts';
+import type { ReplicaPlace } from './state/types.ts';
 import { openStorage } from './storage/engine.ts';
 import type { DiskIdentity } from './storage/types.ts';
+import { routePeerMessages } from './start/peerMessages.ts';
+import type { WalrusNodeOptions } from './start/nodeOptions.ts';
 
 /** The pause between two attempts to begin the metadata. */
 const RETRY_MS = 50;
-
-export interface WalrusNodeOptions {
-  readonly nodeId: NodeId;
-  /** '' to accept the id of the disk or of the cluster that is joined. */
-  readonly clusterId: string;
-  /** The addresses of this node, as other nodes are told. */
-  readonly addresses: NodeAddresses;
-  /**
-   * Peer addresses of members. If empty, a node with an empty disk creates a cluster. With
-   * `clusterId`, the node waits until it finds that cluster at these addresses, or is told to
-   * create it.
-   */
-  readonly join: readonly string[];
-  /**
-   * The operator declares that this node's earlier disk is lost, and that this empty one replaces
-   * it.
-   */
-  readonly replaceDisk: boolean;
-  readonly zone: string;
-  /** The machine, as a failure domain; absent or '': the host of the peer address. */
-  readonly host?: string;
-  readonly version: string;
-  /** For a cluster that this node creates. */
-  readonly clusterConfig: ClusterConfig;
-  readonly timing: NodeTiming;
-  readonly scrub: ScrubSettings;
-  readonly moves: MoveSettings;
-  /** Below how much room its disk counts as nearly full, and as full. 0: the default. */
-  readonly space: SpaceMarks;
-  /** Whether streams that nobody reads may bypass the page cache. */
-  readonly directWrites: boolean;
-  /** Settings of the metadata's log that differ from the defaults. */
-  readonly raft?: Partial<RaftDriverSettings>;
-}
 
 /** The environment that a node runs on. */
 export interface World {
@@ -238,7 +194,7 @@ export class WalrusNode {
     this.#isRegistered = true;
     parts.session.start();
     this.#starvation.start(() => parts.metadata.metadata.nodes.values());
-    parts.host.announce();
+    parts.host.receiver.announce();
     parts.repair.start();
     parts.scrub.start();
     parts.deletion.start();
@@ -387,7 +343,7 @@ export class WalrusNode {
     const drain = new Drain({ ...leads, leaderlessMs });
     const services = { space, session, segments, controller, repair, scrub, deletion, drain };
     const parts = { ...core, ...this.#watchers(core), rpc, host, starvation, ...services };
-    this.#route(parts);
+    routePeerMessages(rpc, parts);
     return parts;
   }
 
@@ -409,32 +365,6 @@ export class WalrusNode {
       ownAddress: addresses.peer,
       patienceMs: timing.electionTicks * timing.raftTickMs,
       onRefused: (error) => this.#refused(error),
-    });
-  }
-
-  /** Messages that are neither requests nor answers. */
-  #route({ raft, host, segments, self, storage }: NodeParts): void {
-    this.#rpc.onOtherMessages({
-      raft: (_from, bytes) => {
-        const { from, toDiskId, message } = decodeRaftEnvelope(bytes);
-        if (toDiskId === self.diskId) raft.receive(from, message);
-      },
-      replication: (from, bytes) => {
-        // The leader sends it again. A disk that may still be refused acknowledges nothing.
-        if (!storage.isRegistered) return;
-        const message = decodeReplicationMessage(bytes);
-        switch (message.type) {
-          case 'Append':
-            host.handleAppend(from.address, message);
-            break;
-          case 'Open':
-            host.handleOpen(from.address, message);
-            break;
-          case 'AppendAck':
-            segments.onAck(message);
-            break;
-        }
-      },
     });
   }
 

@@ -6,33 +6,24 @@
  */
 import type { BufferPool } from '../../base/bufferPool.ts';
 import type { Clock } from '../../base/clock.ts';
-import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
 import type { Random } from '../../base/random.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import { CLOSE_SEGMENT, HEARTBEAT, REGISTER_NODE } from '../../protocol/peer/requests.ts';
-import type {
-  CloseSegmentRequest,
-  HeartbeatRequest,
-  HeartbeatResponse,
-  RegisterNodeRequest,
-} from '../../protocol/peer/requests.ts';
+import type { RegisterNodeRequest } from '../../protocol/peer/requests.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { RaftNode } from '../raft/types.ts';
 import type { Command } from '../state/commands.ts';
-import { successorOf } from '../state/queries.ts';
-import type { NodeRecord, SegmentRecord } from '../state/types.ts';
 import { DiskRanks } from './liveness/diskRanks.ts';
 import { FactsPoll } from './liveness/factsPoll.ts';
-import { isOfEarlierBoot, isToBeRecovered, segmentsToRecover } from './liveness/failureDetector.ts';
 import { FeatureLevels } from './featureLevels.ts';
 import { Mover } from './placement/mover.ts';
 import type { MoveSettings } from './placement/mover.ts';
 import { nextMembershipChange } from './membership.ts';
 import { Recovery } from './recovery/recovery.ts';
 import type { UncleanEnd } from './recovery/recovery.ts';
-import { PacedBarrier } from '../metadata/pacedBarrier.ts';
 import { PASS_INTERVAL_MS, PassTimer } from './passTimer.ts';
 import { Planner } from './placement/planner.ts';
 import { RetentionRounds } from './retention/retentionRounds.ts';
@@ -41,18 +32,12 @@ import { SegmentSizes } from './retention/segmentSizes.ts';
 import { Sessions } from './liveness/sessions.ts';
 import { StuckLeader } from './liveness/stuckLeader.ts';
 import { TopicPlacement } from './placement/topicPlacement.ts';
-import type { MetadataService, Propose } from '../metadata/types.ts';
+import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
-
-/** Recoveries under way at once. */
-export const RECOVERY_COUNT_MAX = 64;
-/**
- * Heartbeats that arrive closer together than this share one round of messages to the voters. Those
- * that arrive this shortly before Raft's own heartbeat share that.
- */
-export const HEARTBEAT_ROUND_MS = 20;
-const RETRY_MS_MIN = 100;
-const RETRY_MS_MAX = 2000;
+import { checkLeads } from './checkLeads.ts';
+import { Leases } from './liveness/leases.ts';
+import { RecoveryScheduler } from './recovery/recoveryScheduler.ts';
+import { Rollovers } from './rollovers.ts';
 
 export interface ControllerOptions {
   readonly clock: Clock;
@@ -68,11 +53,6 @@ export interface ControllerOptions {
   readonly moves: MoveSettings;
 }
 
-interface Retry {
-  readonly notBeforeMs: number;
-  readonly delayMs: number;
-}
-
 export class Controller {
   readonly sessions: Sessions;
   readonly facts: FactsPoll;
@@ -86,19 +66,9 @@ export class Controller {
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
   readonly #retention: RetentionRounds;
-  readonly #recovery: Recovery;
+  readonly #recoveries: RecoveryScheduler;
   readonly #passes: PassTimer;
-  /** For heartbeats. */
-  readonly #barrier: PacedBarrier;
-  readonly #recovering = new Set<SegmentId>();
-  /** Segments of earlier boots. Their recovery begins when another one ends. */
-  readonly #waiting = new Set<SegmentId>();
-  readonly #retries = new Map<SegmentId, Retry>();
-  readonly #closing = new Map<SegmentId, Promise<SegmentId>>();
-  /** The disk and boot of each node whose segments have been checked. */
-  readonly #checkedBoots = new Map<number, string>();
   #isChangingMembership = false;
-  #isLeader = false;
 
   constructor(options: ControllerOptions) {
     this.#options = options;
@@ -135,24 +105,22 @@ export class Controller {
       settings: options.moves,
       propose: (command) => this.#proposeQuietly(command),
     });
-    this.#barrier = new PacedBarrier({
-      clock,
-      intervalMs: HEARTBEAT_ROUND_MS,
-      barrier: () => metadata.barrier(),
-    });
-    this.#recovery = new Recovery({
+    const leases = new Leases({ ...options, sessions: this.sessions });
+    this.#recoveries = new RecoveryScheduler({
       ...options,
+      sessions: this.sessions,
+      recovery: this.#newRecovery(),
+    });
+    const rollovers = new Rollovers({
+      metadata,
+      planner: this.#planner,
       wallMs: () => this.#wallMs(),
-      planNext: (segment) => this.#planner.successor(segment),
-      freshPlaces: (segment, holders) => this.#planner.freshPlaces(segment, holders),
-      mayStillLead: (segment, index) =>
-        this.sessions.mayStillLead(segment, index, metadata.metadata),
-      withhold: (segment, index) => this.sessions.withhold(segment, index),
+      recover: (segment) => this.#recoveries.start(segment),
     });
     this.#passes = new PassTimer({
       ...options,
       sessions: this.sessions,
-      isBusy: () => this.#recovering.size + this.#retries.size > 0,
+      isBusy: () => this.#recoveries.isBusy,
       pass: () => this.#pass(),
     });
     metadata.onLeadership((isLeader) => this.#onLeadership(isLeader));
@@ -160,73 +128,43 @@ export class Controller {
       await this.#register(request);
       return null;
     });
-    rpc.handle(HEARTBEAT, (beat) => this.#heartbeat(beat));
-    rpc.handle(CLOSE_SEGMENT, async (request) => ({ nextSegmentId: await this.#close(request) }));
+    rpc.handle(HEARTBEAT, (beat) => leases.renew(beat));
+    rpc.handle(CLOSE_SEGMENT, async (request) => ({
+      nextSegmentId: await rollovers.close(request),
+    }));
   }
 
-  /** What the metadata note of times: the time by most nodes' clocks, as far as it is known. */
+  #newRecovery(): Recovery {
+    const { metadata } = this.#options;
+    return new Recovery({
+      ...this.#options,
+      wallMs: () => this.#wallMs(),
+      planNext: (segment) => this.#planner.successor(segment),
+      freshPlaces: (segment, holders) => this.#planner.freshPlaces(segment, holders),
+      mayStillLead: (segment, index) =>
+        this.sessions.mayStillLead(segment, index, metadata.metadata),
+      withhold: (segment, index) => this.sessions.withhold(segment, index),
+    });
+  }
+
+  /** The time that the metadata records: that of most nodes' clocks, if it is known. */
   #wallMs(): number {
     return this.facts.wallMs() ?? this.#options.clock.wallMs();
   }
 
   /** Stops acting. Nothing is handed over. */
   stop(): void {
-    this.#isLeader = false;
+    this.#recoveries.stop();
     this.#passes.stop();
-  }
-
-  /** @throws {WalrusError} NOT_LEADER, so that the caller finds the leader. */
-  #checkLeads(): void {
-    if (this.#options.metadata.isLeader) return;
-    throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
-  }
-
-  /**
-   * The answer is a lease. Until it ends, counted from when the heartbeat was sent, nobody treats
-   * the node as dead (config/timing.ts) or takes its place in a segment before it knows
-   * (recovery.ts).
-   * @throws {WalrusError} NOT_LEADER, METADATA_UNAVAILABLE: no lease this time.
-   */
-  async #heartbeat(beat: HeartbeatRequest): Promise<HeartbeatResponse> {
-    const { metadata, raft } = this.#options;
-    this.#checkLeads();
-    const { currentTerm } = raft.standing;
-    const isRegistered = this.sessions.heard(beat, metadata.metadata);
-    if (this.sessions.isWithheld(beat)) {
-      throw new WalrusError(
-        'METADATA_UNAVAILABLE',
-        'This node has been replaced in a segment and has not applied that change yet: it gets no lease until then',
-      );
-    }
-    const sharesHeartbeat = raft.untilHeartbeatMs <= HEARTBEAT_ROUND_MS;
-    await (sharesHeartbeat ? metadata.barrier(HEARTBEAT_ROUND_MS) : this.#barrier.wait());
-    // If this server has been deposed in the meantime, the next leader has answered the barrier.
-    this.#checkLeads();
-    if (raft.standing.currentTerm !== currentTerm) {
-      throw new WalrusError(
-        'NOT_LEADER',
-        'This node lost and regained the metadata leadership during the request: retry it',
-      );
-    }
-    return {
-      isRegistered,
-      aliveNodeIds: this.sessions.aliveNodeIds(),
-      drainingNodeIds: this.sessions.drainingNodeIds(),
-      damagedCopies: this.sessions.damagedCopiesTold(),
-      appliedIndex: raft.standing.lastApplied,
-    };
   }
 
   #onLeadership(isLeader: boolean): void {
-    this.#isLeader = isLeader;
-    this.#passes.stop();
+    this.stop();
     if (!isLeader) return;
     const { progress } = this.#options.raft.status();
     const raftPeers = new Set(progress.map(({ id }) => id));
     this.sessions.begin(this.#options.metadata.metadata, raftPeers);
-    this.#checkedBoots.clear();
-    this.#retries.clear();
-    this.#waiting.clear();
+    this.#recoveries.begin();
     this.#planner.begin();
     this.#roller.begin();
     this.mover.begin();
@@ -243,19 +181,7 @@ export class Controller {
     const status = this.#options.raft.status();
     for (const { id, hasAnswered } of status.progress) if (hasAnswered) this.sessions.answered(id);
     this.sessions.committed(status.commitIndex);
-    // A replaced disk begins with boot 1 again, so the boot number alone is not enough.
-    const bootOf = (node: NodeRecord): string =>
-      `${node.diskId}/${metadata.disks.get(node.diskId)?.bootEpoch ?? 0}`;
-    const isBootChecked = (node: NodeRecord): boolean =>
-      this.#checkedBoots.get(node.nodeId) === bootOf(node);
-    const nowMs = this.#wallMs();
-    for (const segment of segmentsToRecover(metadata, this.sessions, isBootChecked, nowMs)) {
-      this.#startRecovery(segment);
-    }
-    for (const node of metadata.nodes.values()) {
-      this.#checkedBoots.set(node.nodeId, bootOf(node));
-    }
-    for (const segmentId of this.#retries.keys()) this.#retryRecovery(segmentId);
+    this.#recoveries.pass(this.#wallMs());
     this.#roller.pass(this.#planner.candidates(), this.sessions.damagedCopies());
     void this.#changeMembership();
     this.#planCopies();
@@ -267,68 +193,6 @@ export class Controller {
     this.#sizes.pass();
     this.#retention.pass();
     void this.#stuckLeader.pass(status);
-  }
-
-  #startRecovery(segment: SegmentRecord): void {
-    const { segmentId } = segment;
-    const retry = this.#retries.get(segmentId);
-    if (retry !== undefined && this.#options.clock.monotonicMs() < retry.notBeforeMs) return;
-    if (this.#recovering.has(segmentId)) return;
-    if (this.#recovering.size >= RECOVERY_COUNT_MAX) {
-      // Remembered, because segments of an earlier boot are looked for only once.
-      if (isOfEarlierBoot(this.#options.metadata.metadata, segment)) this.#waiting.add(segmentId);
-      else this.#retries.set(segmentId, retry ?? { notBeforeMs: 0, delayMs: RETRY_MS_MIN });
-      return;
-    }
-    this.#recovering.add(segmentId);
-    void this.#recover(segment);
-  }
-
-  /**
-   * After the start of a node with thousands of open segments, clients would wait for many passes.
-   * A leader that only seems dead has until the next pass to come back.
-   */
-  #startWaiting(): void {
-    for (const segmentId of this.#waiting) {
-      if (!this.#isLeader || this.#recovering.size >= RECOVERY_COUNT_MAX) return;
-      this.#waiting.delete(segmentId);
-      this.#retryRecovery(segmentId);
-    }
-  }
-
-  #retryRecovery(segmentId: SegmentId): void {
-    const { metadata } = this.#options.metadata;
-    const segment = metadata.segments.get(segmentId);
-    // If its leader has been heard from again in the meantime, it continues.
-    if (segment !== undefined && isToBeRecovered(metadata, this.sessions, segment)) {
-      this.#startRecovery(segment);
-    } else this.#retries.delete(segmentId);
-  }
-
-  async #recover(segment: SegmentRecord): Promise<void> {
-    const { segmentId } = segment;
-    const startMs = this.#options.clock.monotonicMs();
-    try {
-      await this.#recovery.run(segment);
-      this.#retries.delete(segmentId);
-      this.#options.metrics.recovered(this.#options.clock.monotonicMs() - startMs);
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      const delayMs = Math.min(
-        2 * (this.#retries.get(segmentId)?.delayMs ?? RETRY_MS_MIN / 2),
-        RETRY_MS_MAX,
-      );
-      const notBeforeMs = this.#options.clock.monotonicMs() + delayMs;
-      this.#retries.set(segmentId, { notBeforeMs, delayMs });
-      this.#options.logger.log('warn', 'a recovery has to wait', {
-        segmentId,
-        code: error.code,
-        why: error.message,
-      });
-    } finally {
-      this.#recovering.delete(segmentId);
-      this.#startWaiting();
-    }
   }
 
   async #changeMembership(): Promise<void> {
@@ -370,56 +234,6 @@ export class Controller {
   }
 
   /**
-   * A leader closes its segment: one command seals it and opens the next one. Repeats get the same
-   * answer.
-   */
-  #close(request: CloseSegmentRequest): Promise<SegmentId> {
-    const propose = this.#options.metadata.asLeader();
-    const underWay = this.#closing.get(request.segmentId);
-    if (underWay !== undefined) return underWay;
-    const closing = this.#sealAndOpen(request, propose).finally(() => {
-      this.#closing.delete(request.segmentId);
-    });
-    this.#closing.set(request.segmentId, closing);
-    return closing;
-  }
-
-  async #sealAndOpen(request: CloseSegmentRequest, propose: Propose): Promise<SegmentId> {
-    const { segmentId, token, endOffset, digest } = request;
-    const { metadata } = this.#options.metadata;
-    const segment = metadata.segments.get(segmentId);
-    if (segment === undefined) {
-      throw new WalrusError('SEGMENT_NOT_FOUND', `There is no segment ${segmentId} to close`);
-    }
-    if (
-      segment.state === 'SEALED' &&
-      segment.endOffset === endOffset &&
-      segment.digest === digest
-    ) {
-      return successorOf(metadata, segment)?.segmentId ?? segmentId;
-    }
-    try {
-      const value = await propose({
-        type: 'SealAndOpen',
-        segmentId,
-        expected: { state: 'OPEN', token },
-        endOffset,
-        digest,
-        replicas: segment.ensemble,
-        lossy: null,
-        next: this.#planner.successor(segment),
-        nowMs: this.#wallMs(),
-      });
-      return value.type === 'Segment' ? value.nextSegmentId : segmentId;
-    } catch (error) {
-      // Leaders do not close a segment without room for the next one. One that had already begun to
-      // close never continues (ADR 0112), so a recovery has to end it.
-      if (isWalrusError(error, 'LIMIT_REACHED')) this.#startRecovery(segment);
-      throw error;
-    }
-  }
-
-  /**
    * A leader that was elected right after its start may not know any node yet. That says nothing
    * about the cluster.
    */
@@ -448,23 +262,7 @@ export class Controller {
    * @throws {WalrusError} NOT_LEADER, SEGMENT_NOT_FOUND, and those of Recovery.runUnclean.
    */
   async sealUnclean(segmentId: SegmentId, confirmedEnd: Offset | null): Promise<UncleanEnd> {
-    this.#checkLeads();
-    const segment = this.#options.metadata.metadata.segments.get(segmentId);
-    if (segment === undefined) {
-      throw new WalrusError('SEGMENT_NOT_FOUND', `There is no segment ${segmentId}`);
-    }
-    if (this.#recovering.has(segmentId)) {
-      const why = 'its recovery is being retried at this moment';
-      throw new WalrusError(
-        'CONFLICT',
-        `Cannot seal segment ${segmentId} unclean: ${why}; try again`,
-      );
-    }
-    this.#recovering.add(segmentId);
-    try {
-      return await this.#recovery.runUnclean(segment, confirmedEnd);
-    } finally {
-      this.#recovering.delete(segmentId);
-    }
+    checkLeads(this.#options.metadata);
+    return await this.#recoveries.sealUnclean(segmentId, confirmedEnd);
   }
 }

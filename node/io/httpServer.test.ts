@@ -9,7 +9,8 @@ import { encodeTextCommand } from '../../protocol/text.ts';
 import type { MetricsSnapshot } from '../metrics/metrics.ts';
 import { startHttpServer } from './httpServer.ts';
 import type { Check, HealthSource, RunningHttpServer } from './httpServer.ts';
-import { PrometheusMetrics, addProcessMetrics, registerGauges } from './metrics.ts';
+import { PrometheusMetrics, addProcessMetrics } from './metrics.ts';
+import { registerGauges } from './nodeGauges.ts';
 
 const OK: Check = { isOk: true, reasons: [] };
 

@@ -1,22 +1,11 @@
 /**
  * The node's Prometheus metrics (names `walrus_*`, units last, base units: seconds and bytes).
- * Events update the counters and histograms. Gauges are read from a snapshot at the moment of a
- * scrape.
+ * Events update the counters and histograms. The gauges are in nodeGauges.ts.
  */
-import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
+import { Counter, Registry, collectDefaultMetrics } from 'prom-client';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
-import { SOFTWARE_VERSION } from '../../base/version.ts';
-import { CLUSTER_GAUGES } from './clusterGauges.ts';
-import type { GaugeSpec } from './clusterGauges.ts';
-import { registerGroupGauges } from './groupGauges.ts';
-import type {
-  ClientProtocol,
-  Metrics,
-  MetricsSnapshot,
-  MetricsSource,
-  Protocol,
-} from '../metrics/metrics.ts';
+import type { ClientProtocol, Metrics, Protocol } from '../metrics/metrics.ts';
 import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { SlowedUsers } from './slowedUsers.ts';
 
@@ -53,7 +42,6 @@ const CLIENT_PROTOCOLS = ['text', 'binary', 'kafka'] as const satisfies readonly
 const ROLL_REASONS = ['entries', 'bytes', 'age', 'member', 'handover'] as const;
 const RETENTION_REASONS = ['age', 'bytes'] as const;
 const REPAIR_OUTCOMES = ['done', 'failed'] as const;
-const ROLES = ['Follower', 'PreCandidate', 'Candidate', 'Leader', 'Learner'] as const;
 
 /**
  * Adds the metrics of Node itself (memory, event loop, garbage collection). Their timers run until
@@ -268,138 +256,4 @@ function groupBytesOf(registry: Registry): Note {
     buckets: GROUP_BYTES_BUCKETS,
     registers: [registry],
   }).series();
-}
-
-const GAUGES: readonly GaugeSpec[] = [
-  {
-    name: 'walrus_node_info',
-    help: '1, with the version that this node runs',
-    label: 'version',
-    read: () => ({ [SOFTWARE_VERSION]: 1 }),
-  },
-  { name: 'walrus_raft_term', help: 'Raft term', read: ({ raft }) => raft.term },
-  {
-    name: 'walrus_raft_role',
-    help: '1 for the current Raft role, 0 for the others',
-    label: 'role',
-    read: ({ raft }) => Object.fromEntries(ROLES.map((role) => [role, Number(role === raft.role)])),
-  },
-  {
-    name: 'walrus_raft_has_leader',
-    help: '1 when a metadata leader is known',
-    read: ({ raft }) => Number(raft.hasLeader),
-  },
-  {
-    name: 'walrus_raft_commit_index',
-    help: 'Last committed Raft index',
-    read: ({ raft }) => raft.commitIndex,
-  },
-  {
-    name: 'walrus_raft_applied_index',
-    help: 'Last applied Raft index',
-    read: ({ raft }) => raft.lastApplied,
-  },
-  {
-    name: 'walrus_raft_last_index',
-    help: 'Last Raft index in the log',
-    read: ({ raft }) => raft.lastIndex,
-  },
-  {
-    name: 'walrus_led_segments',
-    help: 'Open segments that this node leads',
-    read: ({ ledSegments }) => ledSegments,
-  },
-  {
-    name: 'walrus_replicas',
-    help: 'Segment replicas on this node by state',
-    label: 'state',
-    read: ({ replicas }) => replicas,
-  },
-  { name: 'walrus_topics', help: 'Topics in the cluster', read: ({ topics }) => topics },
-  {
-    name: 'walrus_disk_read_only',
-    help: '1 when the disk has failed and accepts no more writes',
-    read: ({ disk }) => Number(disk.isReadOnly),
-  },
-  {
-    name: 'walrus_disk_used_bytes',
-    help: 'Bytes of blocks that hold replicas',
-    read: ({ disk }) => disk.usedBytes,
-  },
-  {
-    name: 'walrus_disk_allocated_bytes',
-    help: 'Bytes of all arena files',
-    read: ({ disk }) => disk.allocatedBytes,
-  },
-  {
-    name: 'walrus_disk_free_bytes',
-    help: 'Free bytes of the file system, without the reserved ballast',
-    read: ({ disk }) => disk.freeBytes,
-  },
-  {
-    name: 'walrus_disk_full',
-    help: '1 while the disk is full and stores no more records',
-    read: ({ disk }) => Number(disk.isFull),
-  },
-  {
-    name: 'walrus_disk_full_in_seconds',
-    help: 'Time until the disk is full at the rate of the last hours, missing while it does not fill',
-    read: ({ disk }) => disk.secondsUntilFull,
-  },
-  {
-    name: 'walrus_disk_pending_bytes',
-    help: 'Bytes accepted but not yet durable',
-    read: ({ disk }) => disk.pendingBytes,
-  },
-  {
-    name: 'walrus_connections',
-    help: 'Open connections by protocol',
-    label: 'protocol',
-    read: ({ connections }) => connections,
-  },
-  {
-    name: 'walrus_peer_queue_bytes',
-    help: 'Bytes that wait to be sent to other nodes',
-    read: ({ peerQueueBytes }) => peerQueueBytes,
-  },
-  {
-    name: 'walrus_in_flight_bytes',
-    help: 'Bytes of client requests and responses in memory',
-    read: ({ inFlightBytes }) => inFlightBytes,
-  },
-  ...CLUSTER_GAUGES,
-];
-
-/** Registers the gauges. `source` is called once per scrape, however many gauges there are. */
-export function registerGauges(registry: Registry, source: MetricsSource): void {
-  let snapshot: MetricsSnapshot | null = null;
-  // Collectors run in the order of registration, and all those of one scrape before the next turn.
-  const first = GAUGES[0];
-  for (const spec of GAUGES) {
-    new Gauge({
-      name: spec.name,
-      help: spec.help,
-      labelNames: spec.label === undefined ? [] : [spec.label],
-      registers: [registry],
-      collect(): void {
-        if (spec === first) snapshot = source();
-        show(this, spec, snapshot);
-      },
-    });
-  }
-  registerGroupGauges(registry, () => snapshot?.groups ?? null);
-}
-
-function show(gauge: Gauge, { label, read }: GaugeSpec, snapshot: MetricsSnapshot | null): void {
-  gauge.reset();
-  const value = snapshot === null ? null : read(snapshot);
-  if (value === null) {
-    // `reset()` has set it to 0. It has emptied those with labels.
-    if (label === undefined) gauge.remove();
-    return;
-  }
-  if (typeof value === 'number') gauge.set(value);
-  else if (label !== undefined) {
-    for (const [key, count] of Object.entries(value)) gauge.set({ [label]: key }, count);
-  }
 }

@@ -2,7 +2,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { HEARTBEAT } from '../../protocol/peer/requests.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
-import { HEARTBEAT_ROUND_MS } from '../controller/controller.ts';
+import { HEARTBEAT_ROUND_MS } from '../controller/liveness/leases.ts';
 import { SIM_TIMING } from '../sim/simCluster.ts';
 import { PacedBarrier } from './pacedBarrier.ts';
 import { Scenario } from '../controller/testing/scenario.ts';

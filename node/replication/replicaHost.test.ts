@@ -14,7 +14,8 @@ import {
 import { makeBatch } from '../storage/testing/batches.ts';
 import { StorageWorld } from '../storage/testing/storageWorld.ts';
 import { ProducerStates } from './producerStates.ts';
-import { READ_MS, ReplicaHost } from './replicaHost.ts';
+import { READ_MS } from './appendReceiver.ts';
+import { ReplicaHost } from './replicaHost.ts';
 
 const SNAPSHOT = new Uint8Array(0);
 
@@ -163,7 +164,7 @@ describe('ReplicaHost.producersAt()', () => {
   });
 });
 
-describe('ReplicaHost.handleAppend()', () => {
+describe('AppendReceiver.handleAppend()', () => {
   function member() {
     const world = new StorageWorld(2);
     const own = { nodeId: nodeId(4), diskId: world.engine.identity.diskId };
@@ -180,12 +181,12 @@ describe('ReplicaHost.handleAppend()', () => {
       sendAck: (_, { status }) => statuses.push(status),
     });
     const header = { segmentId: segment.segmentId, token: segment.token, diskId: host.diskId };
-    host.handleOpen('one:1', { type: 'Open', ...header, producerSnapshot: SNAPSHOT });
+    host.receiver.handleOpen('one:1', { type: 'Open', ...header, producerSnapshot: SNAPSHOT });
     world.clock.run();
     statuses.length = 0;
     const append = (batches: Uint8Array): void => {
       const at = { committedOffset: offset(0), firstOffset: offset(0) };
-      host.handleAppend('one:1', { type: 'Append', ...header, ...at, batches });
+      host.receiver.handleAppend('one:1', { type: 'Append', ...header, ...at, batches });
     };
     const replica = host.replica(segment.segmentId)!;
     return { append, statuses, logged, replica, host, cluster, clock: world.clock };

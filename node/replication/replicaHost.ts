@@ -1,7 +1,7 @@
 /**
- * All replicas on this node's disk, as members of their segments. Accepts Appends from leaders, and
- * stores fences, copies and reads (I4, W2-W5, R2, R3, S1). The leader's own replica is here too,
- * and is treated the same way.
+ * All replicas on this node's disk, as members of their segments. Serves fences, copies and reads
+ * (I4, W5, R2, R3, S1); appendReceiver.ts handles what leaders send. The leader's own replica is
+ * here too, and is treated the same way.
  *
  * What a member may answer:
  * - It creates a replica only for a segment that its applied metadata has, with this disk in it. An
@@ -10,61 +10,21 @@
  * - An answer to a fence is evidence only if it comes from the disk that the metadata names. Damage
  *   is UNKNOWN, never 0.
  */
-import { assert } from '../../base/assert.ts';
 import type { BufferSource } from '../../base/bufferPool.ts';
-import type { Clock } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
-import type { Logger } from '../../base/log.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
-import type { Append, AppendStatus, Open } from '../../protocol/peer/append.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
-import { UNREAD_LEVEL } from '../state/featureLevel.ts';
-import type { Metadata, SegmentRecord } from '../state/types.ts';
-import type {
-  AppendCredentials,
-  ReadResult,
-  Rebuild,
-  Replica,
-  ReplicaTail,
-  StorageEngine,
-} from '../storage/types.ts';
-import { answerOf, refusalOf } from './memberAnswers.ts';
-import type { MemberAnswer } from './memberAnswers.ts';
+import type { SegmentRecord } from '../state/types.ts';
+import type { ReadResult, Rebuild, Replica, ReplicaTail, StorageEngine } from '../storage/types.ts';
 import { ProducerFolds } from './producerFolds.ts';
-import { ProducerStates, producerBatchOf } from './producerStates.ts';
-import { appendStatusOf, askAnother, asUnknown } from './replicaErrors.ts';
+import { ProducerStates } from './producerStates.ts';
+import { askAnother, asUnknown } from './replicaErrors.ts';
 import { readSound } from './soundCopy.ts';
-
-/** How often a restarted member asks its leaders what is committed, until they answer. */
-export const ANNOUNCE_INTERVAL_MS = 500;
-
-/** A copy counts as read for this long after a client has read it. */
-export const READ_MS = 1000;
-
-export interface ReplicaHostOptions {
-  readonly storage: StorageEngine;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metadata: () => Metadata;
-  /** Sends an answer to a leader at its peer address. */
-  sendAck(address: string, ack: MemberAnswer): void;
-}
-
-/** A hosted replica, and what is known about it in addition to its bytes. */
-interface Hosted {
-  readonly replica: Replica;
-  /** The producers' state up to the tail; null when it must be rebuilt, after a start. */
-  producers: ProducerStates | null;
-  /** What this node knows to be committed (W5); once sealed, the end. */
-  committedOffset: Offset;
-  /** The leaders that get an answer when `durableTail` moves. */
-  leaderAddress: string | null;
-  isAckDue: boolean;
-  /** Until when the copy counts as read, and whether the last answer said that it is not. */
-  readUntilMs: number;
-  isToldUnread: boolean;
-}
+import { AppendReceiver } from './appendReceiver.ts';
+import { HostedReplicas, appendBatch } from './hostedReplicas.ts';
+import type { Hosted } from './hostedReplicas.ts';
+import type { ReplicaHostOptions } from './appendReceiver.ts';
 
 /** A piece of a segment that is being copied to another disk. */
 export interface Copy {
@@ -78,22 +38,27 @@ export interface Copy {
 type CommittedListener = (segmentId: SegmentId, committedOffset: Offset) => void;
 
 export class ReplicaHost {
+  readonly receiver: AppendReceiver;
   readonly #options: ReplicaHostOptions;
-  /** Those that were used since the start: most never are. */
-  readonly #hosted = new Map<SegmentId, Hosted>();
+  readonly #replicas: HostedReplicas;
   readonly #folds: ProducerFolds;
-  #isStopped = false;
   #commitCount = 0;
   #onCommitted: CommittedListener = () => undefined;
 
   constructor(options: ReplicaHostOptions) {
     this.#options = options;
+    this.#replicas = new HostedReplicas(options.storage, (hosted) =>
+      this.receiver.onDurable(hosted),
+    );
+    this.receiver = new AppendReceiver(options, this.#replicas, (segmentId, highWatermark) =>
+      this.setCommitted(segmentId, highWatermark),
+    );
     this.#folds = new ProducerFolds(options.clock);
   }
 
-  /** Ends everything that this object does by itself. */
+  /** Stops background work. */
   stop(): void {
-    this.#isStopped = true;
+    this.receiver.stop();
   }
 
   /** This node's disk. */
@@ -111,7 +76,7 @@ export class ReplicaHost {
     return this.#options.storage.readAhead;
   }
 
-  /** Sets the one listener for every segment's committed offset. */
+  /** Sets the one listener for every segment's high watermark. */
   onCommitted(listener: CommittedListener): void {
     this.#onCommitted = listener;
   }
@@ -129,7 +94,7 @@ export class ReplicaHost {
    * nothing.
    */
   committedOffset(segment: SegmentRecord): Offset {
-    const hosted = this.#find(segment.segmentId);
+    const hosted = this.#replicas.find(segment.segmentId);
     if (hosted === undefined) return segment.baseOffset;
     const bound = segment.endOffset ?? hosted.committedOffset;
     return offset(Math.min(bound, hosted.replica.tail));
@@ -137,10 +102,7 @@ export class ReplicaHost {
 
   /** A client reads an open segment here, so its leader must not let this copy lag. */
   noteReader(segmentId: SegmentId): void {
-    const hosted = this.#find(segmentId);
-    if (hosted?.replica.damage !== null) return;
-    hosted.readUntilMs = this.#options.clock.monotonicMs() + READ_MS;
-    if (hosted.isToldUnread) this.#acknowledge(hosted, 'OK');
+    this.receiver.noteReader(segmentId);
   }
 
   /** How often records of clients were committed here since the start. */
@@ -163,7 +125,7 @@ export class ReplicaHost {
 
   /** @returns whether that is news */
   #commit(segmentId: SegmentId, committedOffset: Offset): boolean {
-    const hosted = this.#find(segmentId);
+    const hosted = this.#replicas.find(segmentId);
     if (hosted === undefined || committedOffset <= hosted.committedOffset) return false;
     hosted.committedOffset = committedOffset;
     this.#onCommitted(segmentId, offset(Math.min(committedOffset, hosted.replica.tail)));
@@ -179,170 +141,7 @@ export class ReplicaHost {
     const { storage, metadata } = this.#options;
     const producerSnapshot = producers.encode(metadata().featureLevel);
     const replica = storage.createReplica({ segmentId, token, baseOffset, producerSnapshot });
-    return this.#host(replica, producers).replica; // the leader records into the same object
-  }
-
-  /**
-   * @param producerSnapshot - Empty when unknown. Such a replica cannot give the state of its
-   *   producers.
-   */
-  #create(segment: SegmentRecord, producerSnapshot: Uint8Array, fenceEpoch: number): Hosted {
-    const { segmentId, token, baseOffset } = segment;
-    const producers = producerSnapshot.length > 0 ? ProducerStates.decode(producerSnapshot) : null;
-    const options = { segmentId, token, baseOffset, producerSnapshot, fenceEpoch };
-    return this.#host(this.#options.storage.createReplica(options), producers);
-  }
-
-  #find(segmentId: SegmentId): Hosted | undefined {
-    const known = this.#hosted.get(segmentId);
-    if (known !== undefined) return known;
-    const replica = this.replica(segmentId);
-    return replica === undefined ? undefined : this.#host(replica, null);
-  }
-
-  #host(replica: Replica, producers: ProducerStates | null): Hosted {
-    const hosted: Hosted = {
-      replica,
-      producers,
-      committedOffset: replica.baseOffset,
-      leaderAddress: null,
-      isAckDue: false,
-      readUntilMs: -Infinity,
-      isToldUnread: false,
-    };
-    this.#hosted.set(replica.segmentId, hosted);
-    replica.onDurable(() => this.#acknowledge(hosted, 'OK'));
-    return hosted;
-  }
-
-  /**
-   * After a start, asks the leaders of this disk's open segments what is committed, because that is
-   * not stored. Repeats this until each has answered, so that an idle segment can be read here too.
-   */
-  announce(): void {
-    if (this.#isStopped) return;
-    const { nodes, segments } = this.#options.metadata();
-    let isAnyoneSilent = false;
-    for (const segmentId of this.segmentIds()) {
-      const segment = segments.get(segmentId);
-      if (segment?.state !== 'OPEN' || segment.leader.diskId === this.diskId) continue;
-      const address = nodes.get(segment.leader.nodeId)?.peerAddress;
-      const hosted = this.#find(segmentId);
-      if (address === undefined || hosted?.leaderAddress !== null) continue;
-      isAnyoneSilent = true;
-      this.#options.sendAck(address, answerOf(this.diskId, hosted, 'RESTARTED'));
-    }
-    if (isAnyoneSilent) this.#options.clock.setTimer(ANNOUNCE_INTERVAL_MS, () => this.announce());
-  }
-
-  /** Creates the replica that a leader at `address` opens, and answers once it is durable. */
-  handleOpen(address: string, message: Open): void {
-    const found = this.#admit(message);
-    if (typeof found !== 'string') {
-      this.#answer(address, found);
-      return;
-    }
-    if (found !== 'NEED_OPEN') {
-      this.#refuse(address, message, found);
-      return;
-    }
-    const segment = this.#options.metadata().segments.get(message.segmentId);
-    assert(segment !== undefined, 'An admitted message is for a segment of the metadata');
-    try {
-      this.#answer(address, this.#create(segment, message.producerSnapshot, 0));
-    } catch (error) {
-      this.#refuse(address, message, appendStatusOf(error));
-    }
-  }
-
-  /**
-   * Takes an Append from a leader at `address`, and answers at once or when its data is durable.
-   */
-  handleAppend(address: string, message: Append): void {
-    const found = this.#admit(message);
-    if (typeof found === 'string') {
-      this.#refuse(address, message, found);
-      return;
-    }
-    const status = this.#store(found, message);
-    // A damaged copy accepts nothing more, but may still serve what is intact and committed.
-    const isKnown = status === 'OK' || found.replica.damage !== null;
-    if (isKnown) this.setCommitted(message.segmentId, message.committedOffset);
-    if (status === 'OK') {
-      this.#answer(address, found);
-    } else {
-      found.leaderAddress = address;
-      this.#acknowledge(found, status);
-    }
-  }
-
-  /**
-   * While data is being written, the callback of the group commit answers. Otherwise, one answer
-   * for everything is sent at the end of the turn.
-   */
-  #answer(address: string, hosted: Hosted): void {
-    hosted.leaderAddress = address;
-    if (hosted.replica.durableTail < hosted.replica.tail || hosted.isAckDue) return;
-    hosted.isAckDue = true;
-    this.#options.clock.defer(() => {
-      hosted.isAckDue = false;
-      this.#acknowledge(hosted, 'OK');
-    });
-  }
-
-  /** The replica that a leader's message is for, or the reason why there is none. */
-  #admit(message: Append | Open): Hosted | AppendStatus {
-    if (message.diskId !== this.diskId) return 'REFUSED';
-    const metadata = this.#options.metadata();
-    const segment = metadata.segments.get(message.segmentId);
-    if (segment === undefined) {
-      return message.segmentId >= metadata.nextSegmentId ? 'NOT_READY' : 'FENCED';
-    }
-    if (segment.token !== message.token) return 'REFUSED';
-    if (segment.state !== 'OPEN') return 'FENCED';
-    if (!segment.ensemble.some((place) => place.diskId === this.diskId)) return 'REFUSED';
-    return this.#find(message.segmentId) ?? 'NEED_OPEN';
-  }
-
-  #store(hosted: Hosted, message: Append): AppendStatus {
-    if (hosted.replica.damage !== null) return 'UNAVAILABLE';
-    if (message.firstOffset > hosted.replica.tail) return 'GAP';
-    try {
-      const credentials = { token: message.token, epoch: 0 };
-      for (const batch of splitBatches(message.batches))
-        this.#appendOne(hosted, batch, credentials);
-      return 'OK';
-    } catch (error) {
-      if (isWalrusError(error, 'CORRUPT_BATCH')) {
-        this.#options.logger.log('warn', 'A batch arrived damaged; its leader will send it again', {
-          segmentId: message.segmentId,
-          reason: error.message,
-        });
-      }
-      return appendStatusOf(error);
-    }
-  }
-
-  /** Stores one batch and folds it into the producers' state. */
-  #appendOne(hosted: Hosted, batch: Uint8Array, credentials: AppendCredentials): void {
-    const before = hosted.replica.tail;
-    const after = hosted.replica.append(batch, credentials);
-    if (after > before) hosted.producers?.record(producerBatchOf(batch, 0), before);
-  }
-
-  #acknowledge(hosted: Hosted, status: AppendStatus): void {
-    if (hosted.leaderAddress === null) return;
-    const { clock, metadata } = this.#options;
-    hosted.isToldUnread =
-      status === 'OK' &&
-      clock.monotonicMs() >= hosted.readUntilMs &&
-      metadata().featureLevel >= UNREAD_LEVEL;
-    const told = hosted.isToldUnread ? 'UNREAD' : status;
-    this.#options.sendAck(hosted.leaderAddress, answerOf(this.diskId, hosted, told));
-  }
-
-  #refuse(address: string, message: Append | Open, status: AppendStatus): void {
-    this.#options.sendAck(address, refusalOf(this.diskId, message, status));
+    return this.#replicas.add(replica, producers).replica; // the leader records into the same object
   }
 
   /**
@@ -361,7 +160,7 @@ export class ReplicaHost {
       return;
     }
     try {
-      const replica = known ?? this.#create(segment, new Uint8Array(0), epoch).replica;
+      const replica = known ?? this.#replicas.create(segment, new Uint8Array(0), epoch).replica;
       replica.fence(epoch, (error, tail) => {
         const unknown = error === null ? null : asUnknown(error);
         done(unknown, unknown === null ? tail : null);
@@ -434,14 +233,14 @@ export class ReplicaHost {
     // this disk has.
     const epoch = copy.epoch ?? hosted.replica.fenceEpoch;
     const credentials = { token: segment.token, epoch };
-    for (const batch of splitBatches(copy.batches)) this.#appendOne(hosted, batch, credentials);
+    for (const batch of splitBatches(copy.batches)) appendBatch(hosted, batch, credentials);
     return hosted.replica.tail;
   }
 
   #hostedForCopy(segment: SegmentRecord, { epoch, producerSnapshot }: Copy): Hosted {
-    const hosted = this.#find(segment.segmentId);
+    const hosted = this.#replicas.find(segment.segmentId);
     if (hosted === undefined) {
-      return this.#create(segment, producerSnapshot, Math.max(epoch ?? segment.epoch, 1));
+      return this.#replicas.create(segment, producerSnapshot, Math.max(epoch ?? segment.epoch, 1));
     }
     // The replica was created by a fence, which did not know the earlier producers. Their state
     // comes with the records (ADR 0111).
@@ -499,7 +298,7 @@ export class ReplicaHost {
   }
 
   /**
-   * Batches of a segment, up to the committed offset or, for recovery and repair, up to `limit`.
+   * Batches of a segment, up to the high watermark or, for recovery and repair, up to `limit`.
    * @throws {WalrusError} REPLICA_UNKNOWN when this node has no copy that reaches `from`; those of
    *   Replica.read.
    */
@@ -526,7 +325,7 @@ export class ReplicaHost {
    * @throws {WalrusError} REPLICA_UNKNOWN, CORRUPT_SEGMENT
    */
   async producersAt(segment: SegmentRecord, end: Offset, level?: number): Promise<Uint8Array> {
-    const hosted = this.#find(segment.segmentId);
+    const hosted = this.#replicas.find(segment.segmentId);
     if (hosted === undefined || hosted.replica.tail < end) {
       throw askAnother(`has no replica of segment ${segment.segmentId} up to offset ${end}`);
     }
@@ -542,7 +341,7 @@ export class ReplicaHost {
 
   /** Frees the producer state that was computed for a sealed segment. */
   unloadProducers(segmentId: SegmentId): void {
-    const hosted = this.#hosted.get(segmentId);
+    const hosted = this.#replicas.loaded(segmentId);
     if (hosted !== undefined) hosted.producers = null;
     this.#folds.forget(segmentId);
   }
@@ -550,7 +349,7 @@ export class ReplicaHost {
   /** Forgets a segment whose tombstone was applied, and frees its blocks (S3). */
   delete(segmentId: SegmentId): void {
     this.unloadProducers(segmentId);
-    this.#hosted.delete(segmentId);
+    this.#replicas.forget(segmentId);
     this.#options.storage.deleteReplica(segmentId);
   }
 }

@@ -7,7 +7,7 @@ import { effort } from '../../../base/testing/effort.ts';
 import { SIM_TIMING, timingWith } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import type { SegmentRecord } from '../../state/types.ts';
-import { RECOVERY_COUNT_MAX } from '../controller.ts';
+import { RECOVERY_COUNT_MAX } from '../recovery/recoveryScheduler.ts';
 import { PASS_INTERVAL_MS } from '../passTimer.ts';
 import { Scenario } from '../testing/scenario.ts';
 

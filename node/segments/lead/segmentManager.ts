@@ -1,6 +1,6 @@
 /**
- * The segments that this node leads. Opens them when the metadata names this node, closes them at
- * their limits, ends them when they are sealed, and accepts appends for them.
+ * The segments that this node leads. Opens them when the metadata names this node, accepts appends
+ * for them, and ends them when they are sealed. segmentCloser.ts closes them.
  *
  * Invariant: a SegmentLeader exists only for a segment whose record names this disk and this boot
  * (W1), and at most one per partition accepts appends.
@@ -9,11 +9,8 @@ import { sleep } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { lastingFailure } from '../../../base/lastingFailure.ts';
 import type { Logger } from '../../../base/log.ts';
-import { untilNextMultiple } from '../../../base/timeGrid.ts';
 import type { NodeId, SegmentId } from '../../../base/units.ts';
 import type { AppendAck } from '../../../protocol/peer/append.ts';
-import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
-import { CLOSE_SEGMENT } from '../../../protocol/peer/requests.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { AckLevel, AppendCallback } from '../../replication/pendingAppends.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
@@ -21,39 +18,19 @@ import type { ProducerStates } from '../../replication/producerStates.ts';
 import { SegmentLeader } from '../../replication/segmentLeader.ts';
 import type { SegmentLeaderOptions } from '../../replication/segmentLeader.ts';
 import type { MetadataChange } from '../../state/change.ts';
-import {
-  hasRoomForSegment,
-  isLeader,
-  isUnsealed,
-  segmentsLedBy,
-  settingsOf,
-  unsealedSegment,
-} from '../../state/queries.ts';
+import { isLeader, isUnsealed, segmentsLedBy, unsealedSegment } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
-import type { ReplicaTail } from '../../storage/types.ts';
-import { drainLeader } from './drainLeader.ts';
 import { LeaderReport } from './leaderReport.ts';
 import { cleanUpProducers } from './producerCleanup.ts';
 import { ProducerLoader } from './producerLoader.ts';
-import { segmentAgeMaxMs, segmentLimits, volumeShareBytes, whyFull } from './rollReason.ts';
-import type { RollReason } from './rollReason.ts';
 import type { DiskSpace } from '../diskSpace.ts';
 import { MemberDisks } from './memberDisks.ts';
 import type { BeforeClose, LeaderStage, SegmentAppender, Session } from '../types.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
+import { SegmentCloser } from './segmentCloser.ts';
 
-/** How long a close waits for the shared cursors to be handed over. */
-export const BEFORE_CLOSE_MS_MAX = 1000;
-/**
- * How long to wait before the request is repeated. A repeat is harmless, and the metadata leader
- * may have died in the meantime.
- */
-const CLOSE_TIMEOUT_MS = 500;
-const CLOSE_RETRY_MS = 50;
 const OPEN_RETRY_MS = 100;
-/** How often the ages of segments, and limits that have changed, are checked. */
-const AGE_CHECK_MS = 1000;
 
 export interface SegmentManagerOptions extends Pick<
   SegmentLeaderOptions,
@@ -74,15 +51,11 @@ export class SegmentManager implements SegmentAppender {
   readonly #producers: ProducerLoader;
   readonly #leaders = new Map<SegmentId, SegmentLeader>();
   readonly #opening = new Set<SegmentId>();
-  /** Segments that are being closed; the close begins at the end of the turn at the latest. */
-  readonly #closing = new Set<SegmentId>();
-  /** Segments whose end has been proposed but is not in the metadata yet. */
-  readonly #sealing = new Set<SegmentId>();
   /** Why the leader of a segment could not begin, or cannot continue. */
   readonly #failures = new Map<SegmentId, WalrusError>();
   readonly #report: LeaderReport;
   readonly #onLeading: (() => void)[] = [];
-  readonly #beforeClose: BeforeClose[] = [];
+  readonly #closer: SegmentCloser;
   readonly #disks: MemberDisks;
   #isStopped = false;
 
@@ -91,15 +64,10 @@ export class SegmentManager implements SegmentAppender {
     this.#report = new LeaderReport(options.clock);
     this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
     this.#producers = new ProducerLoader(options);
-    const { rpc, metadata } = options;
+    const { metadata } = options;
     metadata.onApplied((change) => this.#onApplied(change));
     cleanUpProducers(metadata, options.host);
-    rpc.handle(ROLL_SEGMENT, ({ segmentId }) => {
-      const leader = this.#leaders.get(segmentId);
-      if (leader?.state === 'Open') this.#close(leader, 'member');
-      return null;
-    });
-    this.#checkAges();
+    this.#closer = new SegmentCloser(options, this.#leaders);
   }
 
   get ledSegmentIds(): readonly SegmentId[] {
@@ -124,7 +92,7 @@ export class SegmentManager implements SegmentAppender {
       const segment = metadata.segments.get(id);
       return segment !== undefined && this.#isMine(segment);
     };
-    return this.#report.takeUnledSegmentIds(led, isMine, this.#leaders, this.#sealing);
+    return this.#report.takeUnledSegmentIds(led, isMine, this.#leaders, this.#closer.sealing);
   }
 
   /**
@@ -137,7 +105,7 @@ export class SegmentManager implements SegmentAppender {
 
   /** Adds something that must happen before a segment's end is proposed. */
   beforeClose(hook: BeforeClose): void {
-    this.#beforeClose.push(hook);
+    this.#closer.beforeClose(hook);
   }
 
   /** Takes a member's answer. */
@@ -148,15 +116,14 @@ export class SegmentManager implements SegmentAppender {
   /** Ends all leaders without answering anybody: the process is stopping. */
   stop(): void {
     this.#isStopped = true;
+    this.#closer.stop();
     this.#disks.stop();
     for (const leader of this.#leaders.values()) leader.stop();
   }
 
   /** Closes every segment that this node leads, so that others take over (drain). */
   closeAll(): void {
-    for (const leader of this.#leaders.values()) {
-      if (leader.state === 'Open') this.#close(leader, 'handover');
-    }
+    this.#closer.closeAll();
   }
 
   onLeading(listener: () => void): void {
@@ -193,8 +160,7 @@ export class SegmentManager implements SegmentAppender {
     const leader = this.#leaders.get(segment.segmentId);
     if (leader?.state === 'Open') {
       leader.append(batch, acks, done);
-      const reason = this.#whyFull(leader);
-      if (reason !== null) this.#close(leader, reason);
+      this.#closer.closeIfFull(leader);
       return;
     }
     done(this.obstacleOf(partition) ?? notLeader(segment), null);
@@ -221,28 +187,6 @@ export class SegmentManager implements SegmentAppender {
   #isMine(segment: SegmentRecord): boolean {
     const { self, bootEpoch } = this.#options;
     return isLeader(segment, { diskId: self.diskId, bootEpoch });
-  }
-
-  #whyFull(leader: SegmentLeader): RollReason | null {
-    if (leader.state !== 'Open') return null;
-    const { metadata } = this.#options.metadata;
-    const entries = leader.tail - leader.segment.baseOffset;
-    const shareBytes = volumeShareBytes(this.#options.space.capacityBytes, this.#leaders.size);
-    const limits = segmentLimits(metadata, leader.segment.topic, shareBytes);
-    return whyFull({ entries, sizeBytes: leader.sizeBytes }, limits, this.#hasRoomAfter(leader));
-  }
-
-  #whyOld(leader: SegmentLeader): RollReason | null {
-    const { metadata } = this.#options.metadata;
-    const { topic, openedAtMs } = leader.segment;
-    const ageMs = this.#options.clock.wallMs() - openedAtMs;
-    const isOld = ageMs >= segmentAgeMaxMs(settingsOf(metadata, topic), metadata.config);
-    return isOld && this.#hasRoomAfter(leader) ? 'age' : null;
-  }
-
-  #hasRoomAfter({ segment }: SegmentLeader): boolean {
-    const { metadata } = this.#options.metadata;
-    return hasRoomForSegment(metadata, segment.topic, segment.partition);
   }
 
   #onApplied(change: MetadataChange): void {
@@ -289,8 +233,7 @@ export class SegmentManager implements SegmentAppender {
 
   #end(leader: SegmentLeader, endOffset: SegmentRecord['endOffset'], isLossy: boolean): void {
     this.#leaders.delete(leader.segment.segmentId);
-    this.#closing.delete(leader.segment.segmentId);
-    this.#sealing.delete(leader.segment.segmentId);
+    this.#closer.forget(leader.segment.segmentId);
     leader.end(endOffset, isLossy);
   }
 
@@ -379,83 +322,6 @@ export class SegmentManager implements SegmentAppender {
     this.#leaders.set(segmentId, leader);
     this.#failures.delete(segmentId);
     for (const listener of this.#onLeading) listener();
-  }
-
-  #close(leader: SegmentLeader, reason: RollReason): void {
-    const { segmentId } = leader.segment;
-    if (this.#closing.has(segmentId)) return;
-    this.#closing.add(segmentId);
-    this.#options.logger.log('info', 'closing a segment', { segmentId, reason });
-    this.#options.metrics.rolled(reason);
-    // In a turn of its own: the drain may finish at once, while the caller is in the middle of an
-    // append.
-    this.#options.clock.defer(() => {
-      if (leader.state === 'Open')
-        drainLeader(leader, this.#options, () => void this.#seal(leader));
-    });
-  }
-
-  async #seal(leader: SegmentLeader): Promise<void> {
-    await this.#runBeforeClose(leader.segment);
-    if (leader.state !== 'Closing') return; // it was deposed or ended while it waited
-    const end = this.#freeze(leader);
-    if (end === null) return;
-    const { segmentId, token } = leader.segment;
-    this.#sealing.add(segmentId);
-    const request = { segmentId, token, endOffset: end.tail, digest: end.digest };
-    // The metadata decides the outcome. Until then, the leader stays frozen.
-    while (!this.#isStopped && this.#leaders.get(segmentId) === leader) {
-      const current = this.#options.metadata.metadata.segments.get(segmentId);
-      if (current?.state !== 'OPEN') return;
-      try {
-        const address = this.#options.metadata.leaderAddress;
-        if (address !== null)
-          await this.#options.rpc.call(address, CLOSE_SEGMENT, request, CLOSE_TIMEOUT_MS);
-      } catch (error) {
-        if (!isWalrusError(error)) throw error;
-        this.#options.logger.log('info', 'cannot close a segment yet', {
-          segmentId,
-          code: error.code,
-        });
-      }
-      await sleep(this.#options.clock, CLOSE_RETRY_MS);
-    }
-  }
-
-  /** null: this leader's copy is damaged, so a recovery has to find the end. */
-  #freeze(leader: SegmentLeader): ReplicaTail | null {
-    try {
-      return leader.freeze();
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      const { segmentId } = leader.segment;
-      this.#options.logger.log('warn', 'cannot close a segment', { segmentId, why: error.message });
-      return null;
-    }
-  }
-
-  /**
-   * Runs the hooks, for a bounded time. What they hand over helps clients, but safety does not
-   * depend on it.
-   */
-  async #runBeforeClose(segment: SegmentRecord): Promise<void> {
-    if (this.#beforeClose.length === 0) return;
-    const hooks = Promise.allSettled(this.#beforeClose.map((hook) => hook(segment)));
-    await Promise.race([hooks, sleep(this.#options.clock, BEFORE_CLOSE_MS_MAX)]);
-  }
-
-  #checkAges(): void {
-    const { clock } = this.#options;
-    clock.setTimer(untilNextMultiple(clock, AGE_CHECK_MS), () => {
-      if (this.#isStopped) return;
-      for (const leader of this.#leaders.values()) {
-        if (leader.state !== 'Open' || leader.tail === leader.segment.baseOffset) continue;
-        // The limits may have changed since the last append.
-        const reason = this.#whyFull(leader) ?? this.#whyOld(leader);
-        if (reason !== null) this.#close(leader, reason);
-      }
-      this.#checkAges();
-    });
   }
 }
 

@@ -7,6 +7,7 @@ import type { PlantedBug } from './types.ts';
 
 export const LEADER = 'node/replication/segmentLeader.ts';
 export const HOST = 'node/replication/replicaHost.ts';
+export const RECEIVER = 'node/replication/appendReceiver.ts';
 export const RECOVERY = 'node/controller/recovery/recovery.ts';
 export const EVIDENCE = 'node/controller/recovery/evidence.ts';
 export const COPIES = 'node/controller/recovery/recoveryCopies.ts';
@@ -48,7 +49,7 @@ export const WITHOUT_SUSPENSION: SourceChange = {
   replace: "case 'RECOVERING':",
 };
 export const WITHOUT_METADATA_CHECK: SourceChange = {
-  file: HOST,
+  file: RECEIVER,
   find: "if (segment.state !== 'OPEN') return 'FENCED';",
   replace: '',
 };

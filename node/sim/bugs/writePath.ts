@@ -1,7 +1,7 @@
 /** Planted bugs of the write path (W1-W6): acknowledging, the lease, the ensemble, idempotence. */
 import {
   LOSS,
-  HOST,
+  RECEIVER,
   LEADER,
   LEASE_NOT_CHECKED,
   MANAGER,
@@ -32,7 +32,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
         replace: 'status, tail, durableTail: tail, committedOffset',
       },
       {
-        file: HOST,
+        file: RECEIVER,
         find: 'if (hosted.replica.durableTail < hosted.replica.tail || hosted.isAckDue) return;',
         replace: 'if (hosted.isAckDue) return;',
       },

@@ -4,7 +4,8 @@
 import { Registry } from 'prom-client';
 import { OperatorMetrics } from '../../../operator/controller/metrics.ts';
 import { registerTlsMetrics } from '../../../node/io/tls/tlsMetrics.ts';
-import { PrometheusMetrics, addProcessMetrics, registerGauges } from '../../../node/io/metrics.ts';
+import { PrometheusMetrics, addProcessMetrics } from '../../../node/io/metrics.ts';
+import { registerGauges } from '../../../node/io/nodeGauges.ts';
 
 /** What a Prometheus gives every series of ours (docs/monitoring.md). */
 const TARGET_LABELS = ['namespace', 'pod', 'walrus_cluster'];

@@ -1,19 +1,20 @@
 /** The settings for TLS (docs/security.md). */
-import { OPTIONAL_FILE, choice, text } from './kinds.ts';
+import { OPTIONAL_FILE, choice, text } from '../kinds.ts';
 
 export const TLS = {
   clientTls: choice({
     default: 'off',
     values: ['off', 'optional', 'required'],
     description:
-      'TLS on the port for clients. optional: each client chooses. required: clients without TLS are refused.',
+      'TLS on the client port. optional: each client chooses. required: plaintext is rejected.',
   }),
   peerTls: choice({
     default: 'off',
     values: ['off', 'optional', 'required'],
     description:
-      'TLS between nodes, with certificates of both sides. optional: with every node that can, and without TLS ' +
-      'with the others. To change a running cluster, restart its nodes one by one with optional, then with required.',
+      'Mutual TLS (mTLS) between nodes. optional: falls back to plaintext for nodes without it. ' +
+      'To enable it in a running cluster, do a rolling restart with optional, then one with ' +
+      'required.',
   }),
   httpTls: choice({
     default: 'off',
@@ -25,8 +26,8 @@ export const TLS = {
     default: '',
     ...OPTIONAL_FILE,
     description:
-      'The certificate of this node in PEM, followed by those between it and the authority. The node reads this ' +
-      'and the next two files again when they change.',
+      'The node certificate in PEM, followed by any intermediate CAs. The certificate, key and ' +
+      'CA files are reloaded when they change.',
   }),
   tlsKeyFile: text({
     default: '',
@@ -36,14 +37,13 @@ export const TLS = {
   tlsCaFile: text({
     default: '',
     ...OPTIONAL_FILE,
-    description:
-      'The authorities (CA) that sign the certificates of the other nodes and of clients, in PEM.',
+    description: 'The CAs that sign node and client certificates, in PEM.',
   }),
   tlsClientCertificates: choice({
     default: 'none',
     values: ['none', 'optional', 'required'],
     description:
-      'Whether clients show a certificate of their own, signed by one of `tlsCaFile`. With required, clients ' +
-      'without one are refused.',
+      'Whether clients authenticate with a certificate (mTLS) signed by a CA in `tlsCaFile`. ' +
+      'required: clients without one are rejected.',
   }),
 };

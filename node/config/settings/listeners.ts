@@ -4,10 +4,10 @@ import {
   LISTENER_NAMES,
   isListenerName,
   listenerAddressesProblem,
-} from '../../base/listeners.ts';
-import type { ListenerAddress } from '../../base/listeners.ts';
-import { itemsOf } from './kinds.ts';
-import type { Parsed, Setting } from './kinds.ts';
+} from '../../../base/listeners.ts';
+import type { ListenerAddress } from '../../../base/listeners.ts';
+import { itemsOf } from '../kinds.ts';
+import type { Parsed, Setting } from '../kinds.ts';
 
 /** A port on which a node listens for clients. */
 export interface ListenerPort {
@@ -48,9 +48,9 @@ function pairs<T>(options: PairsOptions<T>): Setting<readonly T[]> {
 export const LISTENERS = {
   clientListeners: pairs<ListenerPort>({
     description:
-      'Further ports for clients, each with a name and a port on `clientHost`. They serve the same as `clientPort`, with ' +
-      'the same TLS and access rules. Clients of a listener are told the addresses that the nodes have for this ' +
-      'listener, so they can be outside of the network in which the nodes reach each other. All nodes should have the same names.',
+      'Additional named ports on `clientHost`, with the same protocols, TLS and ACLs as ' +
+      '`clientPort`. Each advertises its own addresses, for example to clients outside the ' +
+      'cluster network. Use the same names on all nodes.',
     example: 'external=9094',
     read: (listener, text) => ({ listener, port: /^\d{1,5}$/.test(text) ? Number(text) : 0 }),
     problemOf: portsProblem,
@@ -58,8 +58,8 @@ export const LISTENERS = {
   }),
   clientListenerAddresses: pairs<ListenerAddress>({
     description:
-      'What the clients of each listener are told to connect to for this node. Without an address here, that of the ' +
-      'admin API counts (docs/admin-api.md); without any, clients are told the address of `clientPort`.',
+      'The address advertised for each listener, like `advertised.listeners` in Kafka. Defaults ' +
+      'to the one set through the admin API (docs/admin-api.md), then to that of `clientPort`.',
     example: 'external=node-1.example.com:9094',
     read: (listener, address) => ({ listener, address }),
     problemOf: listenerAddressesProblem,

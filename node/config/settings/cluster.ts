@@ -1,0 +1,44 @@
+/** Settings for the cluster as a whole. */
+import { GIB, KIB } from '../../../base/units.ts';
+import { bytes, choice, duration, integer, toggle } from '../kinds.ts';
+import { DAY, SECOND } from './durations.ts';
+
+export const CLUSTER = {
+  autoCreateTopics: toggle({
+    default: false,
+    description:
+      'Whether a Kafka client that requests a missing topic creates it, with one partition and the ' +
+      "cluster's defaults. The client must allow this, as producers do, and needs the Create ACL. Use the same " +
+      'value on all nodes. `walrus dev` turns it on unless the environment variable is set.',
+  }),
+  metadataVoters: choice({
+    default: 3,
+    values: [1, 3, 5, 7],
+    description:
+      'The size of the metadata quorum, if the cluster has that many nodes. Applies only at ' +
+      'cluster creation; change it later with `walrus cluster set-voters`.',
+  }),
+  maxSegmentEntries: integer({
+    default: 1_000_000,
+    min: 1,
+    max: 1_000_000_000,
+    description:
+      'A segment rolls over to another node at this many records. Applies only at cluster ' +
+      'creation.',
+  }),
+  maxSegmentBytes: bytes({
+    default: GIB,
+    min: 64 * KIB,
+    max: 64 * GIB,
+    description:
+      'A segment rolls over to another node at this size. Applies only at cluster creation.',
+  }),
+  maxSegmentAge: duration({
+    default: DAY,
+    min: SECOND,
+    max: 365 * DAY,
+    description:
+      'A non-empty segment rolls over to another node at this age. Applies only at cluster ' +
+      'creation.',
+  }),
+};

@@ -1,0 +1,54 @@
+/** The settings that bound a node's connections, requests and memory. */
+import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
+import { GIB, KIB, MIB } from '../../../base/units.ts';
+import { bytes, integer } from '../kinds.ts';
+
+export const LIMITS = {
+  maxFrameBytes: bytes({
+    default: MIB,
+    min: KIB,
+    max: FRAME_LIMIT_BYTES_MAX,
+    description:
+      'The largest client request, unless a topic allows more (`max.message.bytes`); a record ' +
+      'batch must be 512 bytes smaller. A larger request fails and closes the connection. Must ' +
+      'be the same on all nodes. Lowering it keeps stored records readable. Upgrade all nodes ' +
+      'before raising it above 4MiB: older versions reject a disk that has ever held such a ' +
+      'record.',
+  }),
+  maxConnections: integer({
+    default: 10_000,
+    min: 1,
+    max: 1_000_000,
+    description: 'The most client connections. Additional ones get OVERLOADED and are closed.',
+  }),
+  maxConnectionInFlightBytes: bytes({
+    default: 8 * MIB,
+    min: 64 * KIB,
+    max: GIB,
+    description:
+      'Memory for the requests and responses of one connection, beyond which the node stops ' +
+      'reading from it (backpressure). At least `maxFrameBytes`; the default grows to match.',
+  }),
+  maxNodeInFlightBytes: bytes({
+    default: 64 * MIB,
+    min: MIB,
+    max: 64 * GIB,
+    description:
+      'Memory for the requests and responses of all connections, beyond which writes fail with ' +
+      'OVERLOADED. At least `maxConnectionInFlightBytes`; the default grows to match.',
+  }),
+  maxPeerQueueBytes: bytes({
+    default: 64 * MIB,
+    min: MIB,
+    max: 4 * GIB,
+    description:
+      'The size of the send queue to each peer, plus one large message. On overflow, messages ' +
+      'are dropped and retried.',
+  }),
+  maxFetchBytes: bytes({
+    default: 4 * MIB,
+    min: 64 * KIB,
+    max: 256 * MIB,
+    description: 'Caps the size of a fetch response. A larger record is returned alone.',
+  }),
+};

@@ -1,0 +1,51 @@
+/** Settings for disk I/O and background work. */
+import { GIB, KIB, MIB } from '../../../base/units.ts';
+import { bytes, duration, integer, toggle } from '../kinds.ts';
+import { DAY, SECOND } from './durations.ts';
+
+export const MAINTENANCE = {
+  directWrites: toggle({
+    default: true,
+    description:
+      'Allows bypassing a slow page cache (O_DIRECT) on ext4 and XFS, unless direct writes are ' +
+      'much slower still. Applies only to partitions with large appends and no current reader.',
+  }),
+  scrubInterval: duration({
+    default: DAY,
+    min: SECOND,
+    max: 365 * DAY,
+    description:
+      'The pause between scrubs, which verify the sealed replicas on this disk. The first runs ' +
+      'at startup.',
+  }),
+  scrubBytesPerSecond: bytes({
+    default: 2 * MIB,
+    min: 0,
+    max: GIB,
+    description: 'The read rate of the scrub. 0 turns it off.',
+  }),
+  moveBytesPerSecond: bytes({
+    default: 50 * MIB,
+    min: 64 * KIB,
+    max: 100 * GIB,
+    description:
+      'Throttles replicas that move to this node from decommissioned or fuller nodes. Restoring ' +
+      'missing replicas is not throttled.',
+  }),
+  groupRetention: duration({
+    default: 0,
+    min: 0,
+    max: 3650 * DAY,
+    description:
+      'How long a consumer group without members or commits keeps its committed offsets, like ' +
+      '`offsets.retention.minutes` in Kafka. 0 keeps them until the cluster reaches its limit of groups. ' +
+      'The value of the metadata leader applies, so use the same on all nodes.',
+  }),
+  groupMetricsMax: integer({
+    default: 200,
+    min: 0,
+    max: 10_000,
+    description:
+      'How many consumer groups get lag metrics, highest lag first. 0 turns these metrics off.',
+  }),
+};

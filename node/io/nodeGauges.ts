@@ -1,0 +1,143 @@
+/** The node's Prometheus gauges, read from one snapshot per scrape. */
+import { Gauge, Registry } from 'prom-client';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { CLUSTER_GAUGES } from './clusterGauges.ts';
+import type { GaugeSpec } from './clusterGauges.ts';
+import { registerGroupGauges } from './groupGauges.ts';
+import type { MetricsSnapshot, MetricsSource } from '../metrics/metrics.ts';
+
+const ROLES = ['Follower', 'PreCandidate', 'Candidate', 'Leader', 'Learner'] as const;
+
+const GAUGES: readonly GaugeSpec[] = [
+  {
+    name: 'walrus_node_info',
+    help: '1, with the version that this node runs',
+    label: 'version',
+    read: () => ({ [SOFTWARE_VERSION]: 1 }),
+  },
+  { name: 'walrus_raft_term', help: 'Raft term', read: ({ raft }) => raft.term },
+  {
+    name: 'walrus_raft_role',
+    help: '1 for the current Raft role, 0 for the others',
+    label: 'role',
+    read: ({ raft }) => Object.fromEntries(ROLES.map((role) => [role, Number(role === raft.role)])),
+  },
+  {
+    name: 'walrus_raft_has_leader',
+    help: '1 when a metadata leader is known',
+    read: ({ raft }) => Number(raft.hasLeader),
+  },
+  {
+    name: 'walrus_raft_commit_index',
+    help: 'Last committed Raft index',
+    read: ({ raft }) => raft.commitIndex,
+  },
+  {
+    name: 'walrus_raft_applied_index',
+    help: 'Last applied Raft index',
+    read: ({ raft }) => raft.lastApplied,
+  },
+  {
+    name: 'walrus_raft_last_index',
+    help: 'Last Raft index in the log',
+    read: ({ raft }) => raft.lastIndex,
+  },
+  {
+    name: 'walrus_led_segments',
+    help: 'Open segments that this node leads',
+    read: ({ ledSegments }) => ledSegments,
+  },
+  {
+    name: 'walrus_replicas',
+    help: 'Segment replicas on this node by state',
+    label: 'state',
+    read: ({ replicas }) => replicas,
+  },
+  { name: 'walrus_topics', help: 'Topics in the cluster', read: ({ topics }) => topics },
+  {
+    name: 'walrus_disk_read_only',
+    help: '1 when the disk has failed and accepts no more writes',
+    read: ({ disk }) => Number(disk.isReadOnly),
+  },
+  {
+    name: 'walrus_disk_used_bytes',
+    help: 'Bytes of blocks that hold replicas',
+    read: ({ disk }) => disk.usedBytes,
+  },
+  {
+    name: 'walrus_disk_allocated_bytes',
+    help: 'Bytes of all arena files',
+    read: ({ disk }) => disk.allocatedBytes,
+  },
+  {
+    name: 'walrus_disk_free_bytes',
+    help: 'Free bytes of the file system, without the reserved ballast',
+    read: ({ disk }) => disk.freeBytes,
+  },
+  {
+    name: 'walrus_disk_full',
+    help: '1 while the disk is full and stores no more records',
+    read: ({ disk }) => Number(disk.isFull),
+  },
+  {
+    name: 'walrus_disk_full_in_seconds',
+    help: 'Time until the disk is full at the rate of the last hours, missing while it does not fill',
+    read: ({ disk }) => disk.secondsUntilFull,
+  },
+  {
+    name: 'walrus_disk_pending_bytes',
+    help: 'Bytes accepted but not yet durable',
+    read: ({ disk }) => disk.pendingBytes,
+  },
+  {
+    name: 'walrus_connections',
+    help: 'Open connections by protocol',
+    label: 'protocol',
+    read: ({ connections }) => connections,
+  },
+  {
+    name: 'walrus_peer_queue_bytes',
+    help: 'Bytes that wait to be sent to other nodes',
+    read: ({ peerQueueBytes }) => peerQueueBytes,
+  },
+  {
+    name: 'walrus_in_flight_bytes',
+    help: 'Bytes of client requests and responses in memory',
+    read: ({ inFlightBytes }) => inFlightBytes,
+  },
+  ...CLUSTER_GAUGES,
+];
+
+/** Registers the gauges. `source` is called once per scrape, however many gauges there are. */
+export function registerGauges(registry: Registry, source: MetricsSource): void {
+  let snapshot: MetricsSnapshot | null = null;
+  // Collectors run in the order of registration, and all those of one scrape before the next turn.
+  const first = GAUGES[0];
+  for (const spec of GAUGES) {
+    new Gauge({
+      name: spec.name,
+      help: spec.help,
+      labelNames: spec.label === undefined ? [] : [spec.label],
+      registers: [registry],
+      collect(): void {
+        if (spec === first) snapshot = source();
+        show(this, spec, snapshot);
+      },
+    });
+  }
+  registerGroupGauges(registry, () => snapshot?.groups ?? null);
+}
+
+function show(gauge: Gauge, { label, read }: GaugeSpec, snapshot: MetricsSnapshot | null): void {
+  gauge.reset();
+  const value = snapshot === null ? null : read(snapshot);
+  if (value === null) {
+    // `reset()` has set it to 0. It has emptied those with labels.
+    if (label === undefined) gauge.remove();
+    return;
+  }
+  if (typeof value === 'number') gauge.set(value);
+  else if (label !== undefined) {
+    for (const [key, count] of Object.entries(value)) gauge.set({ [label]: key }, count);
+  }
+}

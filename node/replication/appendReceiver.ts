@@ -1,0 +1,191 @@
+/**
+ * The follower's side of replication (I4, W2-W4): admits a leader's Open and Append messages,
+ * stores their batches, and acknowledges them once they are durable.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Clock } from '../../base/clock.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import type { Logger } from '../../base/log.ts';
+import type { Offset, SegmentId } from '../../base/units.ts';
+import type { Append, AppendStatus, Open } from '../../protocol/peer/append.ts';
+import { splitBatches } from '../../protocol/recordBatch.ts';
+import { UNREAD_LEVEL } from '../state/featureLevel.ts';
+import type { Metadata } from '../state/types.ts';
+import type { StorageEngine } from '../storage/types.ts';
+import { answerOf, refusalOf } from './memberAnswers.ts';
+import type { MemberAnswer } from './memberAnswers.ts';
+import { appendStatusOf } from './replicaErrors.ts';
+import { appendBatch } from './hostedReplicas.ts';
+import type { Hosted, HostedReplicas } from './hostedReplicas.ts';
+
+/** How often a restarted member asks its leaders what is committed, until they answer. */
+const ANNOUNCE_INTERVAL_MS = 500;
+
+/** A copy counts as read for this long after a client has read it. */
+export const READ_MS = 1000;
+
+export interface ReplicaHostOptions {
+  readonly storage: StorageEngine;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metadata: () => Metadata;
+  /** Sends an answer to a leader at its peer address. */
+  sendAck(address: string, ack: MemberAnswer): void;
+}
+
+type SetCommitted = (segmentId: SegmentId, highWatermark: Offset) => void;
+
+export class AppendReceiver {
+  readonly #options: ReplicaHostOptions;
+  readonly #replicas: HostedReplicas;
+  readonly #setCommitted: SetCommitted;
+  #isStopped = false;
+
+  constructor(options: ReplicaHostOptions, replicas: HostedReplicas, setCommitted: SetCommitted) {
+    this.#options = options;
+    this.#replicas = replicas;
+    this.#setCommitted = setCommitted;
+  }
+
+  get #diskId(): string {
+    return this.#options.storage.identity.diskId;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  onDurable(hosted: Hosted): void {
+    this.#acknowledge(hosted, 'OK');
+  }
+
+  /** As ReplicaHost.noteReader. */
+  noteReader(segmentId: SegmentId): void {
+    const hosted = this.#replicas.find(segmentId);
+    if (hosted?.replica.damage !== null) return;
+    hosted.readUntilMs = this.#options.clock.monotonicMs() + READ_MS;
+    if (hosted.isToldUnread) this.#acknowledge(hosted, 'OK');
+  }
+
+  /**
+   * After a start, asks the leaders of this disk's open segments what is committed, because that is
+   * not stored. Repeats this until each has answered, so that an idle segment can be read here too.
+   */
+  announce(): void {
+    if (this.#isStopped) return;
+    const { nodes, segments } = this.#options.metadata();
+    let isAnyoneSilent = false;
+    for (const { segmentId } of this.#options.storage.replicas()) {
+      const segment = segments.get(segmentId);
+      if (segment?.state !== 'OPEN' || segment.leader.diskId === this.#diskId) continue;
+      const address = nodes.get(segment.leader.nodeId)?.peerAddress;
+      const hosted = this.#replicas.find(segmentId);
+      if (address === undefined || hosted?.leaderAddress !== null) continue;
+      isAnyoneSilent = true;
+      this.#options.sendAck(address, answerOf(this.#diskId, hosted, 'RESTARTED'));
+    }
+    if (isAnyoneSilent) this.#options.clock.setTimer(ANNOUNCE_INTERVAL_MS, () => this.announce());
+  }
+
+  /** Creates the replica that a leader at `address` opens, and answers once it is durable. */
+  handleOpen(address: string, message: Open): void {
+    const found = this.#admit(message);
+    if (typeof found !== 'string') {
+      this.#respond(address, found);
+      return;
+    }
+    if (found !== 'NEED_OPEN') {
+      this.#reject(address, message, found);
+      return;
+    }
+    const segment = this.#options.metadata().segments.get(message.segmentId);
+    assert(segment !== undefined, 'An admitted message is for a segment of the metadata');
+    try {
+      this.#respond(address, this.#replicas.create(segment, message.producerSnapshot, 0));
+    } catch (error) {
+      this.#reject(address, message, appendStatusOf(error));
+    }
+  }
+
+  /**
+   * Takes an Append from a leader at `address`, and answers at once or when its data is durable.
+   */
+  handleAppend(address: string, message: Append): void {
+    const found = this.#admit(message);
+    if (typeof found === 'string') {
+      this.#reject(address, message, found);
+      return;
+    }
+    const status = this.#store(found, message);
+    // A damaged copy accepts nothing more, but may still serve what is intact and committed.
+    const isKnown = status === 'OK' || found.replica.damage !== null;
+    if (isKnown) this.#setCommitted(message.segmentId, message.committedOffset);
+    if (status === 'OK') {
+      this.#respond(address, found);
+    } else {
+      found.leaderAddress = address;
+      this.#acknowledge(found, status);
+    }
+  }
+
+  /**
+   * While data is being written, the callback of the group commit answers. Otherwise, one answer
+   * for everything is sent at the end of the turn.
+   */
+  #respond(address: string, hosted: Hosted): void {
+    hosted.leaderAddress = address;
+    if (hosted.replica.durableTail < hosted.replica.tail || hosted.isAckDue) return;
+    hosted.isAckDue = true;
+    this.#options.clock.defer(() => {
+      hosted.isAckDue = false;
+      this.#acknowledge(hosted, 'OK');
+    });
+  }
+
+  /** The replica that a leader's message is for, or the reason why there is none. */
+  #admit(message: Append | Open): Hosted | AppendStatus {
+    if (message.diskId !== this.#diskId) return 'REFUSED';
+    const metadata = this.#options.metadata();
+    const segment = metadata.segments.get(message.segmentId);
+    if (segment === undefined) {
+      return message.segmentId >= metadata.nextSegmentId ? 'NOT_READY' : 'FENCED';
+    }
+    if (segment.token !== message.token) return 'REFUSED';
+    if (segment.state !== 'OPEN') return 'FENCED';
+    if (!segment.ensemble.some((place) => place.diskId === this.#diskId)) return 'REFUSED';
+    return this.#replicas.find(message.segmentId) ?? 'NEED_OPEN';
+  }
+
+  #store(hosted: Hosted, message: Append): AppendStatus {
+    if (hosted.replica.damage !== null) return 'UNAVAILABLE';
+    if (message.firstOffset > hosted.replica.tail) return 'GAP';
+    try {
+      const credentials = { token: message.token, epoch: 0 };
+      for (const batch of splitBatches(message.batches)) appendBatch(hosted, batch, credentials);
+      return 'OK';
+    } catch (error) {
+      if (isWalrusError(error, 'CORRUPT_BATCH')) {
+        this.#options.logger.log('warn', 'A batch arrived damaged; its leader will send it again', {
+          segmentId: message.segmentId,
+          reason: error.message,
+        });
+      }
+      return appendStatusOf(error);
+    }
+  }
+
+  #acknowledge(hosted: Hosted, status: AppendStatus): void {
+    if (hosted.leaderAddress === null) return;
+    const { clock, metadata } = this.#options;
+    hosted.isToldUnread =
+      status === 'OK' &&
+      clock.monotonicMs() >= hosted.readUntilMs &&
+      metadata().featureLevel >= UNREAD_LEVEL;
+    const told = hosted.isToldUnread ? 'UNREAD' : status;
+    this.#options.sendAck(hosted.leaderAddress, answerOf(this.#diskId, hosted, told));
+  }
+
+  #reject(address: string, message: Append | Open, status: AppendStatus): void {
+    this.#options.sendAck(address, refusalOf(this.#diskId, message, status));
+  }
+}

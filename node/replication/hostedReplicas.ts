@@ -1,0 +1,85 @@
+/** The in-memory state of the replicas on this disk, loaded on first use. */
+import type { Offset, SegmentId } from '../../base/units.ts';
+import type { SegmentRecord } from '../state/types.ts';
+import type { AppendCredentials, Replica, StorageEngine } from '../storage/types.ts';
+import { ProducerStates, producerBatchOf } from './producerStates.ts';
+
+/** A hosted replica, and what is known about it in addition to its bytes. */
+export interface Hosted {
+  readonly replica: Replica;
+  /** The producers' state up to the tail; null when it must be rebuilt, after a start. */
+  producers: ProducerStates | null;
+  /** What this node knows to be committed (W5); once sealed, the end. */
+  committedOffset: Offset;
+  /** The leaders that get an answer when `durableTail` moves. */
+  leaderAddress: string | null;
+  isAckDue: boolean;
+  /** Until when the copy counts as read, and whether the last answer said that it is not. */
+  readUntilMs: number;
+  isToldUnread: boolean;
+}
+
+export class HostedReplicas {
+  readonly #storage: StorageEngine;
+  readonly #onDurable: (hosted: Hosted) => void;
+  /** Those that were used since the start: most never are. */
+  readonly #hosted = new Map<SegmentId, Hosted>();
+
+  constructor(storage: StorageEngine, onDurable: (hosted: Hosted) => void) {
+    this.#storage = storage;
+    this.#onDurable = onDurable;
+  }
+
+  /**
+   * @param producerSnapshot - Empty when unknown. Such a replica cannot give the state of its
+   *   producers.
+   */
+  create(segment: SegmentRecord, producerSnapshot: Uint8Array, fenceEpoch: number): Hosted {
+    const { segmentId, token, baseOffset } = segment;
+    const producers = producerSnapshot.length > 0 ? ProducerStates.decode(producerSnapshot) : null;
+    const options = { segmentId, token, baseOffset, producerSnapshot, fenceEpoch };
+    return this.add(this.#storage.createReplica(options), producers);
+  }
+
+  find(segmentId: SegmentId): Hosted | undefined {
+    const known = this.#hosted.get(segmentId);
+    if (known !== undefined) return known;
+    const replica = this.#storage.replica(segmentId);
+    return replica === undefined ? undefined : this.add(replica, null);
+  }
+
+  add(replica: Replica, producers: ProducerStates | null): Hosted {
+    const hosted: Hosted = {
+      replica,
+      producers,
+      committedOffset: replica.baseOffset,
+      leaderAddress: null,
+      isAckDue: false,
+      readUntilMs: -Infinity,
+      isToldUnread: false,
+    };
+    this.#hosted.set(replica.segmentId, hosted);
+    replica.onDurable(() => this.#onDurable(hosted));
+    return hosted;
+  }
+
+  /** As `find`, but loads nothing. */
+  loaded(segmentId: SegmentId): Hosted | undefined {
+    return this.#hosted.get(segmentId);
+  }
+
+  forget(segmentId: SegmentId): void {
+    this.#hosted.delete(segmentId);
+  }
+}
+
+/** Stores one batch and folds it into the producers' state. */
+export function appendBatch(
+  hosted: Hosted,
+  batch: Uint8Array,
+  credentials: AppendCredentials,
+): void {
+  const before = hosted.replica.tail;
+  const after = hosted.replica.append(batch, credentials);
+  if (after > before) hosted.producers?.record(producerBatchOf(batch, 0), before);
+}

@@ -1,0 +1,197 @@
+/**
+ * Closes the segments that this node leads when they are full or old, or on request. It drains the
+ * leader, freezes it, and proposes its end until the metadata has decided.
+ */
+import { sleep } from '../../../base/clock.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import type { Logger } from '../../../base/log.ts';
+import { untilNextMultiple } from '../../../base/timeGrid.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
+import { CLOSE_SEGMENT } from '../../../protocol/peer/requests.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import type { SegmentLeader } from '../../replication/segmentLeader.ts';
+import { hasRoomForSegment, settingsOf } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { ReplicaTail } from '../../storage/types.ts';
+import { drainLeader } from './drainLeader.ts';
+import { segmentAgeMaxMs, segmentLimits, volumeShareBytes, whyFull } from './rollReason.ts';
+import type { RollReason } from './rollReason.ts';
+import type { DiskSpace } from '../diskSpace.ts';
+import type { BeforeClose, Session } from '../types.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { PeerRpc } from '../../peers/types.ts';
+import type { Clock } from '../../../base/clock.ts';
+
+/** How long a close waits for the shared cursors to be handed over. */
+const BEFORE_CLOSE_MS_MAX = 1000;
+/**
+ * How long to wait before the request is repeated. A repeat is harmless, and the metadata leader
+ * may have died in the meantime.
+ */
+const CLOSE_TIMEOUT_MS = 500;
+const CLOSE_RETRY_MS = 50;
+/** How often the ages of segments, and limits that have changed, are checked. */
+const AGE_CHECK_MS = 1000;
+
+interface SegmentCloserOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metadata: MetadataService;
+  readonly session: Session;
+  readonly rpc: PeerRpc;
+  readonly metrics: Metrics;
+  readonly space: DiskSpace;
+}
+
+export class SegmentCloser {
+  readonly #options: SegmentCloserOptions;
+  /** Owned by the SegmentManager. */
+  readonly #leaders: ReadonlyMap<SegmentId, SegmentLeader>;
+  /** Segments that are being closed; the close begins at the end of the turn at the latest. */
+  readonly #closing = new Set<SegmentId>();
+  /** Segments whose end has been proposed but is not in the metadata yet. */
+  readonly #sealing = new Set<SegmentId>();
+  readonly #beforeClose: BeforeClose[] = [];
+  #isStopped = false;
+
+  constructor(options: SegmentCloserOptions, leaders: ReadonlyMap<SegmentId, SegmentLeader>) {
+    this.#options = options;
+    this.#leaders = leaders;
+    options.rpc.handle(ROLL_SEGMENT, ({ segmentId }) => {
+      const leader = this.#leaders.get(segmentId);
+      if (leader?.state === 'Open') this.#close(leader, 'member');
+      return null;
+    });
+    this.#checkAges();
+  }
+
+  get sealing(): ReadonlySet<SegmentId> {
+    return this.#sealing;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Adds a hook that runs before a segment's end is proposed. */
+  beforeClose(hook: BeforeClose): void {
+    this.#beforeClose.push(hook);
+  }
+
+  closeIfFull(leader: SegmentLeader): void {
+    const reason = this.#whyFull(leader);
+    if (reason !== null) this.#close(leader, reason);
+  }
+
+  closeAll(): void {
+    for (const leader of this.#leaders.values()) {
+      if (leader.state === 'Open') this.#close(leader, 'handover');
+    }
+  }
+
+  /** Drops the state of a segment whose leader has ended. */
+  forget(segmentId: SegmentId): void {
+    this.#closing.delete(segmentId);
+    this.#sealing.delete(segmentId);
+  }
+
+  #whyFull(leader: SegmentLeader): RollReason | null {
+    if (leader.state !== 'Open') return null;
+    const { metadata } = this.#options.metadata;
+    const entries = leader.tail - leader.segment.baseOffset;
+    const shareBytes = volumeShareBytes(this.#options.space.capacityBytes, this.#leaders.size);
+    const limits = segmentLimits(metadata, leader.segment.topic, shareBytes);
+    return whyFull({ entries, sizeBytes: leader.sizeBytes }, limits, this.#hasRoomAfter(leader));
+  }
+
+  #whyOld(leader: SegmentLeader): RollReason | null {
+    const { metadata } = this.#options.metadata;
+    const { topic, openedAtMs } = leader.segment;
+    const ageMs = this.#options.clock.wallMs() - openedAtMs;
+    const isOld = ageMs >= segmentAgeMaxMs(settingsOf(metadata, topic), metadata.config);
+    return isOld && this.#hasRoomAfter(leader) ? 'age' : null;
+  }
+
+  #hasRoomAfter({ segment }: SegmentLeader): boolean {
+    const { metadata } = this.#options.metadata;
+    return hasRoomForSegment(metadata, segment.topic, segment.partition);
+  }
+
+  #close(leader: SegmentLeader, reason: RollReason): void {
+    const { segmentId } = leader.segment;
+    if (this.#closing.has(segmentId)) return;
+    this.#closing.add(segmentId);
+    this.#options.logger.log('info', 'closing a segment', { segmentId, reason });
+    this.#options.metrics.rolled(reason);
+    // In a turn of its own: the drain may finish at once, while the caller is in the middle of an
+    // append.
+    this.#options.clock.defer(() => {
+      if (leader.state === 'Open')
+        drainLeader(leader, this.#options, () => void this.#seal(leader));
+    });
+  }
+
+  async #seal(leader: SegmentLeader): Promise<void> {
+    await this.#runBeforeClose(leader.segment);
+    if (leader.state !== 'Closing') return; // it was deposed or ended while it waited
+    const end = this.#freeze(leader);
+    if (end === null) return;
+    const { segmentId, token } = leader.segment;
+    this.#sealing.add(segmentId);
+    const request = { segmentId, token, endOffset: end.tail, digest: end.digest };
+    // The metadata decides the outcome. Until then, the leader stays frozen.
+    while (!this.#isStopped && this.#leaders.get(segmentId) === leader) {
+      const current = this.#options.metadata.metadata.segments.get(segmentId);
+      if (current?.state !== 'OPEN') return;
+      try {
+        const address = this.#options.metadata.leaderAddress;
+        if (address !== null)
+          await this.#options.rpc.call(address, CLOSE_SEGMENT, request, CLOSE_TIMEOUT_MS);
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        this.#options.logger.log('info', 'cannot close a segment yet', {
+          segmentId,
+          code: error.code,
+        });
+      }
+      await sleep(this.#options.clock, CLOSE_RETRY_MS);
+    }
+  }
+
+  /** null: this leader's copy is damaged, so a recovery has to find the end. */
+  #freeze(leader: SegmentLeader): ReplicaTail | null {
+    try {
+      return leader.freeze();
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const { segmentId } = leader.segment;
+      this.#options.logger.log('warn', 'cannot close a segment', { segmentId, why: error.message });
+      return null;
+    }
+  }
+
+  /**
+   * Runs the hooks, for a bounded time. What they hand over helps clients, but safety does not
+   * depend on it.
+   */
+  async #runBeforeClose(segment: SegmentRecord): Promise<void> {
+    if (this.#beforeClose.length === 0) return;
+    const hooks = Promise.allSettled(this.#beforeClose.map((hook) => hook(segment)));
+    await Promise.race([hooks, sleep(this.#options.clock, BEFORE_CLOSE_MS_MAX)]);
+  }
+
+  #checkAges(): void {
+    const { clock } = this.#options;
+    clock.setTimer(untilNextMultiple(clock, AGE_CHECK_MS), () => {
+      if (this.#isStopped) return;
+      for (const leader of this.#leaders.values()) {
+        if (leader.state !== 'Open' || leader.tail === leader.segment.baseOffset) continue;
+        // The limits may have changed since the last append.
+        const reason = this.#whyFull(leader) ?? this.#whyOld(leader);
+        if (reason !== null) this.#close(leader, reason);
+      }
+      this.#checkAges();
+    });
+  }
+}

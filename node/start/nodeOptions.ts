@@ -1,0 +1,76 @@
+/** The options of a node, and how they follow from its settings. */
+import type { NodeId } from '../../base/units.ts';
+import type { NodeAddresses } from './clusterEntry.ts';
+import type { NodeTiming } from '../config/timing.ts';
+import type { MoveSettings } from '../controller/placement/mover.ts';
+import type { SpaceMarks } from '../segments/diskSpace.ts';
+import type { ScrubSettings } from '../segments/repair/scrub.ts';
+import type { RaftDriverSettings } from '../raft/driver/options.ts';
+import type { ClusterConfig } from '../state/types.ts';
+import { MIB, nodeId } from '../../base/units.ts';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
+import type { NodeSettings } from '../config/config.ts';
+import { timingOf } from '../config/timing.ts';
+
+/** Disks that differ by less are left as they are. */
+const UNEVEN_BYTES_MIN = 32 * MIB;
+
+export interface WalrusNodeOptions {
+  readonly nodeId: NodeId;
+  /** '' to accept the id of the disk or of the cluster that is joined. */
+  readonly clusterId: string;
+  /** The addresses of this node, as other nodes are told. */
+  readonly addresses: NodeAddresses;
+  /**
+   * Peer addresses of members. If empty, a node with an empty disk creates a cluster. With
+   * `clusterId`, the node waits until it finds that cluster at these addresses, or is told to
+   * create it.
+   */
+  readonly join: readonly string[];
+  /**
+   * The operator declares that this node's earlier disk is lost, and that this empty one replaces
+   * it.
+   */
+  readonly replaceDisk: boolean;
+  readonly zone: string;
+  /** The machine, as a failure domain; absent or '': the host of the peer address. */
+  readonly host?: string;
+  readonly version: string;
+  /** For a cluster that this node creates. */
+  readonly clusterConfig: ClusterConfig;
+  readonly timing: NodeTiming;
+  readonly scrub: ScrubSettings;
+  readonly moves: MoveSettings;
+  /** Below how much room its disk counts as nearly full, and as full. 0: the default. */
+  readonly space: SpaceMarks;
+  /** Whether streams that nobody reads may bypass the page cache. */
+  readonly directWrites: boolean;
+  /** Settings of the metadata's log that differ from the defaults. */
+  readonly raft?: Partial<RaftDriverSettings>;
+}
+
+/** Returns the options of a node that advertises `addresses`. */
+export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses): WalrusNodeOptions {
+  return {
+    nodeId: nodeId(settings.nodeId),
+    clusterId: settings.clusterId,
+    addresses,
+    // Without `join`, this node creates the cluster, even if other nodes are started with it.
+    join: settings.join.length === 0 ? [] : [...settings.join, ...settings.initialPeers],
+    replaceDisk: settings.replaceDisk,
+    zone: settings.zone,
+    host: settings.host,
+    version: SOFTWARE_VERSION,
+    clusterConfig: {
+      metadataVoters: settings.metadataVoters,
+      maxSegmentEntries: settings.maxSegmentEntries,
+      maxSegmentBytes: settings.maxSegmentBytes,
+      maxSegmentAgeMs: settings.maxSegmentAge,
+    },
+    timing: timingOf(settings),
+    space: { lowBytes: settings.diskLowBytes, fullBytes: settings.diskReserveBytes },
+    directWrites: settings.directWrites,
+    scrub: { intervalMs: settings.scrubInterval, bytesPerSecond: settings.scrubBytesPerSecond },
+    moves: { bytesPerSecond: settings.moveBytesPerSecond, unevenBytesMin: UNEVEN_BYTES_MIN },
+  };
+}

@@ -1,0 +1,34 @@
+/** Dispatches one-way messages from peers to Raft and to replication. */
+import { decodeReplicationMessage } from '../../protocol/peer/append.ts';
+import type { NodeParts } from './nodeParts.ts';
+import type { TransportPeerRpc } from '../peers/peerRpc.ts';
+import { decodeRaftEnvelope } from '../peers/raftEnvelope.ts';
+
+/** Routes the messages that are neither requests nor responses. */
+export function routePeerMessages(
+  rpc: TransportPeerRpc,
+  { raft, host, segments, self, storage }: NodeParts,
+): void {
+  rpc.onOtherMessages({
+    raft: (_from, bytes) => {
+      const { from, toDiskId, message } = decodeRaftEnvelope(bytes);
+      if (toDiskId === self.diskId) raft.receive(from, message);
+    },
+    replication: (from, bytes) => {
+      // The leader sends it again. A disk that may still be refused acknowledges nothing.
+      if (!storage.isRegistered) return;
+      const message = decodeReplicationMessage(bytes);
+      switch (message.type) {
+        case 'Append':
+          host.receiver.handleAppend(from.address, message);
+          break;
+        case 'Open':
+          host.receiver.handleOpen(from.address, message);
+          break;
+        case 'AppendAck':
+          segments.onAck(message);
+          break;
+      }
+    },
+  });
+}
