@@ -1,0 +1,49 @@
+/** Builds the artifacts of a release from this checkout. */
+import fs from 'node:fs';
+import process from 'node:process';
+import { run } from '../../e2e/kube/commands.ts';
+import { pack } from '../../e2e/package/installs.ts';
+import { thisMachine } from '../image/base.ts';
+import { buildImage } from '../image/build.ts';
+import { artifactsOf, imageName, writeChecksums } from './artifacts.ts';
+import type { Release } from './artifacts.ts';
+import { packChart, renderManifest } from './chart.ts';
+import { readImage } from './image.ts';
+import { imageSbom } from './sbom.ts';
+import type { Sbom } from './sbom.ts';
+
+/** What building and verifying need. */
+export interface Tools {
+  /** The checkout. */
+  readonly root: string;
+  readonly helm: string;
+  /** A scratch folder, which the caller deletes. */
+  readonly work: string;
+  readonly log: (step: string) => void;
+}
+
+/** Writes all artifacts into the release's folder, which must not exist yet. */
+export async function build(release: Release, repository: string, tools: Tools): Promise<void> {
+  const { root, helm, work, log } = tools;
+  const { folder, version } = release;
+  const name = imageName(repository, version);
+  const files = artifactsOf(release);
+  fs.mkdirSync(folder);
+
+  log('building the npm tarball');
+  await pack(folder);
+
+  log(`building the image ${name}`);
+  await buildImage({ root, base: thisMachine(), version, name, out: files.image });
+
+  log('building the chart and the install manifest');
+  fs.copyFileSync(await packChart(helm, repository, work), files.chart);
+  fs.writeFileSync(files.manifest, await renderManifest(helm, files.chart));
+
+  log('building the SBOM and the checksums');
+  const args = ['sbom', '--sbom-format=cyclonedx', '--package-lock-only', '--include=dev'];
+  const locked = JSON.parse(await run('npm', args, { cwd: root })) as Sbom;
+  const sbom = imageSbom(locked, readImage(files.image), process.versions.node);
+  fs.writeFileSync(files.sbom, `${JSON.stringify(sbom, null, 2)}\n`);
+  writeChecksums(release);
+}

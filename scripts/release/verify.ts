@@ -1,0 +1,96 @@
+/** Checks that the artifacts of a release agree with each other, and runs them. */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import zlib from 'node:zlib';
+import { parse } from 'yaml';
+import { run } from '../../e2e/kube/commands.ts';
+import { installGlobally } from '../../e2e/package/installs.ts';
+import { User } from '../../e2e/package/user.ts';
+import { baseIn, librariesOf } from '../image/base.ts';
+import { untar } from '../image/untar.ts';
+import { artifactsOf, imageName, verifyChecksums } from './artifacts.ts';
+import type { Release } from './artifacts.ts';
+import type { Tools } from './build.ts';
+import { renderManifest, repositoryOf } from './chart.ts';
+import { readImage } from './image.ts';
+import type { NamedImage } from './image.ts';
+import { verifySbom } from './sbom.ts';
+import type { Sbom } from './sbom.ts';
+
+const REGULAR_FILE = '0';
+
+/** Throws at the first artifact that is damaged, inconsistent or unusable. */
+export async function verify(release: Release, { helm, work, log }: Tools): Promise<void> {
+  const { version } = release;
+  const files = artifactsOf(release);
+
+  log('verifying the checksums and the SBOM');
+  verifyChecksums(release);
+  const image = readImage(files.image);
+  verifySbom(JSON.parse(fs.readFileSync(files.sbom, 'utf8')) as Sbom, image, version);
+
+  log('verifying the chart and the install manifest');
+  await verifyChart(release, image, helm);
+
+  log('verifying the npm tarball');
+  verifySameCode(files.tarball, image);
+  const prefix = path.join(work, 'installed');
+  await installGlobally(prefix, files.tarball);
+  await verifyCommand(new User(prefix), 'bin/walrus', version);
+
+  log('verifying the image');
+  assert.equal(image.config.Labels?.['org.opencontainers.image.version'], version);
+  const rootfs = path.join(work, 'rootfs');
+  unpack(image, rootfs);
+  // Outside a container Node loads the host's libraries, so look for the image's own.
+  const base = baseIn(rootfs);
+  librariesOf(base, [base.node]);
+  await verifyCommand(new User(rootfs), 'usr/bin/node app/cli/walrus.mjs', version);
+}
+
+async function verifyChart(release: Release, image: NamedImage, helm: string): Promise<void> {
+  const { version } = release;
+  const { chart, manifest } = artifactsOf(release);
+  await run(helm, ['lint', '--strict', chart]);
+  const shown = parse(await run(helm, ['show', 'chart', chart])) as Record<string, unknown>;
+  assert.deepEqual([shown['version'], shown['appVersion']], [version, version]);
+  const repository = await repositoryOf(helm, chart);
+  assert.equal(imageName(repository, version), image.name);
+  const text = fs.readFileSync(manifest, 'utf8');
+  assert.ok(text === (await renderManifest(helm, chart)), 'The manifest differs from the chart');
+  const images = text.match(/(?<=^ +(?:image: |- --image=))\S+$/gm);
+  assert.deepEqual([...new Set(images)], [`${repository}:${version}`]);
+}
+
+function verifySameCode(tarball: string, { files }: NamedImage): void {
+  for (const { path: file, content } of untar(zlib.gunzipSync(fs.readFileSync(tarball)))) {
+    if (!file.endsWith('.js')) continue;
+    const inImage = files.get(file.replace(/^package/, 'app'));
+    assert.ok(inImage?.content.equals(content) === true, `${file} differs from the image`);
+  }
+}
+
+function unpack({ files }: NamedImage, rootfs: string): void {
+  for (const { path: name, type, content, mode } of files.values()) {
+    if (type !== REGULAR_FILE) continue;
+    const file = path.join(rootfs, name);
+    assert.ok(file.startsWith(rootfs + path.sep), `${name} is outside the image`);
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    fs.writeFileSync(file, content, { mode });
+  }
+}
+
+/** Starts a cluster with the command `walrus`, produces a record and consumes it. */
+async function verifyCommand(user: User, walrus: string, version: string): Promise<void> {
+  assert.equal(await user.run(`${walrus} --version`), `walrus ${version}\n`);
+  const cluster = user.start(`${walrus} dev`);
+  try {
+    user.export('WALRUS_ADDR', await cluster.says(/cluster ready: (\S+)/));
+    await user.run(`${walrus} topic create greetings`);
+    await user.run(`${walrus} produce greetings`, 'hello\n');
+    assert.equal(await user.run(`${walrus} consume greetings`), 'hello\n');
+  } finally {
+    await cluster.end();
+  }
+}
