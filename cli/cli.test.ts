@@ -97,7 +97,7 @@ describe('the command line', () => {
       ['--odd'],
       [
         ['from', ['latest']],
-        ['max', ['3']],
+        ['max-messages', ['3']],
       ],
     ]);
   });
@@ -107,7 +107,7 @@ describe('the command line', () => {
       const { args, flags } = parse(...words);
       return [args, Object.fromEntries(flags)];
     };
-    const three = [['t'], { max: ['3'] }];
+    const three = [['t'], { 'max-messages': ['3'] }];
     for (const words of [
       ['-n', '3', 't'],
       ['t', '-n3'],
@@ -115,7 +115,10 @@ describe('the command line', () => {
     ]) {
       expect(given('consume', ...words)).toEqual(three);
     }
-    expect(given('consume', 't', '-f', '-n', '3')).toEqual([['t'], { follow: [], max: ['3'] }]);
+    expect(given('consume', 't', '-f', '-n', '3')).toEqual([
+      ['t'],
+      { follow: [], 'max-messages': ['3'] },
+    ]);
     expect(given('topic', 'create', 't', '-h')).toEqual([['t'], { help: [] }]);
     expect(given('put', 't', '-n', '3')).toEqual([['t', '-n', '3'], {}]);
     expect(given('topic', 'create', '-n')).toEqual([['-n'], {}]);

@@ -12,6 +12,8 @@ export interface FlagSpec {
   readonly kind: FlagKind;
   /** A single letter with the same meaning: "n" for -n. */
   readonly short?: string;
+  /** Another long name for the flag. Commands see only the main name. */
+  readonly alias?: string;
   /** The name of the value in the help: "N". Missing for switches. */
   readonly value?: string;
   readonly description: string;
@@ -68,6 +70,10 @@ export interface CommandContext extends Given {
 export interface CommandEntry {
   /** Its words: "topic create". */
   readonly name: string;
+  /** Its name in earlier releases, which keeps working. */
+  readonly alias?: string;
+  /** The heading under which the help lists it. */
+  readonly heading: string;
   /** One sentence. */
   readonly summary: string;
   readonly load: () => Promise<CommandBody>;
@@ -90,13 +96,10 @@ export interface CommandBody {
 }
 
 /** A command that is loaded. */
-export interface Command extends CommandBody {
-  readonly name: string;
-  readonly summary: string;
-}
+export type Command = CommandBody & Omit<CommandEntry, 'load'>;
 
-export async function loadCommand({ name, summary, load }: CommandEntry): Promise<Command> {
-  return { name, summary, ...(await load()) };
+export async function loadCommand({ load, ...entry }: CommandEntry): Promise<Command> {
+  return { ...entry, ...(await load()) };
 }
 
 /** The text of a flag that may be absent. */

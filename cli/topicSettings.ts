@@ -2,7 +2,7 @@
 import { TOPIC_CONFIG_NAMES, isConfigName } from '../base/topicConfigs.ts';
 import { parseConfig } from '../base/topicConfigValues.ts';
 import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../base/topicSettings.ts';
-import type { DescribedSetting, DescribedSettings, TopicSettingUpdates } from '../client/index.ts';
+import type { DescribedConfig, DescribedConfigs, TopicConfigUpdates } from '../client/index.ts';
 import type { FlagSpec, Given } from './command.ts';
 import { textOf } from './command.ts';
 import { PLAIN_NUMBER, numberFlags, numbersOf, showNumber } from './parsing/numberFlags.ts';
@@ -27,7 +27,7 @@ export const SETTING_VALUES =
  * The settings that were given; null for `default`.
  * @throws {UsageError}
  */
-export function settingsOf(given: Given): TopicSettingUpdates {
+export function settingsOf(given: Given): TopicConfigUpdates {
   const { flag } = TOPIC_SETTINGS.retentionBytes;
   const text = textOf(given, flag)?.trim() ?? '';
   // A few bytes would delete nearly everything.
@@ -37,7 +37,7 @@ export function settingsOf(given: Given): TopicSettingUpdates {
     );
   }
   const configs = Object.fromEntries((given.flags.get('config') ?? []).map(configOf));
-  return { ...(numbersOf(TOPIC_SETTINGS, given) as TopicSettingUpdates), ...configs };
+  return { ...(numbersOf(TOPIC_SETTINGS, given) as TopicConfigUpdates), ...configs };
 }
 
 function configOf(pair: string): [string, string | null] {
@@ -50,7 +50,7 @@ function configOf(pair: string): [string, string | null] {
   return [name, parsed.value];
 }
 
-const SOURCES: Readonly<Record<Exclude<DescribedSetting['source'], 'built-in'>, string>> = {
+const SOURCES: Readonly<Record<Exclude<DescribedConfig['source'], 'built-in'>, string>> = {
   topic: 'set for the topic',
   default: 'default of the cluster',
 };
@@ -58,7 +58,7 @@ const SOURCES: Readonly<Record<Exclude<DescribedSetting['source'], 'built-in'>, 
 /** The others follow from how the nodes are configured. */
 const BUILT_IN: readonly string[] = ['retentionMs', 'retentionBytes'];
 
-function sourceOf(name: string, source: DescribedSetting['source']): string {
+function sourceOf(name: string, source: DescribedConfig['source']): string {
   if (source !== 'built-in') return SOURCES[source];
   return BUILT_IN.includes(name) ? 'built in' : 'setting of the nodes';
 }
@@ -66,7 +66,7 @@ function sourceOf(name: string, source: DescribedSetting['source']): string {
 type Row = [string, string, string];
 
 /** Settings as rows of a table: flag, value, source. */
-export function settingRows(settings: DescribedSettings): Row[] {
+export function settingRows(settings: DescribedConfigs): Row[] {
   const aliases = TOPIC_SETTING_NAMES.flatMap((name): Row[] => {
     const setting = settings[name];
     if (setting === undefined) return [];
@@ -84,7 +84,7 @@ export function settingRows(settings: DescribedSettings): Row[] {
 }
 
 /** Says that the nodes' frames are too small for the largest record that a topic would take. */
-export function frameRemark({ maxRecordBytes }: DescribedSettings): string | null {
+export function frameRemark({ maxRecordBytes }: DescribedConfigs): string | null {
   const effective = maxRecordBytes?.effective;
   if (effective === undefined) return null;
   return (

@@ -73,11 +73,11 @@ describe('what a client is asked for', () => {
       'or "unlimited" or null, not "7d": write 604800000',
     ],
     'a retention without end': [
-      (client) => client.admin.alterDefaults({ retentionMs: Infinity }),
+      (client) => client.admin.alterDefaultConfigs({ retentionMs: Infinity }),
       'not Infinity: write "unlimited"',
     ],
     'a segment without end': [
-      (client) => client.admin.alterDefaults({ segmentBytes: 'unlimited' as never }),
+      (client) => client.admin.alterDefaultConfigs({ segmentBytes: 'unlimited' as never }),
       'must be a whole number of bytes from 65536 to 1099511627776 or null, not "unlimited"',
     ],
     'settings alone': [

@@ -69,7 +69,7 @@ export class Client {
 
   /** The largest request for a topic with a record limit of its own; 0 for other topics. */
   async #frameBytesOf(topic: string): Promise<number> {
-    const { maxRecordBytes: limit } = await this.admin.describeSettings(topic);
+    const { maxRecordBytes: limit } = await this.admin.describeTopicConfigs(topic);
     if (limit === undefined || limit.source === 'built-in') return 0;
     return Number(limit.effective ?? limit.value) + REQUEST_OVERHEAD_BYTES;
   }

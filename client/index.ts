@@ -14,17 +14,20 @@ import type { TlsOptions } from './net/tlsOptions.ts';
 
 export { WalrusError, isWalrusError } from '../base/errors.ts';
 export type { ErrorCode } from '../base/errors.ts';
-export type { AccessRule } from '../base/access.ts';
+export type { AccessRule as Acl } from '../base/access.ts';
 export type { Acks } from '../protocol/client/produce.ts';
 export type { GroupMember } from '../protocol/client/describeGroup.ts';
-export type { Position as GroupPosition } from '../protocol/client/fetchPositions.ts';
+export type { Position as CommittedOffset } from '../protocol/client/fetchPositions.ts';
 export type { NodeDescription } from '../protocol/client/describeNodes.ts';
 export type { SegmentDescription } from '../protocol/client/describeTopic.ts';
 export type { OutgoingHeader, OutgoingRecord } from '../protocol/outgoingRecord.ts';
 export type { RecordHeader } from '../protocol/recordBatchBuilder.ts';
 export type { RecordIterator } from '../protocol/recordIterator.ts';
-export type { AccessRuleChanges, AccessRuleOptions, NewUser } from './admin/access.ts';
-export type { Admin, GroupLag, GroupStatus, TopicDescription } from './admin/admin.ts';
+export type { AclChanges, AclOptions, NewUser } from './admin/access.ts';
+export type { Admin } from './admin/admin.ts';
+export type { ConsumerGroupDescription, GroupLag } from './admin/groupAdmin.ts';
+export type { TopicDescription } from './admin/topicAdmin.ts';
+export type * from './aliases.ts';
 export type { Client } from './client.ts';
 export type { ClientOptions } from './clientOptions.ts';
 export type { CloseOptions } from './closing.ts';
@@ -34,25 +37,25 @@ export type {
   ConsumedRecord,
   VisitedRecord,
 } from './consumer/consumedBatch.ts';
-export type { Consumer, NewPosition, PartitionPosition } from './consumer/consumer.ts';
+export type { Consumer, OffsetCommit, PartitionPosition } from './consumer/consumer.ts';
 export type { ConsumerOptions, SkippedRecords } from './consumer/consumerOptions.ts';
-export type { GroupMove } from './admin/offsetReset.ts';
+export type { OffsetReset } from './admin/offsetReset.ts';
 export type { ProducerCounts } from './producer/deliveries.ts';
 export type { Producer, StoredRecord } from './producer/producer.ts';
 export type { ProducerOptions } from './producer/producerOptions.ts';
 export type { StartAt, StartPosition } from './consumer/startPosition.ts';
-export type { NewTopicPosition, Subscription, TopicPosition } from './consumer/subscription.ts';
+export type { TopicOffsetCommit, Subscription, TopicPosition } from './consumer/subscription.ts';
 export type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
 export type { TextClient, TextReply, TextRequest } from './textClient.ts';
 export type { TlsOptions } from './net/tlsOptions.ts';
 export type {
-  DescribedSetting,
-  DescribedSettings,
-  TopicSettingUpdates,
-  TopicSettingValues,
+  DescribedConfig,
+  DescribedConfigs,
+  TopicConfigUpdates,
+  TopicConfigValues,
 } from './admin/topicSettings.ts';
 export type { NewTopic, TopicChanges } from './admin/topics.ts';
-export type { LimitedUser, UserLimitUpdates, UserLimitValues } from './admin/quotas.ts';
+export type { UserQuotas, QuotaUpdates, QuotaValues } from './admin/quotas.ts';
 
 /**
  * Connects to a cluster. Returns at once; the first request finds a node that answers.

@@ -43,7 +43,7 @@ export async function withTopic<T>(
   const replication = replicationOf(context);
   const { admin } = await context.client();
   if (given !== undefined) {
-    await admin.describeSettings(given); // fails early if there is no cluster or no such topic
+    await admin.describeTopicConfigs(given); // fails early if there is no cluster or no such topic
     return await work(given);
   }
   const name = `walrus-bench-${randomBytes(6).toString('hex')}`;

@@ -78,7 +78,8 @@ export const FLAGS = {
     description: 'Number of partitions of the temporary topic.',
     default: '1',
   },
-  replicas: {
+  'replication-factor': {
+    alias: 'replicas',
     kind: 'integer',
     value: 'R',
     description: 'Number of replicas of the temporary topic: 1, 3 or 5.',

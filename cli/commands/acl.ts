@@ -79,7 +79,7 @@ function adding(effect: AccessRule['effect'], notes: readonly string[]): Command
         operations.map((operation) => ({ principal, ...resource, operation, effect })),
       );
       const { admin } = await context.client();
-      await admin.alterRules({ add: rules });
+      await admin.alterAcls({ add: rules });
       show(context, rules);
       if (principal !== ANY) noteUnknown(context, principal, await admin.listUsers());
       return undefined;
@@ -105,7 +105,7 @@ export const aclRemove: CommandBody = {
     const operations = operationsOf(context);
     const resources = resourcesOf(context);
     const { admin } = await context.client();
-    const rules = (await admin.listRules()).filter(
+    const rules = (await admin.listAcls()).filter(
       (rule) =>
         rule.principal === principal &&
         (operations.length === 0 || operations.includes(rule.operation)) &&
@@ -115,7 +115,7 @@ export const aclRemove: CommandBody = {
       context.output.error(new Error('There is no such rule: see walrus acl list'));
       return EXIT.notFound;
     }
-    await admin.alterRules({ remove: rules });
+    await admin.alterAcls({ remove: rules });
     context.output.note(rules.length === 1 ? 'Removed this rule:' : 'Removed these rules:');
     show(context, rules);
     return undefined;
@@ -126,7 +126,7 @@ export const aclList: CommandBody = {
   args: [{ ...USER, description: 'only the rules that hold for this user', isOptional: true }],
   flags: {},
   async run(context) {
-    const rules = await (await context.client()).admin.listRules();
+    const rules = await (await context.client()).admin.listAcls();
     const principal = context.args.length === 0 ? undefined : principalOf(context);
     const holds = (rule: AccessRule): boolean =>
       principal === undefined || [principal, ANY].includes(rule.principal);

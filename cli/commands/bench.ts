@@ -86,14 +86,20 @@ export const benchConsume: CommandBody = {
     'record-bytes': FLAGS['record-bytes'],
     'batch-bytes': FLAGS['batch-bytes'],
     partitions: FLAGS.partitions,
-    replicas: FLAGS.replicas,
+    'replication-factor': FLAGS['replication-factor'],
   },
   notes: [
     'The command reads from the start of the topic to its present end, and takes the value of every record. It joins no group and saves no position. Filling the temporary topic is not timed. The nodes may read its records from memory or from their disks. A read from the disks can be several times slower. To measure reads from memory, read a TOPIC twice. To measure the disks, give an older TOPIC.',
     ...[TEMPORARY_NOTE, JSON_NOTE],
   ],
   async run(context) {
-    refuseWithTopic(context, ['records', 'record-bytes', 'batch-bytes', 'partitions', 'replicas']);
+    refuseWithTopic(context, [
+      'records',
+      'record-bytes',
+      'batch-bytes',
+      'partitions',
+      'replication-factor',
+    ]);
     const options = optionsOf(context);
     const isTemporary = context.args.length === 0;
     if (isTemporary) checkReaders(options.connections, integerOf(context, 'partitions') ?? 1);
@@ -115,7 +121,7 @@ async function measureWriting(
   context: CommandContext,
   mode: 'produce' | 'latency',
 ): Promise<number> {
-  refuseWithTopic(context, ['partitions', 'replicas']);
+  refuseWithTopic(context, ['partitions', 'replication-factor']);
   const options = optionsOf(context);
   return await measure(context, async (topic) => {
     if (context.args.length > 0) {

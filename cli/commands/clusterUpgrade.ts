@@ -10,7 +10,8 @@ import { findEarlierRelease } from '../earlierRelease.ts';
 export const clusterUpgrade: CommandBody = {
   args: [],
   flags: {
-    finish: {
+    finalize: {
+      alias: 'finish',
       kind: 'switch',
       description:
         'Makes the upgrade final now. Earlier versions cannot run in the cluster after it.',
@@ -21,7 +22,7 @@ export const clusterUpgrade: CommandBody = {
   ],
   async run(context) {
     const { admin } = await context.client();
-    const isToFinish = isGiven(context, 'finish');
+    const isToFinish = isGiven(context, 'finalize');
     const earlier = await findEarlierRelease((await admin.describeCluster()).nodes);
     if (earlier !== null && isToFinish) {
       const message = `Cannot finish the upgrade yet: it ${waitText(earlier.status)}`;

@@ -46,13 +46,20 @@ export const consume: CommandBody = {
       short: 'f',
       description: 'Waits for new records instead of stopping after the last one.',
     },
-    max: { kind: 'integer', short: 'n', value: 'N', description: 'Stops after this many records.' },
+    'max-messages': {
+      alias: 'max',
+      kind: 'integer',
+      short: 'n',
+      value: 'N',
+      description: 'Stops after this many records.',
+    },
     group: {
       kind: 'text',
       value: 'NAME',
       description: 'Starts at the saved positions of this group, and saves the new ones.',
     },
-    share: {
+    subscribe: {
+      alias: 'share',
       kind: 'switch',
       description:
         'Shares the partitions with all others that read with the same `--group` and `--share`. Waits for new records, as with `--follow`.',
@@ -113,7 +120,7 @@ async function writeRecords(context: CommandContext): Promise<number> {
   });
   const consumption = new Consumption(context, consumer);
   const isWhole = await runToEnd(context, consumption);
-  const isEndless = isGiven(context, 'follow') || isGiven(context, 'share');
+  const isEndless = isGiven(context, 'follow') || isGiven(context, 'subscribe');
   const isDone = isWhole && (!signal.aborted || isEndless);
   return isDone ? EXIT.ok : EXIT.interrupted;
 }
@@ -131,7 +138,7 @@ async function open(
     failIfDeleted: isGiven(context, 'fail-if-deleted'),
     onSkipped,
   };
-  if (isGiven(context, 'share') && group !== undefined) {
+  if (isGiven(context, 'subscribe') && group !== undefined) {
     return await client.subscribe({ ...options, group, topics: [topic] });
   }
   return await client.consumer({
@@ -177,7 +184,7 @@ function checkFormat(context: CommandContext): void {
 }
 
 function checkShare(context: CommandContext): void {
-  if (!isGiven(context, 'share')) return;
+  if (!isGiven(context, 'subscribe')) return;
   if (!isGiven(context, 'group')) {
     throw new UsageError('--share needs --group NAME: the group shares the partitions');
   }
@@ -210,7 +217,7 @@ class Consumption {
     this.#format = formatterOf(context);
     this.#output = context.output;
     this.#hasGroup = isGiven(context, 'group');
-    this.#left = integerOf(context, 'max') ?? Infinity;
+    this.#left = integerOf(context, 'max-messages') ?? Infinity;
     const isQuiet = context.output.isJson || process.stdout.isTTY;
     this.#progress = new ProgressLine(isQuiet, (seconds) =>
       progressText({ records: this.#records, bytes: this.#bytes }, seconds),

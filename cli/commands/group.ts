@@ -1,6 +1,12 @@
 /** `walrus group ...`. */
 import { quoted } from '../../base/quoting.ts';
-import type { Admin, GroupLag, GroupMember, GroupMove, GroupPosition } from '../../client/index.ts';
+import type {
+  Admin,
+  GroupLag,
+  GroupMember,
+  OffsetReset,
+  CommittedOffset,
+} from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { ageText } from '../output/ageText.ts';
 import { argumentOf, isGiven, textOf } from '../command.ts';
@@ -35,7 +41,9 @@ export const groupDescribe: CommandBody = {
   ],
   async run(context) {
     const { admin } = await context.client();
-    const { positions, members = [] } = await admin.groupStatus(argumentOf(context, 0));
+    const { offsets: positions, members = [] } = await admin.describeConsumerGroup(
+      argumentOf(context, 0),
+    );
     if (isGiven(context, 'members')) {
       context.output.table(members, memberRows(members));
       return undefined;
@@ -114,7 +122,7 @@ function showLag(
   }
 }
 
-function showPositions(context: CommandContext, positions: readonly GroupPosition[]): void {
+function showPositions(context: CommandContext, positions: readonly CommittedOffset[]): void {
   const rows = positions.map(({ topic, partition, offset }) => [
     topic,
     String(partition),
@@ -170,7 +178,7 @@ export const groupReset: CommandBody = {
   },
 };
 
-function placeOf(text: string): Omit<GroupMove, 'to'> {
+function placeOf(text: string): Omit<OffsetReset, 'to'> {
   const [, topic, partition] = /^([^/]+)(?:\/(\d{1,9}))?$/.exec(text) ?? [];
   if (topic === undefined)
     throw new UsageError(`"${text}" is not a topic: give TOPIC or TOPIC/PARTITION`);
@@ -179,13 +187,13 @@ function placeOf(text: string): Omit<GroupMove, 'to'> {
 
 async function move(
   context: CommandContext,
-  place: Omit<GroupMove, 'to'>,
+  place: Omit<OffsetReset, 'to'>,
   position: string,
 ): Promise<undefined> {
   const to = startPosition(position, Date.now());
   const { admin } = await context.client();
   try {
-    showPositions(context, await admin.moveGroup(argumentOf(context, 0), { ...place, to }));
+    showPositions(context, await admin.resetGroupOffsets(argumentOf(context, 0), { ...place, to }));
   } catch (error) {
     throw withDateHint(error, position);
   }

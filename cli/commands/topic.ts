@@ -1,6 +1,6 @@
 /** `walrus topic ...`. */
 import { WalrusError } from '../../client/index.ts';
-import type { TopicSettingUpdates, TopicSettingValues } from '../../client/index.ts';
+import type { TopicConfigUpdates, TopicConfigValues } from '../../client/index.ts';
 import { mapAtOnce } from '../atOnce.ts';
 import type { CommandBody, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
@@ -28,7 +28,8 @@ export const topicCreate: CommandBody = {
       description: 'Number of partitions, up to 1000.',
       default: '1',
     },
-    replicas: {
+    'replication-factor': {
+      alias: 'replicas',
       kind: 'integer',
       value: 'R',
       description: 'Number of replicas, each on a disk of its own: 1, 3 or 5.',
@@ -65,7 +66,7 @@ export const topicCreate: CommandBody = {
 };
 
 /** A new topic has the defaults anyway. */
-function withoutDefaults(settings: TopicSettingUpdates): TopicSettingValues {
+function withoutDefaults(settings: TopicConfigUpdates): TopicConfigValues {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null));
 }
 
@@ -80,7 +81,7 @@ const ACK_QUORUMS: ReadonlyMap<number, number> = new Map([
 export function replicationOf(
   given: Given,
 ): { readonly replicas: number; readonly ackQuorum: number } | null {
-  const replicas = integerOf(given, 'replicas');
+  const replicas = integerOf(given, 'replication-factor');
   const ackQuorum = integerOf(given, 'ack-quorum');
   if (replicas === undefined && ackQuorum === undefined) return null;
   for (const [count, quorum] of ACK_QUORUMS) {
@@ -135,7 +136,7 @@ export const topicDescribe: CommandBody = {
     const name = topicOf(context, 'describe');
     const { admin } = await context.client();
     if (name === null) {
-      const settings = await admin.describeDefaults();
+      const settings = await admin.describeDefaultConfigs();
       const rows = [['SETTING', 'VALUE', 'SOURCE'], ...settingRows(settings)];
       context.output.table({ settings }, rows);
       return undefined;

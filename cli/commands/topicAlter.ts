@@ -35,7 +35,7 @@ export const topicAlter: CommandBody = {
       throw new UsageError('--partitions needs a TOPIC: partitions have no default');
     }
     const { admin } = await context.client();
-    if (topic === null) await admin.alterDefaults(settings);
+    if (topic === null) await admin.alterDefaultConfigs(settings);
     else
       await admin.alterTopic(
         topic,
@@ -66,7 +66,9 @@ export async function remarkOnFrames(context: CommandContext, topic: string | nu
   if (!isGiven(context, 'max-record-bytes')) return;
   const { admin } = await context.client();
   const settings =
-    topic === null ? await admin.describeDefaults() : (await admin.describeTopic(topic)).settings;
+    topic === null
+      ? await admin.describeDefaultConfigs()
+      : (await admin.describeTopic(topic)).settings;
   const remark = frameRemark(settings);
   if (remark !== null) context.output.warn(remark);
 }

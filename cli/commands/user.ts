@@ -2,13 +2,13 @@
 import { nearest } from '../../base/nearest.ts';
 import { USER_LIMITS } from '../../base/userLimits.ts';
 import { WalrusError } from '../../client/index.ts';
-import type { LimitedUser } from '../../client/index.ts';
+import type { UserQuotas } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf } from '../command.ts';
 import { numberFlags, numbersOf } from '../parsing/numberFlags.ts';
 import { PASSWORD_FLAGS, PASSWORD_NOTE, newPassword } from '../input/newPassword.ts';
 import { UsageError } from '../parsing/usageError.ts';
-import { limitRows, limitRowsOf } from '../output/quotas.ts';
+import { quotaRows, quotaRowsOf } from '../output/quotas.ts';
 import { counted } from '../parsing/values.ts';
 
 const NAME = { name: 'USER', description: 'the name of the user' };
@@ -24,7 +24,7 @@ export const userCreate: CommandBody = {
       const advice = `to change the password, use walrus user password`;
       throw new Error(`There is a user ${name} already: ${advice}`);
     }
-    await admin.putUser({ name, password: await newPassword(context, name) });
+    await admin.upsertUser({ name, password: await newPassword(context, name) });
     context.output.result({ user: name }, `Created user ${name}`);
     return undefined;
   },
@@ -39,7 +39,7 @@ export const userPassword: CommandBody = {
     const { admin } = await context.client();
     const users = await admin.listUsers();
     if (!users.includes(name)) throw userNotFound(name, users);
-    await admin.putUser({ name, password: await newPassword(context, name) });
+    await admin.upsertUser({ name, password: await newPassword(context, name) });
     context.output.result({ user: name }, `Changed the password of ${name}`);
     return undefined;
   },
@@ -62,7 +62,7 @@ export const userDelete: CommandBody = {
 };
 
 async function noteRules(context: CommandContext, name: string): Promise<void> {
-  const rules = await (await context.client()).admin.listRules();
+  const rules = await (await context.client()).admin.listAcls();
   const { length: left } = rules.filter(({ principal }) => principal === name);
   if (left === 0) return;
   const stay = left === 1 ? 'stays' : 'stay';
@@ -79,15 +79,15 @@ export const userList: CommandBody = {
   },
 };
 
-const LIMIT_FLAGS = numberFlags(USER_LIMITS);
+const QUOTA_FLAGS = numberFlags(USER_LIMITS);
 const LIMITED = {
   ...NAME,
   description: "the name of the user, or '*' for each one without a limit",
 };
 
-export const userLimit: CommandBody = {
+export const quotaSet: CommandBody = {
   args: [LIMITED],
-  flags: LIMIT_FLAGS,
+  flags: QUOTA_FLAGS,
   notes: [
     'A user who exceeds a rate is slowed down, without errors. Requests on too many connections are refused. Each node counts for itself: on three nodes, a user can take three times as much.',
     "`default` removes a limit of the user, so that the one of '*' applies again. With `unlimited`, neither applies. `anonymous` is whoever does not sign in.",
@@ -96,36 +96,36 @@ export const userLimit: CommandBody = {
     const name = argumentOf(context, 0);
     const limits = numbersOf(USER_LIMITS, context);
     if (Object.keys(limits).length === 0) {
-      const flags = Object.keys(LIMIT_FLAGS).map((flag) => `--${flag}`);
+      const flags = Object.keys(QUOTA_FLAGS).map((flag) => `--${flag}`);
       throw new UsageError(
         `Give ${flags.join(', ')}; to see the limits, use walrus user limits ${name}`,
       );
     }
     const { admin } = await context.client();
-    await admin.limitUser(name, limits);
-    showLimits(context, name, await admin.listUserLimits());
+    await admin.alterUserQuotas(name, limits);
+    showQuotas(context, name, await admin.listUserQuotas());
     return undefined;
   },
 };
 
-export const userLimits: CommandBody = {
+export const quotaList: CommandBody = {
   args: [{ ...NAME, description: 'shows all limits that hold for this user', isOptional: true }],
   flags: {},
   async run(context) {
-    const users = await (await context.client()).admin.listUserLimits();
-    showLimits(context, context.args[0], users);
+    const users = await (await context.client()).admin.listUserQuotas();
+    showQuotas(context, context.args[0], users);
     return undefined;
   },
 };
 
-function showLimits(
+function showQuotas(
   { output }: CommandContext,
   user: string | undefined,
-  users: readonly LimitedUser[],
+  users: readonly UserQuotas[],
 ): void {
-  const rows = user === undefined ? limitRows(users) : limitRowsOf(user, users);
+  const rows = user === undefined ? quotaRows(users) : quotaRowsOf(user, users);
   const named = rows.map(([name, limit, value, source]) => ({ user: name, limit, value, source }));
-  output.table(named, [['USER', 'LIMIT', 'VALUE', 'SOURCE'], ...rows]);
+  output.table(named, [['USER', 'QUOTA', 'VALUE', 'SOURCE'], ...rows]);
 }
 
 function userNotFound(name: string, users: readonly string[]): WalrusError {

@@ -244,11 +244,11 @@ async function departuresOf(admin: Admin): Promise<Facts['departures']> {
 
 interface GroupSource {
   listGroups(): Promise<readonly string[]>;
-  describeGroup(group: string): Promise<readonly GroupPosition[]>;
+  listGroupOffsets(group: string): Promise<readonly CommittedOffset[]>;
 }
 
 /** A missing field is unknown. */
-interface GroupPosition {
+interface CommittedOffset {
   readonly topic: string;
   readonly partition: number;
   readonly isBelowStart?: boolean | undefined;
@@ -260,7 +260,7 @@ interface GroupPosition {
 function adminByHttp(address: string): GroupSource {
   return {
     listGroups: async () => ((await askAdmin(address, 'GET', '/groups')) as GroupNames).groups,
-    describeGroup: async (group) => {
+    listGroupOffsets: async (group) => {
       const isDots = /^\.{0,2}$/.test(group); // a URL drops such a path segment
       const path = `/groups${isDots ? '?name=' : '/'}${encodeURIComponent(group)}`;
       return ((await askAdmin(address, 'GET', path)) as GroupStatus).positions;
@@ -271,7 +271,7 @@ function adminByHttp(address: string): GroupSource {
 async function groupsOf(admin: GroupSource): Promise<readonly GroupFacts[]> {
   const names = (await admin.listGroups()).slice(0, GROUPS_COUNT_MAX);
   const found = await mapAtOnce(names, ASKED_AT_ONCE_MAX, async (group) => {
-    const { value } = await attempt(() => admin.describeGroup(group)); // it may be deleted by now
+    const { value } = await attempt(() => admin.listGroupOffsets(group)); // it may be deleted by now
     return (value ?? []).map(({ topic, partition, isBelowStart, lag, unmovedMs }) => ({
       group,
       topic,

@@ -1,5 +1,5 @@
 /** Help texts and docs/cli.md, made from the table of commands. Pure. */
-import type { Command, FlagSpec } from '../command.ts';
+import type { Command, CommandEntry, FlagSpec } from '../command.ts';
 import { EXIT, EXIT_MEANINGS } from './output.ts';
 import { GLOBAL_FLAGS } from '../parsing/parse.ts';
 
@@ -18,7 +18,8 @@ function flagRows(flags: Readonly<Record<string, FlagSpec>>): [string, string][]
     const standard = spec.default === undefined ? '' : ` Default: ${spec.default}.`;
     const value = spec.value === undefined ? '' : ` ${spec.value}`;
     const short = spec.short === undefined ? '' : `-${spec.short}, `;
-    return [`${short}--${name}${value}`, `${spec.description}${choices}${standard}`];
+    const alias = spec.alias === undefined ? '' : ` Alias: --${spec.alias}.`;
+    return [`${short}--${name}${value}`, `${spec.description}${choices}${standard}${alias}`];
   });
 }
 
@@ -30,6 +31,7 @@ function columns(rows: readonly (readonly [string, string])[]): string[] {
 /** The help of one command. */
 export function commandHelp(command: Command): string {
   const lines = [command.summary, '', `Usage: ${usageOf(command)}`];
+  if (command.alias !== undefined) lines.push(`Alias: walrus ${command.alias}`);
   if (command.args.length > 0) {
     lines.push('', ...columns(command.args.map(({ name, description }) => [name, description])));
   }
@@ -38,20 +40,25 @@ export function commandHelp(command: Command): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** The list of all commands, or of some. */
-export function overview(commands: readonly Pick<Command, 'name' | 'summary'>[]): string {
-  const rows = commands.map(({ name, summary }): [string, string] => [name, summary]);
-  const usage =
-    'Usage: walrus COMMAND [arguments] [flags]. For details: walrus COMMAND --help. For the version: walrus --version';
-  return `${[usage, '', ...columns(rows)].join('\n')}\n`;
+/** Lists commands under their headings. */
+export function overview(commands: readonly CommandEntry[]): string {
+  const lines = ['Usage: walrus COMMAND [arguments] [flags]'];
+  for (const [heading, entries] of Map.groupBy(commands, (command) => command.heading)) {
+    lines.push('', `${heading}:`, ...columns(entries.map(({ name, summary }) => [name, summary])));
+  }
+  lines.push('', 'Run walrus COMMAND --help for details, or walrus --version for the version.');
+  return `${lines.join('\n')}\n`;
 }
 
 /** docs/cli.md. */
 export function cliDocument(commands: readonly Command[]): string {
+  const sections = Map.groupBy(commands, ({ heading }) => heading);
   const lines = [
     '# The command line',
     '',
     'To install `walrus`, or to start it quickly in a checkout, see [install.md](install.md). This page is generated from the table of commands (`cli/commands.ts`).',
+    '',
+    ...[...sections].map(([heading, entries]) => `- ${heading}: ${entries.map(link).join(', ')}`),
     '',
     '## Flags of every command',
     '',
@@ -65,14 +72,40 @@ export function cliDocument(commands: readonly Command[]): string {
     ),
     '',
   ];
-  for (const command of commands) {
-    lines.push(`## ${command.name}`, '', command.summary, '', '```', usageOf(command), '```', '');
-    for (const { name, description } of command.args) lines.push(`- \`${name}\`: ${description}`);
-    if (command.args.length > 0) lines.push('');
-    lines.push(...flagTable(command.flags));
-    for (const note of command.notes ?? []) lines.push(note, '');
-  }
+  for (const [heading, entries] of sections) lines.push(`## ${heading}`, '', ...section(entries));
   return `${lines.join('\n').trimEnd()}\n`;
+}
+
+function link({ name }: Command): string {
+  return `[${name}](#${name.replaceAll(' ', '-')})`;
+}
+
+/** A flag that several commands of a section share is described once. */
+function section(commands: readonly Command[]): string[] {
+  return commands.flatMap((command, index) => {
+    const { name, alias, summary, args } = command;
+    const lines = [`### ${name}`, '', summary, '', '```', usageOf(command), '```', ''];
+    if (alias !== undefined) lines.push(`Alias: \`walrus ${alias}\`.`, '');
+    for (const each of args) lines.push(`- \`${each.name}\`: ${each.description}`);
+    if (args.length > 0) lines.push('');
+    return [
+      ...lines,
+      ...flagLines(command, commands.slice(0, index)),
+      ...(command.notes ?? []).flatMap((note) => [note, '']),
+    ];
+  });
+}
+
+function flagLines({ flags }: Command, earlier: readonly Command[]): string[] {
+  const bySource = Map.groupBy(Object.entries(flags), ([name, spec]) =>
+    earlier.find((other) => other.flags[name] === spec),
+  );
+  const lines = flagTable(Object.fromEntries(bySource.get(undefined) ?? []));
+  for (const [source, shared] of bySource) {
+    const names = shared.map(([name]) => `\`--${name}\``).join(', ');
+    if (source !== undefined) lines.push(`As for ${link(source)}: ${names}.`, '');
+  }
+  return lines;
 }
 
 function flagTable(flags: Readonly<Record<string, FlagSpec>>): string[] {

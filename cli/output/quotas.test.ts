@@ -1,21 +1,21 @@
 import { expect, test } from '@jest/globals';
 import { USER_LIMITS } from '../../base/userLimits.ts';
 import { numbersOf } from '../parsing/numberFlags.ts';
-import { limitRows, limitRowsOf } from './quotas.ts';
+import { quotaRows, quotaRowsOf } from './quotas.ts';
 
 function given(flags: Readonly<Record<string, string>>) {
   const entries = Object.entries(flags).map(([flag, value]) => [flag, [value]] as const);
   return numbersOf(USER_LIMITS, { args: [], flags: new Map(entries) });
 }
 
-test('limits of a user are given as sizes, counts and words', () => {
-  const limits = {
+test('quotas of a user are given as sizes, counts and words', () => {
+  const quotas = {
     produce: '500 kB',
     consume: 'default',
     requests: '1000',
     connections: 'Unlimited',
   };
-  expect(given(limits)).toEqual({
+  expect(given(quotas)).toEqual({
     produceBytesPerSecond: 500_000,
     consumeBytesPerSecond: null,
     requestsPerSecond: 1000,
@@ -26,21 +26,21 @@ test('limits of a user are given as sizes, counts and words', () => {
   expect(() => given({ connections: '1k' })).toThrow(`${range}, not "1k"`);
 });
 
-test('limits of a user are shown with their source', () => {
+test('quotas of a user are shown with their source', () => {
   const users = [
-    { user: '*', limits: { connections: 10, produceBytesPerSecond: 1_048_576 } },
-    { user: 'alice', limits: { connections: 'unlimited' } },
+    { user: '*', quotas: { connections: 10, produceBytesPerSecond: 1_048_576 } },
+    { user: 'alice', quotas: { connections: 'unlimited' } },
   ] as const;
-  expect(limitRows(users)).toEqual([
+  expect(quotaRows(users)).toEqual([
     ['*', 'produce', '1MiB', 'default of all users'],
     ['*', 'connections', '10', 'default of all users'],
     ['alice', 'connections', 'unlimited', 'set for the user'],
   ]);
-  expect(limitRowsOf('alice', users)).toEqual([
+  expect(quotaRowsOf('alice', users)).toEqual([
     ['alice', 'produce', '1MiB', 'default of all users'],
     ['alice', 'consume', 'unlimited', 'built in'],
     ['alice', 'requests', 'unlimited', 'built in'],
     ['alice', 'connections', 'unlimited', 'set for the user'],
   ]);
-  expect(limitRowsOf('*', users)[3]).toEqual(['*', 'connections', '10', 'default of all users']);
+  expect(quotaRowsOf('*', users)[3]).toEqual(['*', 'connections', '10', 'default of all users']);
 });

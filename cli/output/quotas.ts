@@ -1,31 +1,31 @@
-/** How limits of users are shown. Pure. */
+/** How quotas of users are shown. Pure. */
 import { ANY } from '../../base/access.ts';
 import { USER_LIMITS, USER_LIMIT_NAMES } from '../../base/userLimits.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
-import type { LimitedUser, UserLimitValues } from '../../client/index.ts';
+import type { UserQuotas, QuotaValues } from '../../client/index.ts';
 import { showNumber } from '../parsing/numberFlags.ts';
 
 /** Rows of a table: user, limit, value, source. */
-export function limitRows(users: readonly LimitedUser[]): string[][] {
-  return users.flatMap(({ user, limits }) =>
-    USER_LIMIT_NAMES.filter((name) => limits[name] !== undefined).map((name) =>
-      rowOf(user, name, { own: limits, usual: {} }),
+export function quotaRows(users: readonly UserQuotas[]): string[][] {
+  return users.flatMap(({ user, quotas }) =>
+    USER_LIMIT_NAMES.filter((name) => quotas[name] !== undefined).map((name) =>
+      rowOf(user, name, { own: quotas, usual: {} }),
     ),
   );
 }
 
 /** The same for one user, with what holds where nothing is set for it. */
-export function limitRowsOf(user: string, users: readonly LimitedUser[]): string[][] {
-  const limitsOf = (name: string): UserLimitValues =>
-    users.find((each) => each.user === name)?.limits ?? {};
-  const limits = { own: limitsOf(user), usual: limitsOf(ANY) };
-  return USER_LIMIT_NAMES.map((name) => rowOf(user, name, limits));
+export function quotaRowsOf(user: string, users: readonly UserQuotas[]): string[][] {
+  const quotasOf = (name: string): QuotaValues =>
+    users.find((each) => each.user === name)?.quotas ?? {};
+  const quotas = { own: quotasOf(user), usual: quotasOf(ANY) };
+  return USER_LIMIT_NAMES.map((name) => rowOf(user, name, quotas));
 }
 
 function rowOf(
   user: string,
   name: UserLimitName,
-  { own, usual }: { readonly own: UserLimitValues; readonly usual: UserLimitValues },
+  { own, usual }: { readonly own: QuotaValues; readonly usual: QuotaValues },
 ): string[] {
   const value = own[name] ?? usual[name];
   const isOfUser = own[name] !== undefined && user !== ANY;

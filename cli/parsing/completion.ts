@@ -4,7 +4,7 @@
  */
 import { shellWord } from '../../base/quoting.ts';
 import type { CommandBody, CommandEntry, FlagSpec } from '../command.ts';
-import { GLOBAL_FLAGS, findCommand } from './parse.ts';
+import { GLOBAL_FLAGS, findCommand, mainFlagName } from './parse.ts';
 import { splitWords } from './words.ts';
 
 /** Words that only the prompt knows. */
@@ -50,7 +50,8 @@ async function valuesOf(
 ): Promise<readonly string[]> {
   const flags = { ...own, ...GLOBAL_FLAGS };
   const takesValue = (word: string | undefined): FlagSpec | undefined => {
-    const spec = word?.startsWith('--') === true ? flags[word.slice(2)] : undefined;
+    const spec =
+      word?.startsWith('--') === true ? flags[mainFlagName(flags, word.slice(2))] : undefined;
     return spec?.kind === 'switch' ? undefined : spec;
   };
   const [, joined] = /^(--[^=]+)=/.exec(words.at(-1) ?? '') ?? [];

@@ -11,6 +11,7 @@ const SHORT_FLAG = /^-[a-z]/i;
 export const GLOBAL_FLAGS: Readonly<Record<string, FlagSpec>> = {
   addr: {
     kind: 'list',
+    alias: 'bootstrap-server',
     value: 'HOST:PORT[,HOST:PORT]',
     description: 'Nodes to connect to.',
     default: '$WALRUS_ADDR, or the nodes of `walrus dev`: 127.0.0.1:9091, 9092 and 9093',
@@ -49,7 +50,7 @@ function readWords(command: Command, argv: readonly string[], takesShort: boolea
       args.push(argument);
       continue;
     }
-    const { name } = flag;
+    const name = mainFlagName(specs, flag.name);
     const spec = Object.hasOwn(specs, name) ? specs[name] : undefined;
     if (spec === undefined) throw unknownFlag(command, `--${name}`);
     let { value } = flag;
@@ -57,9 +58,14 @@ function readWords(command: Command, argv: readonly string[], takesShort: boolea
       i += 1;
       value = argv[i];
     }
-    add(flags, name, checked(spec, name, value));
+    add(flags, name, checked(spec, flag.name, value));
   }
   return { args, flags };
+}
+
+/** Resolves the alias of a flag. Any other name is returned unchanged. */
+export function mainFlagName(specs: Readonly<Record<string, FlagSpec>>, name: string): string {
+  return Object.entries(specs).find(([, { alias }]) => alias === name)?.[0] ?? name;
 }
 
 interface WrittenFlag {
@@ -166,7 +172,7 @@ export function unknownFlag(command: Pick<Command, 'name' | 'flags'>, given: str
   return new UsageError(`Unknown flag ${given}: ${hint}`);
 }
 
-type Named = Pick<Command, 'name'>;
+type Named = Pick<Command, 'name' | 'alias'>;
 
 /** Finds a command by the first words of the line. The longest name wins. */
 export function findCommand<Entry extends Named>(
@@ -175,7 +181,7 @@ export function findCommand<Entry extends Named>(
 ): { readonly command: Entry; readonly rest: readonly string[] } | null {
   for (const count of [2, 1]) {
     const name = words.slice(0, count).join(' ');
-    const command = commands.find((each) => each.name === name);
+    const command = commands.find((each) => each.name === name || each.alias === name);
     if (command !== undefined) return { command, rest: words.slice(count) };
   }
   return null;
@@ -190,7 +196,9 @@ export function groupOf<Entry extends Named>(commands: readonly Entry[], word: s
 export function unknownCommand(commands: readonly Named[], words: readonly string[]): never {
   const [word = ''] = words;
   const pair = words.slice(0, 2).join(' ');
-  const names = commands.map(({ name }) => name);
+  const names = commands.flatMap(({ name, alias }) =>
+    alias === undefined ? [name] : [name, alias],
+  );
   const nearWord = nearest(
     word,
     names.filter((name) => !name.includes(' ')),

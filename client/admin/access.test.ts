@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { isPassword } from '../../protocol/scram.ts';
-import { rulesToSend, userToSend } from './access.ts';
-import type { AccessRuleOptions, NewUser } from './access.ts';
+import { aclsToSend, userToSend } from './access.ts';
+import type { AclOptions, NewUser } from './access.ts';
 import { systemWorld } from '../io/system.ts';
 
-const RULE: AccessRuleOptions = {
+const RULE: AclOptions = {
   principal: 'alice',
   resource: 'topic',
   name: 'orders',
@@ -29,17 +29,17 @@ test('userToSend() makes verifiers that fit the password, each time others', () 
 
 test.each<[unknown, string]>([
   [{ name: 'alice', password: '' }, 'a string that is not empty'],
-  [{ name: 'alice' }, 'Option "password" of putUser() is missing'],
-  [{ name: '*', password: 'x' }, '* stands for everybody'],
+  [{ name: 'alice' }, 'Option "password" of upsertUser() is missing'],
+  [{ name: '*', password: 'x' }, '* stands for all users'],
   [{ name: 'alice', pasword: 'x' }, 'did you mean "password"?'],
-])('putUser() refuses %j', (user, message) => {
+])('upsertUser() refuses %j', (user, message) => {
   expect(() => userToSend(systemWorld(), user as NewUser)).toThrow(message);
 });
 
-test('rulesToSend() fills in what is usual', () => {
-  const cluster: AccessRuleOptions = { principal: '*', resource: 'cluster', operation: 'Describe' };
+test('aclsToSend() fills in what is usual', () => {
+  const cluster: AclOptions = { principal: '*', resource: 'cluster', operation: 'Describe' };
   const usual = { pattern: 'literal', effect: 'allow' };
-  expect(rulesToSend({ add: [RULE, cluster] })).toEqual({
+  expect(aclsToSend({ add: [RULE, cluster] })).toEqual({
     add: [
       { ...RULE, ...usual },
       { ...cluster, ...usual, name: '*' },
@@ -53,6 +53,6 @@ test.each<[object, string]>([
   [{ add: [{ ...RULE, operation: 'read' }] }, 'must be one of "All", "Read"'],
   [{ add: [{ ...RULE, name: undefined }] }, 'no topic has a name like ""'],
   [{ remove: [{ ...RULE, resource: 'cluster' }] }, 'the cluster has no name but *'],
-])('alterRules() refuses %j', (changes, message) => {
-  expect(() => rulesToSend(changes)).toThrow(message);
+])('alterAcls() refuses %j', (changes, message) => {
+  expect(() => aclsToSend(changes)).toThrow(message);
 });

@@ -27,7 +27,7 @@ export interface NewUser {
 }
 
 /** A rule to add or to remove. */
-export interface AccessRuleOptions {
+export interface AclOptions {
   /** The name of a user, or `*` for everybody. */
   readonly principal: string;
   readonly resource: AccessRule['resource'];
@@ -41,19 +41,19 @@ export interface AccessRuleOptions {
 }
 
 /** Changes of the access rules, which take effect together. */
-export interface AccessRuleChanges {
-  readonly add?: readonly AccessRuleOptions[];
-  readonly remove?: readonly AccessRuleOptions[];
+export interface AclChanges {
+  readonly add?: readonly AclOptions[];
+  readonly remove?: readonly AclOptions[];
 }
 
 const NEW_USER: OptionsOf<NewUser> = {
-  call: 'putUser()',
+  call: 'upsertUser()',
   main: 'name',
   kinds: { name: required(STRING), password: required(NON_EMPTY_STRING) },
 };
 
-const RULE: OptionsOf<AccessRuleOptions> = {
-  call: 'a rule of alterRules()',
+const RULE: OptionsOf<AclOptions> = {
+  call: 'a rule of alterAcls()',
   main: 'principal',
   kinds: {
     principal: required(STRING),
@@ -68,8 +68,8 @@ const RULE: OptionsOf<AccessRuleOptions> = {
 /** Each rule is checked by itself. */
 const RULES: Kind = listOf('rules', { wanted: 'a rule', accepts: () => true });
 
-const CHANGES: OptionsOf<AccessRuleChanges> = {
-  call: 'alterRules()',
+const CHANGES: OptionsOf<AclChanges> = {
+  call: 'alterAcls()',
   main: 'add',
   kinds: { add: RULES, remove: RULES },
 };
@@ -94,12 +94,12 @@ export function userToSend({ random, scram }: ClientWorld, user: NewUser): UserR
 }
 
 /** @throws {WalrusError} INVALID_CONFIG */
-export function rulesToSend(changes: AccessRuleChanges): AlterRulesRequest {
+export function aclsToSend(changes: AclChanges): AlterRulesRequest {
   const { add = [], remove = [] } = checkOptions(CHANGES, changes);
-  return { add: add.map(ruleToSend), remove: remove.map(ruleToSend) };
+  return { add: add.map(aclToSend), remove: remove.map(aclToSend) };
 }
 
-function ruleToSend(options: AccessRuleOptions): AccessRule {
+function aclToSend(options: AclOptions): AccessRule {
   const given = checkOptions(RULE, options);
   const name = given.resource === 'cluster' ? ANY : '';
   const rule: AccessRule = { name, pattern: 'literal', effect: 'allow', ...given };

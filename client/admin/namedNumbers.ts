@@ -11,7 +11,7 @@ type Value = number | typeof WORD | null;
 type Options = Readonly<Record<string, Value | undefined>>;
 
 export interface NumbersCall {
-  /** For messages: `limitUser()`. */
+  /** For messages: `alterUserQuotas()`. */
   readonly call: string;
   readonly kinds: NumberKinds;
   /** null takes a number back to its default. */

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import type { GroupMove } from './offsetReset.ts';
+import type { OffsetReset } from './offsetReset.ts';
 import { FakeCluster } from '../testing/fakeCluster.ts';
 import { bytesOf } from '../testing/records.ts';
 
@@ -27,15 +27,15 @@ async function filled(): Promise<FakeCluster> {
   return cluster;
 }
 
-async function move(cluster: FakeCluster, options: GroupMove): Promise<string[]> {
-  const moved = await cluster.until(cluster.client().admin.moveGroup('g', options));
+async function move(cluster: FakeCluster, options: OffsetReset): Promise<string[]> {
+  const moved = await cluster.until(cluster.client().admin.resetGroupOffsets('g', options));
   const texts = moved.map(({ topic, partition, offset }) => `${topic}/${partition}@${offset}`);
   const kept = [...cluster.positions].map(([place, { offset }]) => `${place}@${offset}`);
   expect(kept).toEqual(expect.arrayContaining(texts));
   return texts;
 }
 
-describe('moveGroup()', () => {
+describe('resetGroupOffsets()', () => {
   test('sets one partition, a topic, or all that the group reads', async () => {
     const cluster = await filled();
     expect(await move(cluster, { topic: 'two', to: 'latest' })).toEqual(['two/0@9', 'two/1@9']);
@@ -56,10 +56,10 @@ describe('moveGroup()', () => {
     [{ topic: 'two', to: { type: 'offset', offset: 5 } }, 'INVALID_CONFIG', 'has 2 partitions'],
     [{ topic: 'none', to: 'latest' }, 'TOPIC_NOT_FOUND', 'no topic none'],
     [{ partition: 1, to: 'latest' }, 'INVALID_CONFIG', 'Name the topic of partition 1'],
-    [{ topic: 'one' }, 'INVALID_CONFIG', 'Option "to" of moveGroup() is missing'],
+    [{ topic: 'one' }, 'INVALID_CONFIG', 'Option "to" of resetGroupOffsets() is missing'],
   ] as const)('refuses %j and sets nothing', async (options, code, message) => {
     const cluster = await filled();
-    await expect(move(cluster, options as GroupMove)).rejects.toMatchObject({
+    await expect(move(cluster, options as OffsetReset)).rejects.toMatchObject({
       code,
       message: expect.stringContaining(message),
     });
@@ -83,13 +83,13 @@ describe('moveGroup()', () => {
   });
 });
 
-test('describeGroup() gives the positions alone if the cluster knows no more', async () => {
+test('listGroupOffsets() gives the positions alone if the cluster knows no more', async () => {
   const cluster = new FakeCluster(1);
   cluster.addTopic('t');
   cluster.positions.set('t/0', { offset: offset(7), changedAt: 1 });
   for (const node of cluster.nodes) {
     node.apis = node.apis.filter(({ apiKey }) => apiKey !== APIS.DescribeGroup.apiKey);
   }
-  const positions = await cluster.until(cluster.client().admin.describeGroup('g'));
+  const positions = await cluster.until(cluster.client().admin.listGroupOffsets('g'));
   expect(positions).toEqual([{ topic: 't', partition: 0, offset: 7 }]);
 });

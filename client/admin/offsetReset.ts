@@ -12,7 +12,7 @@ import { START_AT, startPosition } from '../consumer/startPosition.ts';
 import type { StartAt, StartPosition } from '../consumer/startPosition.ts';
 
 /** Which positions of a group to set, and to which value. */
-export interface GroupMove {
+export interface OffsetReset {
   /** Default: every topic in which the group has positions. */
   readonly topic?: string;
   /** Of `topic`; default: all. */
@@ -21,8 +21,8 @@ export interface GroupMove {
   readonly to: StartAt;
 }
 
-const MOVE: OptionsOf<GroupMove> = {
-  call: 'moveGroup()',
+const MOVE: OptionsOf<OffsetReset> = {
+  call: 'resetGroupOffsets()',
   main: 'to',
   kinds: { topic: NON_EMPTY_STRING, partition: wholeNumber(0), to: required(START_AT) },
 };
@@ -32,7 +32,7 @@ interface Place {
   readonly partition: number;
 }
 
-export class GroupMover {
+export class OffsetResetter {
   readonly #pool: ConnectionPool;
   readonly #group: string;
   readonly #timeoutMs: number;
@@ -44,9 +44,9 @@ export class GroupMover {
   }
 
   /** Sets all positions of a topic, or none. @returns the new ones. */
-  async move(options: GroupMove): Promise<readonly Position[]> {
+  async reset(options: OffsetReset): Promise<readonly Position[]> {
     const { topic, partition, to } = checkOptions(MOVE, options);
-    const at = startPosition('option "to" of moveGroup()', to);
+    const at = startPosition('option "to" of resetGroupOffsets()', to);
     if (topic === undefined && partition !== undefined) {
       throw new WalrusError('INVALID_CONFIG', `Name the topic of partition ${partition}, too`);
     }

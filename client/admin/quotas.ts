@@ -5,7 +5,7 @@ import type { ListUserLimitsResponse } from '../../protocol/client/listUserLimit
 import { numberOf, numbersToSend } from './namedNumbers.ts';
 
 /** How much of each node a user may take. */
-export interface UserLimitValues {
+export interface QuotaValues {
   /** What the user may send to a node in a second. */
   readonly produceBytesPerSecond?: number | 'unlimited';
   /** What the user may get from a node in a second. */
@@ -16,25 +16,25 @@ export interface UserLimitValues {
 }
 
 /** Changes of limits: null goes back to the limit of `*`. */
-export type UserLimitUpdates = {
-  readonly [Name in keyof UserLimitValues]: UserLimitValues[Name] | null;
+export type QuotaUpdates = {
+  readonly [Name in keyof QuotaValues]: QuotaValues[Name] | null;
 };
 
 /** The limits that are set for a user, or, as `*`, for each user without a limit. */
-export interface LimitedUser {
+export interface UserQuotas {
   readonly user: string;
-  readonly limits: UserLimitValues;
+  readonly quotas: QuotaValues;
 }
 
 /** @throws {WalrusError} INVALID_CONFIG */
-export function limitsToSend(limits: UserLimitUpdates): UserLimitChanges {
-  return numbersToSend({ call: 'limitUser()', kinds: USER_LIMITS, mayBeNull: true }, limits);
+export function quotasToSend(limits: QuotaUpdates): UserLimitChanges {
+  return numbersToSend({ call: 'alterUserQuotas()', kinds: USER_LIMITS, mayBeNull: true }, limits);
 }
 
-export function limitedUsers({ users }: ListUserLimitsResponse): LimitedUser[] {
+export function userQuotas({ users }: ListUserLimitsResponse): UserQuotas[] {
   return users.map(({ principal, limits }) => ({
     user: principal,
-    limits: Object.fromEntries(
+    quotas: Object.fromEntries(
       Object.entries(limits).map(([name, value]) => [name, numberOf(value)]),
     ),
   }));

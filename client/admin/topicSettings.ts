@@ -23,7 +23,7 @@ import { numberOf, numbersToSend } from './namedNumbers.ts';
 type ConfigValues = { readonly [Name in TopicConfigName]?: string | number | boolean };
 
 /** Settings of a topic. Sizes in bytes, times in ms. */
-export interface TopicSettingValues extends ConfigValues {
+export interface TopicConfigValues extends ConfigValues {
   /** How long a sealed segment is kept after it was sealed. */
   readonly retentionMs?: number | 'unlimited';
   /** How much of a partition is kept. */
@@ -37,12 +37,12 @@ export interface TopicSettingValues extends ConfigValues {
 }
 
 /** Changes of settings: null takes one back to the default. */
-export type TopicSettingUpdates = {
-  readonly [Name in keyof TopicSettingValues]: TopicSettingValues[Name] | null;
+export type TopicConfigUpdates = {
+  readonly [Name in keyof TopicConfigValues]: TopicConfigValues[Name] | null;
 };
 
 /** A setting that holds. */
-export interface DescribedSetting {
+export interface DescribedConfig {
   readonly value: number | 'unlimited';
   /** Set for the topic, for all topics of the cluster, or by nobody. */
   readonly source: SettingSource;
@@ -53,12 +53,12 @@ export interface DescribedSetting {
   readonly effective?: number;
 }
 
-export type DescribedSettings = {
-  readonly [Name in TopicSettingName]?: DescribedSetting;
-} & DescribedConfigs;
+export type DescribedConfigs = {
+  readonly [Name in TopicSettingName]?: DescribedConfig;
+} & DescribedKafkaConfigs;
 
 /** The other configs that are set for a topic or for the cluster, by their Kafka names. */
-type DescribedConfigs = {
+type DescribedKafkaConfigs = {
   readonly [Name in TopicConfigName]?: { readonly value: string; readonly source: SettingSource };
 };
 
@@ -69,7 +69,7 @@ type DescribedConfigs = {
  */
 export function settingsToSend(
   call: string,
-  settings: TopicSettingValues = {},
+  settings: TopicConfigValues = {},
 ): TopicSettings | undefined {
   const values = valuesToSend(call, settings, false);
   return Object.keys(values).length === 0 ? undefined : (values as TopicSettings);
@@ -81,14 +81,14 @@ export function settingsToSend(
  */
 export function changesToSend(
   call: string,
-  settings: TopicSettingUpdates = {},
+  settings: TopicConfigUpdates = {},
 ): TopicSettingChanges {
   return valuesToSend(call, settings, true);
 }
 
 function valuesToSend(
   call: string,
-  settings: TopicSettingUpdates,
+  settings: TopicConfigUpdates,
   mayBeNull: boolean,
 ): TopicSettingChanges {
   const isObject = OBJECT.accepts(settings);
@@ -137,12 +137,12 @@ export function describedSettings({
   settings,
   frameRecordBytes,
   configs,
-}: DescribeSettingsResponse): DescribedSettings {
+}: DescribeSettingsResponse): DescribedConfigs {
   const limits: TopicSettings = {
     maxRecordBytes: frameRecordBytes,
     segmentMs: settings.find(({ name }) => name === 'retentionMs')?.value ?? UNLIMITED,
   };
-  const entries = settings.map(({ name, value, source }): [string, DescribedSetting] => {
+  const entries = settings.map(({ name, value, source }): [string, DescribedConfig] => {
     const described = { value: numberOf(value), source } as const;
     const { [name]: effective = UNLIMITED } = limits;
     return [name, value > effective ? { ...described, effective } : described];

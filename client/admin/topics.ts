@@ -16,27 +16,34 @@ import type { AlterTopicRequest } from '../../protocol/client/alterTopic.ts';
 import type { CreateTopicRequest } from '../../protocol/client/createTopic.ts';
 import { checkTopicName } from '../../protocol/topicName.ts';
 import { changesToSend, settingsToSend } from './topicSettings.ts';
-import type { TopicSettingUpdates, TopicSettingValues } from './topicSettings.ts';
+import type { TopicConfigUpdates, TopicConfigValues } from './topicSettings.ts';
 
 /** A topic to create. */
 export interface NewTopic {
   readonly name: string;
   /** Default 1. */
   readonly partitions?: number;
-  /** Needs `ackQuorum`, too. Default: as many as the cluster has nodes for. */
+  /** 1, 3 or 5. Default: 3, or 1 on a single node. */
+  readonly replicationFactor?: number;
+  /** Alias of `replicationFactor` that also requires `ackQuorum`. */
   readonly replicas?: number;
+  /** How many replicas must store a record before it is acknowledged. Default: a majority. */
   readonly ackQuorum?: number;
-  /** If the topic exists already, this counts as success. */
+  /** Succeeds if the topic already exists. */
   readonly ifNotExists?: boolean;
-  /** What is absent comes from the cluster's defaults. */
-  readonly settings?: TopicSettingValues;
+  /** Omitted configs use the cluster defaults. */
+  readonly configs?: TopicConfigValues;
+  /** Alias of `configs`. */
+  readonly settings?: TopicConfigValues;
 }
 
-/** What is to change about a topic. */
+/** Changes to a topic. */
 export interface TopicChanges {
-  /** null takes a setting back to the default; what is absent stays. */
-  readonly settings?: TopicSettingUpdates;
-  /** How many there are to be; they cannot be taken away. */
+  /** null restores the default; omitted configs are unchanged. */
+  readonly configs?: TopicConfigUpdates;
+  /** Alias of `configs`. */
+  readonly settings?: TopicConfigUpdates;
+  /** The new partition count, which cannot decrease. */
   readonly partitions?: number;
 }
 
@@ -48,39 +55,65 @@ const NEW_TOPIC: OptionsOf<NewTopic> = {
   kinds: {
     name: required(STRING),
     partitions: NUMBER, // which ones there can be is said with the name of the topic
+    replicationFactor: NUMBER,
     replicas: NUMBER,
     ackQuorum: NUMBER,
     ifNotExists: BOOLEAN,
+    configs: OBJECT,
     settings: OBJECT,
   },
 };
 
 const TOPIC_CHANGES: OptionsOf<TopicChanges> = {
   call: 'alterTopic()',
-  main: 'settings',
-  kinds: { settings: OBJECT, partitions: wholeNumber(1, TOPIC_PARTITIONS_MAX) },
+  main: 'configs',
+  kinds: { configs: OBJECT, settings: OBJECT, partitions: wholeNumber(1, TOPIC_PARTITIONS_MAX) },
 };
 
 /** @throws {WalrusError} INVALID_TOPIC_NAME, INVALID_REPLICATION, INVALID_CONFIG */
 export function topicToSend(topic: NewTopic): CreateTopicRequest {
   const wanted = checkOptions(NEW_TOPIC, topic);
-  const { partitions = 1, ifNotExists = false } = wanted;
-  checkNewTopic(wanted);
-  const settings = settingsToSend('the settings of createTopic()', wanted.settings);
-  return { ...wanted, partitions, ifNotExists, settings };
+  const { name, partitions = 1, ifNotExists = false, replicationFactor } = wanted;
+  const replicas = eitherOption(wanted, 'replicationFactor', 'replicas');
+  checkNewTopic(wanted, replicas);
+  const majority =
+    replicationFactor === undefined ? undefined : Math.floor(replicationFactor / 2) + 1;
+  const ackQuorum = wanted.ackQuorum ?? majority;
+  const configs = eitherOption(wanted, 'configs', 'settings');
+  const settings = settingsToSend('the configs of createTopic()', configs);
+  return { name, partitions, replicas, ackQuorum, ifNotExists, settings };
+}
+
+function eitherOption<Options, Name extends keyof Options & string>(
+  options: Options,
+  name: Name,
+  alias: Name,
+): Options[Name] {
+  if (options[name] === undefined) return options[alias];
+  if (options[alias] === undefined) return options[name];
+  throw new WalrusError(
+    'INVALID_CONFIG',
+    `Option "${alias}" is an alias of "${name}": set only one`,
+  );
 }
 
 /** @throws {WalrusError} INVALID_TOPIC_NAME, INVALID_CONFIG */
 export function topicChangesToSend(name: string, topicChanges: TopicChanges): AlterTopicRequest {
   checkArgument('The name of alterTopic()', name, STRING);
   checkTopicName(name);
-  const { settings, partitions } = checkOptions(TOPIC_CHANGES, topicChanges);
-  const changes = changesToSend('the settings of alterTopic()', settings);
-  return { name, partitions, changes };
+  const wanted = checkOptions(TOPIC_CHANGES, topicChanges);
+  const changes = changesToSend(
+    'the configs of alterTopic()',
+    eitherOption(wanted, 'configs', 'settings'),
+  );
+  return { name, partitions: wanted.partitions, changes };
 }
 
 /** Refuses what no cluster would accept, before anything is sent. */
-function checkNewTopic({ name, partitions = 1, replicas, ackQuorum }: NewTopic): void {
+function checkNewTopic(
+  { name, partitions = 1, ackQuorum }: NewTopic,
+  replicas: number | undefined,
+): void {
   checkTopicName(name);
   if (!(Number.isInteger(partitions) && partitions >= 1 && partitions <= TOPIC_PARTITIONS_MAX)) {
     throw new WalrusError(

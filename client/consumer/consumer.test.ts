@@ -436,7 +436,7 @@ describe('what cannot be read', () => {
         expect(cluster.positions.get('t/0')?.offset).toBe(position);
       }
       await cluster.until(
-        cluster.client().admin.moveGroup('g', { to: { type: 'offset', offset: 6 } }),
+        cluster.client().admin.resetGroupOffsets('g', { to: { type: 'offset', offset: 6 } }),
       );
       const consumer = await consumerOf(cluster, { group: 'g', until: 'latest' });
       expect(await cluster.until(ways[way]!(consumer))).toEqual(['6', '7', '8']);

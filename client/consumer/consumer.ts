@@ -25,7 +25,7 @@ export interface PartitionPosition {
 }
 
 /** A position to commit. */
-export type NewPosition = Readonly<Record<keyof PartitionPosition, number>>;
+export type OffsetCommit = Readonly<Record<keyof PartitionPosition, number>>;
 
 const PARTITION = wholeNumber(0, 2 ** 32 - 1);
 const OFFSET = wholeNumber(0);
@@ -35,7 +35,7 @@ const POSITIONS: Kind = {
 };
 
 function isPosition(value: unknown): boolean {
-  const { partition, offset } = (value ?? {}) as Partial<NewPosition>;
+  const { partition, offset } = (value ?? {}) as Partial<OffsetCommit>;
   return PARTITION.accepts(partition) && OFFSET.accepts(offset);
 }
 
@@ -109,7 +109,7 @@ export class Consumer {
    * @param positions - The next record to read of each partition.
    * @throws {WalrusError} INVALID_CONFIG without a group.
    */
-  async commit(positions: readonly NewPosition[] = this.positions): Promise<void> {
+  async commit(positions: readonly OffsetCommit[] = this.positions): Promise<void> {
     if (this.#group === null) {
       throw new WalrusError('INVALID_CONFIG', 'Cannot commit positions: the consumer has no group');
     }
@@ -124,7 +124,7 @@ export class Consumer {
    * A position beyond the records that were read may also be beyond the end. The group would then
    * be stuck there.
    */
-  async #checkEnds(positions: readonly NewPosition[]): Promise<void> {
+  async #checkEnds(positions: readonly OffsetCommit[]): Promise<void> {
     for (const { partition, offset } of positions) {
       const read = this.#reading.partitions.find((each) => each.partition === partition);
       if (read !== undefined && offset <= read.fetchOffset) continue;

@@ -199,7 +199,7 @@ describe('partitions', () => {
     await untilShared([one!, two!], [3, 3]);
     expect(two!.read.length - slept).toBeLessThanOrEqual(1);
     expect(one!.read.length).toBe(before);
-    const positions = await wait(writer.admin.describeGroup(GROUP));
+    const positions = await wait(writer.admin.listGroupOffsets(GROUP));
     expect(positions.map(({ lag }) => lag)).toEqual([0, 0, 0, 0, 0, 0]);
   });
 
@@ -325,7 +325,7 @@ test.each(effort([1], [1, 2, 3, 4, 5, 6, 7, 8]))(
     await untilAllRead(programs, 120_000);
     expect(programs.map(({ failure }) => failure).filter((each) => each !== null)).toEqual([]);
     const lag = async (): Promise<number> =>
-      (await wait(writer.admin.describeGroup(GROUP))).reduce((sum, each) => sum + each.lag!, 0);
+      (await wait(writer.admin.listGroupOffsets(GROUP))).reduce((sum, each) => sum + each.lag!, 0);
     await cluster.run(15_000);
     expect(await lag()).toBe(0);
   },
@@ -360,7 +360,7 @@ describe('a group', () => {
   test('tells who reads what', async () => {
     const programs = await start('one', 'two');
     await untilShared(programs, [3, 3]);
-    const { members = [] } = await wait(writer.admin.groupStatus(GROUP));
+    const { members = [] } = await wait(writer.admin.describeConsumerGroup(GROUP));
     expect(members.map(({ clientName }) => clientName).sort()).toEqual(['one', 'two']);
     for (const { clientName, reads } of members) {
       const { partitions } = programs[clientName === 'one' ? 0 : 1]!;

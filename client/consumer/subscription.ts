@@ -18,7 +18,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { Share } from '../../protocol/client/joinGroup.ts';
 import { checkGroupName } from '../../protocol/topicName.ts';
-import { explainVersion } from '../admin/admin.ts';
+import { explainVersion } from '../admin/adminRequests.ts';
 import type { ConsumedBatch, ConsumedRecord } from './consumedBatch.ts';
 import { GroupMember } from './groupMember.ts';
 import { LEADERLESS_BACK_OFF_MAX_MS } from '../producer/partitionSender.ts';
@@ -47,7 +47,7 @@ export interface TopicPosition {
 }
 
 /** A position to save. */
-export type NewTopicPosition = Omit<TopicPosition, 'offset'> & { readonly offset: number };
+export type TopicOffsetCommit = Omit<TopicPosition, 'offset'> & { readonly offset: number };
 
 const PARTITION = wholeNumber(0, 2 ** 32 - 1);
 const OFFSET = wholeNumber(0);
@@ -157,7 +157,7 @@ export class Subscription {
    * asked for more. Partitions that others read by now are left out.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE for records that were not returned yet.
    */
-  async commit(positions: readonly NewTopicPosition[] = this.positions): Promise<void> {
+  async commit(positions: readonly TopicOffsetCommit[] = this.positions): Promise<void> {
     checkArgument('The argument of commit()', positions, POSITIONS);
     const cursors = this.#reading.cursors;
     for (const { topic, partition, offset } of positions) {

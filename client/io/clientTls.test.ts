@@ -62,7 +62,7 @@ describe('a client with TLS says what is wrong at once:', () => {
   const begins = 'TLS_FAILED No secure connection with ADDRESS: ';
 
   test('an authority that it does not trust', async () => {
-    const wanted = `${begins}its certificate is not signed by an authority that this side trusts`;
+    const wanted = `${begins}its certificate is not signed by a trusted CA`;
     expect(await failure(await serveTls(), filesOf(stranger))).toContain(wanted);
     expect(await failure(await serveTls(), {})).toContain(wanted);
   });

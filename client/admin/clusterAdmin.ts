@@ -1,0 +1,89 @@
+/** Admin calls for nodes, disks and segment replicas. `Admin` documents them. */
+import { BOOLEAN, STRING, checkArgument, wholeNumber } from '../../base/arguments.ts';
+import { WalrusError } from '../../base/errors.ts';
+import {
+  nodeId as toNodeId,
+  offset as toOffset,
+  segmentId as toSegmentId,
+} from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
+import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
+import type { MarkDiskLostResponse } from '../../protocol/client/markDiskLost.ts';
+import type { SealUncleanResponse } from '../../protocol/client/sealUnclean.ts';
+import type { VerifySegmentResponse } from '../../protocol/client/verifySegment.ts';
+import { leavesDoubt } from './adminRequests.ts';
+import type { AdminRequests } from './adminRequests.ts';
+
+export class ClusterAdmin {
+  readonly #requests: AdminRequests;
+
+  constructor(requests: AdminRequests) {
+    this.#requests = requests;
+  }
+
+  async describeCluster(): Promise<DescribeClusterResponse> {
+    return await this.#requests.call(APIS.DescribeCluster, {});
+  }
+
+  async describeNodes(): Promise<DescribeNodesResponse> {
+    return await this.#requests.call(APIS.DescribeNodes, {});
+  }
+
+  async transferLeadership(to?: number): Promise<number> {
+    if (to !== undefined) checkArgument('The node of transferLeadership()', to, wholeNumber(1));
+    const request = { nodeId: to === undefined ? undefined : toNodeId(to) };
+    // Without a name, a repeated request would move the leadership once more.
+    const retry = (): typeof request | null => (to === undefined ? null : request);
+    return (await this.#requests.call(APIS.TransferLeadership, request, { retry })).nodeId;
+  }
+
+  async decommissionNode(node: number): Promise<void> {
+    await this.#setLeaving('decommissionNode()', node, true);
+  }
+
+  async cancelDecommission(node: number): Promise<void> {
+    await this.#setLeaving('cancelDecommission()', node, false);
+  }
+
+  async #setLeaving(call: string, node: number, isLeaving: boolean): Promise<void> {
+    checkArgument(`The node of ${call}`, node, wholeNumber(1, 2 ** 32 - 1));
+    const request = { nodeId: toNodeId(node), isLeaving };
+    // Too few nodes or too little free space is final, so it is not retried.
+    const retry = (error: WalrusError): typeof request | null =>
+      leavesDoubt(error) ? request : null;
+    await this.#requests.call(APIS.DecommissionNode, request, { retry });
+  }
+
+  async markDiskLost(diskId: string, confirm: boolean): Promise<MarkDiskLostResponse> {
+    checkArgument('The diskId of markDiskLost()', diskId, STRING);
+    checkArgument('The confirm of markDiskLost()', confirm, BOOLEAN);
+    return await this.#requests.call(APIS.MarkDiskLost, { diskId, confirm });
+  }
+
+  async sealUnclean(segmentId: number, confirmedEnd?: number): Promise<SealUncleanResponse> {
+    checkArgument('The segment of sealUnclean()', segmentId, wholeNumber(1));
+    if (confirmedEnd !== undefined) {
+      checkArgument('The confirmedEnd of sealUnclean()', confirmedEnd, wholeNumber(0));
+    }
+    const request = {
+      segmentId: toSegmentId(segmentId),
+      confirmedEnd: confirmedEnd === undefined ? undefined : toOffset(confirmedEnd),
+    };
+    return await this.#requests.call(APIS.SealUnclean, request, {
+      retry: () => null,
+    });
+  }
+
+  async verifySegment(
+    segmentId: number,
+    diskId: string,
+    from: number,
+  ): Promise<VerifySegmentResponse> {
+    checkArgument('The segment of verifySegment()', segmentId, wholeNumber(1));
+    checkArgument('The diskId of verifySegment()', diskId, STRING);
+    checkArgument('The offset of verifySegment()', from, wholeNumber(0));
+    const request = { segmentId: toSegmentId(segmentId), diskId, from: toOffset(from) };
+    return await this.#requests.call(APIS.VerifySegment, request);
+  }
+}
