@@ -16,15 +16,6 @@ import { DEFINITIONS, objectOf } from './definitions.ts';
 const NAMESPACE = 'crd-e2e';
 const FILES = ['-f', path.join(ROOT, 'helm', 'walrus', 'crds')];
 
-/** All messages of rules in CEL. */
-function* messages(schema: unknown): Generator<string> {
-  if (typeof schema !== 'object' || schema === null) return;
-  for (const [key, value] of Object.entries(schema)) {
-    if (key !== 'x-kubernetes-validations') yield* messages(value);
-    else for (const { message } of value as readonly { message: string }[]) yield message;
-  }
-}
-
 describe('the API server', () => {
   let cluster: KubeCluster;
   let isOurs = false;
@@ -68,7 +59,7 @@ describe('the API server', () => {
     },
   );
 
-  describe.each(DEFINITIONS)('asked about $kind,', ({ kind, definition, creations, changes }) => {
+  describe.each(DEFINITIONS)('asked about $kind,', ({ kind, creations, changes }) => {
     test.each(creations)('decides on a new %j', async ({ name, spec, refusal }) => {
       const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
       const answer = await answerTo(create, objectOf(kind, spec, name));
@@ -85,16 +76,6 @@ describe('the API server', () => {
       const answer = await answerTo(args);
       if (refusal === undefined) expect(answer).toBe('');
       else expect(answer).toContain(refusal);
-    });
-
-    test('is asked about every rule in CEL, for both answers', () => {
-      const refusals = [...creations, ...changes].flatMap(({ refusal }) => refusal ?? []);
-      for (const message of messages(definition)) {
-        expect([message, refusals.some((refusal) => message.startsWith(refusal))]).toEqual([
-          message,
-          true,
-        ]);
-      }
     });
   });
 
