@@ -4,25 +4,34 @@
  * exits with 1 on any other failure than a refusal with a documented code.
  */
 import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import { SOURCES } from './checkSteps.ts';
 
 const DEFAULT_COUNT = 1_000_000;
+const TEST_NAME = /survives? damage/;
 
 const count = Number(process.argv[2] ?? DEFAULT_COUNT);
 if (!Number.isSafeInteger(count) || count < 1) {
   process.stderr.write('usage: npm run fuzz [-- COUNT]\n');
   process.exit(2);
 }
+// Otherwise jest loads every test file just to read the names of its tests.
+const files = globSync(SOURCES.map((folder) => `${folder}/**/*.test.ts`)).filter((file) =>
+  TEST_NAME.test(readFileSync(file, 'utf8')),
+);
 const jest = 'node_modules/jest/bin/jest.js';
 const { status } = spawnSync(
   process.execPath,
   [
     jest,
     '--testNamePattern',
-    'survives? (damage|damaged)',
+    TEST_NAME.source,
     '--testTimeout',
     '600000',
     '--maxWorkers',
     '2',
+    '--runTestsByPath',
+    ...files,
   ],
   { stdio: 'inherit', env: { ...process.env, FUZZ_COUNT: String(count) } },
 );

@@ -22,6 +22,7 @@ import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
 import { runStockTools } from './stockTools.ts';
+import type { KafkaSuite } from './suites.ts';
 
 const SHORT = {
   sequences: 12,
@@ -71,7 +72,9 @@ const { values, positionals } = parseArgs({
 
 const extent = values.short ? SHORT : FULL;
 
-const SUITES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
+type Suite = (run: Run) => Promise<void>;
+
+const SUITES: Readonly<Record<string, Suite>> = {
   differential: (run) => {
     const seed = integer('--seed', values.seed);
     const length = integer('--count', values.count ?? extent.sequences);
@@ -88,7 +91,7 @@ const SUITES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
     withSelected(applicationsOf(run.installed), (all) => runAcceptance(run, all, extent)),
   tools: (run) => withSelected([{ name: 'tools' }], () => runStockTools(run)),
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
-};
+} satisfies Record<KafkaSuite, Suite>;
 
 const cleanups: (() => Promise<void> | void)[] = [];
 

@@ -1,0 +1,72 @@
+/** The Kubernetes steps of a CI run, and their rotation. Pure. */
+import { JEST_REPORT } from './step.ts';
+import type { Step } from './step.ts';
+
+/** Every suite runs at least once in this many consecutive commits. */
+export const ROTATION_COMMITS = 8;
+
+const EVERY_COMMIT = ['cases/core', 'crd/oldest', 'helm/chart', 'pod/pod'];
+const QUIET = ['cases/outside', 'cases/power'];
+const DEFAULT_MINUTES = 4;
+const MINUTES: Readonly<Record<string, number>> = {
+  'cases/core': 7,
+  'cases/hosts': 12,
+  'cases/killed': 10,
+  'cases/volumes': 10,
+  'cases/failures': 6,
+  'cases/growing': 6,
+  'cases/security': 6,
+  'cases/upgrade': 6,
+  'crd/crd': 1,
+  'crd/oldest': 1,
+  'helm/chart': 2,
+  'monitoring/alerts': 2,
+  'pod/pod': 1,
+};
+
+/** The suites that this file names, so that a test notices when one is renamed. */
+export const NAMED_SUITES = [...EVERY_COMMIT, ...QUIET, ...Object.keys(MINUTES)];
+
+const UP = 'npm run e2e:up -- --monitoring';
+const ON_KUBERNETES = { needs: 'kubernetes' as const, cleanup: 'npm run e2e:down' };
+
+/** Builds Kubernetes and the image once, so that concurrent suites do not race to do it. */
+export const KUBERNETES_BUILD: Step = {
+  ...ON_KUBERNETES,
+  name: 'k8s-build',
+  lane: 'local',
+  command: `${UP} && npm run e2e:image`,
+  minutes: 8, // with an empty cache
+};
+
+/** Returns a step for each suite, longest first. `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
+export function suiteSteps(suites: readonly string[]): Step[] {
+  return longestFirst(suites).map((suite) => ({
+    ...ON_KUBERNETES,
+    name: `k8s/${suite}`,
+    lane: QUIET.includes(suite) ? 'quietCluster' : 'cluster',
+    command: `${UP} && npm run e2e -- ${JEST_REPORT} --runTestsByPath e2e/${suite}.e2e.ts`,
+    minutes: minutesOf(suite),
+  }));
+}
+
+/** Picks the suites of one commit: the fixed ones, and a share of the rest by duration. */
+export function suitesOfTurn(suites: readonly string[], turn: number): string[] {
+  const shareMinutes = new Array<number>(ROTATION_COMMITS).fill(0);
+  const picked = [...EVERY_COMMIT];
+  for (const suite of longestFirst(suites.filter((each) => !EVERY_COMMIT.includes(each)))) {
+    const shortest = Math.min(...shareMinutes);
+    const share = shareMinutes.indexOf(shortest);
+    shareMinutes[share] = shortest + minutesOf(suite);
+    if (share === turn % ROTATION_COMMITS) picked.push(suite);
+  }
+  return picked;
+}
+
+function minutesOf(suite: string): number {
+  return MINUTES[suite] ?? DEFAULT_MINUTES;
+}
+
+function longestFirst(suites: readonly string[]): string[] {
+  return suites.toSorted().sort((a, b) => minutesOf(b) - minutesOf(a));
+}

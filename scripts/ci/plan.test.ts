@@ -1,0 +1,96 @@
+import fs from 'node:fs';
+import { describe, expect, test } from '@jest/globals';
+import { KAFKA_SUITES } from '../../e2e/kafka/suites.ts';
+import { SOURCES } from '../checkSteps.ts';
+import { NAMED_SUITES, ROTATION_COMMITS } from './kubernetes.ts';
+import { plan, planOnly } from './plan.ts';
+import { findKubernetesSuites } from './probes.ts';
+import { schedule } from './schedule.ts';
+import type { Step } from './step.ts';
+
+const SUITES = findKubernetesSuites('.');
+const INPUT = {
+  isFull: false,
+  turn: 1003,
+  kubernetesSuites: [...SUITES, 'cases/new'],
+  hasChangedSpec: false,
+};
+const FULL = plan({ ...INPUT, isFull: true });
+const ROTATION = Array.from({ length: ROTATION_COMMITS }, (_, index) =>
+  plan({ ...INPUT, turn: INPUT.turn + index }),
+);
+
+function commandsOf(steps: readonly Step[]): string {
+  return steps.map(({ command }) => command).join('\n');
+}
+
+function namesOf(steps: readonly Step[]): string[] {
+  return steps.map(({ name }) => name);
+}
+
+describe('plan()', () => {
+  test.each([
+    ['a full run', FULL],
+    ['the rotation', ROTATION.flat()],
+  ])('%s has every Kubernetes suite, also a new one, and every Kafka suite', (_, steps) => {
+    const files = fs.globSync(SOURCES.map((folder) => `${folder}/**/*.e2e.ts`));
+    expect(files).toContain('e2e/cases/core.e2e.ts');
+    const kafka = KAFKA_SUITES.map((suite) => `e2e:kafka -- ${suite}`);
+    const wanted = [...files, 'e2e/cases/new.e2e.ts', ...kafka];
+    expect(wanted.filter((text) => !commandsOf(steps).includes(text))).toEqual([]);
+  });
+
+  test('every commit is tested, linted and type-checked', () => {
+    for (const steps of ROTATION) {
+      expect(commandsOf(steps)).toMatch(/npm test .*--only lint\n.*--only types\n/s);
+    }
+  });
+
+  test('a full run has every step of the rotation once, and shortens none', () => {
+    expect(namesOf(FULL)).toEqual([...new Set(namesOf([...FULL, ...ROTATION.flat()]))]);
+    expect(commandsOf(FULL)).not.toMatch(/--short|--share|TEST_EFFORT=\d/);
+  });
+
+  test('names only suites and npm scripts that exist', () => {
+    expect(SUITES).toEqual(expect.arrayContaining(NAMED_SUITES));
+    const { scripts } = JSON.parse(fs.readFileSync('package.json', 'utf8')) as { scripts: object };
+    const used = commandsOf(FULL).match(/(?<=npm run )\S+/g)!;
+    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(used));
+  });
+});
+
+describe('planOnly()', () => {
+  test.each([
+    ['check/types', ['install', 'check/types']],
+    ['tla', ['install', 'tla/small', 'tla/mutants', 'tla/large']],
+    ['k8s/cases/power', ['install', 'k8s-build', 'k8s/cases/power']],
+  ])('selects %s with its setup', (name, wanted) => {
+    expect(namesOf(planOnly(INPUT, [name]))).toEqual(wanted);
+  });
+
+  test('rejects an unknown step', () => {
+    expect(() => planOnly(INPUT, ['test', 'tes'])).toThrow('Unknown step "tes"');
+  });
+});
+
+test.each([
+  [false, ['background1+cluster1']],
+  [true, ['background1+local1', 'background1+cluster1', 'background1+cluster1+cluster2']],
+])(
+  'schedule() runs each step once, and overlaps only what may (full: %s)',
+  async (isFull, wanted) => {
+    const running = new Map<Step, string>();
+    const started: Step[] = [];
+    const overlaps = new Set<string>();
+    await schedule(FULL, isFull, async (step, slot) => {
+      started.push(step);
+      running.set(step, `${step.lane}${slot}`);
+      if (running.size > 1) overlaps.add([...running.values()].sort().join('+'));
+      // A background step outlasts all others.
+      await (step.lane === 'background' ? new Promise(setImmediate) : Promise.resolve());
+      running.delete(step);
+    });
+    expect(namesOf(started).sort()).toEqual(namesOf(FULL).sort());
+    expect([...overlaps]).toEqual([...wanted, 'background1+quietCluster1']);
+  },
+);

@@ -1,0 +1,101 @@
+/** The steps of a CI run. Pure: a commit always gets the same steps and seeds. */
+import { KAFKA_SUITES } from '../../e2e/kafka/suites.ts';
+import type { KafkaSuite } from '../../e2e/kafka/suites.ts';
+import { STEPS as CHECKS, isTest } from '../checkSteps.ts';
+import { KUBERNETES_BUILD, suiteSteps, suitesOfTurn } from './kubernetes.ts';
+import { JEST_REPORT } from './step.ts';
+import type { Step } from './step.ts';
+
+export interface PlanInput {
+  readonly isFull: boolean;
+  /** Increases with each commit; selects seeds and shares. */
+  readonly turn: number;
+  readonly kubernetesSuites: readonly string[];
+  /** Whether a TLA+ specification changed recently. */
+  readonly hasChangedSpec: boolean;
+}
+
+const INSTALL: Step = { name: 'install', lane: 'install', command: 'bash .ci/install', minutes: 1 };
+const KAFKA_EVERY_COMMIT: readonly KafkaSuite[] = ['differential', 'acceptance'];
+
+/** Lists the steps. Those of one lane start in this order. */
+export function plan(input: PlanInput): Step[] {
+  const { isFull, turn, kubernetesSuites } = input;
+  const effort = isFull ? 'full' : share(turn, 4);
+  return [
+    INSTALL,
+    local('test', isFull ? 10 : 6, `TEST_EFFORT=${effort} npm test -- ${JEST_REPORT}`),
+    local('chaos', 2, `npm run chaos -- --seed ${turn}${isFull ? '' : ' --short'}`),
+    local('package', 2, 'npm run e2e:package'),
+    ...kafkaSteps(input),
+    KUBERNETES_BUILD,
+    ...suiteSteps(isFull ? kubernetesSuites : suitesOfTurn(kubernetesSuites, turn)),
+    ...CHECKS.filter((check) => !isTest(check)).map(({ name }) =>
+      background(`check/${name}`, 1, `npm run check -- --only ${name}`),
+    ),
+    background(
+      'sim/seeds',
+      3,
+      `npm run sim -- --fixed --count 100 --jobs 2 --seed ${turn * 1000 + 100}`,
+    ),
+    ...(isFull ? wholeSearches() : rotatingSearches(input)),
+  ];
+}
+
+function kafkaSteps({ isFull, turn }: PlanInput): Step[] {
+  const rotating = KAFKA_SUITES.filter((suite) => !KAFKA_EVERY_COMMIT.includes(suite));
+  const isDue = (suite: KafkaSuite): boolean =>
+    isFull || KAFKA_EVERY_COMMIT.includes(suite) || suite === rotating[turn % rotating.length];
+  // Each commit takes the next 12 of the full run's random sequences.
+  const extent = isFull ? '' : ` --short --seed ${(turn % 16) * 12 + 1}`;
+  return KAFKA_SUITES.filter(isDue).map((suite) =>
+    local(`kafka/${suite}`, isFull ? 6 : 2, `npm run e2e:kafka -- ${suite}${extent}`),
+  );
+}
+
+function wholeSearches(): Step[] {
+  return [
+    background('sim/bugs', 10, 'npm run sim -- --bugs --jobs 2'),
+    background('fuzz', 4, 'npm run fuzz'),
+    background('tla/small', 4, 'npm run tla'),
+    background('tla/mutants', 6, 'npm run tla -- --mutants'),
+    background('tla/large', 25, 'npm run tla -- --large'),
+  ];
+}
+
+function rotatingSearches({ turn, hasChangedSpec }: PlanInput): Step[] {
+  return [
+    background('sim/bugs', 2, `npm run sim -- --bugs --jobs 2 --share ${share(turn, 8)}`),
+    background('tla/small', 1, `npm run tla -- --share ${share(turn, hasChangedSpec ? 1 : 5)}`),
+    background('tla/mutants', 1, `npm run tla -- --mutants --share ${share(turn, 10)}`),
+  ];
+}
+
+/**
+ * Plans the named steps and the setup that they need. A name also selects the steps below it:
+ * `kafka` selects `kafka/tools`. Steps that are not due with this commit run in their full form.
+ * @throws {Error} when a name selects nothing.
+ */
+export function planOnly(input: PlanInput, names: readonly string[]): Step[] {
+  const due = new Map(plan(input).map((step) => [step.name, step]));
+  const all = plan({ ...input, isFull: true }).map((step) => due.get(step.name) ?? step);
+  const wanted = names.flatMap((name) => {
+    const steps = all.filter((step) => `${step.name}/`.startsWith(`${name}/`));
+    if (steps.length === 0) throw new Error(`Unknown step "${name}": see .ci/run --full --list`);
+    return steps;
+  });
+  if (wanted.some((step) => step.needs === 'kubernetes')) wanted.push(KUBERNETES_BUILD);
+  return all.filter((step) => step === INSTALL || wanted.includes(step));
+}
+
+function share(turn: number, count: number): string {
+  return `${(turn % count) + 1}/${count}`;
+}
+
+function local(name: string, minutes: number, command: string): Step {
+  return { name, lane: 'local', minutes, command };
+}
+
+function background(name: string, minutes: number, command: string): Step {
+  return { name, lane: 'background', minutes, command };
+}

@@ -1,0 +1,29 @@
+/** The unit of work in a CI run. */
+
+/**
+ * When a step runs (schedule.ts).
+ * - `install`: before everything else.
+ * - `local`: one at a time, because real processes are sensitive to timing.
+ * - `cluster`: on a fresh Kubernetes cluster, possibly beside another one.
+ * - `quietCluster`: the same, but never beside another cluster, because it measures pauses.
+ * - `background`: deterministic and CPU-bound, so it runs at the lowest priority.
+ */
+export type Lane = 'install' | 'local' | 'cluster' | 'quietCluster' | 'background';
+
+/** What CI cannot install. A step is skipped on a machine that lacks it. */
+export type Requirement = 'kubernetes' | 'go';
+
+export interface Step {
+  readonly name: string;
+  readonly lane: Lane;
+  /** A Bash command. A step that runs jest writes its JSON results to `$REPORT`. */
+  readonly command: string;
+  /** Runs after the command, however that ended. */
+  readonly cleanup?: string;
+  /** Estimated duration on two idle cores. Sets the order, the rotation and the timeout. */
+  readonly minutes: number;
+  readonly needs?: Requirement;
+}
+
+/** Makes jest report each test to the runner. */
+export const JEST_REPORT = '--ci --json --outputFile="$REPORT"';
