@@ -3,6 +3,7 @@ import { logIndex, term } from '../../base/units.ts';
 import { effort } from '../../base/testing/effort.ts';
 import type { Bugs } from './bugs.ts';
 import { leaderAppendOnly } from './testing/checkers/leaderAppendOnly.ts';
+import { runFigure8 } from './testing/figure8.ts';
 import { randomRun } from './testing/randomRun.ts';
 import type { RunKind } from './testing/randomRun.ts';
 import { memberOf } from './testing/simCluster.ts';
@@ -33,7 +34,6 @@ describe('A cluster under random faults', () => {
  */
 const BUGS: [keyof Bugs, RunKind, number, string][] = [
   ['voteNotPersisted', 'Churn', 100, 'ElectionSafety'],
-  ['commitOlderTerm', 'Isolation', 100, 'LeaderCompleteness'],
   ['learnerCounted', 'Isolation', 20, 'CommittedIsDurable'],
   ['concurrentMembershipChanges', 'Isolation', 40, 'LeaderCompleteness'],
   ['ackBeforePersisted', 'Steady', 10, 'CommittedIsDurable'],
@@ -56,6 +56,23 @@ describe('A planted bug is found', () => {
       expect(found).toBe(wanted);
     },
   );
+});
+
+describe('The Figure 8 scenario', () => {
+  const seeds = Array.from({ length: RUNS }, (_, index) => index + 1);
+
+  test('overwrites an entry that a majority had, and keeps every property', () => {
+    for (const seed of seeds) {
+      const { oldTerm, finalTerms } = runFigure8(seed, {});
+      for (const finalTerm of finalTerms) expect(finalTerm).toBeGreaterThan(oldTerm);
+    }
+  });
+
+  test('finds the planted bug commitOlderTerm with every seed', () => {
+    for (const seed of seeds) {
+      expect(() => runFigure8(seed, { commitOlderTerm: true })).toThrow(/^LeaderCompleteness/);
+    }
+  });
 });
 
 test('Leader Append-Only is checked: a leader that writes below its end is noticed', () => {
