@@ -180,7 +180,7 @@ export function userName(): TUnsafe<string> {
   const control = String.raw`\x00-\x1f\x7f`;
   const pattern = String.raw`^[^,*\s${control}]([^,${control}]*[^,\s${control}])?$`;
   const words =
-    'the name of a user: no commas, no control characters, no space at its ends, no * at first';
+    'a user name without commas, control characters, leading or trailing spaces, or a leading *';
   return formed({ maxLength: TOPIC_NAME_LENGTH_MAX, pattern, words });
 }
 

@@ -34,28 +34,28 @@ const external = object(
       listenerName(),
     ),
     type: described(
-      'The type of its Services. NodePort: clients are told the host of each node. LoadBalancer: each node gets a load balancer. ClusterIP: for a gateway of yours in front of the Services, with advertisedHostTemplate.',
+      'The Service type. NodePort advertises the host of each node. LoadBalancer creates a load balancer per node. ClusterIP is for your own gateway in front of the Services, with advertisedHostTemplate.',
       oneOf(SERVICE_TYPES),
     ),
     port: described(
-      'The port on which the nodes listen, and that of the Services. A change restarts the nodes.',
+      'The port of the nodes and their Services. Changing it restarts the nodes.',
       Type.Integer({ minimum: 1024, maximum: 65535, default: PORT }),
     ),
     annotations: Type.Optional(
       described(
-        'Annotations of the Services. In their values, {nodeId} stands for the number of the node, and for bootstrap in the Service that leads to any node.',
+        'Service annotations. In values, {nodeId} expands to the node id, or to bootstrap for the bootstrap Service.',
         annotations(),
       ),
     ),
     advertisedHostTemplate: Type.Optional(
       described(
-        'The host that clients are told for each node, such as node-{nodeId}.example.com. You make these names in DNS. Default: the address of the host, or of the load balancer.',
+        'The advertised host of each node, such as node-{nodeId}.example.com. You manage the DNS records. Default: the address of the host or load balancer.',
         hostTemplate(),
       ),
     ),
     bootstrapNodePort: Type.Optional(
       described(
-        'The NodePort of the Service that leads to any node. Default: Kubernetes chooses one.',
+        'The NodePort of the bootstrap Service. Default: Kubernetes chooses one.',
         nodePort,
       ),
     ),
@@ -125,7 +125,7 @@ export const listeners = object(
     ),
     external: Type.Optional(
       described(
-        'Further listeners, for clients outside of Kubernetes: each node gets a Service of its own, and clients are told its address. TLS and access rules are the same as on the client port. A new listener restarts the nodes, and an address that changes does not.',
+        'Listeners for clients outside Kubernetes. Each node gets its own Service and advertises its address. TLS and ACLs apply as on the client port. Adding a listener restarts the nodes; an address change does not.',
         keyed(external, 'name', EXTERNAL_MAX),
       ),
     ),

@@ -36,8 +36,7 @@ const CATCH_UP_TIMEOUT = duration({
   default: HOUR / 6,
   min: 10 * SECOND,
   max: 24 * HOUR,
-  description:
-    'How long a restarted node may take to catch up. After that, the condition UpgradeBlocked reports that the rolling restart waits for it.',
+  description: 'How long a restarted node may take to catch up before UpgradeBlocked reports it.',
 });
 
 /** Enough for whatever scrapes, and few enough to be read. */
@@ -68,13 +67,13 @@ const storage = object(
     ),
     onLostDisk: Type.Optional(
       described(
-        'What happens when a local disk is lost because its host no longer exists. Automatic: the node gets a new disk, unless several hosts are gone at once or records would be lost. Manual: the operator waits until you say that the disk is lost; the condition Degraded names the command. Default: Automatic.',
+        'What to do when a local disk is lost with its host. Automatic: replace the disk, unless several hosts are gone or records would be lost. Manual: wait for confirmation; the Degraded condition gives the command. Default: Automatic.',
         oneOf(['Automatic', 'Manual']),
       ),
     ),
     replaceVolumes: Type.Optional(
       described(
-        'Whether the operator may replace volumes that Kubernetes cannot change: those of another StorageClass, and those that are too small and cannot grow. It empties one node after the other and gives it a new volume. Default: false, and the condition ConfigurationValid names these volumes.',
+        'Lets the operator replace volumes that have the wrong StorageClass or cannot be expanded, one node at a time. Default: false; the ConfigurationValid condition lists such volumes.',
         Type.Boolean(),
       ),
     ),
@@ -95,13 +94,12 @@ const config = object(
     maxSegmentEntries: Type.Optional(
       numberSetting(
         'maxSegmentEntries',
-        'A segment is sealed when it has this many records. Read only when the cluster is created.',
+        'Records per segment. Read only when the cluster is created.',
       ),
     ),
     maxSegmentBytes: Type.Optional(
       amountSetting('maxSegmentBytes', {
-        description:
-          'A segment is sealed when it has this many bytes. Read only when the cluster is created.',
+        description: 'Bytes per segment. Read only when the cluster is created.',
       }),
     ),
     maxSegmentAge: Type.Optional(
@@ -112,13 +110,12 @@ const config = object(
     ),
     sessionTimeout: Type.Optional(
       amountSetting('sessionTimeout', {
-        description:
-          'A node counts as down when the metadata leader has not heard from it for this long.',
+        description: 'The time without a heartbeat after which a node is considered down.',
       }),
     ),
     requestTimeout: Type.Optional(
       amountSetting('requestTimeout', {
-        description: 'A request fails when it is not answered within this time.',
+        description: 'The request timeout.',
       }),
     ),
     maxFrameBytes: Type.Optional(
@@ -127,30 +124,26 @@ const config = object(
       }),
     ),
     maxConnections: Type.Optional(
-      numberSetting(
-        'maxConnections',
-        'The most client connections that a node accepts at the same time.',
-      ),
+      numberSetting('maxConnections', 'The maximum number of client connections per node.'),
     ),
     maxConnectionInFlightBytes: Type.Optional(
       amountSetting('maxConnectionInFlightBytes', {
-        description: 'The memory that the requests and replies of one connection may take.',
+        description: 'The memory limit for requests and responses per connection.',
       }),
     ),
     maxNodeInFlightBytes: Type.Optional(
       amountSetting('maxNodeInFlightBytes', {
-        description:
-          'The memory that the requests and replies of all connections of a node may take together.',
+        description: 'The memory limit for requests and responses per node.',
       }),
     ),
     maxPeerQueueBytes: Type.Optional(
       amountSetting('maxPeerQueueBytes', {
-        description: 'The size of the queue of messages to one other node.',
+        description: 'The size of the send queue to each peer.',
       }),
     ),
     maxFetchBytes: Type.Optional(
       amountSetting('maxFetchBytes', {
-        description: 'The most data that one fetch returns. A larger record is returned alone.',
+        description: 'The maximum size of a fetch response. A larger record is returned alone.',
       }),
     ),
     autoCreateTopics: Type.Optional(
@@ -164,18 +157,17 @@ const config = object(
     ),
     scrubInterval: Type.Optional(
       amountSetting('scrubInterval', {
-        description:
-          'The time between two passes of the scrub, which verifies the replicas on a disk.',
+        description: 'The interval between scrubs, which verify the replicas on a disk.',
       }),
     ),
     scrubBytesPerSecond: Type.Optional(
       amountSetting('scrubBytesPerSecond', {
-        description: 'How much the scrub reads in a second. 0 turns the scrub off.',
+        description: 'The scrub read rate. 0 disables scrubbing.',
       }),
     ),
     moveBytesPerSecond: Type.Optional(
       amountSetting('moveBytesPerSecond', {
-        description: 'How much a node copies in a second for copies that move to it.',
+        description: 'The throttle for replicas moving to a node, per second.',
       }),
     ),
     groupRetention: Type.Optional(
@@ -186,12 +178,10 @@ const config = object(
     groupMetricsMax: Type.Optional(
       numberSetting(
         'groupMetricsMax',
-        'How many consumer groups the metrics name: those that are furthest behind. 0 turns these metrics off.',
+        'How many consumer groups get lag metrics, highest lag first. 0 disables them.',
       ),
     ),
-    logLevel: Type.Optional(
-      described('The least severe log lines that are written.', oneOf(SETTINGS.logLevel.values)),
-    ),
+    logLevel: Type.Optional(described('The minimum log level.', oneOf(SETTINGS.logLevel.values))),
   },
   CONFIG_RULES,
 );
@@ -209,13 +199,13 @@ const resources = object(
   {
     requests: Type.Optional(
       described(
-        'The resources that a host must have free for a node. Defaults: cpu 250m and memory 256Mi, or the limit where that is lower.',
+        'Resource requests per node. Defaults: cpu 250m and memory 256Mi, or the limit where that is lower.',
         amounts,
       ),
     ),
     limits: Type.Optional(
       described(
-        'The most resources that a node may use. The memory limit must be at least 256Mi. Its default is 1Gi, or the request where that is higher. By default, there is no CPU limit.',
+        'Resource limits per node. The memory limit must be at least 256Mi. Its default is 1Gi, or the request where that is higher. By default, there is no CPU limit.',
         amounts,
       ),
     ),
@@ -228,8 +218,7 @@ const resources = object(
     },
     {
       rule: "!has(self.limits) || !('memory' in self.limits) || !isQuantity(string(self.limits['memory'])) || !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))",
-      message:
-        'limits.memory must be at least 256Mi: with less, a node runs out of memory, by itself or when a command runs in its pod',
+      message: 'limits.memory must be at least 256Mi: with less, a node can run out of memory',
     },
   ],
 );
@@ -258,7 +247,7 @@ const toleration = object({
   ),
   tolerationSeconds: Type.Optional(
     described(
-      'How long a pod stays on a host that gets a taint with effect NoExecute. Default: for ever.',
+      'How long a pod stays on a host that gets a taint with effect NoExecute. Default: indefinitely.',
       Type.Integer({ minimum: 0 }),
     ),
   ),
@@ -266,7 +255,7 @@ const toleration = object({
 
 const placement = object({
   topologyKey: described(
-    'The label of hosts (Kubernetes nodes) whose values are failure domains, such as zones. Pods and the replicas of each segment are spread over them, as far as there is room.',
+    'The label of hosts (Kubernetes nodes) whose values are failure domains, such as zones. Pods and the replicas of each segment are spread over them where capacity allows.',
     labelKey('topology.kubernetes.io/zone'),
   ),
   nodeSelector: Type.Optional(
@@ -277,12 +266,12 @@ const placement = object({
   ),
   affinity: Type.Optional(
     described(
-      'Additional affinity rules, in the format of a pod. Whatever they say, two nodes of a cluster never share a host unless allowSharedHosts is set.',
+      'Additional pod affinity rules. Nodes of a cluster still never share a host unless allowSharedHosts is set.',
       asKubernetesHasIt(),
     ),
   ),
   allowSharedHosts: described(
-    'Several nodes may run on one host. The pods are spread over hosts where possible, and replicas and metadata voters are placed on different hosts. The cluster survives the loss of a host if its pods run on at least three. Nodes of 0.1.0 and 0.2.0 ignore hosts.',
+    'Lets several nodes run on one host, as kind and minikube require. The pods are spread over hosts where possible, and replicas and metadata voters are placed on different hosts. The cluster survives the loss of a host if its pods run on at least three. Nodes of 0.1.0 and 0.2.0 ignore hosts.',
     Type.Boolean({ default: false }),
   ),
 });
@@ -327,9 +316,7 @@ export const spec = object(
     ),
     storage: described("The nodes' volumes.", defaulted(storage)),
     listeners: Type.Optional(described('How clients reach the nodes.', listeners)),
-    config: Type.Optional(
-      described('Settings of the nodes. A change restarts the nodes, one after the other.', config),
-    ),
+    config: Type.Optional(described('Node settings. A change triggers a rolling restart.', config)),
     placement: described('Where the nodes run.', defaulted(placement)),
     resources: Type.Optional(described('The resources of each node.', resources)),
     podTemplate: Type.Optional(
@@ -357,11 +344,11 @@ export const spec = object(
       ),
     ),
     drainTimeout: amountSetting('shutdownTimeout', {
-      description: 'How long a stopping node may take to hand over what it leads.',
+      description: 'How long a stopping node may take to hand over leadership.',
       default: '30s',
     }),
     security: Type.Optional(
-      described('Who may reach and do what: see docs/security.md.', security),
+      described('TLS, authentication and ACLs: see docs/security.md.', security),
     ),
     networkPolicy: described(
       'Create a NetworkPolicy. It admits clients from everywhere (see security.clientNamespaces), and peers only from the cluster. It opens the http port to the cluster, the operator and Prometheus (see monitoring.namespaces).',
@@ -381,7 +368,7 @@ export const spec = object(
           ),
           namespaces: Type.Optional(
             described(
-              "With networkPolicy, pods labelled app.kubernetes.io/name=prometheus in these namespaces may use the http port, as those in the cluster's own namespace may. The admin API is on the same port, so name only namespaces that may use it.",
+              'With networkPolicy, additional namespaces whose pods labelled app.kubernetes.io/name=prometheus may reach the http port. That port also serves the admin API.',
               listOf(namespaceName(), NAMESPACES_MAX),
             ),
           ),
@@ -395,7 +382,7 @@ export const spec = object(
       ),
     ),
     paused: described(
-      'The operator only watches the cluster and changes nothing.',
+      'Pauses reconciliation. The status is still updated.',
       Type.Boolean({ default: false }),
     ),
   },

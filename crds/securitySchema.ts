@@ -46,11 +46,11 @@ const issuerRef = object({
 const tls = object(
   {
     clients: described(
-      'The port for clients. Optional: each client chooses. Required: clients without TLS are refused.',
+      'TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext.',
       oneOf(MODES, 'Disabled'),
     ),
     nodes: described(
-      'The connections between nodes, with certificates of both sides. Only Required protects.',
+      'mTLS between nodes. Only Required keeps unauthenticated peers out.',
       oneOf(MODES, 'Disabled'),
     ),
     http: described(
@@ -59,12 +59,12 @@ const tls = object(
     ),
     secretName: Type.Optional(
       described(
-        'A Secret of yours with tls.crt, tls.key and ca.crt. You renew it. Default: the operator makes and renews the certificates.',
+        'Your own Secret with tls.crt, tls.key and ca.crt, which you renew. Default: the operator issues and renews certificates.',
         objectName(),
       ),
     ),
     issuerRef: Type.Optional(
-      described('The issuer of cert-manager that signs the certificates.', issuerRef),
+      described('The cert-manager issuer that signs the certificates.', issuerRef),
     ),
     dnsNames: Type.Optional(
       described(
@@ -77,7 +77,7 @@ const tls = object(
   [
     {
       rule: '!has(self.secretName) || !has(self.issuerRef)',
-      message: 'secretName and issuerRef exclude each other: the certificates come from one place',
+      message: 'secretName and issuerRef are mutually exclusive',
     },
   ],
 );
@@ -85,23 +85,23 @@ const tls = object(
 export const security = object({
   tls: Type.Optional(
     described(
-      'TLS. In a running cluster, the operator goes from Disabled to Required by way of Optional, one pod at a time, so that the nodes always understand each other.',
+      'TLS settings. A running cluster rolls from Disabled through Optional to Required, so nodes stay connected.',
       tls,
     ),
   ),
   accessControl: described(
-    'Whether the access rules apply. Log: what they do not allow is logged, and served. Enforced: it is refused.',
+    'The ACL mode. Log serves unauthorized requests and logs them. Enforced rejects them.',
     oneOf(['Disabled', 'Log', 'Enforced'], 'Disabled'),
   ),
   superUsers: Type.Optional(
     described(
-      'Users who may do everything. The operator adds its own, walrus-operator.',
+      'Users who bypass ACLs. The operator adds its own, walrus-operator.',
       listOf(userName(), SUPER_USERS_MAX),
     ),
   ),
   clientNamespaces: Type.Optional(
     described(
-      'With networkPolicy, only pods in these namespaces may use the port for clients, and nobody outside of Kubernetes. Default: everybody may.',
+      'With networkPolicy, restricts the client port to pods in these namespaces. Default: unrestricted.',
       listOf(namespaceName(), NAMESPACES_MAX),
     ),
   ),

@@ -9,11 +9,11 @@ const condition = object({
     Type.String({ maxLength: 64 }),
   ),
   status: described(
-    'Whether the condition holds. Unknown: the nodes cannot be asked.',
+    'Whether the condition holds, or Unknown if that cannot be determined.',
     oneOf(['True', 'False', 'Unknown']),
   ),
-  reason: described('The reason in one word, for programs.', Type.String({ maxLength: 64 })),
-  message: described('The reason in a sentence, for people.', Type.String({ maxLength: 1024 })),
+  reason: described('A machine-readable reason.', Type.String({ maxLength: 64 })),
+  message: described('A human-readable explanation.', Type.String({ maxLength: 1024 })),
   observedGeneration: described(
     'The generation of the spec that the condition is about.',
     Type.Integer(),
@@ -29,7 +29,7 @@ const nodeStatus = object({
   pod: described("The name of the node's pod.", Type.String({ maxLength: 253 })),
   phase: Type.Optional(
     described(
-      'What the node reports that it is doing. Absent when the node cannot be asked.',
+      'The phase that the node reports. Absent if it is unreachable.',
       Type.String({ maxLength: 32 }),
     ),
   ),
@@ -50,15 +50,13 @@ const nodeStatus = object({
       Type.String({ maxLength: 32 }),
     ),
   ),
-  caughtUp: Type.Optional(
-    described('Whether the node has everything that it should hold.', Type.Boolean()),
-  ),
+  caughtUp: Type.Optional(described('Whether the node has caught up.', Type.Boolean())),
 });
 
 const listener = object({
   name: described('The name of the listener.', Type.String({ maxLength: 63 })),
   bootstrapServers: described(
-    'Addresses to begin with, separated by commas. Clients learn the others there.',
+    'Comma-separated bootstrap servers.',
     Type.String({ maxLength: 1024 }),
   ),
 });
@@ -73,11 +71,11 @@ const operation = object({
     Type.String({ maxLength: 256 }),
   ),
   startedAt: described(
-    'Since when an operation of this kind has been under way for this pod.',
+    'When the operation started for this pod.',
     Type.String({ format: 'date-time' }),
   ),
   blockedBy: Type.Optional(
-    described('Why the operation does not continue.', Type.String({ maxLength: 1024 })),
+    described('What blocks the operation.', Type.String({ maxLength: 1024 })),
   ),
 });
 
@@ -102,13 +100,13 @@ export function keyed<S extends TSchema>(
 }
 
 export const observedGeneration = described(
-  'The generation of the spec that the operator last looked at.',
+  'The generation of the spec that the operator last reconciled.',
   Type.Integer(),
 );
 
 export const status = object({
   observedGeneration,
-  replicas: described('The number of pods that the StatefulSet asks for now.', Type.Integer()),
+  replicas: described('The replica count of the StatefulSet.', Type.Integer()),
   readyReplicas: described('The number of pods that are ready.', Type.Integer()),
   selector: described(
     'The label selector of the pods, for the scale subresource.',
@@ -116,7 +114,7 @@ export const status = object({
   ),
   version: Type.Optional(
     described(
-      'The version that all answering nodes run. Absent while their versions differ.',
+      'The version that all reachable nodes run. Absent while their versions differ.',
       Type.String({ maxLength: 128 }),
     ),
   ),
@@ -143,15 +141,12 @@ export const status = object({
   ),
   listeners: Type.Optional(
     described(
-      'How clients outside of Kubernetes begin, for each listener of spec.listeners.external that has an address.',
+      'The bootstrap servers of each external listener that has an address.',
       listOf(listener, 16),
     ),
   ),
   operation: Type.Optional(
-    described(
-      'The operation that is under way. It is for people; no program should depend on it.',
-      operation,
-    ),
+    described('The operation in progress. Informational: do not parse it.', operation),
   ),
   conditions: described(
     'The conditions of the cluster: Ready, Available, Progressing, Degraded and so on.',

@@ -72,24 +72,24 @@ export const topicSpec = object(
     ),
     partitions: Type.Optional(
       described(
-        'The number of partitions. It can grow, but not shrink. Default: 1 for a new topic, and what an existing topic has.',
+        'The partition count. It can only grow. Default: 1, or that of an existing topic.',
         Type.Integer({ minimum: 1, maximum: TOPIC_PARTITIONS_MAX }),
       ),
     ),
     replicas: Type.Optional(
       described(
-        'How many disks store each record. It cannot change. Default: 3 for a new topic, or 1 in a cluster that is too small, and what an existing topic has.',
+        'The replication factor. Immutable. Default: 3 (1 in a smaller cluster), or that of an existing topic.',
         oneOf(REPLICAS),
       ),
     ),
     settings: Type.Optional(
       described(
-        'Settings of the topic. They can change at any time. The operator leaves alone what was never named here. A setting that is removed from here goes back to the default of the cluster.',
+        'Topic configs. Removing one resets it to the cluster default. Configs never listed here are left unchanged.',
         settings(setting),
       ),
     ),
     deletionPolicy: described(
-      'What happens to the topic when the WalrusTopic is deleted. Retain: it stays, with its records. Delete: the operator deletes it, with its records. If no operator runs at that moment, it stays.',
+      'Whether deleting the WalrusTopic also deletes the topic and its records. The topic is retained if no operator is running at the time.',
       oneOf(['Retain', 'Delete'], 'Retain'),
     ),
   },
@@ -106,15 +106,12 @@ export const topicStatus = object({
     ),
   ),
   partitions: Type.Optional(described('The number of partitions.', Type.Integer())),
-  replicas: Type.Optional(described('How many disks store each record.', Type.Integer())),
+  replicas: Type.Optional(described('The replication factor.', Type.Integer())),
   settings: Type.Optional(
-    described(
-      'The settings that hold for the topic, with the defaults of the cluster.',
-      settings(shownSetting),
-    ),
+    described('The effective topic configs, including cluster defaults.', settings(shownSetting)),
   ),
   appliedSettings: described(
-    'The settings that the operator has set for the topic. It resets them when they are removed from the spec.',
+    'The configs that the operator has set, and resets if they are removed from the spec.',
     listOf(Type.String({ maxLength: 64 }), 128),
   ),
   conditions: readyCondition(),

@@ -27,30 +27,27 @@ const RULES_MAX = 64;
 
 const rule = object(
   {
-    resource: described('What the rule is about.', oneOf(['Topic', 'Group', 'Cluster'])),
+    resource: described('The resource type of the ACL.', oneOf(['Topic', 'Group', 'Cluster'])),
     name: Type.Optional(
       described(
-        'The name of the topic or group: orders, orders-* for all names that begin so, or * for all. The cluster has none.',
+        'The topic or group: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster.',
         ruleName(),
       ),
     ),
     operations: described(
-      'What the user may do, or not: see docs/security.md.',
+      'The operations to allow or deny: see docs/security.md.',
       listOf(oneOf(OPERATIONS), OPERATIONS.length),
     ),
-    effect: described(
-      'A rule that denies wins over all rules that allow.',
-      oneOf(['Allow', 'Deny'], 'Allow'),
-    ),
+    effect: described('Deny takes precedence over Allow.', oneOf(['Allow', 'Deny'], 'Allow')),
   },
   [
     {
       rule: "has(self.name) == (self.resource != 'Cluster')",
-      message: 'a topic or a group needs a name, and the cluster has none',
+      message: 'name is required for Topic and Group, and not allowed for Cluster',
     },
     {
       rule: "self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')",
-      message: 'only the cluster is operated',
+      message: 'Operate applies only to the Cluster resource',
     },
     topicRuleName(),
   ],
@@ -83,7 +80,7 @@ export const userSpec = object(
     ),
     password: Type.Optional(
       described(
-        'Where the password is. Default: the operator makes one, in the Secret that status.secretName names.',
+        'The source of the password. Default: generated and stored in the Secret named by status.secretName.',
         object({
           secretName: described('A Secret in the same namespace.', objectName()),
           key: described('The key of the password in it.', secretKey('password')),
@@ -92,18 +89,18 @@ export const userSpec = object(
     ),
     rules: Type.Optional(
       described(
-        'What the user may do. The operator leaves alone the rules that were never named here.',
+        'The ACLs of the user. ACLs never listed here are left unchanged.',
         listOf(rule, RULES_MAX),
       ),
     ),
     limits: Type.Optional(
       described(
-        'How much of each node the user may take. A limit that is removed from here goes back to that of all users.',
+        'The quotas of the user, per node. Removing one restores the default quota.',
         limits,
       ),
     ),
     deletionPolicy: described(
-      'What happens to the user when the WalrusUser is deleted. Delete: the operator deletes the user with all its rules and limits. Retain: they stay.',
+      'Whether deleting the WalrusUser also deletes the user with its ACLs and quotas.',
       oneOf(['Delete', 'Retain'], 'Delete'),
     ),
   },
@@ -115,23 +112,23 @@ export const userStatus = object({
   userName: described('The name of the user.', Type.String({ maxLength: 253 })),
   secretName: Type.Optional(
     described(
-      'The Secret with the name and the password of the user, the address of the cluster and, with TLS, its authority.',
+      'The Secret with the user name, password, cluster address and, with TLS, CA certificate.',
       Type.String({ maxLength: 253 }),
     ),
   ),
   passwordVersion: Type.Optional(
     described(
-      'The version of the Secret of which the user has the password.',
+      'The version of the Secret from which the password was last set.',
       Type.String({ maxLength: 128 }),
     ),
   ),
   appliedRules: described(
-    'The rules that the operator has made. It removes them when they are removed from the spec.',
+    'The ACLs that the operator has created, and deletes if they are removed from the spec.',
     // While a change is under way, those before it and those after it.
     listOf(Type.String({ maxLength: 512 }), 2 * RULES_MAX * OPERATIONS.length),
   ),
   appliedLimits: described(
-    'The limits that the operator has set. It resets them when they are removed from the spec.',
+    'The quotas that the operator has set, and resets if they are removed from the spec.',
     listOf(Type.String({ maxLength: 64 }), 16),
   ),
   conditions: readyCondition(),

@@ -92,20 +92,17 @@ spec:
                   minimum: 1
                   maximum: 1000
                   type: integer
-                  description: "The number of partitions. It can grow, but not shrink. Default: 1 for a new topic, and what an existing
-                    topic has."
+                  description: "The partition count. It can only grow. Default: 1, or that of an existing topic."
                 replicas:
                   type: integer
                   enum:
                     - 1
                     - 3
                     - 5
-                  description: "How many disks store each record. It cannot change. Default: 3 for a new topic, or 1 in a cluster that is
-                    too small, and what an existing topic has."
+                  description: "The replication factor. Immutable. Default: 3 (1 in a smaller cluster), or that of an existing topic."
                 settings:
                   type: object
-                  description: Settings of the topic. They can change at any time. The operator leaves alone what was never named here. A
-                    setting that is removed from here goes back to the default of the cluster.
+                  description: Topic configs. Removing one resets it to the cluster default. Configs never listed here are left unchanged.
                   properties:
                     retention:
                       type: string
@@ -322,8 +319,8 @@ spec:
                     - Retain
                     - Delete
                   default: Retain
-                  description: "What happens to the topic when the WalrusTopic is deleted. Retain: it stays, with its records. Delete: the
-                    operator deletes it, with its records. If no operator runs at that moment, it stays."
+                  description: Whether deleting the WalrusTopic also deletes the topic and its records. The topic is retained if no
+                    operator is running at the time.
             status:
               type: object
               required:
@@ -334,7 +331,7 @@ spec:
               properties:
                 observedGeneration:
                   type: integer
-                  description: The generation of the spec that the operator last looked at.
+                  description: The generation of the spec that the operator last reconciled.
                 topicName:
                   maxLength: 253
                   type: string
@@ -347,10 +344,10 @@ spec:
                   description: The number of partitions.
                 replicas:
                   type: integer
-                  description: How many disks store each record.
+                  description: The replication factor.
                 settings:
                   type: object
-                  description: The settings that hold for the topic, with the defaults of the cluster.
+                  description: The effective topic configs, including cluster defaults.
                   properties:
                     retention:
                       maxLength: 32
@@ -509,7 +506,7 @@ spec:
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
-                  description: The settings that the operator has set for the topic. It resets them when they are removed from the spec.
+                  description: The configs that the operator has set, and resets if they are removed from the spec.
                   items:
                     maxLength: 64
                     type: string
@@ -540,15 +537,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: "Whether the condition holds. Unknown: the nodes cannot be asked."
+                        description: Whether the condition holds, or Unknown if that cannot be determined.
                       reason:
                         maxLength: 64
                         type: string
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason.
                       message:
                         maxLength: 1024
                         type: string
-                        description: The reason in a sentence, for people.
+                        description: A human-readable explanation.
                       observedGeneration:
                         type: integer
                         description: The generation of the spec that the condition is about.

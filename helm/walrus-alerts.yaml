@@ -17,7 +17,7 @@ groups:
           severity: critical
         annotations:
           summary: Open segments of a Walrus cluster have lost their quorum.
-          description: "{{ $value }} open segments of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have fewer members up than an append needs. Their partitions accept no writes."
+          description: "{{ $value }} open segments of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have too few live replicas for a quorum. Their partitions accept no writes."
       - alert: WalrusRecoveryStuck
         expr: max by (namespace, walrus_cluster) (walrus_cluster_segments{state="recovering"}) > 0
         for: 10m
@@ -41,7 +41,7 @@ groups:
           severity: critical
         annotations:
           summary: The disk of a Walrus node is full.
-          description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) uses {{ $value | humanizePercentage }} of its disk. Other nodes lead its partitions while they have room. When too few have, records are refused with DISK_FULL."
+          description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) uses {{ $value | humanizePercentage }} of its disk. Other nodes lead its partitions while they have free space. Without a quorum of such nodes, writes fail with DISK_FULL."
       - alert: WalrusNodeDown
         expr: max by (namespace, walrus_cluster) (walrus_cluster_nodes{state="down"}) > 0
         for: 2m
@@ -56,15 +56,15 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Prometheus cannot read the metrics of a Walrus node.
-          description: Prometheus has not been able to read the metrics of {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) for five minutes.
+          summary: Prometheus cannot scrape a Walrus node.
+          description: Prometheus has not been able to scrape {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) for five minutes.
       - alert: WalrusNodeBehind
         expr: max by (namespace, walrus_cluster) (walrus_raft_commit_index) - on (namespace, walrus_cluster) group_right () walrus_raft_applied_index > 10000
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: A Walrus node does not catch up with the metadata.
+          summary: A Walrus node lags behind the metadata log.
           description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) still has to apply {{ $value | humanize }} entries of the metadata log."
       - alert: WalrusSegmentsUnderReplicated
         expr: max by (namespace, walrus_cluster) (walrus_cluster_segments_under_replicated) > 0
@@ -72,8 +72,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Segments of a Walrus cluster have too few replicas.
-          description: For 15 minutes, {{ $value }} segments of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have had fewer intact replicas than their topic asks for.
+          summary: A Walrus cluster has under-replicated segments.
+          description: For 15 minutes, {{ $value }} segments of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have been below their replication factor.
       - alert: WalrusFailureDomainCritical
         expr: max by (namespace, walrus_cluster, kind) (walrus_cluster_failure_domains_critical) > 0 and max by (namespace, walrus_cluster, kind) (walrus_cluster_failure_domains) > 1
         for: 15m
@@ -120,7 +120,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A Walrus cluster refuses requests.
+          summary: A Walrus cluster is rejecting requests.
           description: Clients of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have received the error {{ $labels.code }} for ten minutes, now {{ $value | humanize }} times a second.
       - alert: WalrusCommitsSlow
         expr: histogram_quantile(0.99, sum by (namespace, walrus_cluster, le) (rate(walrus_commit_seconds_bucket[5m]))) > 0.5
@@ -129,7 +129,7 @@ groups:
           severity: warning
         annotations:
           summary: Appends to a Walrus cluster are slow.
-          description: One append in a hundred to {{ $labels.namespace }}/{{ $labels.walrus_cluster }} takes more than {{ $value | humanizeDuration }} until enough disks have stored it.
+          description: The p99 append latency of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} is {{ $value | humanizeDuration }}.
       - alert: WalrusDiskSlow
         expr: histogram_quantile(0.99, sum by (namespace, walrus_cluster, pod, le) (rate(walrus_sync_seconds_bucket[5m]))) > 0.25
         for: 10m
@@ -137,15 +137,15 @@ groups:
           severity: warning
         annotations:
           summary: The disk of a Walrus node is slow.
-          description: On {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}), one fdatasync in a hundred takes more than {{ $value | humanizeDuration }}.
+          description: The p99 fdatasync latency of {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) is {{ $value | humanizeDuration }}.
       - alert: WalrusConnectionsRefused
         expr: sum by (namespace, walrus_cluster, pod) (rate(walrus_connections_refused_total[5m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: A Walrus node refuses connections.
-          description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) has as many connections as maxConnections allows, and refuses more."
+          summary: A Walrus node is rejecting connections.
+          description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) has reached maxConnections."
       - alert: WalrusGroupStuck
         expr: max by (namespace, walrus_cluster, group, topic) (walrus_group_stalled_seconds{group!="$text"}) > 900
         for: 1m
@@ -153,7 +153,7 @@ groups:
           severity: warning
         annotations:
           summary: A consumer group of a Walrus cluster makes no progress.
-          description: The group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its position has not moved.
+          description: The group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its committed offset has not advanced.
       - alert: WalrusLimitNear
         expr: max by (namespace, walrus_cluster, limit) (walrus_limit_usage_ratio) >= 0.8
         for: 5m
@@ -169,7 +169,7 @@ groups:
           severity: warning
         annotations:
           summary: The certificate of a Walrus node expires soon.
-          description: The certificate of {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) expires in {{ $value | humanizeDuration }}. Clients and other nodes then refuse it.
+          description: The certificate of {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) expires in {{ $value | humanizeDuration }}. Clients and other nodes will then reject it.
       - alert: WalrusPeerMessagesDropped
         expr: sum by (namespace, walrus_cluster, pod) (rate(walrus_peer_messages_dropped_total[5m])) > 0
         for: 10m
@@ -177,7 +177,7 @@ groups:
           severity: warning
         annotations:
           summary: A Walrus node drops messages to other nodes.
-          description: Another node does not accept what {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) sends. The queue is full, and {{ $value | humanize }} messages a second are dropped. They are sent again.
+          description: A peer send queue of {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) is full, and {{ $value | humanize }} messages a second are dropped and retried.
   - name: walrus-operator
     rules:
       - alert: WalrusClusterUnavailable
@@ -186,8 +186,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: A Walrus cluster does not serve.
-          description: For three minutes, the nodes of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have not answered the operator, the metadata has had no leader, or open segments have lacked their quorum. The condition Available says which.
+          summary: A Walrus cluster is unavailable.
+          description: For three minutes, the nodes of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have been unreachable, the metadata has had no leader, or open segments have lacked their quorum. The condition Available says which.
       - alert: WalrusOperatorNotLeading
         expr: max by (namespace, lease) (walrus_operator_leading) == 0 or absent(walrus_operator_leading) == 1
         for: 3m
@@ -195,14 +195,14 @@ groups:
           severity: warning
         annotations:
           summary: No Walrus operator is active.
-          description: No operator holds the lease, or none delivers its metrics. Clusters keep serving, but nothing about them is changed or repaired.
+          description: No operator holds the lease, or none can be scraped. Clusters keep serving, but nothing about them is changed or repaired.
       - alert: WalrusOperatorNotSynced
         expr: min by (namespace, pod) (walrus_operator_synced) == 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: A Walrus operator cannot read what it needs.
+          summary: A Walrus operator cannot sync its caches.
           description: "{{ $labels.namespace }}/{{ $labels.pod }} has not been able to read everything that it needs from the API server for five minutes. It does not lead until it can."
       - alert: WalrusClusterOfOtherOperator
         expr: max by (namespace, walrus_cluster, operator) (walrus_operator_cluster_of_other) == 1
@@ -218,24 +218,24 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The Walrus operator's passes fail.
-          description: For 15 minutes, passes of the operator have ended with errors, now {{ $value | humanize }} a second.
+          summary: The Walrus operator is failing to reconcile.
+          description: For 15 minutes, reconciles have been failing, now {{ $value | humanize }} a second.
       - alert: WalrusOperatorNotReconciling
         expr: time() - max by (namespace, walrus_cluster) (walrus_operator_cluster_last_pass_timestamp_seconds) > scalar(clamp_min(3 * max(walrus_operator_resync_seconds), 300))
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The Walrus operator does not get to a cluster.
-          description: The operator last finished a pass over {{ $labels.namespace }}/{{ $labels.walrus_cluster }} {{ $value | humanizeDuration }} ago.
+          summary: The Walrus operator is not reconciling a cluster.
+          description: The operator last reconciled {{ $labels.namespace }}/{{ $labels.walrus_cluster }} {{ $value | humanizeDuration }} ago.
       - alert: WalrusOperatorQueueGrows
         expr: max(walrus_operator_queue_depth) > 10
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: The Walrus operator does not keep up.
-          description: For 15 minutes, clusters have been waiting for a pass of the operator, now {{ $value }}.
+          summary: The Walrus operator is falling behind.
+          description: For 15 minutes, clusters have been waiting to be reconciled, now {{ $value }}.
       - alert: WalrusOperatorApiErrors
         expr: sum(rate(walrus_operator_api_requests_total{code=~"none|403|429|5.."}[5m])) / sum(rate(walrus_operator_api_requests_total[5m])) > 0.1
         for: 15m
@@ -250,7 +250,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A change of a Walrus cluster is stuck.
+          summary: A rolling restart of a Walrus cluster is stuck.
           description: "The rolling restart of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has been stopped for 15 minutes: {{ $labels.reason }}."
       - alert: WalrusChangeWaits
         expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="Progressing", reason="Waiting"}) == 1 unless on (namespace, walrus_cluster) walrus_operator_cluster_condition{type="UpgradeBlocked", reason="StrategyPaused"}
@@ -267,7 +267,7 @@ groups:
           severity: warning
         annotations:
           summary: The spec of a WalrusCluster cannot be applied.
-          description: "The operator refuses the spec of {{ $labels.namespace }}/{{ $labels.walrus_cluster }}: {{ $labels.reason }}."
+          description: "The operator cannot apply the spec of {{ $labels.namespace }}/{{ $labels.walrus_cluster }}: {{ $labels.reason }}."
       - alert: WalrusClusterNotReady
         expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="Ready", status!="True", reason!="Paused"}) == 1 unless on (namespace, walrus_cluster) (walrus_operator_cluster_condition{type="Ready", reason="InProgress"} and on (namespace, walrus_cluster) walrus_operator_cluster_condition{type="UpgradeBlocked", reason="StrategyPaused"})
         for: 30m

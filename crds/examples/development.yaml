@@ -1,5 +1,5 @@
 # One node, for trying things out: nothing is replicated, and a restart is an outage. It grows to three nodes
-# (`kubectl scale wc/walrus-dev --replicas=3`), also where there is one host only; that host then takes all copies with it.
+# (`kubectl scale wc/walrus-dev --replicas=3`), even on one host, which then holds every replica.
 apiVersion: walrus.io/v1alpha1
 kind: WalrusCluster
 metadata:

@@ -1,4 +1,4 @@
-# Five nodes on local NVMe disks, one to a host and spread over zones; one may fail and another be under maintenance.
+# Five nodes on local NVMe disks, one per host and spread over zones; one may fail and another be under maintenance.
 apiVersion: walrus.io/v1alpha1
 kind: WalrusCluster
 metadata:
@@ -31,7 +31,7 @@ spec:
     strategy: Rolling
     catchUpTimeout: 30m
   networkPolicy: true
-  # The operator makes and renews the certificates. Users are WalrusUser objects.
+  # The operator issues and renews the certificates. Users are WalrusUser objects.
   security:
     tls:
       clients: Required
@@ -41,7 +41,7 @@ spec:
   monitoring:
     podMonitor: true
     prometheusRule: true
-    # Where Prometheus runs: nobody else outside of the cluster reaches its http port.
+    # The namespace of Prometheus, which the NetworkPolicy admits to the http port.
     namespaces: [monitoring]
   config:
     maxSegmentBytes: 1GiB

@@ -16,10 +16,10 @@ metadata:
   name: page-views
 spec:
   cluster: walrus
-  # The name of a Kubernetes object has neither capital letters nor underscores.
+  # Kubernetes object names cannot contain capitals or underscores.
   topicName: Page_Views
   partitions: 3
   settings:
     retention: 1d
-  # With the object, the topic and its records are deleted, too.
+  # Deleting this object also deletes the topic and its records.
   deletionPolicy: Delete

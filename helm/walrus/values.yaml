@@ -1,4 +1,4 @@
-# The values of the chart, with their defaults. Helm checks yours against values.schema.json.
+# Default values. Helm validates overrides against values.schema.json.
 
 # The name of the operator's objects. Empty: derived from the name of the release. A cluster belongs to an operator by this
 # name: read "Several operators" in docs/kubernetes.md before you change it.
@@ -20,7 +20,7 @@ operator:
   watchNamespace: ''
   # debug, info, warn or error.
   logLevel: info
-  # How often the operator checks a cluster in which nothing changes, in seconds.
+  # How often an idle cluster is reconciled, in seconds.
   resyncSeconds: 15
   resources:
     requests:
@@ -31,7 +31,7 @@ operator:
   podAnnotations: {}
   podLabels: {}
   nodeSelector: {}
-  # An operator whose host is gone starts on another one at once. Kubernetes would wait for five minutes.
+  # Reschedule the operator seconds after its host fails, instead of the default five minutes.
   tolerations:
     - key: node.kubernetes.io/not-ready
       operator: Exists
@@ -45,11 +45,11 @@ operator:
   priorityClassName: ''
 
 monitoring:
-  # Create a PodMonitor, through which Prometheus finds the Walrus operator. Clusters have their own: spec.monitoring.
+  # Create a PodMonitor for the operator. Clusters have their own: spec.monitoring.
   podMonitor: false
   # Create a PrometheusRule with alerts on the operator and on the conditions of its clusters.
   prometheusRule: false
-  # Labels of both objects, by which your Prometheus selects them.
+  # Labels on both objects, to match your Prometheus selectors.
   labels: {}
   # The URL of docs/operations.md. Each alert of the operator and of its clusters then links to its entry there (annotation
   # runbook_url). Empty: no links.
@@ -62,7 +62,7 @@ monitoring:
       grafana_dashboard: '1'
     # For example a folder, if the sidecar is configured for it: {grafana_folder: Walrus}.
     annotations: {}
-    # The namespace in which the sidecar looks. Empty: the namespace of the release.
+    # The namespace that the sidecar watches. Empty: the namespace of the release.
     namespace: ''
 
 serviceAccount:

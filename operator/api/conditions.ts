@@ -1,3 +1,12 @@
+const SURVIVAL_REASONS = {
+  Redundant:
+    'Reads and writes would continue after the loss of any one such failure domain. Topics with one replica are not counted.',
+  SingleDomain: 'All nodes share one failure domain. Hosts without a zone label count as one zone.',
+  CriticalDomains:
+    'Some domain is indispensable: nodes are down, there are too few domains, or replicas are still moving. Once set during a rolling restart, it stays until the restart ends or stops.',
+  NotReported: 'No metadata leader is reachable, or it runs 0.2.0 or earlier.',
+} as const;
+
 /**
  * The conditions of a WalrusCluster and their reasons: what each means and what to do about it.
  * docs/kubernetes-reference.md is generated from this table. The operator sets every condition in
@@ -5,22 +14,19 @@
  */
 export const CONDITION_REASONS = {
   Ready: {
-    AllNodesServe:
-      'All nodes serve and run the wanted revision. Nothing is in progress or refused.',
-    NotBootstrapped:
-      'The cluster has not started yet. Wait. If something holds it up, the message says what.',
+    AllNodesServe: 'All nodes are serving the desired revision, and no change is pending.',
+    NotBootstrapped: 'The cluster has not started yet. The message names any obstacle.',
     NodesNotReady:
-      'Some nodes do not serve or have not caught up. The message names them, the cause as far as Kubernetes knows it, and the next step.',
-    DisksFull: 'Disks are full, and partitions refuse records: see Available.',
+      'Some nodes are not serving or not caught up. The message gives the cause and the next step.',
+    DisksFull: 'Disks are full, and partitions reject writes: see Available.',
     NewRevisionFails:
-      'A pod with the changed template does not run, and the change has stopped there: see UpgradeBlocked.',
+      'A pod of the new revision is failing, which stopped the rollout: see UpgradeBlocked.',
     InProgress: 'A change is in progress or has stopped: see Progressing and UpgradeBlocked.',
     Paused:
-      'spec.paused is set, and the cluster does not match the spec. Unset spec.paused to apply what is waiting.',
-    ConfigurationInvalid:
-      'Part of the spec cannot be applied. The message and the condition ConfigurationValid say what and why.',
+      'spec.paused is set, and the cluster does not match the spec. Unset spec.paused to apply pending changes.',
+    ConfigurationInvalid: 'Part of the spec cannot be applied: see ConfigurationValid.',
     NodesUnreachable:
-      'No node answers the operator. The message quotes the cause, such as a certificate. Otherwise look at the pods, and at the network policies between them and the operator.',
+      'The operator cannot reach any node. Unless the message gives a cause, check the pods and network policies.',
     Deleting: 'The WalrusCluster is being deleted.',
   },
   Available: {
@@ -28,101 +34,98 @@ export const CONDITION_REASONS = {
       'The metadata has a leader and every open segment has its quorum, so the cluster accepts writes.',
     NotBootstrapped: 'The cluster has not started yet.',
     NoLeader:
-      'Too few voters are up to elect a metadata leader. Bring nodes back. Nothing is lost in the meantime.',
+      'Too few voters are up to elect a metadata leader. Restore the nodes; no data is lost meanwhile.',
     DisksFull:
-      'Too few disks have room, so partitions refuse records with DISK_FULL. Reads still work. The message names the nodes and their largest topics. Delete records or topics, or enlarge the volumes. Writes then resume by themselves.',
+      'Too few replicas have free space for a quorum, so writes fail with DISK_FULL. Reads still work. Delete records or topics, or expand the volumes; writes resume automatically.',
     SegmentsUnavailable:
-      'Some open segments have too few members up. They recover once enough members are back.',
-    NodesUnreachable:
-      'No node answers the operator, or the nodes that answer do not know the state of the cluster.',
+      'Some open segments lack a quorum. They recover when enough replicas return.',
+    NodesUnreachable: 'No reachable node knows the cluster state.',
   },
   Progressing: {
     Stable: 'Nothing is in progress.',
     Bootstrapping: 'The cluster is starting for the first time.',
-    ScalingOut: 'A node is being added. The message says which.',
-    ScalingIn: 'A node is being removed. The message says which, and how much it still has.',
-    Rolling: 'The pods are restarted one at a time, because their template has changed.',
-    ChangingVoters: 'Nodes become metadata voters, or stop being voters, one at a time.',
-    GrowingVolumes:
-      'The volumes grow to spec.storage.size, one node after the other. The message says which, and why one does not.',
-    ReplacingVolumes:
-      'Nodes get new volumes, one node after the other (spec.storage.replaceVolumes). The message says which node, and how much it still has.',
+    ScalingOut: 'A node is being added.',
+    ScalingIn: 'A node is being decommissioned. The message shows the progress.',
+    Rolling: 'A rolling restart is applying a new pod template.',
+    ChangingVoters: 'Metadata voters are being added or removed, one at a time.',
+    GrowingVolumes: 'Volumes are expanding to spec.storage.size, one at a time.',
+    ReplacingVolumes: 'Volumes are being replaced, one at a time (spec.storage.replaceVolumes).',
     Recovering:
       'The operator is waiting for a node that was down, or is replacing a broken pod or a lost disk.',
-    Waiting: 'An operation is waiting. The message says for what.',
+    Waiting: 'An operation is blocked. The message says why.',
     Deleting: 'The WalrusCluster is being deleted.',
   },
   Degraded: {
-    AsWanted: 'All members are up, and all segments have all their replicas.',
+    AsWanted: 'All nodes are up, and all segments are fully replicated.',
     NodesDown:
-      'Members are down. The message names the cause and the next step. With three replicas, one node may be down. Bring it back before another one fails.',
+      'Nodes are down. The message gives the cause and the next step. A replication factor of 3 tolerates one failure.',
     DiskFull:
-      'A disk is full and stores no more records. The other nodes lead and store them. Delete records or topics, or enlarge the volume, before more disks are full.',
+      'A disk is full, and other nodes take its writes. Delete records or topics, or expand the volume, before more disks fill up.',
     DiskNearlyFull:
-      'A disk is nearly full. Other nodes lead and store new segments as far as they can. Delete records or topics, enlarge the volume, or add nodes.',
+      'A disk is nearly full, so new segments avoid it. Delete records or topics, expand the volume, or add nodes.',
     DiskSlow:
-      'The disk of a node takes far longer for a sync than those of the others, which lead instead. Look at the volume and its host.',
+      'A disk syncs much more slowly than the others, so leadership avoids it. Check the volume and its host.',
     UnderReplicated:
-      'Segments have fewer replicas than their topics ask for. The nodes replace missing replicas by themselves.',
+      'Segments are below their replication factor. They are re-replicated automatically.',
     DiskReadOnly:
-      'A disk has failed or is full, and accepts no more writes. Look at the log of that node. Replace the disk or free space.',
-    NodesUnreachable:
-      'No node answers the operator, or the nodes that answer do not know the state of the cluster.',
+      'A failed or full disk is read-only. Check the node log, then replace the disk or free space.',
+    NodesUnreachable: 'No reachable node knows the cluster state.',
     NotBootstrapped: 'The cluster has not started yet.',
   },
   UpgradeBlocked: {
-    NotBlocked: 'No change of the pods is blocked.',
+    NotBlocked: 'No rollout is blocked.',
     RestartRefused:
-      'The nodes, a PodDisruptionBudget or the API server refuse the next restart. The message says why. The operator retries, and continues by itself once the cause is gone.',
+      'The nodes, a PodDisruptionBudget or the API server rejected the next restart. The operator retries automatically.',
     NewRevisionFails:
-      'A pod of the new revision does not run, and the change has stopped there. Revert or fix the spec, and the operator replaces the pod.',
+      'A pod of the new revision is failing, which stopped the rollout. Revert or fix the spec, and the operator replaces the pod.',
     NodeWithoutHost:
-      'A node that never joined, or has no volume yet, has no host, or its pod cannot be created. It could take the host of a restarted pod, so the operator restarts none. The message says why: no host has room, scheduling gates hold the pod back, or the scheduler fails. Fix the cause. If it is the last node and never joined, you can also set spec.replicas back.',
+      'The pod of a new node cannot be created or scheduled. It could take the host of a restarted pod, so restarts are on hold. Fix the cause in the message, or revert spec.replicas if it is the last node and never joined.',
     CatchUpTimedOut:
-      'A restarted node has not caught up within spec.upgrade.catchUpTimeout. Look at its pod. The change continues once the node has caught up.',
+      'A restarted node exceeded spec.upgrade.catchUpTimeout. Check its pod. The rollout continues once it catches up.',
     StrategyPaused:
       'spec.upgrade.strategy is Paused, so no pod gets the changed template. Set Rolling to continue.',
   },
   ConfigurationValid: {
     Valid: 'The spec is applied, or is being applied.',
     ScaleInRefused:
-      'The cluster refuses to let a node go: the others have too little room, a topic has more copies than nodes would remain, or an upgrade is not final yet. The message says which. Fix the cause, or set spec.replicas back. The operator retries at least every minute. Nothing else waits for it.',
+      'A node cannot be decommissioned: the others lack free space, a replication factor exceeds the remaining nodes, or an upgrade is not finalized. Fix the cause or revert spec.replicas. Retried at least every minute; other changes continue.',
     VolumesCannotGrow:
-      'Volumes are smaller than spec.storage.size, and their StorageClass does not let them grow, their driver only expands offline, or the API server refuses it. New nodes get larger volumes. Set spec.storage.replaceVolumes to replace the others, or set spec.storage.size back. Nothing else waits for it.',
+      'The StorageClass, an offline-only driver or the API server prevents volume expansion. Only new nodes get the new size. Set spec.storage.replaceVolumes or revert spec.storage.size. Other changes continue.',
     VolumesCannotShrink:
-      'spec.storage.size is smaller than the volumes, and Kubernetes cannot make a volume smaller. Set it back to the size in the message. Nothing else waits for it.',
+      'Kubernetes cannot shrink volumes. Revert spec.storage.size. Other changes continue.',
     OtherStorageClass:
-      'spec.storage.storageClassName has changed, and Kubernetes cannot move a volume to another class. New nodes get volumes of the new class. Set spec.storage.replaceVolumes to replace the others. Nothing else waits for it.',
+      'Only new nodes get the changed StorageClass. Set spec.storage.replaceVolumes to migrate the others. Other changes continue.',
     ReplacementRefused:
-      'A node cannot get a new volume now: the other nodes have too little room for what it has, it has the only copy of records, or an upgrade is not final yet. The message says which. Fix the cause, or change spec.storage back. The operator retries. Nothing else waits for it.',
+      'A volume cannot be replaced: the other nodes lack free space, it holds the only replica of some records, or an upgrade is not finalized. Fix the cause or revert spec.storage. The operator retries; other changes continue.',
     CertificateUnusable:
-      'The certificate that spec.security.tls asks for is missing, or the nodes could not use it. The message says why. Nodes keep the TLS that they have. The operator continues as soon as the certificate is there.',
+      'The certificate for spec.security.tls is missing or invalid. Nodes keep their TLS settings until it is fixed.',
     ForeignObject:
-      'Objects with names that the cluster needs belong to something else, or the volume claims belong to several clusters. The message names them. Delete them, or give the WalrusCluster another name.',
+      'Required object names are taken, or the volume claims belong to several clusters. Delete the objects in the message, or rename the WalrusCluster.',
     Refused:
-      'The API server, a quota or an admission hook refuses an object that the spec asks for. The message says which and why. Fix the spec, or what refuses it. The operator retries, and restarts no pod in the meantime.',
+      'The API server, a quota or an admission webhook rejected an object. Fix the spec or the policy. The operator retries, and restarts no pod meanwhile.',
     BootstrapDiskLost:
       'The disk on which the cluster started is gone, and no node knows the cluster. Bring the old volumes back. Or start again without their data: delete the WalrusCluster and its volume claims, and create it again without the annotations `walrus.io/cluster-id` and `walrus.io/bootstrap-disk`.',
   },
   Monitored: {
-    NotRequested: 'spec.monitoring asks for nothing. The pods have scrape annotations in any case.',
-    Created: 'The objects that spec.monitoring asks for exist.',
-    Pending: 'The objects that spec.monitoring asks for do not exist yet.',
+    NotRequested: 'spec.monitoring enables nothing. Pods always have scrape annotations.',
+    Created: 'The monitoring objects exist.',
+    Pending: 'The monitoring objects do not exist yet.',
     Refused:
-      'The API server, a quota or an admission hook refuses an object. The message says why. An existing object keeps the content of an earlier spec. The operator retries at least every ten minutes. Nothing else waits for it.',
+      'The API server, a quota or an admission webhook rejected an object, so it is missing or outdated. Retried at least every ten minutes; other changes continue.',
     ApiMissing:
-      'The API server does not have the kinds of the Prometheus operator, or the operator cannot read them. The message says why. Install the kinds or fix the access; the operator notices within half a minute. Nothing else waits for it.',
-    ForeignObject:
-      'An object with a name that is needed belongs to something else. Delete it or give it another name.',
+      'The Prometheus Operator CRDs are missing or unreadable. Install them or fix RBAC; the operator notices within 30 seconds. Other changes continue.',
+    ForeignObject: 'A required object name is taken. Delete or rename that object.',
   },
   ListenersReady: {
-    NotRequested: 'spec.listeners.external asks for nothing.',
-    Told: 'Each node has an address on each listener of spec.listeners.external, and clients are told it.',
+    NotRequested: 'No external listeners are configured.',
+    Told: 'Every node advertises an address on every external listener.',
     Pending:
-      'A node does not have the listener or an address yet. The message says which node, and what it waits for: its restart, a load balancer, or a host. The operator continues by itself. Nothing else waits for it.',
+      'A listener is waiting for a restart, a load balancer or a host. Other changes continue.',
     NotTold:
-      'The addresses are known, and the cluster has not taken them: an upgrade is not final yet, nodes run an earlier version, or none answers. Until then, clients are told addresses within Kubernetes. The operator retries.',
+      'The cluster has not accepted the addresses: an upgrade is not finalized, or the nodes are too old or unreachable. It advertises internal addresses while the operator retries.',
   },
+  SurvivesZoneLoss: SURVIVAL_REASONS,
+  SurvivesHostLoss: SURVIVAL_REASONS,
   Paused: {
     NotPaused: 'The operator manages the cluster.',
     SpecPaused:

@@ -306,7 +306,7 @@ export class Applier {
   async #askAgain(observed: Observed, ordinal: number): Promise<void> {
     const leader = observed.admin.cluster?.leader.nodeId ?? ordinal;
     const verdict = await this.#options.admin.canRestart(hostOf(observed, leader), ordinal);
-    if (verdict === null) throw new AdminRefusal('NoAnswer', 'the nodes no longer answer');
+    if (verdict === null) throw new AdminRefusal('NoAnswer', 'the nodes no longer respond');
     if (!verdict.isAllowed) throw new AdminRefusal(verdict.reason, verdict.message);
   }
 
@@ -374,7 +374,7 @@ export class Applier {
 
   async #askWhetherItHasLeft(observed: Observed, ordinal: number): Promise<void> {
     const answer = await this.#options.admin.nodes(leaderOf(observed));
-    if (answer === null) throw new AdminRefusal('NoAnswer', 'the nodes no longer answer');
+    if (answer === null) throw new AdminRefusal('NoAnswer', 'the nodes no longer respond');
     if (!answer.nodes.some(({ nodeId }) => nodeId === ordinal)) return;
     throw new AdminRefusal('IsMember', `node ${ordinal} belongs to the cluster`);
   }

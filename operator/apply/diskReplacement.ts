@@ -68,13 +68,13 @@ async function checkLost(
   const volume = action.claim?.volumeName ?? null;
   const found = volume === null ? null : await volumeView(api, volume);
   if (found?.state !== 'HostGone') {
-    throw new AdminRefusal('HostIsBack', `the host of node ${action.ordinal} is there again`);
+    throw new AdminRefusal('HostIsBack', `the host of node ${action.ordinal} is back`);
   }
   const { isLost, blocked } = await admin.markDiskLost(leader, diskId, false);
   if (blocked > 0) throw new AdminRefusal('LastCopies', lastCopies(action, diskId, blocked));
   // After a crash in the midst of this, the copies on this very disk are missing.
   if (!isLost && status !== null && canRepair(status)) {
-    throw new AdminRefusal('CopiesMissing', 'other copies are missing already, and come first');
+    throw new AdminRefusal('CopiesMissing', 'under-replicated segments must be repaired first');
   }
 }
 
@@ -89,7 +89,7 @@ function canRepair({ nodes, replicasMax = 1, segments }: ClusterStatus): boolean
 
 function lastCopies({ ordinal }: Replacement, diskId: string, count: number): string {
   return (
-    `the disk of node ${ordinal} has copies of ${count} segments that the other disks cannot replace. ` +
+    `the disk of node ${ordinal} has replicas of ${count} segments that the other disks cannot replace. ` +
     `\`walrus cluster mark-disk-lost ${diskId}\` says what would be lost`
   );
 }

@@ -18,17 +18,17 @@ export async function checkCopies(
 ): Promise<void> {
   const status = await admin.cluster(leader);
   if (status?.leader.isFresh !== true) {
-    throw new AdminRefusal('NoAnswer', 'the metadata leader no longer answers');
+    throw new AdminRefusal('NoAnswer', 'the metadata leader no longer responds');
   }
   const { underReplicated } = status.segments;
   if (underReplicated > 0) {
-    const message = `other copies come first (segments that lack one: ${underReplicated})`;
+    const message = `re-replication must finish first (under-replicated segments: ${underReplicated})`;
     throw new AdminRefusal('CopiesMissing', message);
   }
   const { blocked } = await admin.markDiskLost(leader, diskId, false);
   if (blocked === 0) return;
   const message =
-    `node ${ordinal} has copies of ${blocked} segments that the other disks cannot replace: topics with one ` +
+    `node ${ordinal} has replicas of ${blocked} segments that the other disks cannot replace: topics with one ` +
     'replica (`walrus topic list`). Add a node (spec.replicas), and they move to the others first';
   throw new AdminRefusal('LastCopies', message);
 }

@@ -35,7 +35,7 @@ export interface DeclaredOptions extends Pick<
 }
 
 export function missingDefinition(plural: string, kind: string): string {
-  return `The CustomResourceDefinition ${plural}.${GROUP} is missing, so there are no ${kind}s. Clusters are managed all the same. To use ${kind}s, install it (${INSTALL}): the operator notices within half a minute`;
+  return `The CustomResourceDefinition ${plural}.${GROUP} is missing, so there are no ${kind}s. Clusters are still managed. To use ${kind}s, install it (${INSTALL}): the operator notices within half a minute`;
 }
 
 export abstract class DeclaredObjects<T extends Declared> {

@@ -72,7 +72,7 @@ export class Departures {
     const { ordinal, isLeaving, isReturning } = departure;
     const purpose = isReturning ? 'give it a new volume' : 'remove it';
     const message = isLeaving
-      ? `Moving everything from node ${ordinal} to the other nodes, to ${purpose}`
+      ? `Moving all replicas from node ${ordinal} to the other nodes, to ${purpose}`
       : `Node ${ordinal} stays`;
     const reason = isReturning ? 'ReplacingVolume' : 'ScalingIn';
     await this.#options.events.record(cluster, { type: 'Normal', reason, message });

@@ -42,19 +42,19 @@ export class OperatorMetrics {
     const registers = [registry];
     this.#actions = new Counter({
       name: 'walrus_operator_actions_total',
-      help: 'Risky actions that the operator took, at most one in a pass',
+      help: 'Disruptive actions taken, at most one per reconcile',
       labelNames: ['action'],
       registers,
     });
     this.#failures = new Counter({
       name: 'walrus_operator_failures_total',
-      help: 'Passes that failed and are retried; conflict: an object had changed in the meantime',
+      help: 'Failed reconciles, which are retried; conflict: an object changed concurrently',
       labelNames: ['kind'],
       registers,
     });
     this.#passes = new Histogram({
       name: 'walrus_operator_pass_seconds',
-      help: 'How long a pass over a cluster takes',
+      help: 'Duration of a cluster reconcile',
       buckets: PASS_BUCKETS,
       registers,
     });
@@ -66,7 +66,7 @@ export class OperatorMetrics {
     });
     this.#requestSeconds = new Histogram({
       name: 'walrus_operator_api_request_seconds',
-      help: 'How long the API server takes to answer, without watches',
+      help: 'API server request latency, excluding watches',
       labelNames: ['verb'],
       buckets: REQUEST_BUCKETS,
       registers,
@@ -107,7 +107,7 @@ export class OperatorMetrics {
   #addLastPasses(operator: Watched): void {
     addGauge(this.#registry, {
       name: 'walrus_operator_cluster_last_pass_timestamp_seconds',
-      help: 'When the last complete pass over the cluster ended, in seconds since 1970',
+      help: 'Unix time of the last complete reconcile of the cluster',
       labelNames: CLUSTER_LABELS,
       read: (gauge) => {
         const known = new Map(led(operator).map((cluster) => [keyOf(cluster), cluster]));
@@ -167,7 +167,7 @@ function addGauges(registry: Registry, operator: Watched, resyncMs: number): voi
   });
   addGauge(registry, {
     name: 'walrus_operator_queue_depth',
-    help: 'Clusters that are waiting for a pass',
+    help: 'Clusters waiting to be reconciled',
     read: (gauge) => gauge.set(operator.queueDepth),
   });
   addGauge(registry, {
@@ -215,7 +215,7 @@ function addClusterGauges(registry: Registry, operator: Watched): void {
   });
   addGauge(registry, {
     name: 'walrus_operator_cluster_nodes',
-    help: 'Nodes of a WalrusCluster: those that the spec asks for, those that exist, and those that are ready',
+    help: 'Desired, existing and ready nodes of a WalrusCluster',
     labelNames: [...CLUSTER_LABELS, 'state'],
     read: (gauge) => {
       for (const cluster of led(operator)) {

@@ -7,7 +7,7 @@ import type { ClientAccess } from '../observe/clusterAccess.ts';
 export const RETRY_MS = 5000;
 /** The first pass over the cluster finds out how to reach it. */
 const NOT_KNOWN_MS = 500;
-const NOBODY_READY = 'No node of the cluster is ready. Look at the WalrusCluster';
+const NOBODY_READY = 'No node of the cluster is ready. Check the WalrusCluster';
 
 export interface Place {
   /** null: there is none with this name. */

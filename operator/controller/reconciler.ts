@@ -223,7 +223,7 @@ export class Reconciler {
     } catch (error) {
       if (!isRefusal(error)) throw error;
       const message =
-        'The API server refuses the status of the cluster. Until that is fixed, no pod is restarted or added. If the ' +
+        'The API server rejected the status of the cluster. Until that is fixed, no pod is restarted or added. If the ' +
         `CustomResourceDefinition is older than this operator, apply helm/walrus/crds. The API server says: ${error.message}`;
       await events.record(cluster, { type: 'Warning', reason: 'StatusRefused', message });
       throw error;
@@ -339,7 +339,7 @@ export class Reconciler {
     await this.#options.events.record(cluster, {
       type: 'Warning',
       reason: 'ActionRefused',
-      message: `${action.type} was refused, and the operator retries (${reason}: ${message})`,
+      message: `${action.type} was rejected, and the operator retries (${reason}: ${message})`,
     });
   }
 }

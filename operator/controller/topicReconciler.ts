@@ -221,7 +221,7 @@ export class TopicReconciler {
 }
 
 const PAUSED =
-  'The topic is not as the spec says. spec.paused of the WalrusCluster is set: unset it to apply what is waiting';
+  'The topic does not match the spec. Unset spec.paused on the WalrusCluster to apply pending changes';
 
 async function look(admin: TopicAdmin, info: TopicInfo): Promise<FoundTopic> {
   const { name, topicId, replicas, partitions } = info;

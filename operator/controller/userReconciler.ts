@@ -255,9 +255,8 @@ export class UserReconciler {
   }
 }
 
-const RESERVED = `The operator itself signs in as ${OPERATOR_USER}. Create the WalrusUser with another name`;
-const PAUSED =
-  'spec.paused of the WalrusCluster is set: unset it, and the operator looks at the user';
+const RESERVED = `The operator authenticates as ${OPERATOR_USER}. Create the WalrusUser with another name`;
+const PAUSED = 'Unset spec.paused on the WalrusCluster to reconcile this user';
 const KEPT =
   'The user existed before, and keeps its password. Name a Secret in spec.password to change it';
 
@@ -266,7 +265,7 @@ function isOperator(user: WalrusUser): boolean {
 }
 
 function twice(holder: WalrusUser): string {
-  return `WalrusUser ${holder.metadata.name} declares the same user, and the operator follows that one. Delete one of the two`;
+  return `WalrusUser ${holder.metadata.name} declares the same user and takes precedence. Delete one of the two`;
 }
 
 async function look(admin: UserClient['admin']): Promise<Known> {

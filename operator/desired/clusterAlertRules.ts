@@ -46,7 +46,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '2m',
     expr: (select) => `max by (${CLUSTER}) (${select('walrus_cluster_segments_unavailable')}) > 0`,
     summary: 'Open segments of a Walrus cluster have lost their quorum.',
-    description: `{{ $value }} open segments of ${OF} have fewer members up than an append needs. Their partitions accept no writes.`,
+    description: `{{ $value }} open segments of ${OF} have too few live replicas for a quorum. Their partitions accept no writes.`,
   },
   {
     alert: 'WalrusRecoveryStuck',
@@ -71,7 +71,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '5m',
     expr: (select) => `${fullness(select)} > 0.95 or ${select('walrus_disk_full')} == 1`,
     summary: 'The disk of a Walrus node is full.',
-    description: `{{ $labels.pod }} (${OF}) uses {{ $value | humanizePercentage }} of its disk. Other nodes lead its partitions while they have room. When too few have, records are refused with DISK_FULL.`,
+    description: `{{ $labels.pod }} (${OF}) uses {{ $value | humanizePercentage }} of its disk. Other nodes lead its partitions while they have free space. Without a quorum of such nodes, writes fail with DISK_FULL.`,
   },
   {
     alert: 'WalrusNodeDown',
@@ -86,8 +86,8 @@ export const CLUSTER_RULES: readonly Rule[] = [
     severity: 'warning',
     for: '5m',
     expr: (select) => `${select('up')} == 0`,
-    summary: 'Prometheus cannot read the metrics of a Walrus node.',
-    description: `Prometheus has not been able to read the metrics of {{ $labels.pod }} (${OF}) for five minutes.`,
+    summary: 'Prometheus cannot scrape a Walrus node.',
+    description: `Prometheus has not been able to scrape {{ $labels.pod }} (${OF}) for five minutes.`,
   },
   {
     alert: 'WalrusNodeBehind',
@@ -96,7 +96,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     expr: (select) =>
       `max by (${CLUSTER}) (${select('walrus_raft_commit_index')}) - on (${CLUSTER}) group_right () ` +
       `${select('walrus_raft_applied_index')} > ${BEHIND_ENTRIES}`,
-    summary: 'A Walrus node does not catch up with the metadata.',
+    summary: 'A Walrus node lags behind the metadata log.',
     description: `{{ $labels.pod }} (${OF}) still has to apply {{ $value | humanize }} entries of the metadata log.`,
   },
   {
@@ -105,8 +105,8 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '15m',
     expr: (select) =>
       `max by (${CLUSTER}) (${select('walrus_cluster_segments_under_replicated')}) > 0`,
-    summary: 'Segments of a Walrus cluster have too few replicas.',
-    description: `For 15 minutes, {{ $value }} segments of ${OF} have had fewer intact replicas than their topic asks for.`,
+    summary: 'A Walrus cluster has under-replicated segments.',
+    description: `For 15 minutes, {{ $value }} segments of ${OF} have been below their replication factor.`,
   },
   {
     alert: 'WalrusFailureDomainCritical',
@@ -158,7 +158,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '10m',
     expr: (select) =>
       `sum by (${CLUSTER}, code) (rate(${select('walrus_errors_total', `code=~"${REFUSALS.join('|')}"`)}[5m])) > ${REFUSALS_PER_SECOND}`,
-    summary: 'A Walrus cluster refuses requests.',
+    summary: 'A Walrus cluster is rejecting requests.',
     description: `Clients of ${OF} have received the error {{ $labels.code }} for ten minutes, now {{ $value | humanize }} times a second.`,
   },
   {
@@ -167,7 +167,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '10m',
     expr: (select) => `${p99(select('walrus_commit_seconds_bucket'), CLUSTER)} > 0.5`,
     summary: 'Appends to a Walrus cluster are slow.',
-    description: `One append in a hundred to ${OF} takes more than {{ $value | humanizeDuration }} until enough disks have stored it.`,
+    description: `The p99 append latency of ${OF} is {{ $value | humanizeDuration }}.`,
   },
   {
     alert: 'WalrusDiskSlow',
@@ -175,7 +175,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '10m',
     expr: (select) => `${p99(select('walrus_sync_seconds_bucket'), `${CLUSTER}, pod`)} > 0.25`,
     summary: 'The disk of a Walrus node is slow.',
-    description: `On {{ $labels.pod }} (${OF}), one fdatasync in a hundred takes more than {{ $value | humanizeDuration }}.`,
+    description: `The p99 fdatasync latency of {{ $labels.pod }} (${OF}) is {{ $value | humanizeDuration }}.`,
   },
   {
     alert: 'WalrusConnectionsRefused',
@@ -183,8 +183,8 @@ export const CLUSTER_RULES: readonly Rule[] = [
     for: '10m',
     expr: (select) =>
       `sum by (${CLUSTER}, pod) (rate(${select('walrus_connections_refused_total')}[5m])) > 0`,
-    summary: 'A Walrus node refuses connections.',
-    description: `{{ $labels.pod }} (${OF}) has as many connections as maxConnections allows, and refuses more.`,
+    summary: 'A Walrus node is rejecting connections.',
+    description: `{{ $labels.pod }} (${OF}) has reached maxConnections.`,
   },
   {
     alert: 'WalrusGroupStuck',
@@ -193,7 +193,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     expr: (select) =>
       `max by (${CLUSTER}, group, topic) (${select('walrus_group_stalled_seconds', OF_GROUPS)}) > 900`,
     summary: 'A consumer group of a Walrus cluster makes no progress.',
-    description: `The group {{ $labels.group }} of ${OF} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its position has not moved.`,
+    description: `The group {{ $labels.group }} of ${OF} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its committed offset has not advanced.`,
   },
   {
     alert: 'WalrusLimitNear',
@@ -213,7 +213,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
       `${select('walrus_tls_certificate_expires_in_seconds')} < 1209600 and ` +
       `${select('walrus_tls_certificate_expires_in_seconds')} < 0.2 * ${select('walrus_tls_certificate_lifetime_seconds')}`,
     summary: 'The certificate of a Walrus node expires soon.',
-    description: `The certificate of {{ $labels.pod }} (${OF}) expires in {{ $value | humanizeDuration }}. Clients and other nodes then refuse it.`,
+    description: `The certificate of {{ $labels.pod }} (${OF}) expires in {{ $value | humanizeDuration }}. Clients and other nodes will then reject it.`,
   },
   {
     alert: 'WalrusPeerMessagesDropped',
@@ -222,7 +222,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     expr: (select) =>
       `sum by (${CLUSTER}, pod) (rate(${select('walrus_peer_messages_dropped_total')}[5m])) > 0`,
     summary: 'A Walrus node drops messages to other nodes.',
-    description: `Another node does not accept what {{ $labels.pod }} (${OF}) sends. The queue is full, and {{ $value | humanize }} messages a second are dropped. They are sent again.`,
+    description: `A peer send queue of {{ $labels.pod }} (${OF}) is full, and {{ $value | humanize }} messages a second are dropped and retried.`,
   },
 ];
 

@@ -28,8 +28,8 @@ export const OPERATOR_RULES: readonly Rule[] = [
     expr: () =>
       `max by (${CLUSTER}) (${CONDITION}{type="Available", status!="True", reason!="NotBootstrapped"}) ` +
       `unless on (${CLUSTER}) ${CONDITION}{type="Ready", reason="Deleting"}`,
-    summary: 'A Walrus cluster does not serve.',
-    description: `For three minutes, the nodes of ${OF} have not answered the operator, the metadata has had no leader, or open segments have lacked their quorum. The condition Available says which.`,
+    summary: 'A Walrus cluster is unavailable.',
+    description: `For three minutes, the nodes of ${OF} have been unreachable, the metadata has had no leader, or open segments have lacked their quorum. The condition Available says which.`,
   },
   {
     alert: 'WalrusOperatorNotLeading',
@@ -40,14 +40,14 @@ export const OPERATOR_RULES: readonly Rule[] = [
       'max by (namespace, lease) (walrus_operator_leading) == 0 or absent(walrus_operator_leading) == 1',
     summary: 'No Walrus operator is active.',
     description:
-      'No operator holds the lease, or none delivers its metrics. Clusters keep serving, but nothing about them is changed or repaired.',
+      'No operator holds the lease, or none can be scraped. Clusters keep serving, but nothing about them is changed or repaired.',
   },
   {
     alert: 'WalrusOperatorNotSynced',
     severity: 'warning',
     for: '5m',
     expr: () => 'min by (namespace, pod) (walrus_operator_synced) == 0',
-    summary: 'A Walrus operator cannot read what it needs.',
+    summary: 'A Walrus operator cannot sync its caches.',
     description:
       '{{ $labels.namespace }}/{{ $labels.pod }} has not been able to read everything that it needs from the API server for five minutes. It does not lead until it can.',
   },
@@ -64,9 +64,9 @@ export const OPERATOR_RULES: readonly Rule[] = [
     severity: 'warning',
     for: '15m',
     expr: () => 'sum(rate(walrus_operator_failures_total{kind="error"}[5m])) > 0',
-    summary: "The Walrus operator's passes fail.",
+    summary: 'The Walrus operator is failing to reconcile.',
     description:
-      'For 15 minutes, passes of the operator have ended with errors, now {{ $value | humanize }} a second.',
+      'For 15 minutes, reconciles have been failing, now {{ $value | humanize }} a second.',
   },
   {
     alert: 'WalrusOperatorNotReconciling',
@@ -75,17 +75,16 @@ export const OPERATOR_RULES: readonly Rule[] = [
     expr: () =>
       `time() - max by (${CLUSTER}) (walrus_operator_cluster_last_pass_timestamp_seconds) ` +
       `> scalar(clamp_min(3 * max(walrus_operator_resync_seconds), ${LATE_S}))`,
-    summary: 'The Walrus operator does not get to a cluster.',
-    description: `The operator last finished a pass over ${OF} {{ $value | humanizeDuration }} ago.`,
+    summary: 'The Walrus operator is not reconciling a cluster.',
+    description: `The operator last reconciled ${OF} {{ $value | humanizeDuration }} ago.`,
   },
   {
     alert: 'WalrusOperatorQueueGrows',
     severity: 'warning',
     for: '15m',
     expr: () => 'max(walrus_operator_queue_depth) > 10',
-    summary: 'The Walrus operator does not keep up.',
-    description:
-      'For 15 minutes, clusters have been waiting for a pass of the operator, now {{ $value }}.',
+    summary: 'The Walrus operator is falling behind.',
+    description: 'For 15 minutes, clusters have been waiting to be reconciled, now {{ $value }}.',
   },
   {
     alert: 'WalrusOperatorApiErrors',
@@ -103,7 +102,7 @@ export const OPERATOR_RULES: readonly Rule[] = [
     severity: 'warning',
     for: '15m',
     expr: () => condition('type="UpgradeBlocked", status="True", reason!="StrategyPaused"'),
-    summary: 'A change of a Walrus cluster is stuck.',
+    summary: 'A rolling restart of a Walrus cluster is stuck.',
     description: `The rolling restart of ${OF} has been stopped for 15 minutes: {{ $labels.reason }}.`,
   },
   {
@@ -121,7 +120,7 @@ export const OPERATOR_RULES: readonly Rule[] = [
     for: '10m',
     expr: () => condition('type="ConfigurationValid", status="False"'),
     summary: 'The spec of a WalrusCluster cannot be applied.',
-    description: `The operator refuses the spec of ${OF}: {{ $labels.reason }}.`,
+    description: `The operator cannot apply the spec of ${OF}: {{ $labels.reason }}.`,
   },
   {
     alert: 'WalrusClusterNotReady',

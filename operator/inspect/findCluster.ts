@@ -93,7 +93,7 @@ function explained(error: unknown, namespace: string | null): unknown {
   }
   if (isKubeError(error, 404)) {
     return say(
-      'This Kubernetes does not know WalrusClusters: the operator is not installed there. Is it the right one? See kubectl config current-context',
+      'The WalrusCluster CRD is missing: the operator is not installed there. Check kubectl config current-context',
     );
   }
   return error;

@@ -74,7 +74,7 @@ async function checkNew(file: string): Promise<void> {
     () => true,
     () => false,
   );
-  if (isThere) throw unwritable(file, 'it exists already. Give another name');
+  if (isThere) throw unwritable(file, 'it already exists. Choose another name');
   await fs.access(path.dirname(file), fs.constants.W_OK).catch((error: unknown) => {
     throw unwritable(file, messageOf(error), error);
   });

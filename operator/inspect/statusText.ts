@@ -67,14 +67,16 @@ function facts(findings: Findings, status: WalrusClusterStatus): readonly (reado
   const { cluster } = findings;
   const { replicas: count, readyReplicas, version, targetVersion, leader } = status;
   const isTarget = targetVersion === undefined || targetVersion === version;
-  const target = isTarget ? '' : ` (wanted: ${targetVersion})`;
+  const target = isTarget ? '' : ` (desired: ${targetVersion})`;
   const { replicas } = cluster.spec;
   const ready =
     count > replicas
-      ? `${readyReplicas} ready, ${replicas} wanted`
+      ? `${readyReplicas} ready, ${replicas} desired`
       : `${readyReplicas} of ${replicas} ready`;
   return [
-    ['accepts writes', writable(cluster)],
+    ['accepts writes', verdict(cluster, 'Available')],
+    ['survives zone loss', verdict(cluster, 'SurvivesZoneLoss')],
+    ['survives host loss', verdict(cluster, 'SurvivesHostLoss')],
     ['nodes', `${ready}, metadata leader: ${leader ?? 'none'}`],
     ['version', `${version ?? 'several, or unknown'}${target}`],
     ...underWay(findings, status),
@@ -82,10 +84,12 @@ function facts(findings: Findings, status: WalrusClusterStatus): readonly (reado
   ];
 }
 
-function writable(cluster: WalrusCluster): string {
-  const { status = 'Unknown', reason, message } = conditionOf(cluster, 'Available') ?? {};
+function verdict(cluster: WalrusCluster, type: string): string {
+  const condition = conditionOf(cluster, type);
+  if (condition === null) return 'unknown';
+  const { status, reason, message } = condition;
   if (status === 'True') return 'yes';
-  const why = [reason, untold(cluster, message ?? '')].filter((text) => (text ?? '') !== '');
+  const why = [reason, untold(cluster, message)].filter((text) => text !== '');
   return `${status === 'False' ? 'no' : 'unknown'}: ${why.join('. ')}`;
 }
 
@@ -93,11 +97,11 @@ function underWay(
   { cluster, nowMs }: Findings,
   { operation }: WalrusClusterStatus,
 ): readonly (readonly string[])[] {
-  if (operation === undefined) return [['under way', 'nothing']];
+  if (operation === undefined) return [['in progress', 'nothing']];
   const { step, startedAt, blockedBy } = operation;
-  const row = ['under way', `${step} (for ${ageOf(nowMs - Date.parse(startedAt))})`];
+  const row = ['in progress', `${step} (for ${ageOf(nowMs - Date.parse(startedAt))})`];
   const isUntold = blockedBy !== undefined && untold(cluster, blockedBy) !== '';
-  return isUntold ? [row, ['waits for', blockedBy]] : [row];
+  return isUntold ? [row, ['blocked by', blockedBy]] : [row];
 }
 
 function others(cluster: WalrusCluster): readonly (readonly string[])[] {
@@ -122,9 +126,9 @@ function nodes({ pods }: Findings, status: WalrusClusterStatus): readonly (reado
     const pod = pods.find(({ ordinal }) => ordinal === node.nodeId);
     return [
       node.pod,
-      node.phase ?? 'no answer',
+      node.phase ?? 'unreachable',
       node.caughtUp === undefined ? 'unknown' : node.caughtUp ? 'yes' : 'no',
-      node.role ?? 'no member',
+      node.role ?? 'not a member',
       ...(pod === undefined ? ['no pod', '', ''] : podColumns(pod)),
     ];
   });

@@ -100,7 +100,7 @@ async function within<T>(
 ): Promise<T | undefined> {
   const end = new AbortController();
   const ended = new Promise<never>((_resolve, reject) => {
-    const stop = (): void => reject(new Error('no answer in time'));
+    const stop = (): void => reject(new Error('timed out'));
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop, { once: true, signal: end.signal });
   });

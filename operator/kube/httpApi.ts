@@ -120,7 +120,7 @@ async function readAll(response: IncomingMessage, bytesMax: number): Promise<str
   try {
     for await (const chunk of response as AsyncIterable<Buffer>) {
       bytes += chunk.length;
-      if (bytes > bytesMax) throw new Error(`the answer is larger than ${bytesMax} bytes`);
+      if (bytes > bytesMax) throw new Error(`the response is larger than ${bytesMax} bytes`);
       chunks.push(chunk);
     }
   } catch (error) {
@@ -153,14 +153,14 @@ function parse(text: string, path: string): Json {
   try {
     return JSON.parse(text) as Json;
   } catch (error) {
-    throw new KubeError(0, 'Malformed', `The API server's answer to ${path} is not JSON`, {
+    throw new KubeError(0, 'Malformed', `The API server's response to ${path} is not JSON`, {
       cause: error,
     });
   }
 }
 
 function noAnswer(cause: unknown): KubeError {
-  const message = `The API server does not answer: ${messageOf(cause)}`;
+  const message = `The API server is not responding: ${messageOf(cause)}`;
   return new KubeError(0, 'NoAnswer', message, { cause });
 }
 

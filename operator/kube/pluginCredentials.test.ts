@@ -95,7 +95,7 @@ describe('the credentials of a plugin', () => {
   test('of a plugin that is slow are told as such, and used when they come', async () => {
     durationMs = 20_000;
     expect(await asked(6000)).toBe('waits');
-    const slow = 'The credential plugin aws of the kubeconfig has not answered for 5 s';
+    const slow = 'The credential plugin aws of the kubeconfig has not responded for 5 s';
     expect(credentials.problem).toBe(slow);
     expect(log).toMatchObject([{ level: 'warn', fields: { plugin: 'aws', reason: slow } }]);
     expect(await asked(15_000)).toBe('1');
@@ -104,7 +104,7 @@ describe('the credentials of a plugin', () => {
 
   test('of a plugin that hangs: it is ended, and run again', async () => {
     durationMs = 1_000_000;
-    const hangs = 'The credential plugin aws of the kubeconfig did not answer within 60 s';
+    const hangs = 'The credential plugin aws of the kubeconfig did not respond within 60 s';
     expect(await asked(61_000)).toBe(hangs);
     durationMs = 1000;
     expect([await asked(2000), runs]).toEqual(['2', 2]);

@@ -102,7 +102,7 @@ export class PluginCredentials {
     const { plugin, run, clock } = this.#options;
     const late = new AbortController();
     const timers = [
-      clock.setTimer(SLOW_MS, () => this.#tell(`has not answered for ${SLOW_MS / 1000} s`)),
+      clock.setTimer(SLOW_MS, () => this.#tell(`has not responded for ${SLOW_MS / 1000} s`)),
       clock.setTimer(RUN_MS_MAX, () => late.abort()),
     ];
     try {
@@ -111,7 +111,7 @@ export class PluginCredentials {
     } catch (error) {
       const isLate = late.signal.aborted;
       this.#failed(
-        isLate ? `did not answer within ${RUN_MS_MAX / 1000} s` : `failed: ${messageOf(error)}`,
+        isLate ? `did not respond within ${RUN_MS_MAX / 1000} s` : `failed: ${messageOf(error)}`,
       );
     } finally {
       for (const timer of timers) timer.cancel();

@@ -205,7 +205,7 @@ export class HttpAdminClient implements AdminClient {
       if (status === 200) return answer;
       // A node of an earlier version does not know the request, and so gives neither.
       const { reason, code = 'NotSupported', message } = answer as Partial<AdminError>;
-      throw new AdminRefusal(reason ?? code, message ?? `${host} answers ${status}`);
+      throw new AdminRefusal(reason ?? code, message ?? `${host} returned ${status}`);
     } catch (error) {
       if (error instanceof AdminRefusal) throw error;
       throw failureOf(host, error, signal.aborted ? timeoutMs : null);
@@ -224,7 +224,7 @@ function failureOf(host: string, error: unknown, waitedMs: number | null): Admin
     return new AdminRefusal('TlsFailed', `no secure connection with ${host}: ${problem}`, error);
   }
   const why = waitedMs === null ? `: ${messageOf(error)}` : ` within ${waitedMs} ms`;
-  return new AdminRefusal('NoAnswer', `${host} does not answer${why}`, error);
+  return new AdminRefusal('NoAnswer', `${host} is not responding${why}`, error);
 }
 
 async function exchange(
@@ -248,7 +248,7 @@ async function exchange(
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error('the answer is too large');
+    if (bytes > ANSWER_BYTES_MAX) throw new Error('the response is too large');
     chunks.push(chunk);
   }
   return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('utf8') };

@@ -186,7 +186,7 @@ describe('the observer', () => {
     const nodes = new Nodes();
     nodes.failures.set('10.0.0.1', new AdminRefusal('NoAnswer', 'silence'));
     nodes.failures.set('10.0.0.2', new AdminRefusal(reason, quoted));
-    const problem = `No node answers the operator on its admin API (${quoted})`;
+    const problem = `The operator cannot reach the admin API of any node (${quoted})`;
     expect((await observe(nodes, pods(2))).admin).toMatchObject({ problem, isReached });
   });
 

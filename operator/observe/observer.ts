@@ -231,7 +231,7 @@ function silenceOf(failures: readonly AdminRefusal[]): Pick<AdminView, 'problem'
   const reached = failures.find(({ reason }) => reason !== 'NoAnswer');
   const quoted = reached ?? failures[0];
   const cause = quoted === undefined ? '' : ` (${quoted.message})`;
-  const problem = `No node answers the operator on its admin API${cause}`;
+  const problem = `The operator cannot reach the admin API of any node${cause}`;
   return { problem, isReached: reached !== undefined };
 }
 

@@ -124,7 +124,7 @@ function notingAgain(situation: Situation): Step {
   const disk = begunOn(ownClaims(situation));
   return {
     writes: [annotate(situation, { [BOOTSTRAP_DISK_ANNOTATION]: disk })],
-    operation: operation('storing again on which disk the cluster started'),
+    operation: operation('restoring the bootstrap disk annotation'),
     isLast: true,
   };
 }
@@ -145,7 +145,7 @@ function begin(situation: Situation, clusterId: string, diskId: string): Step {
   // Record this before the cluster starts. Then these volumes are never taken for new ones,
   // whatever happens.
   if (writes.length > 0) {
-    const step = 'noting on the volume claims that the cluster starts';
+    const step = 'marking the volume claims as bootstrapped';
     return { writes, operation: operation(step), isLast: true };
   }
   return {
@@ -160,7 +160,7 @@ function begin(situation: Situation, clusterId: string, diskId: string): Step {
 function beginningOn(situation: Situation, diskId: string): Step {
   return {
     writes: [annotate(situation, { [BOOTSTRAP_DISK_ANNOTATION]: diskId })],
-    operation: operation('storing on which disk the cluster starts'),
+    operation: operation('recording the bootstrap disk'),
     isLast: true,
   };
 }
@@ -200,7 +200,7 @@ function hasBegun({ observed }: Situation): boolean {
 
 function waiting(situation: Situation): Step {
   const isSilent = (situation.places[0]?.node ?? null) === null;
-  const why = whyDown(situation, FIRST_ORDINAL) ?? 'the node does not answer yet';
+  const why = whyDown(situation, FIRST_ORDINAL) ?? 'the node is not responding yet';
   const blockedBy = isSilent ? why : null;
   return {
     operation: operation('waiting for the first node', blockedBy),
@@ -220,7 +220,7 @@ function lost(noted: string, found: string): Step {
       ? 'The WalrusCluster was created on the volume claims of a cluster that had already started, but'
       : `The cluster started on disk ${noted}, but`;
   const message =
-    `${past} node ${FIRST_ORDINAL} now has the new disk ${found}, and no node that answers ` +
+    `${past} node ${FIRST_ORDINAL} now has the new disk ${found}, and no reachable node ` +
     'knows the cluster. Bring the old volumes back. Or, to start again without their data, delete the WalrusCluster and its ' +
     `volume claims, and create it again without the annotations ${CLUSTER_ID_ANNOTATION} and ${BOOTSTRAP_DISK_ANNOTATION}`;
   return {

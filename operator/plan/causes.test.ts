@@ -38,7 +38,7 @@ test('a host whose node still answers is not called off', () => {
   const message = told((cluster) => {
     cluster.said.set(3, { isReady: false, isHostSilent: true, readyChangedAtMs: 0 });
   });
-  expect(message).toContain('but Walrus still answers there; see the kubelet on host-3');
+  expect(message).toContain('but Walrus still responds there; see the kubelet on host-3');
   expect(message).not.toContain('taint');
 });
 
@@ -84,4 +84,24 @@ test('a full disk is the reason why its node does not catch up', () => {
     cluster.said.set(3, { isReady: false });
   });
   expect(message).toContain('The disk of node 3 is full. Delete records or topics');
+});
+
+test.each([
+  ["1 node(s) didn't match pod anti-affinity rules", false, true],
+  ["1 node(s) didn't match pod anti-affinity rules", true, false],
+  ['1 Insufficient memory', false, false],
+])('"%s" with allowSharedHosts %s names the field: %s', (why, allowSharedHosts, isNamed) => {
+  const cluster = new ModelCluster(3);
+  cluster.change({ placement: { ...cluster.spec.placement, allowSharedHosts } });
+  for (const ordinal of [2, 3]) {
+    cluster.hostless.add(ordinal);
+    cluster.said.set(ordinal, { explanation: `0/1 nodes are available: ${why}` });
+  }
+  for (let i = 0; i < 40; i++) {
+    cluster.pass();
+    cluster.tick();
+  }
+  const { message = '' } = cluster.pass().conditions.find(({ type }) => type === 'Ready') ?? {};
+  expect(message).toContain(why);
+  expect(message.includes('spec.placement.allowSharedHosts')).toBe(isNamed);
 });

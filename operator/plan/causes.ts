@@ -55,7 +55,7 @@ function whyUnwell(observed: Observed, pod: PodView): string | null {
   if (pod.isDeleting) return null;
   const look = `see ${kubectl(observed.cluster, `describe pod ${name}`)}`;
   if (pod.isUnscheduled) {
-    return `${whyUnscheduled(observed, pod)}; ${look}${whereVolumeIs(observed, pod)}`;
+    return `${whyUnscheduled(observed, pod)}; ${look}${sharedHostsAdvice(observed, pod)}${whereVolumeIs(observed, pod)}`;
   }
   const hasFailed = lastEnd?.isLost === false && !isReady;
   if (hasFailed && !IMAGE_TROUBLES.has(trouble ?? '')) return whyEnded(observed, pod);
@@ -71,7 +71,7 @@ function whyStarting({ warnings }: Observed, pod: PodView, look: string): string
   const warning = warnings.get(`Pod/${name}`);
   if (warning !== undefined) return `${name} does not start: ${warning}; ${look}`;
   if (lastEnd === null || isReady) return null;
-  return `The host ${nodeName} has restarted, and ${name} starts again. If this lasts, ${look}`;
+  return `The host ${nodeName} has restarted, and ${name} is starting. If this persists, ${look}`;
 }
 
 /** Its container has failed, and waits for its next start or has only just begun it. */
@@ -109,15 +109,26 @@ export function whyUnscheduled({ cluster, warnings }: Observed, pod: PodView): s
   if (trouble === 'SchedulerError') return `The scheduler fails to place ${name} and retries`;
   const claim = claimName(cluster, ordinal);
   const warning = warnings.get(`PersistentVolumeClaim/${claim}`);
-  if (warning !== undefined) return `${name} waits for a volume. ${claim}: ${warning}`;
-  return `${name} finds no host (${explanation === '' ? trouble : explanation})`;
+  if (warning !== undefined) return `${name} is waiting for a volume. ${claim}: ${warning}`;
+  return `${name} cannot be scheduled (${explanation === '' ? trouble : explanation})`;
+}
+
+/** For a pod that the one-node-per-host rule keeps off a host. */
+function sharedHostsAdvice({ cluster, volumes }: Observed, pod: PodView): string {
+  // Sharing other hosts does not help a node whose volume ties it to one, unless that is the
+  // only host.
+  const isTied = (volumes.get(pod.ordinal)?.host ?? null) !== null;
+  if (cluster.spec.placement.allowSharedHosts || !pod.explanation.includes('anti-affinity'))
+    return '';
+  if (isTied && !pod.explanation.startsWith('0/1 nodes')) return '';
+  return '. Each node needs its own host: add hosts, or set spec.placement.allowSharedHosts to true';
 }
 
 /** The host may be off, cordoned or full: only a person knows whether it comes back. */
 function whereVolumeIs({ volumes }: Observed, { ordinal }: PodView): string {
   const { name = '', host = null } = volumes.get(ordinal) ?? {};
   if (host === null) return '';
-  return `. Only the host ${host} can use its volume ${name}. If that host is gone for good, read "A lost disk" in docs/kubernetes.md`;
+  return `. Only the host ${host} can use its volume ${name}. If that host is permanently gone, read "A lost disk" in docs/kubernetes.md`;
 }
 
 export function whyNobodyServes(situation: Situation): string | null {
@@ -131,7 +142,7 @@ export function whatToDo(situation: Situation, ordinals: readonly number[]): str
     whyDown(situation, ...ordinals) ??
     whatEnds(observed, ordinals) ??
     whyNoAnswer(observed, ordinals) ??
-    `If this lasts, see ${whereToLook(observed, ordinals)}`
+    `If this persists, see ${whereToLook(observed, ordinals)}`
   );
 }
 
@@ -157,7 +168,7 @@ function whyNoAnswer({ pods, admin }: Observed, ordinals: readonly number[]): st
     .flatMap(({ name, nodeName }) => (nodeName === null ? [] : [{ name, nodeName }]));
   if (silent.length === 0) return null;
   const names = listed(silent.map(({ name }) => name));
-  return `No answer from ${names}. If this lasts, see kubectl describe node ${hostsOf(silent).join(' ')}`;
+  return `No response from ${names}. If this persists, see kubectl describe node ${hostsOf(silent).join(' ')}`;
 }
 
 /** The StatefulSet controller records only there why it cannot create a pod. */

@@ -68,7 +68,7 @@ export function refusal(
   { kind, name }: { readonly kind: string; readonly name: string },
   why: string,
 ): Finding {
-  const message = `The API server refuses ${kind} ${name}. Fix the spec, or what refuses it: ${why}`;
+  const message = `The API server rejected ${kind} ${name}. Fix the spec or the admission policy: ${why}`;
   return { type: 'ConfigurationValid', reason: 'Refused', message };
 }
 

@@ -12,13 +12,14 @@ import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
 import type { Finding } from './step.ts';
+import { isCyclingNodes, survival } from './survival.ts';
 import type { Operation } from './types.ts';
 
 export type PlannedCondition = Omit<Condition, 'lastTransitionTime'>;
 const NOT_BEGUN = 'The cluster has not started yet';
-const UNTOLD = 'Nodes answer, but none of them knows the state of the cluster';
-const LOOK_BETWEEN = 'Look at the pods, and at the network policies between them and the operator';
-const LOOK_AT_ACCESS = 'The network works: look at spec.security and the Secrets of the cluster';
+const UNTOLD = 'Nodes respond, but none of them knows the state of the cluster';
+const LOOK_BETWEEN = 'Check the pods and the network policies between them and the operator';
+const LOOK_AT_ACCESS = 'The network works: check spec.security and the Secrets of the cluster';
 const IN_PROGRESS = {
   Bootstrap: 'Bootstrapping',
   ScaleOut: 'ScalingOut',
@@ -36,6 +37,7 @@ export function conditionsOf(
   operation: Operation | null,
   findings: readonly Finding[],
 ): readonly PlannedCondition[] {
+  const isCycling = isCyclingNodes(operation, findings);
   const judgements: { readonly [T in ConditionType]: Judgement<T> } = {
     Ready: ready(situation, operation, findings),
     Available: available(situation),
@@ -45,6 +47,8 @@ export function conditionsOf(
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
     Monitored: found(findings, 'Monitored', 'False') ?? monitored(situation),
     ListenersReady: toldOutside(situation),
+    SurvivesZoneLoss: survival(situation, 'zone', isCycling),
+    SurvivesHostLoss: survival(situation, 'host', isCycling),
     Paused: situation.observed.cluster.spec.paused
       ? ['True', 'SpecPaused', 'spec.paused is set: the operator changes nothing']
       : ['False', 'NotPaused', ''],
@@ -94,7 +98,7 @@ function inProgress(situation: Situation, operation: Operation | null): Judgemen
   }
   const otherwise = isRevisionKnown(situation)
     ? 'The cluster does not match the spec yet'
-    : 'Kubernetes is taking up a change';
+    : 'Kubernetes is applying a change';
   return ['False', 'InProgress', operation?.step ?? otherwise];
 }
 
@@ -184,7 +188,7 @@ function available(situation: Situation): Judgement<'Available'> {
     return [
       'False',
       'NoLeader',
-      `The metadata has no leader. If this lasts, too few voters are up: bring nodes back${recoveryAdvice(situation)}`,
+      `The metadata has no leader. If this persists, too few voters are up: bring nodes back${recoveryAdvice(situation)}`,
     ];
   const full = blockedByFullDisks(situation);
   if (full !== null) return ['False', 'DisksFull', full];
@@ -225,7 +229,7 @@ function degraded(situation: Situation, operation: Operation | null): Judgement<
   if (disk !== null) return disk;
   const { underReplicated } = cluster.segments;
   if (underReplicated === 0) return ['False', 'AsWanted', ''];
-  const message = `Segments with too few replicas: ${underReplicated}. The nodes add the missing ones by themselves`;
+  const message = `Under-replicated segments: ${underReplicated}. They are re-replicated automatically`;
   return ['True', 'UnderReplicated', message];
 }
 

@@ -160,7 +160,7 @@ export function toldOutside({ observed, places }: Situation): Judgement<'Listene
   return [
     'False',
     'NotTold',
-    `The cluster has not taken the addresses of these nodes yet: ${nodes}`,
+    `The cluster does not advertise the addresses of these nodes yet: ${nodes}`,
   ];
 }
 

@@ -20,13 +20,13 @@ export function monitored({ observed }: Situation): Judgement<'Monitored'> {
   if (kinds.length === 0) return ['False', 'NotRequested', ''];
   const absences = kinds.flatMap((kind) => unserved.get(kind) ?? []);
   if (absences.length > 0) {
-    const message = `${absences.join('; ')}. Install the kinds of the Prometheus operator, or fix the access to them`;
+    const message = `${absences.join('; ')}. Install the Prometheus Operator CRDs, or fix access to them`;
     return ['False', 'ApiMissing', message];
   }
   const keys = kinds.map((kind) => keyOf({ kind, name: nameOf(cluster, kind) }));
   const foreign = keys.filter((key) => (children.get(key)?.ownership ?? 'Own') !== 'Own');
   if (foreign.length > 0) {
-    const message = `Not of this WalrusCluster: ${foreign.join(', ')}. Delete it, or give it another name`;
+    const message = `Not owned by this WalrusCluster: ${foreign.join(', ')}. Delete it, or give it another name`;
     return ['False', 'ForeignObject', message];
   }
   const missing = keys.filter((key) => !children.has(key));

@@ -247,7 +247,8 @@ describe('a plan', () => {
     cluster.change({ image: 'better' });
     const last = pass(cluster, 20);
     expect(conditionOf(last, 'UpgradeBlocked')).toBe('False NotBlocked');
-    const why = 'sea-2 finds no host (Unschedulable); see kubectl describe pod sea-2 -n ocean';
+    const why =
+      'sea-2 cannot be scheduled (Unschedulable); see kubectl describe pod sea-2 -n ocean';
     const blockedBy = expect.stringContaining(why);
     expect(last.operation).toMatchObject({ kind: 'Roll', ordinal: 2, blockedBy });
     cluster.wait();
@@ -296,7 +297,7 @@ describe('a plan', () => {
     expect(pass(cluster, 2).operation).toMatchObject({ kind: 'Recover', ordinal: null });
     cluster.change({ replicas: 4 });
     const last = pass(cluster, 3);
-    expect(last.operation).toMatchObject({ step: 'waiting for the nodes to answer' });
+    expect(last.operation).toMatchObject({ step: 'waiting for the nodes to respond' });
     expect(conditionOf(last, 'Progressing')).toBe('True Recovering');
   });
 

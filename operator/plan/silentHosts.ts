@@ -22,7 +22,7 @@ function isOverdue({ goneByMs }: PodView, nowMs: number): boolean {
 export function whyHostsAreSilent({ nowMs, admin }: Observed, pods: readonly Placed[]): string {
   const gone = pods.filter(({ ordinal }) => !admin.nodes.has(ordinal));
   if (gone.length === 0) {
-    return `${unheard(pods)}, but Walrus still answers there; see the kubelet on ${hostsOf(pods).join(', ')}`;
+    return `${unheard(pods)}, but Walrus still responds there; see the kubelet on ${hostsOf(pods).join(', ')}`;
   }
   const isLong = gone.every(
     (pod) => isOverdue(pod, nowMs) || nowMs - (pod.readyChangedAtMs ?? nowMs) > SILENT_MS,
@@ -32,7 +32,7 @@ export function whyHostsAreSilent({ nowMs, admin }: Observed, pods: readonly Pla
   const [only = '', ...more] = hostsOf(gone);
   const [they, host] = more.length === 0 ? ['it', only] : ['them', 'HOST'];
   return (
-    `${unheard(gone)}. Start ${they} again. For a host that is switched off for good: ` +
+    `${unheard(gone)}. Start ${they} again. For a host that is permanently off: ` +
     `kubectl taint nodes ${host} ${TAINT} ` +
     '(first read "A host that is off" in docs/kubernetes.md)'
   );
@@ -40,7 +40,7 @@ export function whyHostsAreSilent({ nowMs, admin }: Observed, pods: readonly Pla
 
 function unheard(pods: readonly Placed[]): string {
   const hosts = pods.map(({ nodeName, name }) => `the host ${nodeName} of ${name}`);
-  return `Kubernetes does not hear from ${listed(hosts)}`;
+  return `Kubernetes has lost contact with ${listed(hosts)}`;
 }
 
 /** Nodes may share a host. */

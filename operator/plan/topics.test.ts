@@ -110,11 +110,11 @@ test.each([
   [{}, 'True AsDeclared '],
   [
     { partitions: 1 },
-    'False FewerPartitions The topic has 3 partitions, and none can be taken away. Set spec.partitions to 3',
+    'False FewerPartitions The topic has 3 partitions, and the count cannot be reduced. Set spec.partitions to 3',
   ],
   [
     { replicas: 1 as const },
-    'False OtherReplicas The topic has 3 replicas, and their number cannot be changed. Set spec.replicas to 3',
+    'False OtherReplicas The replication factor is 3 and cannot be changed. Set spec.replicas to 3',
   ],
 ])('with the spec %j it is %s', (spec, judgement) => {
   expect(judge(topic(spec), FOUND).join(' ')).toBe(judgement);

@@ -88,11 +88,11 @@ export function wordsOf({ partitions, settings }: TopicChange, found: FoundTopic
 export function judge({ spec }: WalrusTopic, found: FoundTopic): TopicJudgement {
   const { partitions = found.partitions, replicas = found.replicas } = spec;
   if (partitions < found.partitions) {
-    const message = `The topic has ${found.partitions} partitions, and none can be taken away. Set spec.partitions to ${found.partitions}`;
+    const message = `The topic has ${found.partitions} partitions, and the count cannot be reduced. Set spec.partitions to ${found.partitions}`;
     return ['False', 'FewerPartitions', message];
   }
   if (replicas !== found.replicas) {
-    const message = `The topic has ${found.replicas} replicas, and their number cannot be changed. Set spec.replicas to ${found.replicas}`;
+    const message = `The replication factor is ${found.replicas} and cannot be changed. Set spec.replicas to ${found.replicas}`;
     return ['False', 'OtherReplicas', message];
   }
   return ['True', 'AsDeclared', ''];
@@ -118,7 +118,7 @@ function byAge(a: WalrusTopic, b: WalrusTopic): number {
 }
 
 export function declaredTwice(holder: WalrusTopic): TopicJudgement {
-  const message = `WalrusTopic ${holder.metadata.name} declares the same topic, and the operator follows that one. Delete one of the two`;
+  const message = `WalrusTopic ${holder.metadata.name} declares the same topic and takes precedence. Delete one of the two`;
   return ['False', 'DeclaredTwice', message];
 }
 

@@ -50,7 +50,7 @@ function rolls(last: Status | undefined, next: Status): readonly Event[] {
   return isOver ? [normal('RollFinished', 'All pods match the spec')] : [];
 }
 
-const RECOVERED = normal('Recovered', 'All members serve again');
+const RECOVERED = normal('Recovered', 'All nodes are serving again');
 
 /** During these operations, a node that does not serve was not lost: it is starting or stopping. */
 const EXPECTED: ReadonlySet<string> = new Set([

@@ -62,8 +62,10 @@ test(
     const cause = 'sea-3 has failed (exit code 1, restarts: 2): no disk (DISK_FAILED)';
     expect(text).toMatch(/^ocean\/sea {2}not ready: NodesNotReady\n/);
     expect(text.split('LAST EVENTS')[0]?.split(cause)).toHaveLength(2);
-    expect(text).toMatch(/^under way +waiting for node 3 to serve again/m);
-    expect(text).toMatch(/^sea-3 +no answer +no +Voter +CrashLoopBackOff +2 /m);
+    expect(text).toMatch(/^survives zone loss +no: SingleDomain/m);
+    expect(text).toMatch(/^survives host loss +no: CriticalDomains/m);
+    expect(text).toMatch(/^in progress +waiting for node 3 to serve again/m);
+    expect(text).toMatch(/^sea-3 +unreachable +no +Voter +CrashLoopBackOff +2 /m);
   },
   TEST_MS_MAX,
 );

@@ -51,10 +51,10 @@ test.each([400, 403, 422, 500])(
     world.apply(NAME, { image: 'better' });
     await world.run(3 * MINUTE_MS);
     const refused =
-      'False Refused The API server refuses StatefulSet sea. Fix the spec, or what refuses it: a hook says no';
+      'False Refused The API server rejected StatefulSet sea. Fix the spec or the admission policy: a hook says no';
     expect(condition(world, 'ConfigurationValid')).toBe(refused);
     const why =
-      'See ConfigurationValid (Refused): The API server refuses StatefulSet sea. Fix the spec, or what refuses it: a hook says no';
+      'See ConfigurationValid (Refused): The API server rejected StatefulSet sea. Fix the spec or the admission policy: a hook says no';
     expect(condition(world, 'Ready')).toBe(`False ConfigurationInvalid ${why}`);
     const { metadata, status: told } = world.clusterOf(NAME);
     expect(told?.observedGeneration).toBe(metadata.generation);
@@ -107,7 +107,7 @@ test('an affinity that is none is told in the words of the API server, and done 
   const affinity = { podAntiAffinity: { [required]: { topologyKey: 'rack' } } };
   world.apply(NAME, { placement: { ...placement, affinity } });
   await world.run(MINUTE_MS);
-  const refused = `False Refused The API server refuses StatefulSet sea. Fix the spec, or what refuses it: ${why}`;
+  const refused = `False Refused The API server rejected StatefulSet sea. Fix the spec or the admission policy: ${why}`;
   expect(condition(world, 'ConfigurationValid')).toBe(refused);
   world.apply(NAME, { placement });
   await world.settle(NAME, 5 * MINUTE_MS);
@@ -122,7 +122,7 @@ test('a cluster that cannot begin for what is refused says so, and begins once i
   await world.run(MINUTE_MS);
   expect(condition(world, 'Available')).toMatch('False NotBootstrapped');
   expect(condition(world, 'Ready')).toBe(
-    'False ConfigurationInvalid See ConfigurationValid (Refused): The API server refuses StatefulSet sea. Fix the spec, or what refuses it: a hook says no',
+    'False ConfigurationInvalid See ConfigurationValid (Refused): The API server rejected StatefulSet sea. Fix the spec or the admission policy: a hook says no',
   );
   hook.resource = null;
   await world.settle(NAME, 5 * MINUTE_MS);
@@ -136,7 +136,7 @@ test('a Service that is refused keeps no other child from being made, and pods f
   await world.run(MINUTE_MS);
   expect(world.server.find('StatefulSet', NAMESPACE, NAME)).not.toBeNull();
   expect(condition(world, 'ConfigurationValid')).toMatch(
-    /^False Refused The API server refuses Service sea/,
+    /^False Refused The API server rejected Service sea/,
   );
   hook.resource = null;
   await world.settle(NAME, 5 * MINUTE_MS);
@@ -236,7 +236,7 @@ test('a note on a claim that is refused is waited for before a cluster begins', 
   world.apply(NAME, {});
   await world.run(3 * MINUTE_MS);
   expect(condition(world, 'ConfigurationValid')).toMatch(
-    /^False Refused The API server refuses PersistentVolumeClaim /,
+    /^False Refused The API server rejected PersistentVolumeClaim /,
   );
   expect(world.actions).toEqual([]);
   hook.resource = null;
@@ -253,7 +253,7 @@ test('nodes that do not know how to change their voters are told of, and asked a
   world.apply(NAME, { metadataVoters: 5 });
   await world.run(10 * MINUTE_MS);
   expect(condition(world, 'Progressing')).toBe(
-    'True Waiting asking for 5 metadata voters: NotSupported: POST /admin/v1/voters is not known',
+    'True Waiting requesting 5 metadata voters: NotSupported: POST /admin/v1/voters is not known',
   );
   expect(admin.unknown.get('voters')).toBeLessThan(60);
   expect(warnings(world)).toEqual(['ActionRefused']);

@@ -71,7 +71,7 @@ test('a node stays as it is when the others have no room, or when it has the onl
   nodes.soleCopies = 2;
   await world.run(MINUTE_MS);
   expect(condition(world, 'ConfigurationValid')).toMatch(
-    /^False ReplacementRefused .*node 4 has copies of 2 segments that the other disks cannot /,
+    /^False ReplacementRefused .*node 4 has replicas of 2 segments that the other disks cannot /,
   );
   expect(classesOf(world)).toBe('disk,disk,disk,disk');
   expect(world.breaches).toEqual([]);

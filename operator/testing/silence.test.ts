@@ -80,7 +80,7 @@ test.each([
   expect(ready).toMatchObject({ status: 'False', reason: 'NodesNotReady' });
   expect(ready?.message).toBe(
     'Not serving or not caught up: nodes 2, 3. Without them, the metadata has no leader: bring them back. ' +
-      'No answer from sea-2, sea-3. If this lasts, see kubectl describe node host-of-sea-2 host-of-sea-3',
+      'No response from sea-2, sea-3. If this persists, see kubectl describe node host-of-sea-2 host-of-sea-3',
   );
   expect(available).toMatchObject({ status: 'False', reason: 'NoLeader' });
   for (const name of LOST) silence(world, name);
@@ -88,7 +88,7 @@ test.each([
   expect(conditionOf(world, 'Degraded')).toMatchObject({
     ...{ status: 'True', reason: 'NodesDown' },
     message:
-      'Down: nodes 2, 3. Kubernetes does not hear from the host host-of-sea-2 of sea-2, the host host-of-sea-3 of sea-3; ' +
+      'Down: nodes 2, 3. Kubernetes has lost contact with the host host-of-sea-2 of sea-2, the host host-of-sea-3 of sea-3; ' +
       'see kubectl describe node host-of-sea-2 host-of-sea-3',
   });
   expect(world.breaches).toEqual([]);

@@ -85,7 +85,7 @@ test('a host that has restarted is not taken for a node that fails', async () =>
   const world = await settled();
   place(world, `${NAME}-3`, 'h3');
   const terminated = { reason: 'Unknown', exitCode: 255, message: 'walrus: the last line\n' };
-  const what = 'The host h3 has restarted, and sea-3 starts again. If this lasts, see kubectl';
+  const what = 'The host h3 has restarted, and sea-3 is starting. If this persists, see kubectl';
   for (const state of [{ terminated }, { running: {} }]) {
     const status = container(state, { terminated });
     world.kubernetes.statuses.set(`${NAME}-3`, { ...STOPPED, ...status });
@@ -145,8 +145,8 @@ test('a cluster that loses nodes as wanted says how many it has, and how many ar
   const request = (asked: KubeRequest) => Promise.resolve(world.server.request('user', asked));
   const findings = await findingsOf({ request }, world.clusterOf(NAME), world.server.nowMs);
   const text = statusText(findings).join('\n');
-  expect(text).toMatch(/^nodes +3 ready, 1 wanted, /m);
-  expect(text).toMatch(/^under way +decommissioning node 3/m);
+  expect(text).toMatch(/^nodes +3 ready, 1 desired, /m);
+  expect(text).toMatch(/^in progress +decommissioning node 3/m);
 });
 
 test('a lost disk that the cluster does not give up is waited for, and the reason is told', async () => {
@@ -155,7 +155,7 @@ test('a lost disk that the cluster does not give up is waited for, and the reaso
   world.kubernetes.loseHost(NAMESPACE, `${NAME}-2`);
   await world.run(6 * MINUTE_MS);
   expect(conditionsOf(world)['Ready']).toMatch(
-    /is no longer part of Kubernetes\. The node waits for a new disk, and the operator retries: the disk of node 2 has copies of 2 segments .* kubectl annotate wc sea /,
+    /is no longer part of Kubernetes\. The node waits for a new disk, and the operator retries: the disk of node 2 has replicas of 2 segments .* kubectl annotate wc sea /,
   );
   world.kubernetes.nodesOf(NAMESPACE, NAME).soleCopies = 0;
   await world.settle(NAME, 5 * MINUTE_MS);
@@ -197,11 +197,11 @@ test('a host that is off is named, and after five minutes the way out', async ()
     ],
   });
   await world.run(MINUTE_MS);
-  const what = 'Kubernetes does not hear from the host h3 of sea-3';
+  const what = 'Kubernetes has lost contact with the host h3 of sea-3';
   expect(conditionsOf(world)['Ready']).toContain(`${what}; see kubectl describe node h3`);
   await world.run(5 * MINUTE_MS);
   expect(conditionsOf(world)['Ready']).toContain(
-    `${what}. Start it again. For a host that is switched off for good: kubectl taint nodes h3 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`,
+    `${what}. Start it again. For a host that is permanently off: kubectl taint nodes h3 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`,
   );
 });
 
@@ -218,7 +218,7 @@ test('a missing StorageClass is named, although only an event of the claim says 
   world.startOperator('a');
   world.apply(NAME, { replicas: 3 });
   await world.run(MINUTE_MS);
-  const told = `sea-1 waits for a volume. data-sea-1: ${message}; see kubectl describe pod sea-1`;
+  const told = `sea-1 is waiting for a volume. data-sea-1: ${message}; see kubectl describe pod sea-1`;
   expect(conditionsOf(world)['Progressing']).toContain(told);
   expect(conditionsOf(world)['Ready']).toContain(told);
 });

@@ -82,11 +82,11 @@ spec:
                   maxLength: 249
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[^,*\s\x00-\x1f\x7f]([^,\x00-\x1f\x7f]*[^,\s\x00-\x1f\x7f])?$')
-                      message: "must be the name of a user: no commas, no control characters, no space at its ends, no * at first"
+                      message: must be a user name without commas, control characters, leading or trailing spaces, or a leading *
                   description: "The name of the user, if it cannot be that of the WalrusUser. Default: the name of the WalrusUser."
                 password:
                   type: object
-                  description: "Where the password is. Default: the operator makes one, in the Secret that status.secretName names."
+                  description: "The source of the password. Default: generated and stored in the Secret named by status.secretName."
                   required:
                     - secretName
                   properties:
@@ -109,13 +109,13 @@ spec:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: What the user may do. The operator leaves alone the rules that were never named here.
+                  description: The ACLs of the user. ACLs never listed here are left unchanged.
                   items:
                     x-kubernetes-validations:
                       - rule: has(self.name) == (self.resource != 'Cluster')
-                        message: a topic or a group needs a name, and the cluster has none
+                        message: name is required for Topic and Group, and not allowed for Cluster
                       - rule: self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')
-                        message: only the cluster is operated
+                        message: Operate applies only to the Cluster resource
                       - rule: self.resource != 'Topic' || !has(self.name) || self.name.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
                         message: "the topic must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end"
                     type: object
@@ -129,18 +129,17 @@ spec:
                           - Topic
                           - Group
                           - Cluster
-                        description: What the rule is about.
+                        description: The resource type of the ACL.
                       name:
                         type: string
                         minLength: 1
                         maxLength: 249
-                        description: "The name of the topic or group: orders, orders-* for all names that begin so, or * for all. The cluster
-                          has none."
+                        description: "The topic or group: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster."
                       operations:
                         type: array
                         maxItems: 8
                         x-kubernetes-list-type: atomic
-                        description: "What the user may do, or not: see docs/security.md."
+                        description: "The operations to allow or deny: see docs/security.md."
                         items:
                           type: string
                           enum:
@@ -158,10 +157,10 @@ spec:
                           - Allow
                           - Deny
                         default: Allow
-                        description: A rule that denies wins over all rules that allow.
+                        description: Deny takes precedence over Allow.
                 limits:
                   type: object
-                  description: How much of each node the user may take. A limit that is removed from here goes back to that of all users.
+                  description: The quotas of the user, per node. Removing one restores the default quota.
                   properties:
                     produceBytesPerSecond:
                       type: string
@@ -199,8 +198,7 @@ spec:
                     - Delete
                     - Retain
                   default: Delete
-                  description: "What happens to the user when the WalrusUser is deleted. Delete: the operator deletes the user with all
-                    its rules and limits. Retain: they stay."
+                  description: Whether deleting the WalrusUser also deletes the user with its ACLs and quotas.
             status:
               type: object
               required:
@@ -212,7 +210,7 @@ spec:
               properties:
                 observedGeneration:
                   type: integer
-                  description: The generation of the spec that the operator last looked at.
+                  description: The generation of the spec that the operator last reconciled.
                 userName:
                   maxLength: 253
                   type: string
@@ -220,17 +218,16 @@ spec:
                 secretName:
                   maxLength: 253
                   type: string
-                  description: The Secret with the name and the password of the user, the address of the cluster and, with TLS, its
-                    authority.
+                  description: The Secret with the user name, password, cluster address and, with TLS, CA certificate.
                 passwordVersion:
                   maxLength: 128
                   type: string
-                  description: The version of the Secret of which the user has the password.
+                  description: The version of the Secret from which the password was last set.
                 appliedRules:
                   type: array
                   maxItems: 1024
                   x-kubernetes-list-type: atomic
-                  description: The rules that the operator has made. It removes them when they are removed from the spec.
+                  description: The ACLs that the operator has created, and deletes if they are removed from the spec.
                   items:
                     maxLength: 512
                     type: string
@@ -238,7 +235,7 @@ spec:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
-                  description: The limits that the operator has set. It resets them when they are removed from the spec.
+                  description: The quotas that the operator has set, and resets if they are removed from the spec.
                   items:
                     maxLength: 64
                     type: string
@@ -269,15 +266,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: "Whether the condition holds. Unknown: the nodes cannot be asked."
+                        description: Whether the condition holds, or Unknown if that cannot be determined.
                       reason:
                         maxLength: 64
                         type: string
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason.
                       message:
                         maxLength: 1024
                         type: string
-                        description: The reason in a sentence, for people.
+                        description: A human-readable explanation.
                       observedGeneration:
                         type: integer
                         description: The generation of the spec that the condition is about.

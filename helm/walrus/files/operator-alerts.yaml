@@ -8,8 +8,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: A Walrus cluster does not serve.
-          description: For three minutes, the nodes of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have not answered the operator, the metadata has had no leader, or open segments have lacked their quorum. The condition Available says which.
+          summary: A Walrus cluster is unavailable.
+          description: For three minutes, the nodes of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have been unreachable, the metadata has had no leader, or open segments have lacked their quorum. The condition Available says which.
       - alert: WalrusOperatorNotLeading
         expr: max by (namespace, lease) (walrus_operator_leading) == 0 or absent(walrus_operator_leading) == 1
         for: 3m
@@ -17,14 +17,14 @@ groups:
           severity: warning
         annotations:
           summary: No Walrus operator is active.
-          description: No operator holds the lease, or none delivers its metrics. Clusters keep serving, but nothing about them is changed or repaired.
+          description: No operator holds the lease, or none can be scraped. Clusters keep serving, but nothing about them is changed or repaired.
       - alert: WalrusOperatorNotSynced
         expr: min by (namespace, pod) (walrus_operator_synced) == 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: A Walrus operator cannot read what it needs.
+          summary: A Walrus operator cannot sync its caches.
           description: "{{ $labels.namespace }}/{{ $labels.pod }} has not been able to read everything that it needs from the API server for five minutes. It does not lead until it can."
       - alert: WalrusClusterOfOtherOperator
         expr: max by (namespace, walrus_cluster, operator) (walrus_operator_cluster_of_other) == 1
@@ -40,24 +40,24 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The Walrus operator's passes fail.
-          description: For 15 minutes, passes of the operator have ended with errors, now {{ $value | humanize }} a second.
+          summary: The Walrus operator is failing to reconcile.
+          description: For 15 minutes, reconciles have been failing, now {{ $value | humanize }} a second.
       - alert: WalrusOperatorNotReconciling
         expr: time() - max by (namespace, walrus_cluster) (walrus_operator_cluster_last_pass_timestamp_seconds) > scalar(clamp_min(3 * max(walrus_operator_resync_seconds), 300))
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The Walrus operator does not get to a cluster.
-          description: The operator last finished a pass over {{ $labels.namespace }}/{{ $labels.walrus_cluster }} {{ $value | humanizeDuration }} ago.
+          summary: The Walrus operator is not reconciling a cluster.
+          description: The operator last reconciled {{ $labels.namespace }}/{{ $labels.walrus_cluster }} {{ $value | humanizeDuration }} ago.
       - alert: WalrusOperatorQueueGrows
         expr: max(walrus_operator_queue_depth) > 10
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: The Walrus operator does not keep up.
-          description: For 15 minutes, clusters have been waiting for a pass of the operator, now {{ $value }}.
+          summary: The Walrus operator is falling behind.
+          description: For 15 minutes, clusters have been waiting to be reconciled, now {{ $value }}.
       - alert: WalrusOperatorApiErrors
         expr: sum(rate(walrus_operator_api_requests_total{code=~"none|403|429|5.."}[5m])) / sum(rate(walrus_operator_api_requests_total[5m])) > 0.1
         for: 15m
@@ -72,7 +72,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A change of a Walrus cluster is stuck.
+          summary: A rolling restart of a Walrus cluster is stuck.
           description: "The rolling restart of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has been stopped for 15 minutes: {{ $labels.reason }}."
       - alert: WalrusChangeWaits
         expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="Progressing", reason="Waiting"}) == 1 unless on (namespace, walrus_cluster) walrus_operator_cluster_condition{type="UpgradeBlocked", reason="StrategyPaused"}
@@ -89,7 +89,7 @@ groups:
           severity: warning
         annotations:
           summary: The spec of a WalrusCluster cannot be applied.
-          description: "The operator refuses the spec of {{ $labels.namespace }}/{{ $labels.walrus_cluster }}: {{ $labels.reason }}."
+          description: "The operator cannot apply the spec of {{ $labels.namespace }}/{{ $labels.walrus_cluster }}: {{ $labels.reason }}."
       - alert: WalrusClusterNotReady
         expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="Ready", status!="True", reason!="Paused"}) == 1 unless on (namespace, walrus_cluster) (walrus_operator_cluster_condition{type="Ready", reason="InProgress"} and on (namespace, walrus_cluster) walrus_operator_cluster_condition{type="UpgradeBlocked", reason="StrategyPaused"})
         for: 30m

@@ -61,15 +61,15 @@ describe('a plan is held up', () => {
   test.each([
     [
       'Unschedulable',
-      `sea-3 finds no host (Unschedulable)${LOOK}. Only the host host-3 can use its volume disk-3. ` +
-        'If that host is gone for good, read "A lost disk" in docs/kubernetes.md',
+      `sea-3 cannot be scheduled (Unschedulable)${LOOK}. Only the host host-3 can use its volume disk-3. ` +
+        'If that host is permanently gone, read "A lost disk" in docs/kubernetes.md',
     ],
     [
       'SchedulingGated',
       `sea-3 is not scheduled until its scheduling gates are removed (example.com/quota)${LOOK}`,
     ],
     ['SchedulerError', `The scheduler fails to place sea-3 and retries${LOOK}`],
-    ['NotEnoughResources', `sea-3 finds no host (NotEnoughResources)${LOOK}`],
+    ['NotEnoughResources', `sea-3 cannot be scheduled (NotEnoughResources)${LOOK}`],
   ])('by a restarted pod without a host (%s), and no revision is blamed', (reason, why) => {
     const cluster = new ModelCluster(3);
     settle(cluster);
@@ -132,7 +132,7 @@ describe('a plan is held up', () => {
     }
     const last = passes(cluster);
     expect(conditionOf(last, 'Ready')).toBe(ready);
-    const why = `sea-${hostless[0]} finds no host (Unschedulable); see kubectl describe pod sea-${hostless[0]} -n ocean`;
+    const why = `sea-${hostless[0]} cannot be scheduled (Unschedulable); see kubectl describe pod sea-${hostless[0]} -n ocean`;
     expect(messageOf(last, 'Progressing')).toContain(why);
     cluster.hostless.clear();
     expect(conditionOf(settle(cluster), 'Ready')).toBe(READY);

@@ -1,8 +1,7 @@
 /**
- * Repairs a pod that serves nothing and has another revision than new pods get. Its own template
- * keeps it from running, and the StatefulSet replaces no pod by itself. So reverting a bad change
- * heals the cluster. But the pod may also be restarting for another reason, so it does not get a
- * revision that does not run, or is not known to run yet.
+ * Replaces a broken pod of an outdated revision, which the StatefulSet never does. This is how
+ * reverting a bad change heals the cluster. The pod may be restarting for an unrelated reason, so
+ * it is not moved to a failing or unproven revision.
  */
 import type { PodView } from '../../observe/types.ts';
 import {
@@ -17,12 +16,9 @@ import type { Place, Situation } from '../situation.ts';
 import { POLL_MS } from '../step.ts';
 import type { Step } from '../step.ts';
 
-/** Twice as long as the kubelet ever waits before it starts a container again. */
+/** Twice the kubelet's maximum restart backoff. */
 const LASTING_MS = 600_000;
-/**
- * A pod with this trouble does not recover by itself. An image that cannot be pulled may become
- * available when its registry is back.
- */
+/** Failures that need intervention. Image pulls are excluded: the registry may come back. */
 const LASTING_TROUBLES: ReadonlySet<string | null> = new Set([
   'CrashLoopBackOff',
   'CreateContainerConfigError',
@@ -71,10 +67,7 @@ export function recover(situation: Situation): Step | null {
   };
 }
 
-/**
- * A revision that does not run, or is not known to, is given only to a pod that does not recover
- * with its present one.
- */
+/** Only a pod that cannot recover is moved to a failing or unproven revision. */
 function isToBeMoved(situation: Situation, { pod }: Place): boolean {
   if (pod === null) return false;
   const isLong = situation.observed.nowMs - stoppedAtMs(pod) > LASTING_MS;
@@ -86,8 +79,8 @@ function isToBeMoved(situation: Situation, { pod }: Place): boolean {
 }
 
 /**
- * It has the wanted revision but is not healthy. It may hang for ever without showing any trouble.
- * A node that waits to join is running, and a pod without a host says nothing about its revision.
+ * Whether the pod has the desired revision but is unhealthy, perhaps hanging silently. Joining
+ * nodes are running, and unscheduled pods say nothing about their revision.
  */
 function isComing({ observed, bootstrapDisk }: Situation, place: Place): boolean {
   const { pod, isCurrent, isWhole, member, node } = place;

@@ -1,8 +1,7 @@
 /**
- * Decides the template of a pod that is re-created: the last one that all pods had. So the drain or
- * crash of a host moves no node to a new version, however long a change is stopped or paused. Only
- * a pod that the operator restarts gets the wanted template: the StatefulSet gives it to the pod
- * that it names.
+ * Chooses the template of a re-created pod: the last one common to all pods, so that a drain or
+ * crash never upgrades a node. Only the pod that the operator is restarting, named in a StatefulSet
+ * annotation, gets the desired template.
  */
 import { REPLACING_ANNOTATION } from '../../api/walrusCluster.ts';
 import type { Desired } from '../../desired/types.ts';
@@ -11,15 +10,9 @@ import type { Place, Situation } from '../situation.ts';
 import { withoutAction } from '../step.ts';
 import type { Step } from '../step.ts';
 
-/**
- * In place of a pod: no pod runs the last common template any more, for example after a first image
- * that did not work.
- */
+/** Wildcard for when no pod runs the last common template, such as after a bad first image. */
 export const ANYBODY = 'anybody';
-/**
- * If a pod is still there this long after its deletion was due, it is on a dead host, and may stay
- * for ever. Other pods do not wait for it.
- */
+/** A pod this far past its deletion deadline is on a dead host, and no longer blocks others. */
 const OVERDUE_MS = 600_000;
 
 /**
@@ -55,7 +48,7 @@ function isStillNamed(situation: Situation, uid: string): boolean {
   return !isRevisionKnown(situation) || isAway(situation, uid);
 }
 
-/** The next pod waits until it is known what has become of this one. */
+/** Whether this pod's outcome must be known before the next restart. */
 function isAwaited(situation: Situation, uid: string): boolean {
   const old = situation.places.find(({ pod }) => pod?.uid === uid)?.pod ?? null;
   if (old === null) return isAway(situation, uid);

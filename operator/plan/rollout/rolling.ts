@@ -1,7 +1,6 @@
 /**
- * Rolls out a changed template, one pod at a time: pods that are not ready first, the metadata
- * leader last. Each restart waits until the node before is healthy again, and needs the consent of
- * the nodes. If a pod of the new revision does not come up, the rollout stops.
+ * Rolling restart: unready pods first, the metadata leader last. Each restart requires a healthy
+ * predecessor and a passing can-restart check. A failing new revision stops the rollout.
  */
 import type { Verdict } from '../../../protocol/admin/types.ts';
 import { nodesOf } from '../../api/text.ts';
@@ -45,7 +44,7 @@ export function roll(situation: Situation): Step | null {
   );
   if (outdated.length === 0) return last(situation);
   if (isPaused(situation)) {
-    const message = `Nodes that wait for a change: ${outdated.length}. spec.upgrade.strategy is Paused; set Rolling to continue`;
+    const message = `Nodes with a pending change: ${outdated.length}. spec.upgrade.strategy is Paused; set Rolling to continue`;
     return blocked(null, { type: 'UpgradeBlocked', reason: 'StrategyPaused', message });
   }
   return (
@@ -64,10 +63,7 @@ function last(situation: Situation): Step | null {
   return (isRolling ? newRevisionFails(situation) : null) ?? comingUp(situation, isRolling);
 }
 
-/**
- * Another change is on its way. It is not known yet which pods it affects, so the rollout is not
- * over.
- */
+/** The StatefulSet has not observed the latest change, so the rollout may not be over. */
 function takingUp({ isApplied, observed }: Situation): Step | null {
   const { operation: last } = observed.cluster.status ?? {};
   const kind = TAKEN_UP.find((candidate) => candidate === last?.kind);
@@ -109,7 +105,7 @@ function blocked(ordinal: number | null, finding: Finding): Step {
 function comingUp(situation: Situation, isRolling: boolean): Step | null {
   if (isSilent(situation)) {
     const kind = kindOf(situation, null);
-    const step = 'waiting for the nodes to answer';
+    const step = 'waiting for the nodes to respond';
     const blockedBy = whyNobodyServes(situation);
     return {
       operation: { kind: isRolling ? 'Roll' : kind, ordinal: null, step, blockedBy },
@@ -117,7 +113,7 @@ function comingUp(situation: Situation, isRolling: boolean): Step | null {
       isLast: true,
     };
   }
-  // A node that never joined is no concern of the rollout.
+  // The rollout ignores nodes that never joined.
   const missing = situation.places.filter(({ isWhole, member }) => member !== null && !isWhole);
   const [down] = missing;
   if (down === undefined) return null;
@@ -137,7 +133,7 @@ function comingUp(situation: Situation, isRolling: boolean): Step | null {
       // Without a leader, no node counts as healthy, and another node may be the cause.
       blockedBy: why ?? (situation.leader === null ? whyNobodyServes(situation) : null),
     },
-    // If its volume grows, that is what there is to tell.
+    // A volume expansion takes precedence in the status.
     ...(whyFull(situation, down.ordinal) === null ? {} : { isAside: true }),
     requeueAfterMs: POLL_MS,
     isLast: true,
@@ -155,10 +151,7 @@ function lastingStep({ observed }: Situation, { ordinal }: Place): string | null
   return isSame && step.startsWith(RESTARTING) ? step : null;
 }
 
-/**
- * The node was restarted and is not healthy. Or it was not healthy before, and the nodes refuse its
- * restart.
- */
+/** Reports an unhealthy node that was restarted, or whose restart was rejected. */
 function late(situation: Situation, { ordinal, isCurrent, canRestart }: Place): Step {
   if (!isCurrent && canRestart?.isAllowed === false) return refused(ordinal, canRestart);
   const trouble = whyDown(situation, ordinal);
@@ -174,7 +167,7 @@ function refused(ordinal: number, { reason, message: why }: Refusal): Step {
   return blocked(ordinal, { type: 'UpgradeBlocked', reason: 'RestartRefused', message });
 }
 
-/** The cluster has started, but no node answers. */
+/** Whether a bootstrapped cluster is unreachable. */
 function isSilent({ observed, bootstrapDisk }: Situation): boolean {
   return bootstrapDisk !== null && observed.admin.cluster === null;
 }
@@ -293,7 +286,8 @@ export function restart(
   place: Place | undefined,
   why = whyOutdated(situation, place),
 ): Step {
-  if (place?.pod === undefined || place.pod === null) return unknown('the nodes do not answer');
+  if (place?.pod === undefined || place.pod === null)
+    return unknown('the nodes are not responding');
   const { ordinal, pod, canRestart } = place;
   const term = termOf(situation);
   if (term === null) return unknown('the metadata has no leader');
@@ -336,7 +330,7 @@ function whyOutdated({ observed }: Situation, place: Place | undefined): string 
   return isOther ? `it gets version ${targetVersion}` : 'its template has changed';
 }
 
-/** Between its creation and the scheduler's answer, a pod only waits. */
+/** A new pod is not blocked until the scheduler has rejected it. */
 function hostWanted(
   situation: Situation,
   ordinal: number,
@@ -365,17 +359,14 @@ function podWanted({ observed }: Situation, ordinal: number): Step {
 }
 
 /**
- * A pod that never was a member and is not ready uses up the budget for ever, and says nothing
- * about the members. In the meantime, nobody else can evict one of them.
+ * An unready pod that never joined exhausts the disruption budget indefinitely, whatever the health
+ * of the members. It also keeps anyone else from evicting one.
  */
 function isBudgetOfMembers({ places }: Situation): boolean {
   return places.every(({ pod, member }) => member !== null || pod?.isReady === true);
 }
 
-/**
- * Whether there is another voter. If only one was asked for, the metadata has no leader while that
- * node restarts.
- */
+/** Whether another voter can take over the metadata leadership. */
 function hasHeir({ observed }: Situation, leader: number): boolean {
   const { nodes } = observed.admin.cluster ?? { nodes: [] };
   return nodes.some(({ nodeId, role }) => role === 'Voter' && nodeId !== leader);

@@ -1,4 +1,4 @@
-/** What a node still has that leaves, in words. */
+/** Formats the progress of a decommission. */
 import type { LeavingNode } from '../../observe/types.ts';
 
 const MINUTE_MS = 60_000;
@@ -7,7 +7,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 export function progressOf({ copies, usedBytes, remainingMs }: LeavingNode): string {
   const bytes = usedBytes === null ? '' : `, ${sizeOf(usedBytes)}`;
   const time = remainingMs === null ? '' : `, about ${durationOf(remainingMs)}`;
-  return `: ${copies} ${copies === 1 ? 'copy' : 'copies'}${bytes}${time} left`;
+  return `: ${copies} ${copies === 1 ? 'replica' : 'replicas'}${bytes}${time} left`;
 }
 
 /** Rounded, so that the status does not change with every block. */

@@ -1,7 +1,6 @@
 /**
- * Removes nodes, one after the other, the last one first. The cluster moves everything that a node
- * has to the others. Its pod and its volume go once the cluster no longer knows the node, and the
- * node itself says that it has left. If it is wanted again before that, it stays.
+ * Scales in by decommissioning one node at a time, highest ordinal first. The pod and claim are
+ * deleted once both the cluster and the node confirm the removal. Until then it can be cancelled.
  */
 import { claimName, kubectl } from '../../desired/names.ts';
 import type { StatefulSetView } from '../../observe/types.ts';
@@ -13,13 +12,10 @@ import { POLL_MS } from '../step.ts';
 import type { Finding, Step } from '../step.ts';
 import type { Departure, Operation } from '../types.ts';
 
-/** The progress is shown this often. Moving the copies may take hours. */
+/** The interval between progress updates. Moving replicas may take hours. */
 const PROGRESS_MS = 5000;
 
-/**
- * A node that the spec asks for does not leave, whoever has begun that, but for one that comes back
- * on a new volume.
- */
+/** Cancels the decommission of a desired node, unless its volume is being replaced. */
 export function keep(situation: Situation): Step | null {
   const { observed, leader } = situation;
   const { spec } = observed.cluster;
@@ -30,13 +26,13 @@ export function keep(situation: Situation): Step | null {
   if (ordinal === undefined || leader === null) return null;
   return {
     departure: { ordinal, isLeaving: false, isReturning: false },
-    operation: operation(ordinal, `keeping node ${ordinal} after all`),
+    operation: operation(ordinal, `cancelling the removal of node ${ordinal}`),
     requeueAfterMs: POLL_MS,
     isLast: false,
   };
 }
 
-/** There are more nodes than wanted. */
+/** Plans the removal of the last surplus node. */
 export function shrink(situation: Situation, statefulSet: StatefulSetView): Step | null {
   const { places, leader, bootstrapDisk } = situation;
   const last = places.at(-1);
@@ -76,10 +72,7 @@ function decommission({ observed }: Situation, { ordinal }: Place): Step {
   };
 }
 
-/**
- * The volume has nothing left that the cluster needs, and no node can use it again. If its claim
- * stayed, a later node of this number would find it, and be refused.
- */
+/** Also deletes the claim: a later node with this ordinal would reuse it and be rejected. */
 function removal(
   { observed }: Situation,
   { replicas, uid, resourceVersion }: StatefulSetView,
@@ -97,17 +90,17 @@ function removal(
   };
 }
 
-/** It is no member and does not say that it has left, so its volume may hold anything. */
+/** A non-member that does not confirm its removal may still hold data. */
 function whyUnknown({ observed }: Situation, { ordinal, pod }: Place): string {
   if (pod?.isUnscheduled !== true) return 'it has not joined yet, and can leave only after that';
   const claim = claimName(observed.cluster, ordinal);
   return (
-    'it has a volume, but no host, and is no member of the cluster. Give it a host, or delete its volume: ' +
+    'it has a volume, but no host, and is not a member of the cluster. Give it a host, or delete its volume: ' +
     kubectl(observed.cluster, `delete pvc ${claim}`)
   );
 }
 
-/** The nodes have refused a departure. Everything else continues. */
+/** Reports a rejected decommission, which blocks nothing else. */
 export function refusedDeparture({ ordinal, isReturning }: Departure, why: string): Finding {
   if (isReturning) {
     const message =

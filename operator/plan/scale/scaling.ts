@@ -1,7 +1,6 @@
 /**
- * Adds nodes one after the other; each must be a healthy member before the next one is added. The
- * last ones are taken back at once if they were never more than a pod without a host. Others have
- * to leave the cluster first (scaleIn.ts).
+ * Scales out one node at a time, waiting for each to become a healthy member. Surplus pods that
+ * were never scheduled are removed immediately; others are decommissioned (scaleIn.ts).
  */
 import { FIRST_ORDINAL } from '../../desired/names.ts';
 import { placesKept } from '../../observe/types.ts';
@@ -50,10 +49,7 @@ function grow(situation: Situation, statefulSet: StatefulSetView, wanted: number
   return to(statefulSet, replicas + 1);
 }
 
-/**
- * Nothing from the last place can be about to join: its claim has no volume, and without one its
- * pod does not start.
- */
+/** Whether the last node cannot be about to join, because its claim is unbound. */
 function isTakenBack(situation: Situation): boolean {
   const { observed, places } = situation;
   return isUnused(situation) && places.length > placesKept(observed);
@@ -83,7 +79,7 @@ function to(statefulSet: StatefulSetView, size: number): Step {
   };
 }
 
-/** A cluster that has not started gets another size. */
+/** Resizes a cluster that is not bootstrapped yet. */
 function beginningWith(statefulSet: StatefulSetView, size: number): Step {
   const step = `creating ${size} pods`;
   return {
@@ -96,8 +92,8 @@ function beginningWith(statefulSet: StatefulSetView, size: number): Step {
 
 function takingBack(statefulSet: StatefulSetView): Step {
   const ordinal = statefulSet.replicas;
-  const step = `removing node ${ordinal}, which found no host and never joined`;
-  const message = `Removing node ${ordinal}, which found no host and never joined`;
+  const step = `removing node ${ordinal}, which was never scheduled and never joined`;
+  const message = `Removing node ${ordinal}, which was never scheduled and never joined`;
   return {
     risky: risky(statefulSet, ordinal - 1),
     operation: { kind: 'ScaleIn', ordinal, step, blockedBy: null },

@@ -1,14 +1,13 @@
 /**
- * Sets the wanted number of metadata voters, once there are enough nodes and nothing else is in
- * progress. The operator asks the metadata leader for the number. The leader then promotes or
- * demotes nodes, one after the other.
+ * Requests the desired voter count once there are enough nodes and no other operation. The metadata
+ * leader then promotes or demotes one node at a time.
  */
 import type { Situation } from '../situation.ts';
 import { POLL_MS } from '../step.ts';
 import type { Step } from '../step.ts';
 import type { Operation } from '../types.ts';
 
-/** The number if the spec names none. Nodes also start a cluster with it. */
+/** The default of both the spec and the nodes. */
 const METADATA_VOTERS = 3;
 
 export function changeVoters(situation: Situation): Step | null {
@@ -28,7 +27,7 @@ export function changeVoters(situation: Situation): Step | null {
     return waiting(`waiting for a metadata leader before changing from ${change}`);
   return {
     risky: { type: 'SetVoters', leader, metadataVoters: wanted, epoch: cluster.epoch },
-    operation: operation(`asking for ${wanted} metadata voters`),
+    operation: operation(`requesting ${wanted} metadata voters`),
     events: [{ type: 'Normal', reason: 'ChangingVoters', message: `Changing from ${change}` }],
     requeueAfterMs: POLL_MS,
     isLast: true,

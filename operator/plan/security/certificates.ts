@@ -1,9 +1,6 @@
 /**
- * When the operator makes certificates, tokens and passwords, and what is wrong with those of
- * others. Pure.
- *
- * A new authority is trusted by everybody before it signs anything: first, the nodes get it beside
- * the former one, and some time later a certificate of it.
+ * Decides when to issue certificates, tokens and passwords, and validates supplied ones. Pure. CA
+ * rotation has two phases: all nodes trust the new CA before it signs a certificate.
  */
 import {
   certificateSource,
@@ -23,13 +20,13 @@ import type { Finding } from '../step.ts';
 
 const DAY_MS = 86_400_000;
 const AUTHORITY_MS = 3650 * DAY_MS;
-/** More than any certificate that it signs is valid. */
+/** Exceeds the lifetime of any certificate that the CA signs. */
 const AUTHORITY_LEFT_MS = 1095 * DAY_MS;
 /** A certificate is renewed when this part of its life is left. */
 const RENEWAL_SHARE = 1 / 3;
 /** The kubelet and the nodes have read a changed Secret by then. */
 const SPREAD_MS = 10 * 60_000;
-/** The clocks of machines differ: a certificate is valid since a little earlier. */
+/** Certificates are backdated to tolerate clock skew. */
 const CLOCK_SKEW_MS = 5 * 60_000;
 
 interface Validity {
@@ -37,17 +34,17 @@ interface Validity {
   readonly untilMs: number;
 }
 
-/** A Secret to make or to change, in this order. */
+/** Secrets to create or update, in this order. */
 export type SecretOrder =
   | { readonly type: 'Access' }
   | ({ readonly type: 'Authority' } & Validity)
   /** Give the CA the retention of the volumes. */
   | { readonly type: 'Retention' }
-  /** Add the authority to those that nodes trust. */
+  /** Add the CA to the trust bundle. */
   | { readonly type: 'Trust' }
   | ({
       readonly type: 'Certificate';
-      /** Nodes may still have one of the former authority. */
+      /** Nodes may still have a certificate from the previous CA. */
       readonly keepsFormer: boolean;
       readonly hosts: readonly string[];
     } & Validity);
@@ -123,7 +120,7 @@ function isChanged(hosts: readonly string[], certificate: CertificateView, times
   return trustedMs > Math.min(SPREAD_MS, lifetimeMs / 4);
 }
 
-/** Old, for another time than the spec asks for, or without a name. */
+/** Whether the certificate is expiring, has the wrong lifetime, or lacks a name. */
 function isDue(
   hosts: readonly string[],
   { fromMs, untilMs, names }: CertificateView,
@@ -140,7 +137,7 @@ export function isUsable(seen: Observed): boolean {
   return wantedTls(seen.cluster).secretName === '' || problemOf(seen) === null;
 }
 
-/** What somebody has to do for the certificates. */
+/** Reports certificate problems that need intervention. */
 export function securityFindings(seen: Observed): readonly Finding[] {
   const { security } = seen;
   if (security.foreign.length > 0) {
@@ -148,9 +145,9 @@ export function securityFindings(seen: Observed): readonly Finding[] {
     return [{ type: 'ConfigurationValid', reason: 'ForeignObject', message }];
   }
   const problem = isUsable(seen) ? security.problem : problemOf(seen);
-  // What the operator makes itself is there with the next pass.
+  // The operator's own certificates exist by the next reconcile.
   if (problem === null || secretOrders(seen).length > 0) return [];
-  const message = `${problem}. Until then, no node gets more TLS than it has`;
+  const message = `${problem}. Until then, TLS settings are not tightened`;
   return [{ type: 'ConfigurationValid', reason: 'CertificateUnusable', message }];
 }
 
@@ -170,14 +167,14 @@ function problemOf({ cluster, security, nowMs, unserved }: Observed): string | n
 function whose(cluster: WalrusCluster, unserved: Observed['unserved']): string {
   const absence = unserved.get(CERTIFICATE_KIND);
   if (certificateSource(cluster) === 'cert-manager' && absence !== undefined) {
-    return `cert-manager cannot make it: ${absence}`;
+    return `cert-manager cannot issue it: ${absence}`;
   }
   return certificateSource(cluster) === 'cert-manager'
-    ? `cert-manager makes it: see kubectl describe certificate ${cluster.metadata.name}`
+    ? `cert-manager issues it: see kubectl describe certificate ${cluster.metadata.name}`
     : 'Create it with tls.crt, tls.key and ca.crt';
 }
 
-/** By which nodes know each other, and the operator and clients the cluster. */
+/** The names that peers, the operator and clients verify. */
 function neededNames(cluster: WalrusCluster): readonly string[] {
   const hosts = Array.from({ length: cluster.spec.replicas }, (_, index) =>
     nodeHost(cluster, podName(cluster, FIRST_ORDINAL + index)),

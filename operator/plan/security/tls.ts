@@ -1,13 +1,8 @@
 /**
- * How TLS is turned on, off, or given other certificates in a running cluster. Pure. Pods are
- * changed one at a time, so old and new ones must understand each other all the time:
- *
- * - `Optional` understands everything; `Disabled` and `Required` do not understand each other.
- * - Nodes with certificates of different authorities refuse each other, unless TLS between them is
- *   `Optional`.
- *
- * So the pods get what the spec asks for only when all that run, or may be created again,
- * understand it. Until then, they get `Optional`.
+ * Stages TLS changes so that old and new pods stay connected during a rolling restart. Pure.
+ * `Disabled` is incompatible with `Required`, and so are different CAs unless mTLS is `Optional`.
+ * Pods therefore get `Optional` until every pod that runs or may be re-created is compatible with
+ * the spec.
  */
 import { NO_TLS, TLS_PORTS, hasTls, wantedTls } from '../../api/security.ts';
 import type { PodTls, TlsMode, TlsModes, TlsPort, TlsStage } from '../../api/security.ts';
@@ -75,11 +70,11 @@ function nextTls(change: Change): PodTls {
   const { wanted, present, inPlay, isUsable } = change;
   const secretName = nextSecret(change);
   const isShared = inPlay.tls.every((each) => !hasTls(each) || each.secretName === secretName);
-  // An exchange opens ports, so it does not begin before there is a certificate to end it with.
+  // A CA change relaxes TLS, so it waits for a usable certificate.
   const isExchanged = (isUsable && secretName !== wanted.secretName) || !isShared;
   const modes = Object.fromEntries(
     TLS_PORTS.map((port) => {
-      // Clients bring their own authorities.
+      // Clients have their own trust stores.
       const isHeld = isExchanged && port !== 'clients' && wanted[port] === 'Required';
       return [port, nextMode(port, isHeld ? 'Optional' : wanted[port], change)];
     }),
@@ -87,7 +82,7 @@ function nextTls(change: Change): PodTls {
   return hasTls(modes) ? { ...modes, secretName } : present === NO_TLS ? present : NO_TLS;
 }
 
-/** Another one only while no node insists on certificates of the former authority. */
+/** Switches Secrets only while no node requires the previous CA. */
 function nextSecret({ wanted, present, inPlay, isUsable }: Change): string {
   const isWanted = wanted.secretName !== '' && isUsable;
   if (!hasTls(present)) return wanted.secretName;
@@ -105,7 +100,7 @@ function nextMode(port: TlsPort, wanted: TlsMode, { present, inPlay, isUsable }:
   return !isUsable && RANKS[next] > RANKS[now] ? now : next;
 }
 
-/** Not everything that the spec asks for is in the template yet: more changes follow this one. */
+/** Reports that further TLS stages are pending. */
 export function followTls({ observed, statefulSet }: Situation): Step | null {
   if (statefulSet === null) return null;
   const wanted = wantedTls(observed.cluster);
@@ -116,7 +111,7 @@ export function followTls({ observed, statefulSet }: Situation): Step | null {
   )
     return null;
   const step = 'changing TLS: the next step follows once all nodes have this one';
-  const blockedBy = isUsable(observed) ? null : 'the certificate is not there yet';
+  const blockedBy = isUsable(observed) ? null : 'the certificate is not available yet';
   return {
     operation: { kind: 'Roll', ordinal: null, step, blockedBy },
     requeueAfterMs: POLL_MS,

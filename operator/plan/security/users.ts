@@ -1,6 +1,6 @@
 /**
- * What is to be done for a WalrusUser, and what its status says. Pure. The operator changes what
- * the spec names, or once named, and leaves other rules and limits alone.
+ * Plans the changes and status of a WalrusUser. Pure. Only ACLs and quotas that the spec lists, or
+ * once listed, are managed.
  */
 import type { AccessRule } from '../../../base/access.ts';
 import { ANY } from '../../../base/access.ts';
@@ -16,7 +16,7 @@ import { readyCondition } from '../readyCondition.ts';
 type LimitValue = number | typeof UNLIMITED;
 type Limits = { readonly [Name in UserLimitName]?: LimitValue };
 
-/** What a cluster has about a user. */
+/** A user's state in the cluster. */
 export interface FoundUser {
   readonly rules: readonly AccessRule[];
   readonly limits: Limits;
@@ -25,7 +25,7 @@ export interface FoundUser {
 export interface UserChange {
   readonly add: readonly AccessRule[];
   readonly remove: readonly AccessRule[];
-  /** null: back to the limit of all users. */
+  /** null restores the default quota. */
   readonly limits: { readonly [Name in UserLimitName]?: LimitValue | null };
 }
 
@@ -63,7 +63,7 @@ function limitOf(value: string | number): LimitValue {
   return typeof value === 'number' ? value : (readQuantity(value, ALL_BYTE_UNITS) ?? UNLIMITED);
 }
 
-/** One rule for each operation, as the cluster has them. */
+/** Expands the spec to one ACL per operation. */
 function wantedRules(user: WalrusUser): readonly AccessRule[] {
   const principal = userNameOf(user);
   return (user.spec.rules ?? []).flatMap(({ resource, name = ANY, operations, effect }) => {
@@ -87,7 +87,7 @@ function ruleText({ effect, operation, resource, pattern, name }: AccessRule): s
   return `${effect} ${operation} ${resource} ${name}${pattern === 'prefix' ? ANY : ''}`;
 }
 
-/** What the cluster has once a change is done. */
+/** Returns the user's state after a change. */
 export function afterChange(
   { rules, limits }: FoundUser,
   { add, remove, limits: changes }: UserChange,
@@ -99,10 +99,7 @@ export function afterChange(
   };
 }
 
-/**
- * The status before a change. If the change is interrupted, and the spec then no longer names a
- * rule, the operator still knows that it has made it.
- */
+/** Records new ACLs before they are created, so that an interrupted change cannot orphan them. */
 export function statusBefore(
   user: WalrusUser,
   { add, limits }: UserChange,
@@ -117,19 +114,16 @@ export function statusBefore(
   };
 }
 
-/** A change in words, for the log and events. */
+/** Describes a change for logs and events. */
 export function userWords({ add, remove, limits }: UserChange): string {
   return [
-    ...add.map((rule) => `new rule: ${ruleText(rule)}`),
-    ...remove.map((rule) => `no longer: ${ruleText(rule)}`),
+    ...add.map((rule) => `added ACL: ${ruleText(rule)}`),
+    ...remove.map((rule) => `removed ACL: ${ruleText(rule)}`),
     ...Object.entries(limits).map(([name, value]) => `${name} ${value ?? 'default'}`),
   ].join(', ');
 }
 
-/**
- * Which object the operator follows for each user of a cluster, by the name of the user: the one
- * that has it already, and otherwise the oldest.
- */
+/** Maps each user name to its managing object: the current one, or else the oldest. */
 export function userHolders(users: readonly WalrusUser[]): ReadonlyMap<string, WalrusUser> {
   const holders = new Map<string, WalrusUser>();
   for (const user of [...users].sort(byAge)) {
@@ -173,7 +167,7 @@ export function userStatusOf(
   };
 }
 
-/** Those that are as the spec says, and those that are still to be removed. */
+/** The managed ACLs and quotas: applied, or awaiting removal. */
 function appliedOf(
   user: WalrusUser,
   found: FoundUser | undefined,

@@ -3,6 +3,7 @@
  * answers as the admin API gives them (protocol/admin). Says what was done to them that must not be
  * done.
  */
+import { modelDomains } from './domains.ts';
 import type {
   BootstrapRequest,
   ClusterStatus,
@@ -81,6 +82,8 @@ export class ModelNodes {
   isCredulous = false;
   /** Who has been told to stop, and answers still. */
   readonly stopping = new Set<number>();
+  /** The leader's survey of failure domains. */
+  survey: 'Done' | 'Running' | 'Unsupported' = 'Done';
   /** Nobody is taken in as a member. */
   isClosed = false;
   /** Why the cluster lets no node go; null: it does. */
@@ -296,6 +299,8 @@ export class ModelNodes {
         full: this.full,
       },
       nodes: members.map((ordinal) => this.#memberStatus(ordinal)),
+      ...(this.survey === 'Unsupported' ? {} : { limits: {} }),
+      ...(this.survey === 'Done' ? { failureDomains: modelDomains(members, serving) } : {}),
     };
   }
 

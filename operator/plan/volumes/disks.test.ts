@@ -11,7 +11,7 @@ test('full disks that stop writes are told by Ready and Available, with what to 
   expect(conditionOf(plan, 'Ready')).toBe('False DisksFull');
   expect(conditionOf(plan, 'Available')).toBe('False DisksFull');
   expect(plan.conditions.find(({ type }) => type === 'Available')?.message).toBe(
-    'Partitions that refuse records: 4. Delete records or topics, or enlarge the volumes. ' +
+    'Partitions rejecting writes: 4. Delete records or topics, or expand the volumes. ' +
       'The disk of node 1 is full. The disk of node 2 is full',
   );
   cluster.nodes.diskTroubles.clear();

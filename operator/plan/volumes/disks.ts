@@ -3,21 +3,21 @@ import type { DiskStatus } from '../../../protocol/admin/types.ts';
 import type { Judgement } from '../../api/conditions.ts';
 import type { Situation } from '../situation.ts';
 
-const MAKE_ROOM = 'Delete records or topics, or enlarge the volumes';
+const MAKE_ROOM = 'Delete records or topics, or expand the volumes';
 
 interface NodeDisk {
   readonly nodeId: number;
   readonly disk: DiskStatus;
 }
 
-/** Why partitions refuse records, where full disks are the reason; else null. */
+/** Explains writes rejected because of full disks; null if there are none. */
 export function blockedByFullDisks(situation: Situation): string | null {
   const count = situation.observed.admin.cluster?.segments.full ?? 0;
   if (count === 0) return null;
-  return `Partitions that refuse records: ${count}. ${MAKE_ROOM}. ${reasonsOf(disksOf(situation))}`;
+  return `Partitions rejecting writes: ${count}. ${MAKE_ROOM}. ${reasonsOf(disksOf(situation))}`;
 }
 
-/** What is wrong with disks that the others make up for; null when nothing is. */
+/** The worst disk problem that other nodes compensate for, or null. */
 export function worstDisk(situation: Situation): Judgement<'Degraded'> | null {
   const disks = disksOf(situation);
   const full = disks.filter(({ disk }) => disk.space === 'Full');
@@ -30,7 +30,7 @@ export function worstDisk(situation: Situation): Judgement<'Degraded'> | null {
   }
   const slow = disks.filter(({ disk }) => disk.isSlow);
   if (slow.length === 0) return null;
-  return ['True', 'DiskSlow', `Slow: ${named(slow)}. Look at the volumes and their hosts`];
+  return ['True', 'DiskSlow', `Slow: ${named(slow)}. Check the volumes and their hosts`];
 }
 
 /** Why a node does not catch up, where its full disk is the reason; else null. */

@@ -1,8 +1,7 @@
 /**
- * Gives a node a new disk if its old one is gone with its host, or cannot be used again. Two things
- * prove that a disk is lost: its pod finds no host, and Kubernetes no longer has the only host that
- * can use the volume. A host that does not answer proves nothing. If several disks seem to be lost,
- * only a person can give them up, one after the other.
+ * Replaces a lost or unusable disk. A disk counts as lost when its pod is unschedulable and its
+ * only host was deleted from Kubernetes; an unreachable host proves nothing. If several disks seem
+ * lost, each needs confirmation.
  */
 import { listed } from '../../api/text.ts';
 import { LOST_DISK_ANNOTATION } from '../../api/walrusCluster.ts';
@@ -15,7 +14,7 @@ import type { Place, Situation } from '../situation.ts';
 import { POLL_MS } from '../step.ts';
 import type { Step } from '../step.ts';
 
-/** A host may come back, and others may follow it. */
+/** The grace period in which the host may return, or more hosts may disappear. */
 const HOLD_MS = 300_000;
 
 /** A member whose pod cannot return to its volume. */
@@ -71,10 +70,7 @@ function claimOf({ observed }: Situation, ordinal: number): ClaimView | null {
   return observed.claims.find((each) => each.ordinal === ordinal && !each.isDeleting) ?? null;
 }
 
-/**
- * The node is wanted, but its pod can never serve with what it has: the node had left the cluster
- * before it was wanted again, or the claim of its volume was deleted.
- */
+/** Finds a desired node that was already decommissioned, or whose claim was deleted. */
 function uselessDisk(situation: Situation): Loss | null {
   const { places, observed } = situation;
   for (const place of places.slice(0, observed.cluster.spec.replicas)) {
@@ -115,7 +111,7 @@ function strandedOf({ places, observed }: Situation): readonly Stranded[] {
   });
 }
 
-/** A person has said that this very disk is lost. */
+/** Whether the annotation confirms the loss of this disk. */
 function hasWord({ observed }: Situation, { member }: Stranded): boolean {
   const { annotations = {} } = observed.cluster.metadata;
   return annotations[LOST_DISK_ANNOTATION] === member.diskId;
@@ -129,24 +125,24 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
   const gone = strandedOf(situation).filter(({ volume }) => volume.state === 'HostGone');
   const back = `Bring hosts back: ${listed(gone.flatMap(({ volume }) => volume.host ?? []))}`;
   if (leader === null) {
-    return `The metadata has no leader, so no disk can be given up. ${back}`;
+    return `The metadata has no leader, so no disk can be declared lost. ${back}`;
   }
   const way = wayOut(situation, stranded);
   if (ordinal > replicas) return `The node is being removed, and needs no new disk. ${way}`;
   if (gone.length > 1) {
     const ids = gone.map((each) => each.ordinal).join(', ');
-    return `The hosts of nodes ${ids} are gone at the same time, so the operator gives up no disk. ${back}. ${way}`;
+    return `The hosts of nodes ${ids} are gone at the same time, so the operator replaces no disk. ${back}. ${way}`;
   }
   if (storage.onLostDisk === 'Manual') return `spec.storage.onLostDisk is Manual. ${way}`;
   const others = places.filter((place) => place.ordinal !== ordinal);
   if (others.some(({ isWhole }) => !isWhole)) {
-    return `The operator gives up a disk only while all other nodes serve. ${way}`;
+    return `The operator replaces a disk only while all other nodes serve. ${way}`;
   }
   if (observed.nowMs - pod.createdAtMs > HOLD_MS) return null;
   return `If the host does not come back, the node gets a new disk after ${HOLD_MS / 60_000} minutes. ${way}`;
 }
 
-/** The operator was about to replace the disk; null: it is about to. */
+/** Why the last replacement was rejected; null if it was not. */
 function whyRefused(situation: Situation, stranded: Stranded): string | null {
   const { action, message } = situation.refusedAction ?? {};
   if (action?.type !== 'ReplaceDisk' || action.ordinal !== stranded.ordinal) return null;
@@ -157,7 +153,7 @@ function wayOut({ observed }: Situation, { member }: Stranded): string {
   const { cluster } = observed;
   const word = `${LOST_DISK_ANNOTATION}=${member.diskId}`;
   const command = kubectl(cluster, `annotate wc ${cluster.metadata.name} --overwrite ${word}`);
-  return `If the disk is gone for good: ${command} (first read "A lost disk" in docs/kubernetes.md)`;
+  return `If the disk is permanently lost: ${command} (first read "A lost disk" in docs/kubernetes.md)`;
 }
 
 /** Why the pod of a node cannot return to its volume; null if that is not what is wrong. */

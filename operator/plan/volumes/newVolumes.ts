@@ -1,12 +1,8 @@
 /**
- * Gives nodes new volumes in place of those that Kubernetes cannot change, one node after the
- * other, and only while nothing else is under way.
- *
- * - If the other nodes are enough for all copies, the node is decommissioned: it leaves when it is
- *   empty, and comes back on a new volume (lostDisk.ts). No copy is missing at any time.
- * - If every topic needs every node (three nodes, three replicas), the node stops, loses its
- *   volume, and gets its copies again from the others. Until then, each of its segments has one
- *   copy fewer. So this begins only while all copies are whole and it has none of them alone.
+ * Replaces volumes that Kubernetes cannot modify, one at a time, while nothing else is in progress.
+ * With a spare node, the node is decommissioned and rejoins on a new volume (lostDisk.ts), so no
+ * replica is ever missing. Otherwise it drops its volume and re-replicates. That costs one replica
+ * temporarily, so it requires full replication and no sole replicas on the node.
  */
 import { noteOf, replacedVolumeOf } from '../../api/replacedVolume.ts';
 import { FIRST_ORDINAL } from '../../desired/names.ts';
@@ -20,13 +16,10 @@ import { POLL_MS } from '../step.ts';
 import type { Finding, Step } from '../step.ts';
 import type { Operation, RiskyAction } from '../types.ts';
 
-/** The progress is shown this often. Moving the copies may take hours. */
+/** The interval between progress updates. Moving replicas may take hours. */
 const PROGRESS_MS = 5000;
 
-/**
- * The node that leaves the cluster for a new volume; undefined: none does. If several nodes leave,
- * the others have to stay.
- */
+/** The one node being decommissioned for a new volume, if any. */
 export function emptiedFor(situation: Situation): number | undefined {
   const leaving = [...situation.observed.admin.leaving.keys()];
   return leaving.find((ordinal) => isToBeReplaced(situation, ordinal));
@@ -55,12 +48,12 @@ function replace(situation: Situation, claim: ClaimView): Step {
   return nodes.length === 1 ? soleNode(claim) : renewing(situation, claim);
 }
 
-/** All nodes have the wanted volumes, and the last one does not have all its copies yet. */
+/** Waits for re-replication onto the last new volume. */
 export function awaitCopies({ observed }: Situation): readonly Step[] {
   const { operation: last } = observed.cluster.status ?? {};
   const { underReplicated = 0 } = observed.admin.cluster?.segments ?? {};
   if (last?.kind !== 'ReplaceVolumes' || underReplicated === 0) return [];
-  const step = `waiting until the new volumes have all copies (segments that lack one: ${underReplicated})`;
+  const step = `waiting for the new volumes to catch up (under-replicated segments: ${underReplicated})`;
   return [
     {
       operation: operation(last.ordinal ?? null, step),
@@ -71,7 +64,7 @@ export function awaitCopies({ observed }: Situation): readonly Step[] {
   ];
 }
 
-/** The one that was begun, else the last one. The metadata leader comes last. */
+/** The replacement in progress, else the highest ordinal. The metadata leader comes last. */
 function nextOf(
   { observed, leader }: Situation,
   outdated: readonly ClaimView[],
@@ -94,7 +87,9 @@ function whyNotNow(situation: Situation): string | null {
   if (isPaused(situation)) return 'spec.upgrade.strategy is Paused';
   const { underReplicated, unavailable } = cluster.segments;
   const missing = Math.max(underReplicated, unavailable);
-  return missing === 0 ? null : `other copies come first (segments that lack one: ${missing})`;
+  return missing === 0
+    ? null
+    : `re-replication must finish first (under-replicated segments: ${missing})`;
 }
 
 function operation(
@@ -115,7 +110,7 @@ function waiting(ordinal: number | null, why: string): Step {
 
 function emptying({ observed }: Situation, ordinal: number): Step {
   const leaving = observed.admin.leaving.get(ordinal);
-  const step = `replacing the volume of node ${ordinal}: the others take over what it has`;
+  const step = `replacing the volume of node ${ordinal}: moving its replicas to other nodes`;
   if (leaving === undefined) {
     return {
       departure: { ordinal, isLeaving: true, isReturning: true },
@@ -135,16 +130,13 @@ function emptying({ observed }: Situation, ordinal: number): Step {
 
 function soleNode({ ordinal }: ClaimView): Step {
   const message =
-    `Node ${ordinal} has the only copy of its records. Add a node (spec.replicas: 2), which then ` +
-    'takes them over. Once the volume is replaced, remove the second node again';
+    `Node ${ordinal} has the only replica of its records. Set spec.replicas to 3, so that they can ` +
+    'move. Scale back once the volume is replaced';
   const finding: Finding = { type: 'ConfigurationValid', reason: 'ReplacementRefused', message };
   return { findings: [finding], isLast: false };
 }
 
-/**
- * The node gives up its volume while the others serve, and gets its copies again from them. An
- * operator that dies meanwhile finds the note that this is on purpose.
- */
+/** Drops the node's volume. An annotation records the intent in case the operator restarts. */
 function renewing(situation: Situation, { ordinal, name, uid, volumeName }: ClaimView): Step {
   const { cluster } = situation.observed;
   const place = situation.places[ordinal - FIRST_ORDINAL];
@@ -186,9 +178,8 @@ function stopping(
 }
 
 /**
- * The former disk of a node that has got a new volume. The claim of the old one is gone, so nothing
- * waits for this disk any more. While the node has no new volume, the old one could still be
- * brought back by hand.
+ * Marks the old disk lost once the node has a new volume. Until then, the old volume could still be
+ * restored manually.
  */
 export function forgetDisk({ observed, leader }: Situation): Step | null {
   const noted = replacedVolumeOf(observed.cluster);

@@ -1,4 +1,4 @@
-/** Volumes that are not as `spec.storage` asks, and that Kubernetes cannot change. */
+/** Finds volumes that differ from `spec.storage` and that Kubernetes cannot modify. */
 import { FIRST_ORDINAL } from '../../desired/names.ts';
 import { isSmaller } from '../../observe/types.ts';
 import type { ClaimView } from '../../observe/types.ts';
@@ -8,7 +8,7 @@ import type { Situation } from '../situation.ts';
 const IN_USE = /code = FailedPrecondition|only supports offline expansion/;
 
 export interface OutdatedVolumes {
-  /** Of another StorageClass than the wanted one. */
+  /** Volumes of the wrong StorageClass. */
   readonly moved: readonly ClaimView[];
   /** Too small, and they cannot grow. */
   readonly fixed: readonly ClaimView[];
@@ -22,7 +22,7 @@ export function claimsOf({ observed, places }: Situation): readonly ClaimView[] 
   );
 }
 
-/** If its class is not known, the API server is asked by trying. */
+/** With an unknown StorageClass, expansion is simply attempted. */
 export function mayGrow(situation: Situation, claim: ClaimView): boolean {
   const name = claim.volume.storageClass ?? '';
   const isAllowed = name !== '' && situation.observed.expandable.get(name) !== false;
@@ -52,10 +52,7 @@ export function outdatedVolumes(situation: Situation): OutdatedVolumes {
   };
 }
 
-/**
- * If the operator may not read its class, a volume counts as fixed while the API server refuses its
- * growth. It is replaced only then.
- */
+/** With an unreadable StorageClass, a volume is fixed only while its expansion is rejected. */
 function isFixed(situation: Situation, claim: ClaimView): boolean {
   const { cluster, expandable } = situation.observed;
   if (!mayGrow(situation, claim)) return true;

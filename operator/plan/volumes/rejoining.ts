@@ -1,6 +1,6 @@
 /**
- * A node whose disk was given up is no member for a moment, and joins as a new node does. The
- * cluster does not grow by that: it is the last part of the node's recovery, and is told as such.
+ * After a disk replacement, a node joins like a new one. This is reported as recovery, not as
+ * scaling out.
  */
 import type { Place, Situation } from '../situation.ts';
 import type { Operation } from '../types.ts';
@@ -18,8 +18,8 @@ export function isRejoining(
 }
 
 /**
- * Of a place without a member. The last operation may have been about another node. But nodes are
- * added in order, so a place before that of a member has had one, too.
+ * Whether this ordinal was once a member. Nodes are added in order, so any ordinal below a member's
+ * was.
  */
 export function hadMember({ observed, places }: Situation, { ordinal }: Place): boolean {
   const last = observed.cluster.status?.operation;

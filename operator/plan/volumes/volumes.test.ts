@@ -164,8 +164,7 @@ test('volumes that cannot change are named, and what to do', () => {
   const expandable = new Map([['disk', false]]);
   const messageOf = (observation: Observed): string | undefined =>
     changeVolumes(situationOf(observation))[0]?.findings?.[0]?.message;
-  const how =
-    'If the operator may replace them, one node after the other, set spec.storage.replaceVolumes to true';
+  const how = 'To replace them one node at a time, set spec.storage.replaceVolumes to true';
   expect(messageOf({ ...found, claims, expandable })).toBe(
     `Not of the StorageClass fast: the volumes of nodes 1, 2. Kubernetes cannot move a volume to another class. ${how}`,
   );
@@ -269,7 +268,7 @@ test('the only node keeps its volume, and the condition says how to replace it',
   const steps = changeVolumes(situation);
   expect(steps.flatMap(({ risky, departure }) => risky ?? departure ?? [])).toEqual([]);
   const [finding] = steps.flatMap(({ findings = [] }) => findings);
-  expect(finding?.message).toMatch(/^Node 1 has the only copy of its records\. Add a node /);
+  expect(finding?.message).toMatch(/^Node 1 has the only replica of its records\. Set spec.replicas to 3/);
 });
 
 describe('the former disk of a node that got a new volume', () => {

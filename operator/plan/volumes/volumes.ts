@@ -1,8 +1,7 @@
 /**
- * Makes the volumes follow `spec.storage`. Where the StorageClass allows it, they grow in place,
- * one node after the other. Then the StatefulSet is replaced around its pods, because Kubernetes
- * never changes the volumes that it gives to new nodes. Other volumes have to be replaced
- * (newVolumes.ts). None of this delays another part of the plan.
+ * Reconciles volumes with `spec.storage`, without blocking other steps. Volumes are expanded one at
+ * a time where possible, and otherwise replaced (newVolumes.ts). Claim templates are immutable, so
+ * the StatefulSet is then re-created around its pods.
  */
 import type { Desired } from '../../desired/types.ts';
 import { FIRST_ORDINAL } from '../../desired/names.ts';
@@ -27,26 +26,23 @@ import type { Finding, Step } from '../step.ts';
 import type { Operation, Write } from '../types.ts';
 
 const HOW_TO_REPLACE =
-  'If the operator may replace them, one node after the other, set spec.storage.replaceVolumes to true';
+  'To replace them one node at a time, set spec.storage.replaceVolumes to true';
 
-/**
- * Most drivers grow a file system in use, within a minute or two. After this long, it grows only
- * when a pod starts with the volume.
- */
+/** Online expansion takes a minute or two. After this long, assume that it needs a pod restart. */
 const IN_USE_MS = 300_000;
 
-/** The StatefulSet with the volumes that it has now: an apply cannot change them. */
+/** Keeps the current claim template, which is immutable. */
 export function keepNewVolume(desired: Desired, view: StatefulSetView | null): Desired {
   const present = view === null ? null : newVolumeOf(view.object);
   if (present === null) return desired;
   return { ...desired, statefulSet: withNewVolume(desired.statefulSet, present) };
 }
 
-/** What else there is in the same pass. */
+/** The rest of this reconcile. */
 export interface Surroundings {
-  /** What was refused. */
+  /** Rejected writes and actions. */
   readonly remarks: readonly Finding[];
-  /** Nothing else is under way. */
+  /** No other operation is in progress. */
   readonly isQuiet: boolean;
 }
 
@@ -67,7 +63,7 @@ export function changeVolumes(situation: Situation, surroundings = ALONE): reado
   if (bootstrapDisk === null) return change === null ? dropClaims(situation, wanted) : [change];
   if (isShrinking(claims, { present, wanted })) return [tooSmall(present, wanted)];
   const { growing, steps } = nextGrowth(situation, claims, remarks);
-  // A growth that is refused must not keep new nodes from getting the wanted volume.
+  // A rejected expansion must not keep new nodes from getting the desired volume.
   if (growing !== null && !wasRefused(situation)) return steps;
   const others = change === null ? replaceOthers(situation, wanted, isQuiet) : [change];
   return [...steps, ...others];
@@ -89,8 +85,8 @@ function nextGrowth(
 }
 
 /**
- * A claim keeps its StorageClass, also one that does not exist, and its pod then waits for ever. A
- * class that was taken out of the spec counts as another one if Kubernetes has not found it.
+ * Deletes unbound claims of the wrong StorageClass, whose pods would wait indefinitely. A class
+ * removed from the spec counts as wrong if Kubernetes cannot find it.
  */
 function dropClaims({ observed, places }: Situation, wanted: NewVolume): readonly Step[] {
   const writes = places.flatMap(({ ordinal, pod }): Write[] => {
@@ -132,8 +128,8 @@ function tooSmall(present: NewVolume, wanted: NewVolume): Step {
 }
 
 /**
- * The volume that already grows. Else that of a node that lacks the room to catch up: a driver may
- * need its restart, and the others cannot restart before. Else one whose node serves.
+ * Prefers the volume already expanding, then that of a node too full to catch up (it may need a
+ * restart, and blocks all others), then that of a serving node.
  */
 function nextOf(situation: Situation, claims: readonly ClaimView[]): ClaimView | null {
   const isUnderWay = ({ volume }: ClaimView): boolean =>
@@ -153,10 +149,7 @@ function operation(
   return { kind: 'GrowVolumes', ordinal, step, blockedBy };
 }
 
-/**
- * Asks for the new size. A size that was asked for before and that the volume has not reached is
- * replaced, up or down.
- */
+/** Requests the new size, overriding any pending request. */
 function grow(situation: Situation, claim: ClaimView, size: string): Step {
   const { ordinal, name, uid, volume } = claim;
   const isAsked = compareAmounts(volume.requested, size) === 0;
@@ -166,7 +159,7 @@ function grow(situation: Situation, claim: ClaimView, size: string): Step {
   return {
     writes,
     operation: operation(ordinal, step, blockedBy),
-    // Nodes without room may wait for it.
+    // Full nodes may be waiting for it.
     ...(hasFullDisk(situation) ? {} : { isAside: true }),
     isLast: false,
   };
@@ -201,8 +194,8 @@ export function remount(situation: Situation): Step | null {
 }
 
 /**
- * The same for a node that lacks the room to catch up: a rollout would wait for it for ever. Not
- * while there is another revision, which might not run.
+ * Like `remount`, for a node too full to catch up, which would block a rollout indefinitely.
+ * Skipped while there is another revision, which might fail.
  */
 export function remountFull(situation: Situation): Step | null {
   if (situation.places.some(({ isCurrent }) => !isCurrent)) return null;
@@ -250,7 +243,7 @@ function replaceSet(situation: Situation, set: StatefulSetView, isHeld: boolean)
     // Before the cluster starts, it holds no places yet.
     (situation.bootstrapDisk === null || placesHeld(situation.observed) === set.replicas);
   const { name, uid, resourceVersion } = set;
-  const blockedBy = isQuiet || set.isDeleting ? null : 'another change of the pods is not done yet';
+  const blockedBy = isQuiet || set.isDeleting ? null : 'another rollout is in progress';
   return {
     writes: isQuiet && !isHeld ? [{ type: 'ReplaceSet', name, uid, resourceVersion }] : [],
     operation: operation(null, step, blockedBy),
@@ -259,7 +252,7 @@ function replaceSet(situation: Situation, set: StatefulSetView, isHeld: boolean)
   };
 }
 
-/** Volumes that Kubernetes cannot change as wanted. New ones are as wanted. */
+/** Replaces or reports volumes that Kubernetes cannot modify. */
 function replaceOthers(situation: Situation, wanted: NewVolume, isQuiet: boolean): readonly Step[] {
   const { moved, fixed } = outdatedVolumes(situation);
   const dropped = dropClaims(situation, wanted);
@@ -310,7 +303,7 @@ export function isOfVolumes(write: Write): write is VolumeWrite {
   return write.type === 'GrowClaim' || write.type === 'ReplaceSet';
 }
 
-/** The API server's answer, while the operator retries. */
+/** Reports a rejection by the API server while the operator retries. */
 export function refusedVolumes({ type, name }: VolumeWrite, why: string): Finding {
   if (type === 'ReplaceSet') {
     const message = `New nodes get volumes of the former kind, because the API server does not let the operator replace StatefulSet ${name}: ${why}`;

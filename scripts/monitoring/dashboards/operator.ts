@@ -50,7 +50,7 @@ const health: Row = {
       thresholds: GOOD_AT_ZERO,
     }),
     stat({
-      title: 'Waiting for a pass',
+      title: 'Queue depth',
       description: 'Clusters that are waiting in the queue.',
       unit: 'none',
       width: 4,
@@ -58,9 +58,9 @@ const health: Row = {
       thresholds: thresholds(5, 10),
     }),
     stat({
-      title: 'Oldest pass',
+      title: 'Oldest reconcile',
       description:
-        'The time since the last complete pass, for the cluster that has waited longest. The operator checks each cluster at least every 5 minutes, unless --resync says otherwise.',
+        'The time since the last complete reconcile, for the cluster that has waited longest. The operator checks each cluster at least every 5 minutes, unless --resync says otherwise.',
       unit: 's',
       width: 4,
       queries: [
@@ -88,7 +88,7 @@ const cluster: Row = {
     }),
     graph({
       title: 'Nodes',
-      description: 'Nodes that the spec asks for, that exist, and that are ready.',
+      description: 'Desired, existing and ready nodes.',
       unit: 'none',
       width: 12,
       queries: [{ expr: `max by (state) (${ofCluster(NODES)})`, legend: '{{state}}' }],
@@ -97,12 +97,11 @@ const cluster: Row = {
 };
 
 const passes: Row = {
-  title: 'Passes over all clusters',
+  title: 'Reconciliation',
   panels: [
     graph({
-      title: 'Passes',
-      description:
-        'Passes per second, and those that failed. Passes that end with a conflict are retried at once.',
+      title: 'Reconciles',
+      description: 'Reconciles and failures per second. Conflicts are retried immediately.',
       unit: 'ops',
       width: 8,
       queries: [
@@ -114,8 +113,8 @@ const passes: Row = {
       ],
     }),
     graph({
-      title: 'How long a pass takes',
-      description: 'Most of the time goes into asking the nodes for their status.',
+      title: 'Reconcile duration',
+      description: 'Mostly spent on status requests to the nodes.',
       unit: 's',
       width: 8,
       queries: quantiles('walrus_operator_pass_seconds_bucket', ['p50', 'p99']),
@@ -123,7 +122,7 @@ const passes: Row = {
     graph({
       title: 'Actions',
       description:
-        'Actions that may cost availability, in ten minutes: starts of clusters, restarts, added nodes, moves of the metadata leadership. A pass takes at most one.',
+        'Disruptive actions per ten minutes: bootstraps, restarts, added nodes and metadata leadership transfers. At most one per reconcile.',
       unit: 'short',
       width: 8,
       queries: [
@@ -153,7 +152,7 @@ const requests: Row = {
       ],
     }),
     graph({
-      title: 'How long they take, p99',
+      title: 'Request latency, p99',
       description: 'By verb, without watches.',
       unit: 's',
       width: 8,
@@ -162,7 +161,7 @@ const requests: Row = {
     graph({
       title: 'Failed',
       description:
-        'The share of requests that got no answer, or were forbidden, throttled or failed by the server. The alert fires at 10 %.',
+        'The share of requests that got no response, or were forbidden, throttled or failed by the server. The alert fires at 10 %.',
       unit: 'percentunit',
       width: 8,
       queries: [
@@ -182,8 +181,8 @@ const processes: Row = {
   title: 'Processes',
   panels: [
     graph({
-      title: 'Processor',
-      description: 'Processor cores in use, by operator.',
+      title: 'CPU',
+      description: 'CPU cores in use, by operator.',
       unit: 'short',
       width: 12,
       queries: [
@@ -215,8 +214,7 @@ const processes: Row = {
 export const OPERATOR: Dashboard = {
   uid: 'walrus-operator',
   title: 'Walrus / Operator',
-  description:
-    'Whether a Walrus operator is active, how its passes go, the conditions of a cluster, and the requests to the API server.',
+  description: 'Operator leadership, reconciliation, cluster conditions and API server requests.',
   variables: clusterVariables(NODES),
   rows: [health, cluster, passes, requests, processes],
 };

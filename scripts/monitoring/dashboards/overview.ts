@@ -92,7 +92,7 @@ const traffic: Row = {
     }),
     graph({
       title: 'Requests',
-      description: 'Requests answered, by protocol.',
+      description: 'Requests completed, by protocol.',
       unit: 'reqps',
       width: 8,
       queries: [
@@ -141,7 +141,7 @@ const latency: Row = {
     graph({
       title: 'Requests, p99',
       description:
-        'The time to answer a request, by protocol. It includes the time that consumers wait for new records.',
+        'Request latency, by protocol. It includes the time that consumers wait for new records.',
       unit: 's',
       width: 8,
       queries: quantiles(ofCluster('walrus_request_seconds_bucket'), ['p99'], ['protocol']),
@@ -162,7 +162,7 @@ const groups: Row = {
   title: 'Groups',
   panels: [
     graph({
-      title: 'Unread records',
+      title: 'Consumer lag',
       description: 'Records that the ten groups furthest behind have not read yet.',
       unit: 'short',
       width: 8,
@@ -174,7 +174,7 @@ const groups: Row = {
       ],
     }),
     graph({
-      title: 'Time behind',
+      title: 'Consumer lag in time',
       description:
         'How long the oldest unread record of a group has been in the log, for the ten groups with the oldest ones.',
       unit: 's',
@@ -187,9 +187,9 @@ const groups: Row = {
       ],
     }),
     graph({
-      title: 'Standing still',
+      title: 'Stalled groups',
       description:
-        'How long a group has had records to read while its position did not move. The alert fires at 15 minutes.',
+        'How long a group has had records to read while its committed offset did not advance. The alert fires at 15 minutes.',
       unit: 's',
       width: 8,
       queries: [
@@ -208,7 +208,7 @@ const refusals: Row = {
   panels: [
     graph({
       title: 'Failed requests',
-      description: 'Requests answered with an error, by code. docs/errors.md explains the codes.',
+      description: 'Error responses, by code. docs/errors.md explains the codes.',
       unit: 'reqps',
       width: 16,
       queries: [
@@ -216,8 +216,8 @@ const refusals: Row = {
       ],
     }),
     graph({
-      title: 'Connections refused',
-      description: 'Connections refused by nodes that have as many as maxConnections allows.',
+      title: 'Rejected connections',
+      description: 'Connections rejected by nodes that have reached maxConnections.',
       unit: 'cps',
       width: 8,
       queries: [
@@ -234,8 +234,8 @@ const nodes: Row = {
   title: 'Nodes',
   panels: [
     graph({
-      title: 'Processor',
-      description: 'Processor cores in use, by node. A node uses little more than one.',
+      title: 'CPU',
+      description: 'CPU cores in use, by node. A node uses little more than one.',
       unit: 'short',
       width: 8,
       queries: [

@@ -10,7 +10,7 @@ export function segmentsWithoutQuorum(width: number): StatPanel {
   return stat({
     title: 'Segments without quorum',
     description:
-      'Open segments with fewer members up than an append needs. Their partitions accept no writes.',
+      'Open segments with too few live replicas for a quorum. Their partitions accept no writes.',
     unit: 'none',
     width,
     queries: [{ expr: `max(${ofCluster('walrus_cluster_segments_unavailable')})`, legend: '' }],
@@ -20,9 +20,8 @@ export function segmentsWithoutQuorum(width: number): StatPanel {
 
 export function segmentsToCopy(width: number): StatPanel {
   return stat({
-    title: 'Segments to copy',
-    description:
-      'Segments with fewer complete replicas than their topic asks for. The nodes add the missing ones by themselves.',
+    title: 'Under-replicated segments',
+    description: 'Segments below their replication factor. They are re-replicated automatically.',
     unit: 'none',
     width,
     queries: [

@@ -60,7 +60,7 @@ const metadata: Row = {
 };
 
 const segments: Row = {
-  title: 'Segments and their copies',
+  title: 'Segments and replicas',
   panels: [
     stat({
       title: 'Recovering',
@@ -76,7 +76,7 @@ const segments: Row = {
     segmentsWithoutQuorum(4),
     segmentsToCopy(4),
     stat({
-      title: 'Damaged copies',
+      title: 'Damaged replicas',
       description:
         'Replicas on the chosen nodes that do not match their checksums. The nodes repair them.',
       unit: 'none',
@@ -85,7 +85,7 @@ const segments: Row = {
       thresholds: GOOD_AT_ZERO,
     }),
     stat({
-      title: 'Quarantined copies',
+      title: 'Quarantined replicas',
       description: 'Replicas that the metadata does not know. They are neither read nor deleted.',
       unit: 'none',
       width: 4,
@@ -113,7 +113,7 @@ const segments: Row = {
       ],
     }),
     graph({
-      title: 'Copies by node',
+      title: 'Replicas by node',
       description: 'All replicas on each node. New ones go to the nodes with the fewest.',
       unit: 'short',
       width: 8,
@@ -219,7 +219,7 @@ const disks: Row = {
       queries: [{ expr: byPod(rate(ofPods('walrus_sync_seconds_count'))), legend: '{{pod}}' }],
     }),
     graph({
-      title: 'Bytes of one fdatasync',
+      title: 'Bytes per fdatasync',
       description: 'How much one fdatasync makes durable on average. It grows with the load.',
       unit: 'bytes',
       width: 8,
@@ -236,19 +236,18 @@ const disks: Row = {
 };
 
 const roomAndMoves: Row = {
-  title: 'Room, retention and moves',
+  title: 'Capacity, retention and moves',
   panels: [
     graph({
       title: 'Time until full',
-      description:
-        'When a disk is full if it goes on filling as in the last hours. No line: it does not fill.',
+      description: 'Projected from the growth of the last hours. No line means no growth.',
       unit: 's',
       width: 8,
       queries: [{ expr: byPod(ofPods('walrus_disk_full_in_seconds')), legend: '{{pod}}' }],
     }),
     graph({
       title: 'Deleted by retention',
-      description: 'Bytes of one copy that retention deletes, by the limit that was reached.',
+      description: 'Bytes of one replica that retention deletes, by the limit that was reached.',
       unit: 'Bps',
       width: 8,
       queries: [
@@ -259,9 +258,9 @@ const roomAndMoves: Row = {
       ],
     }),
     graph({
-      title: 'Copies on the move',
+      title: 'Moving replicas',
       description:
-        'Copies of segments that are moving to other nodes, and those still on nodes that are being decommissioned.',
+        'Replicas that are moving to other nodes, and those still on nodes that are being decommissioned.',
       unit: 'short',
       width: 8,
       queries: [
@@ -273,10 +272,10 @@ const roomAndMoves: Row = {
 };
 
 const memoryAndPeers: Row = {
-  title: 'Between nodes, and in memory',
+  title: 'Queues and memory',
   panels: [
     graph({
-      title: 'Waiting for other nodes',
+      title: 'Peer send queues',
       description:
         'Bytes in the queues to other nodes. If a queue stays long, the other node does not keep up.',
       unit: 'bytes',
@@ -302,7 +301,7 @@ const memoryAndPeers: Row = {
     }),
     graph({
       title: 'In flight',
-      description: "Bytes of clients' requests and replies in memory.",
+      description: "Bytes of clients' requests and responses in memory.",
       unit: 'bytes',
       width: 6,
       queries: [{ expr: byPod(ofPods('walrus_in_flight_bytes')), legend: '{{pod}}' }],

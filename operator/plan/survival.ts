@@ -1,0 +1,60 @@
+/**
+ * The conditions SurvivesZoneLoss and SurvivesHostLoss, from the metadata leader's verdict.
+ * Messages hold no counts or names: those change with each rollover, and would cause status writes.
+ */
+import type { DomainKind, DomainStatus } from '../../protocol/admin/failureDomains.ts';
+import type { Judgement } from '../api/conditions.ts';
+import type { Situation } from './situation.ts';
+import type { Finding } from './step.ts';
+import type { Operation } from './types.ts';
+
+const TYPES = { zone: 'SurvivesZoneLoss', host: 'SurvivesHostLoss' } as const;
+type Survival = Judgement<(typeof TYPES)[DomainKind]>;
+
+/** How long the previous verdict stands without a metadata leader. */
+const ELECTION_GRACE_MS = 30_000;
+const NO_VERDICT: Survival = ['Unknown', 'NotReported', 'No metadata leader reports a verdict'];
+
+/** Whether the operator is about to take down one node after another. */
+export function isCyclingNodes(operation: Operation | null, findings: readonly Finding[]): boolean {
+  const isStopped = findings.some(
+    ({ type, reason }) => type === 'UpgradeBlocked' && reason !== 'RestartRefused',
+  );
+  return !isStopped && (operation?.kind === 'Roll' || operation?.kind === 'ReplaceVolumes');
+}
+
+/**
+ * Judges one kind of failure domain.
+ *
+ * @param isCycling - keeps the condition False between the restarts of a rollout.
+ */
+export function survival(situation: Situation, kind: DomainKind, isCycling: boolean): Survival {
+  const previous = previousOf(situation, kind);
+  const domains = situation.observed.admin.cluster?.failureDomains;
+  if (situation.leader === null || domains === undefined)
+    return isVerdictImminent(situation) ? previous : NO_VERDICT;
+  const [, reason] = previous;
+  return isCycling && reason === 'CriticalDomains' ? previous : judge(kind, domains[kind]);
+}
+
+function judge(kind: DomainKind, { count, critical }: DomainStatus): Survival {
+  if (count === 1) return ['False', 'SingleDomain', `All nodes share one ${kind}`];
+  if (critical.length === 0) return ['True', 'Redundant', ''];
+  const message = `Losing one ${kind} could stop writes or reads; walrus cluster status says which`;
+  return ['False', 'CriticalDomains', message];
+}
+
+function previousOf({ observed }: Situation, kind: DomainKind): Survival {
+  const last = observed.cluster.status?.conditions.find(({ type }) => type === TYPES[kind]);
+  return last === undefined ? NO_VERDICT : [last.status, last.reason as Survival[1], last.message];
+}
+
+/** True during an election, and while a new leader surveys the segments. */
+function isVerdictImminent({ observed, leader }: Situation): boolean {
+  // Nodes of 0.1.0 and 0.2.0 never give a verdict. They are recognized by the missing `limits`.
+  if (leader !== null) return observed.admin.cluster?.limits !== undefined;
+  const available = observed.cluster.status?.conditions.find(({ type }) => type === 'Available');
+  if (available === undefined) return false;
+  const sinceMs = observed.nowMs - Date.parse(available.lastTransitionTime);
+  return available.status === 'True' || sinceMs < ELECTION_GRACE_MS;
+}
