@@ -135,7 +135,7 @@ spec:
                     segmentAge:
                       type: string
                       maxLength: 16
-                      description: Closes a segment that has records at this age. From 1s to 3660d.
+                      description: Closes a non-empty segment at this age. From 1s to 3660d.
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
@@ -144,7 +144,7 @@ spec:
                     maxRecordBytes:
                       type: string
                       maxLength: 16
-                      description: "Refuses larger records: key, value and headers together. From 1B to 64MiB."
+                      description: "Rejects larger records: key, value and headers together. From 1B to 64MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1.0 && v <=
@@ -365,11 +365,11 @@ spec:
                     segmentAge:
                       maxLength: 32
                       type: string
-                      description: Closes a segment that has records at this age.
+                      description: Closes a non-empty segment at this age.
                     maxRecordBytes:
                       maxLength: 32
                       type: string
-                      description: "Refuses larger records: key, value and headers together."
+                      description: "Rejects larger records: key, value and headers together."
                     cleanup.policy:
                       maxLength: 4096
                       type: string

@@ -193,15 +193,13 @@ spec:
                       enum:
                         - Automatic
                         - Manual
-                      description: "What happens when a local disk is lost because its host no longer exists. Automatic: the node gets a new
-                        disk, unless several hosts are gone at once or records would be lost. Manual: the operator waits
-                        until you say that the disk is lost; the condition Degraded names the command. Default:
-                        Automatic."
+                      description: "What to do when a local disk is lost with its host. Automatic: replace the disk, unless several hosts are
+                        gone or records would be lost. Manual: wait for confirmation; the Degraded condition gives the
+                        command. Default: Automatic."
                     replaceVolumes:
                       type: boolean
-                      description: "Whether the operator may replace volumes that Kubernetes cannot change: those of another StorageClass, and
-                        those that are too small and cannot grow. It empties one node after the other and gives it a new
-                        volume. Default: false, and the condition ConfigurationValid names these volumes."
+                      description: "Lets the operator replace volumes that have the wrong StorageClass or cannot be expanded, one node at a
+                        time. Default: false; the ConfigurationValid condition lists such volumes."
                 listeners:
                   x-kubernetes-validations:
                     - rule: "!has(self.external) || self.external.all(one, self.external.exists_one(other, other.port == one.port))"
@@ -259,9 +257,9 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
-                      description: "Further listeners, for clients outside of Kubernetes: each node gets a Service of its own, and clients are
-                        told its address. TLS and access rules are the same as on the client port. A new listener
-                        restarts the nodes, and an address that changes does not."
+                      description: Listeners for clients outside Kubernetes. Each node gets its own Service and advertises its address. TLS
+                        and ACLs apply as on the client port. Adding a listener restarts the nodes; an address change
+                        does not.
                       items:
                         x-kubernetes-validations:
                           - rule: self.type != 'ClusterIP' || !(has(self.bootstrapNodePort) || has(self.firstNodePort))
@@ -292,15 +290,14 @@ spec:
                               - ClusterIP
                               - NodePort
                               - LoadBalancer
-                            description: "The type of its Services. NodePort: clients are told the host of each node. LoadBalancer: each node gets a
-                              load balancer. ClusterIP: for a gateway of yours in front of the Services, with
-                              advertisedHostTemplate."
+                            description: The Service type. NodePort advertises the host of each node. LoadBalancer creates a load balancer per node.
+                              ClusterIP is for your own gateway in front of the Services, with advertisedHostTemplate.
                           port:
                             minimum: 1024
                             maximum: 65535
                             default: 9094
                             type: integer
-                            description: The port on which the nodes listen, and that of the Services. A change restarts the nodes.
+                            description: The port of the nodes and their Services. Changing it restarts the nodes.
                           annotations:
                             type: object
                             maxProperties: 32
@@ -311,21 +308,20 @@ spec:
                               - rule: self.all(key, key.indexOf('/') <= 253 &&
                                   key.lowerAscii().matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                                 message: must be annotations with keys such as name or example.com/name
-                            description: Annotations of the Services. In their values, {nodeId} stands for the number of the node, and for bootstrap
-                              in the Service that leads to any node.
+                            description: Service annotations. In values, {nodeId} expands to the node id, or to bootstrap for the bootstrap Service.
                           advertisedHostTemplate:
                             type: string
                             maxLength: 200
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([a-z0-9][-a-z0-9]*)?(\{nodeId\})?([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$')
                                 message: must be a host name, such as node-{nodeId}.example.com, with {nodeId} before the first dot
-                            description: "The host that clients are told for each node, such as node-{nodeId}.example.com. You make these names in
-                              DNS. Default: the address of the host, or of the load balancer."
+                            description: "The advertised host of each node, such as node-{nodeId}.example.com. You manage the DNS records. Default:
+                              the address of the host or load balancer."
                           bootstrapNodePort:
                             minimum: 1
                             maximum: 65535
                             type: integer
-                            description: "The NodePort of the Service that leads to any node. Default: Kubernetes chooses one."
+                            description: "The NodePort of the bootstrap Service. Default: Kubernetes chooses one."
                           firstNodePort:
                             minimum: 1
                             maximum: 65535
@@ -363,19 +359,17 @@ spec:
                         1.0}[self.maxFrameBytes.find('[A-Za-z]*$')] : 1048576.0) : 8388608.0))"
                       message: "maxNodeInFlightBytes must be at least maxConnectionInFlightBytes (default: 8MiB)"
                   type: object
-                  description: Settings of the nodes. A change restarts the nodes, one after the other.
+                  description: Node settings. A change triggers a rolling restart.
                   properties:
                     maxSegmentEntries:
                       minimum: 1
                       maximum: 1000000000
                       type: integer
-                      description: "A segment is sealed when it has this many records. Read only when the cluster is created. From 1 to
-                        1000000000. Default: 1000000."
+                      description: "Records per segment. Read only when the cluster is created. From 1 to 1000000000. Default: 1000000."
                     maxSegmentBytes:
                       type: string
                       maxLength: 16
-                      description: "A segment is sealed when it has this many bytes. Read only when the cluster is created. From 64KiB to
-                        64GiB. Default: 1GiB."
+                      description: "Bytes per segment. Read only when the cluster is created. From 64KiB to 64GiB. Default: 1GiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
@@ -394,8 +388,7 @@ spec:
                     sessionTimeout:
                       type: string
                       maxLength: 16
-                      description: "A node counts as down when the metadata leader has not heard from it for this long. From 100ms to 1m.
-                        Default: 1s."
+                      description: "The time without a heartbeat after which a node is considered down. From 100ms to 1m. Default: 1s."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 100.0
@@ -404,7 +397,7 @@ spec:
                     requestTimeout:
                       type: string
                       maxLength: 16
-                      description: "A request fails when it is not answered within this time. From 100ms to 10m. Default: 10s."
+                      description: "The request timeout. From 100ms to 10m. Default: 10s."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 100.0
@@ -423,11 +416,11 @@ spec:
                       minimum: 1
                       maximum: 1000000
                       type: integer
-                      description: "The most client connections that a node accepts at the same time. From 1 to 1000000. Default: 10000."
+                      description: "The maximum number of client connections per node. From 1 to 1000000. Default: 10000."
                     maxConnectionInFlightBytes:
                       type: string
                       maxLength: 16
-                      description: "The memory that the requests and replies of one connection may take. From 64KiB to 1GiB. Default: 8MiB."
+                      description: "The memory limit for requests and responses per connection. From 64KiB to 1GiB. Default: 8MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
@@ -436,8 +429,7 @@ spec:
                     maxNodeInFlightBytes:
                       type: string
                       maxLength: 16
-                      description: "The memory that the requests and replies of all connections of a node may take together. From 1MiB to
-                        64GiB. Default: 64MiB."
+                      description: "The memory limit for requests and responses per node. From 1MiB to 64GiB. Default: 64MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1048576.0 && v <=
@@ -446,7 +438,7 @@ spec:
                     maxPeerQueueBytes:
                       type: string
                       maxLength: 16
-                      description: "The size of the queue of messages to one other node. From 1MiB to 4GiB. Default: 64MiB."
+                      description: "The size of the send queue to each peer. From 1MiB to 4GiB. Default: 64MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1048576.0 && v <=
@@ -455,7 +447,7 @@ spec:
                     maxFetchBytes:
                       type: string
                       maxLength: 16
-                      description: "The most data that one fetch returns. A larger record is returned alone. From 64KiB to 256MiB. Default:
+                      description: "The maximum size of a fetch response. A larger record is returned alone. From 64KiB to 256MiB. Default:
                         4MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
@@ -471,8 +463,7 @@ spec:
                     scrubInterval:
                       type: string
                       maxLength: 16
-                      description: "The time between two passes of the scrub, which verifies the replicas on a disk. From 1s to 365d. Default:
-                        1d."
+                      description: "The interval between scrubs, which verify the replicas on a disk. From 1s to 365d. Default: 1d."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
@@ -481,7 +472,7 @@ spec:
                     scrubBytesPerSecond:
                       type: string
                       maxLength: 16
-                      description: "How much the scrub reads in a second. 0 turns the scrub off. From 0 to 1GiB. Default: 2MiB."
+                      description: "The scrub read rate. 0 disables scrubbing. From 0 to 1GiB. Default: 2MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0 && v <=
@@ -490,7 +481,7 @@ spec:
                     moveBytesPerSecond:
                       type: string
                       maxLength: 16
-                      description: "How much a node copies in a second for copies that move to it. From 64KiB to 100GiB. Default: 50MiB."
+                      description: "The throttle for replicas moving to a node, per second. From 64KiB to 100GiB. Default: 50MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <=
@@ -509,8 +500,8 @@ spec:
                       minimum: 0
                       maximum: 10000
                       type: integer
-                      description: "How many consumer groups the metrics name: those that are furthest behind. 0 turns these metrics off. From
-                        0 to 10000. Default: 200."
+                      description: "How many consumer groups get lag metrics, highest lag first. 0 disables them. From 0 to 10000. Default:
+                        200."
                     logLevel:
                       type: string
                       enum:
@@ -518,7 +509,7 @@ spec:
                         - info
                         - warn
                         - error
-                      description: The least severe log lines that are written.
+                      description: The minimum log level.
                 placement:
                   type: object
                   default:
@@ -534,7 +525,7 @@ spec:
                         - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                           message: must be a label key, such as name or example.com/name
                       description: The label of hosts (Kubernetes nodes) whose values are failure domains, such as zones. Pods and the
-                        replicas of each segment are spread over them, as far as there is room.
+                        replicas of each segment are spread over them where capacity allows.
                     nodeSelector:
                       type: object
                       maxProperties: 32
@@ -580,18 +571,17 @@ spec:
                           tolerationSeconds:
                             minimum: 0
                             type: integer
-                            description: "How long a pod stays on a host that gets a taint with effect NoExecute. Default: for ever."
+                            description: "How long a pod stays on a host that gets a taint with effect NoExecute. Default: indefinitely."
                     affinity:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
-                      description: Additional affinity rules, in the format of a pod. Whatever they say, two nodes of a cluster never share a
-                        host unless allowSharedHosts is set.
+                      description: Additional pod affinity rules. Nodes of a cluster still never share a host unless allowSharedHosts is set.
                     allowSharedHosts:
                       default: false
                       type: boolean
-                      description: Several nodes may run on one host. The pods are spread over hosts where possible, and replicas and metadata
-                        voters are placed on different hosts. The cluster survives the loss of a host if its pods run on
-                        at least three. Nodes of 0.1.0 and 0.2.0 ignore hosts.
+                      description: Lets several nodes run on one host, as kind and minikube require. The pods are spread over hosts where
+                        possible, and replicas and metadata voters are placed on different hosts. The cluster survives
+                        the loss of a host if its pods run on at least three. Nodes of 0.1.0 and 0.2.0 ignore hosts.
                 resources:
                   x-kubernetes-validations:
                     - rule: "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) ||
@@ -601,8 +591,7 @@ spec:
                       message: a request cannot be higher than its limit
                     - rule: "!has(self.limits) || !('memory' in self.limits) || !isQuantity(string(self.limits['memory'])) ||
                         !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))"
-                      message: "limits.memory must be at least 256Mi: with less, a node runs out of memory, by itself or when a command runs
-                        in its pod"
+                      message: "limits.memory must be at least 256Mi: with less, a node can run out of memory"
                   type: object
                   description: The resources of each node.
                   properties:
@@ -620,8 +609,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: isQuantity(string(self)) && string(self) >= '0'
                             message: must be a Kubernetes quantity, such as 10Gi, 500m or 2
-                      description: "The resources that a host must have free for a node. Defaults: cpu 250m and memory 256Mi, or the limit
-                        where that is lower."
+                      description: "Resource requests per node. Defaults: cpu 250m and memory 256Mi, or the limit where that is lower."
                     limits:
                       type: object
                       maxProperties: 8
@@ -636,8 +624,8 @@ spec:
                         x-kubernetes-validations:
                           - rule: isQuantity(string(self)) && string(self) >= '0'
                             message: must be a Kubernetes quantity, such as 10Gi, 500m or 2
-                      description: The most resources that a node may use. The memory limit must be at least 256Mi. Its default is 1Gi, or the
-                        request where that is higher. By default, there is no CPU limit.
+                      description: Resource limits per node. The memory limit must be at least 256Mi. Its default is 1Gi, or the request where
+                        that is higher. By default, there is no CPU limit.
                 podTemplate:
                   type: object
                   description: Labels and annotations to add to the pods. Those that Walrus itself sets take precedence.
@@ -689,8 +677,7 @@ spec:
                       type: string
                       maxLength: 16
                       default: 10m
-                      description: How long a restarted node may take to catch up. After that, the condition UpgradeBlocked reports that the
-                        rolling restart waits for it. From 10s to 1d.
+                      description: How long a restarted node may take to catch up before UpgradeBlocked reports it. From 10s to 1d.
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
@@ -700,7 +687,7 @@ spec:
                   type: string
                   maxLength: 16
                   default: 30s
-                  description: How long a stopping node may take to hand over what it leads. From 0 to 10m.
+                  description: How long a stopping node may take to hand over leadership. From 0 to 10m.
                   x-kubernetes-validations:
                     - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                         3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0 && v
@@ -708,15 +695,14 @@ spec:
                       message: must be a time in 0..10m (units ms, s, m, h, d)
                 security:
                   type: object
-                  description: "Who may reach and do what: see docs/security.md."
+                  description: "TLS, authentication and ACLs: see docs/security.md."
                   properties:
                     tls:
                       x-kubernetes-validations:
                         - rule: "!has(self.secretName) || !has(self.issuerRef)"
-                          message: "secretName and issuerRef exclude each other: the certificates come from one place"
+                          message: secretName and issuerRef are mutually exclusive
                       type: object
-                      description: TLS. In a running cluster, the operator goes from Disabled to Required by way of Optional, one pod at a
-                        time, so that the nodes always understand each other.
+                      description: TLS settings. A running cluster rolls from Disabled through Optional to Required, so nodes stay connected.
                       properties:
                         clients:
                           type: string
@@ -725,7 +711,7 @@ spec:
                             - Optional
                             - Required
                           default: Disabled
-                          description: "The port for clients. Optional: each client chooses. Required: clients without TLS are refused."
+                          description: TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext.
                         nodes:
                           type: string
                           enum:
@@ -733,7 +719,7 @@ spec:
                             - Optional
                             - Required
                           default: Disabled
-                          description: The connections between nodes, with certificates of both sides. Only Required protects.
+                          description: mTLS between nodes. Only Required keeps unauthenticated peers out.
                         http:
                           type: string
                           enum:
@@ -748,11 +734,11 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: "must be an object name: lower-case letters, digits, hyphens and dots"
-                          description: "A Secret of yours with tls.crt, tls.key and ca.crt. You renew it. Default: the operator makes and renews
-                            the certificates."
+                          description: "Your own Secret with tls.crt, tls.key and ca.crt, which you renew. Default: the operator issues and renews
+                            certificates."
                         issuerRef:
                           type: object
-                          description: The issuer of cert-manager that signs the certificates.
+                          description: The cert-manager issuer that signs the certificates.
                           required:
                             - name
                           properties:
@@ -803,25 +789,23 @@ spec:
                         - Log
                         - Enforced
                       default: Disabled
-                      description: "Whether the access rules apply. Log: what they do not allow is logged, and served. Enforced: it is
-                        refused."
+                      description: The ACL mode. Log serves unauthorized requests and logs them. Enforced rejects them.
                     superUsers:
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: atomic
-                      description: Users who may do everything. The operator adds its own, walrus-operator.
+                      description: Users who bypass ACLs. The operator adds its own, walrus-operator.
                       items:
                         type: string
                         maxLength: 249
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[^,*\s\x00-\x1f\x7f]([^,\x00-\x1f\x7f]*[^,\s\x00-\x1f\x7f])?$')
-                            message: "must be the name of a user: no commas, no control characters, no space at its ends, no * at first"
+                            message: must be a user name without commas, control characters, leading or trailing spaces, or a leading *
                     clientNamespaces:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
-                      description: "With networkPolicy, only pods in these namespaces may use the port for clients, and nobody outside of
-                        Kubernetes. Default: everybody may."
+                      description: "With networkPolicy, restricts the client port to pods in these namespaces. Default: unrestricted."
                       items:
                         type: string
                         maxLength: 63
@@ -851,9 +835,8 @@ spec:
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: atomic
-                      description: With networkPolicy, pods labelled app.kubernetes.io/name=prometheus in these namespaces may use the http
-                        port, as those in the cluster's own namespace may. The admin API is on the same port, so name
-                        only namespaces that may use it.
+                      description: With networkPolicy, additional namespaces whose pods labelled app.kubernetes.io/name=prometheus may reach
+                        the http port. That port also serves the admin API.
                       items:
                         type: string
                         maxLength: 63
@@ -876,7 +859,7 @@ spec:
                 paused:
                   default: false
                   type: boolean
-                  description: The operator only watches the cluster and changes nothing.
+                  description: Pauses reconciliation. The status is still updated.
             status:
               type: object
               required:
@@ -889,10 +872,10 @@ spec:
               properties:
                 observedGeneration:
                   type: integer
-                  description: The generation of the spec that the operator last looked at.
+                  description: The generation of the spec that the operator last reconciled.
                 replicas:
                   type: integer
-                  description: The number of pods that the StatefulSet asks for now.
+                  description: The replica count of the StatefulSet.
                 readyReplicas:
                   type: integer
                   description: The number of pods that are ready.
@@ -903,7 +886,7 @@ spec:
                 version:
                   maxLength: 128
                   type: string
-                  description: The version that all answering nodes run. Absent while their versions differ.
+                  description: The version that all reachable nodes run. Absent while their versions differ.
                 targetVersion:
                   maxLength: 128
                   type: string
@@ -939,7 +922,7 @@ spec:
                       phase:
                         maxLength: 32
                         type: string
-                        description: What the node reports that it is doing. Absent when the node cannot be asked.
+                        description: The phase that the node reports. Absent if it is unreachable.
                       ready:
                         type: boolean
                         description: Whether the pod is ready.
@@ -961,12 +944,12 @@ spec:
                         description: The id of the node's disk. Another volume has another id.
                       caughtUp:
                         type: boolean
-                        description: Whether the node has everything that it should hold.
+                        description: Whether the node has caught up.
                 listeners:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
-                  description: How clients outside of Kubernetes begin, for each listener of spec.listeners.external that has an address.
+                  description: The bootstrap servers of each external listener that has an address.
                   items:
                     type: object
                     required:
@@ -980,10 +963,10 @@ spec:
                       bootstrapServers:
                         maxLength: 1024
                         type: string
-                        description: Addresses to begin with, separated by commas. Clients learn the others there.
+                        description: Comma-separated bootstrap servers.
                 operation:
                   type: object
-                  description: The operation that is under way. It is for people; no program should depend on it.
+                  description: "The operation in progress. Informational: do not parse it."
                   required:
                     - kind
                     - step
@@ -1003,11 +986,11 @@ spec:
                     startedAt:
                       format: date-time
                       type: string
-                      description: Since when an operation of this kind has been under way for this pod.
+                      description: When the operation started for this pod.
                     blockedBy:
                       maxLength: 1024
                       type: string
-                      description: Why the operation does not continue.
+                      description: What blocks the operation.
                 conditions:
                   type: array
                   maxItems: 16
@@ -1035,15 +1018,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: "Whether the condition holds. Unknown: the nodes cannot be asked."
+                        description: Whether the condition holds, or Unknown if that cannot be determined.
                       reason:
                         maxLength: 64
                         type: string
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason.
                       message:
                         maxLength: 1024
                         type: string
-                        description: The reason in a sentence, for people.
+                        description: A human-readable explanation.
                       observedGeneration:
                         type: integer
                         description: The generation of the spec that the condition is about.
@@ -1148,20 +1131,17 @@ spec:
                   minimum: 1
                   maximum: 1000
                   type: integer
-                  description: "The number of partitions. It can grow, but not shrink. Default: 1 for a new topic, and what an existing
-                    topic has."
+                  description: "The partition count. It can only grow. Default: 1, or that of an existing topic."
                 replicas:
                   type: integer
                   enum:
                     - 1
                     - 3
                     - 5
-                  description: "How many disks store each record. It cannot change. Default: 3 for a new topic, or 1 in a cluster that is
-                    too small, and what an existing topic has."
+                  description: "The replication factor. Immutable. Default: 3 (1 in a smaller cluster), or that of an existing topic."
                 settings:
                   type: object
-                  description: Settings of the topic. They can change at any time. The operator leaves alone what was never named here. A
-                    setting that is removed from here goes back to the default of the cluster.
+                  description: Topic configs. Removing one resets it to the cluster default. Configs never listed here are left unchanged.
                   properties:
                     retention:
                       type: string
@@ -1194,7 +1174,7 @@ spec:
                     segmentAge:
                       type: string
                       maxLength: 16
-                      description: Closes a segment that has records at this age. From 1s to 3660d.
+                      description: Closes a non-empty segment at this age. From 1s to 3660d.
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
@@ -1203,7 +1183,7 @@ spec:
                     maxRecordBytes:
                       type: string
                       maxLength: 16
-                      description: "Refuses larger records: key, value and headers together. From 1B to 64MiB."
+                      description: "Rejects larger records: key, value and headers together. From 1B to 64MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1.0 && v <=
@@ -1378,8 +1358,8 @@ spec:
                     - Retain
                     - Delete
                   default: Retain
-                  description: "What happens to the topic when the WalrusTopic is deleted. Retain: it stays, with its records. Delete: the
-                    operator deletes it, with its records. If no operator runs at that moment, it stays."
+                  description: Whether deleting the WalrusTopic also deletes the topic and its records. The topic is retained if no
+                    operator is running at the time.
             status:
               type: object
               required:
@@ -1390,7 +1370,7 @@ spec:
               properties:
                 observedGeneration:
                   type: integer
-                  description: The generation of the spec that the operator last looked at.
+                  description: The generation of the spec that the operator last reconciled.
                 topicName:
                   maxLength: 253
                   type: string
@@ -1403,10 +1383,10 @@ spec:
                   description: The number of partitions.
                 replicas:
                   type: integer
-                  description: How many disks store each record.
+                  description: The replication factor.
                 settings:
                   type: object
-                  description: The settings that hold for the topic, with the defaults of the cluster.
+                  description: The effective topic configs, including cluster defaults.
                   properties:
                     retention:
                       maxLength: 32
@@ -1424,11 +1404,11 @@ spec:
                     segmentAge:
                       maxLength: 32
                       type: string
-                      description: Closes a segment that has records at this age.
+                      description: Closes a non-empty segment at this age.
                     maxRecordBytes:
                       maxLength: 32
                       type: string
-                      description: "Refuses larger records: key, value and headers together."
+                      description: "Rejects larger records: key, value and headers together."
                     cleanup.policy:
                       maxLength: 4096
                       type: string
@@ -1565,7 +1545,7 @@ spec:
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
-                  description: The settings that the operator has set for the topic. It resets them when they are removed from the spec.
+                  description: The configs that the operator has set, and resets if they are removed from the spec.
                   items:
                     maxLength: 64
                     type: string
@@ -1596,15 +1576,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: "Whether the condition holds. Unknown: the nodes cannot be asked."
+                        description: Whether the condition holds, or Unknown if that cannot be determined.
                       reason:
                         maxLength: 64
                         type: string
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason.
                       message:
                         maxLength: 1024
                         type: string
-                        description: The reason in a sentence, for people.
+                        description: A human-readable explanation.
                       observedGeneration:
                         type: integer
                         description: The generation of the spec that the condition is about.
@@ -1699,11 +1679,11 @@ spec:
                   maxLength: 249
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[^,*\s\x00-\x1f\x7f]([^,\x00-\x1f\x7f]*[^,\s\x00-\x1f\x7f])?$')
-                      message: "must be the name of a user: no commas, no control characters, no space at its ends, no * at first"
+                      message: must be a user name without commas, control characters, leading or trailing spaces, or a leading *
                   description: "The name of the user, if it cannot be that of the WalrusUser. Default: the name of the WalrusUser."
                 password:
                   type: object
-                  description: "Where the password is. Default: the operator makes one, in the Secret that status.secretName names."
+                  description: "The source of the password. Default: generated and stored in the Secret named by status.secretName."
                   required:
                     - secretName
                   properties:
@@ -1726,13 +1706,13 @@ spec:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: What the user may do. The operator leaves alone the rules that were never named here.
+                  description: The ACLs of the user. ACLs never listed here are left unchanged.
                   items:
                     x-kubernetes-validations:
                       - rule: has(self.name) == (self.resource != 'Cluster')
-                        message: a topic or a group needs a name, and the cluster has none
+                        message: name is required for Topic and Group, and not allowed for Cluster
                       - rule: self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')
-                        message: only the cluster is operated
+                        message: Operate applies only to the Cluster resource
                       - rule: self.resource != 'Topic' || !has(self.name) || self.name.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
                         message: "the topic must be a name such as orders, orders-* or *: letters, digits and . _ -, and a * at most at the end"
                     type: object
@@ -1746,18 +1726,17 @@ spec:
                           - Topic
                           - Group
                           - Cluster
-                        description: What the rule is about.
+                        description: The resource type of the ACL.
                       name:
                         type: string
                         minLength: 1
                         maxLength: 249
-                        description: "The name of the topic or group: orders, orders-* for all names that begin so, or * for all. The cluster
-                          has none."
+                        description: "The topic or group: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster."
                       operations:
                         type: array
                         maxItems: 8
                         x-kubernetes-list-type: atomic
-                        description: "What the user may do, or not: see docs/security.md."
+                        description: "The operations to allow or deny: see docs/security.md."
                         items:
                           type: string
                           enum:
@@ -1775,10 +1754,10 @@ spec:
                           - Allow
                           - Deny
                         default: Allow
-                        description: A rule that denies wins over all rules that allow.
+                        description: Deny takes precedence over Allow.
                 limits:
                   type: object
-                  description: How much of each node the user may take. A limit that is removed from here goes back to that of all users.
+                  description: The quotas of the user, per node. Removing one restores the default quota.
                   properties:
                     produceBytesPerSecond:
                       type: string
@@ -1816,8 +1795,7 @@ spec:
                     - Delete
                     - Retain
                   default: Delete
-                  description: "What happens to the user when the WalrusUser is deleted. Delete: the operator deletes the user with all
-                    its rules and limits. Retain: they stay."
+                  description: Whether deleting the WalrusUser also deletes the user with its ACLs and quotas.
             status:
               type: object
               required:
@@ -1829,7 +1807,7 @@ spec:
               properties:
                 observedGeneration:
                   type: integer
-                  description: The generation of the spec that the operator last looked at.
+                  description: The generation of the spec that the operator last reconciled.
                 userName:
                   maxLength: 253
                   type: string
@@ -1837,17 +1815,16 @@ spec:
                 secretName:
                   maxLength: 253
                   type: string
-                  description: The Secret with the name and the password of the user, the address of the cluster and, with TLS, its
-                    authority.
+                  description: The Secret with the user name, password, cluster address and, with TLS, CA certificate.
                 passwordVersion:
                   maxLength: 128
                   type: string
-                  description: The version of the Secret of which the user has the password.
+                  description: The version of the Secret from which the password was last set.
                 appliedRules:
                   type: array
                   maxItems: 1024
                   x-kubernetes-list-type: atomic
-                  description: The rules that the operator has made. It removes them when they are removed from the spec.
+                  description: The ACLs that the operator has created, and deletes if they are removed from the spec.
                   items:
                     maxLength: 512
                     type: string
@@ -1855,7 +1832,7 @@ spec:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
-                  description: The limits that the operator has set. It resets them when they are removed from the spec.
+                  description: The quotas that the operator has set, and resets if they are removed from the spec.
                   items:
                     maxLength: 64
                     type: string
@@ -1886,15 +1863,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: "Whether the condition holds. Unknown: the nodes cannot be asked."
+                        description: Whether the condition holds, or Unknown if that cannot be determined.
                       reason:
                         maxLength: 64
                         type: string
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason.
                       message:
                         maxLength: 1024
                         type: string
-                        description: The reason in a sentence, for people.
+                        description: A human-readable explanation.
                       observedGeneration:
                         type: integer
                         description: The generation of the spec that the condition is about.
@@ -1913,9 +1890,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -1932,9 +1909,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1944,9 +1921,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -2021,9 +1998,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -2043,9 +2020,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -2064,9 +2041,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -2085,9 +2062,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.1.0
+    helm.sh/chart: walrus-0.3.0-dev
 spec:
   replicas: 2
   selector:
@@ -2133,12 +2110,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.1.0
+          image: walrus/walrus:0.3.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.1.0
+            - --image=walrus/walrus:0.3.0-dev
             - --image-repository=walrus/walrus
             - --log-level=info
             - --resync=15

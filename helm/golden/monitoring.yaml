@@ -9,8 +9,8 @@ metadata:
     app.kubernetes.io/instance: walrus
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: walrus-operator
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: walrus-0.1.0
+    app.kubernetes.io/version: 0.3.0-dev
+    helm.sh/chart: walrus-0.3.0-dev
     release: prom
 spec:
   selector:
@@ -33,8 +33,8 @@ metadata:
     app.kubernetes.io/instance: walrus
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: walrus-operator
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: walrus-0.1.0
+    app.kubernetes.io/version: 0.3.0-dev
+    helm.sh/chart: walrus-0.3.0-dev
     release: prom
 spec:
   groups:
@@ -43,10 +43,10 @@ spec:
     - alert: WalrusClusterUnavailable
       annotations:
         description: For three minutes, the nodes of {{ $labels.namespace }}/{{ $labels.walrus_cluster
-          }} have not answered the operator, the metadata has had no leader, or open
-          segments have lacked their quorum. The condition Available says which.
+          }} have been unreachable, the metadata has had no leader, or open segments
+          have lacked their quorum. The condition Available says which.
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusclusterunavailable
-        summary: A Walrus cluster does not serve.
+        summary: A Walrus cluster is unavailable.
       expr: max by (namespace, walrus_cluster) (walrus_operator_cluster_condition{type="Available",
         status!="True", reason!="NotBootstrapped"}) unless on (namespace, walrus_cluster)
         walrus_operator_cluster_condition{type="Ready", reason="Deleting"}
@@ -55,8 +55,8 @@ spec:
         severity: critical
     - alert: WalrusOperatorNotLeading
       annotations:
-        description: No operator holds the lease, or none delivers its metrics. Clusters
-          keep serving, but nothing about them is changed or repaired.
+        description: No operator holds the lease, or none can be scraped. Clusters keep
+          serving, but nothing about them is changed or repaired.
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusoperatornotleading
         summary: No Walrus operator is active.
       expr: max by (namespace, lease) (walrus_operator_leading) == 0 or absent(walrus_operator_leading)
@@ -70,7 +70,7 @@ spec:
           read everything that it needs from the API server for five minutes. It does
           not lead until it can.'
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusoperatornotsynced
-        summary: A Walrus operator cannot read what it needs.
+        summary: A Walrus operator cannot sync its caches.
       expr: min by (namespace, pod) (walrus_operator_synced) == 0
       for: 5m
       labels:
@@ -89,20 +89,20 @@ spec:
         severity: warning
     - alert: WalrusOperatorFailing
       annotations:
-        description: For 15 minutes, passes of the operator have ended with errors,
-          now {{ $value | humanize }} a second.
+        description: For 15 minutes, reconciles have been failing, now {{ $value | humanize
+          }} a second.
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusoperatorfailing
-        summary: The Walrus operator's passes fail.
+        summary: The Walrus operator is failing to reconcile.
       expr: sum(rate(walrus_operator_failures_total{kind="error"}[5m])) > 0
       for: 15m
       labels:
         severity: warning
     - alert: WalrusOperatorNotReconciling
       annotations:
-        description: The operator last finished a pass over {{ $labels.namespace }}/{{
-          $labels.walrus_cluster }} {{ $value | humanizeDuration }} ago.
+        description: The operator last reconciled {{ $labels.namespace }}/{{ $labels.walrus_cluster
+          }} {{ $value | humanizeDuration }} ago.
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusoperatornotreconciling
-        summary: The Walrus operator does not get to a cluster.
+        summary: The Walrus operator is not reconciling a cluster.
       expr: time() - max by (namespace, walrus_cluster) (walrus_operator_cluster_last_pass_timestamp_seconds)
         > scalar(clamp_min(3 * max(walrus_operator_resync_seconds), 300))
       for: 5m
@@ -110,10 +110,10 @@ spec:
         severity: warning
     - alert: WalrusOperatorQueueGrows
       annotations:
-        description: For 15 minutes, clusters have been waiting for a pass of the operator,
-          now {{ $value }}.
+        description: For 15 minutes, clusters have been waiting to be reconciled, now
+          {{ $value }}.
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusoperatorqueuegrows
-        summary: The Walrus operator does not keep up.
+        summary: The Walrus operator is falling behind.
       expr: max(walrus_operator_queue_depth) > 10
       for: 15m
       labels:
@@ -134,7 +134,7 @@ spec:
         description: 'The rolling restart of {{ $labels.namespace }}/{{ $labels.walrus_cluster
           }} has been stopped for 15 minutes: {{ $labels.reason }}.'
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusupgradeblocked
-        summary: A change of a Walrus cluster is stuck.
+        summary: A rolling restart of a Walrus cluster is stuck.
       expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="UpgradeBlocked",
         status="True", reason!="StrategyPaused"}) == 1
       for: 15m
@@ -154,8 +154,8 @@ spec:
         severity: warning
     - alert: WalrusConfigurationInvalid
       annotations:
-        description: 'The operator refuses the spec of {{ $labels.namespace }}/{{ $labels.walrus_cluster
-          }}: {{ $labels.reason }}.'
+        description: 'The operator cannot apply the spec of {{ $labels.namespace }}/{{
+          $labels.walrus_cluster }}: {{ $labels.reason }}.'
         runbook_url: https://git.example.com/walrus/docs/operations.md#walrusconfigurationinvalid
         summary: The spec of a WalrusCluster cannot be applied.
       expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="ConfigurationValid",
