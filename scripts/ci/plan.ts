@@ -27,12 +27,14 @@ export function plan(input: PlanInput): Step[] {
     local('test', isFull ? 10 : 6, `TEST_EFFORT=${effort} npm test -- ${JEST_REPORT}`),
     local('chaos', 2, `npm run chaos -- --seed ${turn}${isFull ? '' : ' --short'}`),
     local('package', 2, 'npm run e2e:package'),
+    local('release', 3, 'npm run release'),
     ...kafkaSteps(input),
     KUBERNETES_BUILD,
     ...suiteSteps(isFull ? kubernetesSuites : suitesOfTurn(kubernetesSuites, turn)),
     ...CHECKS.filter((check) => !isTest(check)).map(({ name }) =>
       background(`check/${name}`, 1, `npm run check -- --only ${name}`),
     ),
+    { ...background('check/workflows', 1, 'npm run lint:workflows'), needs: 'go' },
     background(
       'sim/seeds',
       3,
