@@ -1,7 +1,7 @@
 /**
- * Finds out where a request goes: what a topic is, who leads a partition, which nodes have a copy.
- * All of it comes from the metadata that is applied here. An unknown topic is looked up once more
- * after a read barrier, so that a client finds what it has just created through another node.
+ * Routes requests by the local metadata: finds topics, partition leaders and replicas. An unknown
+ * topic is looked up again after a read barrier, so a client finds a topic that it has just created
+ * through another node.
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
@@ -17,7 +17,7 @@ export interface PartitionName {
   readonly partition: number;
 }
 
-/** A copy that another node has. */
+/** A replica on another node. */
 export interface Holder {
   /** The node's peer address. */
   readonly address: string;
@@ -37,9 +37,7 @@ export function topicNotFound(topic: string): WalrusError {
 
 export class Router {
   readonly #parts: NodeParts;
-  /**
-   * The barrier that runs, and the next one, which serves all requests that arrive in the meantime.
-   */
+  /** The barrier in flight, and the next one, shared by all requests that arrive meanwhile. */
   #running: Promise<void> | null = null;
   #next: Promise<void> | null = null;
 
@@ -56,7 +54,7 @@ export class Router {
     return this.metadata.topics.get(name);
   }
 
-  /** Whether a partition is known here: a topic may have got more of them a moment ago. */
+  /** Whether the local metadata has a partition. It may lack one that was just added. */
   knowsPartition({ topic, partition }: PartitionName): boolean {
     return this.knownTopic(topic)?.partitions[partition] !== undefined;
   }
@@ -135,8 +133,8 @@ export class Router {
   }
 
   /**
-   * Other nodes that have a copy of a segment: first the leader of an open one, then complete
-   * copies before damaged ones, and live nodes before others.
+   * A segment's replicas on other nodes, best first: live before dead, intact before damaged, and
+   * the leader before followers.
    */
   otherHolders(segment: SegmentRecord): Holder[] {
     const { self, session } = this.#parts;

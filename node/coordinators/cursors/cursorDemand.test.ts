@@ -2,28 +2,28 @@ import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import { CursorDemand } from './cursorDemand.ts';
-import type { Look } from './cursorDemand.ts';
+import type { PollResult } from './cursorDemand.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
 
 const REQUEST_TIMEOUT_MS = 100;
-const UNREACHED = new WalrusError('CONNECTION_FAILED', 'nobody answers');
+const UNREACHED = new WalrusError('CONNECTION_FAILED', 'no response');
 
 class World {
   readonly clock = new ManualClock();
-  readonly answers: string[] = [];
-  /** How many were asked for by each look. */
+  readonly responses: string[] = [];
+  /** The record count of each poll. */
   readonly counts: number[] = [];
-  /** Whose connection has gone. */
+  /** The disconnected clients. */
   readonly gone = new Set<string>();
-  /** What nobody took. */
+  /** The released records. */
   readonly givenBack: number[] = [];
   isIdle = false;
-  #looks: ((look: Look) => void)[] = [];
+  #looks: ((poll: PollResult) => void)[] = [];
   #pauses: (() => void)[] = [];
   readonly demand = new CursorDemand({
     clock: this.clock,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
-    look: (count) => {
+    poll: (count) => {
       this.counts.push(count);
       return new Promise((resolve) => this.#looks.push(resolve));
     },
@@ -33,17 +33,17 @@ class World {
     },
   });
 
-  ask(name: string): void {
+  request(name: string): void {
     this.demand.add({
       isWanted: () => !this.gone.has(name),
       done: (error, handed) => {
-        this.answers.push(`${name} ${error?.code ?? handed?.offset ?? 'end'}`);
+        this.responses.push(`${name} ${error?.code ?? handed?.offset ?? 'end'}`);
       },
     });
   }
 
-  /** The look that is under way finds this. */
-  async find(offsets: readonly number[], rest: Partial<Look> = {}): Promise<void> {
+  /** Completes the poll in progress. */
+  async find(offsets: readonly number[], rest: Partial<PollResult> = {}): Promise<void> {
     const handed = offsets.map((at) => ({
       partition: 0,
       offset: offset(at),
@@ -60,59 +60,59 @@ class World {
   }
 }
 
-test('one look serves all who wait by then, in their order', async () => {
+test('one poll serves all waiting requests in order', async () => {
   const world = new World();
-  world.ask('a');
-  for (const name of ['b', 'c', 'd']) world.ask(name);
+  world.request('a');
+  for (const name of ['b', 'c', 'd']) world.request(name);
   await world.find([5]);
   await world.find([6, 7], { isEnd: true });
   expect(world.counts).toEqual([1, 3]);
-  expect(world.answers).toEqual(['a 5', 'd end', 'b 6', 'c 7']);
+  expect(world.responses).toEqual(['a 5', 'd end', 'b 6', 'c 7']);
   expect(world.isIdle).toBe(true);
 });
 
-test('who got nothing although there is more is served by the next look, before others', async () => {
+test('a request that got no record goes first in the next poll', async () => {
   const world = new World();
-  for (const name of ['a', 'b', 'c']) world.ask(name);
+  for (const name of ['a', 'b', 'c']) world.request(name);
   await world.find([0]);
   await world.find([1]);
-  world.ask('d');
+  world.request('d');
   await world.find([2]);
   await world.find([3], { isEnd: true });
-  expect(world.answers).toEqual(['a 0', 'b 1', 'c 2', 'd 3']);
+  expect(world.responses).toEqual(['a 0', 'b 1', 'c 2', 'd 3']);
 });
 
-test('a cursor that cannot be asked is asked again until the time is over', async () => {
+test('an unreachable cursor is retried until the timeout', async () => {
   const world = new World();
-  world.ask('a');
+  world.request('a');
   await world.find([], { failure: UNREACHED });
-  world.ask('b');
+  world.request('b');
   world.clock.advance(REQUEST_TIMEOUT_MS / 2);
   await world.resume();
   await world.find([0], { failure: UNREACHED });
   world.clock.advance(REQUEST_TIMEOUT_MS);
   await world.resume();
   await world.find([], { failure: UNREACHED });
-  expect(world.answers).toEqual(['a 0', 'b CONNECTION_FAILED']);
+  expect(world.responses).toEqual(['a 0', 'b CONNECTION_FAILED']);
   expect(world.counts).toEqual([1, 2, 1]);
 });
 
-test('what cannot be mended is told at once', async () => {
+test('a non-retriable error is reported at once', async () => {
   const world = new World();
-  world.ask('a');
+  world.request('a');
   await world.find([], { failure: new WalrusError('TOPIC_NOT_FOUND', 'gone') });
-  expect([world.answers, world.isIdle]).toEqual([['a TOPIC_NOT_FOUND'], true]);
+  expect([world.responses, world.isIdle]).toEqual([['a TOPIC_NOT_FOUND'], true]);
 });
 
-test('who has gone leaves his record to the next; what nobody wants is given back', async () => {
+test('the record of a disconnected client goes to the next one, or is released', async () => {
   const world = new World();
-  for (const name of ['a', 'b', 'c', 'd']) world.ask(name);
+  for (const name of ['a', 'b', 'c', 'd']) world.request(name);
   await world.find([5]);
   world.gone.add('b');
   await world.find([6, 7, 8]);
-  expect(world.answers).toEqual(['a 5', 'b end', 'c 6', 'd 7']);
+  expect(world.responses).toEqual(['a 5', 'b end', 'c 6', 'd 7']);
   expect(world.givenBack).toEqual([8]);
-  world.ask('e');
+  world.request('e');
   world.gone.add('e');
   await world.find([8]);
   expect([world.givenBack, world.isIdle]).toEqual([[8, 8], true]);

@@ -1,24 +1,23 @@
 /**
- * The requests of this node's clients that wait for the shared cursor of one topic. Only one look
- * at the cursors runs at a time, for all requests that wait at its start; later ones are served by
- * the next look. So one round trip to the leader brings as many records as there are clients for
- * them, and each client gets the record for its place in the queue.
+ * The queue of this node's client requests for one topic's shared cursor. One poll runs at a time
+ * and serves the requests that were waiting when it started. So one round trip to the leader brings
+ * a record for each of them, and records are assigned in queue order.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Handed, NextTaker } from './handed.ts';
 
-/** How many requests one look serves. */
+/** How many requests one poll serves. */
 export const TAKE_COUNT_MAX = 1024;
 /** How many requests may wait for one topic. */
 const WAITING_COUNT_MAX = 10_000;
 
-/** The result of a look. */
-export interface Look {
+/** The result of a poll. */
+export interface PollResult {
   readonly handed: readonly Handed[];
   /** No cursor has more records. */
   readonly isEnd: boolean;
-  /** Why a cursor could not be asked. */
+  /** Why a cursor could not be polled. */
   readonly failure: WalrusError | null;
 }
 
@@ -26,8 +25,8 @@ export interface CursorDemandOptions {
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
   /** Takes up to `count` records. */
-  look(count: number): Promise<Look>;
-  /** Resolves when another look may find something. */
+  poll(count: number): Promise<PollResult>;
+  /** Resolves when another poll may succeed. */
   pause(): Promise<void>;
   /** No requests are waiting any more. */
   onIdle(): void;
@@ -64,18 +63,18 @@ export class CursorDemand {
   async #run(): Promise<void> {
     this.#isRunning = true;
     while (this.#waiting.length > 0) {
-      this.#dropGone();
+      this.#dropDisconnected();
       const count = Math.min(this.#waiting.length, TAKE_COUNT_MAX);
       if (count === 0) break;
-      const look = await this.#options.look(count);
-      if (this.#serve(count, look)) await this.#options.pause();
+      const poll = await this.#options.poll(count);
+      if (this.#serve(count, poll)) await this.#options.pause();
     }
     this.#isRunning = false;
     this.#options.onIdle();
   }
 
-  /** Forgets requests whose connection has gone. `done` frees what is kept for their requests. */
-  #dropGone(): void {
+  /** Drops the requests of closed connections. `done` releases their resources. */
+  #dropDisconnected(): void {
     const gone = new Set(this.#waiting.filter((waiting) => !waiting.isWanted()));
     if (gone.size === 0) return;
     this.#waiting = this.#waiting.filter((waiting) => !gone.has(waiting));
@@ -83,27 +82,30 @@ export class CursorDemand {
   }
 
   /**
-   * Answers the first `count` requests as far as possible. If the connection of one has gone, the
-   * next one gets its record. Records that no request wants any more are given back.
-   * @returns whether the other requests have to wait until something changes.
+   * Completes as many of the first `count` requests as possible. The record of a disconnected
+   * client goes to the next request, and leftover records are released.
+   * @returns whether to back off before the next poll.
    */
-  #serve(count: number, { handed, isEnd, failure }: Look): boolean {
-    const asked = new Set(this.#waiting.slice(0, count));
-    this.#dropGone();
+  #serve(count: number, { handed, isEnd, failure }: PollResult): boolean {
+    const polled = new Set(this.#waiting.slice(0, count));
+    this.#dropDisconnected();
     const served = this.#waiting.splice(0, handed.length);
     this.#waiting = this.#waiting.filter(
-      (waiting) => !asked.has(waiting) || !this.#isAnswered(waiting, isEnd, failure),
+      (waiting) => !polled.has(waiting) || !this.#tryComplete(waiting, isEnd, failure),
     );
-    const mustWait = failure !== null && this.#waiting.some((waiting) => asked.has(waiting));
+    const mustWait = failure !== null && this.#waiting.some((waiting) => polled.has(waiting));
     for (const unwanted of handed.slice(served.length)) unwanted.settle(false);
-    // Answer last: a client that gets its answer may ask again at once, and must stand behind the
-    // requests that are kept.
+    // Respond last: a client may send its next request at once, and must queue behind the others.
     for (const [index, { done }] of served.entries()) done(null, handed[index] ?? null);
     return mustWait;
   }
 
-  /** Whether there is nothing more to wait for. */
-  #isAnswered({ deadlineMs, done }: Waiting, isEnd: boolean, failure: WalrusError | null): boolean {
+  /** Completes a request that got no record, unless it should keep waiting. */
+  #tryComplete(
+    { deadlineMs, done }: Waiting,
+    isEnd: boolean,
+    failure: WalrusError | null,
+  ): boolean {
     if (failure === null) {
       if (isEnd) done(null, null);
       return isEnd;

@@ -1,7 +1,4 @@
-/**
- * Tells other nodes, in batches, what became of records that this node fetched from their shared
- * cursors.
- */
+/** Reports delivery outcomes, in batches, to the nodes whose cursors supplied the records. */
 import { isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
 import { CONFIRM_DELIVERY } from '../../../protocol/peer/requests.ts';
@@ -29,9 +26,7 @@ export class Deliveries {
     this.#context = context;
   }
 
-  /**
-   * Notes what became of a record of the cursor at `address`. It is sent at the end of the turn.
-   */
+  /** Queues an outcome for the cursor at `address`. It is sent at the end of the turn. */
   settle(address: string, name: PartitionName, delivery: Delivery): void {
     const key = `${address} ${name.topic}/${name.partition}`;
     const batch = this.#batches.get(key) ?? { address, name, deliveries: [] };
@@ -47,7 +42,7 @@ export class Deliveries {
     });
   }
 
-  /** Stops after some attempts. The records are then handed out again. */
+  /** If all attempts fail, the cursor redelivers the records. */
   async #send({ address, name, deliveries }: Batch): Promise<void> {
     const request = { ...name, deliveries };
     for (let tries = 1; tries <= TRY_COUNT_MAX; tries += 1) {
@@ -57,7 +52,7 @@ export class Deliveries {
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         const { code } = error;
-        this.#context.logger.log('info', 'a delivery cannot be confirmed', { address, code });
+        this.#context.logger.log('info', 'cannot confirm a delivery', { address, code });
       }
     }
   }

@@ -15,10 +15,7 @@ export interface Handed {
 
 /** A request that waits for the next record. */
 export interface NextTaker {
-  /**
-   * false once its connection has gone. Records that it got would have to be given back, and would
-   * come after newer ones.
-   */
+  /** false once the connection has closed. Its records would be redelivered after newer ones. */
   isWanted(): boolean;
   /** Called once. */
   readonly done: NextDone;

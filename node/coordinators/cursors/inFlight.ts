@@ -1,18 +1,17 @@
 /**
- * Records of a partition's shared cursor that were handed out and are not known to have arrived.
+ * The records that a partition's shared cursor has handed out, until delivery is confirmed.
  *
- * Invariant: all of them are with one taker, a node that hands them to its clients. While it has
- * some, no other taker gets any. So records that come back are handed out again before anything
- * newer (see `PartitionCursor`).
+ * Invariant: they all belong to one taker, the node that passes them to its clients. No other taker
+ * gets records meanwhile, so released records are redelivered before newer ones.
  */
 import { assert } from '../../../base/assert.ts';
 import type { NodeId, Offset } from '../../../base/units.ts';
 
-/** Names a request of a taker. Later requests are higher; the boot epoch counts first. */
+/** Identifies a taker's request. Ordered by boot epoch, then by sequence. */
 export interface TakeCall {
   readonly bootEpoch: number;
   readonly sequence: number;
-  /** The last request of the same process whose answer it received and kept; 0 for none. */
+  /** The last request of the same process whose response it received and kept; 0 for none. */
   readonly received: number;
 }
 
@@ -22,8 +21,8 @@ interface Held {
   readonly sequence: number;
 }
 
-export class UnderWay {
-  /** In the order in which they were handed out, so also in the order of their times. */
+export class InFlight {
+  /** In delivery order, which is also the order of their deadlines. */
   readonly #held = new Map<Offset, Held>();
   /** The latest request of each other node. */
   readonly #calls = new Map<NodeId, TakeCall>();
@@ -33,7 +32,7 @@ export class UnderWay {
     return this.#held.size;
   }
 
-  /** When the oldest record is given up; null if there is none. */
+  /** When the oldest record expires; null if there is none. */
   get oldestDueMs(): number | null {
     for (const { dueMs } of this.#held.values()) return dueMs;
     return null;
@@ -58,9 +57,8 @@ export class UnderWay {
   }
 
   /**
-   * A request of another node arrives.
-   * @returns the records that its last request took but that never reached it, to be given back;
-   *   null if a later request was here before.
+   * Registers a peer's request.
+   * @returns the records lost with the previous response; null if the request is stale.
    */
   begin(taker: NodeId, call: TakeCall): Offset[] | null {
     const last = this.#calls.get(taker);
@@ -74,7 +72,7 @@ export class UnderWay {
   }
 
   add(at: Offset, taker: NodeId, dueMs: number): void {
-    assert(this.mayTake(taker), 'Records are under way through one node at a time');
+    assert(this.mayTake(taker), 'Records are in flight through one node at a time');
     this.#taker = taker;
     this.#held.set(at, { dueMs, sequence: this.#calls.get(taker)?.sequence ?? 0 });
   }
@@ -84,7 +82,7 @@ export class UnderWay {
     return this.#taker === taker && this.#held.delete(at);
   }
 
-  /** Removes and returns the records whose time is over. */
+  /** Removes and returns the expired records. */
   removeDue(nowMs: number): Offset[] {
     const due = this.#where(({ dueMs }) => dueMs <= nowMs);
     for (const at of due) this.#held.delete(at);
@@ -95,8 +93,8 @@ export class UnderWay {
     this.#held.clear();
   }
 
-  #where(isMeant: (held: Held) => boolean): Offset[] {
-    return [...this.#held].filter(([, held]) => isMeant(held)).map(([at]) => at);
+  #where(matches: (held: Held) => boolean): Offset[] {
+    return [...this.#held].filter(([, held]) => matches(held)).map(([at]) => at);
   }
 }
 

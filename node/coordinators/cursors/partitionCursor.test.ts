@@ -37,8 +37,8 @@ function cursorOver(recordsCount: number, change: Change = (batch) => batch) {
   const passedOver: string[] = [];
   const options = {
     clock,
-    position: offset(0),
-    onSafe: () => undefined,
+    startOffset: offset(0),
+    onDelivered: () => undefined,
     onDeleted: (from: number, to: number) => void passedOver.push(`${from}-${to} deleted`),
     onUnreadable: (from: number, to: number, { code }: WalrusError) =>
       void passedOver.push(`${from}-${to} ${code}`),
@@ -46,7 +46,7 @@ function cursorOver(recordsCount: number, change: Change = (batch) => batch) {
       Promise.resolve(readFrom(from, recordsCount, change)),
     readHere: (from: number): LocalRead =>
       from >= recordsCount
-        ? { type: 'End', segment: null as never, committedOffset: offset(recordsCount) }
+        ? { type: 'End', segment: null as never, highWatermark: offset(recordsCount) }
         : { type: 'Batches', read: readFrom(from, recordsCount, change) },
   };
   return { cursor: new PartitionCursor(options), clock, passedOver, options };
@@ -86,7 +86,7 @@ function takeSome(
 }
 
 /** A request of another node for some records. */
-function ask(cursor: PartitionCursor, call: TakeCall, count = 2): (number | string)[] {
+function takeAsPeer(cursor: PartitionCursor, call: TakeCall, count = 2): (number | string)[] {
   if (!cursor.resume(OTHER, call)) return ['overtaken'];
   return takeSome(cursor, count, OTHER, () => cursor.isCurrent(OTHER, call));
 }
@@ -104,21 +104,21 @@ describe('PartitionCursor', () => {
     expect(taken).toEqual([0, 1, 2, 3, 4, 5, 'EMPTY']);
   });
 
-  test('its safe position never passes a record that is not confirmed', () => {
+  test('its delivered offset never passes an unconfirmed record', () => {
     const { cursor } = cursorOver(6);
     for (let i = 0; i < 4; i += 1) take(cursor);
     for (const at of [1, 3]) cursor.settle(offset(at), true, HERE);
-    expect(cursor.safePosition).toBe(0);
+    expect(cursor.deliveredOffset).toBe(0);
     cursor.settle(offset(0), true, HERE);
-    expect(cursor.safePosition).toBe(2);
+    expect(cursor.deliveredOffset).toBe(2);
     cursor.settle(offset(2), false, HERE);
-    expect(cursor.safePosition).toBe(2);
+    expect(cursor.deliveredOffset).toBe(2);
     expect(take(cursor)).toBe(2);
     cursor.settle(offset(2), true, HERE);
-    expect(cursor.safePosition).toBe(4);
+    expect(cursor.deliveredOffset).toBe(4);
   });
 
-  test('hands out again what nobody confirms in time, lowest first', () => {
+  test('redelivers expired records, lowest offset first', () => {
     const { cursor, clock } = cursorOver(6);
     for (let i = 0; i < 3; i += 1) take(cursor);
     cursor.settle(offset(1), true, HERE);
@@ -126,7 +126,7 @@ describe('PartitionCursor', () => {
     expect([take(cursor), take(cursor), take(cursor)]).toEqual([0, 2, 3]);
   });
 
-  test('hands out nothing while it closes, and says when all has arrived', () => {
+  test('stops serving when closed, and reports when it has drained', () => {
     const { cursor } = cursorOver(6);
     take(cursor);
     let isQuiet = false;
@@ -135,7 +135,7 @@ describe('PartitionCursor', () => {
     });
     expect([isQuiet, take(cursor)]).toEqual([false, 'NOT_LEADER']);
     cursor.settle(offset(0), true, HERE);
-    expect([isQuiet, cursor.safePosition]).toEqual([true, 1]);
+    expect([isQuiet, cursor.deliveredOffset]).toEqual([true, 1]);
   });
 });
 
@@ -147,26 +147,26 @@ describe('PartitionCursor, where records cannot be read,', () => {
     return base === 6 ? withRecords(batch, 2, encodeUtf8('no snappy')) : batch;
   };
 
-  test('goes on behind them, and says which they are', () => {
+  test('skips and reports them', () => {
     const { cursor, passedOver } = cursorOver(12, damage);
     expect(takeSome(cursor, 20, HERE)).toEqual([0, 1, 2, 3, 9, 10, 11, 'EMPTY']);
     expect(passedOver).toEqual(['4-6 CORRUPT_BATCH', '6-9 CORRUPT_BATCH']);
     for (const at of [0, 1, 2, 3]) cursor.settle(offset(at), true, HERE);
-    expect(cursor.safePosition).toBe(9);
+    expect(cursor.deliveredOffset).toBe(9);
   });
 
-  test('does so with what it reads from another node', async () => {
+  test('also skips them in remote reads', async () => {
     const { options, passedOver } = cursorOver(12, damage);
     const readHere = (from: number): LocalRead =>
       from < 9 ? { type: 'Elsewhere', segment: { segmentId: 1 } as never } : options.readHere(from);
-    const cursor = new PartitionCursor({ ...options, readHere, position: offset(3) });
+    const cursor = new PartitionCursor({ ...options, readHere, startOffset: offset(3) });
     const taken = [takeSome(cursor, 1, HERE), takeSome(cursor, 5, HERE)];
     await new Promise(setImmediate);
     expect(taken).toEqual([[3], [9, 10, 11, 'EMPTY']]);
     expect(passedOver).toEqual(['4-6 CORRUPT_BATCH', '6-9 CORRUPT_BATCH']);
   });
 
-  test('passes over nothing that only this program cannot read', () => {
+  test('does not skip records that only this process cannot read', () => {
     const zstd: Change = (batch, base) => (base === 3 ? compressBatch(batch, 'zstd') : batch);
     const { cursor, passedOver } = cursorOver(6, zstd);
     expect(takeSome(cursor, 9, HERE)).toEqual([0, 1, 2, 'UNSUPPORTED_VERSION']);
@@ -176,15 +176,15 @@ describe('PartitionCursor, where records cannot be read,', () => {
   });
 });
 
-describe('PartitionCursor, asked by several nodes,', () => {
-  test('hands nothing newer to another one before what is under way has arrived', () => {
+describe('PartitionCursor, with several takers,', () => {
+  test('blocks other takers while records are in flight', () => {
     const { cursor } = cursorOver(6);
-    expect(ask(cursor, call(1, 0))).toEqual([0, 1]);
+    expect(takeAsPeer(cursor, call(1, 0))).toEqual([0, 1]);
     expect([cursor.isFree(OTHER), cursor.isFree(HERE)]).toEqual([true, false]);
     const mine = takeSome(cursor, 1, HERE);
     const third = takeSome(cursor, 1, THIRD);
     expect(cursor.isFree(OTHER)).toBe(false); // others were there before
-    cursor.settle(offset(1), true, HERE); // not his
+    cursor.settle(offset(1), true, HERE); // the wrong taker
     cursor.settle(offset(0), true, OTHER);
     expect([mine, third]).toEqual([[], []]);
     cursor.settle(offset(1), false, OTHER);
@@ -193,50 +193,50 @@ describe('PartitionCursor, asked by several nodes,', () => {
     expect(third).toEqual([2]);
   });
 
-  test('gives up what a node never confirms, and hands it to the next one, first', () => {
+  test('redelivers unconfirmed records to the next taker first', () => {
     const { cursor, clock } = cursorOver(6);
-    expect(ask(cursor, call(1, 0))).toEqual([0, 1]);
+    expect(takeAsPeer(cursor, call(1, 0))).toEqual([0, 1]);
     const mine = takeSome(cursor, 3, HERE);
     clock.advance(CONFIRM_MS_MAX - 1);
     expect(mine).toEqual([]);
     clock.advance(1);
     expect(mine).toEqual([0, 1, 2]);
     cursor.settle(offset(0), false, OTHER); // too late
-    expect(cursor.safePosition).toBe(0);
+    expect(cursor.deliveredOffset).toBe(0);
     for (const at of mine) cursor.settle(offset(Number(at)), true, HERE);
-    expect(cursor.safePosition).toBe(3);
+    expect(cursor.deliveredOffset).toBe(3);
   });
 
-  test('begins with what the answer held that was lost', () => {
+  test('first redelivers the records of a lost response', () => {
     const { cursor } = cursorOver(9);
-    expect(ask(cursor, call(1, 0))).toEqual([0, 1]);
-    expect(ask(cursor, call(2, 1))).toEqual([2, 3]); // 0 and 1 came, and are on their way to clients
+    expect(takeAsPeer(cursor, call(1, 0))).toEqual([0, 1]);
+    expect(takeAsPeer(cursor, call(2, 1))).toEqual([2, 3]); // 0 and 1 came, and are on their way to clients
     cursor.settle(offset(0), true, OTHER);
-    expect(ask(cursor, call(3, 1), 3)).toEqual([2, 3, 4]);
-    expect(ask(cursor, call(5, 3))).toEqual([5, 6]);
-    expect(cursor.safePosition).toBe(1);
+    expect(takeAsPeer(cursor, call(3, 1), 3)).toEqual([2, 3, 4]);
+    expect(takeAsPeer(cursor, call(5, 3))).toEqual([5, 6]);
+    expect(cursor.deliveredOffset).toBe(1);
   });
 
-  test('begins with all that a process held which has ended', () => {
+  test('first redelivers the records of a restarted taker', () => {
     const { cursor } = cursorOver(9);
-    expect(ask(cursor, call(7, 0))).toEqual([0, 1]);
-    expect(ask(cursor, call(8, 7))).toEqual([2, 3]);
-    expect(ask(cursor, call(1, 0, 2), 3)).toEqual([0, 1, 2]);
-    expect(ask(cursor, call(9, 8))).toEqual(['overtaken']);
+    expect(takeAsPeer(cursor, call(7, 0))).toEqual([0, 1]);
+    expect(takeAsPeer(cursor, call(8, 7))).toEqual([2, 3]);
+    expect(takeAsPeer(cursor, call(1, 0, 2), 3)).toEqual([0, 1, 2]);
+    expect(takeAsPeer(cursor, call(9, 8))).toEqual(['overtaken']);
   });
 
-  test('hands nothing to a request that a later one of its node has overtaken', () => {
+  test('gives no records to a superseded request', () => {
     const { cursor } = cursorOver(6);
     expect(take(cursor)).toBe(0);
-    const first = ask(cursor, call(1, 0));
-    const second = ask(cursor, call(2, 0));
-    expect(ask(cursor, call(1, 0))).toEqual(['overtaken']);
+    const first = takeAsPeer(cursor, call(1, 0));
+    const second = takeAsPeer(cursor, call(2, 0));
+    expect(takeAsPeer(cursor, call(1, 0))).toEqual(['overtaken']);
     cursor.settle(offset(0), true, HERE);
     expect([first, second]).toEqual([[], [1, 2]]); // and no word about the end
   });
 });
 
-test('records that have been deleted are passed over, and told', () => {
+test('deleted records are skipped and reported', () => {
   const { options, passedOver } = cursorOver(9);
   const readHere = (from: number): LocalRead =>
     from < 6 ? { type: 'Removed', logStartOffset: offset(6) } : options.readHere(from);

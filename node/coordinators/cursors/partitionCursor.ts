@@ -1,18 +1,15 @@
 /**
- * The shared cursor of one partition, on the leader of its open segment. It hands out each
- * committed record once, in order, to the nodes whose clients ask (takers), and keeps track of
- * which ones have arrived.
+ * The shared cursor of one partition, on the leader of its open segment. It hands out committed
+ * records in order to the nodes whose clients request them (takers), and tracks their delivery.
  *
  * Invariants:
- * - A record counts as delivered only when it is confirmed. Every offset below `safePosition` is
- *   confirmed, and `safePosition` never passes one that is not. So a cursor that continues from a
- *   committed position skips nothing.
- * - An offset that was given back is handed out again before any new one, lowest first.
- * - Records are on their way through one taker at a time. The next taker waits until they have
- *   arrived or were given back, at most `CONFIRM_MS_MAX`. So no record is handed out after a newer
- *   one because an answer or a node was lost.
- * - Only records that no replica can ever read are skipped (`onUnreadable`). Otherwise, they would
- *   end all GETs of the topic.
+ * - Every offset below `deliveredOffset` is confirmed as delivered, so a cursor that resumes from
+ *   the committed offset skips nothing.
+ * - Released records are redelivered before new ones, lowest offset first.
+ * - Only one taker has records in flight. The next waits until they are confirmed or released, at
+ *   most `CONFIRM_MS_MAX`. So a lost response or node does not reorder records.
+ * - A stored record is skipped only if no replica can ever read it (`onUnreadable`). It would
+ *   otherwise block every GET on the topic.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Clock, Timer } from '../../../base/clock.ts';
@@ -25,20 +22,17 @@ import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import type { LocalRead } from '../../log/read/logReader.ts';
 import { batchSizeOf, nextOffsetOf } from '../../../protocol/recordBatch.ts';
 import type { SegmentRecord } from '../../state/types.ts';
-import { UnderWay } from './inFlight.ts';
+import { InFlight } from './inFlight.ts';
 import type { TakeCall } from './inFlight.ts';
 
-/** How long a record may be on its way to a client before it is handed out again. */
+/** How long a record may be in flight before it is redelivered. */
 export const CONFIRM_MS_MAX = 3000;
-/** How many records may be on their way at once. */
+/** How many records may be in flight. */
 export const OUTSTANDING_COUNT_MAX = 65_536;
 /** How many requests may wait while records are read. */
 const WAITING_COUNT_MAX = 10_000;
 const READ_BYTES = 64 * 1024;
-/**
- * The error for a batch that no reader can read. An older version stored it without checking its
- * content.
- */
+/** The errors for an undecodable batch, which an older version stored without validation. */
 const UNREADABLE = ['CORRUPT_BATCH', 'TOO_LARGE'] as const satisfies readonly ErrorCode[];
 /** The most bytes of records that one request takes. A larger record is taken alone. */
 const TAKE_BYTES_MAX = 1024 * 1024;
@@ -63,20 +57,20 @@ export interface TakeRequest {
   /** The node whose clients wait. */
   readonly taker: NodeId;
   readonly count: number;
-  /** Whether the request still waits. Checked when it is its turn. */
+  /** Whether the request is still pending. Checked when it reaches the head of the queue. */
   isWanted(): boolean;
-  /** Called once, and at once if nothing has to be waited for. */
+  /** Called once, synchronously if possible. */
   done(result: TakeResult): void;
 }
 
 export interface PartitionCursorOptions {
   readonly clock: Clock;
   /** The first offset that is not known to be delivered. */
-  readonly position: Offset;
+  readonly startOffset: Offset;
   readHere(from: Offset, maxBytes: number): LocalRead;
   readElsewhere(segment: SegmentRecord, from: Offset, maxBytes: number): Promise<ReadResult>;
-  /** `safePosition` has advanced. */
-  onSafe(): void;
+  /** `deliveredOffset` has advanced. */
+  onDelivered(): void;
   /** The records from `from` to before `to` have been deleted, and are skipped. */
   onDeleted(from: Offset, to: Offset): void;
   /** The records from `from` to before `to` are skipped. */
@@ -85,59 +79,55 @@ export interface PartitionCursorOptions {
 
 export class PartitionCursor {
   readonly #options: PartitionCursorOptions;
-  #position: Offset;
-  readonly #underWay = new UnderWay();
+  #nextOffset: Offset;
+  readonly #inFlight = new InFlight();
   #expiryTimer: Timer | null = null;
-  /** Offsets that were given back, ascending. */
-  #returned: Offset[] = [];
+  /** Released offsets, ascending. */
+  #released: Offset[] = [];
   #waiting: TakeRequest[] = [];
   #isReading = false;
   #records: RecordIterator | null = null;
   /** Whole batches. The first one is that of `#records`. */
   #batches = new Uint8Array(0);
   #batchAt = 0;
-  /**
-   * The offset of the record at which `#records` stands, which is the next one to hand out from the
-   * buffer; -1 for none.
-   */
+  /** The offset of the current record of `#records`; -1 for none. */
   #nextInBuffer = -1;
   #state: 'Serving' | 'Closing' | 'Ended' = 'Serving';
-  #onQuiet: (() => void) | null = null;
+  #onDrained: (() => void) | null = null;
 
   constructor(options: PartitionCursorOptions) {
     this.#options = options;
-    this.#position = options.position;
+    this.#nextOffset = options.startOffset;
   }
 
   /** Everything below it has been delivered. */
-  get safePosition(): Offset {
-    const lowest = this.#underWay.lowestBelow(this.#position);
-    const first = this.#returned[0];
+  get deliveredOffset(): Offset {
+    const lowest = this.#inFlight.lowestBelow(this.#nextOffset);
+    const first = this.#released[0];
     return first !== undefined && first < lowest ? first : lowest;
   }
 
   /**
-   * Another node sends a new request. Records that its last request took, but that never reached
-   * it, are given back and handed out first. If an earlier request of the node still waits, it is
-   * over.
-   * @returns false if a later request was here before.
+   * Registers a peer's request, which supersedes its earlier ones. Releases the records that were
+   * lost with the previous response.
+   * @returns false if the request is stale.
    */
   resume(taker: NodeId, call: TakeCall): boolean {
-    const lost = this.#underWay.begin(taker, call);
+    const lost = this.#inFlight.begin(taker, call);
     if (lost === null) return false;
-    for (const at of lost) this.#underWay.remove(at, taker);
-    this.#giveBack(lost);
+    for (const at of lost) this.#inFlight.remove(at, taker);
+    this.#release(lost);
     return true;
   }
 
   /** Whether a request of another node is its latest one. */
   isCurrent(taker: NodeId, call: TakeCall): boolean {
-    return this.#underWay.isCurrent(taker, call);
+    return this.#inFlight.isCurrent(taker, call);
   }
 
   /** Whether a taker would not have to wait for others. */
   isFree(taker: NodeId): boolean {
-    return !this.#isReading && this.#waiting.length === 0 && this.#underWay.mayTake(taker);
+    return !this.#isReading && this.#waiting.length === 0 && this.#inFlight.mayTake(taker);
   }
 
   /** Hands out the next records. */
@@ -151,16 +141,13 @@ export class PartitionCursor {
     this.#pump();
   }
 
-  /**
-   * Requests are served in the order in which they came. One that has to wait for another taker's
-   * records delays those behind it.
-   */
+  /** Serves requests in arrival order. One that waits for another taker blocks those behind it. */
   #pump(): void {
     while (!this.#isReading) {
       const [request] = this.#waiting;
       if (request === undefined) return;
       const isServing = this.#state === 'Serving';
-      if (isServing && !this.#underWay.mayTake(request.taker)) return;
+      if (isServing && !this.#inFlight.mayTake(request.taker)) return;
       this.#waiting.shift();
       if (isServing) this.#serve(request);
       else request.done(failed(this.#closed()));
@@ -181,17 +168,14 @@ export class PartitionCursor {
     else request.done(result);
   }
 
-  /**
-   * What can be handed out without waiting, or a segment if another node has to be asked for the
-   * first record.
-   */
+  /** Takes the records available locally, or returns the segment to read from another node. */
   #collect({ taker, count }: TakeRequest): TakeResult | SegmentRecord {
     const taken: Taken[] = [];
     let bytes = 0;
     try {
       while (taken.length < count && bytes < TAKE_BYTES_MAX) {
-        this.#checkRoom();
-        const segment = this.#load(this.#returned[0] ?? this.#position);
+        this.#checkCapacity();
+        const segment = this.#load(this.#released[0] ?? this.#nextOffset);
         if (segment !== null) return taken.length === 0 ? segment : some(taken);
         if (taken.length > 0 && bytes + this.#nextBytes > TAKE_BYTES_MAX) return some(taken);
         const next = this.#handOut(taker);
@@ -211,16 +195,16 @@ export class PartitionCursor {
     return this.#records?.valueLength ?? 0;
   }
 
-  #checkRoom(): void {
-    const { size } = this.#underWay;
+  #checkCapacity(): void {
+    const { size } = this.#inFlight;
     if (size < OUTSTANDING_COUNT_MAX) return;
-    const message = `${size} records are under way to clients`;
-    throw new WalrusError('OVERLOADED', `Cannot hand out more: ${message}`);
+    const message = `${size} records are in flight to clients`;
+    throw new WalrusError('OVERLOADED', `Cannot deliver more records: ${message}`);
   }
 
   /**
-   * Moves the buffer to the wanted record, or to the end if there is none. If this node does not
-   * have the record, returns the segment to ask for.
+   * Seeks to a record, or to the end if there is none.
+   * @returns its segment, if the record must be read from another node.
    */
   #load(wanted: Offset): SegmentRecord | null {
     let at = wanted;
@@ -247,20 +231,20 @@ export class PartitionCursor {
     return null;
   }
 
-  /** There is nothing at `from` any more, and there never will be. */
+  /** Skips a range that will never be readable. */
   #skipTo(from: Offset, to: Offset): Offset {
-    assert(to > from, 'What is skipped lies behind');
-    if (from === this.#returned[0]) {
-      this.#returned = this.#returned.filter((at) => at >= to);
+    assert(to > from, 'A skip must move forward');
+    if (from === this.#released[0]) {
+      this.#released = this.#released.filter((at) => at >= to);
     }
-    if (this.#position < to && this.#position >= from) this.#position = to;
-    this.#options.onSafe();
-    return this.#returned[0] ?? this.#position;
+    if (this.#nextOffset < to && this.#nextOffset >= from) this.#nextOffset = to;
+    this.#options.onDelivered();
+    return this.#released[0] ?? this.#nextOffset;
   }
 
   async #readElsewhere(segment: SegmentRecord, request: TakeRequest): Promise<void> {
     this.#isReading = true;
-    const wanted = this.#returned[0] ?? this.#position;
+    const wanted = this.#released[0] ?? this.#nextOffset;
     try {
       const { bytes } = await this.#options.readElsewhere(segment, wanted, READ_BYTES);
       this.#fill(bytes, wanted);
@@ -282,9 +266,8 @@ export class PartitionCursor {
   }
 
   /**
-   * Keeps a copy of the batches and moves to the record at `wanted`, or behind its batch if that
-   * cannot be read.
-   * @returns the offset that is wanted now.
+   * Buffers the batches and seeks to `wanted`, or past its batch if that is unreadable.
+   * @returns the next offset to deliver.
    */
   #fill(bytes: Uint8Array, wanted: Offset): Offset {
     this.#drop();
@@ -294,7 +277,7 @@ export class PartitionCursor {
       this.#records = new RecordIterator(batches, 0);
       let at = this.#step();
       while (at < wanted) at = this.#step();
-      assert(at === wanted, 'A read holds what was asked for');
+      assert(at === wanted, 'A read must contain the requested offset');
       this.#nextInBuffer = wanted;
       return wanted;
     } catch (error) {
@@ -321,14 +304,14 @@ export class PartitionCursor {
   #handOut(taker: NodeId): Taken | null {
     const at = this.#nextInBuffer;
     if (at < 0 || this.#records === null) return null;
-    assert(this.#records.offset === at, 'The buffer stands at the record that is wanted');
+    assert(this.#records.offset === at, 'The buffer must be at the next record');
     const value = this.#records.value()?.slice() ?? new Uint8Array(0);
     const taken = { offset: offset(at), value };
-    if (this.#returned[0] === at) this.#returned.shift();
-    else this.#position = offset(at + 1);
+    if (this.#released[0] === at) this.#released.shift();
+    else this.#nextOffset = offset(at + 1);
     this.#lookAhead();
     const dueMs = this.#options.clock.monotonicMs() + CONFIRM_MS_MAX;
-    this.#underWay.add(taken.offset, taker, dueMs);
+    this.#inFlight.add(taken.offset, taker, dueMs);
     this.#planExpiry();
     return taken;
   }
@@ -337,7 +320,7 @@ export class PartitionCursor {
   #planExpiry(): void {
     if (this.#expiryTimer !== null) return;
     const { clock } = this.#options;
-    const dueMs = this.#underWay.oldestDueMs;
+    const dueMs = this.#inFlight.oldestDueMs;
     if (dueMs === null) return;
     const delayMs = Math.max(0, dueMs - clock.monotonicMs());
     this.#expiryTimer = clock.setTimer(delayMs, () => this.#expire());
@@ -345,7 +328,7 @@ export class PartitionCursor {
 
   #expire(): void {
     this.#expiryTimer = null;
-    this.#giveBack(this.#underWay.removeDue(this.#options.clock.monotonicMs()));
+    this.#release(this.#inFlight.removeDue(this.#options.clock.monotonicMs()));
     this.#planExpiry();
   }
 
@@ -356,62 +339,54 @@ export class PartitionCursor {
       this.#nextInBuffer = next === Number.POSITIVE_INFINITY ? -1 : next;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.#drop(); // it is found again when it is wanted
+      this.#drop(); // the next read hits the error again
     }
   }
 
-  /**
-   * A taker's record has reached its client; or it has not, and must be handed out again. Repeats
-   * are harmless.
-   */
+  /** Confirms a record, or releases it for redelivery. Idempotent. */
   settle(at: Offset, wasDelivered: boolean, taker: NodeId): void {
-    if (!this.#underWay.remove(at, taker)) return;
+    if (!this.#inFlight.remove(at, taker)) return;
     if (!wasDelivered) {
-      this.#giveBack([at]);
+      this.#release([at]);
       return;
     }
-    if (this.#state !== 'Ended') this.#options.onSafe();
-    this.#arrived();
+    if (this.#state !== 'Ended') this.#options.onDelivered();
+    this.#resumeIfDrained();
   }
 
-  /** Hands out these records again, before anything newer. */
-  #giveBack(offsets: readonly Offset[]): void {
-    this.#returned.push(...offsets);
-    this.#returned.sort((a, b) => a - b);
-    this.#arrived();
+  /** Queues records for redelivery, ahead of newer ones. */
+  #release(offsets: readonly Offset[]): void {
+    this.#released.push(...offsets);
+    this.#released.sort((a, b) => a - b);
+    this.#resumeIfDrained();
   }
 
-  /** Some records are no longer on their way. */
-  #arrived(): void {
-    if (this.#underWay.size > 0) return;
-    this.#onQuiet?.();
+  /** Resumes waiters once nothing is in flight. */
+  #resumeIfDrained(): void {
+    if (this.#inFlight.size > 0) return;
+    this.#onDrained?.();
     this.#pump();
   }
 
-  /**
-   * Hands out nothing more. Calls back once no record is on its way. The caller bounds the wait.
-   */
-  close(onQuiet: () => void): void {
+  /** Stops serving, and calls back once nothing is in flight. The caller bounds the wait. */
+  close(onDrained: () => void): void {
     if (this.#state === 'Serving') this.#state = 'Closing';
-    this.#onQuiet = onQuiet;
+    this.#onDrained = onDrained;
     this.#pump();
-    if (this.#underWay.size === 0) onQuiet();
+    if (this.#inFlight.size === 0) onDrained();
   }
 
   /** Another cursor is in charge now. */
   end(): void {
     this.#state = 'Ended';
-    this.#onQuiet = null;
+    this.#onDrained = null;
     this.#expiryTimer?.cancel();
-    this.#underWay.clear();
+    this.#inFlight.clear();
     this.#pump();
   }
 }
 
-/**
- * For a request that nobody waits for any more. It says nothing about the end, which was not
- * checked.
- */
+/** The result for an abandoned request. It makes no claim about the end. */
 const NOTHING: TakeResult = { taken: [], isEnd: false, error: null };
 
 function some(taken: readonly Taken[]): TakeResult {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { offset } from '../../../base/units.ts';
 import type { Handed } from './handed.ts';
-import { Receipts, WHOLE_MS } from './receipts.ts';
+import { Receipts, ASSUME_DELIVERED_MS } from './receipts.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
 
 interface World {
@@ -33,7 +33,7 @@ function world(): World {
 }
 
 describe('Receipts', () => {
-  test('the next command of a client that sends one after the other shows that it has read', () => {
+  test('without pipelining, the next command confirms delivery', () => {
     const { receipts, fates, write } = world();
     receipts.came(1);
     write(0)();
@@ -43,12 +43,12 @@ describe('Receipts', () => {
     receipts.closed(false);
   });
 
-  test('a client that keeps several unanswered has read what is that far behind', () => {
+  test('with pipelining, confirmation trails by the pipeline depth', () => {
     const { receipts, fates, write } = world();
     receipts.came(3);
     write(0)();
     write(1)();
-    receipts.came(2); // in answer to both: three are unanswered again
+    receipts.came(2); // after reading both: three are outstanding again
     expect(fates.size).toBe(2);
     write(2)();
     receipts.came(0);
@@ -68,24 +68,24 @@ describe('Receipts', () => {
     expect(fates.size).toBe(100);
   });
 
-  test('a connection that stays whole for long enough after the reply left is proof', () => {
+  test('a connection that stays up after the reply confirms delivery', () => {
     const { clock, receipts, fates, write } = world();
     receipts.came(2);
     const released = write(0);
     const later = write(1);
-    clock.advance(10 * WHOLE_MS);
+    clock.advance(10 * ASSUME_DELIVERED_MS);
     expect(fates.size).toBe(0); // still in this process
     released();
-    clock.advance(WHOLE_MS / 2);
+    clock.advance(ASSUME_DELIVERED_MS / 2);
     later();
-    clock.advance(WHOLE_MS / 2);
+    clock.advance(ASSUME_DELIVERED_MS / 2);
     expect(Object.fromEntries(fates)).toEqual({ 0: true });
     receipts.closed(false);
     expect(Object.fromEntries(fates)).toEqual({ 0: true, 1: false });
     expect(clock.timerCount).toBe(0);
   });
 
-  test('an end in order is proof of what was sent', () => {
+  test('a clean close confirms what was sent', () => {
     const { receipts, fates, write } = world();
     receipts.came(2);
     write(0)();

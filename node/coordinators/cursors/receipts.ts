@@ -1,23 +1,21 @@
 /**
- * Records of shared cursors that were written to one client's connection, until they count as
- * delivered.
+ * Decides when the shared-cursor records written to a connection count as delivered.
  *
- * Neither protocol has an acknowledgement. What is written may be lost in this node, on the way, or
- * in the buffers of a client that ends before it reads. So a record counts as delivered when one of
- * these shows it:
- * - Later commands: if a client never has more than n unanswered commands, it has read all but n
- *   replies when it sends one more. n is the most that this connection has had.
- * - The client has ended its side, and the connection was closed properly.
- * - The connection has stayed intact for `WHOLE_MS` since the operating system took the reply.
- *   Clients that wait for the next records cannot wait for ever for one that says nothing more.
+ * Neither protocol has acknowledgements, and a reply can be lost on this node, on the network or in
+ * the client's buffers. Any of these counts as evidence of delivery:
+ * - Later commands. A client that pipelines at most n commands has read all but n replies when it
+ *   sends another. n is the deepest pipeline seen on the connection.
+ * - The client closes the connection cleanly.
+ * - The connection stays up for `ASSUME_DELIVERED_MS` after the kernel accepted the reply. This
+ *   keeps a silent client from blocking the others.
  *
- * If the connection breaks earlier, its records are given back.
+ * If the connection breaks first, its records are released for redelivery.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 import type { Handed } from './handed.ts';
 
-/** Shorter than the wait of a cursor (`CONFIRM_MS_MAX`) and that of the close of a segment. */
-export const WHOLE_MS = 250;
+/** Shorter than `CONFIRM_MS_MAX`, and than the time that a rollover waits for deliveries. */
+export const ASSUME_DELIVERED_MS = 250;
 
 /** Records whose replies were written at once. */
 interface Group {
@@ -32,11 +30,11 @@ export class Receipts {
   readonly #clock: Clock;
   /** In the order in which they were written. */
   #groups: Group[] = [];
-  /** Most connections never get a record, and need not look at `#groups` for each command. */
+  /** Most connections never get a record, and need not poll at `#groups` for each command. */
   #hasHanded = false;
-  #cameCount = 0;
+  #receivedCount = 0;
   #repliedCount = 0;
-  #unansweredMax = 1;
+  #outstandingMax = 1;
   #timer: Timer | null = null;
 
   constructor(clock: Clock) {
@@ -48,11 +46,11 @@ export class Receipts {
    * that follow.
    */
   came(count: number): void {
-    this.#cameCount += count;
-    const unanswered = this.#cameCount - this.#repliedCount;
-    this.#unansweredMax = Math.max(this.#unansweredMax, unanswered);
+    this.#receivedCount += count;
+    const outstanding = this.#receivedCount - this.#repliedCount;
+    this.#outstandingMax = Math.max(this.#outstandingMax, outstanding);
     if (this.#hasHanded && this.#groups.length > 0)
-      this.#settleUpTo(this.#cameCount - this.#unansweredMax);
+      this.#settleUpTo(this.#receivedCount - this.#outstandingMax);
   }
 
   /**
@@ -72,14 +70,14 @@ export class Receipts {
     };
   }
 
-  /** @param isInOrder - Both sides had announced the end, and everything was sent. */
-  closed(isInOrder: boolean): void {
+  /** @param isClean - The close was clean: both sides ended, and everything was sent. */
+  closed(isClean: boolean): void {
     this.#timer?.cancel();
     this.#timer = null;
     const groups = this.#groups;
     this.#groups = [];
     for (const { handed, releasedAtMs } of groups) {
-      for (const each of handed) each.settle(isInOrder && releasedAtMs !== null);
+      for (const each of handed) each.settle(isClean && releasedAtMs !== null);
     }
   }
 
@@ -96,7 +94,7 @@ export class Receipts {
   #planTimer(): void {
     const sinceMs = this.#groups[0]?.releasedAtMs ?? null;
     if (this.#timer !== null || sinceMs === null) return;
-    const delayMs = Math.max(0, sinceMs + WHOLE_MS - this.#clock.monotonicMs());
+    const delayMs = Math.max(0, sinceMs + ASSUME_DELIVERED_MS - this.#clock.monotonicMs());
     this.#timer = this.#clock.setTimer(delayMs, () => {
       this.#timer = null;
       // Compare with the time that the timer was set for, because the clock may be slightly behind

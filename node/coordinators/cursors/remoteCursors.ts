@@ -1,7 +1,6 @@
 /**
- * The shared cursors of other nodes, from which this node's clients get records. Each request names
- * the last answer of that node that this one has received and kept. So records in a lost answer
- * come again, before anything newer (TakeNext).
+ * Takes records from the shared cursors of other nodes (TakeNext). Each request acknowledges the
+ * previous response, so the records of a lost response are redelivered before newer ones.
  */
 import type { WalrusError } from '../../../base/errors.ts';
 import type { NextRecord } from '../../../protocol/client/getNext.ts';
@@ -11,15 +10,15 @@ import type { Handed } from './handed.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
-/** How long another node may take to answer. */
-const ASK_TIMEOUT_MS = 1000;
+/** How long another node may take to respond. */
+const REQUEST_TIMEOUT_MS = 1000;
 
-/** What another node has. */
-export interface Answer {
+/** The outcome of a TakeNext request. */
+export interface RemoteResult {
   readonly handed: readonly Handed[];
-  /** Partitions of which it has no more records. It says nothing about the others. */
+  /** The partitions that are confirmed to have no more records. */
   readonly ended: ReadonlySet<number>;
-  /** Why it could not be asked. */
+  /** Why the request failed. */
   readonly failure: WalrusError | null;
 }
 
@@ -27,7 +26,7 @@ export class RemoteCursors {
   readonly #context: ServerContext;
   readonly #deliveries: Deliveries;
   /**
-   * By topic and node: the last request whose answer this node received and kept (TakeNext,
+   * By topic and node: the last request whose response this node received and kept (TakeNext,
    * `received`).
    */
   readonly #received = new Map<string, Map<string, number>>();
@@ -57,7 +56,7 @@ export class RemoteCursors {
   /**
    * Takes up to `count` records from the partitions of a topic that the node at an address leads.
    */
-  async ask(address: string, topic: string, count: number): Promise<Answer> {
+  async take(address: string, topic: string, count: number): Promise<RemoteResult> {
     const { rpc, identity } = this.#context.parts;
     const received = this.#receivedOf(topic);
     this.#sequence += 1;
@@ -70,7 +69,7 @@ export class RemoteCursors {
         sequence,
         received: received.get(address) ?? 0,
       };
-      const { records, ended } = await rpc.call(address, TAKE_NEXT, request, ASK_TIMEOUT_MS);
+      const { records, ended } = await rpc.call(address, TAKE_NEXT, request, REQUEST_TIMEOUT_MS);
       received.set(address, sequence);
       return {
         handed: records.map((each) => this.#from({ address, topic, sequence }, each)),
@@ -91,7 +90,7 @@ export class RemoteCursors {
     return {
       ...record,
       settle: (wasDelivered) => {
-        // If the next request overtakes this one, it says so itself.
+        // The next request may overtake this report, so it must not acknowledge the response.
         const received = this.#receivedOf(topic);
         if (!wasDelivered && received.get(address) === sequence) received.delete(address);
         this.#deliveries.settle(address, { topic, partition }, { offset: at, wasDelivered });

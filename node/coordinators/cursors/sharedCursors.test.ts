@@ -3,7 +3,7 @@ import type { TakeNextResponse } from '../../../protocol/peer/requests.ts';
 import { offset } from '../../../base/units.ts';
 import type { TopicRecord } from '../../state/types.ts';
 import { SharedCursors } from './sharedCursors.ts';
-import type { CursorServices } from './sharedCursors.ts';
+import type { CursorServices } from './localCursors.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
 
 const RECORD = { partition: 1, offset: offset(8), value: new Uint8Array(0) };
@@ -11,16 +11,16 @@ const RECORD = { partition: 1, offset: offset(8), value: new Uint8Array(0) };
 /**
  * A node that leads no partition of a topic itself.
  * @param leaders - The address of each partition's leader, as far as this node knows.
- * @param answers - What those who are asked answer, one after the other.
+ * @param responses - The leaders' responses, in order.
  */
-function world(leaders: readonly string[], answers: readonly Partial<TakeNextResponse>[]) {
-  const asked: string[] = [];
+function world(leaders: readonly string[], responses: readonly Partial<TakeNextResponse>[]) {
+  const polled: string[] = [];
   const happened: string[] = [];
   const call = (address: string) => {
-    const answer = answers[asked.length];
-    asked.push(address);
-    happened.push(`ask ${address}`);
-    return Promise.resolve({ records: [], ended: [], ...answer });
+    const response = responses[polled.length];
+    polled.push(address);
+    happened.push(`request ${address}`);
+    return Promise.resolve({ records: [], ended: [], ...response });
   };
   const parts = {
     rpc: { handle: () => undefined, call },
@@ -42,7 +42,7 @@ function world(leaders: readonly string[], answers: readonly Partial<TakeNextRes
     return Promise.resolve();
   };
   const context = { clock: new ManualClock(), limits: { requestTimeoutMs: 1000 }, parts };
-  // Doubles: who only asks others needs nothing else of its own node.
+  // Doubles: a node that only forwards needs nothing else.
   const services = { context, router, progress: { moved } } as unknown as CursorServices;
   const cursors = new SharedCursors(services);
   const get = () =>
@@ -56,10 +56,10 @@ function world(leaders: readonly string[], answers: readonly Partial<TakeNextRes
 }
 
 describe('a shared cursor whose partitions others lead', () => {
-  test('is at its end when each of them has looked at every partition', async () => {
+  test('is at its end once the leaders have confirmed every partition', async () => {
     const { get, happened } = world(['a', 'b', 'a'], [{ ended: [0, 2] }, { ended: [1] }]);
     expect(await get()).toBe('EMPTY');
-    expect(happened).toEqual(['ask a', 'ask b']);
+    expect(happened).toEqual(['request a', 'request b']);
   });
 
   test.each([
@@ -71,7 +71,7 @@ describe('a shared cursor whose partitions others lead', () => {
       const late = [{ ended }, { records: [RECORD] }];
       const { get, happened } = world(leaders, late);
       expect(await get()).toBe('8');
-      expect(happened).toEqual(['ask a', 'wait', 'ask a']);
+      expect(happened).toEqual(['request a', 'wait', 'request a']);
     },
   );
 });

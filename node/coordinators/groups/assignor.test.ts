@@ -6,7 +6,7 @@ import type { Assignee } from './assignor.ts';
 const COUNTS: Readonly<Record<string, number>> = { a: 6, b: 5, c: 1 };
 const countOf = (topic: string): number => COUNTS[topic] ?? 0;
 
-function sharer(memberId: string, topics: readonly string[], reading: Assignee['reading'] = []) {
+function assignee(memberId: string, topics: readonly string[], reading: Assignee['reading'] = []) {
   return { memberId, topics, reading };
 }
 
@@ -14,7 +14,7 @@ function keys(share: Assignee['reading'] | undefined): readonly string[] {
   return (share ?? []).map(({ topic, partition }) => `${topic}${partition}`);
 }
 
-/** Shares out until nothing changes any more, as members join again with what they read. */
+/** Rebalances until the assignment is stable. Members rejoin with the partitions they own. */
 function settled(members: readonly Assignee[]): readonly Assignee[] {
   for (let round = 0; round < 20; round += 1) {
     const shares = assignPartitions(members, countOf);
@@ -26,27 +26,27 @@ function settled(members: readonly Assignee[]): readonly Assignee[] {
 }
 
 describe('assignPartitions()', () => {
-  test('gives what somebody reads to another member only once it is free', () => {
-    const first = settled([sharer('one', ['a'])]);
-    const shares = assignPartitions([...first, sharer('two', ['a'])], countOf);
+  test('reassigns a partition only after its owner has revoked it', () => {
+    const first = settled([assignee('one', ['a'])]);
+    const shares = assignPartitions([...first, assignee('two', ['a'])], countOf);
     expect([keys(shares.get('one')), keys(shares.get('two'))]).toEqual([['a0', 'a1', 'a2'], []]);
-    const later = settled([...first, sharer('two', ['a'])]);
+    const later = settled([...first, assignee('two', ['a'])]);
     expect(later.map(({ reading }) => keys(reading).length)).toEqual([3, 3]);
     expect(keys(later[0]?.reading)).toEqual(['a0', 'a1', 'a2']);
   });
 
   test('spreads each topic', () => {
-    const one = settled([sharer('one', ['a', 'b'])]);
-    const both = settled([...one, sharer('two', ['a', 'b'])]);
+    const one = settled([assignee('one', ['a', 'b'])]);
+    const both = settled([...one, assignee('two', ['a', 'b'])]);
     for (const { reading } of both) {
       expect(reading.filter(({ topic }) => topic === 'a')).toHaveLength(3);
     }
   });
 
-  test('lets the first keep what two say that they read', () => {
+  test('leaves a partition that two members claim with the first', () => {
     const reading = [{ topic: 'c', partition: 0 }];
     const shares = assignPartitions(
-      [sharer('one', ['c'], reading), sharer('two', ['c'], reading)],
+      [assignee('one', ['c'], reading), assignee('two', ['c'], reading)],
       countOf,
     );
     expect([keys(shares.get('one')), keys(shares.get('two'))]).toEqual([['c0'], []]);
@@ -57,10 +57,10 @@ describe('assignPartitions()', () => {
     fc.record({ topic: fc.constantFrom('a', 'b', 'c', 'gone'), partition: fc.nat(7) }),
   );
 
-  test('ends with one reader for each partition, and with even shares', () => {
+  test('converges on a balanced assignment with one owner per partition', () => {
     fc.assert(
-      fc.property(fc.array(fc.tuple(topics, reading), { minLength: 1, maxLength: 8 }), (wishes) => {
-        const members = settled(wishes.map(([all, read], i) => sharer(String(i), all, read)));
+      fc.property(fc.array(fc.tuple(topics, reading), { minLength: 1, maxLength: 8 }), (inputs) => {
+        const members = settled(inputs.map(([all, read], i) => assignee(String(i), all, read)));
         const read = members.flatMap((member) => keys(member.reading));
         const wanted = new Set(members.flatMap((member) => member.topics));
         const count = [...wanted].reduce((sum, topic) => sum + countOf(topic), 0);

@@ -1,23 +1,22 @@
 /**
- * Shares out partitions among the members of a group, evenly and with as few moves as possible.
- * What has to move is given to nobody at first: its reader learns that it has to stop, and joins
- * again without it. Only then somebody else gets it. So no partition has two readers, and all
- * others are read on. Pure.
+ * A cooperative sticky assignor: balances partitions across members with as few moves as possible.
+ * A partition that must move stays unassigned until its owner has revoked it and rejoined. So no
+ * partition ever has two owners, and the others are consumed without a pause. Pure.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { Share } from '../../../protocol/client/joinGroup.ts';
 
-/** What a member wants, and what it has. */
+/** A member's subscription and the partitions that it owns. */
 export interface Assignee {
   readonly memberId: string;
   readonly topics: readonly string[];
-  /** If several members say that they read a partition, the first one keeps it. */
+  /** If several members claim a partition, the first one keeps it. */
   readonly reading: Share;
 }
 
 type Partition = Share[number];
 
-/** What a member is to read in the end. */
+/** A member's target assignment. */
 class Target {
   readonly memberId: string;
   readonly topics: ReadonlySet<string>;
@@ -44,7 +43,7 @@ class Target {
     return [...this.#byTopic.values()].flat();
   }
 
-  /** Of which topic a partition would best go to another member; undefined if it reads none. */
+  /** The best topic to move a partition from; undefined if `other` subscribes to none of them. */
   #topicFor(other: Target): string | undefined {
     const surplus = (topic: string): number => this.countOf(topic) - other.countOf(topic);
     return [...this.#byTopic.keys()]
@@ -66,28 +65,28 @@ class Target {
 }
 
 /**
- * @param countOf - How many partitions a topic has.
- * @returns what each member may read now, by its id.
+ * @param countOf - Returns a topic's partition count.
+ * @returns the assignments for this generation, by member id.
  */
 export function assignPartitions(
   members: readonly Assignee[],
   countOf: (topic: string) => number,
 ): ReadonlyMap<string, Share> {
   const targets = members.map((member) => new Target(member));
-  const readers = readersOf(members, countOf);
+  const owners = ownersOf(members, countOf);
   const byId = new Map(targets.map((target) => [target.memberId, target]));
   const free: Partition[] = [];
   for (const topic of new Set(members.flatMap(({ topics }) => topics))) {
     for (let partition = 0; partition < countOf(topic); partition += 1) {
-      const reader = byId.get(readers.get(keyOf({ topic, partition })) ?? '');
-      if (reader === undefined) free.push({ topic, partition });
-      else reader.add({ topic, partition });
+      const owner = byId.get(owners.get(keyOf({ topic, partition })) ?? '');
+      if (owner === undefined) free.push({ topic, partition });
+      else owner.add({ topic, partition });
     }
   }
-  for (const partition of free) poorest(targets, partition.topic).add(partition);
-  even(targets);
+  for (const partition of free) leastLoaded(targets, partition.topic).add(partition);
+  balance(targets);
   const mayRead = (memberId: string, partition: Partition): boolean =>
-    (readers.get(keyOf(partition)) ?? memberId) === memberId;
+    (owners.get(keyOf(partition)) ?? memberId) === memberId;
   return new Map(
     targets.map((target) => [
       target.memberId,
@@ -100,41 +99,41 @@ function keyOf({ topic, partition }: Partition): string {
   return `${topic}/${partition}`;
 }
 
-/** Who reads each partition now, if it still wants the topic. */
-function readersOf(
+/** The current owner of each partition, if it still subscribes to the topic. */
+function ownersOf(
   members: readonly Assignee[],
   countOf: (topic: string) => number,
 ): ReadonlyMap<string, string> {
-  const readers = new Map<string, string>();
+  const owners = new Map<string, string>();
   for (const { memberId, topics, reading } of members) {
     for (const partition of reading) {
-      const isThere = partition.partition < countOf(partition.topic);
+      const exists = partition.partition < countOf(partition.topic);
       const key = keyOf(partition);
-      if (isThere && topics.includes(partition.topic) && !readers.has(key)) {
-        readers.set(key, memberId);
+      if (exists && topics.includes(partition.topic) && !owners.has(key)) {
+        owners.set(key, memberId);
       }
     }
   }
-  return readers;
+  return owners;
 }
 
 /** The member with the fewest partitions, and among these the one with the fewest of the topic. */
-function poorest(targets: readonly Target[], topic: string): Target {
+function leastLoaded(targets: readonly Target[], topic: string): Target {
   const rank = (target: Target): number => target.count + target.countOf(topic) / 2 ** 32;
   return targets
     .filter((target) => target.topics.has(topic))
     .reduce((best, target) => (rank(target) < rank(best) ? target : best));
 }
 
-/** Moves partitions from those with more to those with less. Each move makes them more even. */
-function even(targets: readonly Target[]): void {
+/** Moves partitions to the least loaded members. Every move reduces the imbalance. */
+function balance(targets: readonly Target[]): void {
   const open = new Set(targets);
   while (open.size > 0) {
-    const poor = [...open].reduce((least, each) => (each.count < least.count ? each : least));
-    const rich = targets
-      .filter(({ count }) => count > poor.count + 1)
+    const recipient = [...open].reduce((least, each) => (each.count < least.count ? each : least));
+    const donors = targets
+      .filter(({ count }) => count > recipient.count + 1)
       .sort((a, b) => b.count - a.count);
-    // Who can get no more now cannot get more later, either.
-    if (!rich.some((each) => each.giveTo(poor))) open.delete(poor);
+    // A member that cannot receive a partition now cannot receive one later.
+    if (!donors.some((each) => each.giveTo(recipient))) open.delete(recipient);
   }
 }

@@ -1,4 +1,4 @@
-/** The positions of consumer groups: CommitPositions, FetchPositions, DeleteGroup, ListGroups. */
+/** Committed offsets of groups: CommitPositions, FetchPositions, DeleteGroup and ListGroups. */
 import { assert } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/quoting.ts';
@@ -35,9 +35,9 @@ export class CommittedOffsets {
   }
 
   /**
-   * Commits all positions or none.
-   * @throws {WalrusError} CONFLICT, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, LIMIT_REACHED ... of the
-   *   first refused; TOO_LARGE.
+   * Commits offsets atomically.
+   * @throws {WalrusError} TOO_LARGE, or the error of the first rejected offset, such as CONFLICT,
+   *   TOPIC_NOT_FOUND, PARTITION_NOT_FOUND or LIMIT_REACHED.
    */
   async commit(request: CommitPositionsRequest): Promise<CommitPositionsResponse> {
     const { group, unchangedSince, positions } = request;
@@ -48,18 +48,18 @@ export class CommittedOffsets {
       positions,
     };
     const outcome = await this.#committer.commit(positions.length, () => commit);
-    assert(outcome !== null, 'This commit is never given up');
-    const { index: metadataEpoch, refusal } = outcome;
-    if (refusal === null) return { metadataEpoch };
-    const { topic, partition } = positions[refusal.position] ?? { topic: '', partition: 0 };
-    const message = `Cannot commit the position of group ${quoted(group)} in ${topic}/${partition}`;
+    assert(outcome !== null, 'This commit is never withdrawn');
+    const { index: metadataEpoch, rejection } = outcome;
+    if (rejection === null) return { metadataEpoch };
+    const { topic, partition } = positions[rejection.position] ?? { topic: '', partition: 0 };
+    const message = `Cannot commit the offset of group ${quoted(group)} in ${topic}/${partition}`;
     const details = { topic, partition, metadataEpoch };
-    throw new WalrusError(refusal.code, `${message}: ${reasonOf(refusal.code)}`, { details });
+    throw new WalrusError(rejection.code, `${message}: ${reasonOf(rejection.code)}`, { details });
   }
 
   /**
-   * The positions that are committed now, including the latest ones of other nodes.
-   * @throws {WalrusError} GROUP_NOT_FOUND when all positions are asked for and there are none.
+   * Returns committed offsets, including those just committed through other nodes.
+   * @throws {WalrusError} GROUP_NOT_FOUND if all offsets are requested and there are none.
    */
   async fetch({ group, partitions }: FetchPositionsRequest): Promise<FetchPositionsResponse> {
     await this.#router.barrier();
@@ -88,7 +88,7 @@ export class CommittedOffsets {
     await this.#router.barrier();
     const { metadata } = this.#router;
     const isEmpty = metadata.featureLevel >= GROUPS_LEVEL && !metadata.groupMembers.has(group);
-    // Of a group with members, only the offsets can be deleted.
+    // If the group has members, only its offsets can be deleted.
     const isFound = isEmpty ? hasGroup(metadata, group) : metadata.groups.has(group);
     if (!isFound) throw groupNotFound(group);
     const { lastApplied: unchangedSince } = metadata;
@@ -104,8 +104,8 @@ export class CommittedOffsets {
   }
 }
 
-/** The error for a group that has no positions. */
+/** The error for a group without committed offsets. */
 export function groupNotFound(group: string): WalrusError {
-  const message = `There is no group ${quoted(group)}: no positions are saved under this name`;
+  const message = `There is no group ${quoted(group)}: it has no committed offsets`;
   return new WalrusError('GROUP_NOT_FOUND', message, { details: { group } });
 }

@@ -10,11 +10,10 @@ import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import { MAX_COMMAND_PAYLOAD_BYTES } from '../../state/limits.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
-import { ClassicGroup } from './classic/classicGroup.ts';
-import type { GroupMemory } from './classic/members.ts';
-import { decodeMembers, encodeMembers } from './classic/storedMembers.ts';
+import type { Group, GroupMemory } from './group.ts';
+import { restoreGroup } from './restoreGroup.ts';
 
-/** How much is kept of a client id in a member id, and of the protocol type of an empty group. */
+/** Truncates the client id in a member id, and the protocol type of an empty group. */
 const LABEL_LENGTH_MAX = 200;
 
 export interface CoordinatedGroupOptions {
@@ -27,11 +26,11 @@ export interface CoordinatedGroupOptions {
 
 export class CoordinatedGroup {
   readonly #options: CoordinatedGroupOptions;
-  readonly group: ClassicGroup;
+  readonly group: Group;
   readonly epoch: LogIndex;
   /** When it was last seen with members. */
   usedMs: number;
-  /** Resolves after the last command that is planned. */
+  /** Resolves after the last queued command. */
   #storing = Promise.resolve();
   /** Whether that command has yet to read the members. */
   #isPlanned = false;
@@ -46,17 +45,17 @@ export class CoordinatedGroup {
     this.epoch = epoch;
     this.usedMs = clock.monotonicMs();
     let idCount = 0;
-    this.group = new ClassicGroup({
+    const { metadata } = parts.metadata;
+    const members = metadata.groupMembers.get(name) ?? null;
+    const stored = { ...groupRecordOf(metadata, name), members };
+    this.group = restoreGroup(stored, {
       clock,
       memory,
       newMemberId: (prefix) => `${label(prefix)}-${epoch}-${(idCount += 1)}`,
       onChange: () => this.store(),
       isThrottled: (address) => paces.isThrottled(address),
     });
-    const { metadata } = parts.metadata;
-    const stored = metadata.groupMembers.get(name);
-    this.group.restore({ ...groupRecordOf(metadata, name), members: decodeMembers(stored) });
-    if (stored !== undefined && this.group.isEmpty) this.store();
+    if (members !== null && this.group.isEmpty) this.store();
   }
 
   get isClosed(): boolean {
@@ -100,7 +99,6 @@ export class CoordinatedGroup {
   #command(): CommandOf<'StoreMembers'> {
     const { context, name: group, epoch } = this.#options;
     const { generation, protocolType, members } = this.group.stored();
-    const encoded = members === null ? null : encodeMembers(members);
     return {
       type: 'StoreMembers',
       group,
@@ -108,15 +106,15 @@ export class CoordinatedGroup {
       unchangedSince: context.parts.metadata.metadata.lastApplied,
       protocolType: label(protocolType),
       generation,
-      members: (encoded?.length ?? 0) > MAX_COMMAND_PAYLOAD_BYTES ? new Uint8Array(0) : encoded,
+      members: (members?.length ?? 0) > MAX_COMMAND_PAYLOAD_BYTES ? new Uint8Array(0) : members,
     };
   }
 
-  /** Tells the waiting members to find the coordinator again. What is stored stays. */
+  /** Makes waiting members rediscover the coordinator. The stored state remains. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.group.close();
+    this.group.stop();
     this.#options.onClosed();
   }
 }

@@ -1,4 +1,4 @@
-/** Who is in a group, whichever node coordinates it, and whatever protocol its members speak. */
+/** Describes a group's members from any node, whichever protocol they use. */
 import { isWalrusError } from '../../../base/errors.ts';
 import type { GroupMember } from '../../../protocol/client/describeGroup.ts';
 import type { Share } from '../../../protocol/client/joinGroup.ts';
@@ -9,14 +9,14 @@ import type { GroupCoordinator } from './groupCoordinator.ts';
 import { shareOf } from './membership.ts';
 import type { DescribedMember } from './types.ts';
 
-/** How long the coordinator may take to answer. */
-const ASK_TIMEOUT_MS = 1000;
+/** How long the coordinator may take to respond. */
+const REQUEST_TIMEOUT_MS = 1000;
 
 export class DescribedMembers {
   readonly #context: ServerContext;
   readonly #router: Router;
 
-  /** Registers the request of other nodes. */
+  /** Registers the peer request handler. */
   constructor(context: ServerContext, router: Router, coordinator: GroupCoordinator) {
     this.#context = context;
     this.#router = router;
@@ -26,7 +26,7 @@ export class DescribedMembers {
     });
   }
 
-  /** undefined while the coordinator does not answer. */
+  /** undefined while the coordinator does not respond. */
   async of(group: string): Promise<readonly GroupMember[] | undefined> {
     const coordinator = this.#router.metadata.coordinators.get(group);
     if (coordinator === undefined) return [];
@@ -34,7 +34,7 @@ export class DescribedMembers {
     if (address === null) return undefined;
     try {
       const { rpc } = this.#context.parts;
-      return (await rpc.call(address, GROUP_MEMBERS, { group }, ASK_TIMEOUT_MS)).members;
+      return (await rpc.call(address, GROUP_MEMBERS, { group }, REQUEST_TIMEOUT_MS)).members;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       return undefined;
@@ -47,7 +47,7 @@ function describe(member: DescribedMember): GroupMember {
   return { memberId, clientName, address, reads: readsOf(assignment) };
 }
 
-/** Members that are no consumers, such as workers of Kafka Connect, share something else. */
+/** The assignments of non-consumers, such as Kafka Connect workers, are not partitions. */
 function readsOf(assignment: Uint8Array): Share {
   try {
     return shareOf(assignment);

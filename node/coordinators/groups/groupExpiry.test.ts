@@ -44,7 +44,7 @@ function stage({ groupRetentionMs = 0, level = 3 } = {}) {
       unchangedSince: state.lastApplied,
       positions,
     }));
-    return outcome?.refusal?.code ?? 'ok';
+    return outcome?.rejection?.code ?? 'ok';
   };
   const passDays = async (days: number) => {
     await clock.advanceSettled(60_000);

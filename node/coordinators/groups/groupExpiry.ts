@@ -14,7 +14,7 @@ const PASS_MS = 60_000;
 const EVICTABLE_MS = 7 * 24 * 3_600_000;
 /** How many groups one command deletes, and so one eviction. */
 const BATCH_COUNT = 100;
-/** How long an eviction that found nothing is not repeated: it scans all groups. */
+/** The backoff after an eviction that found nothing, because each one scans all groups. */
 const EVICTION_PAUSE_MS = 1000;
 
 interface IdleGroup {

@@ -1,7 +1,7 @@
 /**
- * Groups whose members use our own client library: JoinGroup, Heartbeat and LeaveGroup. The
- * coordinator treats them as those of Kafka clients. But this node shares out the partitions
- * itself, in the name of the leading member, so that all members need only ask for their share.
+ * JoinGroup, Heartbeat and LeaveGroup of the Walrus client library. Its members form classic groups
+ * like Kafka clients, but this node runs the assignor on behalf of the group leader, so a join
+ * takes a single request.
  */
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
@@ -18,16 +18,16 @@ import type { GroupCoordinator } from './groupCoordinator.ts';
 import { assignPartitions } from './assignor.ts';
 import type { GroupProblem, JoinRequest, Joined } from './types.ts';
 
-/** That of Kafka's consumers, so that its tools can show the members. */
+/** The same as for Kafka consumers, so that Kafka's tools can describe the members. */
 const PROTOCOL_TYPE = 'consumer';
-/** No Kafka client knows it, so the members of a group are all of one kind. */
+/** No Kafka client supports this protocol, so a group never mixes both kinds of client. */
 export const PROTOCOL = 'walrus';
 /** A live member may wait this long for another node that throttles it before it can rejoin. */
 const REJOIN_GRACE_MS = 20_000;
 
-/** What a member says about itself, for whoever shares out the partitions. */
-const WISHES = struct({ topics: WANTED_TOPICS, reading: SHARE });
-type Wishes = ValueOf<typeof WISHES>;
+/** A member's metadata: the input of the assignor. */
+const SUBSCRIPTION = struct({ topics: WANTED_TOPICS, reading: SHARE });
+type Subscription = ValueOf<typeof SUBSCRIPTION>;
 
 export class Membership {
   readonly #router: Router;
@@ -39,61 +39,62 @@ export class Membership {
   }
 
   /**
-   * The answer comes once all members have joined.
-   * @throws {WalrusError} NOT_LEADER; TOPIC_NOT_FOUND, PARTITION_NOT_FOUND; INVALID_CONFIG if the
-   *   group has members of another kind; FEATURE_UNAVAILABLE, LIMIT_REACHED.
+   * Resolves once all members have joined.
+   * @throws {WalrusError} NOT_LEADER, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, FEATURE_UNAVAILABLE,
+   *   LIMIT_REACHED; INVALID_CONFIG if the group's members are Kafka clients.
    */
   async join(request: JoinGroupRequest, clientAddress: string): Promise<JoinGroupResponse> {
     const { group } = request;
     for (const { topic, partitionsCount } of request.topics) {
       await this.#router.findPartition({ topic, partition: Math.max(0, partitionsCount - 1) });
     }
-    // If there are more partitions by now, the wish is another one, and all members join again.
+    // Added partitions change the subscription, which triggers a rebalance.
     const topics = request.topics.map(({ topic }) => ({
       topic,
       partitionsCount: this.#countOf(topic),
     }));
-    const wish = joinRequestOf({ ...request, topics }, clientAddress);
-    const answer = await this.#coordinator.join(group, wish);
-    if (answer.problem !== null) return this.#joinAgain(group, answer.problem, answer.memberId);
-    const { memberId, generation, protocolType, protocol } = answer;
+    const joinRequest = joinRequestOf({ ...request, topics }, clientAddress);
+    const response = await this.#coordinator.join(group, joinRequest);
+    if (response.problem !== null)
+      return this.#rejoinOrThrow(group, response.problem, response.memberId);
+    const { memberId, generation, protocolType, protocol } = response;
     const share = await this.#coordinator.sync(group, {
       ...{ memberId, instanceId: null, generation, protocolType, protocol },
-      assignments: this.#assignmentsOf(answer),
+      assignments: this.#assignmentsOf(response),
     });
-    if (share.problem !== null) return this.#joinAgain(group, share.problem, memberId);
+    if (share.problem !== null) return this.#rejoinOrThrow(group, share.problem, memberId);
     return { memberId, joined: { generation, share: shareOf(share.assignment) } };
   }
 
   #assignmentsOf({ memberId, leaderId, members }: Joined): ReadonlyMap<string, Uint8Array> {
     if (memberId !== leaderId) return new Map();
-    const sharers = members.map((member) => {
+    const assignees = members.map((member) => {
       const { topics, reading } = wishesOf(member.metadata);
       return { memberId: member.memberId, topics: topics.map(({ topic }) => topic), reading };
     });
-    const shares = [...assignPartitions(sharers, (topic) => this.#countOf(topic))];
-    return new Map(shares.map(([id, share]) => [id, assignmentOf(share)]));
+    const assignments = [...assignPartitions(assignees, (topic) => this.#countOf(topic))];
+    return new Map(assignments.map(([id, share]) => [id, assignmentOf(share)]));
   }
 
   #countOf(topic: string): number {
     return this.#router.knownTopic(topic)?.partitions.length ?? 0;
   }
 
-  /** @throws {WalrusError} if that does not help. */
-  #joinAgain(group: string, problem: GroupProblem, memberId: string): JoinGroupResponse {
+  /** Tells the member to rejoin. @throws {WalrusError} if that would not help. */
+  #rejoinOrThrow(group: string, problem: GroupProblem, memberId: string): JoinGroupResponse {
     switch (problem) {
       case 'NOT_COORDINATOR':
         throw this.#notCoordinator(group);
       case 'INCONSISTENT_PROTOCOL':
         throw new WalrusError(
           'INVALID_CONFIG',
-          `Cannot join group ${quoted(group)}: its members are Kafka clients, which share partitions in ` +
-            'another way; use another group, or stop them first',
+          `Cannot join group ${quoted(group)}: its members are Kafka clients, which use a different ` +
+            'assignor; use another group, or stop them first',
         );
       case 'FULL':
         throw new WalrusError(
           'LIMIT_REACHED',
-          `Cannot join group ${quoted(group)}: it has no more room`,
+          `Cannot join group ${quoted(group)}: it has reached its member or memory limit`,
         );
       case 'UNKNOWN_MEMBER':
       case 'FENCED_INSTANCE':
@@ -106,8 +107,8 @@ export class Membership {
   }
 
   /**
-   * Positions are saved all or none.
-   * @throws {WalrusError} NOT_LEADER; TOPIC_NOT_FOUND, ... of the first position that is refused.
+   * Renews the session, and commits the request's offsets atomically.
+   * @throws {WalrusError} NOT_LEADER, or the error of the first rejected offset.
    */
   async heartbeat(request: HeartbeatRequest, clientAddress: string): Promise<HeartbeatResponse> {
     const { group, memberId, generation } = request;
@@ -117,11 +118,11 @@ export class Membership {
       leaderEpoch: -1,
     }));
     const claim = { memberId, instanceId: null, generation, clientAddress };
-    const refusal =
+    const rejection =
       positions.length === 0 ? null : await this.#coordinator.commit(group, claim, positions);
-    const problem = refusal ?? (await this.#coordinator.heartbeat(group, claim));
+    const problem = rejection ?? (await this.#coordinator.heartbeat(group, claim));
     if (problem === 'NOT_COORDINATOR') throw this.#notCoordinator(group);
-    return { isSaved: refusal === null, mustJoin: problem !== null };
+    return { isSaved: rejection === null, mustJoin: problem !== null };
   }
 
   /** @throws {WalrusError} NOT_LEADER */
@@ -140,13 +141,13 @@ export class Membership {
 function joinRequestOf(request: JoinGroupRequest, clientAddress: string): JoinRequest {
   const { memberId, clientName: clientId, sessionTimeoutMs, topics, reading } = request;
   const metadata = new ByteWriter();
-  WISHES.write(metadata, { topics, reading });
+  SUBSCRIPTION.write(metadata, { topics, reading });
   return {
     ...{ memberId, instanceId: null, clientId, clientAddress, sessionTimeoutMs },
     rebalanceTimeoutMs: sessionTimeoutMs + REJOIN_GRACE_MS,
     protocolType: PROTOCOL_TYPE,
     protocols: [{ name: PROTOCOL, metadata: metadata.finish() }],
-    // Otherwise a member whose answer is lost would be in the group twice for a while.
+    // Otherwise a member whose response is lost would be in the group twice for a while.
     isIdGivenFirst: true,
     knowsAssigned: false,
     isReconnect: (before, assignment) =>
@@ -158,9 +159,9 @@ function joinRequestOf(request: JoinGroupRequest, clientAddress: string): JoinRe
  * The library joins again after any failed heartbeat. That needs no rebalance if the member wants
  * the same topics and had no partition to release.
  */
-function isReconnect(before: Wishes, now: Wishes, share: Share): boolean {
+function isReconnect(before: Subscription, now: Subscription, share: Share): boolean {
   const keyOf = ({ topic, partition }: Share[number]): string => `${topic}/${partition}`;
-  const topicsOf = ({ topics }: Wishes): string =>
+  const topicsOf = ({ topics }: Subscription): string =>
     topics.map(({ topic, partitionsCount }) => `${topic}/${partitionsCount}`).join();
   const assigned = new Set(share.map(keyOf));
   return (
@@ -169,9 +170,9 @@ function isReconnect(before: Wishes, now: Wishes, share: Share): boolean {
   );
 }
 
-/** What a member that uses our client library wants and has. */
-export function wishesOf(metadata: Uint8Array): Wishes {
-  return WISHES.read(new ByteReader(metadata, 'what a member of a group wants'));
+/** Decodes the subscription and owned partitions of a Walrus client. */
+export function wishesOf(metadata: Uint8Array): Subscription {
+  return SUBSCRIPTION.read(new ByteReader(metadata, 'the subscription of a group member'));
 }
 
 function assignmentOf(share: Share): Uint8Array {
@@ -185,7 +186,7 @@ function assignmentOf(share: Share): Uint8Array {
 }
 
 /**
- * What a member of any kind reads.
+ * Decodes the assignment of any consumer.
  * @throws {WalrusError} MALFORMED
  */
 export function shareOf(assignment: Uint8Array): Share {

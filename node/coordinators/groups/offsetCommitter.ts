@@ -1,7 +1,7 @@
 /**
- * Commits positions of groups to the metadata in batches. One proposal is in flight at a time, and
- * everything that arrives meanwhile goes into the next one. Positions are read at the last moment,
- * so a position that has advanced is written once.
+ * Batches offset commits into metadata commands. One proposal is in flight at a time, and commits
+ * that arrive meanwhile go into the next. Offsets are read just before the proposal, so only the
+ * latest value is written.
  */
 import { assert } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -13,13 +13,13 @@ import { isFullFor } from '../../state/groupQueries.ts';
 import { MAX_COMMAND_PAYLOAD_BYTES, MAX_POSITIONS_PER_COMMAND } from '../../state/limits.ts';
 import type { GroupExpiry } from './groupExpiry.ts';
 
-/** Why the metadata refuses a commit, and the position that it refuses. */
+/** Why the metadata rejected a commit, and the index of the offending offset. */
 export interface CommitRejection {
   readonly code: ErrorCode;
   readonly position: number;
 }
 
-/** Returns the reason of a refusal, for a message. */
+/** Describes a rejection for an error message. */
 export function reasonOf(code: ErrorCode): string {
   if (code !== 'LIMIT_REACHED') return code;
   return 'the limit of groups or of committed offsets is reached; delete unused groups with `walrus group delete`';
@@ -29,11 +29,11 @@ export function reasonOf(code: ErrorCode): string {
 export interface CommitOutcome {
   /** The index of the command that contained it. */
   readonly index: LogIndex;
-  readonly refusal: CommitRejection | null;
+  readonly rejection: CommitRejection | null;
 }
 
 interface Waiting<Commit> {
-  /** An upper bound of its positions. */
+  /** An upper bound on its number of offsets. */
   readonly count: number;
   /** null: there is nothing to commit any more. */
   readonly commit: () => Commit | null;
@@ -48,7 +48,7 @@ const WAITING_COUNT_MAX = 100_000;
  * idle groups bounds the other retries.
  */
 const SPARE_RETRIES = 5;
-/** The encoded size of a commit or a position without its texts, at most. */
+/** The maximum encoded size of a commit or an offset, excluding strings. */
 const FIXED_BYTES_MAX = 40;
 
 interface AnyCommit {
@@ -61,7 +61,7 @@ export class OffsetCommitter<Commit extends AnyCommit = PositionsCommit> {
   readonly #expiry: GroupExpiry;
   readonly #commandOf: (commits: readonly Commit[]) => Command;
   readonly #waiting: Waiting<Commit>[] = [];
-  #isUnderWay = false;
+  #isProposing = false;
 
   constructor(
     metadata: MetadataService,
@@ -74,8 +74,8 @@ export class OffsetCommitter<Commit extends AnyCommit = PositionsCommit> {
   }
 
   /**
-   * Commits some positions of a group: all or none. At a limit of the cluster, evicts idle groups.
-   * @param count - The highest possible number of positions, up to `MAX_POSITIONS_PER_COMMAND`.
+   * Commits a group's offsets atomically. Evicts idle groups if a cluster limit is reached.
+   * @param count - The maximum number of offsets, up to `MAX_POSITIONS_PER_COMMAND`.
    * @param commit - Called for each proposal. If it returns null, nothing is committed.
    * @returns null if nothing was committed.
    * @throws {WalrusError} TOO_LARGE, OVERLOADED; the failure of the proposal, after which the
@@ -85,7 +85,7 @@ export class OffsetCommitter<Commit extends AnyCommit = PositionsCommit> {
     let spareRetries = SPARE_RETRIES;
     for (;;) {
       const outcome = await this.#enqueue(count, commit);
-      if (outcome?.refusal?.code !== 'LIMIT_REACHED') return outcome;
+      if (outcome?.rejection?.code !== 'LIMIT_REACHED') return outcome;
       const group = commit()?.group;
       if (group === undefined) return null;
       if (!isFullFor(this.#metadata.metadata, group)) spareRetries -= 1;
@@ -95,25 +95,25 @@ export class OffsetCommitter<Commit extends AnyCommit = PositionsCommit> {
 
   #enqueue(count: number, commit: () => Commit | null): Promise<CommitOutcome | null> {
     if (count > MAX_POSITIONS_PER_COMMAND) {
-      const bound = `up to ${MAX_POSITIONS_PER_COMMAND} are taken`;
-      const message = `Cannot commit ${count} positions at once: ${bound}`;
+      const bound = `the limit is ${MAX_POSITIONS_PER_COMMAND}`;
+      const message = `Cannot commit ${count} offsets at once: ${bound}`;
       return Promise.reject(new WalrusError('TOO_LARGE', message));
     }
     if (this.#waiting.length >= WAITING_COUNT_MAX) {
-      const message = `Cannot commit a position: ${this.#waiting.length} others are waiting`;
+      const message = `Cannot commit offsets: ${this.#waiting.length} commits are already queued`;
       return Promise.reject(new WalrusError('OVERLOADED', message));
     }
-    const answer = new Promise<CommitOutcome | null>((resolve, reject) => {
+    const response = new Promise<CommitOutcome | null>((resolve, reject) => {
       this.#waiting.push({ count, commit, done: resolve, failed: reject });
     });
-    if (!this.#isUnderWay) void this.#run();
-    return answer;
+    if (!this.#isProposing) void this.#run();
+    return response;
   }
 
   async #run(): Promise<void> {
-    this.#isUnderWay = true;
+    this.#isProposing = true;
     while (this.#waiting.length > 0) await this.#propose(...this.#take());
-    this.#isUnderWay = false;
+    this.#isProposing = false;
   }
 
   /** The oldest commits, as many as fit into one command, and at least one. */
@@ -144,11 +144,11 @@ export class OffsetCommitter<Commit extends AnyCommit = PositionsCommit> {
     try {
       const result = await this.#metadata.propose(this.#commandOf(commits));
       if (!result.ok) throw new WalrusError(result.code, result.message);
-      assert(result.value.type === 'Positions', 'A commit says what it refused');
+      assert(result.value.type === 'Positions', 'A commit must report its rejections');
       const { index, refused } = result.value;
-      const refusals = new Map<number, RefusedCommit>(refused.map((each) => [each.index, each]));
+      const rejections = new Map<number, RefusedCommit>(refused.map((each) => [each.index, each]));
       for (const [at, { done }] of members.entries()) {
-        done({ index, refusal: refusals.get(at) ?? null });
+        done({ index, rejection: rejections.get(at) ?? null });
       }
     } catch (error) {
       if (!isWalrusError(error)) throw error;

@@ -1,13 +1,13 @@
 /**
- * The ends of the open segments that this node leads, for the metadata leader: only those that have
- * changed since it asked last, so that idle partitions take no room in an answer.
+ * Reports the high watermarks of the segments that this node leads to the metadata leader. A
+ * response has only those that changed, so idle partitions cost nothing.
  */
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import { CHANGED_ENDS } from '../../../protocol/peer/lag.ts';
 import type { EndsResponse } from '../../../protocol/peer/lag.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 
-/** Versions of one start of a node. Those of a later start are higher. */
+/** The range of versions for one boot. A later boot uses higher ones. */
 const VERSIONS_PER_BOOT = 2 ** 32;
 
 interface KnownEnd {

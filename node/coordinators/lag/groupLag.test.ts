@@ -64,7 +64,7 @@ class World {
     }
   }
 
-  /** Asks one node after the other: each segment has another leader. */
+  /** Tries each node in turn: each segment has another leader. */
   async #produce(topic: string, batches: Uint8Array): Promise<void> {
     const request = { topic, partition: 0, acks: 'quorum', timeoutMs: 5000, batches } as const;
     for (let tries = 0; tries < 100; tries += 1) {
@@ -87,8 +87,8 @@ class World {
   }
 
   async describe(group: string, machine?: Machine): Promise<readonly PositionLag[]> {
-    const answer = await this.wait(this.client(machine).call(APIS.DescribeGroup, { group }));
-    return answer.positions;
+    const response = await this.wait(this.client(machine).call(APIS.DescribeGroup, { group }));
+    return response.positions;
   }
 
   report(machine: Machine) {
@@ -96,7 +96,7 @@ class World {
   }
 }
 
-test('every node tells the same about a group', async () => {
+test('every node reports the same lag', async () => {
   const world = await World.start();
   await world.create('t');
   await world.write('t', 3);
@@ -104,9 +104,9 @@ test('every node tells the same about a group', async () => {
   await world.write('t', 22);
   await world.commit('g', 't', 2);
   for (const machine of world.cluster.machines) {
-    const [position, ...others] = await world.describe('g', machine);
+    const [committed, ...others] = await world.describe('g', machine);
     expect(others).toEqual([]);
-    const { behindMs = 0, ...rest } = position!;
+    const { behindMs = 0, ...rest } = committed!;
     expect(rest).toEqual({
       topic: 't',
       partition: 0,
@@ -127,7 +127,7 @@ test('every node tells the same about a group', async () => {
   await expect(world.describe('nobody')).rejects.toMatchObject({ code: 'GROUP_NOT_FOUND' });
 });
 
-test('a group whose records are deleted goes on at the oldest one, and this is told', async () => {
+test('an offset below the log start is flagged, and lag counts from the log start', async () => {
   const world = await World.start();
   await world.create('t');
   await world.write('t', 12);
@@ -149,7 +149,7 @@ test('the shared cursor of GET is a group, too', async () => {
   expect(await world.wait(world.client().call(APIS.ListGroups, {}))).toEqual({ groups: [] });
 });
 
-test('what a dead leader would know is unknown, and the answer comes in time', async () => {
+test('lag is unknown while the leader is dead, and the response is not delayed', async () => {
   const world = await World.start();
   const { raft } = world.cluster.machines[0]!.parts!;
   await world.cluster.runUntil(() => raft.status().configuration.voters.length === 3, 20_000);
@@ -163,11 +163,11 @@ test('what a dead leader would know is unknown, and the answer comes in time', a
   await world.cluster.run(5000);
   const other = world.cluster.machines.find((machine) => machine !== dead)!;
   const beforeMs = world.cluster.scheduler.nowMs;
-  const [position] = await world.describe('g', other);
+  const [committed] = await world.describe('g', other);
   expect(world.cluster.scheduler.nowMs - beforeMs).toBeLessThan(2500);
-  expect(position).toMatchObject({ topic: 't', offset: 1, logStartOffset: 0 });
-  expect(position).not.toHaveProperty('lag');
-  expect(position).not.toHaveProperty('endOffset');
+  expect(committed).toMatchObject({ topic: 't', offset: 1, logStartOffset: 0 });
+  expect(committed).not.toHaveProperty('lag');
+  expect(committed).not.toHaveProperty('endOffset');
 });
 
 test('the metadata leader reports the groups that are furthest behind', async () => {
@@ -202,7 +202,7 @@ test('the metadata leader reports the groups that are furthest behind', async ()
   ]);
 });
 
-test('a group stands still from when it has something to read', async () => {
+test('a group counts as stalled only once it has lag', async () => {
   const world = await World.start({ nodeCount: 1 });
   await world.create('t');
   await world.write('t', 3);
@@ -217,7 +217,7 @@ test('a group stands still from when it has something to read', async () => {
     return [lag!.records, ...times];
   };
   expect(await after(1)).toEqual([1, 1, 1]);
-  await world.commit('g', 't', 3); // a repeat is no progress
+  await world.commit('g', 't', 3); // the same offset is not progress
   expect(await after(2)).toEqual([1, 3, 3]);
   await world.write('t', 1);
   await world.commit('g', 't', 4);

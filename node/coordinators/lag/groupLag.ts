@@ -1,4 +1,4 @@
-/** How far consumer groups are behind: DescribeGroup, the admin API and the metrics. */
+/** Consumer lag, for DescribeGroup, the admin API and metrics. */
 import type { DescribeGroupResponse, PositionLag } from '../../../protocol/client/describeGroup.ts';
 import type { Unread } from '../../../protocol/peer/lag.ts';
 import type { GroupLagReport } from '../../metrics/metrics.ts';
@@ -13,7 +13,7 @@ import { LagReport } from './lagReport.ts';
 import { OffsetMoves } from './offsetMoves.ts';
 import { UnreadResponder } from './unreadResponder.ts';
 import { UnreadRecords } from './unreadRecords.ts';
-import type { PositionOf } from './unreadRecords.ts';
+import type { PartitionOffset } from './unreadRecords.ts';
 
 export interface GroupLagServices {
   readonly context: ServerContext;
@@ -30,7 +30,7 @@ export class GroupLag {
   readonly #members: DescribedMembers;
   #report: LagReport | null = null;
 
-  /** Registers the requests of other nodes. */
+  /** Registers the peer request handlers. */
   constructor(services: GroupLagServices) {
     const { context, router } = services;
     const { clock, parts } = context;
@@ -45,8 +45,8 @@ export class GroupLag {
   }
 
   /**
-   * Begins to watch positions, and to report all groups while this node leads the metadata.
-   * @param groupsMax - How many groups a report names; 0: there are no reports.
+   * Starts tracking committed offsets, and reporting lag while this node is the metadata leader.
+   * @param groupsMax - The maximum number of groups in a report; 0 disables reports.
    */
   start(groupsMax: number): void {
     const watched = { context: this.#context, unread: this.#unread, moves: this.#moves };
@@ -65,7 +65,7 @@ export class GroupLag {
     return this.#report?.latest ?? null;
   }
 
-  /** The names of all groups, with that of the shared cursors. */
+  /** The names of all groups, including that of the shared cursors. */
   async names(): Promise<readonly string[]> {
     await this.#router.barrier();
     return [...this.#router.metadata.groups.keys()].sort();
@@ -75,27 +75,27 @@ export class GroupLag {
   async describe(group: string): Promise<DescribeGroupResponse> {
     await this.#router.barrier();
     const topics = this.#router.metadata.groups.get(group);
-    const asking = this.#members.of(group);
-    if (topics === undefined && (await asking)?.length === 0) throw groupNotFound(group);
-    const positions: PositionOf[] = [];
+    const describing = this.#members.of(group);
+    if (topics === undefined && (await describing)?.length === 0) throw groupNotFound(group);
+    const positions: PartitionOffset[] = [];
     for (const [topic, ofTopic] of topics ?? []) {
       for (const [partition, { offset }] of ofTopic) {
         if (offset !== undefined) positions.push({ topic, partition, offset });
       }
     }
     positions.sort((a, b) => compare(a.topic, b.topic) || a.partition - b.partition);
-    const [unread, members] = await Promise.all([this.#unread.after(positions), asking]);
+    const [unread, members] = await Promise.all([this.#unread.after(positions), describing]);
     return {
       positions: positions.map((at, index) => this.#lagOf(group, at, unread[index] ?? null)),
       ...(members === undefined ? {} : { members }),
     };
   }
 
-  #lagOf(group: string, position: PositionOf, unread: Unread | null): PositionLag {
+  #lagOf(group: string, committed: PartitionOffset, unread: Unread | null): PositionLag {
     const { metadata } = this.#router;
-    const { topic, partition, offset } = position;
+    const { topic, partition, offset } = committed;
     const { logStartOffset = offset } = partitionRecord(metadata, topic, partition) ?? {};
-    const { forMs, isExact } = this.#moves.unmoved(group, position);
+    const { forMs, isExact } = this.#moves.unmoved(group, committed);
     const known = {
       topic,
       partition,
@@ -106,7 +106,7 @@ export class GroupLag {
     const unmoved = isExact ? { unmovedMs: Math.round(forMs) } : {};
     if (unread === null) return { ...known, ...unmoved };
     const { endOffset, oldestMs } = unread;
-    const lag = Math.max(0, endOffset - nextReadable(metadata, position, offset));
+    const lag = Math.max(0, endOffset - nextReadable(metadata, committed, offset));
     const ageMs = oldestMs === undefined ? undefined : this.#context.clock.wallMs() - oldestMs;
     const behindMs = lag === 0 ? 0 : ageMs;
     const behind = behindMs === undefined ? {} : { behindMs: Math.max(0, behindMs) };

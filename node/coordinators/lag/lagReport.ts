@@ -1,7 +1,6 @@
 /**
- * How far all groups are behind, for the metrics: the metadata leader works it out from time to
- * time in the background. Only groups that have committed, and topics that have new records, are
- * looked at again.
+ * The consumer lag of all groups, for metrics. The metadata leader refreshes it periodically, and
+ * recomputes only groups with new commits and topics with new records.
  */
 import type { Offset } from '../../../base/units.ts';
 import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
@@ -11,26 +10,26 @@ import type { GroupPosition, GroupPositions } from '../../state/types.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { PartitionEnds } from './partitionEnds.ts';
 import type { OffsetMoves } from './offsetMoves.ts';
-import type { PositionOf, UnreadRecords } from './unreadRecords.ts';
+import type { PartitionOffset, UnreadRecords } from './unreadRecords.ts';
 
 /** Between two reports. */
 export const REPORT_INTERVAL_MS = 15_000;
-/** How many positions are looked at without a pause for other work. */
+/** How many offsets are processed before yielding to the event loop. */
 const SLICE_COUNT = 10_000;
-/** For how many unread records one report asks when they came into the log. */
+/** How many append times one report looks up. */
 const TIMES_COUNT_MAX = 5000;
 
-/** A position with unread records. */
-interface Unfinished extends PositionOf {
+/** A committed offset with lag. */
+interface Lagging extends PartitionOffset {
   /** The oldest unread record. */
   readonly next: Offset;
-  /** When it came into the log; null if nobody knows, undefined before anybody was asked. */
+  /** Its append time; null if unknown, undefined until it is looked up. */
   oldestMs: number | null | undefined;
 }
 
 interface TopicLag {
   readonly records: number;
-  readonly unfinished: readonly Unfinished[];
+  readonly lagging: readonly Lagging[];
 }
 
 interface GroupTotal {
@@ -40,13 +39,13 @@ interface GroupTotal {
   readonly records: number;
 }
 
-const NO_LAG: TopicLag = { records: 0, unfinished: [] };
+const NO_LAG: TopicLag = { records: 0, lagging: [] };
 
 export interface LagReportOptions {
   readonly context: ServerContext;
   readonly unread: UnreadRecords;
   readonly moves: OffsetMoves;
-  /** How many groups the report names; 0: there is none. */
+  /** The maximum number of groups in the report; 0 disables it. */
   readonly groupsMax: number;
 }
 
@@ -101,7 +100,7 @@ export class LagReport {
     return new Promise((resolve) => this.#options.context.clock.setTimer(delayMs, resolve));
   }
 
-  /** What this node knows is only kept up to date while it leads. */
+  /** Drops the cache, which only the metadata leader keeps current. */
   #forget(): void {
     this.#ends.forget();
     this.#lags = new Map();
@@ -134,13 +133,13 @@ export class LagReport {
     const totals = this.#lags;
     for (const group of groups) if (!metadata.groups.has(group)) totals.delete(group);
     let count = 0;
-    for (const [group, positions] of metadata.groups) {
+    for (const [group, offsets] of metadata.groups) {
       const before = totals.get(group)?.lags;
       const isStale = (topic: string): boolean => groups.has(group) || topics.has(topic);
       count += 1;
-      if (before === undefined || [...positions.keys()].some(isStale)) {
-        const lags = this.#lagsOf(positions, before, isStale);
-        for (const { size } of positions.values()) count += size;
+      if (before === undefined || [...offsets.keys()].some(isStale)) {
+        const lags = this.#lagsOf(offsets, before, isStale);
+        for (const { size } of offsets.values()) count += size;
         totals.set(group, { group, lags, records: totalOf(lags) });
       }
       if (count < SLICE_COUNT) continue;
@@ -151,12 +150,12 @@ export class LagReport {
   }
 
   #lagsOf(
-    positions: GroupPositions,
+    offsets: GroupPositions,
     before: GroupTotal['lags'] | undefined,
     isStale: (topic: string) => boolean,
   ): GroupTotal['lags'] {
     const lags = new Map<string, TopicLag>();
-    for (const [topic, ofTopic] of positions) {
+    for (const [topic, ofTopic] of offsets) {
       const known = before?.get(topic);
       const isSame = known !== undefined && !isStale(topic);
       lags.set(topic, isSame ? known : this.#lagOf(topic, ofTopic, known));
@@ -166,14 +165,14 @@ export class LagReport {
 
   #lagOf(
     topic: string,
-    positions: ReadonlyMap<number, GroupPosition>,
+    offsets: ReadonlyMap<number, GroupPosition>,
     before: TopicLag = NO_LAG,
   ): TopicLag {
     const { metadata } = this.#parts.metadata;
-    const known = new Map(before.unfinished.map((each) => [each.partition, each]));
-    const unfinished: Unfinished[] = [];
+    const known = new Map(before.lagging.map((each) => [each.partition, each]));
+    const lagging: Lagging[] = [];
     let records = 0;
-    for (const [partition, { offset }] of positions) {
+    for (const [partition, { offset }] of offsets) {
       if (offset === undefined) continue;
       const next = nextReadable(metadata, { topic, partition }, offset);
       const end = this.#ends.endOf(topic, partition) ?? next;
@@ -181,35 +180,35 @@ export class LagReport {
       records += end - next;
       const earlier = known.get(partition);
       const oldestMs = earlier?.next === next ? earlier.oldestMs : undefined;
-      unfinished.push({ topic, partition, offset, next, oldestMs });
+      lagging.push({ topic, partition, offset, next, oldestMs });
     }
-    return records === 0 ? NO_LAG : { records, unfinished: unfinished.slice() }; // without spare capacity
+    return records === 0 ? NO_LAG : { records, lagging: lagging.slice() }; // without spare capacity
   }
 
-  /** Each record is asked for once, however long a group stands before it. */
+  /** Looks up each record's time once, however long a group stalls on it. */
   async #findTimes(lags: readonly TopicLag[]): Promise<void> {
     const wanted = lags
-      .flatMap(({ unfinished }) => unfinished)
+      .flatMap(({ lagging }) => lagging)
       .filter(({ oldestMs }) => oldestMs === undefined)
       .slice(0, TIMES_COUNT_MAX);
     if (wanted.length === 0) return;
     const found = await this.#options.unread.after(wanted);
-    for (const [index, position] of wanted.entries()) {
+    for (const [index, committed] of wanted.entries()) {
       const unread = found[index] ?? null;
-      if (unread !== null) position.oldestMs = unread.oldestMs ?? null;
+      if (unread !== null) committed.oldestMs = unread.oldestMs ?? null;
     }
   }
 
-  #shown(group: string, topic: string, { records, unfinished }: TopicLag): GroupTopicLag {
+  #shown(group: string, topic: string, { records, lagging }: TopicLag): GroupTopicLag {
     const nowMs = this.#options.context.clock.wallMs();
-    let behindMs = unfinished.length === 0 ? 0 : null;
+    let behindMs = lagging.length === 0 ? 0 : null;
     let stalledMs = 0;
-    for (const position of unfinished) {
-      const { oldestMs = null } = position;
+    for (const committed of lagging) {
+      const { oldestMs = null } = committed;
       const ageMs = oldestMs === null ? null : Math.max(0, nowMs - oldestMs);
       if (ageMs !== null) behindMs = Math.max(behindMs ?? 0, ageMs);
-      // A group that had read everything stands still since the next record came.
-      const { forMs } = this.#options.moves.unmoved(group, position);
+      // A group that had caught up has only been stalled since the next record arrived.
+      const { forMs } = this.#options.moves.unmoved(group, committed);
       stalledMs = Math.max(stalledMs, Math.min(forMs, ageMs ?? forMs));
     }
     return { group, topic, records, behindMs, stalledMs };

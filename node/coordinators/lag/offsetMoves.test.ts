@@ -25,9 +25,9 @@ class Watched {
 
   commit(at: number): void {
     this.state.lastApplied = logIndex(this.state.lastApplied + 1);
-    const position = { offset: offset(at), changedAt: this.state.lastApplied, text: '' };
+    const committed = { offset: offset(at), changedAt: this.state.lastApplied, text: '' };
     const key = { group: 'g', topic: 't', partition: 0 };
-    this.state.putPosition(key, { ...position, rawOffset: position.offset, leaderEpoch: -1 });
+    this.state.putPosition(key, { ...committed, rawOffset: committed.offset, leaderEpoch: -1 });
     const recorder = new ChangeRecorder();
     recorder.groups.add('g');
     for (const tell of this.#listeners) tell(recorder.finish(this.state.lastApplied, false));
@@ -44,7 +44,7 @@ class Watched {
   }
 }
 
-test('a move is seen, a repeated commit is none', () => {
+test('a changed offset counts as a move, and an unchanged one does not', () => {
   const watched = new Watched();
   watched.isCurrent = true;
   watched.moves.start();
@@ -58,7 +58,7 @@ test('a move is seen, a repeated commit is none', () => {
   expect(watched.unmoved(6)).toEqual({ forMs: 0, isExact: true });
 });
 
-test('what a node applies again when it starts are no moves of now', () => {
+test('commits replayed at startup do not count as moves', () => {
   const watched = new Watched();
   watched.moves.start();
   watched.commit(5);

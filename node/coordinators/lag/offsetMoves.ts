@@ -1,28 +1,28 @@
 /**
- * When the positions of groups have changed, as this node has seen it: the metadata keep no times.
- * A look costs something only for groups that have committed since the last one.
+ * Tracks when committed offsets last changed, as seen by this node: the metadata has no commit
+ * times. Each scan visits only the groups that have committed since the previous one.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
-import type { PositionOf } from './unreadRecords.ts';
+import type { PartitionOffset } from './unreadRecords.ts';
 
-const LOOK_MS = 5000;
-/** How many groups are looked at without a pause for other work. */
+const SCAN_MS = 5000;
+/** How many groups are scanned before yielding to the event loop. */
 const SLICE_COUNT = 2000;
 
 interface Seen {
   readonly offset: Offset | undefined;
   /** On the monotonic clock. */
   readonly sinceMs: number;
-  /** Whether it changed then. If not, it did so at some earlier time. */
+  /** false if it changed at an unknown time before `sinceMs`. */
   readonly hasMoved: boolean;
 }
 
 export interface Unmoved {
   readonly forMs: number;
-  /** Whether the position changed then. If not, it did so at some earlier time. */
+  /** false if `forMs` is only a lower bound. */
   readonly isExact: boolean;
 }
 
@@ -32,7 +32,7 @@ export interface MovesOptions {
     readonly metadata: IndexedMetadata;
     onApplied(listener: (change: MetadataChange) => void): void;
   };
-  /** Whether this node has the present metadata. Before that, it applies old commands. */
+  /** Whether this node has caught up with the metadata, rather than replaying old commands. */
   isCurrent(): boolean;
 }
 
@@ -43,8 +43,8 @@ export class OffsetMoves {
   readonly #touched = new Set<string>();
   /** When this node began to watch; null before that. */
   #beganMs: number | null = null;
-  /** The last command before the last look. */
-  #lookedAt = 0;
+  /** The applied index at the last scan. */
+  #scannedIndex = 0;
   #timer: Timer | null = null;
 
   constructor(options: MovesOptions) {
@@ -56,45 +56,45 @@ export class OffsetMoves {
       if (isRestored) for (const group of this.#seen.keys()) this.#touched.add(group);
       const touched = isRestored ? this.#options.metadata.metadata.groups.keys() : groups;
       for (const group of touched) this.#touched.add(group);
-      if (this.#touched.size > 0) this.#lookLater();
+      if (this.#touched.size > 0) this.#scheduleScan();
     });
-    this.#lookLater();
+    this.#scheduleScan();
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  #lookLater(delayMs = LOOK_MS): void {
+  #scheduleScan(delayMs = SCAN_MS): void {
     this.#timer ??= this.#options.clock.setTimer(delayMs, () => {
       this.#timer = null;
-      this.#look();
+      this.#scan();
     });
   }
 
-  #look(): void {
+  #scan(): void {
     const { clock, metadata } = this.#options;
     if (this.#beganMs === null) {
       if (!this.#options.isCurrent()) {
-        this.#lookLater();
+        this.#scheduleScan();
         return;
       }
       this.#beganMs = clock.monotonicMs();
-      this.#lookedAt = metadata.metadata.lastApplied;
+      this.#scannedIndex = metadata.metadata.lastApplied;
       for (const group of metadata.metadata.groups.keys()) this.#touched.add(group);
     }
     let count = 0;
     for (const group of this.#touched) {
-      this.#lookAt(group);
+      this.#scanGroup(group);
       this.#touched.delete(group);
       count += 1;
       if (count === SLICE_COUNT) break;
     }
-    if (this.#touched.size > 0) this.#lookLater(0);
-    else this.#lookedAt = metadata.metadata.lastApplied;
+    if (this.#touched.size > 0) this.#scheduleScan(0);
+    else this.#scannedIndex = metadata.metadata.lastApplied;
   }
 
-  #lookAt(group: string): void {
+  #scanGroup(group: string): void {
     const topics = this.#options.metadata.metadata.groups.get(group);
     if (topics === undefined) {
       this.#seen.delete(group);
@@ -103,15 +103,15 @@ export class OffsetMoves {
     const before = this.#seen.get(group);
     const nowMs = this.#options.clock.monotonicMs();
     const now = new Map<string, Seen>();
-    for (const [topic, positions] of topics) {
-      for (const [partition, { offset, changedAt }] of positions) {
+    for (const [topic, offsets] of topics) {
+      for (const [partition, { offset, changedAt }] of offsets) {
         const key = `${topic}/${partition}`;
         const known = before?.get(key);
         if (known !== undefined && known.offset === offset) {
-          now.set(key, known); // a repeated commit of the same offset is no move
+          now.set(key, known); // committing the same offset again is not progress
           continue;
         }
-        const hasMoved = known !== undefined || changedAt > this.#lookedAt;
+        const hasMoved = known !== undefined || changedAt > this.#scannedIndex;
         const sinceMs = hasMoved ? nowMs : (this.#beganMs ?? nowMs);
         now.set(key, { offset, sinceMs, hasMoved });
       }
@@ -119,11 +119,11 @@ export class OffsetMoves {
     this.#seen.set(group, now);
   }
 
-  /** How long a position has been the same. */
-  unmoved(group: string, { topic, partition, offset }: PositionOf): Unmoved {
+  /** How long a committed offset has been unchanged. */
+  unmoved(group: string, { topic, partition, offset }: PartitionOffset): Unmoved {
     const seen = this.#seen.get(group)?.get(`${topic}/${partition}`);
     if (seen === undefined) return { forMs: 0, isExact: false };
-    if (seen.offset !== offset) return { forMs: 0, isExact: true }; // since the last look
+    if (seen.offset !== offset) return { forMs: 0, isExact: true }; // since the last scan
     return { forMs: this.#options.clock.monotonicMs() - seen.sinceMs, isExact: seen.hasMoved };
   }
 }

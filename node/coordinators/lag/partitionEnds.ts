@@ -1,6 +1,6 @@
 /**
- * Where all partitions end, as the metadata leader hears it from their leaders. Until a leader has
- * answered, its open segment counts as empty.
+ * The metadata leader's view of all high watermarks. An open segment counts as empty until its
+ * leader responds.
  */
 import { isWalrusError } from '../../../base/errors.ts';
 import type { NodeId, Offset, SegmentId } from '../../../base/units.ts';
@@ -9,25 +9,25 @@ import type { NodeParts } from '../../start/nodeParts.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import type { NodeRecord } from '../../state/types.ts';
 
-const ASK_TIMEOUT_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
 export class PartitionEnds {
   readonly #parts: NodeParts;
   readonly #ends = new Map<SegmentId, Offset>();
-  /** The version of each node's last answer. */
+  /** The version of each node's last response. */
   readonly #versions = new Map<NodeId, number>();
 
   constructor(parts: NodeParts) {
     this.#parts = parts;
   }
 
-  /** This node does not lead the metadata (any more). */
+  /** Drops the cache when this node is not the metadata leader. */
   forget(): void {
     this.#ends.clear();
     this.#versions.clear();
   }
 
-  /** Asks all nodes what has changed. @returns the topics that have new records. */
+  /** Polls all nodes for changes. @returns the topics that have new records. */
   async refresh(): Promise<Set<string>> {
     const { metadata } = this.#parts.metadata;
     for (const segmentId of this.#ends.keys()) {
@@ -35,11 +35,11 @@ export class PartitionEnds {
     }
     for (const id of this.#versions.keys()) if (!metadata.nodes.has(id)) this.#versions.delete(id);
     const topics = new Set<string>();
-    await Promise.all([...metadata.nodes.values()].map((node) => this.#ask(node, topics)));
+    await Promise.all([...metadata.nodes.values()].map((node) => this.#request(node, topics)));
     return topics;
   }
 
-  async #ask({ nodeId, peerAddress }: NodeRecord, topics: Set<string>): Promise<void> {
+  async #request({ nodeId, peerAddress }: NodeRecord, topics: Set<string>): Promise<void> {
     const { rpc, metadata } = this.#parts;
     const since = this.#versions.get(nodeId) ?? 0;
     try {
@@ -47,7 +47,7 @@ export class PartitionEnds {
         peerAddress,
         CHANGED_ENDS,
         { since },
-        ASK_TIMEOUT_MS,
+        REQUEST_TIMEOUT_MS,
       );
       this.#versions.set(nodeId, version);
       for (const { segmentId, endOffset } of ends) {

@@ -1,14 +1,14 @@
-/** When a record came into the log, as far as its timestamp can be believed. */
+/** Estimates a record's append time from its timestamp. */
 import type { SegmentRecord } from '../../state/types.ts';
 
 /** How far the clock of a producer may be ahead. */
 const SKEW_MS_MAX = 60_000;
 
 /**
- * Producers set the timestamps, and may import old records or have a wrong clock. But a record is
- * no older in the log than its segment, and not newer than the segment's end.
+ * Clamps a timestamp to its segment's lifetime: producers may import old records or have a wrong
+ * clock.
  * @param timestampMs - In ms since 1970; -1 for none.
- * @returns null if nobody knows.
+ * @returns null if the time is unknown.
  */
 export function appendedAtMs(
   timestampMs: number,

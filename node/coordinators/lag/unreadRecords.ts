@@ -1,6 +1,6 @@
 /**
- * What there is to read after a position. Only a partition's leader knows where it ends, so each
- * leader is asked once for all its positions. Whoever does not answer in time stays unknown.
+ * Finds the backlog after committed offsets. Only a partition's leader knows its high watermark, so
+ * each leader gets one request. If it times out, the backlog stays unknown.
  */
 import { isWalrusError } from '../../../base/errors.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
@@ -10,19 +10,19 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
 
 /** How long all leaders together may take. */
-const ANSWER_MS_MAX = 2000;
+const TOTAL_TIMEOUT_MS = 2000;
 /** How long one of them may take. */
-const ASK_TIMEOUT_MS = 1000;
-/** A partition may be between two leaders, so it is looked for again. */
+const REQUEST_TIMEOUT_MS = 1000;
+/** Retries cover partitions that are changing leader. */
 const ROUNDS_MAX = 3;
 const RETRY_MS = 100;
 
-export interface PositionOf extends PartitionName {
+export interface PartitionOffset extends PartitionName {
   readonly offset: Offset;
 }
 
-interface Question {
-  /** Among the positions that were asked for. */
+interface Query {
+  /** The index in the caller's list. */
   readonly index: number;
   readonly segmentId: SegmentId;
   readonly offset: Offset;
@@ -37,17 +37,17 @@ export class UnreadRecords {
     this.#router = router;
   }
 
-  /** In the order of the positions; null where no leader has answered. */
-  async after(positions: readonly PositionOf[]): Promise<readonly (Unread | null)[]> {
+  /** @returns results in input order; null where no leader responded. */
+  async after(positions: readonly PartitionOffset[]): Promise<readonly (Unread | null)[]> {
     const { clock } = this.#context;
-    const deadlineMs = clock.monotonicMs() + ANSWER_MS_MAX;
+    const deadlineMs = clock.monotonicMs() + TOTAL_TIMEOUT_MS;
     const found = positions.map((): Unread | null => null);
     for (let round = 1; ; round += 1) {
       const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());
-      const timeoutMs = Math.min(leftMs, ASK_TIMEOUT_MS);
-      const questions = this.#questionsFor(positions, found);
+      const timeoutMs = Math.min(leftMs, REQUEST_TIMEOUT_MS);
+      const queries = this.#queriesFor(positions, found);
       await Promise.all(
-        [...questions].map(([address, asked]) => this.#ask(address, asked, { found, timeoutMs })),
+        [...queries].map(([address, batch]) => this.#request(address, batch, { found, timeoutMs })),
       );
       const isOver = round === ROUNDS_MAX || clock.monotonicMs() + RETRY_MS >= deadlineMs;
       if (isOver || !found.includes(null)) return found;
@@ -56,33 +56,33 @@ export class UnreadRecords {
   }
 
   /** What is still unknown, by the address of the leader. */
-  #questionsFor(
-    positions: readonly PositionOf[],
+  #queriesFor(
+    positions: readonly PartitionOffset[],
     found: readonly (Unread | null)[],
-  ): Map<string, Question[]> {
-    const byAddress = new Map<string, Question[]>();
-    for (const [index, position] of positions.entries()) {
-      const leadership = found[index] === null ? this.#router.leadership(position) : undefined;
+  ): Map<string, Query[]> {
+    const byAddress = new Map<string, Query[]>();
+    for (const [index, committed] of positions.entries()) {
+      const leadership = found[index] === null ? this.#router.leadership(committed) : undefined;
       if (leadership === undefined || leadership.type === 'Nobody') continue;
       const { segmentId, leader } = leadership.segment;
       const address = this.#router.addressOf(leader.nodeId) ?? '';
-      const questions = byAddress.get(address) ?? [];
-      questions.push({ index, segmentId, offset: position.offset });
-      byAddress.set(address, questions);
+      const queries = byAddress.get(address) ?? [];
+      queries.push({ index, segmentId, offset: committed.offset });
+      byAddress.set(address, queries);
     }
     return byAddress;
   }
 
-  async #ask(
+  async #request(
     address: string,
-    questions: readonly Question[],
+    queries: readonly Query[],
     { found, timeoutMs }: { found: (Unread | null)[]; timeoutMs: number },
   ): Promise<void> {
     const { rpc } = this.#context.parts;
     try {
-      const request = { positions: questions };
+      const request = { positions: queries };
       const { unread } = await rpc.call(address, UNREAD_RECORDS, request, timeoutMs);
-      for (const [at, { index }] of questions.entries()) found[index] = unread[at] ?? null;
+      for (const [at, { index }] of queries.entries()) found[index] = unread[at] ?? null;
     } catch (error) {
       if (!isWalrusError(error)) throw error; // release 0.1.0 does not know the request
     }

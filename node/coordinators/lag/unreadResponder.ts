@@ -1,6 +1,6 @@
 /**
- * A leader's answers about what there is to read after positions. An answer has the time of the
- * oldest unread record if it was found soon enough.
+ * Serves UnreadRecords on a leader: the high watermark and, if it is found in time, the append time
+ * of the oldest unread record.
  */
 import { isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
@@ -14,30 +14,30 @@ import type { LogReader } from '../../log/read/logReader.ts';
 import type { Router } from '../../log/router.ts';
 import { appendedAtMs } from './recordTime.ts';
 
-/** How long to look for times. The one who asks waits longer. */
+/** The time budget for append times. Shorter than the caller's timeout. */
 const READ_MS_MAX = 500;
-/** How long to read without a pause for other work. */
+/** How long to read before yielding to the event loop. */
 const SLICE_MS = 5;
-/** How many records are read from other nodes for one answer. */
+/** How many records are read from other nodes for one response. */
 const REMOTE_READS_MAX = 32;
 
-export interface AnswerServices {
+export interface ResponderServices {
   readonly context: ServerContext;
   readonly router: Router;
   readonly reader: LogReader;
 }
 
-/** The answers to one request, as far as they are known. */
-interface Answering {
+/** A response under construction. */
+interface PartialResponse {
   readonly unread: (Unread | undefined)[];
   readonly remote: Promise<void>[];
   readonly untilMs: number;
 }
 
 export class UnreadResponder {
-  readonly #services: AnswerServices;
+  readonly #services: ResponderServices;
 
-  constructor(services: AnswerServices) {
+  constructor(services: ResponderServices) {
     this.#services = services;
     services.context.parts.rpc.handle(UNREAD_RECORDS, (request) => this.#serve(request));
   }
@@ -45,27 +45,27 @@ export class UnreadResponder {
   async #serve({ positions }: UnreadRequest): Promise<UnreadResponse> {
     const { clock } = this.#services.context;
     const untilMs = clock.monotonicMs() + READ_MS_MAX;
-    const answering: Answering = { unread: [], remote: [], untilMs };
+    const partial: PartialResponse = { unread: [], remote: [], untilMs };
     let sliceMs = clock.monotonicMs();
-    for (const position of positions) {
-      this.#answer(answering, position);
+    for (const committed of positions) {
+      this.#addResult(partial, committed);
       if (clock.monotonicMs() < sliceMs + SLICE_MS) continue;
       await this.#pause(0);
       sliceMs = clock.monotonicMs();
     }
-    if (answering.remote.length > 0) {
+    if (partial.remote.length > 0) {
       const leftMs = Math.max(0, untilMs - clock.monotonicMs());
-      await Promise.race([Promise.all(answering.remote), this.#pause(leftMs)]);
+      await Promise.race([Promise.all(partial.remote), this.#pause(leftMs)]);
     }
-    return { unread: [...answering.unread] };
+    return { unread: [...partial.unread] };
   }
 
   #pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.#services.context.clock.setTimer(delayMs, resolve));
   }
 
-  #answer(
-    { unread, remote, untilMs }: Answering,
+  #addResult(
+    { unread, remote, untilMs }: PartialResponse,
     { segmentId, offset }: UnreadRequest['positions'][number],
   ): void {
     const { router, context } = this.#services;

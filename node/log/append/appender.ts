@@ -11,7 +11,7 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import type { Router } from '../router.ts';
 import { admitBatches } from './topicPolicy.ts';
 
-/** The longest wait that a request may ask for. */
+/** Caps the timeout of a request. */
 const TIMEOUT_MS_MAX = 600_000;
 
 export interface Produced extends ProduceResponse {
@@ -74,7 +74,7 @@ export class Appender {
   }
 }
 
-/** Returns an expected failure; throws a bug again. */
+/** Returns an expected failure, and rethrows a bug. */
 export function asWalrusError(error: unknown): WalrusError {
   if (isWalrusError(error)) return error;
   throw error;

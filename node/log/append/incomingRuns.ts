@@ -36,7 +36,7 @@ export class IncomingRuns {
     if (leader.diskId !== diskId || leader.bootEpoch !== bootEpoch) {
       throw new WalrusError('TIMED_OUT', 'The outcome is unknown: the leader has restarted');
     }
-    // A batch that was damaged on its way counts as lost, and is sent again.
+    // A batch that was corrupted in transit counts as lost, and is resent.
     const problem = batch.length === 0 ? null : validateBatch(batch, 0, batch.length);
     if (problem !== null) throw batchError(problem);
     return new Promise((resolve) => this.receive(request, resolve));

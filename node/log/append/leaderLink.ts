@@ -50,10 +50,10 @@ export class RemoteLink implements LeaderLink {
     const response = keepsOrder
       ? this.#rpc.call(this.#address, ORDERED_APPEND, request, timeoutMs)
       : this.#produce(request, timeoutMs);
-    batch.unansweredCount += 1;
+    batch.inFlightCount += 1;
     response.then(
       (verdict) => {
-        batch.unansweredCount -= 1;
+        batch.inFlightCount -= 1;
         if (verdict !== null) done(verdict);
       },
       (error: unknown) => {

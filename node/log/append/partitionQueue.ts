@@ -39,7 +39,7 @@ export class PartitionQueue {
   /**
    * Whether a tick has passed since the run was cut off, so that its segment may be tried again.
    */
-  #hasRested = false;
+  #hasBackedOff = false;
   /** When the run's segment was first seen to have a successor. */
   #replacedMs: number | null = null;
   /** When a batch was last stored, and why batches have been cut off since. */
@@ -95,14 +95,14 @@ export class PartitionQueue {
     if (isSame && !run.isCutOff) return run;
     if (run.isUndecided) return null;
     if (!isSame) return this.#begin(leadership, null);
-    return this.#hasRested ? this.#begin(leadership, run) : null;
+    return this.#hasBackedOff ? this.#begin(leadership, run) : null;
   }
 
   /** @param failed - The previous run, if the same segment has cut it off. */
   #begin(leadership: Leadership, failed: RunSender | null): RunSender {
     const { context, localLink, nextRun } = this.#services;
     const { rpc, identity } = context.parts;
-    this.#hasRested = false;
+    this.#hasBackedOff = false;
     this.#replacedMs = null;
     this.#run = new RunSender({
       clock: context.clock,
@@ -132,7 +132,7 @@ export class PartitionQueue {
     this.#run?.tick(nowMs);
     if (this.#run?.isUndecided === true) this.#watchSeal(this.#run, nowMs);
     this.#expire(nowMs);
-    this.#hasRested = this.#run?.isCutOff === true;
+    this.#hasBackedOff = this.#run?.isCutOff === true;
     this.advance();
   }
 
@@ -149,7 +149,7 @@ export class PartitionQueue {
     if (nowMs - this.#replacedMs >= graceMs) run.abandon();
   }
 
-  /** Whether the process that led the run's segment is alive and answers probes. */
+  /** Whether the process that led the run's segment is alive and responds to probes. */
   #canRespond({ segment: { leader, leaderBootEpoch }, link }: RunSender): boolean {
     const { router, context } = this.#services;
     const isSameBoot = router.metadata.disks.get(leader.diskId)?.bootEpoch === leaderBootEpoch;
@@ -175,7 +175,7 @@ export class PartitionQueue {
     for (const batch of expired) batch.fail(error);
   }
 
-  /** A slow handover is no stall: only a cut-off node or a lasting problem is worth reporting. */
+  /** A slow handover is not a stall. Only an isolated node or a persistent error is reported. */
   #isStalled(nowMs: number): boolean {
     if (this.#run?.isUndecided === true || nowMs - this.#progressMs < STALL_MS_MAX) return false;
     return !this.#services.context.parts.session.isFresh || isLasting(this.#whyWaiting());

@@ -26,7 +26,7 @@ export class QueuedBatch {
   /** An attempt without a verdict may have stored it. */
   isInDoubt = false;
   /** Requests without a response, whose bytes a socket may still be sending. */
-  unansweredCount = 0;
+  inFlightCount = 0;
   readonly #timeoutMs: number;
   readonly #pool: BufferPool;
   readonly #buffer: Uint8Array<ArrayBuffer>;
@@ -69,6 +69,6 @@ export class QueuedBatch {
   }
 
   #release(): void {
-    if (this.unansweredCount === 0) this.#pool.give(this.#buffer);
+    if (this.inFlightCount === 0) this.#pool.give(this.#buffer);
   }
 }

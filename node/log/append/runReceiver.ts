@@ -152,10 +152,10 @@ export class RunReceiver {
   }
 }
 
-/** Nodes retry what was certainly not stored, if the cause passes without an operator. */
+/** Nodes retry a batch that was definitely not stored, if the error is transient. */
 export function verdictOf(error: WalrusError): Verdict {
-  const isPassing = error.retriable && !leavesDoubt(error) && !isLasting(error);
-  return { type: isPassing ? 'CutOff' : 'Failed', error };
+  const isTransient = error.retriable && !leavesDoubt(error) && !isLasting(error);
+  return { type: isTransient ? 'CutOff' : 'Failed', error };
 }
 
 /** The verdict for a late duplicate of a request that its sender no longer waits for. */

@@ -189,7 +189,7 @@ export class RunSender {
     this.#decide(sent, { type: 'Failed', error });
   }
 
-  /** If the seal leaves no room for the batches in flight, their leader need not say so. */
+  /** Cuts off the batches in flight if the sealed end proves that none of them was stored. */
   sealedAt(endOffset: number): void {
     if (this.link.keepsOrder && endOffset <= this.#floor) this.#cutAt = 0;
   }

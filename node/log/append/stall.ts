@@ -17,9 +17,9 @@ export function notServed(
 ): WalrusError {
   const message = `Cannot append to ${topic}/${partition}: it has no leader`;
   if (cause === null) return new WalrusError('METADATA_UNAVAILABLE', message);
-  const isTold = cause.code === 'DISK_FULL' || cause.code === 'NOT_ENOUGH_REPLICAS';
+  const keepsCode = cause.code === 'DISK_FULL' || cause.code === 'NOT_ENOUGH_REPLICAS';
   return new WalrusError(
-    isTold ? cause.code : 'METADATA_UNAVAILABLE',
+    keepsCode ? cause.code : 'METADATA_UNAVAILABLE',
     `${message}: ${cause.message}`,
     {
       details: { cause: causeCodeOf(cause) },

@@ -1,7 +1,7 @@
 /**
- * Reads a partition's committed batches across its segments, from this node's copy as far as it is
- * complete, otherwise from another node's. It never reads beyond the committed offset (W5) or
- * the end of a sealed segment (S1), or from a copy that the metadata does not name.
+ * Reads a partition's committed batches across segments, from the local replica if it has them and
+ * otherwise from a peer. It never reads beyond the high watermark (W5) or the end of a sealed
+ * segment (S1), or from a replica that the metadata does not list.
  */
 import { NEW_BUFFERS } from '../../../base/bufferPool.ts';
 import type { BufferSource } from '../../../base/bufferPool.ts';
@@ -24,17 +24,17 @@ import type { ServerContext } from '../../start/serverContext.ts';
 /** How long another node may take to read. */
 const READ_TIMEOUT_MS = 3000;
 
-/** What is at an offset, as far as this node can tell without asking others. */
+/** The result of reading an offset locally. */
 export type LocalRead =
   /** `bytes` is valid during this turn only. */
   | { readonly type: 'Batches'; readonly read: ReadResult }
   /** Nothing is committed there yet, as far as this node knows. */
-  | { readonly type: 'End'; readonly segment: SegmentRecord; readonly committedOffset: Offset }
-  /** Nothing will ever be there: go on at `to` (a hole, or the next segment). */
+  | { readonly type: 'End'; readonly segment: SegmentRecord; readonly highWatermark: Offset }
+  /** A gap or the end of a segment: continue at `to`. */
   | { readonly type: 'Skip'; readonly to: Offset }
   /** Retention has removed it. */
   | { readonly type: 'Removed'; readonly logStartOffset: Offset }
-  /** Others have it. */
+  /** Only other replicas have it. */
   | { readonly type: 'Elsewhere'; readonly segment: SegmentRecord };
 
 interface ReadRange {
@@ -79,7 +79,7 @@ export class LogReader {
     return this.#readSegment(segment, from, { maxBytes, buffers });
   }
 
-  /** Resolves when reads at these offsets need not wait for the disk; null if they need not now. */
+  /** Resolves once read-ahead has cached these offsets; null if there is nothing to wait for. */
   whenCached(
     reads: readonly (PartitionName & { readonly offset: Offset })[],
   ): Promise<unknown> | null {
@@ -96,17 +96,17 @@ export class LogReader {
     const { host, self } = this.#context.parts;
     if (!isMember(segment, self.diskId)) return { type: 'Elsewhere', segment };
     if (host.replica(segment.segmentId) === undefined) {
-      // A member gets its copy of a new segment with the leader's first message.
+      // A member gets its replica of a new segment with the leader's first message.
       const isSealed = segment.endOffset !== null;
       if (isSealed) return { type: 'Elsewhere', segment };
-      return { type: 'End', segment, committedOffset: segment.baseOffset };
+      return { type: 'End', segment, highWatermark: segment.baseOffset };
     }
     if (segment.endOffset === null) {
       host.noteReader(segment.segmentId);
-      const committedOffset = host.committedOffset(segment);
-      // A damaged copy cannot tell its end: it may have lost committed records.
+      const highWatermark = host.committedOffset(segment);
+      // A damaged replica cannot tell its end: it may have lost committed records.
       const isDamaged = host.replica(segment.segmentId)?.damage !== null;
-      if (from >= committedOffset && !isDamaged) return { type: 'End', segment, committedOffset };
+      if (from >= highWatermark && !isDamaged) return { type: 'End', segment, highWatermark };
     }
     try {
       const read = host.read(segment, from, range);
@@ -119,23 +119,23 @@ export class LogReader {
   }
 
   /**
-   * Reads from the other copies of a sealed segment, one after the other.
-   * @throws {WalrusError} REPLICA_UNKNOWN if none can give it now.
+   * Reads a sealed segment from its other replicas, trying each in turn.
+   * @throws {WalrusError} REPLICA_UNKNOWN if none is readable.
    */
   async readElsewhere(segment: SegmentRecord, from: Offset, maxBytes: number): Promise<ReadResult> {
     const { segmentId, endOffset } = segment;
     if (endOffset !== null) {
       for (const { address, diskId } of this.#router.otherHolders(segment)) {
         const range = { from, limit: endOffset, maxBytes };
-        const read = await this.#ask(address, { segmentId, diskId, ...range });
+        const read = await this.#readFromPeer(address, { segmentId, diskId, ...range });
         if (read !== null && read.bytes.length > 0) return read;
       }
     }
     const what = `segment ${segmentId} from offset ${from}`;
-    throw new WalrusError('REPLICA_UNKNOWN', `No copy of ${what} can be read now: try again`);
+    throw new WalrusError('REPLICA_UNKNOWN', `No replica of ${what} can be read now: try again`);
   }
 
-  async #ask(
+  async #readFromPeer(
     address: string,
     request: Parameters<(typeof READ_SEGMENT)['writeRequest']>[1],
   ): Promise<ReadResult | null> {
@@ -151,7 +151,7 @@ export class LogReader {
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       const { segmentId } = request;
-      this.#context.logger.log('info', 'a copy cannot be read', {
+      this.#context.logger.log('info', 'cannot read a replica', {
         address,
         segmentId,
         code: error.code,

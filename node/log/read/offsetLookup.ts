@@ -1,7 +1,4 @@
-/**
- * ListOffsets: the earliest offset, the end as the leader knows it, or the first record at or after
- * a time.
- */
+/** ListOffsets: the log start offset, the high watermark, or the offset for a timestamp. */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -105,7 +102,7 @@ export class OffsetLookup {
   async end(name: PartitionName): Promise<PartitionEnd> {
     const { router, reader } = this.#services;
     await router.findPartition(name);
-    return await this.#insist(name, async (timeoutMs) => {
+    return await this.#retry(name, async (timeoutMs) => {
       const [end = null] = await reader.watermarks.confirm([name], timeoutMs);
       if (end !== null) return end;
       await router.findPartition(name); // it may have been deleted
@@ -113,18 +110,18 @@ export class OffsetLookup {
     });
   }
 
-  /** Asks for what only a leader knows, until there is one. */
-  async #insist<Answer>(
+  /** Retries a request that needs a leader, until the timeout. */
+  async #retry<Result>(
     request: PartitionName,
-    ask: (timeoutMs: number) => Promise<Answer>,
-  ): Promise<Answer> {
+    attempt: (timeoutMs: number) => Promise<Result>,
+  ): Promise<Result> {
     const { clock, limits } = this.#services.context;
     const deadlineMs =
       clock.monotonicMs() + Math.min(leaderWaitMs(this.#services.context), limits.requestTimeoutMs);
     for (;;) {
       try {
         const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());
-        return await ask(leftMs);
+        return await attempt(leftMs);
       } catch (error) {
         if (!isWalrusError(error) || !error.retriable) throw error;
         if (clock.monotonicMs() + RETRY_MS >= deadlineMs) throw this.#endUnknown(request, error);
@@ -135,7 +132,7 @@ export class OffsetLookup {
 
   #endUnknown({ topic, partition }: PartitionName, cause: WalrusError): WalrusError {
     const { session } = this.#services.context.parts;
-    const what = `Cannot say where ${topic}/${partition} ends`;
+    const what = `Cannot get the high watermark of ${topic}/${partition}`;
     if (session.isFresh) {
       return new WalrusError('NOT_LEADER', `${what}: it has no leader at the moment`, { cause });
     }
@@ -176,7 +173,7 @@ export class OffsetLookup {
     return { isFound: false, offset: end };
   }
 
-  /** @param open - Whose last segment it is; null if it is another one. */
+  /** @param open - The request if this is the partition's last segment, otherwise null. */
   async #sinceIn(
     segmentId: SegmentId,
     timestampMs: number,
@@ -188,11 +185,11 @@ export class OffsetLookup {
       if (segment === undefined || segment.endOffset === segment.baseOffset) return NOTHING;
       return await this.#times.search(segment, timestampMs);
     };
-    return await (open === null ? search() : this.#insist(open, search));
+    return await (open === null ? search() : this.#retry(open, search));
   }
 }
 
-/** Halves the time in which the latest record can be, until it is known. */
+/** Finds the maximum timestamp by binary search. */
 async function latestOf(
   since: (fromMs: number) => Promise<FindTimeResponse | null>,
   fromMs: number,

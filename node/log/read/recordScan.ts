@@ -13,7 +13,7 @@ import type { TimeSearchServices } from './timeSearch.ts';
 const READ_BYTES = MIB;
 const READ_COUNT_MAX = 64;
 
-/** A record's place and time. */
+/** A record's offset and timestamp. */
 export interface TimedOffset {
   readonly offset: Offset;
   readonly timestampMs: number;

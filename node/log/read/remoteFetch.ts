@@ -7,9 +7,9 @@ import type { PeerRpc } from '../../peers/types.ts';
 import type { Holder } from '../router.ts';
 
 /** How much longer than the wait another node may take to respond. */
-const ASK_EXTRA_MS = 2000;
-/** The answer of a node, or the error in its place, when another copy may be readable. */
-const ASK_ANOTHER = [
+const RESPONSE_EXTRA_MS = 2000;
+/** Errors after which another replica may still be readable. */
+const TRY_NEXT_REPLICA = [
   'REPLICA_UNKNOWN',
   'CORRUPT_SEGMENT',
   'DISK_FAILED',
@@ -27,7 +27,8 @@ export async function fetchFrom(
   request: FetchRequest,
 ): Promise<readonly FetchResult[]> {
   try {
-    return (await rpc.call(address, APIS.Fetch, request, request.maxWaitMs + ASK_EXTRA_MS)).results;
+    return (await rpc.call(address, APIS.Fetch, request, request.maxWaitMs + RESPONSE_EXTRA_MS))
+      .results;
   } catch (error) {
     if (!isWalrusError(error)) throw error;
     return request.partitions.map(() => error);
@@ -45,7 +46,7 @@ export async function fetchInTurn(
 ): Promise<FetchResult> {
   let result = replicas.soFar ?? unreadable();
   for (const { address } of replicas.holders) {
-    if (!isWalrusError(result, ...ASK_ANOTHER)) return result;
+    if (!isWalrusError(result, ...TRY_NEXT_REPLICA)) return result;
     const next = (await fetchFrom(rpc, address, request))[0] ?? unreadable();
     result = next instanceof WalrusError ? lastingFailure(result, next) : next;
   }

@@ -1,14 +1,11 @@
 /**
- * The memory that the responses of one connection may take. A request with a possibly large
- * response reserves room before the response is made, and frees it when the response is written;
- * from then on, the stream's unsent bytes count. So a client that asks for much and reads nothing
- * cannot make the node hold more than its limit.
+ * Bounds the memory of one connection's responses. A request reserves capacity before it builds a
+ * large response and releases it after the write, when the stream's unsent bytes count instead. So
+ * a client that never reads cannot exceed its limit.
  *
- * - Room is given in the order of the requests. The exception is room for the answer of another
- *   node, which may take as long as a long poll: such shares have a queue of their own and half of
- *   the room, so they delay nothing else.
- * - One response of each kind can always be made when nothing is unsent, however small the limit
- *   is.
+ * - Capacity is granted in request order. Forwarded fetches can hold theirs for a whole long poll,
+ *   so they have a separate queue and at most half of the budget.
+ * - With nothing unsent, one local and one forwarded response always fit, whatever the limit.
  */
 import { assert } from '../../../base/assert.ts';
 import type { BufferPool } from '../../../base/bufferPool.ts';
@@ -20,7 +17,7 @@ export interface CapacityRequest {
    * kind so far.
    */
   readonly leastBytes: number;
-  /** What can be used if there is enough room. */
+  /** The most that the response can use. */
   readonly wantedBytes: number;
 }
 
@@ -32,11 +29,11 @@ export interface ResponseBudgetOptions {
   readonly limitBytes: number;
   /** Where responses take their large buffers from. */
   readonly pool: BufferPool;
-  /** Room of requests that are pending. */
+  /** The bytes of pending requests. */
   requestBytes(): number;
-  /** Room of responses that are written. */
+  /** The bytes of responses that are written but not sent. */
   unsentBytes(): number;
-  /** Whether responses have to wait, whatever room there is. */
+  /** Whether the connection is throttled, so that responses wait even if there is capacity. */
   isSlowed(): boolean;
   /** The most that one response should have. */
   wantedBytesMax(): number;
@@ -44,13 +41,13 @@ export interface ResponseBudgetOptions {
 
 export class ResponseBudget {
   readonly #options: ResponseBudgetOptions;
-  readonly #ownWaiting: Waiting[] = [];
-  readonly #shareWaiting: Waiting[] = [];
+  readonly #localWaiting: Waiting[] = [];
+  readonly #forwardedWaiting: Waiting[] = [];
   readonly #waitListeners = new Set<() => void>();
   /** The largest response that took more than it had reserved. Later ones reserve as much. */
   #outgrownBytes = 0;
   #takenBytes = 0;
-  #shareBytes = 0;
+  #forwardedBytes = 0;
   #isOpen = true;
   #mayWait = true;
 
@@ -58,12 +55,12 @@ export class ResponseBudget {
     this.#options = options;
   }
 
-  /** Whether any request can be answered. */
+  /** false once the connection has closed. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
 
-  /** Whether a response may wait for room that it has not got yet. */
+  /** Whether responses may still long-poll or be throttled. */
   get mayWait(): boolean {
     return this.#mayWait;
   }
@@ -76,18 +73,18 @@ export class ResponseBudget {
     return this.#takenBytes;
   }
 
-  /** The room of one response. */
+  /** Creates an empty reservation for one response. */
   reservation(): Reservation {
     return new Reservation(this, new ResponseBuffers(this.#options.pool));
   }
 
-  /** Some room may have become free. */
+  /** Serves waiting requests after capacity may have been released. */
   changed(): void {
-    serve(this.#ownWaiting, (need) => this.#tryOwn(need));
-    serve(this.#shareWaiting, (need) => this.#tryShare(need));
+    serve(this.#localWaiting, (need) => this.#tryLocal(need));
+    serve(this.#forwardedWaiting, (need) => this.#tryForwarded(need));
   }
 
-  /** From now on, responses get the room that there is, and nothing waits any longer. */
+  /** Ends long polls and throttling, now and for later requests. */
   endWaits(): void {
     this.#mayWait = false;
     for (const listener of [...this.#waitListeners]) listener();
@@ -98,7 +95,7 @@ export class ResponseBudget {
   close(): void {
     this.#isOpen = false;
     this.endWaits();
-    for (const { give } of [...this.#ownWaiting.splice(0), ...this.#shareWaiting.splice(0)]) {
+    for (const { give } of [...this.#localWaiting.splice(0), ...this.#forwardedWaiting.splice(0)]) {
       give(0);
     }
   }
@@ -110,38 +107,42 @@ export class ResponseBudget {
     return () => void this.#waitListeners.delete(listener);
   }
 
-  take(need: CapacityRequest, isShare: boolean): Promise<number> {
+  take(need: CapacityRequest, isForwarded: boolean): Promise<number> {
     if (!this.#isOpen) return Promise.resolve(0);
     return new Promise((give) => {
       const leastBytes = Math.max(need.leastBytes, this.#outgrownBytes);
-      (isShare ? this.#shareWaiting : this.#ownWaiting).push({ ...need, leastBytes, give });
+      (isForwarded ? this.#forwardedWaiting : this.#localWaiting).push({
+        ...need,
+        leastBytes,
+        give,
+      });
       this.changed();
     });
   }
 
-  /** A response is larger than the room that was reserved for it. */
+  /** A response has exceeded its reservation. */
   outgrew(bytes: number): void {
     this.#outgrownBytes = Math.max(this.#outgrownBytes, bytes);
   }
 
-  give(bytes: number, isShare: boolean): void {
+  give(bytes: number, isForwarded: boolean): void {
     this.#takenBytes -= bytes;
-    if (isShare) this.#shareBytes -= bytes;
-    assert(this.#takenBytes >= 0, 'Room is given back once');
+    if (isForwarded) this.#forwardedBytes -= bytes;
+    assert(this.#takenBytes >= 0, 'Capacity must be released only once');
   }
 
-  #tryOwn(need: CapacityRequest): number {
-    return this.#grant(need, this.#takenBytes === this.#shareBytes);
+  #tryLocal(need: CapacityRequest): number {
+    return this.#grant(need, this.#takenBytes === this.#forwardedBytes);
   }
 
-  /** Half of the room that is left for shares, so that a second one finds some. */
-  #tryShare({ leastBytes, wantedBytes }: CapacityRequest): number {
-    const leftBytes = this.#options.limitBytes / 2 - this.#shareBytes;
-    const isFirst = this.#shareBytes === 0;
+  /** Grants half of what is left for forwarded fetches, so that the next one also gets some. */
+  #tryForwarded({ leastBytes, wantedBytes }: CapacityRequest): number {
+    const leftBytes = this.#options.limitBytes / 2 - this.#forwardedBytes;
+    const isFirst = this.#forwardedBytes === 0;
     if (leftBytes < leastBytes && !isFirst) return 0;
     const halfBytes = Math.min(wantedBytes, Math.floor(leftBytes / 2));
     const bytes = this.#grant({ leastBytes, wantedBytes: halfBytes }, isFirst);
-    this.#shareBytes += bytes;
+    this.#forwardedBytes += bytes;
     return bytes;
   }
 
@@ -158,65 +159,65 @@ export class ResponseBudget {
   }
 }
 
-/** What one response has taken. */
+/** The capacity that one response holds. */
 export class Reservation {
   readonly buffers: ResponseBuffers;
-  readonly #room: ResponseBudget;
-  #ownBytes = 0;
-  #shareBytes = 0;
+  readonly #budget: ResponseBudget;
+  #localBytes = 0;
+  #forwardedBytes = 0;
 
-  constructor(room: ResponseBudget, buffers: ResponseBuffers) {
+  constructor(budget: ResponseBudget, buffers: ResponseBuffers) {
     this.buffers = buffers;
-    this.#room = room;
+    this.#budget = budget;
   }
 
   get isOpen(): boolean {
-    return this.#room.isOpen;
+    return this.#budget.isOpen;
   }
 
   get mayWait(): boolean {
-    return this.#room.mayWait;
+    return this.#budget.mayWait;
   }
 
   /** The most that the response should have, apart from one larger batch. */
   get wantedBytesMax(): number {
-    return this.#room.wantedBytesMax;
+    return this.#budget.wantedBytesMax;
   }
 
   onWaitsEnd(listener: () => void): () => void {
-    return this.#room.onWaitsEnd(listener);
+    return this.#budget.onWaitsEnd(listener);
   }
 
   /**
-   * @returns the bytes that the response may have, once there is room for the minimum; 0 if the
+   * @returns the bytes that the response may have, once the minimum is available; 0 if the
    *   connection is gone.
    */
   async take(need: CapacityRequest): Promise<number> {
-    const bytes = await this.#room.take(need, false);
-    this.#ownBytes += bytes;
+    const bytes = await this.#budget.take(need, false);
+    this.#localBytes += bytes;
     return bytes;
   }
 
-  /** The same while another node is asked. */
-  async takeShare(need: CapacityRequest): Promise<number> {
-    const bytes = await this.#room.take(need, true);
-    this.#shareBytes += bytes;
+  /** Like `take`, for a response that another node supplies. */
+  async takeForwarded(need: CapacityRequest): Promise<number> {
+    const bytes = await this.#budget.take(need, true);
+    this.#forwardedBytes += bytes;
     return bytes;
   }
 
-  /** The response has this size. A stored batch may be larger than what the limits allow now. */
+  /** Records the actual size. A stored batch may exceed the current limits. */
   noteSize(bytes: number): void {
-    if (bytes > this.#ownBytes + this.#shareBytes) this.#room.outgrew(bytes);
+    if (bytes > this.#localBytes + this.#forwardedBytes) this.#budget.outgrew(bytes);
   }
 
-  /** The response certainly takes this much. What was reserved beyond it is freed. */
+  /** Shrinks the reservation to `bytes`. */
   keep(bytes: number): void {
-    this.#room.give(this.#shareBytes, true);
-    this.#shareBytes = 0;
-    const kept = Math.min(bytes, this.#ownBytes);
-    this.#room.give(this.#ownBytes - kept, false);
-    this.#ownBytes = kept;
-    this.#room.changed();
+    this.#budget.give(this.#forwardedBytes, true);
+    this.#forwardedBytes = 0;
+    const kept = Math.min(bytes, this.#localBytes);
+    this.#budget.give(this.#localBytes - kept, false);
+    this.#localBytes = kept;
+    this.#budget.changed();
   }
 
   /** The response is written, or there is none. */

@@ -1,5 +1,5 @@
 /**
- * Finds the first committed record of a segment at or after a time. A node with a complete copy
+ * Finds the first committed record of a segment at or after a time. A node with a complete replica
  * uses its index. Only the leader knows where an open segment ends.
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -19,8 +19,8 @@ import type { LogReader } from './logReader.ts';
 import type { Router } from '../router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
-const ASK_TIMEOUT_MS = 1000;
-/** How many bytes of a copy on another node are searched at a time. */
+const REQUEST_TIMEOUT_MS = 1000;
+/** How many bytes of a replica on another node are searched at a time. */
 const SCAN_BYTES = 1024 * 1024;
 
 export interface TimeSearchServices {
@@ -50,7 +50,7 @@ export class TimeSearch {
     for (const { address, diskId } of router.otherHolders(segment)) {
       try {
         const request = { segmentId, diskId, timestampMs };
-        return await context.parts.rpc.call(address, FIND_TIME, request, ASK_TIMEOUT_MS);
+        return await context.parts.rpc.call(address, FIND_TIME, request, REQUEST_TIMEOUT_MS);
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         isLeaderOld ||= error.code === 'UNKNOWN_COMMAND' && diskId === segment.leader.diskId;
@@ -58,7 +58,7 @@ export class TimeSearch {
     }
     if (segment.endOffset !== null) return await this.#scan(segment, timestampMs);
     if (isLeaderOld) return null;
-    throw cannotSay(segment);
+    throw searchUnavailable(segment);
   }
 
   /** @throws {WalrusError} REPLICA_UNKNOWN */
@@ -67,7 +67,7 @@ export class TimeSearch {
     const segment = router.metadata.segments.get(segmentId);
     const isHere = segment !== undefined && diskId === context.parts.self.diskId;
     const found = isHere ? this.#searchHere(segment, timestampMs) : null;
-    if (found === null) throw cannotSay({ segmentId });
+    if (found === null) throw searchUnavailable({ segmentId });
     return found;
   }
 
@@ -131,7 +131,7 @@ function firstSince(bytes: Uint8Array, at: number, timestampMs: number): Offset 
   }
 }
 
-function cannotSay({ segmentId }: Pick<SegmentRecord, 'segmentId'>): WalrusError {
-  const what = `which records of segment ${segmentId} are of that time`;
-  return new WalrusError('REPLICA_UNKNOWN', `Cannot tell at the moment ${what}: try again`);
+function searchUnavailable({ segmentId }: Pick<SegmentRecord, 'segmentId'>): WalrusError {
+  const what = `segment ${segmentId} by timestamp`;
+  return new WalrusError('REPLICA_UNKNOWN', `Cannot search ${what} now: try again`);
 }

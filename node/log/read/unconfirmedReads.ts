@@ -7,7 +7,10 @@ import type { PartitionName } from '../router.ts';
 /** The retriable error for a partition whose end is unknown. */
 export function endUnconfirmed({ topic, partition }: PartitionName): WalrusError {
   const why = 'it has no leader at the moment';
-  return new WalrusError('NOT_LEADER', `Cannot say where ${topic}/${partition} ends: ${why}`);
+  return new WalrusError(
+    'NOT_LEADER',
+    `Cannot get the high watermark of ${topic}/${partition}: ${why}`,
+  );
 }
 
 /** Withholds the last known batch, so that a lower bound is never taken for the end. */

@@ -15,8 +15,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/groups/assignor.ts',
-        find: '(readers.get(keyOf(partition)) ?? memberId) === memberId;',
-        replace: '(readers.get(keyOf(partition)) ?? memberId) !== undefined;',
+        find: '(owners.get(keyOf(partition)) ?? memberId) === memberId;',
+        replace: '(owners.get(keyOf(partition)) ?? memberId) !== undefined;',
       },
     ],
   },
@@ -31,9 +31,9 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: GROUP,
-        find: 'commitProblem(claim: GenerationClaim): GroupProblem | null {',
+        find: 'validateOffsetCommit(claim: GenerationClaim): GroupProblem | null {',
         replace:
-          'commitProblem(claim: GenerationClaim): GroupProblem | null {\n' +
+          'validateOffsetCommit(claim: GenerationClaim): GroupProblem | null {\n' +
           '    if (claim.generation >= 0) return null;',
       },
     ],
@@ -97,8 +97,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/groups/coordinatedGroup.ts',
-        find: 'members: decodeMembers(stored)',
-        replace: 'members: null',
+        find: 'groupRecordOf(metadata, name), members',
+        replace: 'groupRecordOf(metadata, name), members: null',
       },
     ],
   },
@@ -113,7 +113,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/groups/groupCoordinator.ts',
-        find: 'if (!led.isClosed) await led.whenStored;',
+        find: 'if (!loaded.isClosed) await loaded.whenStored;',
         replace: '',
       },
     ],

@@ -59,9 +59,9 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 30,
     changes: [
       {
-        file: 'node/log/read/fetcher.ts',
+        file: 'node/log/read/localFetcher.ts',
         find: '// A lagging replica must not hold its readers back.',
-        replace: 'if (at > found.committedOffset) return this.#outOfRange(wanted);',
+        replace: 'if (at > found.highWatermark) return this.#outOfRange(wanted);',
       },
     ],
   },
@@ -104,7 +104,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 60,
     changes: [
       {
-        file: 'node/controller/controller.ts',
+        file: 'node/controller/liveness/leases.ts',
         find: 'await (sharesHeartbeat ? metadata.barrier(HEARTBEAT_ROUND_MS) : this.#barrier.wait());',
         replace: 'await Promise.resolve();',
       },
@@ -151,10 +151,10 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 40,
     changes: [
       {
-        file: CURSORS,
-        find: 'const position = committedPosition(router.metadata, SHARED_GROUP, name) ?? offset(0);',
+        file: 'node/coordinators/cursors/localCursors.ts',
+        find: 'const startOffset = committedPosition(router.metadata, SHARED_GROUP, name) ?? offset(0);',
         replace:
-          'const position = offset(committedPosition(router.metadata, SHARED_GROUP, name) === -1 ? 1 : 0);',
+          'const startOffset = offset(committedPosition(router.metadata, SHARED_GROUP, name) === -1 ? 1 : 0);',
       },
     ],
   },
@@ -168,9 +168,9 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/cursors/partitionCursor.ts',
-        find: 'const lowest = this.#underWay.lowestBelow(this.#position);',
+        find: 'const lowest = this.#inFlight.lowestBelow(this.#nextOffset);',
         replace:
-          'const lowest = this.#underWay.lowestBelow(this.#position);\n    if (lowest >= 0) return this.#position;',
+          'const lowest = this.#inFlight.lowestBelow(this.#nextOffset);\n    if (lowest >= 0) return this.#nextOffset;',
       },
     ],
   },
@@ -220,8 +220,8 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/cursors/receipts.ts',
-        find: 'each.settle(isInOrder && releasedAtMs !== null);',
-        replace: 'each.settle(isInOrder || releasedAtMs !== undefined);',
+        find: 'each.settle(isClean && releasedAtMs !== null);',
+        replace: 'each.settle(isClean || releasedAtMs !== undefined);',
       },
     ],
   },

@@ -1,23 +1,25 @@
-/** Members that join, share out partitions, are silent, die and come back. */
+/** Rebalances, timeouts and static membership in the classic protocol. */
 import { describe, expect, test } from '@jest/globals';
 import { SeededRandom, between, chance, pick } from '../../../../base/random.ts';
 import type { Random } from '../../../../base/random.ts';
 import { effort } from '../../../../base/testing/effort.ts';
 import { ManualClock } from '../../../../base/testing/manualClock.ts';
-import { GATHER_MS, MEMBERS_MAX, ClassicGroup, NEW_MEMBER_MS_MAX } from './classicGroup.ts';
+import { ClassicGroup, NEW_MEMBER_MS_MAX } from './classicGroup.ts';
+import { INITIAL_DELAY_MS } from './joinTimer.ts';
+import { MEMBERS_MAX } from './validation.ts';
 import type { JoinResult, JoinRequest, Joined, SyncResult } from '../types.ts';
 
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 60_000;
 
-function wish(name: string, ...bytes: readonly number[]) {
+function protocolOf(name: string, ...bytes: readonly number[]) {
   return { name, metadata: Uint8Array.from(bytes) };
 }
 
 const JOIN: JoinRequest = {
   ...{ memberId: '', instanceId: null, clientId: 'app', clientAddress: 'somewhere' },
   ...{ sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: REBALANCE_MS },
-  ...{ protocolType: 'consumer', protocols: [wish('range', 1)] },
+  ...{ protocolType: 'consumer', protocols: [protocolOf('range', 1)] },
   ...{ isIdGivenFirst: false, knowsAssigned: true },
 };
 
@@ -34,33 +36,38 @@ function stage() {
     isThrottled: () => false,
   });
   const joining = (request: Partial<JoinRequest> = {}): JoinResult[] => {
-    const answers: JoinResult[] = [];
-    group.join({ ...JOIN, ...request }, (answer) => void answers.push(answer));
-    return answers;
+    const responses: JoinResult[] = [];
+    group.join({ ...JOIN, ...request }, (response) => void responses.push(response));
+    return responses;
   };
-  const syncing = (joined: Joined, shares: Readonly<Record<string, number>> = {}): SyncResult[] => {
-    const answers: SyncResult[] = [];
-    const entries = Object.entries(shares).map(([id, byte]) => [id, Uint8Array.of(byte)] as const);
+  const syncing = (
+    joined: Joined,
+    assigned: Readonly<Record<string, number>> = {},
+  ): SyncResult[] => {
+    const responses: SyncResult[] = [];
+    const entries = Object.entries(assigned).map(
+      ([id, byte]) => [id, Uint8Array.of(byte)] as const,
+    );
     const request = { ...joined, instanceId: null, assignments: new Map(entries) };
-    group.sync(request, (answer) => void answers.push(answer));
-    return answers;
+    group.sync(request, (response) => void responses.push(response));
+    return responses;
   };
   return { clock, memory, group, joining, syncing };
 }
 
-function joinedOf([answer]: readonly JoinResult[]): Joined {
-  if (answer?.problem !== null) throw new Error(`It has not joined: ${JSON.stringify(answer)}`);
-  return answer;
+function joinedOf([response]: readonly JoinResult[]): Joined {
+  if (response?.problem !== null) throw new Error(`It has not joined: ${JSON.stringify(response)}`);
+  return response;
 }
 
 /** A group of two, in its first generation. */
 function pair(second: Partial<JoinRequest> = {}) {
   const at = stage();
-  const answers = [at.joining(), at.joining(second)] as const;
-  at.clock.advance(2 * GATHER_MS);
-  const [leader, other] = [joinedOf(answers[0]), joinedOf(answers[1])];
-  const shares = { [leader.memberId]: 1, [other.memberId]: 2 };
-  const synced = [at.syncing(other), at.syncing(leader, shares)] as const;
+  const responses = [at.joining(), at.joining(second)] as const;
+  at.clock.advance(2 * INITIAL_DELAY_MS);
+  const [leader, other] = [joinedOf(responses[0]), joinedOf(responses[1])];
+  const assigned = { [leader.memberId]: 1, [other.memberId]: 2 };
+  const synced = [at.syncing(other), at.syncing(leader, assigned)] as const;
   return { ...at, leader, other, synced };
 }
 
@@ -72,19 +79,21 @@ describe('a group', () => {
     expect([leader.generation, other.generation]).toEqual([1, 1]);
     expect(leader.members.map(({ memberId }) => memberId)).toEqual(['app-1', 'app-2']);
     expect([leader.leaderId, other.leaderId, other.members]).toEqual(['app-1', 'app-1', []]);
-    const shares = synced.map(([answer]) => answer?.problem === null && answer.assignment[0]);
-    expect(shares).toEqual([2, 1]);
+    const assigned = synced.map(
+      ([response]) => response?.problem === null && response.assignment[0],
+    );
+    expect(assigned).toEqual([2, 1]);
     expect(group.describe()).toMatchObject({ state: 'Stable', protocol: 'range' });
     expect(group.heartbeat(claimOf(other))).toBeNull();
   });
 
   test('gives a new member its id first, and waits for it for a session only', () => {
     const { clock, group, joining } = stage();
-    const [answer] = joining({ isIdGivenFirst: true });
-    expect(answer).toEqual({ problem: 'MEMBER_ID_REQUIRED', memberId: 'app-1' });
+    const [response] = joining({ isIdGivenFirst: true });
+    expect(response).toEqual({ problem: 'MEMBER_ID_REQUIRED', memberId: 'app-1' });
     expect(group.isEmpty).toBe(false);
     const again = joining({ isIdGivenFirst: true, memberId: 'app-1' });
-    clock.advance(2 * GATHER_MS);
+    clock.advance(2 * INITIAL_DELAY_MS);
     expect(joinedOf(again).memberId).toBe('app-1');
     joining({ isIdGivenFirst: true });
     clock.advance(SESSION_MS);
@@ -93,18 +102,18 @@ describe('a group', () => {
     ]);
   });
 
-  test('lets everybody join again when a member comes, and refuses the old generation', () => {
+  test('rebalances when a member joins, and rejects the old generation', () => {
     const { group, leader, other, joining, syncing } = pair();
     const third = joining();
     expect(group.heartbeat(claimOf(leader))).toBe('REBALANCING');
-    expect(group.commitProblem(claimOf(leader))).toBeNull();
+    expect(group.validateOffsetCommit(claimOf(leader))).toBeNull();
     const again = [joining({ memberId: leader.memberId }), joining({ memberId: other.memberId })];
-    expect(again.map((answers) => joinedOf(answers).generation)).toEqual([2, 2]);
+    expect(again.map((responses) => joinedOf(responses).generation)).toEqual([2, 2]);
     expect(joinedOf(third).generation).toBe(2);
     expect(group.heartbeat(claimOf(other))).toBe('ILLEGAL_GENERATION');
-    expect(group.commitProblem(claimOf(other))).toBe('ILLEGAL_GENERATION');
+    expect(group.validateOffsetCommit(claimOf(other))).toBe('ILLEGAL_GENERATION');
     expect(syncing(other)).toEqual([{ problem: 'ILLEGAL_GENERATION' }]);
-    expect(group.commitProblem({ ...claimOf(other), generation: 2 })).toBe('REBALANCING');
+    expect(group.validateOffsetCommit({ ...claimOf(other), generation: 2 })).toBe('REBALANCING');
   });
 
   test('removes a member that is silent, and one that leaves', () => {
@@ -120,9 +129,9 @@ describe('a group', () => {
     expect([group.isEmpty, group.describe().state]).toEqual([true, 'Empty']);
   });
 
-  test('goes on without members that do not join again, or never ask for their share', () => {
+  test('removes members that do not rejoin or never sync', () => {
     const { clock, group, other, joining } = pair();
-    const rejoined = joining({ memberId: other.memberId, protocols: [wish('range', 7)] });
+    const rejoined = joining({ memberId: other.memberId, protocols: [protocolOf('range', 7)] });
     for (let ms = 0; ms < REBALANCE_MS; ms += SESSION_MS / 2) {
       group.heartbeat({ memberId: 'app-1', instanceId: null, generation: 1 });
       clock.advance(SESSION_MS / 2);
@@ -136,18 +145,18 @@ describe('a group', () => {
     expect(group.isEmpty).toBe(true);
   });
 
-  test('forgets a static member that hangs while it waits for its share', () => {
+  test('removes a static member that hangs while it awaits its assignment', () => {
     const { clock, group, joining, syncing } = stage();
-    const answers = [joining(), joining({ instanceId: 'one' })] as const;
-    clock.advance(2 * GATHER_MS);
-    syncing(joinedOf(answers[1]));
+    const responses = [joining(), joining({ instanceId: 'one' })] as const;
+    clock.advance(2 * INITIAL_DELAY_MS);
+    syncing(joinedOf(responses[1]));
     clock.advance(SESSION_MS / 2);
-    group.heartbeat(claimOf(joinedOf(answers[0]))); // the leader's last sign of life
+    group.heartbeat(claimOf(joinedOf(responses[0]))); // the leader's last sign of life
     clock.advance(3 * REBALANCE_MS);
     expect(group.isEmpty).toBe(true);
   });
 
-  test('keeps the share of a static member that starts again, and fences the earlier one', () => {
+  test('keeps the assignment of a restarted static member, and fences its predecessor', () => {
     const { group, other, joining, syncing } = pair({ instanceId: 'one' });
     expect(other.memberId).toBe('one-2');
     const back = joinedOf(joining({ instanceId: 'one' }));
@@ -159,21 +168,21 @@ describe('a group', () => {
     expect(group.leave([{ memberId: '', instanceId: 'one' }])).toEqual([null]);
   });
 
-  test('chooses what all members know, and most prefer', () => {
+  test('selects the most preferred protocol that all members support', () => {
     const { clock, joining } = stage();
-    const [a, b, c] = [wish('a'), wish('b'), wish('c')];
+    const [a, b, c] = [protocolOf('a'), protocolOf('b'), protocolOf('c')];
     const first = joining({ protocols: [c, a, b] });
     joining({ protocols: [b, a] });
     joining({ protocols: [b, a] });
-    const refusal = { problem: 'INCONSISTENT_PROTOCOL', memberId: '' };
-    expect(joining({ protocols: [c] })).toEqual([refusal]);
-    expect(joining({ protocolType: 'connect' })).toEqual([refusal]);
-    expect(joining({ protocols: Array.from({ length: 101 }, () => a) })).toEqual([refusal]);
-    clock.advance(2 * GATHER_MS);
+    const rejection = { problem: 'INCONSISTENT_PROTOCOL', memberId: '' };
+    expect(joining({ protocols: [c] })).toEqual([rejection]);
+    expect(joining({ protocolType: 'connect' })).toEqual([rejection]);
+    expect(joining({ protocols: Array.from({ length: 101 }, () => a) })).toEqual([rejection]);
+    clock.advance(2 * INITIAL_DELAY_MS);
     expect(joinedOf(first).protocol).toBe('b');
   });
 
-  test('has bounds for members and memory, and gives all of it back', () => {
+  test('limits members and memory, and releases all memory', () => {
     const { clock, group, memory, joining } = stage();
     const full = [{ problem: 'FULL', memberId: '' }];
     const large = { name: 'range', metadata: new Uint8Array(65 * 1024 * 1024) };
@@ -183,7 +192,7 @@ describe('a group', () => {
     expect(joining()).toEqual(full);
     clock.advance(SESSION_MS);
     const waiting = joining();
-    group.close();
+    group.stop();
     expect(waiting).toEqual([{ problem: 'NOT_COORDINATOR', memberId: expect.any(String) }]);
     expect([memory.usedBytes, clock.timerCount]).toEqual([0, 0]);
   });
@@ -200,7 +209,7 @@ class Client {
   #generation = -1;
   #isWaiting = false;
   #attempt = 0;
-  /** It hung before it could ask for its share. */
+  /** It hung before it could sync. */
   #late: Joined | null = null;
   share: readonly number[] = [];
   hangsUntilMs = 0;
@@ -244,31 +253,31 @@ class Client {
     const attempt = (this.#attempt += 1);
     const isIdGivenFirst = chance(this.#random, 0.5);
     const request = { ...JOIN, memberId: this.#memberId, isIdGivenFirst };
-    this.#at.group.join(request, (answer) => {
+    this.#at.group.join(request, (response) => {
       if (attempt !== this.#attempt || this.isGone) return;
       this.#isWaiting = false;
-      this.#memberId = answer.memberId;
-      if (answer.problem !== null) this.#heard(answer.problem);
-      else if (this.#at.clock.monotonicMs() < this.hangsUntilMs) this.#late = answer;
-      else this.#sync(answer);
+      this.#memberId = response.memberId;
+      if (response.problem !== null) this.#heard(response.problem);
+      else if (this.#at.clock.monotonicMs() < this.hangsUntilMs) this.#late = response;
+      else this.#sync(response);
     });
   }
 
   #sync(joined: Joined): void {
     this.#isWaiting = true;
-    const shares = new Map(joined.members.map(({ memberId }) => [memberId, [] as number[]]));
+    const assigned = new Map(joined.members.map(({ memberId }) => [memberId, [] as number[]]));
     for (const partition of joined.members.length === 0 ? [] : PARTITIONS) {
-      shares.get(pick(this.#random, joined.members).memberId)?.push(partition);
+      assigned.get(pick(this.#random, joined.members).memberId)?.push(partition);
     }
-    const assignments = new Map([...shares].map(([id, share]) => [id, Uint8Array.from(share)]));
-    this.#at.group.sync({ ...joined, instanceId: null, assignments }, (answer) => {
+    const assignments = new Map([...assigned].map(([id, share]) => [id, Uint8Array.from(share)]));
+    this.#at.group.sync({ ...joined, instanceId: null, assignments }, (response) => {
       this.#isWaiting = false;
-      if (answer.problem !== null) {
-        this.#heard(answer.problem);
+      if (response.problem !== null) {
+        this.#heard(response.problem);
         return;
       }
       this.#generation = joined.generation;
-      this.share = [...answer.assignment];
+      this.share = [...response.assignment];
       for (const partition of this.share) {
         const key = `${joined.generation}/${partition}`;
         if ((this.#owners.get(key) ?? this) !== this) throw new Error(`${key} has two owners`);

@@ -1,4 +1,4 @@
-/** A time limit that is put off often, such as by heartbeats, with few timers. */
+/** A deadline that is cheap to extend: a heartbeat does not need a new timer. */
 import type { Clock, Timer } from '../../../../base/clock.ts';
 
 /** How often an excused deadline is checked again, and for how long at most. */
@@ -21,7 +21,7 @@ export class Deadline {
     this.#onDue = onDue;
   }
 
-  /** From now on, the limit is this far away. */
+  /** Moves the deadline to `delayMs` from now. */
   set(delayMs: number): void {
     this.#excusedMs = 0;
     this.#dueMs = this.#clock.monotonicMs() + delayMs;

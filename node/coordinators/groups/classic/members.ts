@@ -1,10 +1,11 @@
-/** The members of one group: who they are, who leads, and what all of them know. */
+/** The members of a classic group, with their leader, common protocols and memory use. */
 import { assertDefined } from '../../../../base/assert.ts';
 import type { Deadline } from './deadline.ts';
 import type { GroupProtocol, JoinResult, MemberSubscription, SyncResult } from '../types.ts';
+import type { GroupMemory } from '../group.ts';
 
-const NOTHING: Uint8Array = new Uint8Array(0);
-/** What a member takes in addition to its own bytes. */
+const NO_BYTES: Uint8Array = new Uint8Array(0);
+/** The fixed memory overhead of a member. */
 const MEMBER_BYTES = 1024;
 /** The memory for the members of all groups of one node. */
 const MEMORY_BYTES_MAX = 64 * 1024 * 1024;
@@ -15,26 +16,21 @@ export interface Member {
   readonly clientId: string;
   /** Of its latest request. */
   clientAddress: string;
-  /** Ends when the member has been silent for too long. */
+  /** Expires after the session timeout. */
   readonly session: Deadline;
-  wishes: MemberSubscription;
+  subscription: MemberSubscription;
   assignment: Uint8Array;
   /** It has not been part of a generation yet. */
   isNew: boolean;
-  /** Answers the member, which waits for the others to join. */
-  joining: ((answer: JoinResult) => void) | null;
-  /** Answers the member, which waits for its share. */
-  syncing: ((answer: SyncResult) => void) | null;
-}
-
-/** The memory of all groups that a node coordinates. */
-export interface GroupMemory {
-  usedBytes: number;
+  /** Completes its pending JoinGroup. */
+  joining: ((response: JoinResult) => void) | null;
+  /** Completes its pending SyncGroup. */
+  syncing: ((response: SyncResult) => void) | null;
 }
 
 export class Members {
   readonly #memory: GroupMemory;
-  /** In the order in which they came. */
+  /** In join order. */
   readonly #byId = new Map<string, Member>();
   readonly #idsByInstance = new Map<string, string>();
   #leaderId: string | null = null;
@@ -52,17 +48,17 @@ export class Members {
     return this.#leaderId ?? '';
   }
 
-  /** As long as the most patient member asks for. */
+  /** The longest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
-    return Math.max(0, ...this.all().map(({ wishes }) => wishes.rebalanceTimeoutMs));
+    return Math.max(0, ...this.all().map(({ subscription }) => subscription.rebalanceTimeoutMs));
   }
 
   get haveAllJoined(): boolean {
     return this.all().every(({ joining }) => joining !== null);
   }
 
-  /** Whether there is memory for more. What takes less than before always has room. */
-  hasRoom(moreBytes: number): boolean {
+  /** Whether the memory limit allows this growth. Shrinking is always allowed. */
+  hasCapacity(moreBytes: number): boolean {
     return moreBytes <= 0 || this.#memory.usedBytes + moreBytes <= MEMORY_BYTES_MAX;
   }
 
@@ -74,7 +70,7 @@ export class Members {
     return this.#byId.get(id);
   }
 
-  /** The present id of a static member. */
+  /** The current member id of a static member. */
   idOf(instanceId: string): string | undefined {
     return this.#idsByInstance.get(instanceId);
   }
@@ -98,7 +94,7 @@ export class Members {
     if (this.#byId.has(id)) this.#leaderId = id;
   }
 
-  /** The new member takes over what the old one was and had. */
+  /** Replaces a member. The new one inherits the leadership. */
   replace(old: Member, member: Member): void {
     const isLeader = this.#leaderId === old.id;
     this.remove(old);
@@ -106,13 +102,13 @@ export class Members {
     if (isLeader) this.#leaderId = member.id;
   }
 
-  setWishes(member: Member, wishes: MemberSubscription): void {
+  setSubscription(member: Member, subscription: MemberSubscription): void {
     this.#memory.usedBytes -= sizeOf(member);
-    member.wishes = wishes;
+    member.subscription = subscription;
     this.#memory.usedBytes += sizeOf(member);
   }
 
-  assign(member: Member, assignment = NOTHING): void {
+  assign(member: Member, assignment = NO_BYTES): void {
     this.#memory.usedBytes += assignment.length - member.assignment.length;
     member.assignment = assignment;
   }
@@ -126,23 +122,23 @@ export class Members {
     return true;
   }
 
-  /** Whether one of these is known to every member. */
-  isOneShared(protocols: readonly GroupProtocol[]): boolean {
-    return protocols.some(({ name }) => this.#isShared(name));
+  /** Whether every member supports one of these protocols. */
+  supportsAny(protocols: readonly GroupProtocol[]): boolean {
+    return protocols.some(({ name }) => this.#allSupport(name));
   }
 
-  #isShared(name: string): boolean {
+  #allSupport(name: string): boolean {
     return this.all().every((member) => metadataOf(member, name) !== undefined);
   }
 
-  /** Each member votes for the first that all know; the most votes win. */
+  /** Each member votes for its preferred protocol among those that all support. */
   chooseProtocol(): string {
     const [member] = this.#byId.values();
-    const names = member?.wishes.protocols.map(({ name }) => name) ?? [];
-    const shared = new Set(names.filter((name) => this.#isShared(name)));
+    const names = member?.subscription.protocols.map(({ name }) => name) ?? [];
+    const shared = new Set(names.filter((name) => this.#allSupport(name)));
     const votes = new Map<string, number>();
-    for (const { wishes } of this.#byId.values()) {
-      const choice = wishes.protocols.find(({ name }) => shared.has(name))?.name;
+    for (const { subscription } of this.#byId.values()) {
+      const choice = subscription.protocols.find(({ name }) => shared.has(name))?.name;
       const name = assertDefined(choice, 'All members must know one protocol');
       votes.set(name, (votes.get(name) ?? 0) + 1);
     }
@@ -151,17 +147,17 @@ export class Members {
   }
 }
 
-/** What a member says about itself under a protocol. */
-export function metadataOf({ wishes }: Member, protocol: string): Uint8Array | undefined {
-  return wishes.protocols.find(({ name }) => name === protocol)?.metadata;
+/** A member's metadata for a protocol. */
+export function metadataOf({ subscription }: Member, protocol: string): Uint8Array | undefined {
+  return subscription.protocols.find(({ name }) => name === protocol)?.metadata;
 }
 
-/** The size of what a member offers. */
+/** The size of a member's protocol list. */
 export function bytesOf(protocols: readonly GroupProtocol[]): number {
   return protocols.reduce((sum, { name, metadata }) => sum + name.length + metadata.length, 0);
 }
 
-function sizeOf({ id, instanceId, clientId, wishes, assignment }: Member): number {
+function sizeOf({ id, instanceId, clientId, subscription, assignment }: Member): number {
   const length = id.length + clientId.length + (instanceId?.length ?? 0);
-  return MEMBER_BYTES + length + bytesOf(wishes.protocols) + assignment.length;
+  return MEMBER_BYTES + length + bytesOf(subscription.protocols) + assignment.length;
 }

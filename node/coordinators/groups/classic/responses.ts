@@ -1,4 +1,4 @@
-/** What a group tells its members. */
+/** Builds the responses of a classic group. */
 import { bytesEqual } from '../../../../base/bytes.ts';
 import { metadataOf } from './members.ts';
 import type { Member, Members } from './members.ts';
@@ -12,7 +12,7 @@ import type {
   SyncResult,
 } from '../types.ts';
 
-const NOTHING: Uint8Array = new Uint8Array(0);
+const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** What all members of a generation have agreed on. */
 export interface Generation {
@@ -21,37 +21,37 @@ export interface Generation {
   protocol: string;
 }
 
-/** Tells a member that it belongs to this generation. */
-export function joinedAs(members: Members, now: Generation, member: Member): Joined {
+/** The successful JoinGroup response. */
+export function joinResponse(members: Members, current: Generation, member: Member): Joined {
   const { leaderId } = members;
-  const told = leaderId === member.id ? members.all() : [];
+  const listed = leaderId === member.id ? members.all() : [];
   return {
-    ...{ problem: null, ...now, memberId: member.id, leaderId, isAssigned: false },
-    members: told.map((each) => ({
+    ...{ problem: null, ...current, memberId: member.id, leaderId, isAssigned: false },
+    members: listed.map((each) => ({
       memberId: each.id,
       instanceId: each.instanceId,
-      metadata: metadataOf(each, now.protocol) ?? NOTHING,
+      metadata: metadataOf(each, current.protocol) ?? NO_BYTES,
     })),
   };
 }
 
-/** Tells a member what is its share. */
-export function shareOf(
+/** The successful SyncGroup response. */
+export function syncResponse(
   { assignment }: Member,
   { protocolType, protocol }: Generation,
 ): SyncResult {
   return { problem: null, protocolType, protocol, assignment };
 }
 
-/** Answers whatever the member waits for. */
-export function refuse(member: Member, problem: GroupProblem): void {
+/** Fails a member's pending requests. */
+export function rejectPending(member: Member, problem: GroupProblem): void {
   member.joining?.({ problem, memberId: problem === 'UNKNOWN_MEMBER' ? '' : member.id });
   member.joining = null;
   member.syncing?.({ problem });
   member.syncing = null;
 }
 
-export function wishesOf(request: MemberSubscription): MemberSubscription {
+export function subscriptionOf(request: MemberSubscription): MemberSubscription {
   const { sessionTimeoutMs, rebalanceTimeoutMs, protocols } = request;
   return { sessionTimeoutMs, rebalanceTimeoutMs, protocols };
 }
@@ -63,15 +63,15 @@ export function keepsGeneration(
   group: { readonly state: GroupState; readonly protocol: string; readonly leaderId: string },
 ): boolean {
   if (group.state !== 'Stable') {
-    return group.state === 'CompletingRebalance' && isSame(member.wishes, request);
+    return group.state === 'CompletingRebalance' && isSame(member.subscription, request);
   }
-  const metadata = metadataOf(member, group.protocol) ?? NOTHING;
+  const metadata = metadataOf(member, group.protocol) ?? NO_BYTES;
   if (request.isReconnect?.(metadata, member.assignment) === true) return true;
   // A leader joins again to change the assignment.
-  return member.id !== group.leaderId && isSame(member.wishes, request);
+  return member.id !== group.leaderId && isSame(member.subscription, request);
 }
 
-/** Whether a member still offers the same. */
+/** Whether a member's protocols and their metadata are unchanged. */
 function isSame({ protocols }: MemberSubscription, other: MemberSubscription): boolean {
   return (
     protocols.length === other.protocols.length &&
@@ -94,7 +94,7 @@ export function descriptionOf(
       instanceId: member.instanceId,
       clientId: member.clientId,
       clientAddress: member.clientAddress,
-      metadata: metadataOf(member, protocol) ?? NOTHING,
+      metadata: metadataOf(member, protocol) ?? NO_BYTES,
       assignment: member.assignment,
     })),
   };

@@ -19,7 +19,7 @@ const STORED_MEMBERS = struct({
       instanceId: nullable(text),
       clientId: text,
       clientAddress: text,
-      wishes: struct({
+      subscription: struct({
         sessionTimeoutMs: u32,
         rebalanceTimeoutMs: u32,
         protocols: list(struct({ name: text, metadata: bytes })),
@@ -31,14 +31,6 @@ const STORED_MEMBERS = struct({
 
 /** Only members that have been part of a generation: new ones have nothing to lose. */
 export type StoredMembers = ValueOf<typeof STORED_MEMBERS>;
-
-/** All of a group that survives its coordinator. */
-export interface StoredGroup {
-  readonly generation: number;
-  readonly protocolType: string;
-  /** null: the group is empty. */
-  readonly members: StoredMembers | null;
-}
 
 /** Encodes members for StoreMembers. */
 export function encodeMembers(members: StoredMembers): Uint8Array {

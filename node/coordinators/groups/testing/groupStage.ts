@@ -17,7 +17,7 @@ const { FindCoordinator, JoinGroup, SyncGroup, OffsetCommit, OffsetFetch, Descri
 const SUBSCRIPTION = Uint8Array.of(0, 0, 0, 0, 0, 1, 0, 1, 0x74, 0, 0, 0, 0);
 const SESSION_MS = 10_000;
 
-/** How a member names itself. */
+/** Identifies a member in a request. */
 export interface Claim {
   readonly groupId: string;
   readonly memberId: string;
@@ -56,7 +56,7 @@ export class GroupStage {
     return assertDefined(this.cluster.machines[this.nodeId - 1], 'The node must exist');
   }
 
-  /** The claim of a client that is no member. */
+  /** The claim of a non-member. */
   get outsider(): Claim {
     return { groupId: this.groupId, memberId: '', generationId: -1, groupInstanceId: null };
   }
@@ -92,7 +92,7 @@ export class GroupStage {
     this.nodeId = (await this.call(FindCoordinator, 3, { key: this.groupId })).nodeId;
   }
 
-  /** Takes the coordinator away, and turns to its successor. */
+  /** Fails the coordinator, and finds its successor. */
   async failOver(fault = (machine: Machine) => this.cluster.kill(machine)): Promise<void> {
     const old = this.nodeId;
     fault(this.machine);

@@ -1,0 +1,69 @@
+/** The requests of the classic protocol, as operations for the coordinator. */
+import type {
+  GenerationClaim,
+  GroupProblem,
+  JoinResult,
+  JoinRequest,
+  MemberClaim,
+  SyncResult,
+  SyncRequest,
+} from '../types.ts';
+import type { Group, GroupOperation, GroupResponse, Respond } from '../group.ts';
+import type { ClassicGroup } from './classicGroup.ts';
+
+interface LeaveResult extends GroupResponse {
+  /** The error for each member, in request order. */
+  readonly problems: readonly (GroupProblem | null)[];
+}
+
+/** JoinGroup. */
+export function joinGroup(request: JoinRequest): GroupOperation<JoinResult> {
+  const { memberId } = request;
+  return operation<JoinResult>(
+    (group, respond) => group.join(request, respond),
+    (problem) => {
+      // A new member finds no group only if the takeover has failed.
+      const isMissing = memberId === '' && problem === 'UNKNOWN_MEMBER';
+      return { problem: isMissing ? 'NOT_COORDINATOR' : problem, memberId };
+    },
+  );
+}
+
+/** SyncGroup. */
+export function syncGroup(request: SyncRequest): GroupOperation<SyncResult> {
+  return operation<SyncResult>(
+    (group, respond) => group.sync(request, respond),
+    (problem) => ({ problem }),
+  );
+}
+
+/** Heartbeat. */
+export function heartbeat(claim: GenerationClaim): GroupOperation<GroupResponse> {
+  return operation<GroupResponse>(
+    (group, respond) => respond({ problem: group.heartbeat(claim) }),
+    (problem) => ({ problem }),
+  );
+}
+
+/** LeaveGroup. */
+export function leaveGroup(claims: readonly MemberClaim[]): GroupOperation<LeaveResult> {
+  return operation<LeaveResult>(
+    (group, respond) => respond({ problem: null, problems: group.leave(claims) }),
+    (problem) => ({ problem, problems: claims.map(() => problem) }),
+  );
+}
+
+function operation<T extends GroupResponse>(
+  run: (group: ClassicGroup, respond: Respond<T>) => void,
+  reject: (problem: GroupProblem) => T,
+): GroupOperation<T> {
+  return {
+    run: (group, respond) =>
+      isClassic(group) ? run(group, respond) : respond(reject('INCONSISTENT_PROTOCOL')),
+    reject,
+  };
+}
+
+function isClassic(group: Group): group is ClassicGroup {
+  return group.type === 'classic';
+}

@@ -1,0 +1,109 @@
+/** Forwards the partitions that a fetch cannot read locally, with one request per node. */
+import { assertDefined } from '../../../base/assert.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
+import { fetchFrom, fetchInTurn } from './remoteFetch.ts';
+import type { Holder } from '../router.ts';
+import { within } from './within.ts';
+import type { Reservation } from './responseBudget.ts';
+import { NO_BATCHES, isBehind, isEnough, partitionAt } from './fetchState.ts';
+import type { FetchServices, PartitionRead, WantedPartition, FetchSpec } from './fetchState.ts';
+import type { LocalFetcher } from './localFetcher.ts';
+import { mayWait, orWaitsEnd, waitForProgress } from './longPoll.ts';
+
+/** How long a response is held back for records that another node is known to have. */
+const BACKLOG_WAIT_MS = 500;
+
+/** A partition that must be fetched from another node. */
+interface Remote {
+  readonly index: number;
+  readonly wanted: WantedPartition;
+  readonly holders: readonly Holder[];
+}
+
+export class FetchForwarder {
+  readonly #services: FetchServices;
+  readonly #local: LocalFetcher;
+
+  constructor(services: FetchServices, local: LocalFetcher) {
+    this.#services = services;
+    this.#local = local;
+  }
+
+  /** Completes the local results with those of other nodes. */
+  async forward(
+    request: FetchSpec,
+    reads: readonly PartitionRead[],
+    { leftMs, reservation }: { leftMs: number; reservation: Reservation | null },
+  ): Promise<FetchResult[]> {
+    const remotes: Remote[] = [];
+    const results = reads.map((read, index): FetchResult => {
+      if (!('holders' in read)) return read;
+      const wanted = partitionAt(request, index);
+      remotes.push({ index, wanted, holders: read.holders });
+      return this.#local.result(wanted, wanted.offset, NO_BATCHES);
+    });
+    const here = reads.filter((read): read is FetchResult => !('holders' in read));
+    const maxWaitMs = here.length > 0 && isEnough(here, request.minBytes) ? 0 : Math.ceil(leftMs);
+    const byNode = [...Map.groupBy(remotes, ({ holders }) => holders[0]?.address).values()];
+    const maxBytes = await this.#reservePerNode(request, byNode.length, reservation);
+    if (reservation?.isOpen === false) return results;
+    const limits = { maxWaitMs, maxBytes, minBytes: request.minBytes };
+    const requests = byNode.map((group) => this.#fetchRemote(group, limits, results));
+    if (requests.length === 1 && here.length === 0) {
+      await orWaitsEnd(requests, reservation);
+      return [...results];
+    }
+    // The first node that has something ends the long poll, but must not starve a slower one.
+    await Promise.race([
+      ...requests,
+      waitForProgress(this.#services, request.partitions, { leftMs, reservation }),
+    ]);
+    const backlogs = requests.filter(
+      (_, i) => byNode[i]?.some(({ wanted }) => isBehind(wanted, wanted.offset)) === true,
+    );
+    if (backlogs.length > 0 && mayWait(reservation)) {
+      await within(this.#services.context.clock, BACKLOG_WAIT_MS, Promise.all(backlogs));
+    }
+    return [...results];
+  }
+
+  /** Fetches partitions that have the same first holder, into `results`. */
+  async #fetchRemote(
+    group: readonly Remote[],
+    limits: Omit<FetchRequest, 'partitions'>,
+    results: FetchResult[],
+  ): Promise<void> {
+    const { rpc } = this.#services.context.parts;
+    const partitions = group.map(({ wanted }) => wanted);
+    const wantedBytes = partitions.reduce((sum, { maxBytes = Infinity }) => sum + maxBytes, 0);
+    const maxBytes = Math.min(limits.maxBytes, wantedBytes);
+    const address = assertDefined(group[0]?.holders[0], 'A remote partition has a holder').address;
+    const first = await fetchFrom(rpc, address, { ...limits, maxBytes, partitions });
+    const each = { ...limits, maxBytes: Math.ceil(maxBytes / group.length) };
+    await Promise.all(
+      group.map(async ({ index, wanted, holders }, i) => {
+        const replicas = { holders: holders.slice(1), soFar: first[i] };
+        const result = await fetchInTurn(rpc, { ...each, partitions: [wanted] }, replicas);
+        results[index] =
+          result instanceof WalrusError ? result : this.#local.withKnownEnd(wanted, result);
+      }),
+    );
+  }
+
+  /** @returns how many bytes each of several nodes may return. */
+  async #reservePerNode(
+    { maxBytes }: FetchRequest,
+    nodesCount: number,
+    reservation: Reservation | null,
+  ): Promise<number> {
+    const { maxFetchBytes, maxFrameBytes } = this.#services.context.limits;
+    const eachBytes = Math.min(maxBytes, maxFetchBytes);
+    if (reservation === null) return eachBytes;
+    const need = {
+      leastBytes: maxFrameBytes * nodesCount,
+      wantedBytes: eachBytes * nodesCount,
+    };
+    return Math.min(eachBytes, Math.floor((await reservation.takeForwarded(need)) / nodesCount));
+  }
+}

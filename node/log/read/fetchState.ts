@@ -1,0 +1,69 @@
+/** A fetch in progress: the types and predicates that its stages share. */
+import { WalrusError } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
+import type { FetchPartition, FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
+import type { PartitionEnd } from './highWatermarks.ts';
+import type { LogReader } from './logReader.ts';
+import type { Progress } from './progress.ts';
+import type { Holder, Router } from '../router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+
+export const NO_BATCHES = new Uint8Array(0);
+
+/** A partition with a limit of its own, which a Kafka client may set. */
+export interface WantedPartition extends FetchPartition {
+  readonly maxBytes?: number;
+  /** Set by the fetcher: the confirmed end when the fetch began, or null without a leader. */
+  readonly end?: PartitionEnd | null;
+}
+
+export interface FetchSpec extends FetchRequest {
+  readonly partitions: readonly WantedPartition[];
+  /** The client takes the high watermark for the end, so a lower bound will not do. */
+  readonly needsTrueEnd?: boolean;
+}
+
+export interface FetchServices {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly reader: LogReader;
+  readonly progress: Progress;
+}
+
+/** The result of a local read, or the replicas to try in order. */
+export type PartitionRead = FetchResult | { readonly holders: readonly Holder[] };
+
+/** Whether the client needs a confirmed high watermark, and no leader has given one. */
+export function lacksEnd({ needsTrueEnd }: FetchSpec, { end }: WantedPartition): boolean {
+  return needsTrueEnd === true && end === null;
+}
+
+/** Whether committed records are known to follow an offset. */
+export function isBehind({ end }: WantedPartition, at: Offset): boolean {
+  return at < (end?.highWatermark ?? 0);
+}
+
+/** The partition at a valid index. */
+export function partitionAt(
+  { partitions }: Pick<FetchSpec, 'partitions'>,
+  index: number,
+): WantedPartition {
+  return partitions[index] as WantedPartition;
+}
+
+/** The total size of the batches that were read. */
+export function bytesOf(reads: readonly PartitionRead[]): number {
+  let bytes = 0;
+  for (const read of reads) if ('batches' in read) bytes += read.batches.length;
+  return bytes;
+}
+
+/** Whether the fetch can complete: it has `minBytes`, or an error to report. */
+export function isEnough(results: readonly FetchResult[], minBytes: number): boolean {
+  let bytes = 0;
+  for (const result of results) {
+    if (result instanceof WalrusError) return true;
+    bytes += result.batches.length;
+  }
+  return bytes >= minBytes;
+}

@@ -1,0 +1,151 @@
+/** Reads a fetch's partitions from local replicas, and names the nodes that have the others. */
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { MIB, offset } from '../../../base/units.ts';
+import type { Offset } from '../../../base/units.ts';
+import type { FetchPartition, FetchedPartition } from '../../../protocol/client/fetch.ts';
+import { partitionNotFound } from './logReader.ts';
+import type { Router } from '../router.ts';
+import { endUnconfirmed } from './unconfirmedReads.ts';
+import type { Reservation } from './responseBudget.ts';
+import { NO_BATCHES, bytesOf, isBehind, lacksEnd, partitionAt } from './fetchState.ts';
+import type { FetchServices, PartitionRead, WantedPartition, FetchSpec } from './fetchState.ts';
+
+/** How much the last batch may exceed the wanted size if it is not the only one. */
+const EXCESS_BYTES_MAX = MIB;
+
+export class LocalFetcher {
+  readonly #services: FetchServices;
+  /** Rotates the partition that is read first. */
+  #readCount = 0;
+
+  constructor(services: FetchServices) {
+    this.#services = services;
+  }
+
+  /**
+   * Returns the first batch whatever its size, and further ones while they fit. Each call starts at
+   * a different partition, so that none starves.
+   */
+  readAll(request: FetchSpec, maxBytes: number, reservation: Reservation | null): PartitionRead[] {
+    const { partitions } = request;
+    const reads = new Map<number, PartitionRead>();
+    const first = this.#readCount % Math.max(1, partitions.length);
+    this.#readCount += 1;
+    let left = maxBytes;
+    for (let i = 0; i < partitions.length && left > 0; i += 1) {
+      const index = (first + i) % partitions.length;
+      const wanted = partitionAt({ partitions }, index);
+      const read =
+        this.#validate(request, wanted) ??
+        this.#readOrFail(wanted, Math.min(left, wanted.maxBytes ?? left), reservation);
+      const bytes = bytesOf([read]);
+      // It will be returned when it comes first.
+      if (left < maxBytes && bytes > left + EXCESS_BYTES_MAX) break;
+      reads.set(index, read);
+      left -= bytes;
+    }
+    return partitions.map(
+      (wanted, index) =>
+        reads.get(index) ??
+        this.#validate(request, wanted) ??
+        this.result(wanted, wanted.offset, NO_BATCHES),
+    );
+  }
+
+  /** Validates the offset against the confirmed end, never the local one, which may lag. */
+  #validate(request: FetchSpec, wanted: WantedPartition): WalrusError | null {
+    const { router, reader } = this.#services;
+    const record = router.knownTopic(wanted.topic)?.partitions[wanted.partition];
+    if (record === undefined) return partitionNotFound(wanted);
+    if (wanted.offset < record.logStartOffset || isBeyondEnd(wanted))
+      return this.#outOfRange(wanted);
+    if (!lacksEnd(request, wanted)) return null;
+    return reader.watermarks.isOffline(wanted) ? null : endUnconfirmed(wanted);
+  }
+
+  #readOrFail(
+    wanted: WantedPartition,
+    maxBytes: number,
+    reservation: Reservation | null,
+  ): PartitionRead {
+    try {
+      return this.#read(wanted, maxBytes, reservation);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return error;
+    }
+  }
+
+  #read(wanted: WantedPartition, maxBytes: number, reservation: Reservation | null): PartitionRead {
+    const { reader } = this.#services;
+    let at = wanted.offset;
+    for (;;) {
+      const found = reader.readHere(wanted, at, maxBytes, reservation?.buffers);
+      switch (found.type) {
+        case 'Removed':
+          return this.#outOfRange(wanted);
+        case 'Skip':
+          if (found.to === at) return this.result(wanted, at, NO_BATCHES);
+          at = found.to;
+          break;
+        case 'Elsewhere':
+          return this.#elsewhere(found.segment, reservation === null);
+        case 'End':
+          // A lagging replica must not hold its readers back.
+          if (isBehind(wanted, at)) return this.#elsewhere(found.segment, reservation === null);
+          return this.result(wanted, at, NO_BATCHES);
+        case 'Batches': {
+          const { bytes, nextOffset } = found.read;
+          return this.result(wanted, nextOffset, bytes);
+        }
+      }
+    }
+  }
+
+  #elsewhere(segment: Parameters<Router['otherHolders']>[0], isPeer: boolean): PartitionRead {
+    const holders = this.#services.router.otherHolders(segment);
+    if (holders.length === 0 || isPeer) {
+      const what = `segment ${segment.segmentId}`;
+      return new WalrusError('REPLICA_UNKNOWN', `This node cannot read ${what} now: try again`);
+    }
+    return { holders };
+  }
+
+  #outOfRange({ topic, partition, offset: wanted }: FetchPartition): WalrusError {
+    const { committedOffset, logStartOffset } = this.#bounds({ topic, partition });
+    const range = `it holds ${logStartOffset} to ${committedOffset}`;
+    return new WalrusError(
+      'OFFSET_OUT_OF_RANGE',
+      `Cannot read ${topic}/${partition} from offset ${wanted}: ${range}`,
+      { details: { logStartOffset, committedOffset } },
+    );
+  }
+
+  #bounds({ topic, partition, end }: Pick<WantedPartition, 'topic' | 'partition' | 'end'>): {
+    committedOffset: Offset;
+    logStartOffset: Offset;
+  } {
+    const { router, reader } = this.#services;
+    const known = reader.watermarks.known({ topic, partition });
+    const record = router.knownTopic(topic)?.partitions[partition];
+    return {
+      committedOffset: offset(Math.max(end?.highWatermark ?? 0, known)),
+      logStartOffset: record?.logStartOffset ?? offset(0),
+    };
+  }
+
+  /** Builds a partition's result, with its log start offset and high watermark. */
+  result(wanted: WantedPartition, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
+    return { ...this.#bounds(wanted), nextOffset, batches };
+  }
+
+  /** A node with an old segment may know little about the open one. */
+  withKnownEnd(wanted: WantedPartition, result: FetchedPartition): FetchedPartition {
+    const known = this.#bounds(wanted).committedOffset;
+    return { ...result, committedOffset: offset(Math.max(result.committedOffset, known)) };
+  }
+}
+
+function isBeyondEnd({ offset: at, end }: WantedPartition): boolean {
+  return at > (end?.logEndOffset ?? Infinity);
+}
