@@ -14,7 +14,8 @@ import type { SegmentRecord } from '../../state/types.ts';
 const TOPIC = 'orders';
 const VALUE_BYTES = 900 * KIB;
 
-class World extends SecuredNode {
+/** A cluster with small disks. */
+export class World extends SecuredNode {
   readonly #counts = new Map<string, number>();
 
   constructor(nodeCount: number, capacityBytes: number) {
