@@ -9,22 +9,18 @@ import type { TopicSettingName } from '../../base/topicSettings.ts';
 import { SECTIONS, flagsOf, settingOf, variablesOf } from './settings.ts';
 import type { SettingName } from './settings.ts';
 
-const INTRODUCTION = `# Configuration of a node
+const INTRODUCTION = `# Node configuration
 
-A node takes each setting from the first place that has it: the command line of \`walrus node\`, the environment, the configuration file,
-the default. \`walrus node --print-config\` shows each value with its source.
+Flags of \`walrus node\` override the environment, which overrides the configuration file. \`walrus node --print-config\` shows each value and its source.
 
 - **Flags**: \`--max-frame-bytes 2MiB\` or \`--max-frame-bytes=2MiB\`.
 - **Environment**: \`WALRUS_MAX_FRAME_BYTES=2MiB\`. Empty variables are ignored, and so are those that Kubernetes sets for Services
   (\`WALRUS_..._SERVICE_HOST\`, \`tcp://...\`).
 - **File**: \`--config FILE\` or \`WALRUS_CONFIG=FILE\`. It holds one JSON object: \`{"maxFrameBytes": "2MiB", "join": ["a:6001"]}\`.
 
-Sizes without a unit are bytes, times without a unit are milliseconds. With an unknown setting, a value out of range or two values that
-contradict each other, the node does not start. It reports all these errors at once (\`INVALID_CONFIG\`).
+The default units are bytes and milliseconds. Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`).
 
-Topics have their own settings, which you can change at any time: see [topic settings](#topic-settings).
-
-This file is generated from \`node/config/settings.ts\` and \`base/topicSettings.ts\`.
+Retention is a [topic setting](#topic-settings). This file is generated from \`node/config/settings/\` and \`base/topicSettings.ts\`.
 `;
 
 /** The whole document. */
@@ -38,8 +34,7 @@ export function configurationDocument(): string {
 
 const TOPICS = `## Topic settings
 
-A topic takes each setting from the first place that has it: the topic itself, the cluster's defaults for topics, the built-in value. \`describe\`
-shows each value with its source. A change takes effect at once, without a restart:
+A topic's own value overrides the cluster default, which overrides the built-in one. Changes apply immediately; \`describe\` shows each value and its source.
 
 \`\`\`
 walrus topic create orders --partitions 3 --retention 7d
@@ -49,16 +44,33 @@ walrus topic alter --defaults --retention 90d
 walrus topic describe orders
 \`\`\`
 
-- **Limits of segments** also hold for segments that are open already. An empty segment is not closed by its age.
-- **A short retention** also closes segments: at \`--segment-age\` or at \`--retention\`, whichever is shorter.
-- **\`--max-record-bytes\`** may exceed [\`maxFrameBytes\`](#maxframebytes). Text and binary requests must still fit into
-  [\`maxConnectionInFlightBytes\`](#maxconnectioninflightbytes). A producer of the client library learns the limit when it is created. A batch with a record that
-  is too large is rejected as a whole.
-- **\`--config NAME=VALUE\`** sets any of [Kafka's topic configs](kafka-topic-configs.md).
-- **More partitions**: running producers and consumers use them within seconds, see [client.md](client.md#partitions-and-order).
-- **During an upgrade**, these commands fail with \`FEATURE_UNAVAILABLE\` until all nodes run a version that knows them.
+- **Segment limits** also apply to open segments. A non-empty segment rolls over at \`--segment-age\` or \`--retention\`, whichever is shorter.
+- **\`--max-record-bytes\`** may exceed [\`maxFrameBytes\`](#maxframebytes), but text and binary requests must fit into
+  [\`maxConnectionInFlightBytes\`](#maxconnectioninflightbytes). The library's producer reads the limit when it is created. One oversized record fails its whole batch.
+- **\`--config NAME=VALUE\`** sets any [Kafka topic config](kafka-topic-configs.md).
+- **New partitions** are picked up by [running clients](client.md#partitions-and-order) within seconds.
+- **During an upgrade**, these commands fail with \`FEATURE_UNAVAILABLE\` until all nodes support them.
 
-Programs use the same settings in \`client.admin\`, in milliseconds and bytes: \`createTopic\`, \`alterTopic\`, \`alterDefaults\`, \`describeTopic\`.
+\`client.admin\` takes the same settings in milliseconds and bytes: \`createTopic\`, \`alterTopic\`, \`alterDefaultConfigs\`, \`describeTopic\`.
+
+### What retention deletes
+
+Retention deletes whole sealed segments, oldest first, when either limit is reached.
+
+- **By age**: age counts from the seal, not from record timestamps, so imported old records do not expire early. A record stays for \`--retention\`, plus at most the time that its segment was open.
+- **By size**: each replica keeps at least \`--retention-bytes\`, including the open segment, and at most one segment more.
+- **One large segment** therefore stays until \`--retention-bytes\` of newer records follow it. \`walrus topic alter TOPIC\` warns about this and prints the
+  \`walrus topic delete-records\` command that deletes the whole segment.
+- **Segment size**: without \`--segment-bytes\`, it is the smallest of \`maxSegmentBytes\`, \`--retention-bytes\` and 1/64 of the leader's volume
+  (less if it leads over five partitions). The last two never reduce it below 16 MiB.
+- **Space** is released within seconds, even on a full disk or for an idle topic: USED in \`walrus node list\` falls, but files do not shrink.
+  FREE counts all freed blocks except 4 MiB of each small size. A batch must fit into one block, so a disk with only small free blocks rejects large batches.
+- **Overhead**: a replica grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each. A 256 KiB segment takes 1.1 MiB, a 1.2 MiB one 5.1 MiB; from 64 MiB,
+  the overhead is at most about 6%. \`--retention-bytes\` and \`walrus topic list\` count records; USED and \`DISK_FULL\` count blocks.
+- **Clocks**: retention follows the majority of the nodes' clocks, including any error they share.
+- **Lagging consumers** resume at the log start offset and [learn how many records they missed](client.md#records-that-are-gone-or-cannot-be-read). For \`GET\`, the node logs the gap.
+
+\`walrus_retention_segments_total\` and \`walrus_retention_bytes_total\` count deletions by \`reason\`: \`age\` or \`bytes\`.
 `;
 
 const RETENTION = `### What retention deletes
@@ -114,8 +126,7 @@ function entryOf(name: SettingName): string {
     '',
     setting.description,
     '',
-    `- Flag: ${flags.join(', also ')}`,
-    `- Environment: ${variables.join(', also ')}`,
+    `- ${[...flags, ...variables].join(', ')}`,
     `- Value: ${setting.range}`,
     `- Default: ${value === '' ? 'empty' : `\`${value}\``}`,
     '',

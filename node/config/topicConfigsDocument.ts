@@ -17,10 +17,10 @@ This file is generated from \`base/topicConfigs.ts\`.
 |---|---|
 | Kafka tools | \`kafka-configs --bootstrap-server 127.0.0.1:9091 --alter --topic orders --add-config compression.type=zstd\` |
 | command line | \`walrus topic alter orders --config compression.type=zstd\`; the value \`default\` resets it |
-| client library | \`admin.alterTopic('orders', { settings: { 'compression.type': 'zstd' } })\` |
+| client library | \`admin.alterTopic('orders', { configs: { 'compression.type': 'zstd' } })\` |
 | WalrusTopic | \`spec.settings: { compression.type: zstd, min.insync.replicas: "2" }\`; a config with an alias goes [by that alias](kubernetes-reference.md) |
 
-Configs apply at once, to all protocols. To set the default for all topics, use \`walrus topic alter --defaults\`, or the broker config with
+Configs apply immediately, to all protocols. To set the default for all topics, use \`walrus topic alter --defaults\`, or the broker config with
 \`kafka-configs --entity-type brokers --entity-default\`.
 
 | config | status | notes | values | default | broker config |
@@ -31,7 +31,7 @@ const NOTES = `
 
 - By default, Walrus keeps records forever (Kafka: 7 days), closes segments after a day (7 days), and accepts any future timestamp (one hour ahead).
 - With five replicas, \`min.insync.replicas=4\` needs all replicas of the open segment, so one node that is down can block \`acks=all\`.
-  Consumers see a record once a majority has it, whatever this config says.
+  Consumers see a record once a majority has it, regardless of this config.
 - With LogAppendTime, the response to a deduplicated retry has the time of the retry. The stored record keeps its own.
 
 ## Aliases

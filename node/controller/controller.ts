@@ -216,7 +216,7 @@ export class Controller {
   }
 
   /**
-   * S2: finds new homes for sealed segments with too few replicas. The nodes copy by themselves.
+   * S2: picks new disks for sealed segments with too few replicas. Their nodes pull the data.
    */
   #planCopies(): void {
     for (const command of this.#planner.repairs()) this.#proposeQuietly(command);
@@ -257,7 +257,7 @@ export class Controller {
   }
 
   /**
-   * S4: gives up the records that none of the answering members holds, as confirmed by the
+   * S4: gives up the records that none of the responding members holds, as confirmed by the
    * operator. Only on the metadata leader.
    * @throws {WalrusError} NOT_LEADER, SEGMENT_NOT_FOUND, and those of Recovery.runUnclean.
    */

@@ -23,8 +23,8 @@ export class Rollovers {
   }
 
   /**
-   * A leader closes its segment: one command seals it and opens the next one. Repeats get the same
-   * answer.
+   * A leader closes its segment: one command seals it and opens the next one. Retries get the same
+   * response.
    */
   close(request: CloseSegmentRequest): Promise<SegmentId> {
     const propose = this.#options.metadata.asLeader();
@@ -65,8 +65,8 @@ export class Rollovers {
       });
       return value.type === 'Segment' ? value.nextSegmentId : segmentId;
     } catch (error) {
-      // Leaders do not close a segment without room for the next one. One that had already begun to
-      // close never continues (ADR 0112), so a recovery has to end it.
+      // Leaders do not close a segment without capacity for the next one. One that had already
+      // begun to close never continues (ADR 0112), so a recovery has to end it.
       if (isWalrusError(error, 'LIMIT_REACHED')) this.#options.recover(segment);
       throw error;
     }

@@ -18,10 +18,10 @@ import { appendStatusOf } from './replicaErrors.ts';
 import { appendBatch } from './hostedReplicas.ts';
 import type { Hosted, HostedReplicas } from './hostedReplicas.ts';
 
-/** How often a restarted member asks its leaders what is committed, until they answer. */
+/** How often a restarted member asks its leaders what is committed, until they respond. */
 const ANNOUNCE_INTERVAL_MS = 500;
 
-/** A copy counts as read for this long after a client has read it. */
+/** A replica counts as read for this long after a client has read it. */
 export const READ_MS = 1000;
 
 export interface ReplicaHostOptions {
@@ -29,7 +29,7 @@ export interface ReplicaHostOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metadata: () => Metadata;
-  /** Sends an answer to a leader at its peer address. */
+  /** Sends a response to a leader at its peer address. */
   sendAck(address: string, ack: MemberAnswer): void;
 }
 
@@ -69,7 +69,8 @@ export class AppendReceiver {
 
   /**
    * After a start, asks the leaders of this disk's open segments what is committed, because that is
-   * not stored. Repeats this until each has answered, so that an idle segment can be read here too.
+   * not stored. Repeats this until each has responded, so that an idle segment can be read here
+   * too.
    */
   announce(): void {
     if (this.#isStopped) return;
@@ -87,7 +88,7 @@ export class AppendReceiver {
     if (isAnyoneSilent) this.#options.clock.setTimer(ANNOUNCE_INTERVAL_MS, () => this.announce());
   }
 
-  /** Creates the replica that a leader at `address` opens, and answers once it is durable. */
+  /** Creates the replica that a leader at `address` opens, and responds once it is durable. */
   handleOpen(address: string, message: Open): void {
     const found = this.#admit(message);
     if (typeof found !== 'string') {
@@ -108,7 +109,7 @@ export class AppendReceiver {
   }
 
   /**
-   * Takes an Append from a leader at `address`, and answers at once or when its data is durable.
+   * Takes an Append from a leader at `address`, and responds at once or when its data is durable.
    */
   handleAppend(address: string, message: Append): void {
     const found = this.#admit(message);
@@ -117,7 +118,7 @@ export class AppendReceiver {
       return;
     }
     const status = this.#store(found, message);
-    // A damaged copy accepts nothing more, but may still serve what is intact and committed.
+    // A damaged replica accepts nothing more, but may still serve what is intact and committed.
     const isKnown = status === 'OK' || found.replica.damage !== null;
     if (isKnown) this.#setCommitted(message.segmentId, message.committedOffset);
     if (status === 'OK') {
@@ -129,7 +130,7 @@ export class AppendReceiver {
   }
 
   /**
-   * While data is being written, the callback of the group commit answers. Otherwise, one answer
+   * While data is being written, the callback of the group commit responds. Otherwise, one response
    * for everything is sent at the end of the turn.
    */
   #respond(address: string, hosted: Hosted): void {

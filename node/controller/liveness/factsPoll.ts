@@ -16,9 +16,9 @@ export class FactsPoll {
   readonly #facts = new Map<NodeId, NodeFacts>();
   /** What each node's clock showed when this node's monotonic clock showed 0. */
   readonly #clockStarts = new Map<NodeId, number>();
-  readonly #asked = new Set<NodeId>();
-  /** Nodes that have answered this metadata leader, also that they do not know the request. */
-  readonly #answered = new Set<NodeId>();
+  readonly #requested = new Set<NodeId>();
+  /** Nodes that have responded to this metadata leader, even with UNKNOWN_COMMAND. */
+  readonly #responded = new Set<NodeId>();
   #nodeCount = 0;
   #nextMs = 0;
 
@@ -31,11 +31,14 @@ export class FactsPoll {
   begin(): void {
     this.#facts.clear();
     this.#clockStarts.clear();
-    this.#answered.clear();
+    this.#responded.clear();
     this.#nextMs = 0;
   }
 
-  /** Asks every node again when it is time to, and at once those that have not answered yet. */
+  /**
+   * Polls all nodes when the interval has passed, and immediately those that have not responded
+   * yet.
+   */
   pass({ nodes }: Metadata): void {
     const nowMs = this.#clock.monotonicMs();
     const isDue = nowMs >= this.#nextMs;
@@ -44,12 +47,12 @@ export class FactsPoll {
     for (const id of this.#facts.keys()) if (!nodes.has(id)) this.#facts.delete(id);
     for (const id of this.#clockStarts.keys()) if (!nodes.has(id)) this.#clockStarts.delete(id);
     for (const { nodeId, peerAddress } of nodes.values()) {
-      const isWanted = isDue || !this.#answered.has(nodeId);
-      if (isWanted && !this.#asked.has(nodeId)) void this.#ask(nodeId, peerAddress);
+      const isWanted = isDue || !this.#responded.has(nodeId);
+      if (isWanted && !this.#requested.has(nodeId)) void this.#request(nodeId, peerAddress);
     }
   }
 
-  /** What a node has said last, also when it is down now; undefined when it has not answered. */
+  /** A node's last report, even if it is down now; undefined when it has not responded. */
   of(id: NodeId): NodeFacts | undefined {
     return this.#facts.get(id);
   }
@@ -65,21 +68,21 @@ export class FactsPoll {
     return Math.max(0, Math.floor(start + this.#clock.monotonicMs()));
   }
 
-  async #ask(id: NodeId, address: string): Promise<void> {
-    this.#asked.add(id);
+  async #request(id: NodeId, address: string): Promise<void> {
+    this.#requested.add(id);
     try {
       const facts = await this.#rpc.call(address, NODE_FACTS, null, FACTS_TIMEOUT_MS);
       this.#facts.set(id, facts);
-      this.#answered.add(id);
+      this.#responded.add(id);
       this.#clockStarts.set(id, facts.wallMs - this.#clock.monotonicMs());
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       // A node that went back to release 0.1.0 does not know the request.
       if (error.code !== 'UNKNOWN_COMMAND') return;
-      this.#answered.add(id);
+      this.#responded.add(id);
       this.#facts.delete(id);
     } finally {
-      this.#asked.delete(id);
+      this.#requested.delete(id);
     }
   }
 }

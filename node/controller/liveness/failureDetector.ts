@@ -32,7 +32,7 @@ const REPLACE_PAUSE_MS_MAX = 64_000;
 export function canLead(metadata: IndexedMetadata, sessions: Sessions, node: NodeRecord): boolean {
   if (registeredDisk(metadata, node) === undefined || !sessions.isAlive(node.nodeId)) return false;
   const beat = sessions.beatOf(node.nodeId);
-  // Not heard from yet: it has until its time-out.
+  // Not heard from yet: it has until its timeout.
   return beat === null || (beat.isDiskWritable && !sessions.isStuck(node.nodeId));
 }
 
@@ -79,7 +79,7 @@ export function isOfEarlierBoot(metadata: IndexedMetadata, segment: SegmentRecor
 
 /**
  * Whether a segment that was found to need a recovery still does. What its leader itself reports is
- * checked anew in each pass.
+ * checked again in each pass.
  */
 export function isToBeRecovered(
   metadata: IndexedMetadata,
@@ -93,8 +93,8 @@ export function isToBeRecovered(
 }
 
 /**
- * Open segments whose leader cannot continue, as its own node reports. Its copy is damaged, so it
- * can neither serve nor copy the damaged part to others; or it is frozen; or it could not begin.
+ * Open segments whose leader cannot continue, as its own node reports. Its replica is damaged, so
+ * it can neither serve nor copy the damaged part to others; or it is frozen; or it could not begin.
  */
 function ledInVain(
   metadata: IndexedMetadata,
@@ -137,8 +137,8 @@ function replacePauseMs(metadata: IndexedMetadata, segment: SegmentRecord): numb
 
 /**
  * Open segments with healthy leaders that should be rolled: the next ensemble would have more or
- * healthier members (W6, W7) or better disks, the leader drains, or a member's copy is damaged and
- * can only be repaired once the segment is sealed.
+ * healthier members (W6, W7) or better disks, the leader drains, or a member's replica is damaged
+ * and can only be repaired once the segment is sealed.
  */
 export function segmentsToRoll(
   metadata: IndexedMetadata,
@@ -202,7 +202,7 @@ function ledByDraining(
     .flatMap(({ place }) => segmentsLedBy(metadata, place.nodeId));
 }
 
-/** What the segment's topic asks for. */
+/** The replication factor of the segment's topic. */
 export function replicationOf(metadata: IndexedMetadata, segment: SegmentRecord): Replication {
   const topic = metadata.topics.get(segment.topic);
   if (topic?.topicId === segment.topicId) return topic.replication;

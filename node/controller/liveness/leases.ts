@@ -36,7 +36,7 @@ export class Leases {
   }
 
   /**
-   * The answer is a lease. Until it ends, counted from when the heartbeat was sent, nobody treats
+   * The response is a lease. Until it ends, counted from when the heartbeat was sent, nobody treats
    * the node as dead (config/timing.ts) or takes its place in a segment before it knows
    * (recovery.ts).
    * @throws {WalrusError} NOT_LEADER, METADATA_UNAVAILABLE: no lease this time.
@@ -54,7 +54,7 @@ export class Leases {
     }
     const sharesHeartbeat = raft.untilHeartbeatMs <= HEARTBEAT_ROUND_MS;
     await (sharesHeartbeat ? metadata.barrier(HEARTBEAT_ROUND_MS) : this.#barrier.wait());
-    // If this server has been deposed in the meantime, the next leader has answered the barrier.
+    // If this server has been deposed in the meantime, the next leader has served the barrier.
     checkLeads(metadata);
     if (raft.standing.currentTerm !== currentTerm) {
       throw new WalrusError(

@@ -5,7 +5,7 @@
  * on it, so nobody replaces a leader that may hold a lease and does not know of its replacement
  * (`mayStillLead`).
  *
- * Each node has the session time-out that it registered with. While the setting is changed node by
+ * Each node has the session timeout that it registered with. While the setting is changed node by
  * node, the values differ.
  */
 import { assert } from '../../../base/assert.ts';
@@ -21,7 +21,7 @@ import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { registeredDisk } from '../../state/queries.ts';
 import type { NodeRecord, SegmentRecord } from '../../state/types.ts';
 
-/** How many damaged copies the answer to a heartbeat names at most. */
+/** How many damaged replicas the response to a heartbeat names at most. */
 export const DAMAGED_TOLD_MAX = 1024;
 
 /**
@@ -97,11 +97,11 @@ export class Sessions {
   }
 
   /**
-   * A new leader knows nothing, so every registered node gets one time-out to be heard from. A node
-   * that Raft sends to gets only a part of it until it answers: a live node answers at once, and if
-   * it died together with the former metadata leader, the election has already taken time. The part
-   * is never shorter than a lease, because the former leader may have given one right before the
-   * election.
+   * A new leader knows nothing, so every registered node gets one timeout to be heard from. A node
+   * that Raft sends to gets only a part of it until it responds: a live node responds at once, and
+   * if it died together with the former metadata leader, the election has already taken time. The
+   * part is never shorter than a lease, because the former leader may have given one right before
+   * the election.
    * @param raftPeers - The servers that this leader's Raft sends to.
    */
   begin(metadata: IndexedMetadata, raftPeers: ReadonlySet<ServerId>): void {
@@ -118,8 +118,8 @@ export class Sessions {
   }
 
   /**
-   * Raft has received an answer from the server since the election, so its node gets a whole
-   * time-out to send a heartbeat.
+   * Raft has received a response from the server since the election, so its node gets a whole
+   * timeout to send a heartbeat.
    */
   answered(server: ServerId): void {
     const id = nodeId(nodeOfServer(server));
@@ -144,7 +144,7 @@ export class Sessions {
     this.#commitIndex = index;
   }
 
-  /** A node has registered. It gets one time-out to be heard from, with the value of this start. */
+  /** A node has registered. It gets one timeout to be heard from, with the value of this start. */
   expect({ nodeId: id, diskId }: NodeRecord, metadata: IndexedMetadata): void {
     const timeoutMs = timeoutMsOf(metadata, diskId);
     const session = this.#sessions.get(id) ?? unheard(this.#clock.monotonicMs(), timeoutMs);
@@ -256,8 +256,8 @@ export class Sessions {
   }
 
   /**
-   * The damaged copies that live nodes have reported: first the most urgent one of each node, then
-   * the second ones.
+   * The damaged replicas that live nodes have reported: first the most urgent one of each node,
+   * then the second ones.
    */
   damagedCopies(): readonly DamagedCopy[] {
     const found: DamagedCopy[] = [];
@@ -273,7 +273,7 @@ export class Sessions {
   }
 
   /**
-   * The damaged copies that nodes are told about. If there are too many, some of each node; the
+   * The damaged replicas that nodes are told about. If there are too many, some of each node; the
    * others follow as these are repaired.
    */
   damagedCopiesTold(): readonly DamagedCopy[] {

@@ -54,7 +54,7 @@ export class StuckLeader {
     }
   }
 
-  /** null while this node goes on. */
+  /** null while this node continues. */
   #heir(status: RaftStatus): ServerId | null {
     const { timing, disks } = this.#options;
     const isSlow = (id: ServerId): boolean => disks.isSlow(nodeId(nodeOfServer(id)));

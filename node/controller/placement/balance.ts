@@ -1,7 +1,7 @@
 /**
  * Chooses a segment to close so that nodes lead about equally many again. After a restart or a
- * failure, other nodes lead what a node has led, and an idle topic never rolls by itself. Pure over
- * the metadata and the candidates.
+ * failure, other nodes lead what a node has led, and an idle topic never rolls over on its own.
+ * Pure over the metadata and the candidates.
  */
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { segmentsLedBy } from '../../state/queries.ts';

@@ -24,7 +24,7 @@ export function gatherCandidates(
     const disk = registeredDisk(metadata, node);
     if (disk === undefined) continue;
     const beat = sessions.beatOf(node.nodeId);
-    // As a member, it would refuse a segment that it does not know yet.
+    // As a member, it would reject a segment that it does not know yet.
     const isAble = beat !== null && !sessions.isStuck(node.nodeId);
     candidates.push({
       place: { nodeId: node.nodeId, diskId: node.diskId },

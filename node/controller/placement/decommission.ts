@@ -1,6 +1,6 @@
 /**
  * Begins and cancels decommissions, on the metadata leader. The mover does the rest. What can never
- * end is refused before it begins, with the reason.
+ * end is rejected before it begins, with the reason.
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { NodeId } from '../../../base/units.ts';
@@ -24,9 +24,9 @@ export interface DecommissionOptions {
 }
 
 /**
- * A repeat changes nothing.
+ * Idempotent.
  * @throws {WalrusError} NOT_LEADER; NODE_NOT_FOUND; NOT_ENOUGH_REPLICAS when too few nodes would
- *   stay; DISK_FULL when they have no room; FEATURE_UNAVAILABLE during an upgrade; TIMED_OUT.
+ *   stay; DISK_FULL when they have no free space; FEATURE_UNAVAILABLE during an upgrade; TIMED_OUT.
  */
 export async function setLeaving(
   { metadata, spaceOf, nowMs }: DecommissionOptions,
@@ -35,7 +35,7 @@ export async function setLeaving(
 ): Promise<void> {
   const propose = metadata.asLeader();
   const isNew = isLeaving && !metadata.metadata.leavingNodes.has(nodeId);
-  if (isNew) checkRoom(metadata.metadata, nodeId, spaceOf);
+  if (isNew) checkFreeSpace(metadata.metadata, nodeId, spaceOf);
   try {
     await propose({ type: 'SetLeaving', nodeId, isLeaving, nowMs });
   } catch (error) {
@@ -49,12 +49,12 @@ export async function setLeaving(
 interface Room extends Space, Location {
   readonly diskId: string;
   /** It is neither full nor nearly full. */
-  readonly takesCopies: boolean;
+  readonly acceptsReplicas: boolean;
   usedBytes: number;
   freeBytes: number;
 }
 
-function checkRoom(
+function checkFreeSpace(
   metadata: IndexedMetadata,
   leaving: NodeId,
   spaceOf: DecommissionOptions['spaceOf'],
@@ -70,7 +70,7 @@ function checkRoom(
     const { ensemble = [] } = segment ?? {};
     const sizeBytes = segment === undefined ? null : sizeOf(segment);
     const others = rooms.filter(({ diskId }) => !ensemble.some((each) => each.diskId === diskId));
-    // With too few nodes, the metadata refuses it.
+    // With too few nodes, the metadata rejects it.
     if (others.length === 0) return false;
     const allowed = onFreestHosts(
       others,
@@ -86,9 +86,9 @@ function checkRoom(
   });
 }
 
-/** Books a copy on the emptiest disk that can have it; false if there is none. */
+/** Reserves a replica on the emptiest disk that can have it; false if there is none. */
 function findPlace(rooms: readonly Room[], bytes: number): boolean {
-  const able = rooms.filter((room) => room.takesCopies && hasRoom(room, bytes));
+  const able = rooms.filter((room) => room.acceptsReplicas && hasRoom(room, bytes));
   const emptiest = able.sort((a, b) => a.usedBytes - b.usedBytes)[0];
   if (emptiest === undefined) return false;
   emptiest.usedBytes += bytes;
@@ -96,9 +96,9 @@ function findPlace(rooms: readonly Room[], bytes: number): boolean {
   return true;
 }
 
-/** A node that has not said how much room it has counts as empty. */
+/** A node that has not reported its free space counts as empty. */
 function roomOf(diskId: string, location: Location, known: DiskSpace | undefined): Room {
   const { usedBytes, freeBytes, space } = known ?? EMPTY_DISK;
-  return { diskId, ...location, usedBytes, freeBytes, takesCopies: space === 'Enough' };
+  return { diskId, ...location, usedBytes, freeBytes, acceptsReplicas: space === 'Enough' };
 }
 const EMPTY_DISK: DiskSpace = { usedBytes: 0, freeBytes: Infinity, space: 'Enough' };

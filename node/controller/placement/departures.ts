@@ -19,14 +19,14 @@ interface Sample {
 interface Look {
   readonly nowMs: number;
   readonly spaceOf: (id: NodeId) => Space | undefined;
-  /** Copies of leaving nodes that no other disk can take now. */
+  /** Replicas of leaving nodes that no other disk can take now. */
   readonly homeless: number;
 }
 
 /** Measures while this node leads the metadata. */
 export class Departures {
   readonly #samples = new Map<NodeId, Sample[]>();
-  /** Copies that no other disk can take now. */
+  /** Replicas that no other disk can take now. */
   homeless = 0;
 
   /** Forgets everything: this node has just begun to lead the metadata. */
@@ -59,8 +59,8 @@ export class Departures {
 }
 
 /**
- * Open segments with a copy on this disk that other disks could take over: once such a segment is
- * closed, the next one has no copy here.
+ * Open segments with a replica on this disk that other disks could take over: once such a segment
+ * is closed, the next one has no replica here.
  */
 export function openSegmentsOn(
   metadata: IndexedMetadata,
@@ -74,7 +74,7 @@ export function openSegmentsOn(
   });
 }
 
-/** Whether a disk has only copies that it was told to delete. */
+/** Whether a disk has only replicas that it was told to delete. */
 export function isEmptied(metadata: IndexedMetadata, { diskId }: ReplicaPlace): boolean {
   const countOf = (index: IndexedMetadata['formerByDisk']): number => index.get(diskId)?.size ?? 0;
   return countOf(metadata.segmentsByDisk) === countOf(metadata.formerByDisk);

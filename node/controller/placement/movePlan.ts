@@ -1,7 +1,7 @@
 /**
- * Plans which copies of sealed segments move to which disks (S6). Pure. First those on nodes that
+ * Plans which replicas of sealed segments move to which disks (S6). Pure. First those on nodes that
  * leave the cluster, and those that crowd a zone or host. Then, while nothing else is to be done,
- * copies of the fullest disks move to those that hold clearly less. Spreading always lowers a
+ * replicas of the fullest disks move to those that hold clearly less. Spreading always lowers a
  * segment's crowding and balancing never raises it, so neither undoes the other (P4).
  */
 import type { NodeId, SegmentId } from '../../../base/units.ts';
@@ -14,20 +14,20 @@ import { crowding, onFreestHosts, penalty } from './failureDomains.ts';
 import { candidatesAt } from './placement.ts';
 import type { Candidate } from './placement.ts';
 
-/** Copies on their way to one disk. It makes them one after the other. */
+/** Replicas on their way to one disk. It makes them one after the other. */
 export const MOVES_PER_DISK_MAX = 64;
-/** How many copies of one disk a pass looks at. */
+/** How many replicas of one disk a pass looks at. */
 const LOOKED_AT_COUNT_MAX = 10_000;
-/** How many copies one pass of balancing looks at in all: zones may keep disks uneven for ever. */
+/** How many replicas one pass of balancing looks at in all: zones may keep disks uneven forever. */
 const BALANCED_COUNT_MAX = 1024;
 /** Disks count as uneven from this difference on, as a part of the fuller one's bytes ... */
 export const UNEVEN_PART = 0.2;
 /** ... and as even again below this one. */
 export const EVEN_PART = 0.1;
-/** Moves leave this part of a disk's room free. */
+/** Moves leave this part of a disk's available space free. */
 export const FREE_PART_MIN = 0.1;
 
-/** What a disk holds and has room for. */
+/** The used and free space of a disk. */
 export interface Space {
   readonly usedBytes: number;
   readonly freeBytes: number;
@@ -42,7 +42,7 @@ export interface MoveView {
 
 type Move = CommandOf<'PlanMove'>;
 
-/** A disk with the copies that are on their way to it. */
+/** A disk with the replicas that are on their way to it. */
 interface Load extends Candidate {
   usedBytes: number;
   freeBytes: number;
@@ -52,7 +52,7 @@ interface Load extends Candidate {
 /** What is to move from nodes that leave. */
 export interface Evacuation {
   readonly moves: readonly Move[];
-  /** Copies that no other disk can take now. */
+  /** Replicas that no other disk can take now. */
   readonly homeless: number;
 }
 
@@ -77,7 +77,7 @@ function expectCopy(target: Load, sizeBytes: number): void {
   target.freeBytes -= sizeBytes;
 }
 
-/** What a copy takes on a disk: by its size, or the average of the disk that it is on. */
+/** What a replica takes on a disk: by its size, or the average of the disk that it is on. */
 function sizeOn(
   { usedBytes, copyCount }: Load | undefined = NO_LOAD,
   segment: SegmentRecord,
@@ -87,14 +87,14 @@ function sizeOn(
 }
 const NO_LOAD = { usedBytes: 0, copyCount: 0 } as Load;
 
-/** The copies on leaving nodes that begin to move now. */
+/** The replicas on leaving nodes that begin to move now. */
 export function evacuation(view: MoveView): Evacuation {
   const { metadata, candidates } = view;
   const loads = loadsOf(view);
   const moves: Move[] = [];
   const moved = new Set<SegmentId>();
   let homeless = 0;
-  // A new metadata leader learns within a second what the disks have room for.
+  // A new metadata leader learns within a second how much free space the disks have.
   if (loads.length < candidates.filter(({ isHealthy }) => isHealthy).length) {
     return { moves, homeless };
   }
@@ -120,7 +120,7 @@ export function evacuation(view: MoveView): Evacuation {
   return { moves, homeless };
 }
 
-/** Sealed segments that are whole, have a copy there, and of which none moves. */
+/** Sealed segments that are whole, have a replica there, and of which none moves. */
 function* movable(
   metadata: IndexedMetadata,
   { diskId }: ReplicaPlace,
@@ -224,10 +224,10 @@ export function hasRoom({ usedBytes, freeBytes }: Space, sizeBytes: number): boo
 }
 
 /**
- * Copies that move from fuller disks to emptier ones. Each is at most half of the difference
+ * Replicas that move from fuller disks to emptier ones. Each is at most half of the difference
  * between the two, so these never change sides, and the moves come to an end.
  * @param limit - Differences up to this are left alone.
- * @param turn - Selects the slice to look at, on disks with more copies than one pass looks at.
+ * @param turn - Selects the slice to look at, on disks with more replicas than one pass looks at.
  */
 export function evenOut(
   view: MoveView,

@@ -1,8 +1,8 @@
 /**
  * Moves what nodes have to others, as the metadata leader (S6): everything of a node that leaves
- * the cluster, and copies from fuller disks to emptier ones. Each step is looked up in the metadata
- * and repeated until it is done, so that a new leader, or a node that restarts, continues where the
- * last one stopped.
+ * the cluster, and replicas from fuller disks to emptier ones. Each step is looked up in the
+ * metadata and retried until it is done, so that a new leader, or a node that restarts, continues
+ * where the last one stopped.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
@@ -31,9 +31,11 @@ export const MOVE_INTERVAL_MS = 1000;
  * nodes are a moment old.
  */
 const SETTLED_MS = 3000;
-/** How long a target may be down before its copies go elsewhere. */
+/** How long a target may be down before its replicas go elsewhere. */
 const TARGET_PATIENCE_MS = 60_000;
-/** How long a node that has nothing left but copies to delete may be down before it is removed. */
+/**
+ * How long a node that has nothing left but replicas to delete may be down before it is removed.
+ */
 const FAREWELL_PATIENCE_MS = 60_000;
 /** Open segments that are closed in one pass. Each close delays producers for a moment. */
 const CLOSE_COUNT_MAX = 32;
@@ -54,7 +56,7 @@ export interface MoverOptions {
   readonly spaceOf: (id: NodeId) => Space | undefined;
   readonly roller: Pick<Roller, 'ask'>;
   readonly settings: MoveSettings;
-  /** A refusal means that the step is looked at again. */
+  /** A rejected step is planned again. */
   readonly propose: (command: Command) => void;
 }
 
@@ -100,7 +102,7 @@ export class Mover {
     if (nowMs < this.#nextMs || metadata.featureLevel < levelOf('PlanMove')) return;
     this.#nextMs = nowMs + MOVE_INTERVAL_MS;
     void this.#handOver(metadata);
-    if (this.#isHandingOver) return; // nothing can be proposed: the next leader goes on
+    if (this.#isHandingOver) return; // nothing can be proposed: the next leader continues
     this.#noteDown(candidates, nowMs);
     this.#dropHopeless(candidates, nowMs);
     const { moves, homeless } = evacuation(view);
@@ -125,7 +127,7 @@ export class Mover {
     return sinceMs !== undefined && nowMs - sinceMs >= patienceMs;
   }
 
-  /** Copies on their way to a node that leaves, or is down for long, go to another one. */
+  /** Replicas on their way to a node that leaves, or is down for long, go to another one. */
   #dropHopeless(candidates: readonly Candidate[], nowMs: number): void {
     const isHopeless = (diskId: string): boolean =>
       this.#isDownFor(diskId, nowMs, TARGET_PATIENCE_MS) ||
@@ -136,7 +138,9 @@ export class Mover {
     }
   }
 
-  /** Closes open segments with a copy on a leaving node, and removes the node once it is empty. */
+  /**
+   * Closes open segments with a replica on a leaving node, and removes the node once it is empty.
+   */
   #empty({ place }: Candidate, candidates: readonly Candidate[], nowMs: number): void {
     const { metadata: service, raft, roller, propose } = this.#options;
     const { metadata } = service;

@@ -16,7 +16,7 @@ export interface Candidate extends Site {
   readonly bootEpoch: number;
   /** It is being decommissioned. */
   readonly isLeaving: boolean;
-  /** Segments with a copy on this disk, and unsealed segments that its node leads. */
+  /** Segments with a replica on this disk, and unsealed segments that its node leads. */
   readonly copyCount: number;
   readonly ledCount: number;
 }

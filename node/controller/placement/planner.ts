@@ -93,9 +93,9 @@ export class Planner {
   }
 
   /**
-   * Healthy disks with room for a recovery's copy, best first: apart from the holders, then apart
-   * from the members that may return. A holder's host is the last resort, because the partition
-   * accepts no writes until the seal.
+   * Healthy disks with free space for a recovery's copy, best first: apart from the holders, then
+   * apart from the members that may return. A holder's host is the last resort, because the
+   * partition accepts no writes until the seal.
    */
   freshPlaces(segment: SegmentRecord, holders: readonly ReplicaPlace[]): readonly ReplicaPlace[] {
     const candidates = this.candidates();

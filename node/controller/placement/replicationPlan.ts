@@ -1,6 +1,6 @@
 /**
- * Plans where sealed segments get another copy (S2). Pure. The chosen nodes find themselves among a
- * segment's partial places, copy it by themselves, and propose to become replicas once their copy
+ * Plans where sealed segments get another replica (S2). Pure. The chosen nodes find themselves
+ * among a segment's partial places, copy it, and propose to become replicas once their copy
  * is verified.
  */
 import type { SegmentId } from '../../../base/units.ts';
@@ -13,7 +13,7 @@ import { candidatesAt } from './placement.ts';
 import type { Candidate } from './placement.ts';
 import type { Sweep } from '../sweep.ts';
 
-/** New copies planned in one pass, over all segments. */
+/** New replicas planned in one pass, over all segments. */
 export const PLAN_COUNT_MAX = 16;
 /** Segments examined in one pass. Any number may be waiting for a host to return. */
 const EXAMINED_COUNT_MAX = 256;
@@ -38,20 +38,20 @@ export function nextCopies(
 
 /**
  * The best disk by the placement rule, and of those the least loaded; null while there are enough
- * copies, enough are on their way, or no disk may take one.
+ * replicas, enough are on their way, or no disk may take one.
  */
 function homeFor(
   metadata: IndexedMetadata,
   segment: SegmentRecord,
   candidates: readonly Candidate[],
 ): Candidate['place'] | null {
-  const underWay = candidatesAt(candidates, segment.partialPlaces).filter(takesCopies);
+  const underWay = candidatesAt(candidates, segment.partialPlaces).filter(acceptsReplicas);
   const siblings = [...candidatesAt(candidates, segment.ensemble), ...underWay];
   if (siblings.length >= replicationOf(metadata, segment).replicas) return null;
   const deleting = candidatesAt(candidates, segment.formerPlaces);
   const pool = candidates.filter((one) => !one.isLeaving && !siblings.includes(one));
   const free = onFreestHosts(pool, siblings).filter(
-    (one) => takesCopies(one) && !deleting.includes(one),
+    (one) => acceptsReplicas(one) && !deleting.includes(one),
   );
   free.sort(
     (a, b) =>
@@ -62,6 +62,6 @@ function homeFor(
   return free[0]?.place ?? null;
 }
 
-function takesCopies({ isHealthy, diskRank }: Candidate): boolean {
+function acceptsReplicas({ isHealthy, diskRank }: Candidate): boolean {
   return isHealthy && diskRank < 2;
 }

@@ -1,7 +1,7 @@
 /**
  * Asks leaders to close their segments, so that the next ones get better places: a better ensemble
- * (W6), a leader that does not drain, or a node that leads less. Each leader decides by itself, and
- * may be gone already.
+ * (W6), a leader that does not drain, or a node that leads less. Each leader decides independently,
+ * and may be gone already.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/log.ts';
@@ -36,7 +36,7 @@ export interface RollerOptions {
 
 export class Roller {
   readonly #options: RollerOptions;
-  readonly #askedMs = new Map<SegmentId, number>();
+  readonly #requestedMs = new Map<SegmentId, number>();
   #unevenSinceMs: number | null = null;
   #movedMs = 0;
 
@@ -53,8 +53,8 @@ export class Roller {
   pass(candidates: readonly Candidate[], damaged: readonly DamagedCopy[]): void {
     const { metadata } = this.#options.metadata;
     const nowMs = this.#options.clock.monotonicMs();
-    for (const [segmentId, atMs] of this.#askedMs) {
-      if (nowMs - atMs >= ROLL_INTERVAL_MS) this.#askedMs.delete(segmentId);
+    for (const [segmentId, atMs] of this.#requestedMs) {
+      if (nowMs - atMs >= ROLL_INTERVAL_MS) this.#requestedMs.delete(segmentId);
     }
     const toRoll = segmentsToRoll(metadata, candidates, damaged);
     for (const segment of toRoll) this.ask(segment);
@@ -79,8 +79,8 @@ export class Roller {
   ask({ segmentId, leader, topic, partition }: SegmentRecord): void {
     const { rpc, logger, clock } = this.#options;
     const { metadata } = this.#options.metadata;
-    if (this.#askedMs.has(segmentId) || !hasRoomForSegment(metadata, topic, partition)) return;
-    this.#askedMs.set(segmentId, clock.monotonicMs());
+    if (this.#requestedMs.has(segmentId) || !hasRoomForSegment(metadata, topic, partition)) return;
+    this.#requestedMs.set(segmentId, clock.monotonicMs());
     const address = metadata.nodes.get(leader.nodeId)?.peerAddress;
     if (address === undefined) return;
     rpc.call(address, ROLL_SEGMENT, { segmentId }, ROLL_TIMEOUT_MS).catch((error: unknown) => {

@@ -36,7 +36,7 @@ export class TopicPlacement {
    * Creates a topic; every partition gets its first segment. Only on the metadata leader.
    * @returns the topic's id.
    * @throws {WalrusError} NOT_LEADER, METADATA_UNAVAILABLE, NOT_ENOUGH_REPLICAS, and what the
-   *   metadata refuses (TOPIC_EXISTS ...).
+   *   metadata rejects (TOPIC_EXISTS ...).
    */
   async create({ settings, ...topic }: PlacedTopic): Promise<number> {
     const { wallMs, metadata: service, planner, knowAll } = this.#options;
@@ -44,7 +44,7 @@ export class TopicPlacement {
     await knowAll();
     const { metadata } = service;
     const replication = topic.replication ?? defaultReplication(metadata);
-    // Refuse what can never work before looking for places: there is no point in retrying it.
+    // Reject what can never work before looking for places: there is no point in retrying it.
     const refusal = whyNotCreated(metadata, { ...topic, replication });
     if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
     const plans = planner.topic(topic.partitions, replication);
@@ -58,7 +58,7 @@ export class TopicPlacement {
   }
 
   /**
-   * Gives a topic more partitions, up to `count`; a repeat changes nothing. Only on the metadata
+   * Gives a topic more partitions, up to `count`; idempotent. Only on the metadata
    * leader.
    * @throws {WalrusError} NOT_LEADER, METADATA_UNAVAILABLE, NOT_ENOUGH_REPLICAS, TOPIC_NOT_FOUND,
    *   INVALID_CONFIG when there are more already, LIMIT_REACHED, CONFLICT.

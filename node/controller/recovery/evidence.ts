@@ -1,26 +1,28 @@
-/** What members answer to a fence, and what follows from it (R3, R4). Pure. */
+/** The members' responses to a fence, and what follows from it (R3, R4). Pure. */
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReplicaTail } from '../../storage/types.ts';
 
-/** A member's answer to the fence. */
+/** A member's response to the fence. */
 export interface Evidence extends ReplicaTail {
   readonly place: ReplicaPlace;
-  /** S4: the intact part of a damaged copy. It is no evidence, and only an unclean seal uses it. */
+  /**
+   * S4: the intact part of a damaged replica. It is no evidence, and only an unclean seal uses it.
+   */
   readonly isDamaged?: boolean;
 }
 
 /**
- * F = n - W + 1: among this many answers, at least one comes from a disk that held everything that
- * was acknowledged.
+ * F = n - W + 1: among this many responses, at least one comes from a disk that held everything
+ * that was acknowledged.
  */
 export function evidenceNeeded(segment: SegmentRecord): number {
   return segment.ensemble.length - segment.ackQuorum + 1;
 }
 
 /**
- * Copies that end at the same offset hold the same bytes, because all come from one leader. If they
- * differ, some are wrong although their checksums match. Unless most of the copies agree with a
- * copy, it counts as UNKNOWN.
+ * Replicas that end at the same offset hold the same bytes, because all come from one leader. If
+ * they differ, some are wrong although their checksums match. Unless most of the replicas agree
+ * with a replica, it counts as UNKNOWN.
  */
 export function consistent(evidence: readonly Evidence[]): readonly Evidence[] {
   return evidence.filter(({ tail, digest }) => {
@@ -30,7 +32,7 @@ export function consistent(evidence: readonly Evidence[]): readonly Evidence[] {
   });
 }
 
-/** R4: the answer with the highest tail. */
+/** R4: the response with the highest tail. */
 export function highest(evidence: readonly Evidence[]): Evidence {
   return evidence.reduce((best, next) => (next.tail > best.tail ? next : best));
 }

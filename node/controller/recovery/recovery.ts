@@ -1,7 +1,7 @@
 /**
  * Recovery of one segment whose leader is gone (R1-R6), run by the Raft leader.
  *
- *   BeginRecovery(e)  ->  fence the members  ->  F answers: the end is the highest tail
+ *   BeginRecovery(e)  ->  fence the members  ->  F responses: the end is the highest tail
  *     ->  copy up to the end until W disks hold it durably  ->  SealAndOpen in one command
  *
  * The segment's leader may live, and hear of it late. Fenced, it acknowledges nothing; and nobody
@@ -9,9 +9,9 @@
  * nothing more.
  *
  * Nothing here is remembered: any step may be repeated by another Raft leader with a higher epoch,
- * which fences this one out. An answer counts as evidence only from a member disk that the metadata
- * names, fenced with this epoch; everything else is UNKNOWN, and with fewer than F answers the
- * recovery waits.
+ * which fences this one out. A response counts as evidence only from a member disk that the
+ * metadata names, fenced with this epoch; everything else is UNKNOWN, and with fewer than F
+ * responses the recovery waits.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -41,7 +41,7 @@ export const LEADER_KNOWS_MS_MAX = 2000;
 export const LEADER_GONE_MS_MAX = 5000;
 /** How long an unclean seal waits for a member. What a slower one holds is given up. */
 export const UNCLEAN_FENCE_TIMEOUT_MS = 3000;
-/** How long to wait for the other members after F answers. Each one saves a copy. */
+/** How long to wait for the other members after F responses. Each one saves a copy. */
 export const FENCE_GRACE_MS = 50;
 /** A batch counts its records in 31 bits. */
 const BATCH_RECORDS_MAX = 2 ** 31;
@@ -88,7 +88,7 @@ export class Recovery {
   /**
    * Recovers a segment and seals it.
    * @throws {WalrusError} those of MetadataService.asLeader; CONFLICT when another recovery or the
-   *   leader's close came first; REPLICA_UNKNOWN while fewer than F members answer;
+   *   leader's close came first; REPLICA_UNKNOWN while fewer than F members respond;
    *   NOT_ENOUGH_REPLICAS while fewer than W disks can take the copy.
    */
   async run(found: SegmentRecord): Promise<void> {
@@ -99,13 +99,13 @@ export class Recovery {
   }
 
   /**
-   * S4, on an operator's request: seals a segment with the members that answer, at least one. Of a
+   * S4, on an operator's request: seals a segment with the members that respond, at least one. Of a
    * damaged member it uses the intact part. It marks what may be missing as lost, and the successor
    * begins above every offset that may have been handed out.
    * @param confirmedEnd - The end that the operator was shown; null: only reports what would be
    *   lost.
    * @throws {WalrusError} CONFLICT unless the recovery waits and would end there; REPLICA_UNKNOWN
-   *   when no member answers.
+   *   when no member responds.
    */
   async runUnclean(found: SegmentRecord, confirmedEnd: Offset | null): Promise<UncleanEnd> {
     if (found.state !== 'RECOVERING') {
@@ -194,7 +194,8 @@ export class Recovery {
   }
 
   /**
-   * R2, R3: fences every member. Resolves with F or more answers that do not contradict each other.
+   * R2, R3: fences every member. Resolves with F or more responses that do not contradict each
+   * other.
    */
   #fence(segment: SegmentRecord): Promise<readonly Evidence[]> {
     const needed = evidenceNeeded(segment);
@@ -228,8 +229,8 @@ export class Recovery {
   }
 
   /**
-   * The answers of all members that answer in time, intact copies first, because they are preferred
-   * for reading.
+   * The responses of all members that respond in time, intact replicas first, because they are
+   * preferred for reading.
    */
   async #fenceAll(segment: SegmentRecord): Promise<readonly Evidence[]> {
     const how = { timeoutMs: UNCLEAN_FENCE_TIMEOUT_MS, takesDamaged: true };

@@ -49,7 +49,7 @@ export class RecoveryCopies {
 
   /**
    * Resolves with the disks that hold everything up to the end durably, W or more.
-   * @throws {WalrusError} NOT_ENOUGH_REPLICAS; NOT_LEADER; what the metadata refuse
+   * @throws {WalrusError} NOT_ENOUGH_REPLICAS; NOT_LEADER; any rejection by the metadata
    */
   async make(
     segment: SegmentRecord,
@@ -64,7 +64,7 @@ export class RecoveryCopies {
     for (const { place, tail } of behind.sort((a, b) => b.tail - a.tail)) {
       if (holders.length < segment.ackQuorum) await this.#fill(job, place, tail);
     }
-    // Fresh disks are never evidence, only homes for a copy. Each is tried once.
+    // Fresh disks are never evidence, only targets for a replica. Each is tried once.
     const tried = new Set(segment.ensemble.map(({ diskId }) => diskId));
     while (holders.length < segment.ackQuorum) {
       const place = this.#options

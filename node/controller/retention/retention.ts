@@ -33,7 +33,7 @@ export interface Expiry {
   readonly command: CommandOf<'AdvanceLogStart'>;
   readonly reason: RetentionReason;
   readonly segmentCount: number;
-  /** Of one copy, as far as sizes are known. */
+  /** Of one replica, as far as sizes are known. */
   readonly sizeBytes: number;
 }
 

@@ -56,12 +56,12 @@ export class RetentionRounds {
     this.#options = options;
   }
 
-  /** Goes on with the round, unless what was found is still being deleted. */
+  /** Continues the round, unless what was found is still being deleted. */
   pass(): void {
     const { metadata, clock } = this.#options;
     if (this.#isDeleting || clock.monotonicMs() < this.#nextMs) return;
     this.#round ??= this.#looks(metadata.metadata);
-    const due = this.#lookOn(this.#round);
+    const due = this.#continueRound(this.#round);
     if (due.length > 0) void this.#delete(due, metadata.asLeader());
   }
 
@@ -119,7 +119,7 @@ export class RetentionRounds {
     this.#isMeasuring = false;
   }
 
-  #lookOn(looks: Generator<Look, void>): readonly Expiry[] {
+  #continueRound(looks: Generator<Look, void>): readonly Expiry[] {
     const due: Expiry[] = [];
     for (let count = 0; count < LOOKED_AT_COUNT_MAX && due.length < COMMAND_COUNT_MAX;) {
       const look = looks.next();

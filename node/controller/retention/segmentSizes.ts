@@ -1,6 +1,6 @@
 /**
  * The metadata leader learns how large sealed segments are, for retention by size: it asks nodes
- * that have a copy, and notes the answers in the metadata.
+ * that have a replica, and records the responses in the metadata.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
@@ -31,16 +31,16 @@ export class SegmentSizes {
   /** Each round asks the next replica. */
   #round = 0;
   #nextMs = 0;
-  #isAsking = false;
+  #isRequesting = false;
 
   constructor(options: SegmentSizesOptions) {
     this.#options = options;
   }
 
-  /** Asks for the next sizes, unless it still waits for the last ones. */
+  /** Requests the next sizes, unless it still waits for the last ones. */
   pass(): void {
     const { metadata } = this.#options.metadata;
-    if (this.#isAsking || metadata.featureLevel < levelOf('NoteSizes')) return;
+    if (this.#isRequesting || metadata.featureLevel < levelOf('NoteSizes')) return;
     if (this.#left.length === 0) this.#beginRound();
     if (this.#left.length === 0) return;
     const next = this.#left.slice(0, SEGMENT_SIZES_COUNT_MAX);
@@ -58,14 +58,14 @@ export class SegmentSizes {
 
   async #learn(segmentIds: readonly SegmentId[]): Promise<void> {
     const { metadata, logger } = this.#options;
-    this.#isAsking = true;
+    this.#isRequesting = true;
     try {
       const propose = metadata.asLeader();
       const questions = segmentIds.flatMap((id) =>
         this.#addressesFor(id).map((address) => ({ id, address })),
       );
       const asked = [...Map.groupBy(questions, ({ address }) => address)].map(([address, some]) =>
-        this.#ask(
+        this.#request(
           address,
           some.map(({ id }) => id),
         ),
@@ -76,11 +76,11 @@ export class SegmentSizes {
       if (!isWalrusError(error)) throw error;
       logger.log('info', 'cannot record segment sizes yet', { code: error.code });
     } finally {
-      this.#isAsking = false;
+      this.#isRequesting = false;
     }
   }
 
-  /** Whom to ask this time: one replica, or all of an empty segment. */
+  /** Whom to query this time: one replica, or all of an empty segment. */
   #addressesFor(segmentId: SegmentId): readonly string[] {
     const { metadata } = this.#options.metadata;
     const segment = metadata.segments.get(segmentId);
@@ -102,7 +102,10 @@ export class SegmentSizes {
   }
 
   /** The next round asks another node for what this one does not tell. */
-  async #ask(address: string, segmentIds: readonly SegmentId[]): Promise<readonly SegmentSize[]> {
+  async #request(
+    address: string,
+    segmentIds: readonly SegmentId[],
+  ): Promise<readonly SegmentSize[]> {
     try {
       const { rpc } = this.#options;
       return (await rpc.call(address, SEGMENT_SIZES, { segmentIds }, SIZES_TIMEOUT_MS)).sizes;

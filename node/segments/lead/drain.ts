@@ -41,7 +41,7 @@ export class Drain {
   readonly #options: DrainOptions;
   #isDraining = false;
   #sinceMs = 0;
-  /** When this node last had a valid answer from the metadata leader, or when the drain began. */
+  /** When this node last had a valid response from the metadata leader, or when the drain began. */
   #heardMs = 0;
   /** What the process led when it was told to end. */
   #ledAtStop: ReadonlySet<SegmentId> = new Set();
@@ -56,7 +56,7 @@ export class Drain {
     return this.#isDraining;
   }
 
-  /** Begins the drain. A repeat changes nothing. */
+  /** Begins the drain. Idempotent. */
   begin(): void {
     if (this.#isDraining) return;
     this.#isDraining = true;
@@ -109,7 +109,7 @@ export class Drain {
   }
 
   /**
-   * Whether another node could take over, according to the last answer of the metadata leader.
+   * Whether another node could take over, according to the last response of the metadata leader.
    * Draining nodes do not count: if all nodes of a cluster are told to stop, they would otherwise
    * hand their segments back and forth until the time is over.
    */
@@ -138,11 +138,11 @@ export class Drain {
       ledSegments,
       leadsMetadata,
       hasHeir: this.hasHeir,
-      soleCopies: this.#soleCopies(),
+      soleCopies: this.#soleReplicas(),
     };
   }
 
-  #soleCopies(): number {
+  #soleReplicas(): number {
     const { metadata } = this.#options.metadata;
     const { diskId } = this.#options.identity;
     let count = 0;

@@ -44,9 +44,9 @@ export class LeaderReport {
   }
 
   /**
-   * Segments without a leader that can continue: it is frozen for good without an end to propose,
-   * or none could begin. This node cannot resolve that; a recovery has to. Called with each
-   * heartbeat.
+   * Segments without a leader that can continue: it is permanently frozen without an end to
+   * propose, or none could begin. This node cannot resolve that; a recovery has to. Called with
+   * each heartbeat.
    * @param led - The open segments whose leader in the metadata is this node.
    * @param isMine - Whether one of them was opened for this start of the node.
    */

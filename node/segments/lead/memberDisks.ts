@@ -1,7 +1,7 @@
 /**
- * Which members of the segments that this node leads have a full disk. What a member answers to an
- * append does not say so; its facts do. Only members that lag or refuse are asked, and those that
- * were full last time.
+ * Which members of the segments that this node leads have a full disk. A member's response to an
+ * append does not say so; its facts do. Only members that lag or reject appends are asked, and
+ * those that were full last time.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -16,8 +16,8 @@ import type { DiskSpace } from '../diskSpace.ts';
 import { quorumObstacle, recoveryObstacle } from './obstacles.ts';
 import type { Session } from '../types.ts';
 
-const ASK_INTERVAL_MS = 1000;
-const ASK_TIMEOUT_MS = 1000;
+const REQUEST_INTERVAL_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
 export interface MemberDisksOptions {
   readonly self: { readonly nodeId: NodeId };
@@ -46,13 +46,13 @@ export class MemberDisks {
 
   roomOf(segment: SegmentRecord): RecordRoom {
     return {
-      refusal: () => this.#refusal(segment),
+      refusal: () => this.#rejection(segment),
       explain: (error) => this.#options.space.explain(error),
     };
   }
 
-  /** Its leader's disk is full, or too few of its disks have room. */
-  #refusal({ ensemble, ackQuorum }: SegmentRecord): WalrusError | null {
+  /** Its leader's disk is full, or too few of its disks have free space. */
+  #rejection({ ensemble, ackQuorum }: SegmentRecord): WalrusError | null {
     const own = this.#options.space.refusal();
     if (own !== null || this.#full.size === 0) return own;
     const full = ensemble.filter(({ nodeId }) => this.#full.has(nodeId));
@@ -90,9 +90,9 @@ export class MemberDisks {
 
   #schedule(): void {
     const { clock } = this.#options;
-    clock.setTimer(untilNextMultiple(clock, ASK_INTERVAL_MS), () => {
+    clock.setTimer(untilNextMultiple(clock, REQUEST_INTERVAL_MS), () => {
       if (this.#isStopped) return;
-      for (const nodeId of this.#suspects()) void this.#ask(nodeId);
+      for (const nodeId of this.#suspects()) void this.#request(nodeId);
       this.#schedule();
     });
   }
@@ -107,15 +107,15 @@ export class MemberDisks {
     return found;
   }
 
-  async #ask(nodeId: NodeId): Promise<void> {
+  async #request(nodeId: NodeId): Promise<void> {
     const { rpc, metadata } = this.#options;
     const address = metadata.metadata.nodes.get(nodeId)?.peerAddress;
     try {
       if (address === undefined) this.#full.delete(nodeId);
-      else this.#note(nodeId, await rpc.call(address, NODE_FACTS, null, ASK_TIMEOUT_MS));
+      else this.#note(nodeId, await rpc.call(address, NODE_FACTS, null, REQUEST_TIMEOUT_MS));
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.#full.delete(nodeId); // nobody knows: what the member answers to appends counts
+      this.#full.delete(nodeId); // nobody knows: the member's responses to appends decide
     }
   }
 

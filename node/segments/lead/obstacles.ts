@@ -1,6 +1,6 @@
 /**
  * What keeps a partition from storing records, as far as this node knows. It becomes the message
- * for clients that have waited without success. Pure over the metadata and the answers of the
+ * for clients that have waited without success. Pure over the metadata and the responses of the
  * segment's members.
  */
 import { WalrusError } from '../../../base/errors.ts';

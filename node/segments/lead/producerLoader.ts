@@ -13,7 +13,7 @@ import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 
-const ASK_TIMEOUT_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
 export interface ProducerLoaderOptions extends SegmentCopierOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -44,9 +44,9 @@ export class ProducerLoader {
 
   /**
    * The state at a segment's base offset. It comes from the newest earlier segment of which some
-   * copy knows the state, and the records since. A copy that a fence created does not know it (ADR
-   * 0111).
-   * @throws {WalrusError} REPLICA_UNKNOWN when no copy can give it now: try again.
+   * replica knows the state, and the records since. A replica that a fence created does not know it
+   * (ADR 0111).
+   * @throws {WalrusError} REPLICA_UNKNOWN when no replica can give it now: try again.
    */
   async load(segment: SegmentRecord): Promise<ProducerStates> {
     const unfolded: SegmentRecord[] = [];
@@ -58,7 +58,7 @@ export class ProducerLoader {
         if (at.baseOffset > 0) throw unknownAt(segment);
         states = new ProducerStates();
       } else {
-        states = await this.#ask(previous);
+        states = await this.#request(previous);
         if (states === null) unfolded.push(previous);
         at = previous;
       }
@@ -79,7 +79,7 @@ export class ProducerLoader {
     });
   }
 
-  /** Records every batch of a sealed segment, from any copy that can be read. */
+  /** Records every batch of a sealed segment, from any replica that can be read. */
   async #fold(segment: SegmentRecord, states: ProducerStates): Promise<void> {
     const end = segment.endOffset ?? segment.baseOffset;
     let at = segment.baseOffset;
@@ -104,7 +104,7 @@ export class ProducerLoader {
     return id === undefined ? undefined : metadata.segments.get(id);
   }
 
-  async #ask(segment: SegmentRecord): Promise<ProducerStates | null> {
+  async #request(segment: SegmentRecord): Promise<ProducerStates | null> {
     const end = segment.endOffset ?? segment.baseOffset;
     const { host, rpc, logger } = this.#options;
     try {
@@ -117,7 +117,12 @@ export class ProducerLoader {
       const address = this.#options.metadata.metadata.nodes.get(place.nodeId)?.peerAddress;
       if (address === undefined || place.diskId === host.diskId) continue;
       try {
-        const { snapshot } = await rpc.call(address, PRODUCER_SNAPSHOT, request, ASK_TIMEOUT_MS);
+        const { snapshot } = await rpc.call(
+          address,
+          PRODUCER_SNAPSHOT,
+          request,
+          REQUEST_TIMEOUT_MS,
+        );
         return ProducerStates.decode(snapshot);
       } catch (error) {
         if (!isWalrusError(error)) throw error;

@@ -45,8 +45,9 @@ export function segmentLimits(
 
 /**
  * Why a segment should be closed now; null if it is not full.
- * @param hasRoom - Whether the metadata has room for a successor. Without it, a close is refused,
- *   and a leader that has frozen itself for the close never continues; only a recovery does.
+ * @param hasRoom - Whether the metadata has capacity for a successor. Without it, a close is
+ *   rejected, and a leader that has frozen itself for the close never continues; only a recovery
+ *   does.
  */
 export function whyFull(
   { entries, sizeBytes }: { readonly entries: number; readonly sizeBytes: number },

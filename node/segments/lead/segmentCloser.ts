@@ -26,7 +26,7 @@ import type { Clock } from '../../../base/clock.ts';
 /** How long a close waits for the shared cursors to be handed over. */
 const BEFORE_CLOSE_MS_MAX = 1000;
 /**
- * How long to wait before the request is repeated. A repeat is harmless, and the metadata leader
+ * How long to wait before the request is retried. A retry is harmless, and the metadata leader
  * may have died in the meantime.
  */
 const CLOSE_TIMEOUT_MS = 500;
@@ -102,7 +102,11 @@ export class SegmentCloser {
     const entries = leader.tail - leader.segment.baseOffset;
     const shareBytes = volumeShareBytes(this.#options.space.capacityBytes, this.#leaders.size);
     const limits = segmentLimits(metadata, leader.segment.topic, shareBytes);
-    return whyFull({ entries, sizeBytes: leader.sizeBytes }, limits, this.#hasRoomAfter(leader));
+    return whyFull(
+      { entries, sizeBytes: leader.sizeBytes },
+      limits,
+      this.#canOpenSuccessor(leader),
+    );
   }
 
   #whyOld(leader: SegmentLeader): RollReason | null {
@@ -110,10 +114,10 @@ export class SegmentCloser {
     const { topic, openedAtMs } = leader.segment;
     const ageMs = this.#options.clock.wallMs() - openedAtMs;
     const isOld = ageMs >= segmentAgeMaxMs(settingsOf(metadata, topic), metadata.config);
-    return isOld && this.#hasRoomAfter(leader) ? 'age' : null;
+    return isOld && this.#canOpenSuccessor(leader) ? 'age' : null;
   }
 
-  #hasRoomAfter({ segment }: SegmentLeader): boolean {
+  #canOpenSuccessor({ segment }: SegmentLeader): boolean {
     const { metadata } = this.#options.metadata;
     return hasRoomForSegment(metadata, segment.topic, segment.partition);
   }
@@ -159,7 +163,7 @@ export class SegmentCloser {
     }
   }
 
-  /** null: this leader's copy is damaged, so a recovery has to find the end. */
+  /** null: this leader's replica is damaged, so a recovery has to find the end. */
   #freeze(leader: SegmentLeader): ReplicaTail | null {
     try {
       return leader.freeze();

@@ -108,12 +108,12 @@ export class SegmentManager implements SegmentAppender {
     this.#closer.beforeClose(hook);
   }
 
-  /** Takes a member's answer. */
+  /** Handles a follower's acknowledgement. */
   onAck(ack: AppendAck): void {
     this.#leaders.get(ack.segmentId)?.onAck(ack);
   }
 
-  /** Ends all leaders without answering anybody: the process is stopping. */
+  /** Ends all leaders without sending responses: the process is stopping. */
   stop(): void {
     this.#isStopped = true;
     this.#closer.stop();

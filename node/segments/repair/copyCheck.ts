@@ -1,4 +1,4 @@
-/** Reads a copy of a sealed segment again, piece by piece, and verifies it. */
+/** Reads a replica of a sealed segment again, piece by piece, and verifies it. */
 import { WalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
 import { baseOffsetOf, batchSizeOf, crcOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
@@ -10,10 +10,10 @@ import type { ReadResult, Replica } from '../../storage/types.ts';
 export const PIECE_BYTES = 256 * 1024;
 
 /**
- * Verifies the checksums of a piece and its digests: the digest that the copy states for the
+ * Verifies the checksums of a piece and its digests: the digest that the replica states for the
  * beginning of the piece, continued over the batches that are read, must be the one that it states
  * for the end. At the end of the segment, it must be the sealed one. So when all pieces are right,
- * one after the other, the whole copy is. Damage is recorded, and repair.ts repairs it.
+ * one after the other, the whole replica is. Damage is recorded, and repair.ts repairs it.
  * @param from - The base offset, or the `nextOffset` of the piece before.
  * @throws {WalrusError} CORRUPT_SEGMENT, OFFSET_OUT_OF_RANGE, DISK_FAILED
  */

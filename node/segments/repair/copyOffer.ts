@@ -15,7 +15,7 @@ import type { Replica } from '../../storage/types.ts';
  * Offers the copy. Does nothing if the disk is a replica already, or the segment is gone.
  * @param replica - Complete and durable.
  * @throws {WalrusError} REPLICA_UNKNOWN if it is not what was sealed; and what the metadata
- *   refuses.
+ *   rejects it.
  */
 export async function offerCopy(
   metadata: MetadataService,
@@ -29,7 +29,7 @@ export async function offerCopy(
   if (!isWhole(replica, current)) {
     throw new WalrusError('REPLICA_UNKNOWN', `The replica of segment ${segmentId} is not complete`);
   }
-  // In the same turn as the look at the copy: a later order to delete it has a higher index.
+  // In the same turn as the look at the replica: a later order to delete it has a higher index.
   const seenAt = metadata.metadata.lastApplied;
   const hasOffers = metadata.metadata.featureLevel >= levelOf('OfferCopy');
   const result = await metadata.propose(
@@ -56,7 +56,7 @@ function releasedOffer(
     (place) =>
       metadata.disks.get(place.diskId)?.state === 'REGISTERED' && place.nodeId !== self.nodeId,
   );
-  // Other nodes were faster. This copy is one too many, and its tombstone deletes it.
+  // Other nodes were faster. This replica is one too many, and its tombstone deletes it.
   if (kept.length >= replicationOf(metadata, segment).replicas) {
     return { type: 'DropCopies', segmentId, places: [self] };
   }

@@ -8,7 +8,7 @@ import { MIB } from '../../../base/units.ts';
 
 /** How much of the limit is saved up while nothing moves. */
 const BURST_MS = 100;
-/** How long a disk with room to spare takes for each MiB of a piece. */
+/** How long a disk with spare bandwidth takes for each MiB of a piece. */
 const CALM_MS_PER_MIB = 2;
 /** How many times as long as a piece took beyond that, the disk is left to clients. */
 const RESTS = 100;

@@ -4,11 +4,11 @@
  * damaged ones. It copies what is missing from another replica and verifies the digest. Only then
  * does it propose this disk as a replica.
  *
- * A damaged replica is built anew beside the damaged one, piece by piece. Pieces that this disk can
+ * A damaged replica is rebuilt beside the damaged one, piece by piece. Pieces that this disk can
  * still read come from here, the others from any replica that has them. So a segment can be
- * repaired even if all replicas are damaged, in different places. The new copy replaces the damaged
- * one only if it has the sealed digest. Otherwise, the damaged one stays, marked as damaged, and
- * the repair is tried again later.
+ * repaired even if all replicas are damaged, in different places. The new replica replaces the
+ * damaged one only if it has the sealed digest. Otherwise, the damaged one stays, marked as
+ * damaged, and the repair is tried again later.
  */
 import type { BufferPool } from '../../../base/bufferPool.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -33,10 +33,10 @@ import type { PeerRpc } from '../../peers/types.ts';
 
 /** How many copies a node makes at once: repairs must not slow down producers. */
 const REPAIR_COUNT_MAX = 2;
-/** Of these, copies that move here. They never keep a missing or damaged copy waiting. */
+/** Of these, replicas that move here. They never keep a missing or damaged replica waiting. */
 const MOVE_COUNT_MAX = 1;
 /**
- * How many copies a check of the whole state looks at. With more than that to do, the node is
+ * How many replicas a check of the whole state looks at. With more than that to do, the node is
  * catching up in any case.
  */
 const LOOKED_AT_COUNT_MAX = 10_000;
@@ -57,14 +57,14 @@ export interface RepairOptions {
   readonly rpc: PeerRpc;
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
-  /** For copies that move here from another node. Copies that are missing are made at once. */
+  /** For replicas that move here from another node. Replicas that are missing are made at once. */
   readonly moveBytesPerSecond: number;
 }
 
-/** The new copy of a damaged one, which is kept between attempts. */
+/** The new replica of a damaged one, which is kept between attempts. */
 interface Renewal {
   readonly rebuild: Rebuild;
-  /** Whether pieces may also come from the damaged copy. */
+  /** Whether pieces may also come from the damaged replica. */
   readonly usesOwn: boolean;
 }
 
@@ -75,12 +75,12 @@ export class Repair {
   /** Segments to look at, oldest first. */
   readonly #queue = new Set<SegmentId>();
   readonly #renewals = new Map<SegmentId, Renewal>();
-  /** Segments whose last attempt used pieces of the damaged copy and got a wrong digest. */
+  /** Segments whose last attempt used pieces of the damaged replica and got a wrong digest. */
   readonly #doubted = new Set<SegmentId>();
   /** How long each segment waits after its next failure. */
   readonly #delaysMs = new Map<SegmentId, number>();
   readonly #running = new Set<SegmentId>();
-  /** As far as copies that move here have noticed. */
+  /** As far as replicas that move here have noticed. */
   #lastCommit: { readonly count: number; readonly atMs: number } | null = null;
   #lastSynced: Promise<void> = Promise.resolve();
   #isStarted = false;
@@ -98,8 +98,8 @@ export class Repair {
   }
 
   /**
-   * Segments whose copy here must be completed, repaired or checked, including those that wait for
-   * their next attempt.
+   * Segments whose replica here must be completed, repaired or checked, including those that wait
+   * for their next attempt.
    */
   incomplete(): ReadonlySet<SegmentId> {
     return new Set([...this.#queue, ...this.#running, ...this.#delaysMs.keys()]);
@@ -107,7 +107,7 @@ export class Repair {
 
   /**
    * Whether a copy that counts as a replica lacks the end of its segment, as far as is known. The
-   * metadata leader knows of damaged copies, and of those that do not count yet, in other ways.
+   * metadata leader knows of damaged replicas, and of those that do not count yet, in other ways.
    */
   isCatchingUp(): boolean {
     const incomplete = this.incomplete();
@@ -208,7 +208,7 @@ export class Repair {
     }
   }
 
-  /** Whether a copy moves here, and not because the segment lacks one. */
+  /** Whether a replica moves here, and not because the segment lacks one. */
   #isMove(segmentId: SegmentId): boolean {
     const { moves, underReplicated } = this.#options.metadata.metadata;
     const isTarget = moves.get(segmentId)?.to.diskId === this.#options.self.diskId;
@@ -267,7 +267,7 @@ export class Repair {
       {
         next: () => {
           const replica = host.replica(segmentId);
-          if (replica === undefined) return baseOffset; // also an empty segment has a copy
+          if (replica === undefined) return baseOffset; // also an empty segment has a replica
           if (this.#missesSnapshot(segment)) return baseOffset;
           return replica.tail < sealed.tail ? replica.tail : null;
         },
@@ -301,7 +301,7 @@ export class Repair {
     metrics.moved(bytes);
     const before = this.#lastSynced;
     const synced = this.#flushed();
-    this.#lastSynced = synced.catch(() => undefined); // a disk that has failed refuses the next one
+    this.#lastSynced = synced.catch(() => undefined); // a disk that has failed rejects the next one
     await (areClientsWriting ? synced : before);
     const tookMs = clock.monotonicMs() - startMs;
     await this.#moveRate.copied({ bytes, tookMs, areClientsWriting });
@@ -317,7 +317,7 @@ export class Repair {
   }
 
   /**
-   * Builds a damaged copy anew, and replaces it once the new one is complete, durable and verified.
+   * Rebuilds a damaged replica, and replaces it once the new one is complete, durable and verified.
    */
   async #renew(segment: SegmentRecord): Promise<void> {
     const { segmentId } = segment;
@@ -351,7 +351,7 @@ export class Repair {
     return renewal;
   }
 
-  /** Frees what a new copy has taken. */
+  /** Frees what a new replica has taken. */
   #giveUp(segmentId: SegmentId, rebuild: Rebuild): void {
     rebuild.abandon();
     this.#renewals.delete(segmentId);
@@ -381,7 +381,7 @@ export class Repair {
     };
   }
 
-  /** null where the damaged copy cannot give anything. */
+  /** null where the damaged replica is unreadable. */
   #readOwn(segment: SegmentRecord, from: Offset): Uint8Array | null {
     try {
       const range = { maxBytes: PIECE_BYTES_MAX, limit: sealedTail(segment).tail };
