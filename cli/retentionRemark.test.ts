@@ -31,9 +31,11 @@ test('the advice frees a disk that one large segment has filled', async () => {
   expect(
     await world.wait(retentionRemarks(admin, 'orders', { 'retention.bytes': `${2 * MIB}` })),
   ).toEqual(remarks);
-  const [, topic, partition, before] =
-    /delete-records (\S+) --partition (\d+) --before (\d+)$/.exec(remarks.join())!;
-  await world.wait(admin.deleteRecords(topic!, Number(partition), Number(before)));
+  const [, topic, partition] = /delete-records (\S+) --partition (\d+) --before latest$/.exec(
+    remarks.join(),
+  )!;
+  const end = await world.wait(admin.offsetAt(topic!, Number(partition), { type: 'latest' }));
+  await world.wait(admin.deleteRecords(topic!, Number(partition), end));
   await world.cluster.run(10_000);
   expect(await world.append(900 * KIB)).toBe(count);
   expect(await world.wait(retentionRemarks(admin, 'orders', changes))).toEqual([]);
