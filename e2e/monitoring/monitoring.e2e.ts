@@ -94,6 +94,7 @@ describe('monitoring', () => {
     await operator?.stop();
     await kube.kubectl(['delete', 'namespace', NAMESPACE, '--wait', '--timeout=120s']);
     if (isOurs) await removeDefinition(kube);
+    if (kube instanceof LocalCluster) await kube.recycleVolumes();
     await removeMonitoringCrds();
     await fs.rm(folder, { recursive: true, force: true });
   }, SETUP_MS_MAX);
