@@ -113,7 +113,7 @@ describe('a WalrusCluster that is secured', () => {
 
       await asUser('producer', ['put', 'orders', 'hello']);
       expect(await asUser('consumer', ['consume', 'orders'])).toContain('hello');
-      expect(await asUser('thief', ['consume', 'secret'])).toContain('may not do this');
+      expect(await asUser('thief', ['consume', 'secret'])).toContain('is not authorized');
       const inPod = ['exec', 'sea-1', '-c', 'node', '--', 'walrus'];
       expect(await sea.kubectl([...inPod, 'cluster', 'status'])).toContain('sea-1');
     },

@@ -80,7 +80,7 @@ describe('the chart', () => {
       const args = ['install', 'walrus', CHART, '--dry-run=client', ...values];
       return (await run(binary, args)).split('\nNOTES:\n')[1] ?? '';
     };
-    const alone = /^It leaves alone the clusters of other installations\. .*OtherOperator/m;
+    const alone = /^It ignores clusters owned by another installation; .*OtherOperator/m;
     expect(await notes()).toMatch(alone);
     const ofOne = await notes('--set=operator.watchNamespace=sea');
     expect(ofOne).toContain('It manages the clusters of namespace sea.');
