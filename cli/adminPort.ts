@@ -38,8 +38,8 @@ export async function askForTime(
   if (status < 300) return { answer: body, wallMs: Date.parse(date) + 500 }; // it has whole seconds
   const { code, message, reason } = body as Partial<AdminError>;
   if (code === undefined || message === undefined || !isKnown(code)) {
-    const why = message ?? 'is it the http port of a node?';
-    throw new WalrusError('UNSUPPORTED_VERSION', `${address} answers ${status}: ${why}`, {
+    const why = message ?? "is it a node's HTTP port?";
+    throw new WalrusError('UNSUPPORTED_VERSION', `${address} returned ${status}: ${why}`, {
       details: { status },
     });
   }
@@ -58,7 +58,7 @@ export async function readAdmin(
   const request = { address, method: 'GET', path: `${ROOT}${path}`, timeoutMs } as const;
   const { status, body } = await sendAdmin(request);
   if (status < 300) return body;
-  throw new WalrusError('CONNECTION_FAILED', `${address}${request.path} answers ${status}`);
+  throw new WalrusError('CONNECTION_FAILED', `${address}${request.path} returned ${status}`);
 }
 
 /** Whether `askAdmin` failed because the node's version has no such route. */

@@ -65,7 +65,7 @@ async function send(request: AdminRequest, tls: ClientTls | null): Promise<Admin
   } catch (cause) {
     const problem = tlsProblem(cause as TlsError);
     const code = problem === null ? 'CONNECTION_FAILED' : 'TLS_FAILED';
-    const message = `No answer from ${url}: ${problem ?? messageOf(cause)}`;
+    const message = `No response from ${url}: ${problem ?? messageOf(cause)}`;
     throw new WalrusError(code, message, { cause });
   }
 }

@@ -199,7 +199,7 @@ describe('the command line', () => {
     expect(of('--ack-quorum', '2')).toEqual({ replicas: 3, ackQuorum: 2 });
     expect(() => of('--replicas', '2')).toThrow('must be 1/1, 3/2 or 5/3');
     expect(() => of('--replicas', '3', '--ack-quorum', '3')).toThrow(
-      'no topics with 3 replicas and ack quorum 3: replicas and ack quorum must be 1/1',
+      'with replication factor 3 and ack quorum 3: replication factor and ack quorum must be 1/1',
     );
   });
 

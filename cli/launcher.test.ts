@@ -47,3 +47,13 @@ test('a package without compiled code says how to get it', () => {
   fs.rmSync(path.join(folder, 'dist'), { recursive: true });
   expect(startOn('24.0.0')).toContain('npm install --ignore-scripts=false');
 });
+
+test('a checkout asks for npm install instead of a newer Node.js, and then uses what it brings', () => {
+  fs.writeFileSync(path.join(folder, 'cli', 'main.ts'), 'console.log("from source")');
+  expect(startOn('22.19.0')).toBe(
+    'walrus: a checkout runs on its own pinned Node.js: run npm install first\n',
+  );
+  fs.mkdirSync(path.join(folder, 'node_modules', '.bin'), { recursive: true });
+  fs.symlinkSync(process.execPath, path.join(folder, 'node_modules', '.bin', 'node'));
+  expect(startOn('22.19.0')).toBe('from source\n');
+});

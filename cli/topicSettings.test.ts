@@ -49,9 +49,9 @@ describe('a setting of a topic', () => {
     expect(settingRows(settings)).toEqual([
       ['retention', '7d', 'set for the topic'],
       ['retention-bytes', 'unlimited', 'built in'],
-      ['segment-bytes', '10GB', 'default of the cluster'],
-      ['segment-age', '7d', 'default of the cluster; the retention closes it at 20s'],
-      ['max-record-bytes', '1MB', 'setting of the nodes'],
+      ['segment-bytes', '10GB', 'cluster default'],
+      ['segment-age', '7d', 'cluster default; the retention closes it at 20s'],
+      ['max-record-bytes', '1MB', 'node setting'],
     ]);
     expect(frameRemark(settings)).toBeNull();
     const maxRecordBytes = { value: 5000, source: 'topic', effective: 900 } as const;

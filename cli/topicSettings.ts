@@ -21,7 +21,7 @@ export const SETTING_FLAGS: Readonly<Record<string, FlagSpec>> = {
 
 /** For the help of these commands. */
 export const SETTING_VALUES =
-  'A TIME has a unit: 90m, 36h, 7d, 2w. A SIZE may have one, and that of `--retention-bytes` must: 500MB, 1.5GiB. `default` goes back to the value of the cluster. Both retention flags also take `unlimited`.';
+  'TIME needs a unit: 90m, 36h, 7d, 2w. SIZE accepts one (500MB, 1.5GiB), and `--retention-bytes` requires it. `default` restores the cluster default. Both retention flags accept `unlimited`.';
 
 /**
  * The settings that were given; null for `default`.
@@ -52,7 +52,7 @@ function configOf(pair: string): [string, string | null] {
 
 const SOURCES: Readonly<Record<Exclude<DescribedConfig['source'], 'built-in'>, string>> = {
   topic: 'set for the topic',
-  default: 'default of the cluster',
+  default: 'cluster default',
 };
 
 /** The others follow from how the nodes are configured. */
@@ -60,7 +60,7 @@ const BUILT_IN: readonly string[] = ['retentionMs', 'retentionBytes'];
 
 function sourceOf(name: string, source: DescribedConfig['source']): string {
   if (source !== 'built-in') return SOURCES[source];
-  return BUILT_IN.includes(name) ? 'built in' : 'setting of the nodes';
+  return BUILT_IN.includes(name) ? 'built in' : 'node setting';
 }
 
 type Row = [string, string, string];
@@ -88,7 +88,7 @@ export function frameRemark({ maxRecordBytes }: DescribedConfigs): string | null
   const effective = maxRecordBytes?.effective;
   if (effective === undefined) return null;
   return (
-    `The nodes take records of up to ${effective} bytes over the text and binary protocols, ` +
-    'whatever max-record-bytes says: raise --max-frame-bytes on every node'
+    `The nodes accept records of up to ${effective} bytes over the text and binary protocols, ` +
+    'regardless of max-record-bytes: raise --max-frame-bytes on every node'
   );
 }

@@ -44,10 +44,8 @@ function runNewer(newer) {
 if (isOldNode()) {
   const newer = path.join(root, 'node_modules', '.bin', 'node');
   if (isCheckout && existsSync(newer)) runNewer(newer);
-  else {
-    const hint = isCheckout ? '; run npm install, which brings one' : '';
-    fail(`Node.js ${NODE_MIN.join('.')} or newer is needed, and this is ${process.version}${hint}`);
-  }
+  else if (isCheckout) fail('a checkout runs on its own pinned Node.js: run npm install first');
+  else fail(`Node.js ${NODE_MIN.join('.')} or newer is needed, and this is ${process.version}`);
 } else if (!existsSync(main)) {
   fail('its compiled code is missing; install it again with npm install --ignore-scripts=false');
 } else {

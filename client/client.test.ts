@@ -66,7 +66,7 @@ describe('what a client is asked for', () => {
     ],
     'a misspelt setting': [
       (client) => client.admin.createTopic({ name: 't', settings: { retentionMS: 1 } as never }),
-      'Unknown option "retentionMS" of the settings of createTopic(): did you mean "retentionMs"?',
+      'Unknown option "retentionMS" of the configs of createTopic(): did you mean "retentionMs"?',
     ],
     'a retention as people say it': [
       (client) => client.admin.alterTopic('t', { settings: { retentionMs: '7d' as never } }),

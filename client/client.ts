@@ -137,7 +137,7 @@ export class Client {
       await untilClosed([...this.#consumers].map((consumer) => consumer.close()));
     } catch (cause) {
       if (this.#overdueMs === null) throw cause;
-      const message = `The positions of a group were not committed within ${this.#overdueMs} ms`;
+      const message = `The offsets of a group were not committed within ${this.#overdueMs} ms`;
       throw new WalrusError('TIMED_OUT', message, { cause });
     } finally {
       this.abort();

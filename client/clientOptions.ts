@@ -103,7 +103,7 @@ export function credentialsOf(
     typeof password === 'function' || (typeof password === 'string' && password !== '');
   if (user === undefined && password === undefined) return undefined;
   if (user !== undefined && isPassword) return { user, password };
-  const message = `${call} needs both to sign in: user, and password as a string or a function`;
+  const message = `${call} needs both user and password (a string or a function) to authenticate`;
   throw new WalrusError('INVALID_CONFIG', message);
 }
 

@@ -41,7 +41,8 @@ export type { Consumer, OffsetCommit, PartitionPosition } from './consumer/consu
 export type { ConsumerOptions, SkippedRecords } from './consumer/consumerOptions.ts';
 export type { OffsetReset } from './admin/offsetReset.ts';
 export type { ProducerCounts } from './producer/deliveries.ts';
-export type { Producer, StoredRecord } from './producer/producer.ts';
+export type { Producer } from './producer/producer.ts';
+export type { StoredRecord } from './producer/recordAccumulator.ts';
 export type { ProducerOptions } from './producer/producerOptions.ts';
 export type { StartAt, StartPosition } from './consumer/startPosition.ts';
 export type { TopicOffsetCommit, Subscription, TopicPosition } from './consumer/subscription.ts';
@@ -102,7 +103,7 @@ export function connectText(address: string, options: number | TextOptions = {})
   const { timeoutMs = TEXT_TIMEOUT_MS, tls = false, ...who } = checkOptions(TEXT_OPTIONS, given);
   const credentials = credentialsOf(TEXT_OPTIONS.call, who);
   if (credentials !== undefined && tls === false) {
-    const message = 'connectText() sends the password itself: it needs the option tls, too';
+    const message = 'connectText() sends the password as plain text, so it needs the option tls';
     throw new WalrusError('INVALID_CONFIG', message);
   }
   return new TextClient(systemWorld(checkTls(tls)), checked, { timeoutMs, credentials });

@@ -86,7 +86,7 @@ export class TextClient {
   async #signIn({ user, password }: Credentials): Promise<void> {
     try {
       if (user.includes(' ')) {
-        const message = 'The text protocol knows no users whose names have a space';
+        const message = 'The text protocol does not support user names with spaces';
         throw new WalrusError('AUTHENTICATION_FAILED', message);
       }
       const command = { type: 'AUTH', user, password: await passwordOf(password) } as const;
@@ -132,7 +132,7 @@ export class TextClient {
   }
 
   close(): void {
-    this.#fail(this.#failed('it was closed by this side'));
+    this.#fail(this.#failed('it was closed by the client'));
   }
 
   #failed(reason: string): WalrusError {

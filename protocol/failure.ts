@@ -40,7 +40,7 @@ export function readFailureBody(reader: ByteReader, number: number): WalrusError
   if (code !== undefined) return new WalrusError(code, message, { details });
   return new WalrusError(
     'UNSUPPORTED_VERSION',
-    `The other side answered with error ${number}, which this version does not know: ${message}`,
+    `The peer returned error ${number}, which this version does not know: ${message}`,
     { details: { ...details, errorNumber: number } },
   );
 }
@@ -50,12 +50,12 @@ function readDetail(reader: ByteReader): string | number | boolean {
   const text = reader.text();
   if (kind === 'number') return readNumber(reader, text);
   if (kind === 'string') return text;
-  if (text !== 'true' && text !== 'false') reader.fail('a detail is no boolean');
+  if (text !== 'true' && text !== 'false') reader.fail('a detail is not a boolean');
   return text === 'true';
 }
 
 function readNumber(reader: ByteReader, text: string): number {
   const value = Number(text);
-  if (text === '' || Number.isNaN(value)) reader.fail('a detail is no number');
+  if (text === '' || Number.isNaN(value)) reader.fail('a detail is not a number');
   return value;
 }

@@ -32,7 +32,8 @@ export function checkProducedBatch(bytes: Uint8Array, at: number, maxBytes?: num
     });
   }
   if (isTransactional(bytes, at)) {
-    const why = 'there are no transactions here, so readers would see its records before a commit';
+    const why =
+      'transactions are not supported, so consumers would see its records before a commit';
     throw new WalrusError('UNSUPPORTED_VERSION', `Cannot append a transactional batch: ${why}`);
   }
   const { latestMs, largestBytes } = checkRecords(

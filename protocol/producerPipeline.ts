@@ -284,7 +284,7 @@ export class ProducerPipeline<Batch, Outcome> {
 
   #givenUp(entry: Entry<Batch>): WalrusError {
     const mayBeStored = entry.isInDoubt || entry.attempt > 0;
-    const cause = this.#chainFailure ?? new WalrusError('TIMED_OUT', 'no answer in time');
+    const cause = this.#chainFailure ?? new WalrusError('TIMED_OUT', 'no response in time');
     return mayBeStored ? outcomeUnknown(cause) : nothingStored(cause);
   }
 
@@ -321,7 +321,7 @@ export class ProducerPipeline<Batch, Outcome> {
     }
     this.#state = 'Resting';
     this.#options.paused(
-      this.#roundFailure ?? new WalrusError('TIMED_OUT', 'A batch was not answered in time'),
+      this.#roundFailure ?? new WalrusError('TIMED_OUT', 'A batch was not acknowledged in time'),
     );
   }
 

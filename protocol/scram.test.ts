@@ -147,7 +147,7 @@ test.each([
   'p=tls-unique,,n=ann,r=x',
   `n,,n=${'a'.repeat(5000)},r=x`,
 ])('readScramStart() refuses "%s"', (message) => {
-  expect(() => readScramStart(encodeUtf8(message))).toThrow('Cannot sign in by SCRAM');
+  expect(() => readScramStart(encodeUtf8(message))).toThrow('Cannot authenticate with SCRAM');
 });
 
 test.each([

@@ -153,7 +153,7 @@ export function readScramStart(message: Uint8Array): ScramStart {
     throw malformed('the first message is not "n,,n=USER,r=NONCE"');
   }
   if (actsAs !== undefined && actsAs !== name) {
-    throw malformed('nobody may sign in for another user: leave out "a="');
+    throw malformed('authenticating on behalf of another user is not supported: omit "a="');
   }
   if (/=(?!2C|3D)/.test(name)) throw malformed('"=" in a user name is written "=3D"');
   const userName = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
@@ -207,7 +207,7 @@ export function checkProof(
   const signed = encodeUtf8(`${start.bare},${text},${unproven}`);
   const signature = math.hmac(mechanism, verifier.storedKey, signed);
   const given = fromBase64(proof);
-  if (given.length !== signature.length) throw malformed('the proof has another length');
+  if (given.length !== signature.length) throw malformed('the proof has the wrong length');
   const storedKey = math.hash(mechanism, xor(given, signature));
   if (!equalInConstantTime(storedKey, verifier.storedKey)) return null;
   return encodeUtf8(`v=${toBase64(math.hmac(mechanism, verifier.serverKey, signed))}`);
@@ -234,15 +234,15 @@ export function provePassword(
   const text = textOf(message);
   const [, nonce, saltText, count] = CHALLENGE.exec(text) ?? [];
   if (nonce === undefined || saltText === undefined || count === undefined) {
-    throw malformed('the answer is not "r=NONCE,s=SALT,i=ITERATIONS"');
+    throw malformed('the response is not "r=NONCE,s=SALT,i=ITERATIONS"');
   }
   if (!nonce.startsWith(start.nonce) || nonce.length === start.nonce.length) {
-    throw malformed('the answer belongs to another message');
+    throw malformed('the response belongs to another message');
   }
   const iterations = Number(count);
   if (iterations < SCRAM_ITERATIONS || iterations > SCRAM_ITERATIONS_MAX) {
     const allowed = `${SCRAM_ITERATIONS} to ${SCRAM_ITERATIONS_MAX}`;
-    throw malformed(`the server asks for ${iterations} iterations: ${allowed} are allowed`);
+    throw malformed(`the server requests ${iterations} iterations: ${allowed} are allowed`);
   }
   const salt = fromBase64(saltText);
   const salted = math.pbkdf2(mechanism, encodeUtf8(password), { salt, iterations });
@@ -292,5 +292,5 @@ function textOf(message: Uint8Array): string {
 }
 
 function malformed(problem: string): WalrusError {
-  return new WalrusError('MALFORMED', `Cannot sign in by SCRAM: ${problem}`);
+  return new WalrusError('MALFORMED', `Cannot authenticate with SCRAM: ${problem}`);
 }

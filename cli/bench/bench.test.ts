@@ -97,10 +97,10 @@ test('a given topic gets a warning, and stays', async () => {
 test.each([
   ['produce --duration 10', '--duration "10" is not a time'],
   ['produce --duration 0', '--duration must be at least 1ms'],
-  ['produce --duration 1s --records 5', '--duration and --records contradict each other'],
+  ['produce --duration 1s --records 5', '--duration and --records are mutually exclusive'],
   ['produce --record-bytes big', '--record-bytes must be a size from 0 to 64MiB, not "big"'],
   ['produce --batch-bytes 10', '--batch-bytes must be a size from 256B to 64MiB'],
-  ['produce --replicas 2', 'There are no topics with 2 replicas'],
+  ['produce --replicas 2', 'Cannot create a topic with replication factor 2'],
   ['latency --rate 0', '--rate must be at least 1'],
   ['latency --connections 1001', '--connections must be at most 1000'],
   ['latency orders --partitions 2', '--partitions is only for a temporary topic'],

@@ -61,7 +61,7 @@ export async function withTopic<T>(
   } finally {
     const deleting = admin.deleteTopic(name).then(() => '', messageOf);
     const failure = await unlessAborted(deleting, AbortSignal.timeout(DELETE_MS_MAX));
-    if (failure !== '') warnOfLeftover(context, name, failure ?? 'the cluster does not answer');
+    if (failure !== '') warnOfLeftover(context, name, failure ?? 'the cluster does not respond');
   }
 }
 

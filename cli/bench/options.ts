@@ -22,27 +22,26 @@ export const FLAGS = {
     kind: 'integer',
     value: 'N',
     min: 1,
-    description: 'Records per second, of all connections together.',
-    default: 'as many as possible',
+    description: 'Total records per second across all connections.',
+    default: 'unlimited',
   },
   duration: { kind: 'text', value: 'TIME', description: 'How long to measure.', default: '10s' },
   records: {
     kind: 'integer',
     value: 'N',
     min: 1,
-    description: 'Measures this many records, instead of for a time.',
+    description: 'Measures this many records instead of a duration.',
   },
   'warm-up': {
     kind: 'text',
     value: 'TIME',
-    description:
-      'How long to write before the measurement begins; 0 for not at all. It writes no more than --records.',
+    description: 'Warm-up time; 0 disables it. Writes at most --records.',
     default: '2s',
   },
   'record-bytes': {
     kind: 'text',
     value: 'SIZE',
-    description: 'The size of the value of each record.',
+    description: 'Value size of each record.',
     default: '1000',
   },
   connections: {
@@ -55,7 +54,7 @@ export const FLAGS = {
   'batch-bytes': {
     kind: 'text',
     value: 'SIZE',
-    description: 'The size at which a batch is sent.',
+    description: 'Maximum batch size.',
     default: '512KiB',
   },
   linger: {
@@ -67,7 +66,7 @@ export const FLAGS = {
   acks: {
     kind: 'text',
     value: 'WHO',
-    description: 'Which replicas must have stored a record before it is acknowledged.',
+    description: 'Replicas that must store a record before it is acknowledged.',
     choices: ['leader', 'quorum', 'all'],
     default: 'quorum',
   },
@@ -82,13 +81,13 @@ export const FLAGS = {
     alias: 'replicas',
     kind: 'integer',
     value: 'R',
-    description: 'Number of replicas of the temporary topic: 1, 3 or 5.',
+    description: 'Replication factor of the temporary topic: 1, 3 or 5.',
     default: '3, or 1 on a single node',
   },
   'max-bytes': {
     kind: 'text',
     value: 'SIZE',
-    description: 'Ends early when it has written this much, including the warm-up.',
+    description: 'Stops after writing this much, including the warm-up.',
     default: '4GB, or what --records needs',
   },
 } as const satisfies Record<string, FlagSpec>;
@@ -144,7 +143,7 @@ function measuredMs(given: Given): number {
   if (ms === 0) throw new UsageError('--duration must be at least 1ms');
   if (!isGiven(given, 'records')) return ms ?? 10_000;
   if (ms === null) return Infinity;
-  throw new UsageError('--duration and --records contradict each other: leave one of them out');
+  throw new UsageError('--duration and --records are mutually exclusive');
 }
 
 function connectionsOf(given: Given): number {

@@ -87,7 +87,7 @@ function latencyLines({ latencyMs, uncorrectedLatencyMs, targetRate }: Report): 
     row('uncorrected', cells(uncorrectedLatencyMs)),
     '',
     targetRate === null
-      ? 'Corrected values add an estimate for the records that slow answers held back.'
+      ? 'Corrected values add an estimate for the records that slow responses held back.'
       : 'Corrected values count from when a record was due, uncorrected ones from when it was sent.',
   ];
 }

@@ -9,35 +9,38 @@ import { UsageError } from '../parsing/usageError.ts';
 
 const ANY = '*';
 
-const USER = { name: 'USER', description: "the name of the user, or '*' for everybody" };
+const USER = { name: 'USER', description: "a user name, or '*' for all users" };
 
 const OPERATIONS: Readonly<Record<string, readonly [AccessRule['operation'], string]>> = {
-  read: ['Read', 'Read records; as a group, save positions.'],
+  read: ['Read', 'Read records; on a group, commit offsets.'],
   write: ['Write', 'Append records.'],
   create: ['Create', 'Create topics with this name; with --cluster, any topic.'],
   delete: ['Delete', 'Delete the topic, its records or the group.'],
-  alter: ['Alter', 'Change settings; with --cluster, also users and access rules.'],
-  describe: ['Describe', 'See it. --read, --write, --delete and --alter include this.'],
-  operate: ['Operate', 'With --cluster: what operators do, such as a decommission.'],
-  all: ['All', 'All of these.'],
+  alter: ['Alter', 'Alter configs; with --cluster, also users and ACLs.'],
+  describe: [
+    'Describe',
+    'Describe the resource. Implied by --read, --write, --delete and --alter.',
+  ],
+  operate: ['Operate', 'With --cluster: maintenance operations, such as a decommission.'],
+  all: ['All', 'All operations.'],
 };
 
 const RESOURCE_FLAGS: Readonly<Record<string, FlagSpec>> = {
   topic: {
     kind: 'list',
     value: 'TOPIC',
-    description: "A topic; 'orders-*' for all that begin so, '*' for all.",
+    description: "A topic, a prefix ('orders-*') or all topics ('*').",
   },
-  group: { kind: 'list', value: 'GROUP', description: 'A consumer group, written likewise.' },
+  group: { kind: 'list', value: 'GROUP', description: 'A consumer group, a prefix or all groups.' },
   'literal-group': {
     kind: 'text',
     value: 'ID',
-    description: 'One group id exactly as given, with its commas, spaces and stars.',
+    description: 'One literal group id, which may contain commas, spaces and asterisks.',
   },
   'prefixed-group': {
     kind: 'text',
     value: 'TEXT',
-    description: 'All group ids that begin with exactly this text.',
+    description: 'All group ids with this literal prefix.',
   },
   cluster: { kind: 'switch', description: 'The cluster itself.' },
 };
@@ -52,13 +55,13 @@ const FLAGS: Readonly<Record<string, FlagSpec>> = {
   ...RESOURCE_FLAGS,
 };
 
-const QUOTES = 'Put names with a `*` in quotes, or your shell may replace them by names of files.';
+const QUOTES = 'Quote names that contain `*`, or the shell may expand them.';
 
 export const aclAllow = adding('allow', [
   'To produce: `walrus acl allow alice --write --topic orders`. To consume: `walrus acl allow bob --read --topic orders --group billing`.',
 ]);
 
-export const aclDeny = adding('deny', ['A rule that denies wins over all rules that allow.']);
+export const aclDeny = adding('deny', ['Deny takes precedence over allow.']);
 
 function adding(effect: AccessRule['effect'], notes: readonly string[]): CommandBody {
   return {
@@ -70,10 +73,10 @@ function adding(effect: AccessRule['effect'], notes: readonly string[]): Command
       const operations = operationsOf(context);
       const resources = resourcesOf(context);
       if (operations.length === 0) {
-        throw new UsageError(`What is it that you ${effect}? Give --read, --write or another one`);
+        throw new UsageError(`Specify an operation to ${effect}, such as --read or --write`);
       }
       if (resources.length === 0) {
-        throw new UsageError(`Where do you ${effect} it? Give --topic, --group or --cluster`);
+        throw new UsageError(`Specify the resource to ${effect}: --topic, --group or --cluster`);
       }
       const rules = resources.flatMap((resource) =>
         operations.map((operation) => ({ principal, ...resource, operation, effect })),
@@ -97,7 +100,7 @@ export const aclRemove: CommandBody = {
   args: [USER],
   flags: FLAGS,
   notes: [
-    'Removes the rules that allow or deny any of this. Without flags, removes all rules about the user.',
+    'Removes matching allow and deny ACLs. Without flags, removes all ACLs of the user.',
     QUOTES,
   ],
   async run(context) {
@@ -112,18 +115,18 @@ export const aclRemove: CommandBody = {
         (resources.length === 0 || resources.some((resource) => isAbout(rule, resource))),
     );
     if (rules.length === 0) {
-      context.output.error(new Error('There is no such rule: see walrus acl list'));
+      context.output.error(new Error('No ACL matches: see walrus acl list'));
       return EXIT.notFound;
     }
     await admin.alterAcls({ remove: rules });
-    context.output.note(rules.length === 1 ? 'Removed this rule:' : 'Removed these rules:');
+    context.output.note(rules.length === 1 ? 'Removed this ACL:' : 'Removed these ACLs:');
     show(context, rules);
     return undefined;
   },
 };
 
 export const aclList: CommandBody = {
-  args: [{ ...USER, description: 'only the rules that hold for this user', isOptional: true }],
+  args: [{ ...USER, description: 'only the ACLs that apply to this user', isOptional: true }],
   flags: {},
   async run(context) {
     const rules = await (await context.client()).admin.listAcls();
@@ -170,7 +173,7 @@ function patternOf(text: string): Pick<AccessRule, 'pattern' | 'name'> {
   if (text === ANY || !text.includes(ANY)) return { pattern: 'literal', name: text };
   const name = text.slice(0, -1);
   if (text.endsWith(ANY) && !name.includes(ANY)) return { pattern: 'prefix', name };
-  throw new UsageError(`"${text}" has a * that is not at its end: only a beginning can be given`);
+  throw new UsageError(`"${text}" has a * before its end: only prefixes are supported`);
 }
 
 function isAbout(rule: AccessRule, { resource, pattern, name }: ResourceName): boolean {

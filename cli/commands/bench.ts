@@ -19,28 +19,28 @@ const FILL_BYTES_MAX = 500e6;
 
 const TARGET = {
   name: 'TOPIC',
-  description: 'an existing topic, which keeps the junk records; default: a temporary topic',
+  description: 'an existing topic, which keeps the test records; default: a temporary topic',
   isOptional: true,
 };
 
 const TEMPORARY_NOTE =
-  'Without TOPIC, the command creates a topic `walrus-bench-...` and deletes it at the end. The nodes reuse its space, but their files do not shrink. It never deletes another topic. After Ctrl-C it prints what it has measured so far, deletes its topic too, and exits with 130.';
+  'The temporary topic, `walrus-bench-...`, is deleted afterwards; no other topic ever is. Nodes reuse its space, but their files do not shrink. Ctrl-C prints partial results, deletes the temporary topic and exits with 130.';
 const WRITING_NOTE =
-  'The values are random bytes. Each replica stores all of them, so `--max-bytes` limits what one disk has to hold. The warm-up takes at most a quarter of it. A record that is not acknowledged within 30 s ends the command with an error.';
+  'Values are random bytes. Every replica stores them all, so `--max-bytes` bounds the usage per disk; the warm-up takes at most a quarter. The command fails if a record is unacknowledged after 30 s.';
 const SCHEDULE_NOTE =
-  'With `--rate`, records follow a fixed schedule, and each latency counts from when the record was due. This corrects for coordinated omission: a stall counts for every record that it delays. Records that are still waiting at the end count with their wait so far. The rate is reached if the run ends at most 2 % or 50 ms behind its schedule. The exit code is 0 either way.';
+  "With `--rate`, latency is measured from each record's scheduled send time, which corrects for coordinated omission. Records still pending at the end count with their wait so far. The rate is reached if the run ends within 2 % or 50 ms of its schedule; the exit code is 0 either way.";
 const TIMER_NOTE =
-  'Timers count whole milliseconds. So a record goes out up to 1 ms early, and then counts from when it was sent. If the timer fires late, as on a busy machine, that delay stays in the corrected latencies. The result says how large it was.';
+  'Timers have 1 ms resolution. A record sent early counts from its actual send time. Timer lateness is included in the corrected latencies and also reported separately.';
 const JSON_NOTE =
-  '`--json` prints one object with `mode`, `topic`, `records`, `bytes`, `seconds`, `recordsPerSecond`, `megabytesPerSecond`, `latencyMs`, `uncorrectedLatencyMs`, `targetRate`, `isRateReached` and `warmUpRecords`. Latencies have `p50`, `p90`, `p99`, `p999` and `max`. What does not apply is null. Only values count as bytes, and a megabyte is 1,000,000 bytes.';
+  '`--json` prints one object with `mode`, `topic`, `records`, `bytes`, `seconds`, `recordsPerSecond`, `megabytesPerSecond`, `latencyMs`, `uncorrectedLatencyMs`, `targetRate`, `isRateReached` and `warmUpRecords`. Latencies have `p50`, `p90`, `p99`, `p999` and `max`. Fields that do not apply are null. Only values count as bytes, and a megabyte is 1,000,000 bytes.';
 
 export const benchProduce: CommandBody = {
   endsBySignal: true,
   args: [TARGET],
   flags: FLAGS,
   notes: [
-    'The first half of the warm-up writes small batches, so that Node.js compiles the code that runs once for each batch.',
-    'Only acknowledged records count. Without `--rate`, the buffers are always full, so the command reports no latency. With it, the command times up to 5000 records a second, evenly spread, including their wait for `--linger`. All connections share one thread: to load a large cluster, run the command on several machines.',
+    'The first half of the warm-up uses small batches, so that per-batch code is JIT-compiled.',
+    'Only acknowledged records count. Latency is reported only with `--rate`, since the buffers are otherwise always full. It is sampled evenly, up to 5000 records per second, and includes `--linger`. All connections share one thread, so use several machines to load a large cluster.',
     ...[TEMPORARY_NOTE, WRITING_NOTE, SCHEDULE_NOTE, TIMER_NOTE, JSON_NOTE],
   ],
   run: (context) => measureWriting(context, 'produce'),
@@ -53,7 +53,7 @@ export const benchLatency: CommandBody = {
     Object.entries<FlagSpec>(FLAGS).filter(([name]) => !['batch-bytes', 'linger'].includes(name)),
   ),
   notes: [
-    'Each connection sends one record and waits for its acknowledgement before it sends the next. Without `--rate`, a slow answer holds back records that would have been slow too. The corrected latencies add them, as wrk and HdrHistogram do: one for each mean interval between two records. That is an estimate. For exact values, give `--rate`.',
+    'Each connection keeps one record in flight. Without `--rate`, corrected latencies are estimates: as in wrk and HdrHistogram, a slow response adds one sample per mean send interval. Use `--rate` for exact values.',
     ...[SCHEDULE_NOTE, TIMER_NOTE, TEMPORARY_NOTE, WRITING_NOTE, JSON_NOTE],
   ],
   run: (context) => measureWriting(context, 'latency'),
@@ -75,13 +75,13 @@ export const benchConsume: CommandBody = {
     },
     'warm-up': {
       ...FLAGS['warm-up'],
-      description: 'How long to read first, which also brings those records into memory.',
+      description: 'Warm-up time. Also caches the records that it reads.',
       default: '0',
     },
     records: {
       ...FLAGS.records,
       description: 'Number of records in the temporary topic.',
-      default: 'as many as make 500MB, up to 5000000',
+      default: 'enough for 500MB, up to 5000000',
     },
     'record-bytes': FLAGS['record-bytes'],
     'batch-bytes': FLAGS['batch-bytes'],
@@ -89,7 +89,7 @@ export const benchConsume: CommandBody = {
     'replication-factor': FLAGS['replication-factor'],
   },
   notes: [
-    'The command reads from the start of the topic to its present end, and takes the value of every record. It joins no group and saves no position. Filling the temporary topic is not timed. The nodes may read its records from memory or from their disks. A read from the disks can be several times slower. To measure reads from memory, read a TOPIC twice. To measure the disks, give an older TOPIC.',
+    'Reads every value up to the current high watermark, without joining a group or committing offsets. Filling the temporary topic is not timed. Disk reads can be several times slower than cached reads: read a TOPIC twice to measure the cache, or use an older TOPIC to measure the disks.',
     ...[TEMPORARY_NOTE, JSON_NOTE],
   ],
   async run(context) {
@@ -126,7 +126,7 @@ async function measureWriting(
   return await measure(context, async (topic) => {
     if (context.args.length > 0) {
       context.output.warn(
-        `writing junk records into ${topic}: they stay, and its readers get them`,
+        `writing junk records into ${topic}: they are kept, and its consumers will see them`,
       );
     }
     const isOneByOne = mode === 'latency';

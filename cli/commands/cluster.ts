@@ -62,7 +62,7 @@ export const clusterCanRestart: CommandBody = {
   args: [{ name: 'NODE', description: 'the node id' }],
   flags: {},
   notes: [
-    'Exits with 0 if you can restart the node, and with 4 if you cannot or no node can tell. docs/admin-api.md lists the reasons. The answer is only valid for the moment: restart one node at a time.',
+    'Exits with 0 if a restart is safe, and 4 if it is unsafe or unknown; docs/admin-api.md lists the reasons. This is a point-in-time check, so restart one node at a time.',
   ],
   async run(context) {
     const node = argumentOf(context, 0);
@@ -87,19 +87,18 @@ export const clusterMarkDiskLost: CommandBody = {
   args: [
     {
       name: 'DISK',
-      description:
-        'the disk id, or enough of its beginning to be unique; see `walrus cluster status`',
+      description: 'a disk id or unique prefix; see `walrus cluster status`',
     },
   ],
   flags: {
     yes: {
       kind: 'switch',
-      description: 'Marks the disk as lost. Without it, the command only shows the consequences.',
+      description: 'Applies the change. Without it, this is a dry run.',
     },
   },
   notes: [
-    'It needs a metadata leader. If most voters have lost their disks, use `walrus cluster recover`.',
-    'The cluster never accepts the disk again, even if you find it. With `--yes`, the command is refused while the node of the disk is up. It succeeds if the disk is already marked as lost.',
+    'Requires a metadata leader. If most voters have lost their disks, use `walrus cluster recover`.',
+    'The disk can never rejoin the cluster. `--yes` is rejected while its node is up. Marking a disk twice succeeds.',
   ],
   async run(context) {
     const { admin } = await context.client();
@@ -107,7 +106,7 @@ export const clusterMarkDiskLost: CommandBody = {
     const isConfirmed = isGiven(context, 'yes');
     const found = await admin.markDiskLost(diskId, isConfirmed);
     const { nodeId, isLost, segments, blocked } = found;
-    const meaning = `${segments} segments lose a copy, ${blocked} of them have too few left`;
+    const meaning = `${segments} segments lose a replica, ${blocked} of them have too few left`;
     const text = isLost
       ? `disk ${diskId} of node ${nodeId} is already marked as lost`
       : isConfirmed
@@ -127,7 +126,7 @@ async function findDisk(admin: Admin, beginning: string): Promise<string> {
   const found = disks.filter(({ diskId }) => diskId.startsWith(beginning));
   if (found.length > 1) {
     const ids = found.map(({ diskId }) => diskId).join(', ');
-    throw new UsageError(`"${beginning}" is the beginning of several disks: ${ids}`);
+    throw new UsageError(`"${beginning}" matches several disks: ${ids}`);
   }
   return found[0]?.diskId ?? beginning;
 }
@@ -138,7 +137,7 @@ export const clusterTransferLeadership: CommandBody = {
     to: {
       kind: 'integer',
       value: 'NODE',
-      description: 'The new leader. Without it, any voter that is up.',
+      description: 'The new leader. Default: any live voter.',
     },
   },
   async run(context) {
@@ -152,10 +151,10 @@ export const clusterTransferLeadership: CommandBody = {
 };
 
 export const clusterSetVoters: CommandBody = {
-  args: [{ name: 'COUNT', description: '1, 3, 5 or 7, but not more than there are nodes' }],
+  args: [{ name: 'COUNT', description: '1, 3, 5 or 7, at most the number of nodes' }],
   flags: {},
   notes: [
-    'With three voters one can be down, with five two, with seven three. Nodes become voters, or stop voting, one after the other within seconds. `walrus cluster status` shows the voters. You can repeat the command to see how many there are.',
+    'Three voters tolerate one failure, five tolerate two, and seven three. Voters are added or removed one at a time, within seconds. To check progress, rerun the command or use `walrus cluster status`.',
   ],
   async run(context) {
     const count = argumentOf(context, 0);

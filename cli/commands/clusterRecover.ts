@@ -22,16 +22,15 @@ export const clusterRecover: CommandBody = {
     'data-dir': DATA_DIR_FLAG,
     yes: {
       kind: 'switch',
-      description:
-        'Recovers the cluster. Without it, the command prints the plan and changes nothing.',
+      description: 'Applies the recovery plan. Without it, this is a dry run.',
     },
   },
   hints: {
     CORRUPT_SEGMENT: 'if this is the last disk, keep it: `walrus dump` exports its records',
-    DISK_FULL: 'free some space or copy the directory to a larger disk, then repeat the command',
+    DISK_FULL: 'free some space or copy the directory to a larger disk, then rerun the command',
   },
   notes: [
-    'Use it only when a majority of the metadata voters has permanently lost its disks. Records that this disk lacks are lost, and all other disks are fenced. It reads the whole disk, and is safe to interrupt and repeat. See docs/disaster-recovery.md.',
+    'Use it only when a majority of the metadata voters has permanently lost its disks. Records that this disk lacks are lost, and all other disks are fenced. It reads the whole disk, and is safe to interrupt and rerun. See docs/disaster-recovery.md.',
   ],
   async run(context) {
     const { output } = context;

@@ -13,19 +13,18 @@ export const clusterUpgrade: CommandBody = {
     finalize: {
       alias: 'finish',
       kind: 'switch',
-      description:
-        'Makes the upgrade final now. Earlier versions cannot run in the cluster after it.',
+      description: 'Finalizes the upgrade now, which rules out a rollback.',
     },
   },
   notes: [
-    'A cluster uses what is new in a version once all nodes have run it for the time of the setting upgradeHold. Until then you can go back to the earlier version, node by node.',
+    'New features are enabled once all nodes have run the new version for `upgradeHold`. Until then you can roll back node by node.',
   ],
   async run(context) {
     const { admin } = await context.client();
     const isToFinish = isGiven(context, 'finalize');
     const earlier = await findEarlierRelease((await admin.describeCluster()).nodes);
     if (earlier !== null && isToFinish) {
-      const message = `Cannot finish the upgrade yet: it ${waitText(earlier.status)}`;
+      const message = `Cannot finalize the upgrade yet: it ${waitText(earlier.status)}`;
       throw new WalrusError('FEATURE_UNAVAILABLE', message, { details: { reason: 'NodesBehind' } });
     }
     const status =
@@ -44,10 +43,10 @@ function describe(status: UpgradeStatus): string {
   const level = `feature level ${featureLevel}, ${featureLevelMax} is possible`;
   if (nodesBehind.length > 0) return `${level}: the upgrade ${waitText(status)}`;
   const when = finalInMs === null ? 'soon' : `in ${Math.ceil(finalInMs / 1000)} s`;
-  return `${level}: the upgrade becomes final ${when}, or at once with --finish`;
+  return `${level}: the upgrade becomes final ${when}, or now with --finalize`;
 }
 
 function waitText({ nodesBehind }: UpgradeStatus): string {
   const nodes = `${nodesBehind.length === 1 ? 'node' : 'nodes'} ${nodesBehind.join(', ')}`;
-  return `waits for ${nodes} to run the new version and to answer`;
+  return `waits for ${nodes} to run the new version and to respond`;
 }

@@ -56,12 +56,12 @@ export const completion: CommandBody = {
     line: {
       kind: 'text',
       value: 'TEXT',
-      description: 'Prints the words that can complete this command line. The scripts use it.',
+      description: 'Prints the completions for this command line. Used by the scripts.',
     },
   },
   notes: [
-    "To install it, add one line to your shell's start file. bash, `~/.bashrc`: `source <(walrus completion bash)`. zsh, `~/.zshrc`: `source <(walrus completion zsh)`. fish, `~/.config/fish/config.fish`: `walrus completion fish | source`.",
-    'Topics and groups are completed too, if a node answers within a second.',
+    "Add one line to your shell's startup file. bash, `~/.bashrc`: `source <(walrus completion bash)`. zsh, `~/.zshrc`: `source <(walrus completion zsh)`. fish, `~/.config/fish/config.fish`: `walrus completion fish | source`.",
+    'Topics and groups are completed too, if a node responds within a second.',
   ],
   async run(context) {
     const line = textOf(context, 'line');

@@ -22,15 +22,15 @@ import { POSITIONS, progressText, startPosition, withDateHint } from '../parsing
 
 const COMMIT_INTERVAL_MS = 1000;
 const POSITION_LOST =
-  "Interrupted before the group's position was saved: the group will read its last records again";
-const BEHIND_HINT = 'to continue after it, give --from OFFSET; for a group, use `walrus group set`';
+  "Interrupted before the group's offsets were committed: the group will read its last records again";
+const BEHIND_HINT = 'to skip it, use --from OFFSET, or `walrus group set-offsets` for a group';
 
 export const consume: CommandBody = {
   endsBySignal: true,
   args: [{ name: 'TOPIC', description: 'the topic' }],
   hints: {
     OFFSET_OUT_OF_RANGE:
-      'give --from earliest to begin at the oldest record; for a group, use `walrus group reset`',
+      'give --from earliest to begin at the oldest record; for a group, use `walrus group reset-offsets`',
     CORRUPT_BATCH: BEHIND_HINT,
     TOO_LARGE: BEHIND_HINT,
   },
@@ -38,7 +38,7 @@ export const consume: CommandBody = {
     from: {
       kind: 'text',
       value: 'POSITION',
-      description: `Where to begin: ${POSITIONS}.`,
+      description: `Where to start: ${POSITIONS}.`,
       default: 'earliest',
     },
     follow: {
@@ -56,24 +56,24 @@ export const consume: CommandBody = {
     group: {
       kind: 'text',
       value: 'NAME',
-      description: 'Starts at the saved positions of this group, and saves the new ones.',
+      description: "Resumes from this group's committed offsets, and commits new ones.",
     },
     subscribe: {
       alias: 'share',
       kind: 'switch',
       description:
-        'Shares the partitions with all others that read with the same `--group` and `--share`. Waits for new records, as with `--follow`.',
+        'Joins `--group` as a member and reads only the assigned partitions. Implies `--follow`.',
     },
     'fail-if-deleted': {
       kind: 'switch',
       description:
-        'Fails if the next records have been deleted, instead of continuing at the oldest record that is left.',
+        'Fails if the next records were deleted, instead of skipping to the log start offset.',
     },
     partition: { kind: 'list', value: 'N[,N]', description: 'Reads only these partitions.' },
     format: {
       kind: 'text',
       value: 'FORMAT',
-      description: 'What to write of each record. raw is the value without a delimiter.',
+      description: 'Output format. raw is the value without a delimiter.',
       choices: ['value', 'key-value', 'json', 'raw'],
       default: 'value',
     },
@@ -95,8 +95,8 @@ export const consume: CommandBody = {
     },
   },
   notes: [
-    'With `--follow`, stop the command with Ctrl-C. The exit code is then 0.',
-    'Times are ISO 8601: 2026-01-31 or 2026-01-31T12:00:05+09:00. Without a zone they are UTC, like the times in `--format json`, so a command means the same on every machine.',
+    'With `--follow`, Ctrl-C exits with 0.',
+    'Times are ISO 8601: 2026-01-31 or 2026-01-31T12:00:05+09:00. The default zone is UTC on every machine, as in `--format json`.',
   ],
   async run(context) {
     checkFormat(context);
@@ -186,10 +186,10 @@ function checkFormat(context: CommandContext): void {
 function checkShare(context: CommandContext): void {
   if (!isGiven(context, 'subscribe')) return;
   if (!isGiven(context, 'group')) {
-    throw new UsageError('--share needs --group NAME: the group shares the partitions');
+    throw new UsageError('--subscribe needs --group NAME');
   }
   if (isGiven(context, 'partition')) {
-    throw new UsageError('--share and --partition contradict each other: leave one of them out');
+    throw new UsageError('--subscribe and --partition are mutually exclusive');
   }
 }
 

@@ -22,14 +22,14 @@ export const dev: CommandBody = {
     'data-dir': {
       kind: 'text',
       value: 'DIR',
-      description: 'The directory for the data of the nodes, in node-1, node-2, ...',
+      description: 'Parent of the data directories node-1, node-2, ...',
       default: '.walrus',
     },
-    fresh: { kind: 'switch', description: 'Deletes the data of the nodes first.' },
+    fresh: { kind: 'switch', description: 'Deletes existing data first.' },
   },
   notes: [
-    'Prints `walrus cluster ready: HOST:PORT,...` once the cluster is up. Ctrl-C stops it and keeps the data for the next start.',
-    'Other commands on this machine find the cluster on its default ports. If it had to use other ports, it also prints the `export WALRUS_ADDR=...` that they need.',
+    'Prints `walrus cluster ready: HOST:PORT,...` once the cluster is up, and restarts nodes that exit. Ctrl-C stops it and keeps the data.',
+    'If it does not use the default ports, it prints the `export WALRUS_ADDR=...` that other commands need.',
   ],
   async run(context) {
     const count = integerOf(context, 'nodes') ?? 3;

@@ -19,19 +19,21 @@ export const doctor: CommandBody = {
     http: {
       kind: 'list',
       value: 'HOST:PORT[,HOST:PORT]',
-      description: 'The http ports of some nodes.',
-      default: 'those that the cluster names, or 100 above each client port',
+      description: 'HTTP addresses of one or more nodes.',
+      default: 'the advertised addresses, or each client port + 100',
     },
   },
   notes: [
-    'Each finding has its cause and the next command to type. The most severe come first: `critical` means that clients cannot write or read, `warning` that something is broken, `notice` that the condition is temporary or may be intended.',
-    'It needs only one node that answers, at its client port or its http port. Exits with 0 if there are at most notices, with 1 after a warning, and with 4 if something is critical.',
+    'Each finding gives a cause and a command to run, most severe first. `critical`: clients cannot write or read. `warning`: something is broken. `notice`: temporary or possibly intended.',
+    'Needs only one reachable client or HTTP port. Exits with 4 on a critical finding, 1 on a warning, and otherwise 0.',
   ],
   async run(context) {
     const http = (context.flags.get('http') ?? []).map((address) => address.trim());
     const wrong = http.find((address) => parseAddress(address) === undefined);
     if (wrong !== undefined)
-      throw new UsageError(`"${wrong}" is not an address: give HOST:PORT, the port is mostly 9191`);
+      throw new UsageError(
+        `"${wrong}" is not an address: give HOST:PORT, the port is usually 9191`,
+      );
     const facts = await gatherFacts({
       addresses: context.addresses,
       http,

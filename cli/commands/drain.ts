@@ -32,13 +32,13 @@ export const drain: CommandBody = {
     undo: { kind: 'switch', description: 'Ends the drain: the node can become a leader again.' },
   },
   notes: [
-    'Exits with 0 when the node leads nothing any more, or when no other node could take over. Exits with 4 when the time is over. The node keeps serving. A restart ends the drain. The command also works as a preStop hook.',
+    'Exits with 0 once the node leads nothing or no other node can take over, and 4 on timeout. The node keeps serving, and a restart ends the drain. Suitable as a preStop hook.',
   ],
   async run(context) {
     const port = process.env['WALRUS_HTTP_PORT'] || DEFAULT_HTTP_PORT; // empty counts as absent
     const http = (textOf(context, 'http') ?? `127.0.0.1:${port}`).trim();
     if (parseAddress(http) === undefined)
-      throw new UsageError(`"${http}" is not an address: give HOST:PORT, the port is mostly 9191`);
+      throw new UsageError(`"${http}" is not an address: give HOST:PORT, the port is usually 9191`);
     if (isGiven(context, 'undo')) {
       const status = (await askAdmin(http, 'DELETE', '/drain')) as DrainStatus;
       context.output.result(status, 'the node can become a leader again');
@@ -64,8 +64,8 @@ async function drained(http: string, waitMs: number): Promise<DrainStatus> {
 
 function textOfStatus({ isDrained, hasHeir, ...status }: DrainStatus): string {
   const { ledSegments, leadsMetadata, soleCopies } = status;
-  const stays = soleCopies > 0 ? `; ${soleCopies} segments have their only copy here` : '';
+  const stays = soleCopies > 0 ? `; ${soleCopies} segments have their only replica here` : '';
   if (isDrained) return `the node leads nothing${stays}`;
   const leads = `it leads ${ledSegments} segments${leadsMetadata ? ' and the metadata' : ''}`;
-  return `${hasHeir ? 'the time is over' : 'no other node could take over'}: ${leads}${stays}`;
+  return `${hasHeir ? 'timed out' : 'no other node could take over'}: ${leads}${stays}`;
 }

@@ -14,7 +14,7 @@ export const dump: CommandBody = {
   args: [
     {
       name: 'TOPIC',
-      description: 'the topics; without any, all topics',
+      description: 'default: all topics',
       isOptional: true,
       isList: true,
     },
@@ -24,15 +24,15 @@ export const dump: CommandBody = {
     format: {
       kind: 'text',
       value: 'FORMAT',
-      description: 'What to write of each record, as for `walrus consume`.',
+      description: 'Output format, as for `walrus consume`.',
       choices: ['value', 'key-value', 'json', 'raw'],
       default: 'json',
     },
   },
   hints: { TOPIC_NOT_FOUND: 'give no topic to export all of them' },
   notes: [
-    'Writes the records that this disk holds, by topic, partition and offset. It needs no cluster and no write access. The last records of a partition may never have been acknowledged.',
-    'Damaged batches are skipped with a warning, and the exit code is then 1. Records of a segment that the metadata on the disk does not know have the topic `segment:ID`.',
+    "Prints records by topic, partition and offset, without changing the disk. Needs no cluster or write access. A partition's last records may never have been acknowledged.",
+    "Damaged batches are skipped with a warning and exit code 1. Segments missing from the disk's metadata appear as topic `segment:ID`.",
   ],
   async run(context) {
     const { output, args: topics } = context;

@@ -35,9 +35,9 @@ export const groupDescribe: CommandBody = {
     members: { kind: 'switch', description: 'Shows only the members.' },
   },
   notes: [
-    'Members are the consumers that share the partitions, also those of Kafka clients. With `--json`, `--members` returns them, and the positions name the `memberId` of their reader.',
-    'LAG is the number of unread records. BEHIND is how long the oldest of them has been in the log. `-` means unknown: no leader answers at the moment.',
-    'The positions of `walrus get` are those of the group `$text`. In a shell, put the name in single quotes.',
+    'Members include Kafka clients. With `--json`, each offset has the `memberId` of its consumer, and `--members` returns the members.',
+    'OFFSET is the committed offset, END the high watermark, LAG the number of unread records, and BEHIND how long the oldest has been in the log. `-` means that no leader responded.',
+    '`walrus get` commits to the group `$text`; single-quote the name in a shell.',
   ],
   async run(context) {
     const { admin } = await context.client();
@@ -114,11 +114,13 @@ function showLag(
   const head = ['TOPIC', 'PARTITION', 'OFFSET', 'END', 'LAG', 'BEHIND', hasNote ? 'NOTE' : ''];
   output.table(positions, [head, ...rows]);
   const unknown = positions.filter(({ lag }) => lag === undefined).length;
-  if (unknown > 0) output.note(`The lag of ${unknown} partitions is unknown: no leader answers`);
+  if (unknown > 0) output.note(`The lag of ${unknown} partitions is unknown: no leader responds`);
   if (unread.length > 0) {
     const more = unread.length > NAMED_MAX ? ` and ${unread.length - NAMED_MAX} more` : '';
     const named = unread.slice(0, NAMED_MAX).join(', ');
-    output.note(`The group has no position yet in ${named}${more}: nothing there counts as unread`);
+    output.note(
+      `The group has no committed offset for ${named}${more}: the lag excludes these partitions`,
+    );
   }
 }
 
@@ -131,8 +133,7 @@ function showPositions(context: CommandContext, positions: readonly CommittedOff
   context.output.table(positions, [['TOPIC', 'PARTITION', 'OFFSET'], ...rows]);
 }
 
-const MOVE_NOTE =
-  'Stop the consumers of the group first: a running consumer ignores the change and saves its own position again.';
+const MOVE_NOTE = "Stop the group's consumers first, or their next commit overwrites the change.";
 
 export const groupSet: CommandBody = {
   args: [
@@ -143,7 +144,7 @@ export const groupSet: CommandBody = {
   flags: {},
   notes: [
     MOVE_NOTE,
-    'If the topic has several partitions, an offset needs a partition. Use this also to move a group past records that cannot be read: `walrus group set billing orders/0 1200`.',
+    'A numeric offset needs a partition if the topic has several. To skip unreadable records: `walrus group set-offsets billing orders/0 1200`.',
   ],
   async run(context) {
     await move(context, placeOf(argumentOf(context, 1)), argumentOf(context, 2));
@@ -156,7 +157,7 @@ export const groupReset: CommandBody = {
     NAME,
     {
       name: 'TOPIC[/PARTITION]',
-      description: 'only this topic, or one partition of it',
+      description: 'one topic or partition; default: all topics of the group',
       isOptional: true,
     },
   ],
@@ -172,7 +173,7 @@ export const groupReset: CommandBody = {
     const [, place] = context.args;
     const to = textOf(context, 'to');
     if (to === undefined)
-      throw new UsageError('group reset needs --to earliest, or another position');
+      throw new UsageError('group reset-offsets needs --to earliest, latest, an offset or a time');
     await move(context, place === undefined ? {} : placeOf(place), to);
     return undefined;
   },

@@ -7,13 +7,13 @@ const NAMESPACE: FlagSpec = {
   short: 'n',
   value: 'NAMESPACE',
   description: 'The namespace of the WalrusCluster.',
-  default: 'that of the current context of your kubeconfig',
+  default: 'from the current kubeconfig context',
 };
 const ACCESS =
-  'Uses your kubeconfig, as kubectl does, and reads only what you may read. It is also a plugin of kubectl if it is installed for the whole machine: `kubectl walrus status`.';
+  'Uses your kubeconfig and permissions. A global install also provides the kubectl plugin: `kubectl walrus status`.';
 const NAME: ArgumentSpec = {
   name: 'NAME',
-  description: 'the WalrusCluster; you can leave it out if there is only one',
+  description: 'the WalrusCluster; optional if there is only one',
   isOptional: true,
 };
 
@@ -36,7 +36,7 @@ export const kubeBundle: CommandBody = {
     {
       name: 'FILE',
       description:
-        'the archive to write, or a folder for it; default walrus-NAME-TIME.tar.gz. If there are several WalrusClusters, it can also be the name of one',
+        'output file or directory, default walrus-NAME-TIME.tar.gz; or the name of one of several WalrusClusters',
       isOptional: true,
     },
   ],
@@ -50,7 +50,7 @@ export const kubeBundle: CommandBody = {
     },
   },
   notes: [
-    'The archive contains the status, events, objects and metrics of the cluster, and the logs of its nodes and of the operator. It contains no Secrets. Passwords and tokens in variables, arguments, addresses and logs are replaced by REDACTED as far as they can be recognized, so look at the files before you publish them. `left-out.txt` lists what could not be read.',
+    "Contains the cluster's status, events, objects and metrics, and node and operator logs, but no Secrets. Recognizable passwords and tokens in variables, arguments, addresses and logs become REDACTED; review the files before sharing them. `left-out.txt` lists what could not be read.",
     ACCESS,
   ],
   async run(context) {

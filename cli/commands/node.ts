@@ -24,7 +24,7 @@ export const node: CommandBody = {
   flags: {},
   isRaw: true,
   notes: [
-    'For its settings, see docs/configuration.md. Flags override environment variables (`WALRUS_...`), which override a file (`--config FILE`), which overrides the defaults. `--print-config` prints each setting with its source and exits.',
+    'See docs/configuration.md. Precedence: flags, environment variables (`WALRUS_...`), `--config FILE`, defaults. `--print-config` prints each setting with its source and exits.',
   ],
   async run(context) {
     // It belongs to the output (dispatch.ts).

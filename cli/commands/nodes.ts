@@ -27,9 +27,9 @@ export const nodeList: CommandBody = {
       String(node.copies),
       node.version,
     ]);
-    const head = 'NODE,CLIENTS,ZONE,STATE,METADATA,USED,FREE,LEADS,COPIES,VERSION'.split(',');
+    const head = 'NODE,CLIENTS,ZONE,STATE,METADATA,USED,FREE,LEADS,REPLICAS,VERSION'.split(',');
     if (found.movingCopies > 0) {
-      context.output.note(`moving: ${counted(found.movingCopies, 'copy', 'copies')}`);
+      context.output.note(`moving: ${counted(found.movingCopies, 'replica')}`);
     }
     for (const node of found.nodes) {
       if (node.departure !== undefined) context.output.note(progressOf(node));
@@ -44,7 +44,7 @@ const NODE = { name: 'NODE', description: 'the node id; see `walrus node list`' 
 export const nodeDecommission: CommandBody = {
   args: [NODE],
   flags: {
-    wait: { kind: 'switch', description: 'Shows the progress, and ends when the node has left.' },
+    wait: { kind: 'switch', description: 'Shows progress until the node has left.' },
   },
   hints: {
     NOT_ENOUGH_REPLICAS: 'add a node first, or delete the topics that need this many replicas',
@@ -52,8 +52,8 @@ export const nodeDecommission: CommandBody = {
     FEATURE_UNAVAILABLE: 'see `walrus cluster upgrade`',
   },
   notes: [
-    'Clients continue meanwhile. New segments go to the other nodes, and the copies on this node are made there before they are deleted here. In the end the node is removed from the cluster: it is empty, and its process waits until you stop it. To use it again, give it an empty data directory.',
-    'The decommission continues without this command, also after restarts. You can repeat the command to see the progress. `walrus node cancel-decommission` ends it.',
+    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted. The empty node then leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
+    'The decommission runs in the background and survives restarts. Rerun the command to see progress, or stop it with `walrus node cancel-decommission`.',
   ],
   async run(context) {
     const nodeId = nodeIdOf(context);
@@ -70,9 +70,7 @@ export const nodeDecommission: CommandBody = {
 export const nodeCancelDecommission: CommandBody = {
   args: [NODE],
   flags: {},
-  notes: [
-    'The node stays in the cluster and keeps the copies that have not moved yet. It receives new copies like any other node.',
-  ],
+  notes: ['The node keeps the replicas that have not moved yet, and receives new ones again.'],
   async run(context) {
     const nodeId = nodeIdOf(context);
     await (await context.client()).admin.cancelDecommission(nodeId);
@@ -123,9 +121,9 @@ function progressOf({ nodeId, usedBytes, isVoter, departure }: NodeDescription):
   const time = remainingMs === undefined ? '' : `, about ${Math.ceil(remainingMs / 1000)} s`;
   const left =
     openCopies + copies > 0
-      ? `${counted(openCopies + copies, 'copy', 'copies')}${size} left${time}`
+      ? `${counted(openCopies + copies, 'replica')}${size} left${time}`
       : deletions > 0
-        ? `deleting ${counted(deletions, 'copy', 'copies')} that other nodes now hold`
+        ? `deleting ${counted(deletions, 'replica')} that other nodes now hold`
         : isVoter
           ? 'handing its vote over to another node'
           : 'it is empty and is being removed';

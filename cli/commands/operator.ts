@@ -28,39 +28,37 @@ export const operator: CommandBody = {
     'lease-namespace': {
       kind: 'text',
       value: 'NAMESPACE',
-      description:
-        'The namespace of the lease with which several operators elect the one that acts.',
+      description: 'Namespace of the leader election Lease.',
       default: '$POD_NAMESPACE, or default',
     },
     'lease-name': {
       kind: 'text',
       value: 'NAME',
-      description: 'The name of the lease. Operators that manage the same clusters must share it.',
+      description: 'Name of the Lease. Operators that manage the same clusters must share it.',
       default: DEFAULTS.leaseName,
     },
     image: {
       kind: 'text',
       value: 'IMAGE',
       description: 'The image for clusters that set neither an image nor a version.',
-      default: '--image-repository with the version of this operator as its tag',
+      default: "--image-repository, tagged with the operator's version",
     },
     'image-repository': {
       kind: 'text',
       value: 'IMAGE',
-      description: 'The image, without its tag, for clusters that set a version but no image.',
+      description: 'Image repository for clusters that set only a version.',
       default: DEFAULTS.imageRepository,
     },
     'runbook-url': {
       kind: 'text',
       value: 'URL',
-      description:
-        'The web address of docs/operations.md. The alerts of clusters link to its entries.',
+      description: 'URL of docs/operations.md, for runbook links in alerts.',
       default: 'no links',
     },
     host: {
       kind: 'text',
       value: 'HOST',
-      description: 'The interface of the HTTP port (/livez, /readyz, /metrics).',
+      description: 'Bind address for /livez, /readyz and /metrics.',
       default: DEFAULTS.host,
     },
     port: {
@@ -72,19 +70,19 @@ export const operator: CommandBody = {
     resync: {
       kind: 'integer',
       value: 'SECONDS',
-      description: 'How often the operator checks a cluster in which nothing changes.',
+      description: 'Reconcile interval for unchanged clusters.',
       default: String(DEFAULTS.resyncS),
     },
     'log-level': {
       kind: 'text',
       value: 'LEVEL',
       choices: LEVELS,
-      description: 'The lowest level that is logged.',
+      description: 'Minimum log level.',
       default: 'info',
     },
   },
   notes: [
-    'The operator finds the API server as kubectl does: with KUBECONFIG, ~/.kube/config, or the service account of its pod. It also uses HTTPS_PROXY and NO_PROXY.',
+    "Finds the API server through KUBECONFIG, ~/.kube/config or the pod's service account. Honors HTTPS_PROXY and NO_PROXY.",
   ],
   async run(context) {
     // Only this command needs the Kubernetes client.

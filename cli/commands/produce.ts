@@ -36,13 +36,13 @@ export const produce: CommandBody = {
     delimiter: {
       kind: 'text',
       value: 'TEXT',
-      description: 'What ends a record. Escapes: \\n \\r \\t \\0 \\xNN.',
+      description: 'Record delimiter. Escapes: \\n \\r \\t \\0 \\xNN.',
       default: '\\n',
     },
     'key-separator': {
       kind: 'text',
       value: 'TEXT',
-      description: 'What separates the key from the value. A record without it has no key.',
+      description: 'Separates key and value. A record without it has no key.',
     },
     'keep-delimiter': {
       kind: 'switch',
@@ -52,7 +52,7 @@ export const produce: CommandBody = {
     acks: {
       kind: 'text',
       value: 'WHO',
-      description: 'Which replicas must have stored a record before it is acknowledged.',
+      description: 'Replicas that must store a record before it is acknowledged.',
       choices: ['leader', 'quorum', 'all'],
       default: 'quorum',
     },
@@ -72,19 +72,19 @@ export const produce: CommandBody = {
     },
   },
   notes: [
-    'After Ctrl-C or SIGTERM, the command reads no more input. It still sends the complete records that it has read, and exits with 130. If the nodes store nothing for 8 s, it gives up, says how many records are not acknowledged, and exits with 4.',
-    'At the prompt of `walrus repl`, produce needs a FILE, because standard input holds the commands.',
-    'A record must be a little smaller than `maxFrameBytes`: 1 MiB by default, up to 64 MiB. To raise it, use `walrus topic alter --max-record-bytes`; from 8 MiB on, also set `walrus node --max-frame-bytes` on every node. A larger record is refused at once, and the message says how many records were acknowledged.',
-    "Records are stored byte for byte. The command prints a remark when a file needs one of the following. For Windows line ends, use `--delimiter '\\r\\n'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
-    'What follows the last delimiter is a record too, unless it is empty. `consume` writes a delimiter after every record. So it reproduces a file byte for byte if the file ends with the delimiter; if it does not, use `consume --no-final-delimiter`.',
-    'To reproduce any file, use `produce --keep-delimiter` and `consume --format raw`. All this needs a topic with one partition, because there is no order between partitions.',
+    'On Ctrl-C or SIGTERM, stops reading, flushes complete records and exits with 130. If the flush makes no progress for 8 s, it reports the unacknowledged count and exits with 4.',
+    'In `walrus repl`, FILE is required, because commands use standard input.',
+    'Records must be slightly smaller than `maxFrameBytes` (default 1 MiB, at most 64 MiB). Raise the limit with `walrus topic alter --max-record-bytes`; from 8 MiB, also set `walrus node --max-frame-bytes` on every node. An oversized record fails immediately, with the count of acknowledged records.',
+    "Records are stored byte for byte. The command warns about three cases. For Windows line endings, use `--delimiter '\\r\\n'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
+    'Data after the last delimiter is also a record. `consume` appends a delimiter to every record; use `consume --no-final-delimiter` if the file did not end with one.',
+    '`produce --keep-delimiter` and `consume --format raw` reproduce any file. Use a single partition to preserve the order.',
   ],
   async run(context) {
     checkInput(context);
     const { signal, output } = context;
     const producer = await unlessAborted(open(context), signal);
     if (producer === null) {
-      output.warn('interrupted before a node answered: no record was sent');
+      output.warn('interrupted before a node responded: no record was sent');
       return EXIT.interrupted;
     }
     const counts = (): { records: number; bytes: number } => ({
@@ -202,7 +202,7 @@ async function sendWhole({ context, producer, file }: Sending): Promise<void> {
 function fileTooLarge(file: string, maxRecordBytes: number): WalrusError {
   const name = inputName(file);
   const message =
-    `Cannot send ${name} as one record: the nodes take up to ${maxRecordBytes}; ` +
+    `Cannot send ${name} as one record: the nodes accept up to ${maxRecordBytes}; ` +
     sizeAdvice('split it', maxRecordBytes);
   return new WalrusError('TOO_LARGE', message, { details: { maxRecordBytes, name } });
 }

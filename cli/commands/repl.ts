@@ -12,12 +12,12 @@ import { UsageError } from '../parsing/usageError.ts';
 export const repl: CommandBody = {
   endsBySignal: true,
   notes: [
-    'Ctrl-C stops the running command, or clears the line. Ctrl-D and `exit` end the prompt. With commands from a pipe, the exit code is that of the last command that failed.',
+    'Ctrl-C stops the running command or clears the line. Ctrl-D or `exit` quits. With piped input, the exit code is that of the last failed command.',
   ],
   args: [],
   flags: {},
   async run(context) {
-    if (context.isAtPrompt) throw new UsageError('This is the prompt of walrus repl already');
+    if (context.isAtPrompt) throw new UsageError('walrus repl is already running');
     const historyPath = path.join(os.homedir(), '.walrus_history');
     const history = await fs.readFile(historyPath, 'utf8').catch(() => '');
     const isTerminal = process.stdin.isTTY;

@@ -15,19 +15,20 @@ export const segmentSeal: CommandBody = {
     end: {
       kind: 'integer',
       value: 'OFFSET',
-      description:
-        'Seals the segment if it would still end at this offset. Without it, the command only shows what would be lost.',
+      description: 'Confirms the end offset. Without it, this is a dry run.',
     },
   },
   notes: [
-    'It needs a metadata leader. If most voters have lost their disks, such as two of three nodes, use `walrus cluster recover`.',
-    'Run it without `--end` first: it prints the offset at which the segment would end. Then repeat it with that offset. If another copy has become reachable, so that the segment would end elsewhere, nothing is changed. The intact part of a damaged copy counts if no intact copy has more.',
+    'Requires a metadata leader. If most voters have lost their disks, such as two of three nodes, use `walrus cluster recover`.',
+    "Seals at the end of the reachable replicas; later records are lost. Do a dry run, then pass the printed offset as `--end`. Nothing happens if the end has changed, for example because a replica returned. A damaged replica's intact part counts if no intact replica has more.",
   ],
   async run(context) {
     const id = argumentOf(context, 0);
-    if (!/^[1-9]\d{0,14}$/.test(id)) throw new UsageError(`"${id}" is no segment id`);
+    if (!/^[1-9]\d{0,14}$/.test(id)) throw new UsageError(`"${id}" is not a segment id`);
     if (!isGiven(context, 'unclean')) {
-      throw new UsageError('Segments are sealed by themselves; add --unclean to give records up');
+      throw new UsageError(
+        'Segments are sealed automatically; add --unclean to force a seal and accept data loss',
+      );
     }
     const confirmedEnd = integerOf(context, 'end');
     const isConfirmed = confirmedEnd !== undefined;
@@ -47,7 +48,7 @@ export const segmentList: CommandBody = {
   args: [
     {
       name: 'TOPIC',
-      description: 'the topics; without any, all topics',
+      description: 'default: all topics',
       isOptional: true,
       isList: true,
     },

@@ -32,17 +32,17 @@ export const topicCreate: CommandBody = {
       alias: 'replicas',
       kind: 'integer',
       value: 'R',
-      description: 'Number of replicas, each on a disk of its own: 1, 3 or 5.',
+      description: 'Number of replicas, on separate disks: 1, 3 or 5.',
       default: '3, or 1 on a single node',
     },
     'ack-quorum': {
       kind: 'integer',
       value: 'W',
       description:
-        'How many replicas must have stored a record before it is acknowledged. Replicas/quorum is 1/1, 3/2 or 5/3.',
-      default: 'the one that fits --replicas',
+        'Replicas that must store a record before it is acknowledged: 1 of 1, 2 of 3 or 3 of 5.',
+      default: 'a majority',
     },
-    'if-not-exists': { kind: 'switch', description: 'Succeeds if the topic exists already.' },
+    'if-not-exists': { kind: 'switch', description: 'Succeeds if the topic already exists.' },
     ...SETTING_FLAGS,
   },
   notes: [SETTING_VALUES],
@@ -92,10 +92,10 @@ export function replicationOf(
   const asked =
     replicas === undefined
       ? `ack quorum ${ackQuorum}`
-      : `${replicas} replicas${ackQuorum === undefined ? '' : ` and ack quorum ${ackQuorum}`}`;
+      : `replication factor ${replicas}${ackQuorum === undefined ? '' : ` and ack quorum ${ackQuorum}`}`;
   throw new WalrusError(
     'INVALID_REPLICATION',
-    `There are no topics with ${asked}: replicas and ack quorum must be 1/1, 3/2 or 5/3`,
+    `Cannot create a topic with ${asked}: replication factor and ack quorum must be 1/1, 3/2 or 5/3`,
   );
 }
 
@@ -103,7 +103,7 @@ export const topicList: CommandBody = {
   args: [],
   flags: {},
   notes: [
-    'SIZE is the size of one replica of all partitions. It includes each open segment whose leader responds. It is `-` if the node that answers runs release 0.1.0.',
+    'SIZE covers one replica of every partition, including open segments whose leader responds. It is `-` on release 0.1.0.',
   ],
   async run(context) {
     const { admin } = await context.client();
@@ -129,7 +129,7 @@ export const topicDescribe: CommandBody = {
   flags: {
     defaults: {
       kind: 'switch',
-      description: 'Shows the settings of topics that have none of their own.',
+      description: 'Shows the cluster-wide default configs.',
     },
   },
   async run(context) {
@@ -155,7 +155,9 @@ export const topicDescribe: CommandBody = {
       ]),
     );
     const head = ['PARTITION', 'SEGMENT', 'STATE', 'OFFSETS', 'LEADER', 'NODES', 'SIZE', ''];
-    context.output.note(`${topic.name}: replicas ${topic.replicas}, ack quorum ${topic.ackQuorum}`);
+    context.output.note(
+      `${topic.name}: replication factor ${topic.replicas}, ack quorum ${topic.ackQuorum}`,
+    );
     for (const [setting, value, source] of settingRows(topic.settings)) {
       context.output.note(`  ${setting}: ${value} (${source})`);
     }
@@ -204,7 +206,7 @@ export const topicDeleteRecords: CommandBody = {
       description: 'Only this partition. Required with an offset if the topic has several.',
     },
   },
-  notes: ['Readers see the change at once. Disk space is freed in whole segments, within seconds.'],
+  notes: ['Takes effect immediately. Disk space is freed in whole segments, within seconds.'],
   async run(context) {
     const topic = argumentOf(context, 0);
     const before = (textOf(context, 'before') ?? '').toLowerCase();

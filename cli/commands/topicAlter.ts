@@ -16,12 +16,12 @@ export const topicAlter: CommandBody = {
     ...SETTING_FLAGS,
     defaults: {
       kind: 'switch',
-      description: 'Changes the settings of all topics that have none of their own.',
+      description: 'Changes the cluster-wide default configs.',
     },
   },
   notes: [
     SETTING_VALUES,
-    'The change takes effect at once. Producers and consumers that run notice new partitions by themselves. From then on, most keys go to another partition than before, so a reader may get a new record of a key before older ones.',
+    "Takes effect immediately, and running clients discover new partitions automatically. Adding partitions remaps most keys, so consumers may see a key's new records before its older ones.",
   ],
   async run(context) {
     const topic = topicOf(context, 'alter');

@@ -11,18 +11,18 @@ import { UsageError } from '../parsing/usageError.ts';
 import { quotaRows, quotaRowsOf } from '../output/quotas.ts';
 import { counted } from '../parsing/values.ts';
 
-const NAME = { name: 'USER', description: 'the name of the user' };
+const NAME = { name: 'USER', description: 'the user name' };
 
 export const userCreate: CommandBody = {
   args: [NAME],
   flags: PASSWORD_FLAGS,
-  notes: [PASSWORD_NOTE, 'A new user may do nothing until you allow it: see `walrus acl allow`.'],
+  notes: [PASSWORD_NOTE, 'A new user has no permissions: see `walrus acl allow`.'],
   async run(context) {
     const name = argumentOf(context, 0);
     const { admin } = await context.client();
     if ((await admin.listUsers()).includes(name)) {
       const advice = `to change the password, use walrus user password`;
-      throw new Error(`There is a user ${name} already: ${advice}`);
+      throw new Error(`User ${name} already exists: ${advice}`);
     }
     await admin.upsertUser({ name, password: await newPassword(context, name) });
     context.output.result({ user: name }, `Created user ${name}`);
@@ -48,7 +48,7 @@ export const userPassword: CommandBody = {
 export const userDelete: CommandBody = {
   args: [NAME],
   flags: {},
-  notes: ['The rules about the user stay. `walrus acl remove USER` removes them.'],
+  notes: ["The user's ACLs remain. Remove them with `walrus acl remove USER`."],
   async run(context) {
     const name = argumentOf(context, 0);
     const { admin } = await context.client();
@@ -66,7 +66,7 @@ async function noteRules(context: CommandContext, name: string): Promise<void> {
   const { length: left } = rules.filter(({ principal }) => principal === name);
   if (left === 0) return;
   const stay = left === 1 ? 'stays' : 'stay';
-  context.output.note(`${counted(left, 'rule')} about ${name} ${stay}: see walrus acl remove`);
+  context.output.note(`${counted(left, 'ACL')} for ${name} ${stay}: see walrus acl remove`);
 }
 
 export const userList: CommandBody = {
@@ -82,15 +82,15 @@ export const userList: CommandBody = {
 const QUOTA_FLAGS = numberFlags(USER_LIMITS);
 const LIMITED = {
   ...NAME,
-  description: "the name of the user, or '*' for each one without a limit",
+  description: "a user name, or '*' for the default quotas",
 };
 
 export const quotaSet: CommandBody = {
   args: [LIMITED],
   flags: QUOTA_FLAGS,
   notes: [
-    'A user who exceeds a rate is slowed down, without errors. Requests on too many connections are refused. Each node counts for itself: on three nodes, a user can take three times as much.',
-    "`default` removes a limit of the user, so that the one of '*' applies again. With `unlimited`, neither applies. `anonymous` is whoever does not sign in.",
+    'Clients over a rate quota are throttled, without errors. Requests on excess connections are rejected. Quotas apply per node, so three nodes allow three times as much.',
+    "`default` restores the quota of '*', and `unlimited` exempts the user. Unauthenticated clients are the user `anonymous`.",
   ],
   async run(context) {
     const name = argumentOf(context, 0);
@@ -98,7 +98,7 @@ export const quotaSet: CommandBody = {
     if (Object.keys(limits).length === 0) {
       const flags = Object.keys(QUOTA_FLAGS).map((flag) => `--${flag}`);
       throw new UsageError(
-        `Give ${flags.join(', ')}; to see the limits, use walrus user limits ${name}`,
+        `Give ${flags.join(', ')}; to see the quotas, use walrus quota list ${name}`,
       );
     }
     const { admin } = await context.client();
@@ -109,7 +109,7 @@ export const quotaSet: CommandBody = {
 };
 
 export const quotaList: CommandBody = {
-  args: [{ ...NAME, description: 'shows all limits that hold for this user', isOptional: true }],
+  args: [{ ...NAME, description: "shows this user's effective quotas", isOptional: true }],
   flags: {},
   async run(context) {
     const users = await (await context.client()).admin.listUserQuotas();

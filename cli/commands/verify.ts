@@ -17,22 +17,19 @@ const MB = 1_000_000;
 const DEFAULT_RATE = 2;
 
 export const verify: CommandBody = {
-  args: [
-    { name: 'TOPIC', description: 'the topics; without one, all', isOptional: true, isList: true },
-  ],
+  args: [{ name: 'TOPIC', description: 'default: all topics', isOptional: true, isList: true }],
   flags: {
     rate: {
       kind: 'integer',
       value: 'MB',
       min: 1,
-      description:
-        'How many megabytes each node reads per second. More is faster, but may slow down clients.',
+      description: 'Read rate per node in MB/s. Higher rates may affect clients.',
       default: String(DEFAULT_RATE),
     },
   },
   notes: [
-    'Each node reads its copies from its disk and compares them with the checksums and with the digest that the metadata has of each sealed segment. The cluster repairs damaged copies by itself.',
-    'Exits with 0 if all copies are sound, with 1 if one is damaged, and with 4 if copies could not be verified, because a node is down or still copies them.',
+    'Each node rereads its replicas from disk and checks their checksums and the segment digests in the metadata. Damaged replicas are repaired automatically.',
+    'Exits with 0 if all replicas are intact, 1 if any is damaged, and 4 if some could not be verified because a node is down or catching up.',
   ],
   endsBySignal: true,
   async run(context) {
@@ -64,22 +61,22 @@ export const verify: CommandBody = {
 };
 
 function progressOf({ copies, bytes }: Totals, seconds: number): string {
-  return `${counted(copies, 'copy', 'copies')}, ${sizeText(bytes)}, ${sizeText(bytes / seconds)}/s`;
+  return `${counted(copies, 'replica')}, ${sizeText(bytes)}, ${sizeText(bytes / seconds)}/s`;
 }
 
 function describe(copy: BadCopy): string {
   const { topic, partition, segmentId, nodeId, state, problem, otherCopies } = copy;
   const place = `${topic}/${partition}, segment ${segmentId}, node ${nodeId}`;
-  if (state === 'INCOMPLETE') return `${place}: incomplete: ${problem}; the node copies the rest`;
+  if (state === 'INCOMPLETE') return `${place}: incomplete: ${problem}; the node is catching up`;
   const next =
     otherCopies > 0
-      ? 'the cluster repairs it from the other copies'
-      : 'there is no other copy to repair it from';
+      ? 'the cluster repairs it from the other replicas'
+      : 'there is no other replica to repair it from';
   return `${place}: damaged: ${problem}; ${next}`;
 }
 
 function describeMissing({ nodeId, copies, why }: Unchecked): string {
-  return `node ${nodeId}: ${counted(copies, 'copy', 'copies')} not verified: ${why}`;
+  return `node ${nodeId}: ${counted(copies, 'replica')} not verified: ${why}`;
 }
 
 interface Result extends Totals {
@@ -96,13 +93,13 @@ function summary(result: Result): string[] {
     badCopies.length === 0
       ? 'no damage'
       : `${countOf('DAMAGED')} damaged, ${countOf('INCOMPLETE')} incomplete`;
-  const what = `${counted(copies, 'copy', 'copies')} of ${counted(segments, 'sealed segment')}`;
+  const what = `${counted(copies, 'replica')} of ${counted(segments, 'sealed segment')}`;
   const where = `in ${counted(topics, 'topic')}, ${sizeText(bytes)} in ${seconds.toFixed(1)} s`;
   const isNothingVerified = copies === 0 && badCopies.length === 0;
   const none = `${counted(segments, 'sealed segment')} in ${counted(topics, 'topic')}`;
   const lines = [
     isNothingVerified
-      ? `nothing was verified: ${segments > 0 ? 'could not read any copy of' : 'found'} ${none}`
+      ? `nothing was verified: ${segments > 0 ? 'could not read any replica of' : 'found'} ${none}`
       : `verified ${what} ${where}: ${outcome}`,
   ];
   if (result.openSegments > 0) {

@@ -115,6 +115,10 @@ testOnLinux(
     const all = [1, 2, 3].map((each) => `127.0.0.1:${base + each}`);
     expect(noted.text).toContain(`export WALRUS_ADDR=${all.join(',')}\n`);
     await until('node 2 to serve again', () => isReady(base + 22));
+    process.kill(await pidOf(await supervisorOf(dev), 3), 'SIGTERM');
+    await until('the clean stop to be reported', () =>
+      Promise.resolve(noted.text.includes('node 3 stopped')),
+    );
   },
   LIMIT_MS,
 );

@@ -211,7 +211,7 @@ export class DevCluster {
       const absent = ids.filter((id) => !alive.has(id));
       if (absent.length > 0) return await this.#describe(absent);
       if (raft.voters.length >= votersCount) return null;
-      return `${votersCount} voters of the metadata: there are ${raft.voters.length}`;
+      return `${votersCount} metadata voters: there are ${raft.voters.length}`;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       return await this.#describe(isCreated ? ids : ids.slice(0, 1));

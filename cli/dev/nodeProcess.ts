@@ -1,4 +1,4 @@
-/** One node as a child process, which is restarted when it dies. */
+/** One node as a child process, which is restarted when it exits. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import process from 'node:process';
@@ -12,6 +12,11 @@ const RESTART_MAX_MS = 30_000;
 const HEALTHY_MS = 60_000;
 /** Longer than the shutdown time-out of the nodes and the time to close. */
 const KILL_AFTER_MS = 20_000;
+
+/** Describes how a node's process ended. */
+export function exitText(code: number | null, signal: string | null): string {
+  return code === EXIT.ok ? 'stopped' : `died (${signal ?? `code ${code}`})`;
+}
 
 export class NodeProcess {
   readonly #id: number;
@@ -64,7 +69,7 @@ export class NodeProcess {
         resolve();
         if (this.#isStopping) return;
         if (code === EXIT.usage) this.#onRefused(this.#lastWords);
-        else this.#again(performance.now() - startMs, signal ?? `code ${code}`);
+        else this.#again(performance.now() - startMs, exitText(code, signal));
       });
     });
   }
@@ -75,9 +80,7 @@ export class NodeProcess {
     // A node that ended by itself is likely to do so again. One that was killed is not.
     this.#delayMs = this.#lastWords === '' ? RESTART_MS : Math.min(2 * delayMs, RESTART_MAX_MS);
     const why = this.#lastWords === '' ? '' : `: ${this.#lastWords}`;
-    this.#output.note(
-      `node ${this.#id} died (${how})${why}; starting it again in ${delayMs / 1000} s`,
-    );
+    this.#output.note(`node ${this.#id} ${how}${why}; restarting it in ${delayMs / 1000} s`);
     this.#timer = setTimeout(() => this.start(), delayMs);
   }
 

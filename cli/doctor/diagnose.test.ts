@@ -114,7 +114,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
   [
     'nobody answers',
     NOTHING_KNOWN,
-    ['critical: No node answers at 10.0.0.1:9091 | walrus doctor --addr HOST:PORT'],
+    ['critical: No node responds at 10.0.0.1:9091 | walrus doctor --addr HOST:PORT'],
   ],
   [
     'a node waits for its cluster',
@@ -134,13 +134,13 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
       nodes: [1, 2, 3].map((id) => node(id, { isReachable: false })),
     },
     [
-      'critical: No client port can be reached from here, although nodes run | walrus doctor --addr',
+      'critical: Nodes are running, but no client port is reachable from here | walrus doctor --addr',
     ],
   ],
   [
     'the given address is not that of a node which runs',
     { clientProblem: 'Refused', nodes: [node(1, { isReachable: false }), node(2), node(3)] },
-    ['notice: No node answers at 10.0.0.1:9091 | walrus doctor --addr 10.0.0.2:9091'],
+    ['notice: No node responds at 10.0.0.1:9091 | walrus doctor --addr 10.0.0.2:9091'],
   ],
   [
     'half of the cluster is gone',
@@ -202,7 +202,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
       ],
     },
     [
-      'critical: 2 partitions refuse records, because disks are full | walrus topic list',
+      'critical: 2 partitions reject records, because disks are full | walrus topic list',
       'warning: The disk of node 1 is full | walrus topic alter TOPIC --retention-bytes',
       'warning: The disk of node 2 is nearly full | walrus topic list',
       'warning: The disk of node 3 is slow, so other nodes lead | walrus cluster status',
@@ -227,7 +227,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     [
       'critical: 1 partition accepts no records | walrus segment list',
       'warning: 1 partition is waiting for a new leader | walrus segment list',
-      'warning: 2 segments have fewer replicas than the topic asks for | walrus segment list',
+      'warning: 2 segments have fewer replicas than the replication factor | walrus segment list',
     ],
   ],
   [

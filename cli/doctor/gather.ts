@@ -160,7 +160,7 @@ async function askNodes(addresses: readonly string[], clusterId: string | null):
     httpAddress: best?.httpAddress ?? '',
     upgrade: (upgrade?.value as UpgradeStatus | null | undefined) ?? null,
     waiting,
-    problem: hasAnswer ? null : (answers[0]?.problem ?? 'No http port is known'),
+    problem: hasAnswer ? null : (answers[0]?.problem ?? 'No HTTP port is known'),
   };
 }
 

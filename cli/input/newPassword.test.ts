@@ -13,7 +13,7 @@ async function typed(keys: string): Promise<{ password: string; said: string }> 
 test('typedPassword() shows nothing of what is typed, and takes corrections', async () => {
   expect(await typed('secrex\x7ft\rsecret\r')).toEqual({
     password: 'secret',
-    said: 'New password for alice: \nThe same again: \n',
+    said: 'New password for alice: \nRetype the password: \n',
   });
 });
 

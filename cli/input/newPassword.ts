@@ -20,12 +20,11 @@ export const PASSWORD_FLAGS: Readonly<Record<string, FlagSpec>> = {
     kind: 'text',
     value: 'FILE',
     description: 'A file with the new password; `-` reads standard input.',
-    default: `$${VARIABLE}, or the password that you type`,
+    default: `$${VARIABLE}, or a prompt`,
   },
 };
 
-export const PASSWORD_NOTE =
-  'A byte-order mark and a line feed at the end of the file are not part of the password.';
+export const PASSWORD_NOTE = 'A byte-order mark and a trailing newline are ignored.';
 
 /**
  * The new password of a user.
@@ -79,7 +78,7 @@ export async function typedPassword(user: string, terminal: Terminal): Promise<s
   return await unseen(terminal, async (ask) => {
     const password = await ask(`New password for ${user}: `);
     if (password === '') throw new UsageError('A password must have at least one character');
-    if ((await ask('The same again: ')) === password) return password;
+    if ((await ask('Retype the password: ')) === password) return password;
     throw new UsageError('The two passwords differ: nothing was changed');
   });
 }

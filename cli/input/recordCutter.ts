@@ -93,7 +93,7 @@ export class RecordCutter {
     if (sizeBytes <= maxRecordBytes) return;
     const noun = this.#delimiter.at(-1) === LINE_FEED ? 'Line' : 'Record';
     const message =
-      `${noun} ${number} of ${name} is larger than the ${maxRecordBytes} bytes that the nodes take: ` +
+      `${noun} ${number} of ${name} is larger than the ${maxRecordBytes} bytes that the nodes accept: ` +
       sizeAdvice('choose another --delimiter', maxRecordBytes);
     throw new WalrusError('TOO_LARGE', message, { details: { maxRecordBytes, name, number } });
   }

@@ -54,13 +54,13 @@ export function overview(commands: readonly CommandEntry[]): string {
 export function cliDocument(commands: readonly Command[]): string {
   const sections = Map.groupBy(commands, ({ heading }) => heading);
   const lines = [
-    '# The command line',
+    '# CLI reference',
     '',
-    'To install `walrus`, or to start it quickly in a checkout, see [install.md](install.md). This page is generated from the table of commands (`cli/commands.ts`).',
+    'Generated from `cli/commands.ts`. To install `walrus`, see [install.md](install.md).',
     '',
     ...[...sections].map(([heading, entries]) => `- ${heading}: ${entries.map(link).join(', ')}`),
     '',
-    '## Flags of every command',
+    '## Global flags',
     '',
     ...flagTable(GLOBAL_FLAGS),
     '## Exit codes',

@@ -18,10 +18,10 @@ export const EXIT = {
 export const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   ok: 'Success.',
   failure: 'Failure. The message says why.',
-  usage: 'The command line or a setting is wrong.',
+  usage: 'Invalid arguments or configuration.',
   notFound: 'The topic, partition, segment, group, user or offset does not exist.',
-  unavailable: 'The cluster cannot be reached, or cannot do it now. A retry may help.',
-  interrupted: 'Interrupted (Ctrl-C) before the end. The request may still take effect.',
+  unavailable: 'The cluster is unreachable or temporarily unavailable. A retry may help.',
+  interrupted: 'Interrupted (Ctrl-C). The request may still take effect.',
 };
 
 const USAGE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -79,7 +79,7 @@ export function explainedMessage(error: unknown): string {
   if (!isWalrusError(error, 'UNKNOWN_COMMAND') || !PEER_REFUSAL.test(error.message)) {
     return messageOf(error);
   }
-  return 'The request was passed on to a node that runs an older version of Walrus and has to be upgraded first: see `walrus cluster upgrade`';
+  return 'The request was forwarded to a node that runs an older version of Walrus and has to be upgraded first: see `walrus cluster upgrade`';
 }
 
 /** Why standard output accepts no more, for people. */

@@ -6,16 +6,16 @@ import { UsageError } from './usageError.ts';
 const FILES = {
   'tls-ca-file': {
     option: 'caFile',
-    description: 'The authorities (CA) that sign the certificates of the nodes, in PEM.',
+    description: 'CA certificates (PEM) for verifying the nodes.',
   },
   'tls-cert-file': {
     option: 'certFile',
-    description: 'A certificate to show to the nodes, if they ask for one.',
+    description: 'Client certificate for mTLS.',
   },
   'tls-key-file': { option: 'keyFile', description: 'The private key of that certificate.' },
   'tls-server-name': {
     option: 'serverName',
-    description: 'The host name in the certificates of the nodes, if it differs from the address.',
+    description: 'Expected host name in node certificates, if it differs from the address.',
   },
 } as const satisfies Record<string, { option: keyof TlsOptions; description: string }>;
 
@@ -24,8 +24,8 @@ const NAMES = Object.keys(FILES) as (keyof typeof FILES)[];
 export const TLS_FLAGS: Readonly<Record<string, FlagSpec>> = {
   tls: {
     kind: 'switch',
-    description: 'Connects with TLS. The next flags include it.',
-    default: '$WALRUS_TLS, which is true or false',
+    description: 'Connects with TLS. Implied by the other TLS flags.',
+    default: '$WALRUS_TLS (true or false)',
   },
   ...Object.fromEntries(
     NAMES.map((name) => [

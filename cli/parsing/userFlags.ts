@@ -8,14 +8,14 @@ export const USER_FLAGS: Readonly<Record<string, FlagSpec>> = {
   user: {
     kind: 'text',
     value: 'NAME',
-    description: 'Signs in as this user.',
+    description: 'Authenticates as this user.',
     default: '$WALRUS_USER',
   },
   'password-file': {
     kind: 'text',
     value: 'FILE',
     description: 'A file with the password of that user.',
-    default: '$WALRUS_PASSWORD, $WALRUS_PASSWORD_FILE, or the password that you type',
+    default: '$WALRUS_PASSWORD, $WALRUS_PASSWORD_FILE, or a prompt',
   },
 };
 
@@ -29,7 +29,7 @@ export function signInOf(given: Given, isAtPrompt: boolean): SignIn | null {
   const file = textOf(given, 'password-file');
   if (user === '') {
     if (file === undefined) return null;
-    throw new UsageError('--password-file needs the name of the user, too: give --user');
+    throw new UsageError('--password-file needs --user');
   }
   let known: Promise<string> | null = null;
   return {

@@ -49,7 +49,7 @@ test('aclsToSend() fills in what is usual', () => {
 });
 
 test.each<[object, string]>([
-  [{ add: RULE }, 'must be a list of rules'],
+  [{ add: RULE }, 'must be a list of ACLs'],
   [{ add: [{ ...RULE, operation: 'read' }] }, 'must be one of "All", "Read"'],
   [{ add: [{ ...RULE, name: undefined }] }, 'no topic has a name like ""'],
   [{ remove: [{ ...RULE, resource: 'cluster' }] }, 'the cluster has no name but *'],

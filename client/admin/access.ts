@@ -53,7 +53,7 @@ const NEW_USER: OptionsOf<NewUser> = {
 };
 
 const RULE: OptionsOf<AclOptions> = {
-  call: 'a rule of alterAcls()',
+  call: 'an ACL of alterAcls()',
   main: 'principal',
   kinds: {
     principal: required(STRING),
@@ -66,7 +66,7 @@ const RULE: OptionsOf<AclOptions> = {
 };
 
 /** Each rule is checked by itself. */
-const RULES: Kind = listOf('rules', { wanted: 'a rule', accepts: () => true });
+const RULES: Kind = listOf('ACLs', { wanted: 'an ACL', accepts: () => true });
 
 const CHANGES: OptionsOf<AclChanges> = {
   call: 'alterAcls()',
@@ -82,7 +82,7 @@ export function userToSend({ random, scram }: ClientWorld, user: NewUser): UserR
   const { name, password } = checkOptions(NEW_USER, user);
   const problem = userNameProblem(name);
   if (problem !== null) {
-    throw new WalrusError('INVALID_CONFIG', `The name of a user is invalid: ${problem}`);
+    throw new WalrusError('INVALID_CONFIG', `Invalid user name: ${problem}`);
   }
   const math = assertDefined(scram, 'A client that sets passwords needs the functions of SCRAM');
   const verifier = (mechanism: ScramMechanism): ScramVerifier =>
@@ -105,5 +105,5 @@ function aclToSend(options: AclOptions): AccessRule {
   const rule: AccessRule = { name, pattern: 'literal', effect: 'allow', ...given };
   const problem = ruleProblem(rule);
   if (problem === null) return rule;
-  throw new WalrusError('INVALID_CONFIG', `An access rule is invalid: ${problem}`);
+  throw new WalrusError('INVALID_CONFIG', `Invalid ACL: ${problem}`);
 }

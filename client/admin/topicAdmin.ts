@@ -63,7 +63,7 @@ export class TopicAdmin {
 
   async #alter(request: AlterTopicRequest): Promise<void> {
     if (request.partitions === undefined && Object.keys(request.changes).length === 0) {
-      throw new WalrusError('INVALID_CONFIG', 'There is nothing to change: name a setting');
+      throw new WalrusError('INVALID_CONFIG', 'There is nothing to change: specify a config');
     }
     await this.#requests.callNew(alterTopicWith(request.changes), request);
   }

@@ -126,7 +126,7 @@ function checkNewTopic(
       continue;
     throw new WalrusError(
       'INVALID_REPLICATION',
-      `Cannot create topic ${name} with replicas ${replicas ?? '-'} and ack quorum ${ackQuorum ?? '-'}: ` +
+      `Cannot create topic ${name} with replication factor ${replicas ?? '-'} and ack quorum ${ackQuorum ?? '-'}: ` +
         'it must be 1/1, 3/2 or 5/3',
     );
   }

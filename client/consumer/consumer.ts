@@ -111,7 +111,7 @@ export class Consumer {
    */
   async commit(positions: readonly OffsetCommit[] = this.positions): Promise<void> {
     if (this.#group === null) {
-      throw new WalrusError('INVALID_CONFIG', 'Cannot commit positions: the consumer has no group');
+      throw new WalrusError('INVALID_CONFIG', 'Cannot commit offsets: the consumer has no group');
     }
     checkArgument('The argument of commit()', positions, POSITIONS);
     await this.#checkEnds(positions);
@@ -235,8 +235,8 @@ export class Consumer {
   #stray({ partition, fetchOffset }: ReadPartition, end: Offset): WalrusError {
     const { topic, group = '' } = this.#options;
     const message =
-      `The position of group ${group} in ${topic}/${partition} is ${fetchOffset}, beyond the end ${end}: ` +
-      'set it back, for example with `walrus group reset`';
+      `The committed offset of group ${group} in ${topic}/${partition} is ${fetchOffset}, beyond the end ${end}: ` +
+      'reset it with `walrus group reset-offsets`';
     return new WalrusError('OFFSET_OUT_OF_RANGE', message, { details: { topic, partition, end } });
   }
 

@@ -196,7 +196,7 @@ export class FetchAhead {
           for (const [index, partition] of partitions.entries()) {
             const result =
               results[index] ??
-              new WalrusError('MALFORMED', `${route} left out a result of a fetch`);
+              new WalrusError('MALFORMED', `${route} omitted a partition from its Fetch response`);
             if (result instanceof WalrusError) this.#failed(partition, result);
             else this.#fetched(partition, result);
           }
@@ -238,7 +238,7 @@ export class FetchAhead {
           const isDeposed = partitions.every((each) => (leaderOf(each) ?? route) !== route);
           if (isDeposed && wasDeposed) {
             const topics = [...new Set(partitions.map(({ topic }) => topic))].join(', ');
-            const message = `${route} does not answer, and no longer leads ${topics}`;
+            const message = `${route} does not respond, and no longer leads ${topics}`;
             reject(new WalrusError('TIMED_OUT', message));
             return;
           }

@@ -166,7 +166,7 @@ export class Subscription {
       );
       if (cursor === undefined) continue;
       if (offset > cursor.position) {
-        const message = `Cannot save offset ${offset} of ${topic}/${partition}: it was not read yet`;
+        const message = `Cannot commit offset ${offset} of ${topic}/${partition}: it was not read yet`;
         throw new WalrusError('OFFSET_OUT_OF_RANGE', message);
       }
       cursor.done = toOffset(offset);
@@ -369,7 +369,7 @@ export class Subscription {
   async #saveSurely(cursors: readonly Cursor[], withinMs: number): Promise<void> {
     const { world } = this.#context;
     const untilMs = world.clock.monotonicMs() + withinMs;
-    const message = `Cannot save positions of group ${this.#options.group}: its members are joining`;
+    const message = `Cannot commit offsets of group ${this.#options.group}: it is rebalancing`;
     let failure = new WalrusError('CONFLICT', message);
     for (let attempts = 1; !this.#isOver; attempts += 1) {
       try {

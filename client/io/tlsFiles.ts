@@ -111,7 +111,7 @@ export function trustProblem({ chain, authorities }: TlsMaterial, caFile: string
     for (const parent of authorities) if (isIssuer(parent, ca)) issuers.add(parent);
   }
   const last = [...issuers].at(-1);
-  if (last === undefined) return `is not signed by an authority in ${caFile}`;
+  if (last === undefined) return `is not signed by a CA in ${caFile}`;
   const missing = last.issuer.replaceAll('\n', ', ');
   return `leads only to an intermediate CA in ${caFile}. Add the CAs up to the root to that file, starting with ${missing}`;
 }

@@ -114,7 +114,7 @@ export class Connection {
     });
     const { connectTimeoutMs } = options;
     this.#connectTimer = world.clock.setTimer(connectTimeoutMs, () => {
-      this.#fail(this.#failed(`no answer within ${connectTimeoutMs} ms`, null));
+      this.#fail(this.#failed(`no response within ${connectTimeoutMs} ms`, null));
     });
   }
 
@@ -151,7 +151,7 @@ export class Connection {
   ): Promise<Response> {
     if (this.#error !== null) return Promise.reject(this.#error);
     if (this.#waiting.size + this.#unsent.length >= IN_FLIGHT_COUNT_MAX) {
-      const message = `${IN_FLIGHT_COUNT_MAX} requests to ${this.address} wait for an answer`;
+      const message = `${IN_FLIGHT_COUNT_MAX} requests to ${this.address} are already in flight`;
       return Promise.reject(new WalrusError('OVERLOADED', message));
     }
     return new Promise<Response>((resolve, reject) => {
@@ -172,7 +172,7 @@ export class Connection {
   }
 
   /** Closes the connection. Requests that wait for an answer fail. */
-  close(error = this.#failed('it was closed by this side', null)): void {
+  close(error = this.#failed('it was closed by the client', null)): void {
     this.#fail(error);
   }
 
@@ -247,7 +247,7 @@ export class Connection {
     if (sizeBytes <= limitBytes) return null;
     return new WalrusError(
       'TOO_LARGE',
-      `Cannot send a ${api.name} of ${sizeBytes} bytes to ${this.address}: the node takes up to ` +
+      `Cannot send a ${api.name} of ${sizeBytes} bytes to ${this.address}: the node accepts up to ` +
         `${limitBytes}; ${sizeAdvice('send less at once', limitBytes)}`,
       { details: { sizeBytes, limitBytes } },
     );
@@ -286,9 +286,9 @@ export class Connection {
     const waiting = this.#waiting.take(id);
     if (waiting === undefined) return;
     const { api, timeoutMs, reject } = waiting;
-    const message = `The outcome of ${api.name} is unknown: ${this.address} did not answer within ${timeoutMs} ms`;
+    const message = `The outcome of ${api.name} is unknown: ${this.address} did not respond within ${timeoutMs} ms`;
     reject(new WalrusError('TIMED_OUT', message));
-    this.#fail(this.#failed(`no answer within ${timeoutMs} ms`, null));
+    this.#fail(this.#failed(`no response within ${timeoutMs} ms`, null));
   }
 
   /** The node makes all requests wait, so their times begin again. */
@@ -340,7 +340,7 @@ export class Connection {
       response = decodeResponse(waiting.api, isOwned ? frame : frame.slice());
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      const message = `The outcome of ${waiting.api.name} is unknown: the answer of ${this.address} cannot be read`;
+      const message = `The outcome of ${waiting.api.name} is unknown: the response from ${this.address} cannot be read`;
       waiting.reject(
         this.#node === null ? error : new WalrusError('TIMED_OUT', message, { cause: error }),
       );
@@ -363,13 +363,13 @@ export class Connection {
 
   #refused(reason: WalrusError): WalrusError {
     const { address } = this;
-    const message = `Refused by ${address}: ${reason.message}`;
+    const message = `Rejected by ${address}: ${reason.message}`;
     return new WalrusError(reason.code, message, { details: { address }, cause: reason });
   }
 
   #notANode(cause: WalrusError): WalrusError {
     const { address } = this;
-    const message = `What listens at ${address} does not speak the client protocol: give a node's client port`;
+    const message = `The server at ${address} does not speak the client protocol: give a node's client port`;
     return new WalrusError('MALFORMED', message, { details: { address }, cause });
   }
 

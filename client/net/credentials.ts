@@ -32,7 +32,9 @@ export async function signIn(
 ): Promise<void> {
   if (scram === undefined) throw failed('this environment has no cryptography');
   if (!apis.some(({ apiKey }) => apiKey === APIS.Authenticate.apiKey)) {
-    throw failed('this node runs a version without users: update it, or connect without a user');
+    throw failed(
+      "this node's version does not support authentication: upgrade it, or connect without a user",
+    );
   }
   const given = await passwordOf(password);
   const start = startScram(user, randomHex(random, NONCE_BYTES));
@@ -40,7 +42,7 @@ export async function signIn(
   const proof = provePassword(scram, MECHANISM, { start, password: given }, challenge.message);
   const last = await ask({ mechanism: MECHANISM, message: proof.message });
   if (last.isDone && isSignedBy(proof, last.message)) return;
-  throw failed('the node does not know the password itself: it may not belong to the cluster');
+  throw failed("the node's SCRAM signature is invalid: it may not belong to the cluster");
 }
 
 /** @throws {WalrusError} AUTHENTICATION_FAILED if the function of the program fails. */
@@ -51,9 +53,9 @@ export async function passwordOf(password: Credentials['password']): Promise<str
   } catch (cause) {
     throw failed(`there is no password: ${messageOf(cause)}`, cause);
   }
-  throw failed('the function for the password must return a string that is not empty');
+  throw failed('the password function must return a non-empty string');
 }
 
 function failed(reason: string, cause?: unknown): WalrusError {
-  return new WalrusError('AUTHENTICATION_FAILED', `Cannot sign in: ${reason}`, { cause });
+  return new WalrusError('AUTHENTICATION_FAILED', `Cannot authenticate: ${reason}`, { cause });
 }

@@ -38,11 +38,17 @@ export class MetadataCache {
   /** Addresses of nodes that tell of changes, each with a topic. */
   readonly #following = new Set<string>();
   #epoch = 0;
+  #isLeaderless = false;
 
   constructor(world: ClientWorld, pool: ConnectionPool, timeoutMs: number) {
     this.#world = world;
     this.#pool = pool;
     this.#timeoutMs = timeoutMs;
+  }
+
+  /** Whether the latest response came from a node that knew no metadata leader. */
+  get isLeaderless(): boolean {
+    return this.#isLeaderless;
   }
 
   /**
@@ -125,6 +131,8 @@ export class MetadataCache {
   async #ask(name: string): Promise<TopicInfo> {
     const request = { topics: [name] };
     const answer = await this.#pool.call(APIS.Metadata, request, { timeoutMs: this.#timeoutMs });
+    // Whatever its epoch: the only surviving node may lag behind.
+    this.#isLeaderless = answer.metadataLeader === undefined;
     const isNews = this.#learn(answer);
     const topic = answer.topics.find((each) => each.name === name);
     if (topic !== undefined) return topic;

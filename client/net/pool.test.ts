@@ -37,7 +37,7 @@ describe('the failure that is told', () => {
     for (const index of [0, 1]) cluster.crash(index);
     await expect(cluster.until(cluster.client().admin.listTopics())).rejects.toMatchObject({
       code: 'CONNECTION_FAILED',
-      message: expect.stringContaining('None of the nodes answers (node1:9091, node2:9091)'),
+      message: expect.stringContaining('None of the nodes responds (node1:9091, node2:9091)'),
     });
   });
 });

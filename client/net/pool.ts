@@ -255,7 +255,7 @@ export class ConnectionPool {
     if (before !== null) return before;
     if (error.code !== 'CONNECTION_FAILED' || this.#nodes.size === 1) return error;
     const addresses = [...this.#nodes.keys()].join(', ');
-    const message = `None of the nodes answers (${addresses}): ${error.message}`;
+    const message = `None of the nodes responds (${addresses}): ${error.message}`;
     return new WalrusError(error.code, message, { details: { addresses }, cause: error });
   }
 

@@ -103,7 +103,8 @@ export class PartitionSender {
     this.#pipeline = new ProducerPipeline({
       windowMax: PIPELINE_WINDOW_MAX,
       send: (sending) => this.#send(sending),
-      settled: (batch, error, outcome) => options.settled(batch, error, outcome),
+      settled: (batch, error, outcome) =>
+        options.settled(batch, error === null ? null : this.#explained(error), outcome),
       needIdentity: () => this.#needIdentity(),
       paused: (error) => this.#onPaused(error),
     });
@@ -128,6 +129,14 @@ export class PartitionSender {
     this.#held = [];
     this.#expiryTimer?.cancel();
     this.#pipeline.stop(error);
+  }
+
+  /** Without a quorum, requests mostly just time out. Only the metadata shows the reason. */
+  #explained(error: WalrusError): WalrusError {
+    if (this.#isStopped || !error.retriable || !this.#context.metadata.isLeaderless) return error;
+    const why = 'the cluster reports no metadata leader: too few nodes may be up for a quorum';
+    const { code, message, details, cause } = error;
+    return new WalrusError(code, `${message}; ${why}`, { details, cause });
   }
 
   #send(sending: Sending<OutgoingBatch>): void {
@@ -173,7 +182,7 @@ export class PartitionSender {
       .then(
         ({ batches: [outcome] }) => {
           if (outcome === undefined) {
-            const message = `The outcome is unknown: ${address} answered a Produce without it`;
+            const message = `The outcome is unknown: ${address} sent an empty Produce response`;
             this.#failed(sending.attempt, new WalrusError('TIMED_OUT', message));
           } else {
             this.#acknowledged(sending, outcome);
@@ -282,13 +291,15 @@ export class PartitionSender {
    * next check to answer. Then its batches are sent to its successor, with the same sequences.
    */
   #followLeader(): void {
-    if (this.#underWay.size === 0) return;
+    if (this.#pipeline.isIdle) return;
     const { topic } = this.#options;
+    // Also while waiting for a producer id, so that `#explained` knows of a lost quorum.
     this.#context.metadata.refreshSoon(topic, LEADER_CHECK_MS);
+    if (this.#underWay.size === 0) return;
     const leader = this.#leader();
     const isDeposed = this.#isRouteLeader && leader !== undefined && leader !== this.#route;
     if (isDeposed && this.#isRouteDeposed) {
-      const message = `The outcome is unknown: ${this.#route} does not answer, and no longer leads ${topic}`;
+      const message = `The outcome is unknown: ${this.#route} does not respond, and no longer leads ${topic}`;
       const error = new WalrusError('TIMED_OUT', message);
       for (const attempt of [...this.#underWay]) this.#failed(attempt, error);
     }

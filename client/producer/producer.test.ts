@@ -750,7 +750,7 @@ describe("the nodes' limits", () => {
     const value = new Uint8Array(5000);
     const sentBefore = cluster.seen.length;
     const told =
-      /record of 50\d\d bytes: the nodes take up to 3871; split it, or raise --max-frame/;
+      /record of 50\d\d bytes: the nodes accept up to 3871; split it, or raise --max-frame/;
     expect(() => producer.sendValue(value)).toThrow(told);
     expect(() => producer.send({ value })).toThrow(told);
     await expect(producer.deliver({ value })).rejects.toMatchObject({ code: 'TOO_LARGE' });
@@ -863,3 +863,22 @@ test.each([
   const sent = cluster.seen.slice(before).filter(({ call }) => call.name === 'Produce');
   expect(sent).toHaveLength(count);
 });
+
+test.each(['InitProducer', 'Produce'])(
+  'a timeout in %s names a lost quorum, but only while it is lost',
+  async (name) => {
+    const { cluster, producer } = await started({ deliveryTimeoutMs: 3000 });
+    cluster.onRequest = ({ call }) => (call.name === name ? 'Silence' : undefined);
+    const failed = () => cluster.until(producer.deliver({ value: 'a' }));
+    cluster.hasQuorum = false;
+    await expect(failed()).rejects.toMatchObject({
+      code: 'TIMED_OUT',
+      message: expect.stringContaining('quorum'),
+    });
+    cluster.hasQuorum = true;
+    await expect(failed()).rejects.toMatchObject({
+      code: 'TIMED_OUT',
+      message: expect.not.stringContaining('quorum'),
+    });
+  },
+);

@@ -39,7 +39,7 @@ export function recordTooLarge(
   cause?: WalrusError,
 ): WalrusError {
   const message =
-    `Cannot send a record of ${recordBytes} bytes: the nodes take up to ${maxValueBytes}; ` +
+    `Cannot send a record of ${recordBytes} bytes: the nodes accept up to ${maxValueBytes}; ` +
     sizeAdvice('split it', maxValueBytes);
   return new WalrusError('TOO_LARGE', message, { details: { recordBytes, maxValueBytes }, cause });
 }

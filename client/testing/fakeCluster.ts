@@ -85,6 +85,7 @@ export class FakeCluster {
   onRequest: (seen: Seen) => Fate = () => undefined;
   /** How long the end of a fetch's response, and all behind it, stays on the wire. */
   fetchStallMs = 0;
+  hasQuorum = true;
   epoch = 1;
   readonly #sessions = new Set<Session>();
   #nextProducerId = 1;
@@ -291,7 +292,7 @@ export class FakeCluster {
     const topics = [...this.topics].filter(([name]) => names?.includes(name) ?? true);
     return {
       metadataEpoch: this.epoch,
-      metadataLeader: this.node(0).id,
+      metadataLeader: this.hasQuorum ? this.node(0).id : undefined,
       nodes: this.nodes.map(({ id, address, isUp }) => ({
         nodeId: id,
         clientAddress: address,

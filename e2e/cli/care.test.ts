@@ -74,7 +74,7 @@ test(
     await fill(cluster);
     const run = (...args: string[]) => walrus(cluster.addresses.join(','), args);
     const sound = await run('verify', 'orders');
-    expect(sound.out).toMatch(/^verified 3 copies of 1 sealed segment in 1 topic.*: no damage\n/);
+    expect(sound.out).toMatch(/^verified 3 replicas of 1 sealed segment in 1 topic.*: no damage\n/);
     expect(sound.out).toContain('1 open segment with 50 records');
     expect(sound.code).toBe(0);
     await waitFor('the list shows the size of the sealed segment', LIMIT_MS / 2, async () => {
@@ -84,7 +84,7 @@ test(
     flipByte(cluster.nodes[1]!.dataDir);
     const damaged = await run('verify');
     expect(damaged.out).toMatch(/^orders\/0, segment \d+, node 2: damaged: .*at offset 50/);
-    expect(damaged.out).toContain('the cluster repairs it from the other copies');
+    expect(damaged.out).toContain('the cluster repairs it from the other replicas');
     expect(damaged.out).toContain('1 damaged, 0 incomplete');
     expect(damaged.code).toBe(1);
     await waitFor('the copy is repaired', LIMIT_MS / 2, async () => {
@@ -99,7 +99,7 @@ test(
       return nodes.some(({ isAlive }) => !isAlive);
     });
     const missing = await run('verify', 'orders', '--json');
-    const why = expect.stringMatching(/is down|does not answer/) as unknown; // nodes learn it in turn
+    const why = expect.stringMatching(/is down|does not respond/) as unknown; // nodes learn it in turn
     const report = JSON.parse(missing.out) as { segments: number };
     // The segment that was open is sealed soon after the death of a member, with or without it.
     expect([1, 2]).toContain(report.segments);
@@ -148,7 +148,7 @@ testInFull(
 
     await one.kill();
     const { code, out } = await doctor(...addresses, ...http);
-    expect(out).toMatch(/^critical: No node answers at 127\.0\.0\.1/);
+    expect(out).toMatch(/^critical: No node responds at 127\.0\.0\.1/);
     expect(code).toBe(4);
   },
   LIMIT_MS,

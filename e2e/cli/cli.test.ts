@@ -270,7 +270,7 @@ test(
     expect(refused).toMatchObject({
       code: 1,
       err: expect.stringMatching(
-        /the nodes take up to 64\d{3}; split it, or raise --max-frame-bytes/,
+        /the nodes accept up to 64\d{3}; split it, or raise --max-frame-bytes/,
       ),
     });
     const cut = await produce(address, 'large', `1\n2\n3\n${'x'.repeat(300_000)}\n4\n`);
@@ -435,7 +435,7 @@ test('users and access rules, from the command line to the metadata', async () =
     return `${code} ${out}${err}`.replaceAll(/ +/g, ' ').trim();
   };
   expect(await run(`user create alice --new-password-file ${file}`)).toBe('0 Created user alice');
-  expect(await run('user create alice')).toContain('1 walrus: There is a user alice already');
+  expect(await run('user create alice')).toContain('1 walrus: User alice already exists');
   expect(await run(`user password alcie --new-password-file ${file}`)).toContain('mean alice?');
   expect(await run('acl allow alice --read --topic orders-*,a --group billing')).toContain(
     'orders-*',
@@ -446,14 +446,12 @@ test('users and access rules, from the command line to the metadata', async () =
   expect(await run('acl allow User:alice --read --topic a')).toContain(
     'Give the name alone: alice',
   );
-  expect(await run('acl allow alice --read --topic a*b')).toContain('a * that is not at its end');
+  expect(await run('acl allow alice --read --topic a*b')).toContain('a * before its end');
   expect(await run('acl remove alice --topic orders-*')).toContain(
     'alice allow Read topic orders-*',
   );
-  expect(await run('acl remove alice --topic orders-*')).toContain(
-    '3 walrus: There is no such rule',
-  );
-  expect(await run('user delete alice')).toContain('2 rules about alice stay');
+  expect(await run('acl remove alice --topic orders-*')).toContain('3 walrus: No ACL matches');
+  expect(await run('user delete alice')).toContain('2 ACLs for alice stay');
   expect(await run('user list')).toBe('0');
   const { out } = await walrus(address, ['acl', 'list', 'alice', '--json']);
   const rule = { pattern: 'literal', operation: 'Read', effect: 'allow' };

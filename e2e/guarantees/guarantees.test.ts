@@ -105,11 +105,17 @@ testInFull(
     await fill('alone');
     await untilWhole();
     const [one, two, three] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
-    const producer = await client.producer({ topic: 'alone', deliveryTimeoutMs: 3000 });
+    const options = { topic: 'alone', deliveryTimeoutMs: 8000 };
+    const [fresh, active] = [await client.producer(options), await client.producer(options)];
+    await active.deliver({ value: 'has a producer id' });
     await Promise.all([one.kill(), two.kill()]);
     const why = /quorum|majority|metadata leader/;
-    await expect(producer.deliver({ value: 'unacknowledged' })).rejects.toThrow(
-      /^(Nothing was stored|The outcome is unknown)/,
+    await Promise.all(
+      [fresh, active].map((producer) =>
+        expect(producer.deliver({ value: 'unacknowledged' })).rejects.toThrow(
+          /^(Nothing was stored|The outcome is unknown).*quorum/,
+        ),
+      ),
     );
     expect((await walrus(three.clientAddress, ['put', 'alone', 'rejected'])).err).toMatch(why);
     expect(await read(three, 'alone', SEGMENT_RECORDS)).toEqual(

@@ -76,8 +76,8 @@ export const LIMITS = {
   quotas: {
     unit: 'users with quotas',
     effect: 'no further user can get a quota',
-    remedy: "set a common quota for `'*'`, and reset others to `default` (`walrus user limit`)",
-    command: 'walrus user limits',
+    remedy: "set a common quota for `'*'`, and reset others to `default` (`walrus quota set`)",
+    command: 'walrus quota list',
   },
   acls: {
     unit: 'ACLs',

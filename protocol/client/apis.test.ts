@@ -539,8 +539,7 @@ describe('frames', () => {
     new DataView(frame.buffer, frame.byteOffset).setUint16(4, 60_000, true);
     expect(plain(decodeResponse(APIS.Produce, frame))).toEqual({
       code: 'UNSUPPORTED_VERSION',
-      message:
-        'The other side answered with error 60000, which this version does not know: try later',
+      message: 'The peer returned error 60000, which this version does not know: try later',
       details: { errorNumber: 60_000 },
       retry: false,
     });

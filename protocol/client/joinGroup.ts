@@ -12,7 +12,7 @@ export const SESSION_MS_MAX = 1_800_000;
 
 const SESSION_TIMEOUT = refined(u32, (timeoutMs, reader) => {
   if (timeoutMs >= SESSION_MS_MIN && timeoutMs <= SESSION_MS_MAX) return timeoutMs;
-  return reader.fail(`a session time-out is ${timeoutMs} ms`);
+  return reader.fail(`a session timeout is ${timeoutMs} ms`);
 });
 
 /** Partitions that a member reads. */

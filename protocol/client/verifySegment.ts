@@ -20,7 +20,7 @@ export type VerifySegmentRequest = ValueOf<typeof REQUEST>;
  * What was found: nothing wrong; damage, which the node now repairs; a copy without the end of the
  * segment, which the node still copies; or no copy, because it was deleted or moved.
  */
-const STATE = choice({ SOUND: 0, DAMAGED: 1, INCOMPLETE: 2, GONE: 3 }, 'the state of a copy');
+const STATE = choice({ SOUND: 0, DAMAGED: 1, INCOMPLETE: 2, GONE: 3 }, 'a replica state');
 
 const RESPONSE = struct({
   state: STATE,

@@ -60,7 +60,7 @@ describe('decompress()', () => {
 
   test('takes no memory for a length that is only stated', () => {
     const snappy = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f, 0x00, 0x61); // 4 GiB, then one byte
-    expect(() => decompress('snappy', snappy)).toThrow('another length than it says');
+    expect(() => decompress('snappy', snappy)).toThrow('its declared length');
   });
 
   test.each(['gzip', 'zstd'] as const)('says so when there is no %s', (codec) => {

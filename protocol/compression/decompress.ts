@@ -66,7 +66,7 @@ function decompressNatively(
   maxBytes: number,
 ): Uint8Array {
   if (native === undefined) {
-    const message = 'this program runs without that codec; Node.js has it from 22.15 on';
+    const message = 'this runtime lacks the codec; Walrus needs Node.js 22.19 or newer';
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   try {

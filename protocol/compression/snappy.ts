@@ -65,7 +65,7 @@ function readBlock(data: Decompression, end: number): void {
   const contentEnd = data.length + readVarint(data);
   while (data.at < end) readElement(data);
   if (data.at > end) data.fail('a block reaches into the next one');
-  if (data.length !== contentEnd) data.fail('a block has another length than it says');
+  if (data.length !== contentEnd) data.fail('a block does not have its declared length');
 }
 
 function readVarint(data: Decompression): number {

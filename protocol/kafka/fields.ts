@@ -92,7 +92,7 @@ function sized<Out, In>(
     writeOrNull,
     readOrNull,
     write: writeOrNull,
-    read: (reader) => readOrNull(reader) ?? reader.fail('a field is null that must not be'),
+    read: (reader) => readOrNull(reader) ?? reader.fail('a non-nullable field is null'),
   };
 }
 

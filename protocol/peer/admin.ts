@@ -19,7 +19,7 @@ function json<T>(): Field<T> {
       try {
         return JSON.parse(text) as T;
       } catch {
-        return reader.fail('an answer is no JSON');
+        return reader.fail('a response is not JSON');
       }
     },
   );

@@ -195,7 +195,7 @@ export function encodeHelloAnswer(answer: PeerWelcome | WalrusError): Uint8Array
  *   CONNECTION_FAILED.
  */
 export function decodeHelloAnswer(frame: Uint8Array): PeerWelcome | WalrusError {
-  const reader = greeting(frame, ANSWER_MAGIC, 'answer to a hello');
+  const reader = greeting(frame, ANSWER_MAGIC, 'hello response');
   const protocolVersion = reader.u16();
   const number = reader.u16();
   if (number !== NO_ERROR) return readFailureBody(reader, number);

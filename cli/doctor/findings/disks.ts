@@ -19,7 +19,7 @@ export const disksFailed: Check = ({ nodes }) =>
     .map(({ nodeId }) => ({
       severity: 'critical',
       what: `The disk of node ${nodeId} accepts no writes`,
-      why: 'A write or sync has failed, so the node only serves what it has until it is restarted with a healthy disk',
+      why: 'A write or sync failed, so the node is read-only until it restarts with a healthy disk',
       command: `walrus cluster can-restart ${nodeId}`,
     }));
 
@@ -29,8 +29,8 @@ export const partitionsFull: Check = ({ segments }) => {
   return [
     {
       severity: 'critical',
-      what: `${counted(count, 'partition refuses', 'partitions refuse')} records, because disks are full`,
-      why: 'Fewer disks of their open segment have room than must store a record before it is acknowledged',
+      what: `${counted(count, 'partition rejects', 'partitions reject')} records, because disks are full`,
+      why: 'Too few replicas have free space for a quorum',
       command: FREE_SPACE,
     },
   ];
@@ -40,10 +40,10 @@ export const disksFull: Check = ({ nodes }) =>
   nodes.flatMap(({ nodeId, status }) => {
     const { disk } = status ?? {};
     if (disk === undefined || disk.space === 'Enough') return [];
-    const left = `It has room for ${sizeText(disk.freeBytes)}`;
+    const left = `It has ${sizeText(disk.freeBytes)} free`;
     const time = disk.secondsUntilFull;
     const filling =
-      time === null ? left : `${left}, enough for ${ageText(time * 1000)} at the present rate`;
+      time === null ? left : `${left}, enough for ${ageText(time * 1000)} at the current rate`;
     const isExplained = disk.space === 'Full' && disk.fullReason !== '';
     return [
       {

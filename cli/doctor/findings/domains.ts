@@ -51,7 +51,7 @@ function causeOf(
     const id = Math.max(0, ...nodes.map(({ nodeId }) => nodeId)) + 1;
     const join = nodes.find(({ isAlive }) => isAlive === true)?.peerAddress ?? 'HOST:PORT';
     return {
-      why: `A quorum needs three ${kind}s to outlast one, and there are two`,
+      why: `A quorum needs three ${kind}s to survive the loss of one, and there are two`,
       command: `walrus node --node-id ${id} --join ${join} --${kind} NAME ...   # a third ${kind}; on Kubernetes, add one and raise spec.replicas`,
     };
   }

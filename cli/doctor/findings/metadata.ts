@@ -9,7 +9,7 @@ export const noAnswer: Check = ({ addresses, clientProblem, httpProblem }) => {
   return [
     {
       severity: 'critical',
-      what: `No node answers at ${listed(addresses)}`,
+      what: `No node responds at ${listed(addresses)}`,
       why: clientProblem,
       command: 'walrus doctor --addr HOST:PORT   # of a node that should run',
     },
@@ -24,7 +24,7 @@ export const clientPortsSilent: Check = (facts) => {
     return [
       {
         severity: 'notice',
-        what: `No node answers at ${listed(addresses)}`,
+        what: `No node responds at ${listed(addresses)}`,
         why: clientProblem,
         command: `walrus doctor --addr ${other.clientAddress}`,
       },
@@ -33,9 +33,9 @@ export const clientPortsSilent: Check = (facts) => {
   return [
     {
       severity: 'critical',
-      what: 'No client port can be reached from here, although nodes run',
+      what: 'Nodes are running, but no client port is reachable from here',
       why: clientProblem,
-      command: 'walrus doctor --addr HOST:PORT   # the client port of a node, mostly 9091',
+      command: 'walrus doctor --addr HOST:PORT   # the client port of a node, usually 9091',
     },
   ];
 };
@@ -77,7 +77,7 @@ export const noLeader: Check = (facts) => {
   const why =
     voters.length - silent.length < needed
       ? `Only ${voters.length - silent.length} of ${voters.length} voters can be reached, and a leader needs ${needed}. ${LOST_QUORUM_ADVICE}`
-      : 'Enough voters answer here, so an election is under way, or they do not reach each other';
+      : 'Enough voters respond, so either an election is in progress or they cannot reach each other';
   return [
     {
       severity: 'critical',
@@ -114,7 +114,7 @@ export const tooFewVoters: Check = ({ leaderId, wantedVoters, nodes }) => {
     {
       severity: 'warning',
       what: `Only ${voters} nodes vote on the metadata, and ${possible} could`,
-      why: 'Nodes that are up begin to vote by themselves once they have all of the metadata',
+      why: 'Live nodes become voters automatically once they have caught up on the metadata',
       command: 'walrus cluster status   # again in a minute',
     },
   ];

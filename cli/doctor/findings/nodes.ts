@@ -14,8 +14,8 @@ export const nodesDown: Check = ({ nodes }) =>
       severity: 'warning',
       what: `Node ${node.nodeId} is down`,
       why: node.hasAnswered
-        ? 'It runs and answers here, but the metadata leader does not hear from it: look at the network between the nodes'
-        : 'The metadata leader does not hear from it, and it does not answer here',
+        ? 'It is reachable from here, but the metadata leader gets no heartbeats from it: check the network between the nodes'
+        : 'The metadata leader gets no heartbeats from it, and it is unreachable from here',
       command: node.hasAnswered
         ? commandThere(node, 'walrus cluster status')
         : startCommand(node, nodes),
@@ -64,7 +64,7 @@ export const unreachableAddresses: Check = ({ clientProblem, nodes }) => {
     {
       severity: 'warning',
       what: `${nodesText(hidden)} cannot be reached by clients here`,
-      why: `Clients connect to what a node advertises (${addresses}), and nothing accepts a connection there from this machine`,
+      why: `Clients connect to the advertised addresses (${addresses}), which are unreachable from this machine`,
       command: commandThere(first, 'walrus node --print-config'),
     },
   ];
@@ -90,7 +90,7 @@ export const nodesLeaving: Check = ({ departures }) =>
         : `Node ${nodeId} is leaving the cluster`,
       why: isStuck
         ? `Its decommission is stuck: ${problem}`
-        : `It is being decommissioned, and ${counted(copies, 'copy', 'copies')} must still move`,
+        : `It is being decommissioned, and ${counted(copies, 'replica')} must still move`,
       command: `walrus node decommission ${nodeId} --wait   # or cancel-decommission`,
     };
   });

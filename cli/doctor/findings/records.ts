@@ -22,7 +22,7 @@ export const segmentsUnavailable: Check = ({ segments }) => {
     {
       severity: 'critical',
       what: `${counted(count, 'partition accepts', 'partitions accept')} no records`,
-      why: 'Fewer nodes with their open segment are up than must store a record before it is acknowledged',
+      why: 'Too few replicas of their open segments are up for a quorum',
       command: SEGMENTS,
     },
   ];
@@ -35,7 +35,7 @@ export const segmentsRecovering: Check = ({ segments }) => {
     {
       severity: 'warning',
       what: `${counted(count, 'partition is waiting', 'partitions are waiting')} for a new leader`,
-      why: 'This takes about a second; if it lasts, too few nodes with the segment answer',
+      why: 'This usually takes about a second; if it persists, too few replicas are reachable',
       command: SEGMENTS,
     },
   ];
@@ -48,8 +48,8 @@ export const segmentsUnderReplicated: Check = ({ segments, nodes }) => {
   return [
     {
       severity: 'warning',
-      what: `${counted(count, 'segment has', 'segments have')} fewer replicas than the topic asks for`,
-      why: `The cluster makes the missing ones by itself, if enough nodes are up: ${up} of ${nodes.length} are`,
+      what: `${counted(count, 'segment has', 'segments have')} fewer replicas than the replication factor`,
+      why: `Missing replicas are rebuilt automatically if enough nodes are up: ${up} of ${nodes.length} are`,
       command: SEGMENTS,
     },
   ];
