@@ -21,7 +21,7 @@ afterEach(async () => {
 /** Waits until the cluster reports that it would survive the loss of any of its hosts. */
 async function waitForSpread(sea: TestedCluster): Promise<void> {
   await sea.until('no host is critical', WAIT_MS_MAX, async () => {
-    const printed = await sea.walrus(['cluster', 'status', '--json']);
+    const printed = await sea.walrusInPod(['cluster', 'status', '--json']);
     const { failureDomains } = JSON.parse(printed) as Pick<ClusterStatus, 'failureDomains'>;
     const hosts = failureDomains?.host;
     return hosts?.count === sea.kube.nodes.length && hosts.critical.length === 0;
@@ -69,8 +69,8 @@ test(
         try {
           await sea.nodeBecomes(shared, 'Unknown');
           // A new topic needs both the metadata quorum and an ack quorum.
-          await sea.walrus(['topic', 'create', 'meanwhile'], '', survivor + 1);
-          await sea.walrus(['put', 'meanwhile', 'written'], '', survivor + 1);
+          await sea.walrusInPod(['topic', 'create', 'meanwhile'], survivor + 1);
+          await sea.walrusInPod(['put', 'meanwhile', 'written'], survivor + 1);
         } finally {
           await sea.kube.powerOn(shared);
         }

@@ -202,11 +202,16 @@ export class TestedCluster {
     });
   }
 
-  /** `walrus` on this machine, with the address of one pod. */
-  async walrus(args: readonly string[], input = '', ordinal = 1): Promise<string> {
-    const { podIP = '' } = (await this.pod(ordinal)).status;
+  /** `walrus` on this machine, with the address of the first pod. */
+  async walrus(args: readonly string[], input = ''): Promise<string> {
+    const { podIP = '' } = (await this.pod(1)).status;
     const options = { input, timeoutMs: WALRUS_MS_MAX };
     return run(process.execPath, [WALRUS, ...args, '--addr', `${podIP}:9091`], options);
+  }
+
+  /** `walrus` in a node's pod, where the advertised admin addresses resolve. */
+  async walrusInPod(args: readonly string[], ordinal = 1): Promise<string> {
+    return this.kubectl(['exec', `${this.name}-${ordinal}`, '-c', 'node', '--', 'walrus', ...args]);
   }
 
   /** Of the nodes, in their order. */

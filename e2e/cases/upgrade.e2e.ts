@@ -68,7 +68,7 @@ for (const [version, commit] of Object.entries(RELEASES)) {
         await sea.helmInstall(['--reset-then-reuse-values']);
         await sea.replaced(before);
         await sea.ready();
-        const finished = await sea.walrus(['cluster', 'upgrade', '--finish', '--json']);
+        const finished = await sea.walrusInPod(['cluster', 'upgrade', '--finish', '--json']);
         expect(JSON.parse(finished)).toMatchObject({ featureLevel: FEATURE_LEVEL_MAX });
       });
       expect(report).toMatchObject(WHOLE);
