@@ -588,8 +588,8 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     changes: [
       {
         file: 'operator/plan/volumes/newVolumes.ts',
-        find: 'return missing === 0 ? null :',
-        replace: 'return missing >= 0 ? null :',
+        find: 'return missing === 0',
+        replace: 'return missing >= 0',
       },
       {
         file: 'operator/apply/volumeReplacement.ts',

@@ -91,7 +91,7 @@ test(
     expect(text('objects/Pod.json')).toContain('"sea-1"');
     expect(text('status.txt')).toContain('not ready');
     expect(text('left-out.txt')).toContain('nodes/sea-1.metrics.txt: ');
-    expect(await kube('bundle', file)).toContain('exists already');
+    expect(await kube('bundle', file)).toContain('already exists');
   },
   TEST_MS_MAX,
 );

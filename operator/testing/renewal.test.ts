@@ -51,8 +51,8 @@ test('nobody gets a new volume unasked, and the condition says what to do', asyn
   await world.run(MINUTE_MS);
   expect(condition(world, 'ConfigurationValid')).toBe(
     'False OtherStorageClass Not of the StorageClass fast: the volumes of nodes 1, 2, 3. ' +
-      'Kubernetes cannot move a volume to another class. If the operator may replace them, ' +
-      'one node after the other, set spec.storage.replaceVolumes to true',
+      'Kubernetes cannot move a volume to another class. To replace them ' +
+      'one node at a time, set spec.storage.replaceVolumes to true',
   );
   expect(classesOf(world)).toBe('disk,disk,disk');
   expect(world.breaches).toEqual([]);
@@ -74,5 +74,18 @@ test('a node stays as it is when the others have no room, or when it has the onl
     /^False ReplacementRefused .*node 4 has replicas of 2 segments that the other disks cannot /,
   );
   expect(classesOf(world)).toBe('disk,disk,disk,disk');
+  expect(world.breaches).toEqual([]);
+});
+
+test('a sole node gets a new volume by scaling to three and back, as its condition advises', async () => {
+  const world = await aboutToBeRenewed({ replicas: 1, replicasMax: 1 });
+  world.apply(NAME, { storage: FAST });
+  await world.run(MINUTE_MS);
+  expect(condition(world, 'ConfigurationValid')).toContain('Set spec.replicas to 3');
+  for (const replicas of [3, 1]) {
+    world.apply(NAME, { replicas, storage: FAST });
+    await world.settle(NAME, 10 * MINUTE_MS);
+  }
+  expect(classesOf(world)).toBe('fast');
   expect(world.breaches).toEqual([]);
 });

@@ -30,7 +30,7 @@ describe('fewer nodes', () => {
     expect(passes(cluster, 3).operation).toMatchObject({
       kind: 'ScaleIn',
       ordinal: 5,
-      step: expect.stringMatching(/^decommissioning node 5: \d copies left$/) as unknown,
+      step: expect.stringMatching(/^decommissioning node 5: \d replicas left$/) as unknown,
     });
     expect([...cluster.nodes.leaving.keys()]).toEqual([5]);
     expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
