@@ -7,6 +7,10 @@ export default {
   maxWorkers: Math.ceil(1.5 * os.availableParallelism()),
   // A worker keeps memory from each file, and its later tests get several times slower.
   workerIdleMemoryLimit: '500MB',
+  // Freeing such a heap takes longer than the default of 500 ms, which jest reports as a leak.
+  workerGracefulExitTimeout: 10_000,
+  // A file fails if a timer, socket or child process outlives its tests by this long.
+  testEnvironmentOptions: { leakGraceMs: 10_000 },
   testSequencer: '<rootDir>/jest.sequencer.mjs',
   testMatch: ['**/*.test.ts'],
   setupFiles: ['<rootDir>/jest.setup.ts'],

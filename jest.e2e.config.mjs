@@ -8,5 +8,6 @@ export default {
   globalTeardown: '<rootDir>/e2e/teardown.ts',
   maxWorkers: 1, // they break the nodes of one cluster
   workerIdleMemoryLimit: undefined, // a limit would move the tests out of this process
+  testEnvironmentOptions: {}, // no leak check: a cluster's processes outlive the tests
   testTimeout: 300_000,
 };

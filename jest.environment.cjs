@@ -1,5 +1,6 @@
 const { createHash } = require('node:crypto');
 const path = require('node:path');
+const timers = require('node:timers/promises');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 
@@ -25,10 +26,31 @@ function effortOf({ testPath }, { TEST_EFFORT }) {
   return digest.readUInt32LE() % shares === share - 1 ? 'full' : 'short';
 }
 
+const LEAK_POLL_MS = 20;
+
+// Lists the timers, sockets and child processes that keep this process alive, beyond `before`.
+function resourcesBeyond(before) {
+  const active = process.getActiveResourcesInfo();
+  for (const name of before) if (active.includes(name)) active.splice(active.indexOf(name), 1);
+  return active;
+}
+
+async function findLeaks(before, graceMs) {
+  for (let waitedMs = 0; ; waitedMs += LEAK_POLL_MS) {
+    await timers.setImmediate(); // a timer is still listed while its callback runs
+    const leaks = resourcesBeyond(before);
+    if (leaks.length === 0 || waitedMs >= graceMs) return leaks;
+    await timers.setTimeout(LEAK_POLL_MS);
+  }
+}
+
 // Jest runs each file of tests in a context whose globals are looked up through a proxy. A whole
 // cluster on virtual time looks up so many that this takes a third of its time. The context made
 // here has the globals of its own that a process has.
 module.exports = class FastGlobals extends TestEnvironment {
+  #leakGraceMs;
+  #resourcesBefore;
+
   constructor(config, context) {
     vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
     try {
@@ -38,5 +60,17 @@ module.exports = class FastGlobals extends TestEnvironment {
     }
     const { env } = this.global.process;
     if (/^\d+\/\d+$/.test(env.TEST_EFFORT ?? '')) env.TEST_EFFORT = effortOf(context, env);
+    this.#leakGraceMs = config.projectConfig.testEnvironmentOptions.leakGraceMs;
+    void [process.stdout, process.stderr]; // opened on first use, and never closed
+    this.#resourcesBefore = process.getActiveResourcesInfo();
+  }
+
+  // Jest itself only warns about a leak at the end of the run, and does not name the file.
+  async handleTestEvent(event, state) {
+    if (event.name !== 'run_finish' || this.#leakGraceMs === undefined) return;
+    const leaks = await findLeaks(this.#resourcesBefore, this.#leakGraceMs);
+    if (leaks.length === 0) return;
+    const advice = 'Run it with --detectOpenHandles to see where.';
+    state.unhandledErrors.push(new Error(`This file leaks: ${leaks.join(', ')}. ${advice}`));
   }
 };
