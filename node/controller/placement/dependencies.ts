@@ -16,10 +16,11 @@ export class Dependencies {
     const spare = up.length - needed;
     for (const one of up) {
       const inZone = up.filter(({ zone }) => zone === one.zone);
-      if (inZone.length <= spare) continue;
-      if (inZone[0] === one) this.#count('zone', one);
-      const onHost = inZone.filter(({ host }) => host === one.host);
-      if (onHost.length > spare && onHost[0] === one) this.#count('host', one);
+      if (inZone.length > spare && inZone[0] === one) this.#count('zone', one);
+      // One name in several zones may be one machine, so assume that it is.
+      const onHost = up.filter(({ host }) => host === one.host);
+      const isFirst = onHost.find(({ zone }) => zone === one.zone) === one;
+      if (onHost.length > spare && isFirst) this.#count('host', one);
     }
   }
 

@@ -13,7 +13,7 @@ import type { Metadata, NodeRecord } from '../../state/types.ts';
 export interface Location {
   /** Nodes without a label share the zone ''. */
   readonly zone: string;
-  /** Equal names in different zones are different hosts. */
+  /** Placement treats equal names in different zones as different hosts. */
   readonly host: string;
 }
 
