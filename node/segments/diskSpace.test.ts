@@ -86,6 +86,7 @@ describe('a cluster with full disks', () => {
     });
     expect(outcome.error?.message).toContain(`The disk of node ${nodeId} is full`);
     expect(outcome.error?.message).toContain('in whole blocks: t (16.4 kB), free blocks');
+    expect(outcome.error?.message).toMatch(/diskReserveBytes is 4.2 MB, and 33.6 MB more/);
     for (const machine of scenario.cluster.machines) machine.disk.faults = CRASH_ONLY;
     await scenario.cluster.run(1000);
     scenario.append(scenario.leader(), 3); // again

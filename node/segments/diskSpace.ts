@@ -14,6 +14,7 @@ import type { MetadataService } from '../metadata/types.ts';
 import { replicaBytes } from '../storage/geometry.ts';
 import type { StorageEngine, StorageUsage } from '../storage/types.ts';
 import { FillForecast } from './fillForecast.ts';
+import { BALLAST_BYTES } from '../storage/geometry.ts';
 
 export type SpaceLevel = NodeFacts['space'];
 
@@ -28,7 +29,7 @@ const LOW = { share: 0.1, minBytes: 8 * MIB, maxBytes: 16 * GIB };
 const FULL = { share: 0.02, minBytes: 4 * MIB, maxBytes: GIB };
 /** How many times the room of its beginning ends a level. */
 const RETURN_FACTOR = 1.5;
-/** How often the topics that fill a full disk are added up anew. */
+/** How often the topics that fill a full disk are added up again. */
 const REASON_MS = 10_000;
 const NAMED_TOPICS_MAX = 3;
 
@@ -123,11 +124,15 @@ export class DiskSpace {
   }
 
   #fullError(cause?: WalrusError): WalrusError {
-    const { storage, self } = this.#options;
+    const { storage, self, marks } = this.#options;
     const { nodeId } = self;
     const fillers = this.#fillers();
-    const { roomBytes, allocatedBytes } = storage.usage();
-    const why = `${sizeText(roomBytes)} left for records; ${usageText(allocatedBytes, fillers)}`;
+    const usage = storage.usage();
+    const { roomBytes, allocatedBytes } = usage;
+    const reserves =
+      `diskReserveBytes is ${sizeText(marksFor(marks, usage).fullBytes)}, and ` +
+      `${sizeText(BALLAST_BYTES)} more is reserved for metadata`;
+    const why = `${sizeText(roomBytes)} left for records; ${reserves}; ${usageText(allocatedBytes, fillers)}`;
     const named = fillers.slice(0, NAMED_TOPICS_MAX);
     return new WalrusError('DISK_FULL', `The disk of node ${nodeId} is full (${why})`, {
       details: { node: nodeId, topics: named.map(([topic]) => topic).join(',') },

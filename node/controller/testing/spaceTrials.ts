@@ -127,6 +127,21 @@ export const SPACE_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(await world.append(VALUE_BYTES), count);
   },
 
+  async 'partitions stop rolling over while all disks stay full'() {
+    const world = await new World(3, 56 * MIB).start();
+    const idle = { name: 'idle', partitions: 4, ifNotExists: true };
+    await world.wait(world.binary().call(APIS.CreateTopic, idle));
+    await world.cluster.run(1000);
+    await world.fill();
+    await world.cluster.run(30_000);
+    const { nextSegmentId } = world.metadata;
+    for (let round = 0; round < 5; round += 1) {
+      assert.equal(await world.append(VALUE_BYTES), 'DISK_FULL');
+      await world.cluster.run(15_000);
+    }
+    assert.equal(world.metadata.nextSegmentId, nextSegmentId);
+  },
+
   async 'small blocks are reused by a large segment'() {
     const world = await new World(1, 72 * MIB).start();
     const kept = { name: 'kept', partitions: 1, ifNotExists: true };

@@ -81,7 +81,7 @@ describe('Certificates', () => {
       ['does not belong to the key', () => fs.writeFileSync(files.certFile, other.certificate)],
       ['there is no such file', () => fs.rmSync(files.certFile)],
       ['has already expired', () => void write(directory, { validDays: -1 })],
-      ['not signed by an authority in', () => void write(directory, { issuer: stranger })],
+      ['not signed by a CA in', () => void write(directory, { issuer: stranger })],
       ['is for servers only', () => void write(directory, { purposes: ['server'] })],
     ];
     for (const [reason, spoil] of bad) {
@@ -123,6 +123,6 @@ describe('Certificates', () => {
     const files = writeCertificate(newDirectory(), chain, authority);
     await expect(open(files, true)).resolves.toBeDefined();
     fs.writeFileSync(files.certFile, node.certificate);
-    await expect(open(files, true)).rejects.toThrow('not signed by an authority in');
+    await expect(open(files, true)).rejects.toThrow('not signed by a CA in');
   });
 });
