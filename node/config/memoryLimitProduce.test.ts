@@ -23,7 +23,7 @@ async function produce(maxBatchBytes: number, batches: Uint8Array): Promise<unkn
     node.binary().call(APIS.Produce, {
       topic: 'orders',
       partition: 0,
-      acks: 'quorum',
+      acks: 'quorum' as const,
       timeoutMs: 5000,
       batches,
     }),
