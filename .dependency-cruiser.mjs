@@ -90,6 +90,14 @@ export default {
       ),
     ),
     rule(
+      'frontends-call-services',
+      'Front ends neither authorize nor bypass the services. clientServer.ts assembles both.',
+      { path: '^node/frontends/(?!clientServer\\.ts$)', pathNot: TESTS },
+      {
+        path: '^node/(security/(guard|authorizer|security)|services/backend|start/nodeParts)\\.ts$',
+      },
+    ),
+    rule(
       'io-is-passed-in',
       'In the node only its entry imports node/io; all else runs in the simulator as it is.',
       { path: '^node/(?!io/|main\\.ts$|sim/main\\.ts$)', pathNot: TESTS },

@@ -70,7 +70,7 @@ test(
       tokenFile,
     );
 
-    expect(await run('topic describe orders')).toMatch(/^1 .*The user anonymous may not do this/);
+    expect(await run('topic describe orders')).toMatch(/^1 .*The user anonymous is not authorized/);
     const signedIn = `--user ann --password-file ${passwordFile}`;
     expect(await run(`topic list ${signedIn}`)).toMatch(/^0 [^]*orders/);
     expect(await run(`topic list ${signedIn}`)).not.toContain('secret');
@@ -78,7 +78,7 @@ test(
       'walrus acl allow ann --delete --topic orders',
     );
     expect(await run(`topic list --user ann --password-file ${wrongFile}`)).toMatch(
-      /^1 .*the user name and the password do not belong together/,
+      /^1 .*invalid user name or password/,
     );
 
     const text = connectText(address, { tls: { caFile }, user: 'ann', password: 'right' });

@@ -65,7 +65,7 @@ afterEach(async () => {
     await waitFor('it takes rules', WAIT_MS_MAX, () => change('acl allow * --describe --cluster'));
     expect(await askAs('alice')).not.toMatch(/not accepted|may not/);
     expect(await change('acl deny alice --all --topic * --group * --cluster')).toBe(true);
-    expect(await askAs('alice')).toContain('The user alice may not do this');
+    expect(await askAs('alice')).toContain('The user alice is not authorized');
     expect(await askAs('root')).toContain('not accepted');
 
     const log = fs.readFileSync(at('audit.log'), 'utf8');

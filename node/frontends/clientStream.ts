@@ -4,24 +4,24 @@
  */
 import type { ByteStream } from '../../base/network.ts';
 import type { ConnectionQuota } from '../security/quotas/connectionQuota.ts';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { FrontendContext } from '../start/serverContext.ts';
 
 /** How many requests of one connection may be pending, however small they are. */
 export const IN_FLIGHT_COUNT_MAX = 65_536;
 
 export class ClientStream {
-  readonly #context: ServerContext;
+  readonly #context: FrontendContext;
   readonly #stream: ByteStream;
-  readonly #pace: ConnectionQuota;
+  readonly #quota: ConnectionQuota;
   /** As much is pending as may be. */
   #isFull = false;
   #isPaused = false;
   #isOpen = true;
 
-  constructor(context: ServerContext, stream: ByteStream, pace: ConnectionQuota) {
+  constructor(context: FrontendContext, stream: ByteStream, quota: ConnectionQuota) {
     this.#context = context;
     this.#stream = stream;
-    this.#pace = pace;
+    this.#quota = quota;
   }
 
   get isOpen(): boolean {
@@ -49,22 +49,22 @@ export class ClientStream {
 
   /** Whether large replies have to wait, because the user has got too many bytes. */
   get isSlowed(): boolean {
-    return !this.#pace.mayAnswer;
+    return !this.#quota.mayRespond;
   }
 
   /** The most that one reply should have. */
   get replyBytesMax(): number {
-    return this.#pace.answerBytesMax;
+    return this.#quota.responseBytesMax;
   }
 
   /** For Kafka's protocol, which counts only some responses and tells clients how long to wait. */
   get throttle(): Pick<ConnectionQuota, 'waitMs' | 'fetched' | 'defersFetch'> {
-    return this.#pace;
+    return this.#quota;
   }
 
   /** Bytes have come from the client. */
   received(bytes: number): void {
-    this.#pace.take('produceBytesPerSecond', bytes);
+    this.#quota.take('produceBytesPerSecond', bytes);
   }
 
   /**
@@ -72,7 +72,7 @@ export class ClientStream {
    * @param isUrgent - Membership in a group depends on them.
    */
   requested(count: number, isUrgent = false): void {
-    this.#pace.take('requestsPerSecond', count, isUrgent);
+    this.#quota.take('requestsPerSecond', count, isUrgent);
   }
 
   /**
@@ -81,7 +81,7 @@ export class ClientStream {
    */
   write(bytes: Uint8Array, onReleased?: () => void): void {
     if (!this.#isOpen) return;
-    this.#pace.take('consumeBytesPerSecond', bytes.length);
+    this.#quota.take('consumeBytesPerSecond', bytes.length);
     this.#stream.write(bytes, onReleased);
   }
 
@@ -93,7 +93,7 @@ export class ClientStream {
   /** As `write`, for replies after which no request is pending. */
   writeLast(bytes: Uint8Array): void {
     if (!this.#isOpen) return;
-    this.#pace.take('consumeBytesPerSecond', bytes.length);
+    this.#quota.take('consumeBytesPerSecond', bytes.length);
     if (this.#stream.writeLast === undefined) this.#stream.write(bytes);
     else this.#stream.writeLast(bytes);
   }
@@ -108,7 +108,7 @@ export class ClientStream {
     const bytes = inFlightBytes + this.#stream.pendingBytes;
     if (bytes >= max || inFlightCount >= IN_FLIGHT_COUNT_MAX) this.#isFull = true;
     else if (bytes <= max / 2 && inFlightCount <= IN_FLIGHT_COUNT_MAX / 2) this.#isFull = false;
-    const isPaused = isHeld || this.#isFull || !this.#pace.mayRead;
+    const isPaused = isHeld || this.#isFull || !this.#quota.mayRead;
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.#stream.pause();
@@ -125,6 +125,6 @@ export class ClientStream {
   /** The stream has ended. */
   closed(): void {
     this.#isOpen = false;
-    this.#pace.end();
+    this.#quota.end();
   }
 }

@@ -10,38 +10,35 @@ import { CLIENT_MAGIC, DIALECT_BYTES_MAX, dialectOf, httpRefusal } from '../../p
 import type { Dialect } from '../../protocol/dialect.ts';
 import { encodeFailure } from '../../protocol/client/frames.ts';
 import { encodeTextReply, failureText } from '../../protocol/text.ts';
-import { callerOf } from '../security/authorizer.ts';
-import { Guard } from '../security/guard.ts';
+import type { Principal, PrincipalOptions } from '../security/principal.ts';
+import type { Services } from '../services/services.ts';
 import { BinarySession } from './binary/binarySession.ts';
 import { ClientStream } from './clientStream.ts';
-import type { DispatchServices } from './binary/dispatch.ts';
-import type { KafkaServices } from './kafka/call.ts';
 import { KafkaSession } from './kafka/kafkaSession.ts';
-import { ConnectionQuota } from '../security/quotas/connectionQuota.ts';
-import type { ServerContext } from '../start/serverContext.ts';
 import { TextSession } from './text/textSession.ts';
-import type { TextServices } from './text/textSession.ts';
+import type { Flusher } from './text/textSession.ts';
 
-const HTTP_REFUSAL = httpRefusal(
+const HTTP_REJECTION = httpRefusal(
   'This is the client port of a Walrus node: it speaks its own protocols and that of Kafka, not HTTP.',
 );
 /** Within this time, a connection must have sent enough to recognise its protocol. */
 export const FIRST_BYTES_MS = 10_000;
-/** The same for a connection that will be refused. */
-const REFUSED_FIRST_BYTES_MS = 1_000;
-/** The correlation id of an answer that belongs to no request: the connection ends. */
+/** The same for a connection that will be rejected. */
+const REJECTED_FIRST_BYTES_MS = 1_000;
+/** The correlation id of a response that belongs to no request: the connection ends. */
 const NO_CORRELATION_ID = 0;
 /** Alert, TLS 1.2, 2 bytes: fatal, handshake_failure. */
-const TLS_REFUSAL = Uint8Array.of(0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28);
+const TLS_REJECTION = Uint8Array.of(0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28);
 
-export interface ConnectionServices {
-  readonly context: ServerContext;
-  readonly text: TextServices;
-  readonly binary: DispatchServices;
-  readonly kafka: KafkaServices;
+export interface SharedByConnections {
+  readonly services: Services;
+  readonly flusher: Flusher;
+  principalOf(stream: ByteStream, options: PrincipalOptions): Principal;
 }
 
 export interface ConnectionOptions {
+  /** null for the default listener. */
+  readonly listener: string | null;
   /** Why it cannot be served, which it is told in its own protocol; null if it is served. */
   readonly refusal: WalrusError | null;
   onClosed(connection: Connection): void;
@@ -52,37 +49,40 @@ type Session = StreamHandlers & {
   /** Accepts nothing more, and ends once pending requests are answered. */
   finish(): void;
   /** The user exceeds a limit, so the client has to wait. Tells it, if the protocol can. */
-  onSlowed?(): void;
+  onThrottled?(): void;
   /** For a session that outlives its stream: calls back once it has served all its requests. */
   whenServed?(callback: () => void): void;
 };
 
 export class Connection implements StreamHandlers {
-  readonly #services: ConnectionServices;
+  readonly #services: Services;
+  readonly #flusher: Flusher;
   readonly #stream: ClientStream;
-  readonly #guard: Guard;
+  readonly #principal: Principal;
   readonly #options: ConnectionOptions;
   readonly #firstBytesTimer: Timer;
   #first = new Uint8Array(0);
   #session: Session | null = null;
   #dialect: Dialect | null = null;
-  #isRefused = false;
+  #isRejected = false;
 
-  constructor(services: ConnectionServices, stream: ByteStream, options: ConnectionOptions) {
+  constructor(shared: SharedByConnections, stream: ByteStream, options: ConnectionOptions) {
+    const { services } = shared;
     this.#services = services;
-    const caller = callerOf(stream);
-    const pace = new ConnectionQuota(services.context, caller, {
+    this.#flusher = shared.flusher;
+    this.#principal = shared.principalOf(stream, {
+      listener: options.listener,
       resumed: () => this.onDrain(),
-      slowed: () => this.#session?.onSlowed?.(),
+      slowed: () => this.#session?.onThrottled?.(),
     });
-    this.#stream = new ClientStream(services.context, stream, pace);
-    this.#guard = new Guard(services.context, caller, pace);
+    const { authenticator, caller, quota } = this.#principal;
+    this.#stream = new ClientStream(services.context, stream, quota);
     this.#options = options;
     const hasName = typeof stream.security?.certificateName === 'string';
-    // A port refuses an encrypted connection only for its certificate.
-    if (caller.isEncrypted && stream.refusal) this.#guard.signIn.certificateRefused(stream.refusal);
-    else if (hasName && options.refusal === null) this.#guard.signIn.byCertificate();
-    const withinMs = options.refusal === null ? FIRST_BYTES_MS : REFUSED_FIRST_BYTES_MS;
+    // A port rejects an encrypted connection only for its certificate.
+    if (caller.isEncrypted && stream.refusal) authenticator.certificateRejected(stream.refusal);
+    else if (hasName && options.refusal === null) authenticator.byCertificate();
+    const withinMs = options.refusal === null ? FIRST_BYTES_MS : REJECTED_FIRST_BYTES_MS;
     this.#firstBytesTimer = services.context.clock.setTimer(withinMs, () => stream.destroy());
   }
 
@@ -114,14 +114,14 @@ export class Connection implements StreamHandlers {
 
   onData(chunk: Uint8Array): void {
     if (this.#session !== null) this.#pass(this.#session, chunk);
-    else if (!this.#isRefused) this.#sniff(chunk);
+    else if (!this.#isRejected) this.#sniff(chunk);
   }
 
   #pass(session: Session, chunk: Uint8Array): void {
-    const expiry = this.#guard.expiry();
+    const expiry = this.#principal.expiry();
     if (expiry !== null) {
       // With replies pending, the client would take the reason for one of them.
-      if (session.isIdle) this.#refuseService(this.#dialect, expiry);
+      if (session.isIdle) this.#rejectService(this.#dialect, expiry);
       session.finish();
       return;
     }
@@ -165,35 +165,39 @@ export class Connection implements StreamHandlers {
     this.#firstBytesTimer.cancel();
     const { refusal } = this.#options;
     if (refusal === null) this.#begin(dialect, bytes);
-    else this.#refuseService(dialect, refusal);
+    else this.#rejectService(dialect, refusal);
   }
 
   #begin(dialect: Dialect, bytes: Uint8Array): void {
     switch (dialect) {
       case 'TEXT':
-        this.#session = new TextSession(this.#services.text, this.#stream, this.#guard);
+        this.#session = new TextSession(
+          { ...this.#services, flusher: this.#flusher },
+          this.#stream,
+          this.#principal,
+        );
         this.#pass(this.#session, bytes);
         break;
       case 'BINARY':
-        this.#session = new BinarySession(this.#services.binary, this.#stream, this.#guard);
+        this.#session = new BinarySession(this.#services, this.#stream, this.#principal);
         if (bytes.length > CLIENT_MAGIC.length) {
           this.#pass(this.#session, bytes.subarray(CLIENT_MAGIC.length));
         }
         break;
       case 'KAFKA':
-        this.#session = new KafkaSession(this.#services.kafka, this.#stream, this.#guard);
+        this.#session = new KafkaSession(this.#services, this.#stream, this.#principal);
         this.#pass(this.#session, bytes);
         break;
       case 'HTTP':
-        this.#refuse(HTTP_REFUSAL, dialect);
+        this.#reject(HTTP_REJECTION, dialect);
         break;
       case 'TLS':
-        this.#refuse(TLS_REFUSAL, dialect);
+        this.#reject(TLS_REJECTION, dialect);
         break;
     }
   }
 
-  #refuseService(dialect: Dialect | null, refusal: WalrusError): void {
+  #rejectService(dialect: Dialect | null, refusal: WalrusError): void {
     const { metrics } = this.#services.context;
     if (dialect === 'TEXT') {
       metrics.failed('text', refusal.code);
@@ -208,12 +212,12 @@ export class Connection implements StreamHandlers {
 
   /** The last message on this connection. */
   #say(...parts: readonly Uint8Array[]): void {
-    this.#isRefused = true;
+    this.#isRejected = true;
     for (const part of parts) this.#stream.write(part);
     this.#stream.end();
   }
 
-  #refuse(reply: Uint8Array, dialect: Dialect): void {
+  #reject(reply: Uint8Array, dialect: Dialect): void {
     const { logger, metrics } = this.#services.context;
     logger.log('info', 'a connection uses a protocol that this port does not serve', {
       dialect,

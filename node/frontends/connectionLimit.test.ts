@@ -21,7 +21,7 @@ test('ConnectionLimit counts every refusal and logs one line for many', () => {
   expect(count).toBe(3);
   clock.advance(10_000);
   limit.refused();
-  const message = 'connections are refused: there are too many';
+  const message = 'rejecting connections: the connection limit is reached';
   expect(lines).toEqual([
     { level: 'warn', message, fields: { refused: 1, maxConnections: 2 } },
     { level: 'warn', message, fields: { refused: 3, maxConnections: 2 } },

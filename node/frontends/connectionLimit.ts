@@ -1,7 +1,7 @@
 /**
  * Limits how many clients may be connected. A connection beyond the limit gets an error in its own
- * protocol, as long as there is room even for that. Each one is counted, and logged from time to
- * time.
+ * protocol, as long as there is capacity even for that. Each one is counted, and logged from time
+ * to time.
  */
 import type { Clock } from '../../base/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
@@ -13,7 +13,7 @@ import type { Metrics } from '../metrics/metrics.ts';
  * closed at once.
  */
 export const REFUSALS_COUNT_MAX = 100;
-/** The shortest pause between two log lines about refused connections. */
+/** The shortest pause between two log lines about rejected connections. */
 const LOG_EVERY_MS = 10_000;
 
 export interface ConnectionLimitOptions {
@@ -43,7 +43,7 @@ export class ConnectionLimit {
     );
   }
 
-  /** A connection was refused, or closed at once. */
+  /** A connection was rejected, or closed at once. */
   refused(): void {
     const { clock, logger, metrics, maxConnections } = this.#options;
     metrics.connectionRefused();
@@ -51,7 +51,7 @@ export class ConnectionLimit {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#loggedAtMs < LOG_EVERY_MS) return;
     this.#loggedAtMs = nowMs;
-    logger.log('warn', 'connections are refused: there are too many', {
+    logger.log('warn', 'rejecting connections: the connection limit is reached', {
       refused: this.#count,
       maxConnections,
     });

@@ -17,7 +17,7 @@ export interface AdminGateOptions {
   readonly audit: AuditLog;
 }
 
-/** Refuses requests without the token, and notes in the audit log what the others change. */
+/** Rejects requests without the token, and notes in the audit log what the others change. */
 export function adminGate({ mode, tokenFile, audit }: AdminGateOptions) {
   return (request: Request, response: Response, next: NextFunction): void => {
     if (mode === 'off') {
@@ -53,7 +53,7 @@ function problemOf(given: string, tokenFile: string): string | null {
   } catch (error) {
     return `The admin API is closed: the node cannot read its token: ${messageOf(error)}`;
   }
-  if (token === '') return 'The admin API is closed: the file of the token is empty';
+  if (token === '') return 'The admin API is closed: the token file is empty';
   if (timingSafeEqual(digestOf(given), digestOf(token))) return null;
   return given === ''
     ? 'The admin API needs the token of this cluster: send "Authorization: Bearer TOKEN"'

@@ -13,7 +13,7 @@ import type { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { SERVED } from '../frontends/kafka/handlers.ts';
 import { KAFKA_SAMPLES } from '../frontends/testing/kafkaSamples/index.ts';
 import { ANN, MECHANISM, SecuredNode } from '../frontends/testing/securedNode.ts';
-import { needsOf } from './requirements.ts';
+import { needsOf } from '../frontends/testing/requiredAcls.ts';
 import { FAILURE_COUNT_MAX, FAILURE_PAUSE_MS } from './authenticator.ts';
 
 const TOPIC = { topic: 'orders', partition: 0 };
@@ -73,7 +73,7 @@ const KAFKA_REFUSALS: readonly unknown[] = [
   KAFKA_ERROR.CLUSTER_AUTHORIZATION_FAILED,
 ];
 
-/** Whether a response has a refusal by the access rules anywhere. */
+/** Whether a response has a rejection by the ACLs anywhere. */
 function isRefused(response: unknown): boolean {
   if (typeof response !== 'object' || response === null) return false;
   return Object.entries(response).some(
@@ -115,7 +115,7 @@ describe('with access control on', () => {
     stage.allow('ann', needsOf(call));
     // Neither who has expired nor who cannot prove it is ann.
     const whoIsAnn = stage.binary();
-    await expect(stage.signIn(whoIsAnn, 'ann', 'wrong')).rejects.toThrow('Cannot sign in');
+    await expect(stage.signIn(whoIsAnn, 'ann', 'wrong')).rejects.toThrow('Cannot authenticate');
     expect(await stage.outcome(whoIsAnn, call)).toBe(expected);
     const expired = () => stage.outcome(stage.binary(), call);
     expect(await stage.withExpiredCertificate(expired)).toBe('CONNECTION_FAILED');
@@ -203,10 +203,12 @@ describe('with access control on', () => {
     client.abort();
 
     const silent = stage.library({ user: 'ann', password: () => '' });
-    await expect(stage.wait(silent.admin.listTopics())).rejects.toThrow('must return a string');
+    await expect(stage.wait(silent.admin.listTopics())).rejects.toThrow(
+      'must return a non-empty string',
+    );
     silent.abort();
     for (const half of [{ user: 'ann' }, { password: 'x' }, { user: 'ann', password: '' }]) {
-      expect(() => stage.library(half)).toThrow('connect() needs both to sign in');
+      expect(() => stage.library(half)).toThrow('connect() needs both user and password');
     }
   });
 
@@ -283,7 +285,7 @@ test('with access control off, everything is served, and a password still signs 
   const client = stage.binary();
   for (const call of CALLS) expect(await stage.outcome(client, call)).toBe('served');
   await stage.signIn(stage.binary(), 'ann', 'right');
-  await expect(stage.signIn(stage.binary(), 'ann', 'wrong')).rejects.toThrow('Cannot sign in');
+  await expect(stage.signIn(stage.binary(), 'ann', 'wrong')).rejects.toThrow('Cannot authenticate');
   const signIns = ['certificate done', `${MECHANISM} done`, `${MECHANISM} failed`];
   expect(stage.audit.map(({ what, outcome }) => `${what} ${outcome}`)).toEqual(signIns);
 });

@@ -1,4 +1,4 @@
-/** Planted bugs of the access rules: each one lets somebody do what the rules deny. */
+/** Planted bugs of the ACLs: each one lets somebody do what the ACLs deny. */
 import { execFile } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { SourceChange } from '../../base/testing/plant.ts';
@@ -13,20 +13,25 @@ const BUGS: Readonly<Record<string, SourceChange>> = {
     find: '(found.deny & DENYING[operation]) === 0',
     replace: 'true',
   },
-  'the binary protocol does not ask': {
-    file: 'node/frontends/binary/binarySession.ts',
-    find: 'refusal !== null',
+  'a denial is not thrown': {
+    file: 'node/security/guard.ts',
+    find: 'denial !== null',
     replace: 'false',
   },
-  'GET does not ask when the topic is known': {
-    file: 'node/frontends/text/textSession.ts',
-    find: "this.#guard.refusal({ type: 'GET', topic })",
-    replace: 'null',
+  'the shared cursor ignores a denial': {
+    file: 'node/services/fetchService.ts',
+    find: 'denial !== null',
+    replace: 'false',
   },
   'what was allowed once stays allowed': {
     file: 'node/security/guard.ts',
-    find: 'version !== this.#knownAt || user !== this.#knownUser',
-    replace: 'this.#knownAt === -1',
+    find: 'grant.isValid()',
+    replace: 'true',
+  },
+  'a writer outlives its ACL': {
+    file: 'node/frontends/text/lastPut.ts',
+    find: 'last.writer.isValid()',
+    replace: 'true',
   },
   'a change of the rules is not noticed': {
     file: 'node/security/authorizer.ts',

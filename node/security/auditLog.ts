@@ -1,7 +1,7 @@
 /**
- * Who did what: one line for each sign-in, refusal and change, in the category `audit` of a log.
+ * Who did what: one line for each login, rejection and change, in the category `audit` of a log.
  * What repeats within a minute is counted, and the count follows in one line at its end, so that a
- * loop of refused requests fills neither the log nor the memory.
+ * loop of rejected requests fills neither the log nor the memory.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { LogFields, Logger } from '../../base/log.ts';
@@ -14,17 +14,17 @@ const TEXT_LENGTH_MAX = 2000;
 
 export interface AuditEvent {
   readonly event: 'sign-in' | 'refusal' | 'change';
-  /** Absent in a failed sign-in that names no user of the cluster. */
+  /** Absent in a failed login that names no user of the cluster. */
   readonly user?: string;
   /** Of the client: `host:port`. */
   readonly address: string;
   /** 'done', or why not. */
   readonly outcome: string;
-  /** The request, or how the user signs in. */
+  /** The request, or how the user authenticates. */
   readonly what: string;
   /** What the request is about: `topic orders`. */
   readonly on?: string;
-  /** Why a certificate is refused. */
+  /** Why a certificate is rejected. */
   readonly reason?: string;
 }
 

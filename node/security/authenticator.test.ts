@@ -1,4 +1,4 @@
-/** What the audit log says about sign-ins that fail. */
+/** What the audit log says about logins that fail. */
 import { expect, test } from '@jest/globals';
 import { SecuredNode } from '../frontends/testing/securedNode.ts';
 
@@ -15,7 +15,7 @@ test('a password in the place of the name does not get into the audit log', asyn
   const stage = await started();
   const swapped = await stage.wait(stage.text(null).ask('AUTH right ann'));
   expect(await stage.wait(stage.text(null).ask('AUTH ann wrong'))).toBe(swapped);
-  await expect(stage.signIn(stage.binary(), 'right', 'ann')).rejects.toThrow('Cannot sign in');
+  await expect(stage.signIn(stage.binary(), 'right', 'ann')).rejects.toThrow('Cannot authenticate');
   expect(stage.audit).toEqual([
     { ...FAILED, what: 'password', address },
     { ...FAILED, what: 'password', address, user: 'ann' },

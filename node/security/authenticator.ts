@@ -1,9 +1,9 @@
 /**
- * Signing in on one connection: by SCRAM in any protocol that can carry its messages, or with the
- * password itself where the connection is encrypted.
+ * Authentication on one connection: by SCRAM in any protocol that can carry its messages, or with
+ * the password itself where the connection is encrypted.
  *
  * Guessing is slow: one attempt at a time, a pause after each failure, and few failures for a
- * connection. A name that nobody has takes the same course as a wrong password.
+ * connection. An unknown user name takes the same course as a wrong password.
  *
  * Clients do not retry AUTHENTICATION_FAILED, so a password is called wrong only if it was checked
  * against the cluster's current credential. Otherwise, the error is retriable.
@@ -24,7 +24,7 @@ const NONCE_BYTES = 18;
 /** After this time, a login continues with the users that this node knows. */
 const CATCH_UP_MS_MAX = 500;
 export const FAILURE_PAUSE_MS = 1000;
-/** After so many, only a new connection can sign in. */
+/** After so many, only a new connection can authenticate. */
 export const FAILURE_COUNT_MAX = 3;
 
 interface Attempt {
@@ -61,12 +61,12 @@ export class Authenticator {
   }
 
   /** The port does not take the certificate, or misses one. Anybody may have chosen its name. */
-  certificateRefused({ message }: WalrusError): void {
+  certificateRejected({ message }: WalrusError): void {
     this.#record({ outcome: 'failed', what: 'certificate', reason: message });
   }
 
   /**
-   * Answers the next message of SCRAM.
+   * Handles the next message of SCRAM.
    * @throws {WalrusError} AUTHENTICATION_FAILED, MALFORMED, METADATA_UNAVAILABLE
    */
   async scram({ mechanism, message }: AuthenticateRequest): Promise<AuthenticateResponse> {
@@ -88,13 +88,13 @@ export class Authenticator {
   }
 
   /**
-   * Signs in with a password that was sent.
+   * Authenticates with a password that was sent.
    * @throws {WalrusError} AUTHENTICATION_FAILED, OVERLOADED, METADATA_UNAVAILABLE
    */
   async password(userName: string, password: string): Promise<void> {
     const passwords = this.#begin();
     if (!this.#caller.isEncrypted) {
-      throw refused('the password came without TLS, so change it, and connect with TLS');
+      throw rejected('the password was sent without TLS, so change it and connect with TLS');
     }
     const attempt = await this.#busy(attemptOf(passwords, userName, null));
     const isRight = await this.#busy(passwords.check(attempt.credential, password));
@@ -113,12 +113,12 @@ export class Authenticator {
   /** @throws {WalrusError} AUTHENTICATION_FAILED if this connection may not try now. */
   #begin(): Passwords {
     const { user } = this.#caller;
-    if (this.#passwords === null) throw refused('this node has no passwords');
+    if (this.#passwords === null) throw rejected('this node has no passwords');
     if (this.isDone)
-      throw refused(`this connection belongs to ${user}, connect again for another user`);
-    if (this.#isBusy) throw refused('the last attempt on this connection is not answered yet');
+      throw rejected(`this connection belongs to ${user}, connect again for another user`);
+    if (this.#isBusy) throw rejected('the last attempt on this connection is still in progress');
     if (this.#failureCount >= FAILURE_COUNT_MAX) {
-      const error = refused('it has failed too often on this connection, connect again');
+      const error = rejected('too many failed attempts on this connection, connect again');
       throw this.#isInDoubt ? new WalrusError('CONNECTION_FAILED', error.message) : error;
     }
     return this.#passwords;
@@ -142,14 +142,14 @@ export class Authenticator {
     const pause = new Promise<void>((end) => passwords.clock.setTimer(FAILURE_PAUSE_MS, end));
     const { userName: user } = credential;
     const what = mechanism ?? 'password';
-    // A name that nobody has may be a password in the wrong place.
+    // An unknown user name may be a password in the wrong place.
     this.#record({ ...(passwords.hasUser(user) ? { user } : {}), outcome: 'failed', what });
     this.#failureCount += 1;
     const hasCaughtUp = await passwords.catchUp(FAILURE_PAUSE_MS);
     const isCertain = hasCaughtUp && passwords.isCurrent(credential, mechanism);
     this.#isInDoubt = !isCertain;
     await pause;
-    if (isCertain) return refused('the user name and the password do not belong together');
+    if (isCertain) return rejected('invalid user name or password');
     const message = 'Cannot check the password: this node may lack the latest changes of users';
     return new WalrusError('METADATA_UNAVAILABLE', `${message}, try again`);
   }
@@ -165,12 +165,12 @@ async function attemptOf(
   return { passwords, mechanism, credential: passwords.credentialOf(userName, mechanism) };
 }
 
-function refused(reason: string): WalrusError {
-  return new WalrusError('AUTHENTICATION_FAILED', `Cannot sign in: ${reason}`);
+function rejected(reason: string): WalrusError {
+  return new WalrusError('AUTHENTICATION_FAILED', `Cannot authenticate: ${reason}`);
 }
 
 function checkMechanism(mechanism: string): ScramMechanism {
   if (Object.hasOwn(SCRAM_MECHANISMS, mechanism)) return mechanism as ScramMechanism;
   const known = Object.keys(SCRAM_MECHANISMS).join(' and ');
-  throw refused(`this node knows ${known}, not "${mechanism.slice(0, 40)}"`);
+  throw rejected(`this node supports ${known}, not "${mechanism.slice(0, 40)}"`);
 }

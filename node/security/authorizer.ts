@@ -12,19 +12,21 @@ import type { Metrics } from '../metrics/metrics.ts';
 import { isAllowed } from '../state/access.ts';
 import type { Account } from './accounts.ts';
 import type { AuditLog } from './auditLog.ts';
-import type { Needs } from './requirements.ts';
 
-/** How many of the missing needs a refusal names. */
+/** How many of the missing needs a rejection names. */
 const SHOWN_MAX = 3;
 /** How much of each name it shows. */
 const SHOWN_LENGTH_MAX = 1024;
 const CREATE_ANY_TOPIC: Access = { operation: 'Create', resource: 'cluster', name: '' };
 
-/** The user of connections that nobody has signed in on. */
+/** The user of connections that nobody has authenticated on. */
 export const ANONYMOUS = 'anonymous';
 
+/** The permissions that a request requires. An empty list is open to everyone. */
+export type Needs = readonly Access[];
+
 export interface AccessOptions {
-  /** `log`: what the rules do not allow is logged, and allowed. */
+  /** `log`: what the ACLs do not allow is logged, and allowed. */
   readonly mode: 'off' | 'log' | 'on';
   /** Users who may do everything. */
   readonly superUsers: readonly string[];
@@ -32,7 +34,7 @@ export interface AccessOptions {
 
 /** The other end of a connection. */
 export interface Caller {
-  /** Changes when somebody signs in. */
+  /** Changes when somebody authenticates. */
   user: string;
   /** Of the user who has authenticated with a password; null without one. */
   account: Account | null;
@@ -40,8 +42,11 @@ export interface Caller {
   readonly isEncrypted: boolean;
 }
 
-/** Who is connected, before anybody signs in with a password: the owner of the certificate. */
-export function callerOf({ remoteAddress, security = null }: ByteStream): Caller {
+/** Who is connected, before anybody authenticates with a password: the owner of the certificate. */
+export function callerOf({
+  remoteAddress,
+  security = null,
+}: Pick<ByteStream, 'remoteAddress' | 'security'>): Caller {
   return {
     user: security?.certificateName ?? ANONYMOUS,
     account: null,
@@ -83,7 +88,7 @@ export class Authorizer {
   }
 
   /**
-   * Notes that a request is not allowed. @returns the refusal; null if it is served nevertheless.
+   * Notes that a request is not allowed. @returns the rejection; null if it is served nevertheless.
    * @param what - The name of the request.
    * @param missing - At least one need.
    */
@@ -122,9 +127,9 @@ function showNeeds(needs: Needs): string {
 }
 
 function notAuthorized({ user, account }: Caller, needs: Needs): WalrusError {
-  const advice = user === ANONYMOUS ? 'sign in' : rulesFor(user, needs);
+  const advice = user === ANONYMOUS ? 'authenticate as a user' : rulesFor(user, needs);
   const remedy = account?.isRevoked !== true ? advice : 'the user has been deleted';
-  const message = `The user ${user} may not do this: it needs ${showNeeds(needs)}; ${remedy}`;
+  const message = `The user ${user} is not authorized: it needs ${showNeeds(needs)}; ${remedy}`;
   return new WalrusError('NOT_AUTHORIZED', message, { details: { user, ...needs[0] } });
 }
 
@@ -132,7 +137,7 @@ function notAuthorized({ user, account }: Caller, needs: Needs): WalrusError {
 function rulesFor(user: string, needs: Needs): string {
   const flags = needs.slice(0, SHOWN_MAX).map(flagsFor);
   if (!/^[\w.-]+$/.test(user) || flags.includes(null)) {
-    return 'whoever manages the access rules can allow it';
+    return 'an administrator can add an ACL for it';
   }
   return flags.map((each) => `walrus acl allow ${user} ${each}`).join(', ');
 }

@@ -54,7 +54,7 @@ export class Passwords {
     });
   }
 
-  /** Whether there is such a user. No client may learn the answer. */
+  /** Whether there is such a user. No client may find that out. */
   hasUser(userName: string): boolean {
     return userOf(this.#metadata.metadata, userName) !== undefined;
   }

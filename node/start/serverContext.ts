@@ -2,14 +2,8 @@
 import type { BufferPool } from '../../base/bufferPool.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/log.ts';
-import type { Random } from '../../base/random.ts';
-import type { ScramMath } from '../../protocol/scram.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { NodeParts } from './nodeParts.ts';
-import type { Authorizer, AccessOptions } from '../security/authorizer.ts';
-import type { AuditLog } from '../security/auditLog.ts';
-import type { Passwords } from '../security/passwords.ts';
-import type { UserQuotas } from '../security/quotas/userQuotas.ts';
 
 export interface ServerLimits {
   /** Clients connected at once. */
@@ -30,13 +24,6 @@ export interface ServerLimits {
   readonly autoCreateTopics?: boolean;
 }
 
-/** Who may do what. Without it, everybody may do everything, and nobody can sign in. */
-export interface SecurityOptions extends AccessOptions {
-  readonly scram: ScramMath;
-  readonly random: Random;
-  readonly audit: AuditLog;
-}
-
 export interface ServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -44,7 +31,6 @@ export interface ServerOptions {
   readonly buffers: BufferPool;
   readonly limits: ServerLimits;
   readonly softwareVersion: string;
-  readonly security?: SecurityOptions;
 }
 
 /** The bytes of pending requests and replies of this node's clients. */
@@ -63,17 +49,19 @@ export class Budget {
   }
 }
 
-export interface ServerContext extends ServerOptions {
+/** What front ends get. They reach the cluster only through the services. */
+export interface FrontendContext extends ServerOptions {
   /** Reports a bug, something that must never happen, to the owner of the process. */
   onBug(bug: unknown): void;
-  readonly parts: NodeParts;
   readonly budget: Budget;
-  readonly access: Authorizer;
-  readonly paces: UserQuotas;
-  /** null: nobody can sign in with one. */
-  readonly passwords: Passwords | null;
+}
+
+export interface ServerContext extends FrontendContext {
+  readonly parts: NodeParts;
+  /** Tells whether a quota may be why a client (`host:port`) is silent. */
+  readonly paces: { isThrottled(address: string): boolean };
 }
 
 /** The message for clients while the node has too many requests pending. */
 export const OVERLOADED_MESSAGE =
-  'overloaded: this node has too many requests under way, slow down and try again';
+  'overloaded: this node has too many requests in flight, slow down and try again';

@@ -17,24 +17,26 @@ import {
 } from '../../../protocol/client/frames.ts';
 import type { AnyRequest, RequestHeader } from '../../../protocol/client/frames.ts';
 import type { AnyApi } from '../../../protocol/client/codec.ts';
+import type { ProduceRequest, ProduceResponse } from '../../../protocol/client/produce.ts';
 import { FrameDecoder } from '../../../protocol/frame.ts';
-import type { Guard } from '../../security/guard.ts';
 import { Receipts } from '../../coordinators/cursors/receipts.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
+import type { Principal } from '../../security/principal.ts';
+import type { TopicWriter } from '../../services/produceService.ts';
+import type { Services } from '../../services/services.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { FrontendContext } from '../../start/serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
-import { raisedFrameLimit } from '../../log/append/recordLimit.ts';
 import { dispatch, handshake } from './dispatch.ts';
-import type { Dispatched, DispatchServices, ServedRequest } from './dispatch.ts';
+import type { Dispatched, ServedRequest } from './dispatch.ts';
 
-/** The correlation id of what answers no request. */
+/** The correlation id of a response to no request. */
 const NO_REQUEST = 0;
 /** The memory that a request takes in addition to its bytes. */
 const REQUEST_BYTES = 256;
 /**
- * Requests whose response size has nothing to do with their own size. A Fetch reserves its room
+ * Requests whose response size has nothing to do with their own size. A Fetch reserves its memory
  * itself: while it waits for records, it needs none.
  */
 const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['name']>([
@@ -52,12 +54,12 @@ const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['nam
 ]);
 
 export class BinarySession implements StreamHandlers {
-  readonly #services: DispatchServices;
-  readonly #context: ServerContext;
+  readonly #services: Services;
+  readonly #context: FrontendContext;
   readonly #stream: ClientStream;
-  readonly #guard: Guard;
+  readonly #principal: Principal;
   readonly #decoder: FrameDecoder;
-  readonly #room: ResponseBudget;
+  readonly #budget: ResponseBudget;
   /** The largest response so far of each kind that may be large. */
   readonly #responseBytes = new Map<AnyRequest['name'], number>();
   #inFlightBytes = 0;
@@ -71,13 +73,13 @@ export class BinarySession implements StreamHandlers {
   /** While a Produce looks up its topic, the following ones wait behind it. */
   #produceQueue: Promise<unknown> | null = null;
 
-  constructor(services: DispatchServices, stream: ClientStream, guard: Guard) {
+  constructor(services: Services, stream: ClientStream, principal: Principal) {
     this.#services = services;
     this.#context = services.context;
     this.#stream = stream;
-    this.#guard = guard;
+    this.#principal = principal;
     this.#receipts = new Receipts(services.context.clock);
-    this.#room = new ResponseBudget({
+    this.#budget = new ResponseBudget({
       limitBytes: services.context.limits.maxConnectionInFlightBytes,
       pool: services.context.buffers,
       requestBytes: () => this.#inFlightBytes,
@@ -87,7 +89,7 @@ export class BinarySession implements StreamHandlers {
     });
     this.#decoder = new FrameDecoder({
       maxFrameBytes: services.context.limits.maxFrameBytes,
-      raisedLimit: () => raisedFrameLimit(services.context),
+      raisedLimit: () => services.node.raisedFrameBytes,
       what: 'request',
       remedy: sizeAdvice('send less at once', services.context.limits.maxFrameBytes),
       pool: services.context.buffers,
@@ -97,11 +99,11 @@ export class BinarySession implements StreamHandlers {
 
   /**
    * The node is stopping. Requests that still arrive are not begun, as if the connection had broken
-   * before them, and long polls are answered with what there is.
+   * before them, and long polls return the records that are available.
    */
   finish(): void {
     this.#isEnding = true;
-    this.#room.endWaits();
+    this.#budget.endWaits();
     this.#endIfDone();
   }
 
@@ -115,7 +117,7 @@ export class BinarySession implements StreamHandlers {
     this.#receipts.came(this.#cameCount);
     this.#stream.requested(this.#cameCount);
     this.#cameCount = 0;
-    if (error !== null) this.#refuse(error);
+    if (error !== null) this.#reject(error);
     this.#balance();
   }
 
@@ -123,9 +125,9 @@ export class BinarySession implements StreamHandlers {
     this.#balance();
   }
 
-  /** Clients take this for a sign of life, and wait longer for their answers. */
-  onSlowed(): void {
-    const sign = encodeResponse(APIS.Handshake, NO_REQUEST, handshake(this.#context));
+  /** Clients take this for a sign of life, and wait longer for their responses. */
+  onThrottled(): void {
+    const sign = encodeResponse(APIS.Handshake, NO_REQUEST, handshake(this.#services));
     for (const part of sign) this.#stream.write(part);
   }
 
@@ -139,12 +141,12 @@ export class BinarySession implements StreamHandlers {
     this.#stream.closed();
     this.#decoder.stop();
     this.#receipts.closed(this.#hasEnded && error === null);
-    this.#room.close();
+    this.#budget.close();
   }
 
   #balance(): void {
-    this.#room.changed();
-    this.#stream.balance(this.#inFlightBytes + this.#room.takenBytes, this.#inFlightCount);
+    this.#budget.changed();
+    this.#stream.balance(this.#inFlightBytes + this.#budget.takenBytes, this.#inFlightCount);
   }
 
   #endIfDone(): void {
@@ -152,10 +154,10 @@ export class BinarySession implements StreamHandlers {
   }
 
   /**
-   * Answers with correlation id 0, because there is no request to answer, and then ends the
+   * Responds with correlation id 0, because no request is at fault, and then ends the
    * connection.
    */
-  #refuse(error: WalrusError): void {
+  #reject(error: WalrusError): void {
     this.#fail(NO_REQUEST, error);
     this.#isEnding = true;
     this.#decoder.stop();
@@ -169,7 +171,7 @@ export class BinarySession implements StreamHandlers {
       header = decodeRequestHeader(frame);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.#refuse(error);
+      this.#reject(error);
       return;
     }
     const sizeBytes = frame.length + REQUEST_BYTES;
@@ -182,8 +184,6 @@ export class BinarySession implements StreamHandlers {
       if (call.name === 'Produce' && isExhausted) {
         throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
       }
-      const refusal = this.#guard.refusal(call);
-      if (refusal !== null) throw refusal;
       void this.#serve(header, call, sizeBytes);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
@@ -209,19 +209,13 @@ export class BinarySession implements StreamHandlers {
   async #serve(header: RequestHeader, call: AnyRequest, sizeBytes: number): Promise<void> {
     const { clock, metrics } = this.#context;
     const startMs = clock.monotonicMs();
-    const reservation = this.#room.reservation();
+    const reservation = this.#budget.reservation();
     try {
-      const dispatched =
-        call.name === 'Authenticate'
-          ? { response: await this.#guard.signIn.scram(call.request), handed: null }
-          : await this.#inOrder(call, reservation);
+      const dispatched = await this.#inOrder(call, reservation);
       this.#respond(header, call, { ...dispatched, buffers: reservation.buffers });
-      this.#guard.served(call, 'done');
     } catch (error) {
-      if (isWalrusError(error)) {
-        this.#fail(header.correlationId, error);
-        this.#guard.served(call, error.code);
-      } else this.#context.onBug(error);
+      if (isWalrusError(error)) this.#fail(header.correlationId, error);
+      else this.#context.onBug(error);
     }
     reservation.end();
     metrics.requested('binary', clock.monotonicMs() - startMs);
@@ -229,14 +223,20 @@ export class BinarySession implements StreamHandlers {
   }
 
   /** Begins at once, in this turn, unless it is a Produce and others are waiting to begin. */
-  #inOrder(call: ServedRequest, reservation: Reservation): Promise<Dispatched> {
-    if (LARGE_RESPONSES.has(call.name)) return this.#withRoom(call, reservation);
+  #inOrder(call: AnyRequest, reservation: Reservation): Promise<Dispatched> {
+    if (call.name === 'Produce') return this.#produce(call.request);
     if (call.name === 'JoinGroup') return this.#join(call, reservation);
-    if (call.name !== 'Produce') return this.#dispatch(call, reservation);
-    const isKnown = this.#services.router.knowsPartition(call.request);
-    if (this.#produceQueue === null && isKnown) return this.#dispatch(call, reservation);
-    const request = { ...call.request, batches: call.request.batches.slice() };
-    return this.#queue({ name: 'Produce', request }, reservation);
+    if (LARGE_RESPONSES.has(call.name)) return this.#withReservation(call, reservation);
+    return this.#dispatch(call, reservation);
+  }
+
+  async #produce(request: ProduceRequest): Promise<Dispatched> {
+    const writer = this.#services.produce.writer(this.#principal, request.topic);
+    const isNext = this.#produceQueue === null && this.#services.node.knowsPartition(request);
+    const appended = isNext
+      ? writer.append(request)
+      : this.#queue(writer, { ...request, batches: request.batches.slice() });
+    return { response: await appended, handed: null };
   }
 
   /** A rebalance waits for throttled members, which can take longer than this client would. */
@@ -246,7 +246,7 @@ export class BinarySession implements StreamHandlers {
   ): Promise<Dispatched> {
     const remindLater = (): Timer =>
       this.#context.clock.setTimer(call.request.sessionTimeoutMs, () => {
-        this.onSlowed();
+        this.onThrottled();
         timer = remindLater();
       });
     let timer = remindLater();
@@ -258,14 +258,14 @@ export class BinarySession implements StreamHandlers {
   }
 
   #dispatch(call: ServedRequest, reservation: Reservation): Promise<Dispatched> {
-    return dispatch(this.#services, call, reservation, this.#stream.remoteAddress);
+    return dispatch(call, { services: this.#services, principal: this.#principal, reservation });
   }
 
   /**
    * The size of the response is only known when it is ready. Until then, assume that it is as large
    * as the largest one so far, or for the first one, as a frame may be.
    */
-  async #withRoom(call: ServedRequest, reservation: Reservation): Promise<Dispatched> {
+  async #withReservation(call: ServedRequest, reservation: Reservation): Promise<Dispatched> {
     const { maxFrameBytes } = this.#context.limits;
     const leastBytes = this.#responseBytes.get(call.name) ?? maxFrameBytes;
     await reservation.take({ leastBytes, wantedBytes: leastBytes });
@@ -273,17 +273,14 @@ export class BinarySession implements StreamHandlers {
   }
 
   /** Looks up the partition, behind the requests that already wait, and then begins in order. */
-  async #queue(
-    call: Extract<AnyRequest, { name: 'Produce' }>,
-    reservation: Reservation,
-  ): Promise<Dispatched> {
+  async #queue(writer: TopicWriter, request: ProduceRequest): Promise<ProduceResponse> {
     const before = this.#produceQueue ?? Promise.resolve();
-    const found = before.then(() => this.#services.router.findPartition(call.request));
+    const found = before.then(() => writer.findPartition(request.partition));
     const turn = found.catch(() => undefined); // the request for that partition gets the error
     this.#produceQueue = turn;
     try {
       await found;
-      return await this.#dispatch(call, reservation);
+      return await writer.append(request);
     } finally {
       if (this.#produceQueue === turn) this.#produceQueue = null;
     }
@@ -304,8 +301,7 @@ export class BinarySession implements StreamHandlers {
       onTaken?.();
       buffers.release();
     };
-    const visible = this.#guard.visible(call.name, response);
-    const parts = encodeResponse(api, header.correlationId, visible, header.apiVersion);
+    const parts = encodeResponse(api, header.correlationId, response, header.apiVersion);
     const last = parts.length - 1;
     let bytes = 0;
     for (const [index, part] of parts.entries()) {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { OPERATIONS } from '../../../base/access.ts';
-import type { Access, Resource } from '../../../base/access.ts';
-import { authorizedOperations } from './aclOperations.ts';
+import type { Resource } from '../../../base/access.ts';
+import { operationBits } from './aclOperations.ts';
 
 test.each<[Resource, readonly string[], number[]]>([
   ['topic', OPERATIONS, [3, 4, 5, 6, 7, 8, 10, 11]],
@@ -10,7 +10,6 @@ test.each<[Resource, readonly string[], number[]]>([
   ['topic', ['Write', 'Describe'], [4, 8, 10]],
   ['cluster', ['Create'], []],
 ])("a %s with %j has Kafka's operations %j", (resource, permitted, codes) => {
-  const guard = { permits: ({ operation }: Access) => permitted.includes(operation) };
   const bits = codes.reduce((sum, code) => sum + 2 ** code, 0);
-  expect(authorizedOperations({ guard }, resource, 'a')).toBe(bits);
+  expect(operationBits(resource, permitted)).toBe(bits);
 });

@@ -22,17 +22,21 @@ const REPORTED: Readonly<Record<Resource, readonly Reported[]>> = {
 };
 
 /**
- * Returns a bit field with the bit of each authorized operation's code; 0 if the client may not
- * describe the resource. Nothing is audited.
+ * Returns the bit field for a response.
  * @param name - Of the topic or group; '' for the cluster.
  */
 export function authorizedOperations(
-  { guard }: { readonly guard: Pick<KafkaCall['guard'], 'permits'> },
+  { services, principal }: KafkaCall,
   resource: Resource,
   name: string,
 ): number {
-  if (!guard.permits({ operation: 'Describe', resource, name })) return 0;
+  return operationBits(resource, services.access.operations(principal, resource, name));
+}
+
+/** Sets the bit of each operation's code. */
+export function operationBits(resource: Resource, operations: readonly string[]): number {
+  if (!operations.includes('Describe')) return 0;
   return REPORTED[resource]
-    .filter(([, operation]) => operation === null || guard.permits({ operation, resource, name }))
+    .filter(([, operation]) => operation === null || operations.includes(operation))
     .reduce((bits, [code]) => bits | (1 << code), 0);
 }

@@ -1,4 +1,4 @@
-/** Access rules as Kafka writes them: a binding is one rule, and a filter finds some. */
+/** ACLs as Kafka writes them: a binding is one ACL, and a filter finds some. */
 import { ANY, ruleProblem } from '../../../base/access.ts';
 import type { AccessRule } from '../../../base/access.ts';
 import { WalrusError } from '../../../base/errors.ts';
@@ -25,7 +25,7 @@ export interface AclFilter {
 }
 
 const ANY_KIND = 1;
-/** A pattern type of filters alone: the rules that hold for a name, whatever their pattern. */
+/** A pattern type of filters alone: the ACLs that hold for a name, whatever their pattern. */
 const MATCH = 2;
 const USER = 'User:';
 const CLUSTER_NAME = 'kafka-cluster';
@@ -47,11 +47,11 @@ export const OPERATION_CODES = {
   Operate: 9,
 } as const;
 
-/** Why there are no rules for them here, by Kafka's number. */
+/** Why there are no ACLs for them here, by Kafka's number. */
 const MISSING_RESOURCES: Readonly<Record<number, string>> = {
-  5: 'there are no rules for transactional ids, because nodes have no transactions',
-  6: 'there are no rules for delegation tokens, because nodes have none',
-  7: 'there are no rules for users: Alter on the cluster allows to change them',
+  5: 'there are no ACLs for transactional ids, because nodes have no transactions',
+  6: 'there are no ACLs for delegation tokens, because nodes have none',
+  7: 'there are no ACLs for users: managing them needs Alter on the cluster',
 };
 const MISSING_OPERATIONS: Readonly<Record<number, string>> = {
   10: 'there is no operation DescribeConfigs: Describe includes it, so name that instead',
@@ -74,7 +74,7 @@ export function bindingOf(rule: AccessRule): AclBinding {
   };
 }
 
-/** @throws {WalrusError} MALFORMED when there is no such rule here. */
+/** @throws {WalrusError} MALFORMED when there is no such ACL here. */
 export function ruleOf(binding: AclBinding): AccessRule {
   const { resourceType, resourceName } = binding;
   const resource = keyOf(RESOURCES, resourceType);
@@ -82,29 +82,29 @@ export function ruleOf(binding: AclBinding): AccessRule {
   const pattern = keyOf(PATTERNS, binding.patternType);
   const effect = keyOf(EFFECTS, binding.permissionType);
   if (resource === undefined) {
-    throw refused(MISSING_RESOURCES[resourceType] ?? `there is no resource type ${resourceType}`);
+    throw rejected(MISSING_RESOURCES[resourceType] ?? `there is no resource type ${resourceType}`);
   }
   if (operation === undefined) {
     const unknown = `there is no operation ${binding.operation}`;
-    throw refused(MISSING_OPERATIONS[binding.operation] ?? unknown);
+    throw rejected(MISSING_OPERATIONS[binding.operation] ?? unknown);
   }
-  if (pattern === undefined) throw refused('a name is either literal or the beginning of names');
-  if (effect === undefined) throw refused('a rule either allows or denies');
+  if (pattern === undefined) throw rejected('the pattern type must be LITERAL or PREFIXED');
+  if (effect === undefined) throw rejected('the permission type must be ALLOW or DENY');
   if (resource === 'cluster' && resourceName !== CLUSTER_NAME) {
-    throw refused(`the cluster is called ${CLUSTER_NAME}`);
+    throw rejected(`the cluster is called ${CLUSTER_NAME}`);
   }
   const name = resource === 'cluster' ? ANY : resourceName;
   const rule = { principal: userOf(binding), resource, pattern, name, operation, effect };
   const problem = ruleProblem(rule);
-  if (problem !== null) throw refused(problem);
+  if (problem !== null) throw rejected(problem);
   return rule;
 }
 
 /** @throws {WalrusError} MALFORMED */
 function userOf({ principal, host }: AclBinding): string {
-  if (host !== ANY) throw refused(`rules hold for all hosts, not for ${shorten(host)} alone`);
+  if (host !== ANY) throw rejected(`ACLs apply to all hosts, not to ${shorten(host)} alone`);
   if (principal.startsWith(USER)) return principal.slice(USER.length);
-  throw refused(`it is about a user, such as ${USER}alice, not ${shorten(principal)}`);
+  throw rejected(`the principal must be a user, such as ${USER}alice, not ${shorten(principal)}`);
 }
 
 function keyOf<Key extends string>(
@@ -118,8 +118,8 @@ function shorten(text: string): string {
   return text.slice(0, TEXT_LENGTH_MAX);
 }
 
-function refused(why: string): WalrusError {
-  return new WalrusError('MALFORMED', `Cannot add the access rule: ${why}`);
+function rejected(why: string): WalrusError {
+  return new WalrusError('MALFORMED', `Cannot add the ACL: ${why}`);
 }
 
 export function isMatch(filter: AclFilter, binding: AclBinding): boolean {

@@ -1,4 +1,4 @@
-/** Access rules through Kafka's requests: what `kafka-acls` sends. */
+/** ACLs through Kafka's requests: what `kafka-acls` sends. */
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -8,7 +8,7 @@ import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
 
 const { CreateAcls, DeleteAcls, DescribeAcls } = KAFKA_APIS;
 const VERSIONS = [1, 2, 3];
-/** Until a new cluster has rules. */
+/** Until a new cluster has ACLs. */
 const LEVEL_MS_MAX = 10_000;
 const ALL = {
   ...{ resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 },
@@ -113,15 +113,18 @@ test('filters find what they find in Kafka', async () => {
 });
 
 test.each([
-  [{ host: '10.0.0.1' }, 'rules hold for all hosts, not for 10.0.0.1 alone'],
+  [{ host: '10.0.0.1' }, 'ACLs apply to all hosts, not to 10.0.0.1 alone'],
   [{ resourceType: 5 }, 'nodes have no transactions'],
   [{ resourceType: 99 }, 'there is no resource type 99'],
   [{ operation: 12 }, 'there is no operation IdempotentWrite: Write on a topic is enough'],
   [{ operation: 99 }, 'there is no operation 99'],
-  [{ operation: 9 }, 'only the cluster is operated'],
-  [{ resourcePatternType: 1 }, 'a name is either literal or the beginning of names'],
-  [{ permissionType: 1 }, 'a rule either allows or denies'],
-  [{ principal: 'Group:staff' }, 'it is about a user, such as User:alice, not Group:staff'],
+  [{ operation: 9 }, 'Operate applies only to the cluster'],
+  [{ resourcePatternType: 1 }, 'the pattern type must be LITERAL or PREFIXED'],
+  [{ permissionType: 1 }, 'the permission type must be ALLOW or DENY'],
+  [
+    { principal: 'Group:staff' },
+    'the principal must be a user, such as User:alice, not Group:staff',
+  ],
   [{ principal: 'User:' }, 'the name of its user is invalid: it is empty'],
   [{ resourceName: '' }, 'no topic has a name like ""'],
   [{ ...CLUSTER, resourceName: 'other' }, 'the cluster is called kafka-cluster'],
@@ -129,7 +132,7 @@ test.each([
 ])('%j is refused, and the others are added', async (change, why) => {
   const [refused, added] = await create([{ ...READ, ...change }, READ]);
   expect(refused?.errorCode).toBe(KAFKA_ERROR.INVALID_REQUEST);
-  expect(refused?.errorMessage).toMatch(/^Cannot add the access rule: /);
+  expect(refused?.errorMessage).toMatch(/^Cannot add the ACL: /);
   expect(refused?.errorMessage).toContain(why);
   expect(added?.errorCode).toBe(KAFKA_ERROR.NONE);
   expect(rules()).toEqual(['alice allow Read topic orders']);

@@ -1,14 +1,14 @@
-/** DescribeAcls, CreateAcls and DeleteAcls: the access rules, as `kafka-acls` shows them. */
+/** DescribeAcls, CreateAcls and DeleteAcls: the ACLs, as `kafka-acls` shows them. */
 import type { AccessRule } from '../../../base/access.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import type { createAcls as createApi } from '../../../protocol/kafka/messages/createAcls.ts';
 import type { deleteAcls as deleteApi } from '../../../protocol/kafka/messages/deleteAcls.ts';
 import type { describeAcls as describeApi } from '../../../protocol/kafka/messages/describeAcls.ts';
+import type { AclEditor } from '../../services/accessService.ts';
 import { bindingOf, isMatch, ruleOf } from './aclRules.ts';
 import type { AclBinding } from './aclRules.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
-import { retryConflicts } from './retryConflicts.ts';
 
 type Described = NonNullable<ResponseOf<typeof describeApi>['resources']>[number];
 type Created = NonNullable<ResponseOf<typeof createApi>['results']>[number];
@@ -18,9 +18,7 @@ export async function describeAcls(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof describeApi>> {
   try {
-    const { rules } = await call.guard.serve({ name: 'ListRules', request: {} }, () =>
-      call.services.access.listRules(),
-    );
+    const { rules } = await call.services.access.acls(call.principal);
     const found = rules.map(bindingOf).filter((binding) => isMatch(filter, binding));
     return { errorMessage: null, resources: byResource(found) };
   } catch (error) {
@@ -37,42 +35,42 @@ function byResource(bindings: readonly AclBinding[]): Described[] {
   return [...groups.values()].flatMap((acls) => acls.slice(0, 1).map((of) => ({ ...of, acls })));
 }
 
-/** All rules that can be added are added together. */
+/** All ACLs that can be added are added together. */
 export async function createAcls(
   { creations }: RequestOf<typeof createApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof createApi>> {
-  const refusal = call.guard.refusal({ name: 'AlterRules', request: { add: [], remove: [] } });
-  if (refusal !== null) {
-    const failure = failureOf(call, refusal);
+  try {
+    const editor = call.services.access.aclEditor(call.principal);
+    const add: AccessRule[] = [];
+    const refused = creations.map(({ resourcePatternType: patternType, ...creation }) => {
+      try {
+        add.push(ruleOf({ ...creation, patternType }));
+        return null;
+      } catch (error) {
+        return failureOf(call, error);
+      }
+    });
+    const outcome = await alter(editor, { add, remove: [] }, call);
+    return { results: refused.map((failure) => failure ?? outcome) };
+  } catch (error) {
+    const failure = failureOf(call, error);
     return { results: creations.map(() => failure) };
   }
-  const add: AccessRule[] = [];
-  const refused = creations.map(({ resourcePatternType: patternType, ...creation }) => {
-    try {
-      add.push(ruleOf({ ...creation, patternType }));
-      return null;
-    } catch (error) {
-      return failureOf(call, error);
-    }
-  });
-  const outcome = await alter({ add, remove: [] }, call);
-  return { results: refused.map((failure) => failure ?? outcome) };
 }
 
-/** All rules that the filters find are removed together. */
+/** All ACLs that the filters find are removed together. */
 export async function deleteAcls(
   { filters }: RequestOf<typeof deleteApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof deleteApi>> {
-  const refusal = call.guard.refusal({ name: 'AlterRules', request: { add: [], remove: [] } });
   try {
-    if (refusal !== null) throw refusal;
-    const { rules } = await call.services.access.listRules();
+    const editor = call.services.access.aclEditor(call.principal);
+    const { rules } = await editor.list();
     const known = rules.map((rule) => ({ rule, binding: bindingOf(rule) }));
     const found = filters.map((filter) => known.filter(({ binding }) => isMatch(filter, binding)));
     const remove = [...new Set(found.flat())].map(({ rule }) => rule);
-    const outcome = await alter({ add: [], remove }, call);
+    const outcome = await alter(editor, { add: [], remove }, call);
     return {
       filterResults: found.map((matching) => ({
         ...outcome,
@@ -89,15 +87,14 @@ export async function deleteAcls(
 }
 
 async function alter(
+  editor: AclEditor,
   request: { readonly add: readonly AccessRule[]; readonly remove: readonly AccessRule[] },
   call: KafkaCall,
 ): Promise<Created> {
   const done = { errorCode: 0, errorMessage: null };
   if (request.add.length + request.remove.length === 0) return done;
   try {
-    await call.guard.serve({ name: 'AlterRules', request }, () =>
-      retryConflicts(() => call.services.access.alterRules(request)),
-    );
+    await editor.alter(request, { retriesConflicts: true });
     return done;
   } catch (error) {
     return failureOf(call, error);

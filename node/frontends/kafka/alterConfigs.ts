@@ -46,29 +46,20 @@ async function alter(
   call: KafkaCall,
   resets: TopicSettingChanges,
 ): Promise<ResponseOf<typeof api>> {
-  const { router, topics } = call.services;
+  const { node, topics } = call.services;
   const responses = await eachOnce(resources, call, {
     keyOf: ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`,
     async serve(resource) {
       const { resourceType, resourceName: name, configs } = resource;
       const owner = ownerOf(resource);
-      const target = owner === 'topic' ? { name } : {};
-      const refusal = call.guard.refusal({
-        name: 'AlterTopic',
-        request: { ...target, changes: {} },
-      });
-      if (refusal !== null) throw refusal;
+      const editor = topics.editor(call.principal, owner === 'topic' ? name : undefined);
       checkAlteration(resource, owner);
       if (owner === 'topic') checkTopicName(name);
       // A node has no dynamic configs of its own to delete.
       else if (name !== '') return { resourceType, resourceName: name };
-      await router.barrier();
-      const present =
-        owner === 'topic' ? (await router.findTopic(name)).settings : router.metadata.topicDefaults;
-      const request = { ...target, changes: { ...resets, ...changesOf(configs, owner, present) } };
-      await call.guard.serve({ name: 'AlterTopic', request }, () =>
-        topics.alter(request, { isOnlyChecked: validateOnly }),
-      );
+      const present = (await editor.current())?.settings ?? node.metadata.topicDefaults;
+      const changes = { ...resets, ...changesOf(configs, owner, present) };
+      await editor.alter({ changes }, { isOnlyChecked: validateOnly });
       return { resourceType, resourceName: name };
     },
     failed: ({ resourceType, resourceName }, failure) => ({

@@ -16,8 +16,8 @@ const FAILURES = (['NOT_LEADER', 'NOT_ENOUGH_REPLICAS', 'DISK_FULL', 'TIMED_OUT'
 test('docs/kafka-api.md has the requests that nodes serve, with versions and error codes', () => {
   const rows = [...SERVED.values()]
     .sort((a, b) => a.api.key - b.api.key)
-    .map(({ name, versions, isSigningIn }) => {
-      const codes = isSigningIn
+    .map(({ name, versions, isBeforeAuthentication }) => {
+      const codes = isBeforeAuthentication
         ? []
         : FAILURES.map((error) => NAMES.get(kafkaErrorOf(error, name)));
       return `| ${name} | ${[...new Set(versions)].join('-')} | ${[...new Set(codes)].join(', ')} |\n`;

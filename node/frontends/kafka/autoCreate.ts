@@ -1,8 +1,8 @@
 /** Automatic topic creation, for Metadata requests that allow it. */
 import { isWalrusError } from '../../../base/errors.ts';
-import type { CreateTopicRequest } from '../../../protocol/client/createTopic.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { nameProblem } from '../../../protocol/topicName.ts';
+import type { TopicCreator } from '../../services/topicService.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 
@@ -23,13 +23,12 @@ export async function autoCreateTopics(
   const failures = new Map<string, number>();
   const creations: Promise<unknown>[] = [];
   for (const name of new Set(names)) {
-    const code = whyNotCreatable(name, call);
-    if (code !== null) failures.set(name, code);
+    const creator = creatorOf(name, call);
+    if (typeof creator === 'number') failures.set(name, creator);
     else if (creations.length >= AUTO_CREATED_TOPICS_MAX) {
       failures.set(name, KAFKA_ERROR.LEADER_NOT_AVAILABLE);
     } else {
-      const ours = creationOf(name);
-      const created = call.guard.serve(ours, () => call.services.topics.create(ours.request));
+      const created = creator.create({ partitions: 1, ifNotExists: true });
       creations.push(created.catch((error: unknown) => failures.set(name, codeOf(error, call))));
     }
   }
@@ -37,16 +36,16 @@ export async function autoCreateTopics(
   return failures;
 }
 
-function creationOf(name: string): { name: 'CreateTopic'; request: CreateTopicRequest } {
-  return { name: 'CreateTopic', request: { name, partitions: 1, ifNotExists: true } };
-}
-
-function whyNotCreatable(name: string, call: KafkaCall): number | null {
+/** @returns an error code if the topic cannot be created. */
+function creatorOf(name: string, call: KafkaCall): TopicCreator | number {
   if (nameProblem(name) !== null) return KAFKA_ERROR.INVALID_TOPIC;
   const { autoCreateTopics: isOn = false } = call.services.context.limits;
   if (!isOn || KAFKA_INTERNAL_TOPICS.includes(name)) return KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION;
-  const refusal = call.guard.refusal(creationOf(name));
-  return refusal === null ? null : codeOf(refusal, call);
+  try {
+    return call.services.topics.creator(call.principal, name);
+  } catch (error) {
+    return codeOf(error, call);
+  }
 }
 
 function codeOf(error: unknown, call: KafkaCall): number {

@@ -1,63 +1,29 @@
 /** What the handler of a Kafka request gets beside the request. */
-import { isWalrusError } from '../../../base/errors.ts';
+import { isWalrusError, messageOf } from '../../../base/errors.ts';
 import { kafkaErrorOf } from '../../../protocol/kafka/errors.ts';
 import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
-import type { Guard } from '../../security/guard.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
-import type { AccessAdmin } from '../../services/admin/accessAdmin.ts';
-import type { ClusterAdmin } from '../../services/admin/clusterAdmin.ts';
-import type { NodesAdmin } from '../../services/admin/nodesAdmin.ts';
-import type { DescribeService } from '../../services/admin/describeService.ts';
-import type { GroupCoordinator } from '../../coordinators/groups/groupCoordinator.ts';
-import type { Fetcher } from '../../log/read/fetcher.ts';
-import type { CommittedOffsets } from '../../coordinators/groups/committedOffsets.ts';
-import type { OffsetLookup } from '../../log/read/offsetLookup.ts';
-import type { ProducerIds } from '../../log/append/producerIds.ts';
-import type { Appender } from '../../log/append/appender.ts';
-import type { RecordDeletion } from '../../services/admin/recordDeletion.ts';
-import type { Router } from '../../log/router.ts';
-import type { TopicAdmin } from '../../services/admin/topicAdmin.ts';
-import type { LeaderPins, PinHolder } from './leaderPins.ts';
+import type { PinHolder } from '../../log/append/leaderPins.ts';
+import type { Principal } from '../../security/principal.ts';
+import type { Services } from '../../services/services.ts';
 import type { Redirects } from './redirects.ts';
-import type { TopicIds } from './topicIds.ts';
 
 /** A client may have sent the text that a message repeats. */
 const MESSAGE_LENGTH_MAX = 1000;
 
-export interface KafkaServices {
-  readonly context: ServerContext;
-  readonly router: Router;
-  readonly produce: Appender;
-  readonly fetch: Fetcher;
-  readonly offsets: OffsetLookup;
-  readonly describe: DescribeService;
-  readonly topics: TopicAdmin;
-  readonly producerIds: ProducerIds;
-  readonly deletion: RecordDeletion;
-  readonly groups: CommittedOffsets;
-  readonly coordinator: GroupCoordinator;
-  readonly pins: LeaderPins;
-  readonly topicIds: TopicIds;
-  readonly access: AccessAdmin;
-  readonly cluster: ClusterAdmin;
-  readonly nodes: NodesAdmin;
-}
-
 /** What a connection remembers from one request to the next. */
 export interface KafkaSessionState {
-  /** How the client wants to sign in; null before it has said so. */
+  /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
   readonly connection: PinHolder;
   readonly redirects: Redirects;
 }
 
 export interface KafkaCall {
-  readonly services: KafkaServices;
-  /** Every handler asks it, for each topic or group of its request. */
-  readonly guard: Guard;
+  readonly services: Services;
+  readonly principal: Principal;
   readonly session: KafkaSessionState;
-  /** Room for the response. */
+  /** Memory for the response. */
   readonly reservation: Reservation;
   readonly api: KafkaApiName;
   readonly version: number;
@@ -65,7 +31,7 @@ export interface KafkaCall {
   readonly client: { readonly id: string; readonly address: string };
 }
 
-/** Kafka's answer to a failure, which is counted. Throws a bug again. */
+/** Maps a failure to Kafka's error, and counts it. Rethrows a bug. */
 export function failureOf(
   { services, api }: KafkaCall,
   error: unknown,
@@ -74,6 +40,23 @@ export function failureOf(
   services.context.metrics.failed('kafka', error.code);
   return {
     errorCode: kafkaErrorOf(error, api),
-    errorMessage: error.message.slice(0, MESSAGE_LENGTH_MAX),
+    errorMessage: errorMessageOf(error),
   };
+}
+
+/** Returns a failure's message, short enough for a response. */
+export function errorMessageOf(error: unknown): string {
+  return messageOf(error).slice(0, MESSAGE_LENGTH_MAX);
+}
+
+/** Serves a request that reports its failure at the top level of the response. */
+export async function orFailure<Response>(
+  call: KafkaCall,
+  serve: () => Response | Promise<Response>,
+): Promise<Response | ReturnType<typeof failureOf>> {
+  try {
+    return await serve();
+  } catch (error) {
+    return failureOf(call, error);
+  }
 }

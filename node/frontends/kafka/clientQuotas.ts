@@ -1,6 +1,6 @@
 /**
  * DescribeClientQuotas and AlterClientQuotas (KIP-546): the byte rates of users, which are those of
- * `walrus user limit`. Kafka's default user is our `*`.
+ * `walrus quota set`. Kafka's default user is our `*`.
  */
 import { ANY, userNameProblem } from '../../../base/access.ts';
 import { WalrusError } from '../../../base/errors.ts';
@@ -27,7 +27,7 @@ const QUOTAS = new Map<string, UserLimitName>([
   ['producer_byte_rate', 'produceBytesPerSecond'],
   ['consumer_byte_rate', 'consumeBytesPerSecond'],
 ]);
-const USE_REQUEST_RATE = 'limit the request rate with `walrus user limit USER --requests N`';
+const USE_REQUEST_RATE = 'limit the request rate with `walrus quota set USER --requests N`';
 /** Why Kafka's other quotas of users do not apply. */
 const MISSING_QUOTAS = new Map([
   ['request_percentage', `nodes do not measure thread time; ${USE_REQUEST_RATE}`],
@@ -40,9 +40,7 @@ export async function describeClientQuotas(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof describeApi>> {
   try {
-    const { users } = await call.guard.serve({ name: 'ListUserLimits', request: {} }, () =>
-      call.services.access.listUserLimits(),
-    );
+    const { users } = await call.services.access.quotas(call.principal);
     checkFilter(filter);
     const entries = users.flatMap(({ principal, limits }) => {
       const entityName = principal === ANY ? null : principal;
@@ -94,18 +92,12 @@ export async function alterClientQuotas(
   { entries, validateOnly }: RequestOf<typeof alterApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof alterApi>> {
-  const { guard, services } = call;
-  const refusal = guard.refusal({
-    name: 'AlterUserLimits',
-    request: { principal: ANY, changes: {} },
-  });
   const results = [];
   for (const { entity, ops } of entries) {
     try {
-      if (refusal !== null) throw refusal;
+      const editor = call.services.access.quotaEditor(call.principal);
       const request = { principal: principalOf(entity), changes: changesOf(ops) };
-      const alter = (): Promise<void> => services.access.alterUserLimits(request);
-      if (!validateOnly) await guard.serve({ name: 'AlterUserLimits', request }, alter);
+      if (!validateOnly) await editor.alter(request);
       results.push({ entity, errorCode: KAFKA_ERROR.NONE, errorMessage: null });
     } catch (error) {
       results.push({ entity, ...failureOf(call, error) });

@@ -3,7 +3,7 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { listConfigResources as api } from '../../../protocol/kafka/messages/listConfigResources.ts';
 import type { KafkaCall } from './call.ts';
-import { onCluster } from './clusterCall.ts';
+import { orFailure } from './call.ts';
 
 const RESOURCE = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
 const ALL_TYPES: readonly number[] = Object.values(RESOURCE);
@@ -12,15 +12,13 @@ export async function listConfigResources(
   { resourceTypes }: RequestOf<typeof api>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof api>> {
-  return await onCluster(call, 'Describe', () => {
+  return await orFailure(call, () => {
+    const { nodes } = call.services.cluster.view(call.principal).local().metadata;
     if (resourceTypes.some((type) => !ALL_TYPES.includes(type)))
       return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
     const defaults = call.version === 0 ? [RESOURCE.CLIENT_METRICS] : ALL_TYPES;
     const types = new Set(resourceTypes.length > 0 ? resourceTypes : defaults);
-    const { topics, nodes } = call.services.router.metadata;
-    const visible = [...topics.keys()].filter((name) =>
-      call.guard.permits({ operation: 'Describe', resource: 'topic', name }),
-    );
+    const visible = call.services.topics.list(call.principal).map(({ name }) => name);
     const resources = [
       ...visible.map((resourceName) => ({ resourceName, resourceType: RESOURCE.TOPIC })),
       ...[...nodes.keys()].map((id) => ({

@@ -8,7 +8,7 @@ import { parseConfig } from '../../../base/topicConfigValues.ts';
 import { textIn } from '../../../base/topicSettings.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { BATCH_LOG_OVERHEAD_BYTES } from '../../../protocol/recordBatch.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { Services } from '../../services/services.ts';
 
 export type ConfigOwner = 'topic' | 'broker';
 
@@ -52,14 +52,14 @@ export interface KafkaConfig {
 }
 
 /** Describes all configs of a topic with these settings, or with null, the cluster's defaults. */
-export function configsOf(context: ServerContext, own: TopicSettings | null): KafkaConfig[] {
-  const { topicDefaults } = context.parts.metadata.metadata;
+export function configsOf(services: Services, own: TopicSettings | null): KafkaConfig[] {
+  const { topicDefaults } = services.node.metadata;
   return TOPIC_CONFIG_NAMES.flatMap((name) => {
     const { type, broker, help, isExtension = false } = TOPIC_CONFIGS[name];
     const levels = [
       { name, value: textIn(own ?? {}, name), source: SOURCE.TOPIC },
       { name: broker ?? name, value: textIn(topicDefaults, name), source: SOURCE.CLUSTER },
-      { name: broker ?? name, value: builtInOf(context, name), source: SOURCE.BUILT_IN },
+      { name: broker ?? name, value: builtInOf(services, name), source: SOURCE.BUILT_IN },
     ];
     const synonyms = levels.flatMap(({ value, ...level }) =>
       value === undefined ? [] : [{ ...level, value }],
@@ -79,8 +79,11 @@ export function configsOf(context: ServerContext, own: TopicSettings | null): Ka
   });
 }
 
-function builtInOf({ parts, limits }: ServerContext, name: TopicConfigName): string | undefined {
-  const { config } = parts.metadata.metadata;
+function builtInOf(
+  { node, context: { limits } }: Services,
+  name: TopicConfigName,
+): string | undefined {
+  const { config } = node.metadata;
   const ofNode: { readonly [Name in TopicConfigName]?: number } = {
     'max.message.bytes': limits.maxFrameBytes + BATCH_LOG_OVERHEAD_BYTES,
     'segment.bytes': config.maxSegmentBytes,

@@ -1,21 +1,18 @@
 /** DescribeConfigs, for topics, for brokers and for the cluster's defaults (the broker ''). */
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { WalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import type { describeConfigs as api } from '../../../protocol/kafka/messages/describeConfigs.ts';
-import { checkTopicName } from '../../../protocol/topicName.ts';
-import { defaultReplication } from '../../state/queries.ts';
+import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
-import type { KafkaCall, KafkaServices } from './call.ts';
+import type { KafkaCall } from './call.ts';
 import { SOURCE, TYPE, configsOf, ownerOf } from './configs.ts';
 import type { KafkaConfig, Resource } from './configs.ts';
-
-const CATCH_UP_MS = 1000;
 
 export async function describeConfigs(
   { resources, includeSynonyms, includeDocumentation }: RequestOf<typeof api>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof api>> {
-  await catchUp(call.services);
+  await call.services.node.catchUp(); // clients read back what they set through another node
   const results = resources.map(async ({ configurationKeys, ...resource }) => {
     const wanted = new Set(configurationKeys);
     try {
@@ -34,36 +31,24 @@ export async function describeConfigs(
   return { results: await Promise.all(results) };
 }
 
-/** Clients read back what they set through another node. Without a quorum, local state must do. */
-async function catchUp({ context }: KafkaServices): Promise<void> {
-  await context.parts.metadata.barrier(CATCH_UP_MS).catch((error: unknown) => {
-    if (!isWalrusError(error)) throw error;
-  });
-}
-
 async function configsOfResource(
   resource: Resource,
-  { services, guard }: KafkaCall,
+  { services, principal }: KafkaCall,
 ): Promise<KafkaConfig[]> {
-  const { context, router } = services;
   const { resourceName: name } = resource;
-  const isTopic = ownerOf(resource) === 'topic';
-  const refusal = guard.refusal({
-    name: 'DescribeSettings',
-    request: isTopic ? { topic: name } : {},
-  });
-  if (refusal !== null) throw refusal;
-  if (isTopic) {
-    checkTopicName(name);
-    return configsOf(context, (await router.findTopic(name)).settings);
+  if (ownerOf(resource) === 'topic') {
+    return configsOf(services, await services.topics.overrides(principal, name));
   }
-  const defaults = configsOf(context, null);
+  const defaults = configsOf(services, null);
   if (name === '') return defaults.filter(({ configSource }) => configSource === SOURCE.CLUSTER);
   return [...defaults, ...nodeConfigs(services, name)];
 }
 
 /** The read-only broker configs that frameworks look up. */
-function nodeConfigs({ context, router: { metadata } }: KafkaServices, id: string): KafkaConfig[] {
+function nodeConfigs(
+  { context, node: { metadata, defaultReplicationFactor } }: Services,
+  id: string,
+): KafkaConfig[] {
   const node = [...metadata.nodes.values()].find(({ nodeId }) => String(nodeId) === id);
   if (node === undefined) throw new WalrusError('MALFORMED', `There is no broker ${id}`);
   const { autoCreateTopics = false, maxFetchBytes, maxConnections } = context.limits;
@@ -71,12 +56,7 @@ function nodeConfigs({ context, router: { metadata } }: KafkaServices, id: strin
     ['auto.create.topics.enable', autoCreateTopics, TYPE.boolean, SOURCE.NODE],
     ['broker.id', id, TYPE.int, SOURCE.NODE],
     ['broker.rack', node.zone === '' ? null : node.zone, TYPE.string, SOURCE.NODE],
-    [
-      'default.replication.factor',
-      defaultReplication(metadata).replicas,
-      TYPE.int,
-      SOURCE.BUILT_IN,
-    ],
+    ['default.replication.factor', defaultReplicationFactor, TYPE.int, SOURCE.BUILT_IN],
     ['delete.topic.enable', true, TYPE.boolean, SOURCE.BUILT_IN],
     ['fetch.max.bytes', maxFetchBytes, TYPE.int, SOURCE.NODE],
     ['max.connections', maxConnections, TYPE.int, SOURCE.NODE],

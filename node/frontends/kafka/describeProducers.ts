@@ -1,10 +1,8 @@
 /** DescribeProducers: the idempotent producers of partitions, as their leaders know them. */
-import { offset } from '../../../base/units.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { describeProducers as api } from '../../../protocol/kafka/messages/describeProducers.ts';
 import { nextSequenceOf, sequenceAfter } from '../../replication/producerEntry.ts';
-import { leaderProducers } from '../../log/append/leaderProducers.ts';
 import type { PartitionName } from '../../log/router.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
@@ -45,12 +43,8 @@ export async function describeProducers(
 
 async function describe(name: PartitionName, call: KafkaCall): Promise<Partition> {
   try {
-    // As on Kafka, this needs the same ACL as a fetch.
-    const partitions = [{ ...name, offset: offset(0), maxBytes: 0 }];
-    const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, partitions };
-    const refusal = call.guard.refusal({ name: 'Fetch', request });
-    if (refusal !== null) throw refusal;
-    const activeProducers = (await leaderProducers(call.services, name)).map((entry) => ({
+    const producers = await call.services.fetch.producers(call.principal, name);
+    const activeProducers = producers.map((entry) => ({
       producerId: entry.producerId,
       producerEpoch: entry.epoch,
       lastSequence: sequenceAfter(nextSequenceOf(entry), -1),

@@ -6,7 +6,7 @@ import type { updateFeatures as api } from '../../../protocol/kafka/messages/upd
 import type { UpgradeStatus } from '../../../protocol/admin/types.ts';
 import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
 import type { KafkaCall } from './call.ts';
-import { EQUIVALENTS, onCluster } from './clusterCall.ts';
+import { orFailure } from './call.ts';
 
 type Update = RequestOf<typeof api>['featureUpdates'][number];
 
@@ -14,7 +14,7 @@ const FEATURE = 'walrus.version';
 
 /** The features for an ApiVersions response. */
 export function featuresOf({ services }: KafkaCall): ResponseOf<typeof versionsApi> {
-  const { featureLevel } = services.router.metadata;
+  const { featureLevel } = services.node.metadata;
   return {
     supportedFeatures: [{ name: FEATURE, minVersion: 1, maxVersion: FEATURE_LEVEL_MAX }],
     finalizedFeaturesEpoch: featureLevel, // it only ever rises
@@ -24,14 +24,14 @@ export function featuresOf({ services }: KafkaCall): ResponseOf<typeof versionsA
   };
 }
 
-/** UpdateFeatures: finalizes an upgrade, like `walrus cluster upgrade --finish`. */
+/** UpdateFeatures: finalizes an upgrade, like `walrus cluster upgrade --finalize`. */
 export async function updateFeatures(
   { featureUpdates, validateOnly }: RequestOf<typeof api>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof api>> {
-  const { nodes } = call.services;
-  return await onCluster(call, 'Alter', async () => {
-    const status = await nodes.upgrade(false);
+  return await orFailure(call, async () => {
+    const editor = call.services.cluster.editor(call.principal);
+    const status = await editor.upgradeStatus();
     const problem = featureUpdates
       .map((update) => problemOf(update, status))
       .find((each) => each !== null);
@@ -40,8 +40,7 @@ export async function updateFeatures(
     const isRaise = featureUpdates.some(
       ({ maxVersionLevel }) => maxVersionLevel > status.featureLevel,
     );
-    if (isRaise && !validateOnly)
-      await call.guard.serve(EQUIVALENTS.Alter, () => nodes.upgrade(true));
+    if (isRaise && !validateOnly) await editor.finishUpgrade();
     return { results: featureUpdates.map(({ feature }) => ({ feature })) };
   });
 }

@@ -1,4 +1,5 @@
 /** Fetch: batches as they are in the log. Nodes keep no fetch sessions: each request names all. */
+import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
@@ -29,35 +30,30 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
     minBytes: Math.max(0, request.minBytes),
     maxBytes: Math.max(1, request.maxBytes), // the first batch is always returned
   };
-  const answers = new Map<Asked, Partition>();
-  const wanted = new Map<Asked, WantedPartition>();
+  const responses = new Map<Requested, Partition>();
+  const wanted = new Map<Requested, WantedPartition>();
   for (const { topic: name, topicId, partitions } of request.topics) {
-    const topic = call.version < FIRST_WITH_IDS ? name : call.services.topicIds.nameOf(topicId);
-    for (const asked of partitions) {
-      if (topic === undefined) {
-        answers.set(asked, UNKNOWN_ID);
-        continue;
-      }
-      const partition = partitionOf(topic, asked);
-      const ours = { ...limits, partitions: [partition] };
-      const refusal = call.guard.refusal({ name: 'Fetch', request: ours });
-      if (refusal === null) wanted.set(asked, partition);
-      else answers.set(asked, answerOf(refusal, request, call));
+    const topic =
+      call.version < FIRST_WITH_IDS ? name : call.services.node.topicIds.nameOf(topicId);
+    for (const requested of partitions) {
+      if (topic === undefined) responses.set(requested, UNKNOWN_ID);
+      else wanted.set(requested, partitionOf(topic, requested));
     }
   }
-  // Nothing can come for a request of which every partition is refused.
-  const maxWaitMs = answers.size > 0 && wanted.size === 0 ? 0 : limits.maxWaitMs;
+  // There is nothing to wait for if every topic is unknown.
+  const maxWaitMs = responses.size > 0 && wanted.size === 0 ? 0 : limits.maxWaitMs;
   const results = await read({ ...limits, maxWaitMs, partitions: [...wanted.values()] }, call);
-  for (const [index, asked] of [...wanted.keys()].entries()) {
-    answers.set(asked, answerOf(overGap(results[index] ?? gone(), asked), request, call));
+  for (const [index, requested] of [...wanted.keys()].entries()) {
+    const result = assertDefined(results[index], 'Each partition has a result');
+    responses.set(requested, responseOf(overGap(result, requested), request, call));
   }
   return {
     responses: request.topics.map(({ topic, topicId, partitions }) => ({
       topic,
       topicId,
-      partitions: partitions.map((asked) => ({
-        partitionIndex: asked.partition,
-        ...answers.get(asked),
+      partitions: partitions.map((requested) => ({
+        partitionIndex: requested.partition,
+        ...responses.get(requested),
       })),
     })),
   };
@@ -65,14 +61,13 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
 
 async function read(
   request: FetchRequest,
-  { services, reservation }: KafkaCall,
+  { services, principal, reservation }: KafkaCall,
 ): Promise<readonly FetchResult[]> {
-  const { results } = await services.fetch
-    .fetch({ ...request, needsTrueEnd: true }, reservation)
-    .catch((error: unknown) => {
-      if (!isWalrusError(error) || !error.retriable) throw error;
-      return { results: request.partitions.map((): FetchResult => error) };
-    });
+  const results = await services.fetch.each(
+    principal,
+    { ...request, needsTrueEnd: true },
+    reservation,
+  );
   const isEmpty = results.every((each) => isWalrusError(each) || each.batches.length === 0);
   if (isEmpty && results.some((each) => isWalrusError(each) && each.retriable)) {
     const backoffMs = Math.min(request.maxWaitMs, ERROR_BACKOFF_MS);
@@ -81,10 +76,10 @@ async function read(
   return results;
 }
 
-type Asked = Request['topics'][number]['partitions'][number];
+type Requested = Request['topics'][number]['partitions'][number];
 
-function partitionOf(topic: string, asked: Asked): WantedPartition {
-  const { partition, fetchOffset, partitionMaxBytes } = asked;
+function partitionOf(topic: string, requested: Requested): WantedPartition {
+  const { partition, fetchOffset, partitionMaxBytes } = requested;
   // A negative offset is out of range, like one beyond the end.
   const from = Math.min(
     fetchOffset < 0 ? Infinity : fetchOffset,
@@ -94,17 +89,13 @@ function partitionOf(topic: string, asked: Asked): WantedPartition {
 }
 
 /** A fetch that has skipped a hole and found nothing behind it must still move the consumer. */
-function overGap(result: FetchResult, { fetchOffset }: Asked): FetchResult {
+function overGap(result: FetchResult, { fetchOffset }: Requested): FetchResult {
   if (result instanceof WalrusError || result.batches.length > 0) return result;
   const hasSkipped = result.nextOffset > fetchOffset && fetchOffset >= 0;
   return hasSkipped ? { ...result, batches: gapBatch(result.nextOffset) } : result;
 }
 
-function gone(): WalrusError {
-  return new WalrusError('SHUTTING_DOWN', 'The connection ends');
-}
-
-function answerOf(result: FetchResult, { isolationLevel }: Request, call: KafkaCall): Partition {
+function responseOf(result: FetchResult, { isolationLevel }: Request, call: KafkaCall): Partition {
   if (result instanceof WalrusError) {
     const { errorCode } = failureOf(call, result);
     return { ...FAILED, errorCode };
@@ -114,7 +105,7 @@ function answerOf(result: FetchResult, { isolationLevel }: Request, call: KafkaC
     highWatermark: committedOffset,
     lastStableOffset: committedOffset,
     logStartOffset,
-    // Only for those who ask for committed transactions, as Kafka does.
+    // Only with read_committed, as Kafka does.
     abortedTransactions: isolationLevel === 0 ? null : [],
     records: batches,
   };

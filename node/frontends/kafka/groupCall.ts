@@ -1,8 +1,10 @@
 /** What the requests of Kafka's groups have in common. */
+import { assertDefined } from '../../../base/assert.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { groupIdProblem } from '../../../base/groupId.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { GroupProblem } from '../../coordinators/groups/types.ts';
+import type { ClassicMembership } from '../../services/memberService.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 
@@ -30,6 +32,7 @@ export function numberOf(problem: GroupProblem | null): number {
  */
 export function groupFailureOf(call: KafkaCall, error: unknown): number {
   const { errorCode } = failureOf(call, error);
+  if (isWalrusError(error) && error.details['problem'] === 'NOT_EMPTY') return K.NON_EMPTY_GROUP;
   const isTemporary =
     isWalrusError(error) && (error.retriable || error.code === 'FEATURE_UNAVAILABLE');
   if (!isTemporary) return errorCode;
@@ -37,17 +40,48 @@ export function groupFailureOf(call: KafkaCall, error: unknown): number {
   return isForAnyNode ? K.COORDINATOR_NOT_AVAILABLE : K.NOT_COORDINATOR;
 }
 
-/** Returns why a client cannot be a member of a group; NONE if it can. */
-export function memberRefusalOf(call: KafkaCall, group: string): number {
-  return group === '' ? K.INVALID_GROUP_ID : refusalOf(call, group, 'Read');
+/** Serves a request about a group, or returns only an error code. */
+export async function inGroup<Response>(
+  call: KafkaCall,
+  group: string,
+  serve: () => Response | Promise<Response>,
+): Promise<Response | { readonly errorCode: number }> {
+  if (groupIdProblem(group) !== null) return { errorCode: K.INVALID_GROUP_ID };
+  try {
+    return await serve();
+  } catch (error) {
+    return { errorCode: groupFailureOf(call, error) };
+  }
 }
 
-/** Why a client may not take part in a group or see it; NONE if it may. */
-export function refusalOf(call: KafkaCall, group: string, need: 'Read' | 'Describe'): number {
-  if (groupIdProblem(group) !== null) return K.INVALID_GROUP_ID;
-  const refusal =
-    need === 'Describe'
-      ? call.guard.refusal({ name: 'FetchPositions', request: { group } })
-      : call.guard.refusal({ name: 'CommitPositions', request: { group, positions: [] } });
-  return refusal === null ? K.NONE : groupFailureOf(call, refusal);
+/** As `inGroup`, for a member's request. The empty group id can have offsets, but no members. */
+export async function asMember<Response>(
+  call: KafkaCall,
+  group: string,
+  serve: (membership: ClassicMembership) => Promise<Response>,
+): Promise<Response | { readonly errorCode: number }> {
+  if (group === '') return { errorCode: K.INVALID_GROUP_ID };
+  return await inGroup(call, group, () =>
+    serve(call.services.members.classic(call.principal, group)),
+  );
+}
+
+interface Topic<Partition> {
+  readonly name: string;
+  readonly partitions: readonly Partition[];
+}
+
+/** Pairs the partitions of a request with their error codes, which are in the same order. */
+export function withCodes(
+  topics: readonly Topic<{ readonly partitionIndex: number }>[],
+  errorCodes: readonly number[],
+): Topic<{ partitionIndex: number; errorCode: number }>[] {
+  const codes = errorCodes.values();
+  return topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map(({ partitionIndex }) => ({
+      partitionIndex,
+      errorCode: assertDefined(codes.next().value, 'Each partition has a code'),
+    })),
+  }));
 }

@@ -7,7 +7,7 @@ import type { leaveGroup as leaveApi } from '../../../protocol/kafka/messages/le
 import type { syncGroup as syncApi } from '../../../protocol/kafka/messages/syncGroup.ts';
 import type { GenerationClaim, JoinRequest } from '../../coordinators/groups/types.ts';
 import type { KafkaCall } from './call.ts';
-import { groupFailureOf, memberRefusalOf, numberOf } from './groupCall.ts';
+import { numberOf, asMember } from './groupCall.ts';
 
 /** As Kafka's brokers have it by default. */
 const SESSION_MS_MIN = 6000;
@@ -24,36 +24,34 @@ export async function joinGroup(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof joinApi>> {
   const { groupId, memberId, sessionTimeoutMs } = request;
-  const refusal = memberRefusalOf(call, groupId);
-  if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal, memberId };
-  if (sessionTimeoutMs < SESSION_MS_MIN || sessionTimeoutMs > SESSION_MS_MAX) {
-    return { errorCode: KAFKA_ERROR.INVALID_SESSION_TIMEOUT, memberId };
-  }
-  try {
-    const answer = await call.services.coordinator.join(groupId, joinRequestOf(request, call));
-    if (answer.problem !== null) {
-      return { errorCode: numberOf(answer.problem), memberId: answer.memberId };
+  const joined = await asMember(call, groupId, async (membership) => {
+    if (sessionTimeoutMs < SESSION_MS_MIN || sessionTimeoutMs > SESSION_MS_MAX) {
+      return { errorCode: KAFKA_ERROR.INVALID_SESSION_TIMEOUT };
+    }
+    const result = await membership.join(joinRequestOf(request, call));
+    if (result.problem !== null) {
+      return { errorCode: numberOf(result.problem), memberId: result.memberId };
     }
     return {
-      generationId: answer.generation,
-      protocolType: answer.protocolType,
-      protocolName: answer.protocol,
-      leader: answer.leaderId,
-      skipAssignment: answer.isAssigned,
-      memberId: answer.memberId,
-      members: answer.members.map(({ instanceId, ...member }) => ({
+      generationId: result.generation,
+      protocolType: result.protocolType,
+      protocolName: result.protocol,
+      leader: result.leaderId,
+      skipAssignment: result.isAssigned,
+      memberId: result.memberId,
+      members: result.members.map(({ instanceId, ...member }) => ({
         ...member,
         groupInstanceId: instanceId,
       })),
     };
-  } catch (error) {
-    return { errorCode: groupFailureOf(call, error), memberId };
-  }
+  });
+  return { memberId, ...joined };
 }
 
 function joinRequestOf(request: Join, { client, version }: KafkaCall): JoinRequest {
-  const { sessionTimeoutMs, rebalanceTimeoutMs: asked } = request;
-  const rebalanceTimeoutMs = asked <= 0 ? sessionTimeoutMs : Math.min(asked, REBALANCE_MS_MAX);
+  const { sessionTimeoutMs, rebalanceTimeoutMs: requested } = request;
+  const rebalanceTimeoutMs =
+    requested <= 0 ? sessionTimeoutMs : Math.min(requested, REBALANCE_MS_MAX);
   return {
     ...{ memberId: request.memberId, instanceId: request.groupInstanceId },
     ...{ clientId: client.id, clientAddress: client.address },
@@ -91,30 +89,26 @@ export async function syncGroup(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof syncApi>> {
   const { groupId, protocolType, protocolName: protocol } = request;
-  const refusal = memberRefusalOf(call, groupId);
-  if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal };
-  const answer = await call.services.coordinator.sync(groupId, {
-    ...{ ...claimOf(request, call), protocolType, protocol },
-    assignments: new Map(
-      request.assignments.map(({ memberId, assignment }) => [memberId, assignment.slice()]),
-    ),
+  return await asMember(call, groupId, async (membership) => {
+    const result = await membership.sync({
+      ...{ ...claimOf(request, call), protocolType, protocol },
+      assignments: new Map(
+        request.assignments.map(({ memberId, assignment }) => [memberId, assignment.slice()]),
+      ),
+    });
+    if (result.problem !== null) return { errorCode: numberOf(result.problem) };
+    const { protocol: protocolName, assignment } = result;
+    return { protocolType: result.protocolType, protocolName, assignment };
   });
-  if (answer.problem !== null) return { errorCode: numberOf(answer.problem) };
-  const { protocol: protocolName, assignment } = answer;
-  return { protocolType: answer.protocolType, protocolName, assignment };
 }
 
 export async function heartbeat(
   request: RequestOf<typeof heartbeatApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof heartbeatApi>> {
-  const refusal = memberRefusalOf(call, request.groupId);
-  if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal };
-  const problem = await call.services.coordinator.heartbeat(
-    request.groupId,
-    claimOf(request, call),
-  );
-  return { errorCode: numberOf(problem) };
+  return await asMember(call, request.groupId, async (membership) => ({
+    errorCode: numberOf(await membership.heartbeat(claimOf(request, call))),
+  }));
 }
 
 /** From this version on, several members may leave with one request. */
@@ -124,15 +118,14 @@ export async function leaveGroup(
   { groupId, memberId, members }: RequestOf<typeof leaveApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof leaveApi>> {
-  const refusal = memberRefusalOf(call, groupId);
-  if (refusal !== KAFKA_ERROR.NONE) return { errorCode: refusal };
   const isOne = call.version < FIRST_WITH_MEMBERS;
   const leaving = isOne ? [{ memberId, groupInstanceId: null }] : members;
   const claims = leaving.map((each) => ({
     memberId: each.memberId,
     instanceId: each.groupInstanceId,
   }));
-  const problems = await call.services.coordinator.leave(groupId, claims);
+  const problems = await asMember(call, groupId, (membership) => membership.leave(claims));
+  if ('errorCode' in problems) return problems;
   if (isOne || problems.includes('NOT_COORDINATOR')) {
     return { errorCode: numberOf(problems[0] ?? null) };
   }

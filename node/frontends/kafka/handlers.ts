@@ -6,7 +6,8 @@ import type { ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
-import type { KafkaCall, KafkaServices } from './call.ts';
+import type { Services } from '../../services/services.ts';
+import type { KafkaCall } from './call.ts';
 import { featuresOf } from './features.ts';
 import { CLUSTER_HANDLERS } from './handlers/cluster.ts';
 import { GROUP_HANDLERS } from './handlers/groups.ts';
@@ -36,12 +37,12 @@ export interface Served {
   readonly api: (typeof KAFKA_APIS)[KafkaApiName];
   readonly versions: readonly [number, number];
   /** It comes before it is known who the client is. */
-  readonly isSigningIn: boolean;
-  readonly isConcurrent?: (request: unknown, services: KafkaServices) => boolean;
+  readonly isBeforeAuthentication: boolean;
+  readonly isConcurrent?: (request: unknown, services: Services) => boolean;
   readonly serve: (request: unknown, call: KafkaCall) => Promise<object | null>;
 }
 
-const SIGNING_IN: ReadonlySet<string> = new Set<KafkaApiName>([
+const BEFORE_AUTHENTICATION: ReadonlySet<string> = new Set<KafkaApiName>([
   'ApiVersions',
   'SaslHandshake',
   'SaslAuthenticate',
@@ -51,13 +52,13 @@ const SIGNING_IN: ReadonlySet<string> = new Set<KafkaApiName>([
 export const SERVED: ReadonlyMap<number, Served> = new Map(
   Object.entries(HANDLERS).map(([name, handler]) => {
     const api = KAFKA_APIS[name as KafkaApiName];
-    const isSigningIn = SIGNING_IN.has(name);
-    return [api.key, { name, api, isSigningIn, ...handler } as Served];
+    const isBeforeAuthentication = BEFORE_AUTHENTICATION.has(name);
+    return [api.key, { name, api, isBeforeAuthentication, ...handler } as Served];
   }),
 );
 
 /**
- * What ApiVersions answers. Older versions of librdkafka compress only if Produce begins at 0
+ * What ApiVersions returns. Older versions of librdkafka compress only if Produce begins at 0
  * (KAFKA-18659); nobody sends versions as old as that.
  */
 const SPOKEN = [...SERVED.values()].map(({ api: { key: apiKey }, versions, name }) => ({
@@ -66,12 +67,12 @@ const SPOKEN = [...SERVED.values()].map(({ api: { key: apiKey }, versions, name 
   maxVersion: versions[1],
 }));
 
-/** The answer to a newer version of ApiVersions, in version 0, which every client reads. */
+/** The response to a newer version of ApiVersions, in version 0, which every client reads. */
 export const TOO_NEW: Served = {
   name: 'ApiVersions',
   api: KAFKA_APIS.ApiVersions,
   versions: [0, 0],
-  isSigningIn: true,
+  isBeforeAuthentication: true,
   serve: () =>
     Promise.resolve({
       errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION,

@@ -20,9 +20,7 @@ export async function initProducerId(
   if (transactionalId !== null)
     return { ...NO_PRODUCER, errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
   try {
-    return await call.guard.serve({ name: 'InitProducer', request: {} }, () =>
-      call.services.producerIds.takeForKafka(),
-    );
+    return await call.services.produce.newProducer(call.principal, 'kafka');
   } catch (error) {
     return { ...NO_PRODUCER, errorCode: failureOf(call, error).errorCode };
   }

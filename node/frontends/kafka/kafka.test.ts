@@ -76,7 +76,7 @@ function produced(topic: string, records: Uint8Array, acks = -1, partition = 0) 
   return { acks, timeoutMs: 5000, topicData: [{ name: topic, partitionData }] };
 }
 
-/** Sends batches to partition 0, and returns the answer. */
+/** Sends batches to partition 0, and returns the response. */
 async function send(client: SimKafkaClient, topic: string, records: Uint8Array, acks = -1) {
   const { responses } = await client.call(Produce, 9, produced(topic, records, acks));
   return responses[0]!.partitionResponses[0]!;

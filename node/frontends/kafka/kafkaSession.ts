@@ -3,19 +3,20 @@
  * and its brokers serve one request after the other. So does this, except that Produce requests
  * which follow each other are served together: their appends begin in order.
  *
- * A client that has many requests under way, or does not read its responses, is not read from until
- * there is room again. Every request that has arrived whole is served, also after the connection
- * has closed and while the node stops: a producer with `acks=0` never sends it again.
+ * A client that has many requests in flight, or does not read its responses, is not read from until
+ * memory is available again. Every request that has arrived whole is served, also after the
+ * connection has closed and while the node stops: a producer with `acks=0` never sends it again.
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { StreamHandlers } from '../../../base/network.ts';
 import { FrameDecoder } from '../../../protocol/frame.ts';
 import { encodeResponse } from '../../../protocol/kafka/frames.ts';
 import type { KafkaHeader } from '../../../protocol/kafka/frames.ts';
-import type { Guard } from '../../security/guard.ts';
+import type { Principal } from '../../security/principal.ts';
+import type { Services } from '../../services/services.ts';
 import type { ClientStream } from '../clientStream.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
-import type { KafkaServices, KafkaSessionState } from './call.ts';
+import type { KafkaSessionState } from './call.ts';
 import { DEFERRED_FETCH, RequestMeter, isConsuming } from './metering.ts';
 import { Redirects } from './redirects.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
@@ -35,20 +36,20 @@ interface Entry {
   readonly sizeBytes: number;
   /** The request until it is begun. */
   frame: Uint8Array;
-  /** What `frame` says, once somebody has looked. */
+  /** What `frame` says, once it is decoded. */
   received: ReceivedRequest | null;
-  /** null: not answered yet. */
+  /** null: no response yet. */
   response: readonly Uint8Array[] | null;
-  /** The operating system has taken the answer. */
+  /** The operating system has taken the response. */
   onSent: (() => void) | undefined;
 }
 
 export class KafkaSession implements StreamHandlers {
-  readonly #services: KafkaServices;
+  readonly #services: Services;
   readonly #stream: ClientStream;
-  readonly #guard: Guard;
+  readonly #principal: Principal;
   readonly #decoder: FrameDecoder;
-  readonly #room: ResponseBudget;
+  readonly #budget: ResponseBudget;
   readonly #state: KafkaSessionState;
   /** In the order of their arrival. Those that are being served come first. */
   readonly #entries: Entry[] = [];
@@ -68,14 +69,14 @@ export class KafkaSession implements StreamHandlers {
   #isStopping = false;
   #onServed: (() => void) | null = null;
 
-  constructor(services: KafkaServices, stream: ClientStream, guard: Guard) {
+  constructor(services: Services, stream: ClientStream, principal: Principal) {
     this.#services = services;
     this.#stream = stream;
-    this.#guard = guard;
+    this.#principal = principal;
     const { limits, buffers } = services.context;
     this.#state = { mechanism: null, connection: stream, redirects: new Redirects() };
     const limitBytes = limits.maxConnectionInFlightBytes;
-    this.#room = new ResponseBudget({
+    this.#budget = new ResponseBudget({
       limitBytes,
       pool: buffers,
       requestBytes: () => this.#inFlightBytes,
@@ -98,11 +99,11 @@ export class KafkaSession implements StreamHandlers {
     return this.#servedCount === 0;
   }
 
-  /** The node is stopping. Long polls are answered with what there is. */
+  /** The node is stopping. Long polls return the records that are available. */
   finish(): void {
     this.#isStopping = true;
     this.#stopReading();
-    this.#room.endWaits();
+    this.#budget.endWaits();
     this.#advance();
   }
 
@@ -126,7 +127,7 @@ export class KafkaSession implements StreamHandlers {
   onClose(): void {
     this.#stream.closed();
     this.#stopReading();
-    this.#room.close();
+    this.#budget.close();
     this.#advance();
   }
 
@@ -172,12 +173,12 @@ export class KafkaSession implements StreamHandlers {
    * or overtaken. Each connection still gets one request of ordinary size through at a time.
    */
   #balance(): void {
-    this.#room.changed();
+    this.#budget.changed();
     const { length } = this.#entries;
     const isHeld =
       this.#services.context.budget.isExhausted && (length > 0 || this.#excessBytes > 0);
     if (isHeld && length === 0) this.#planBudgetCheck();
-    this.#stream.balance(this.#inFlightBytes + this.#room.takenBytes, length, isHeld);
+    this.#stream.balance(this.#inFlightBytes + this.#budget.takenBytes, length, isHeld);
   }
 
   #planBudgetCheck(): void {
@@ -195,7 +196,7 @@ export class KafkaSession implements StreamHandlers {
   }
 
   /** The protocol has no response to a request that cannot be served. Later ones are dropped. */
-  #refuse(error: WalrusError): void {
+  #reject(error: WalrusError): void {
     for (const { sizeBytes } of this.#entries.splice(this.#servedCount)) this.#add(-sizeBytes);
     this.#closeFor(error);
   }
@@ -253,19 +254,21 @@ export class KafkaSession implements StreamHandlers {
       void this.#serve(entry, this.#orDeferred(received));
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.#refuse(error);
+      this.#reject(error);
     }
     return true;
   }
 
   #receive(frame: Uint8Array): ReceivedRequest {
-    const isToken = this.#hasBareTokens && !this.#guard.signIn.isDone;
+    const isToken = this.#hasBareTokens && !this.#principal.authenticator.isDone;
     return isToken ? receiveBareToken(frame) : receive(frame);
   }
 
   /** @throws {WalrusError} if the client has to connect again. */
-  #checkConnection({ name, isSigningIn }: Served): void {
-    const error = isSigningIn ? null : (this.#guard.overload(name) ?? this.#guard.uncertainty());
+  #checkConnection({ name, isBeforeAuthentication }: Served): void {
+    const error = isBeforeAuthentication
+      ? null
+      : (this.#principal.overload(name) ?? this.#principal.uncertainty());
     if (error !== null) throw error;
   }
 
@@ -285,12 +288,12 @@ export class KafkaSession implements StreamHandlers {
   async #serve(entry: Entry, { header, served, request }: ReceivedRequest): Promise<void> {
     const { context } = this.#services;
     const startMs = context.clock.monotonicMs();
-    const reservation = this.#room.reservation();
+    const reservation = this.#budget.reservation();
     let answer: readonly Uint8Array[] = [];
     try {
       const response = await served.serve(request, {
         services: this.#services,
-        guard: this.#guard,
+        principal: this.#principal,
         session: this.#state,
         reservation,
         api: served.name,
@@ -302,7 +305,7 @@ export class KafkaSession implements StreamHandlers {
       }
       if (response !== null) answer = this.#encode(served, header, response);
     } catch (error) {
-      if (isWalrusError(error)) this.#refuse(error);
+      if (isWalrusError(error)) this.#reject(error);
       else context.onBug(error);
     }
     entry.response = answer;

@@ -4,9 +4,9 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { listOffsets as api } from '../../../protocol/kafka/messages/listOffsets.ts';
 import type { PartitionName } from '../../log/router.ts';
+import type { PartitionOffsets } from '../../services/partitionOffsets.ts';
 import { failureOf } from './call.ts';
-import type { KafkaCall, KafkaServices } from './call.ts';
-import { leaderEpochAt } from './leaderEpochs.ts';
+import type { KafkaCall } from './call.ts';
 
 type Request = RequestOf<typeof api>;
 type Response = ResponseOf<typeof api>;
@@ -47,17 +47,15 @@ export async function listOffsets({ topics }: Request, call: KafkaCall): Promise
 }
 
 async function list(name: PartitionName, timestampMs: number, call: KafkaCall): Promise<Partition> {
-  const { guard, services, version } = call;
+  const { principal, services, version } = call;
   try {
-    const request = { ...name, at: { type: 'latest' } } as const;
-    const refusal = guard.refusal({ name: 'ListOffsets', request });
-    if (refusal !== null) throw refusal;
+    const offsets = services.fetch.offsets(principal, name);
     if (timestampMs < 0 && version < (FIRST_VERSIONS[timestampMs] ?? Infinity)) {
       return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
     }
-    const found = await find(name, timestampMs, services);
+    const found = await find(offsets, timestampMs);
     if (found === null) return {};
-    const leaderEpoch = leaderEpochAt(services.router.metadata, name, found.offset);
+    const leaderEpoch = offsets.epochAt(found.offset);
     return { offset: found.offset, timestamp: found.timestampMs ?? -1, leaderEpoch };
   } catch (error) {
     return { errorCode: failureOf(call, error).errorCode };
@@ -65,23 +63,22 @@ async function list(name: PartitionName, timestampMs: number, call: KafkaCall): 
 }
 
 async function find(
-  name: PartitionName,
+  offsets: PartitionOffsets,
   timestampMs: number,
-  { offsets, router }: KafkaServices,
 ): Promise<{ readonly offset: Offset; readonly timestampMs?: number } | null> {
   switch (timestampMs) {
     case EARLIEST:
     case EARLIEST_LOCAL:
-      return await offsets.list({ ...name, at: { type: 'earliest' } });
+      return await offsets.at({ type: 'earliest' });
     case LATEST:
-      return await offsets.list({ ...name, at: { type: 'latest' } });
+      return await offsets.at({ type: 'latest' });
     case NEWEST:
-      return await offsets.newest(name);
+      return await offsets.newest();
     case LATEST_TIERED:
     case EARLIEST_PENDING_UPLOAD:
-      await router.findPartition(name);
+      await offsets.at({ type: 'earliest' }); // fails if the partition does not exist
       return null; // all records are on local disks
     default:
-      return await offsets.since(name, Math.min(timestampMs, Number.MAX_SAFE_INTEGER));
+      return await offsets.since(Math.min(timestampMs, Number.MAX_SAFE_INTEGER));
   }
 }

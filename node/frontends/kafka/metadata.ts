@@ -1,6 +1,6 @@
 /** Metadata: the addresses of nodes for clients, the topics, and who leads each partition. */
 import { parseAddress } from '../../../base/address.ts';
-import type { MetadataResponse, TopicInfo } from '../../../protocol/client/metadata.ts';
+import type { MetadataResponse } from '../../../protocol/client/metadata.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { NO_UUID } from '../../../protocol/kafka/fields.ts';
@@ -8,6 +8,7 @@ import type { describeCluster as clusterApi } from '../../../protocol/kafka/mess
 import type { metadata as api } from '../../../protocol/kafka/messages/metadata.ts';
 import { leaderEpochOf } from '../../../protocol/recordBatch.ts';
 import { nameProblem } from '../../../protocol/topicName.ts';
+import type { TopicLayout, TopicView } from '../../services/topicView.ts';
 import { authorizedOperations } from './aclOperations.ts';
 import { autoCreateTopics } from './autoCreate.ts';
 import { failureOf } from './call.ts';
@@ -18,7 +19,7 @@ type Response = ResponseOf<typeof api>;
 type Wanted = NonNullable<Request['topics']>[number];
 type Topic = NonNullable<Response['topics']>[number];
 
-/** From this version on, a topic in an answer may have an id alone. */
+/** From this version on, a topic in a response may have an id alone. */
 const FIRST_WITHOUT_NAMES = 12;
 
 /** The `endpointType` of brokers (KIP-919). */
@@ -26,28 +27,28 @@ const BROKER_ENDPOINT = 1;
 const CONTROLLER_ENDPOINT = 2;
 
 export async function metadata(request: Request, call: KafkaCall): Promise<Response> {
-  const { services, guard, version } = call;
-  const { context, describe, router } = services;
+  const { services, principal, version } = call;
   const wanted = version === 0 && request.topics?.length === 0 ? null : request.topics;
-  const { names, failed } = await resolve(wanted ?? [], request, call);
-  const isKnown = (name: string): boolean => router.knownTopic(name) !== undefined;
-  const missing = names.filter((name) => !isKnown(name));
-  const answer =
+  const { views, failed } =
     wanted === null
-      ? (guard.visible('Metadata', await describe.metadata({})) as MetadataResponse)
-      : await describe.metadata({ topics: names.filter(isKnown) });
-  const { brokers, aliveIds } = brokersOf(answer, call);
-  const topics = answer.topics.map((topic) => ({
-    ...topicOf(topic, aliveIds, call),
-    ...(request.includeTopicAuthorizedOperations && {
-      topicAuthorizedOperations: authorizedOperations(call, 'topic', topic.name),
-    }),
-  }));
+      ? { views: services.topics.list(principal), failed: [] }
+      : await resolve(wanted, request, call);
+  const { brokers, aliveIds } = await brokersOf(call);
+  const topics = views.map((view): Topic => {
+    const layout = view.layout();
+    if (layout === undefined) return missingTopic(view.name);
+    return {
+      ...topicOf(layout, aliveIds, call),
+      ...(request.includeTopicAuthorizedOperations && {
+        topicAuthorizedOperations: authorizedOperations(call, 'topic', view.name),
+      }),
+    };
+  });
   return {
     brokers,
     ...clusterOf(request, call),
-    clusterId: context.parts.identity.clusterId,
-    topics: [...topics, ...missing.map(missingTopic), ...failed],
+    clusterId: services.node.clusterId,
+    topics: [...topics, ...failed],
   };
 }
 
@@ -64,47 +65,46 @@ function clusterOf(
   call: KafkaCall,
 ): { controllerId: number; clusterAuthorizedOperations?: number } {
   return {
-    controllerId: call.services.context.parts.self.nodeId, // any node takes admin requests
+    controllerId: call.services.node.nodeId, // any node takes admin requests
     ...(request.includeClusterAuthorizedOperations && {
       clusterAuthorizedOperations: authorizedOperations(call, 'cluster', ''),
     }),
   };
 }
 
-/** Looks up, authorizes and, if allowed, creates the topics of a request. */
+/** Looks up the topics of a request, and creates missing ones if that is allowed. */
 async function resolve(
   wanted: readonly Wanted[],
   { allowAutoTopicCreation }: Request,
   call: KafkaCall,
-): Promise<{ readonly names: readonly string[]; readonly failed: readonly Topic[] }> {
+): Promise<{ readonly views: readonly TopicView[]; readonly failed: readonly Topic[] }> {
   const distinct = new Map(wanted.map((each) => [`${each.topicId} ${each.name ?? ''}`, each]));
   const found = await Promise.all([...distinct.values()].map((each) => lookUp(each, call)));
-  const names = [...new Set(found.filter((each) => typeof each === 'string'))];
-  const missing = names.filter((name) => call.services.router.knownTopic(name) === undefined);
+  const views = new Map(found.filter((each) => 'layout' in each).map((view) => [view.name, view]));
+  const missing = [...views.values()].filter((view) => !view.isKnown()).map(({ name }) => name);
   const notCreated = await autoCreateTopics(allowAutoTopicCreation ? missing : [], call);
   return {
-    names: names.filter((name) => !notCreated.has(name)),
+    views: [...views.values()].filter(({ name }) => !notCreated.has(name)),
     failed: [
       ...[...notCreated].map(([name, errorCode]) => ({ name, errorCode })),
-      ...found.filter((each) => typeof each !== 'string'),
+      ...found.filter((each) => !('layout' in each)),
     ],
   };
 }
 
-/** @returns the topic's name, once this node knows whether it exists, or its failure. */
-async function lookUp({ name, topicId }: Wanted, call: KafkaCall): Promise<string | Topic> {
-  const { router, topicIds } = call.services;
+/** @returns the topic, once this node knows whether it exists, or its failure. */
+async function lookUp({ name, topicId }: Wanted, call: KafkaCall): Promise<TopicView | Topic> {
+  const { node, topics } = call.services;
   // The Java client sends an empty name with an id.
   const isById = name === null || topicId !== NO_UUID;
   const noName = call.version < FIRST_WITHOUT_NAMES ? '' : null;
   const named = isById ? { name: noName, topicId } : { name };
   try {
-    const found = isById ? await topicIds.find(topicId) : name;
+    const found = isById ? await node.topicIds.find(topicId) : name;
     if (found === undefined) return { ...named, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
-    const refusal = call.guard.refusal({ name: 'Metadata', request: { topics: [found] } });
-    if (refusal !== null) throw refusal;
-    if (router.knownTopic(found) === undefined) await router.barrier();
-    return found;
+    const view = topics.view(call.principal, found);
+    if (!view.isKnown()) await node.barrier();
+    return view;
   } catch (error) {
     return { ...named, errorCode: failureOf(call, error).errorCode };
   }
@@ -123,17 +123,23 @@ function brokerOf({ nodeId, clientAddress, zone }: MetadataResponse['nodes'][num
 }
 
 /** The nodes that clients can connect to. */
-export function brokersOf(
-  answer: MetadataResponse,
-  { services }: KafkaCall,
-): { readonly brokers: readonly Broker[]; readonly aliveIds: ReadonlySet<number> } {
-  const self = services.context.parts.self.nodeId;
-  // A node that has just started has not heard who is alive. Clients ask again after minutes only.
+export async function brokersOf({
+  services,
+  principal,
+}: KafkaCall): Promise<{
+  readonly brokers: readonly Broker[];
+  readonly aliveIds: ReadonlySet<number>;
+  readonly all: readonly Broker[];
+}> {
+  const answer = await services.topics.metadata(principal, { topics: [] });
+  const self = services.node.nodeId;
+  // A node that has just started has not heard who is alive. Clients cache this for minutes.
   const hasHeard = answer.nodes.some(({ isAlive }) => isAlive);
   const alive = answer.nodes.filter(
     ({ isAlive, nodeId }) => isAlive || !hasHeard || nodeId === self,
   );
   return {
+    all: answer.nodes.map(brokerOf),
     brokers: alive.map(brokerOf),
     aliveIds: new Set(alive.map(({ nodeId }) => nodeId)),
   };
@@ -152,14 +158,11 @@ export async function describeCluster(
       errorMessage: 'Walrus has no separate controller endpoint: use --bootstrap-server',
     };
   }
-  const { describe, context } = call.services;
-  const answer = await describe.metadata({ topics: [] });
-  const { aliveIds } = brokersOf(answer, call);
+  const { aliveIds, all } = await brokersOf(call);
   return {
     ...clusterOf(request, call),
-    clusterId: context.parts.identity.clusterId,
-    brokers: answer.nodes
-      .map(brokerOf)
+    clusterId: call.services.node.clusterId,
+    brokers: all
       .map(({ nodeId, ...place }) => ({
         brokerId: nodeId,
         ...place,
@@ -170,22 +173,22 @@ export async function describeCluster(
 }
 
 function topicOf(
-  { name, topicId, partitions }: TopicInfo,
+  { name, topicId, partitions }: TopicLayout,
   aliveIds: ReadonlySet<number>,
   { services }: KafkaCall,
 ): Topic {
-  const { segments } = services.router.metadata;
   // Between two leaders, any node holds the requests of a partition back, so this one will do.
-  const self = services.context.parts.self.nodeId;
+  const self = services.node.nodeId;
   return {
     name,
-    topicId: services.topicIds.idOf(topicId),
-    partitions: partitions.map(({ partition, leader, segmentId }) => {
-      const named = services.pins.nodeOf(topicId, partition) ?? leader;
+    topicId: services.node.topicIds.idOf(topicId),
+    partitions: partitions.map(({ partition, leader, segmentId, pinnedNode, replicaNodes }) => {
+      const named = pinnedNode ?? leader;
       const leaderId = named !== undefined && aliveIds.has(named) ? named : self;
-      const replicas = segments.get(segmentId)?.ensemble.map(({ nodeId }) => nodeId) ?? [];
       // Tools take the first replica for the preferred leader.
-      replicas.sort((a, b) => Number(b === leaderId) - Number(a === leaderId));
+      const replicas = replicaNodes.toSorted(
+        (a, b) => Number(b === leaderId) - Number(a === leaderId),
+      );
       return {
         partitionIndex: partition,
         leaderId,

@@ -36,7 +36,7 @@ export const DEFERRED_FETCH: Served = {
   name: 'Fetch',
   api: KAFKA_APIS.Fetch,
   versions: [0, 0],
-  isSigningIn: false,
+  isBeforeAuthentication: false,
   serve: () => Promise.resolve({ responses: [] }),
 };
 

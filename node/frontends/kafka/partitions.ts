@@ -1,7 +1,7 @@
 /** CreatePartitions and DeleteRecords. */
+import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { TOPIC_PARTITIONS_MAX } from '../../../base/limits.ts';
-import type { Offset } from '../../../base/units.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import type { createPartitions as createApi } from '../../../protocol/kafka/messages/createPartitions.ts';
 import type { deleteRecords as deleteApi } from '../../../protocol/kafka/messages/deleteRecords.ts';
@@ -23,22 +23,18 @@ export async function createPartitions(
   { topics, validateOnly }: CreateRequest,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof createApi>> {
-  const { services, guard } = call;
-  const { router } = services;
+  const { services, principal } = call;
   const results = await eachOnce(topics, call, {
     keyOf: ({ name }) => name,
     async serve({ name, count, assignments }): Promise<Created> {
-      const request = { name, partitions: Math.max(0, count), changes: {} };
-      await guard.serve({ name: 'AlterTopic', request }, async () => {
-        await router.barrier();
-        const { partitions, replication } = await router.findTopic(name);
-        checkPartitions(name, count, partitions.length);
-        if (assignments !== null && assignments.length !== count - partitions.length) {
-          throw invalidAssignment('it must have one entry for each new partition');
-        }
-        checkAssignments(router.metadata, assignments ?? [], replication.replicas);
-        await services.topics.alter(request, { isOnlyChecked: validateOnly });
-      });
+      const editor = services.topics.editor(principal, name);
+      const { partitions, replication } = assertDefined(await editor.current(), 'It is a topic');
+      checkPartitions(name, count, partitions.length);
+      if (assignments !== null && assignments.length !== count - partitions.length) {
+        throw invalidAssignment('it must have one entry for each new partition');
+      }
+      checkAssignments(services.node.metadata, assignments ?? [], replication.replicas);
+      await editor.alter({ partitions: count, changes: {} }, { isOnlyChecked: validateOnly });
       return { name };
     },
     failed: ({ name }, failure) => ({ name, ...failure }),
@@ -81,23 +77,10 @@ async function deleteBefore(
   wanted: number,
   call: KafkaCall,
 ): Promise<Deleted> {
-  const { services, guard } = call;
-  const at = Math.min(Math.max(0, wanted), Number.MAX_SAFE_INTEGER) as Offset;
+  const { services, principal } = call;
+  const before = wanted === TO_THE_END ? 'latest' : Math.min(wanted, Number.MAX_SAFE_INTEGER);
   try {
-    const request = { ...name, beforeOffset: at };
-    const { logStartOffset } = await guard.serve({ name: 'DeleteRecords', request }, async () => {
-      await services.router.findPartition(name);
-      if (wanted < TO_THE_END) {
-        throw new WalrusError(
-          'OFFSET_OUT_OF_RANGE',
-          `Cannot delete records before offset ${wanted}`,
-        );
-      }
-      const latest = { ...name, at: { type: 'latest' } } as const;
-      const beforeOffset =
-        wanted === TO_THE_END ? (await services.offsets.list(latest)).offset : at;
-      return await services.deletion.delete({ ...name, beforeOffset });
-    });
+    const { logStartOffset } = await services.topics.deleteRecords(principal, name, before);
     return { lowWatermark: logStartOffset };
   } catch (error) {
     return { lowWatermark: -1, errorCode: failureOf(call, error).errorCode };

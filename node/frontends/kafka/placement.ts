@@ -10,9 +10,9 @@ import type { listPartitionReassignments as listApi } from '../../../protocol/ka
 import { partitionRecord, unsealedSegment } from '../../state/queries.ts';
 import type { CopyMove, Metadata } from '../../state/types.ts';
 import type { PartitionName } from '../../log/router.ts';
-import { selectPartitions } from './partitionSelection.ts';
+import { selectPartitions } from '../../services/partitionSelection.ts';
 import type { KafkaCall } from './call.ts';
-import { onCluster } from './clusterCall.ts';
+import { failureOf, orFailure } from './call.ts';
 
 const K = KAFKA_ERROR;
 const PREFERRED_ELECTION = 0;
@@ -30,8 +30,8 @@ export async function listPartitionReassignments(
   { topics }: RequestOf<typeof listApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof listApi>> {
-  return await onCluster(call, 'Describe', () => {
-    const { metadata } = call.services.router;
+  return await orFailure(call, () => {
+    const { metadata } = call.services.cluster.view(call.principal).local();
     const wanted = topics?.map(({ name, partitionIndexes }) => ({
       topic: name,
       partitions: partitionIndexes,
@@ -65,14 +65,13 @@ export async function alterPartitionReassignments(
   { topics, allowReplicationFactorChange }: RequestOf<typeof alterApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof alterApi>> {
-  const { router } = call.services;
-  return await onCluster(call, 'Alter', async () => {
-    await router.barrier();
+  return await orFailure(call, async () => {
+    const metadata = await call.services.cluster.editor(call.principal).current();
     const responses = topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex, replicas }) => ({
         partitionIndex,
-        ...reassign(router.metadata, { topic: name, partition: partitionIndex }, replicas),
+        ...reassign(metadata, { topic: name, partition: partitionIndex }, replicas),
       })),
     }));
     return { allowReplicationFactorChange, responses };
@@ -107,32 +106,39 @@ export async function electLeaders(
   { electionType, topicPartitions }: RequestOf<typeof electApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof electApi>> {
-  const { router } = call.services;
-  const { errorCode } = await onCluster(call, 'Alter', async () => {
-    await router.barrier();
-    const isKnown = electionType === PREFERRED_ELECTION || electionType === UNCLEAN_ELECTION;
-    return { errorCode: isKnown ? K.NONE : K.INVALID_REQUEST };
-  });
-  const hasFailed = errorCode !== K.NONE;
-  const results = selectPartitions(router.metadata, topicPartitions ?? (hasFailed ? [] : null))
-    .map((name) => ({
-      topic: name.topic,
-      partitionId: name.partition,
-      ...(hasFailed ? { errorCode } : elect(name, electionType, call)),
-    }))
-    .filter((result) => topicPartitions !== null || result.errorCode !== K.ELECTION_NOT_NEEDED);
-  const byTopic = [...Map.groupBy(results, ({ topic }) => topic)];
-  return {
+  const failed = (errorCode: number): ResponseOf<typeof electApi> => ({
     errorCode,
-    replicaElectionResults: byTopic.map(([topic, partitionResult]) => ({ topic, partitionResult })),
-  };
+    replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
+      topic,
+      partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode })),
+    })),
+  });
+  try {
+    const editor = call.services.cluster.editor(call.principal);
+    if (![PREFERRED_ELECTION, UNCLEAN_ELECTION].includes(electionType))
+      return failed(K.INVALID_REQUEST);
+    const results = selectPartitions(await editor.current(), topicPartitions)
+      .map((name) => ({
+        topic: name.topic,
+        partitionId: name.partition,
+        ...elect(editor.hasLiveLeader(name), electionType),
+      }))
+      .filter(({ errorCode }) => topicPartitions !== null || errorCode !== K.ELECTION_NOT_NEEDED);
+    const byTopic = [...Map.groupBy(results, ({ topic }) => topic)];
+    return {
+      replicaElectionResults: byTopic.map(([topic, partitionResult]) => ({
+        topic,
+        partitionResult,
+      })),
+    };
+  } catch (error) {
+    return failed(failureOf(call, error).errorCode);
+  }
 }
 
-function elect(name: PartitionName, type: number, { services }: KafkaCall): Outcome {
-  const leadership = services.router.leadership(name);
-  if (leadership === undefined) return { errorCode: K.UNKNOWN_TOPIC_OR_PARTITION };
-  const isAlive = services.context.parts.session.aliveNodeIds.has(leadership.segment.leader.nodeId);
-  if (leadership.type !== 'Nobody' && isAlive) return { errorCode: K.ELECTION_NOT_NEEDED };
+function elect(hasLiveLeader: boolean | undefined, type: number): Outcome {
+  if (hasLiveLeader === undefined) return { errorCode: K.UNKNOWN_TOPIC_OR_PARTITION };
+  if (hasLiveLeader) return { errorCode: K.ELECTION_NOT_NEEDED };
   return {
     errorCode:
       type === UNCLEAN_ELECTION

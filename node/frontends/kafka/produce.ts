@@ -6,9 +6,10 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
 import { BATCH_HEADER_BYTES, leaderEpochOf, producerIdOf } from '../../../protocol/recordBatch.ts';
-import { batchLimitOf, replicasBeyondQuorum } from '../../log/append/topicPolicy.ts';
+import type { TopicWriter } from '../../services/produceService.ts';
+import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
-import type { KafkaCall, KafkaServices } from './call.ts';
+import type { KafkaCall } from './call.ts';
 import { brokersOf } from './metadata.ts';
 
 type Request = RequestOf<typeof api>;
@@ -28,9 +29,9 @@ const TIMEOUT_MS_MIN = 30_000;
 const FIRST_WITH_LEADER = 10;
 
 /** Whether the partitions are known here, so that the batches can be appended at once. */
-export function isReady({ topicData }: Request, { router }: KafkaServices): boolean {
+export function isReady({ topicData }: Request, { node }: Services): boolean {
   return topicData.every(({ name, partitionData }) =>
-    partitionData.every(({ index }) => router.knowsPartition({ topic: name, partition: index })),
+    partitionData.every(({ index }) => node.knowsPartition({ topic: name, partition: index })),
   );
 }
 
@@ -51,7 +52,7 @@ export async function produce(
     })),
   );
   if (responses.some((topic) => topic.partitionResponses.some(isRedirected))) {
-    const { brokers } = brokersOf(await call.services.describe.metadata({ topics: [] }), call);
+    const { brokers } = await brokersOf(call);
     return { responses, nodeEndpoints: brokers };
   }
   if (request.acks !== 0) return { responses };
@@ -74,70 +75,82 @@ interface Sent extends Pick<ProduceRequest, 'topic' | 'partition'> {
 }
 
 async function append(
-  { batches, ...partition }: Sent,
-  { acks: acksNumber, timeoutMs: askedMs }: Request,
+  { topic, partition: index, batches }: Sent,
+  request: Request,
   call: KafkaCall,
 ): Promise<Partition> {
-  const index = partition.partition;
-  const acks = acksOf(acksNumber, partition.topic, call);
+  const acks = ACKS[request.acks];
   if (acks === undefined) return { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
-  const timeoutMs = Math.max(askedMs, acksNumber === -1 ? 0 : TIMEOUT_MS_MIN);
-  const request = { ...partition, acks, timeoutMs, batches: batches ?? new Uint8Array(0) };
+  let writer: TopicWriter | undefined;
   try {
-    const refusal = call.guard.refusal({ name: 'Produce', request }) ?? refusalOf(request, call);
-    if (refusal !== null) throw refusal;
-    return route(request, call, acksNumber !== 0) ?? (await store(request, call));
+    writer = call.services.produce.writer(call.principal, topic);
+    const sent = {
+      topic,
+      partition: index,
+      batches: batches ?? new Uint8Array(0),
+      writer,
+      acks: request.acks,
+    };
+    checkSize(sent);
+    return route(sent, call) ?? (await store(sent, acks, request.timeoutMs));
   } catch (error) {
-    const known = call.services.router.knownTopic(partition.topic)?.partitions[index];
-    // Without it, Kafka's client only repeats what an unknown producer has sent.
-    const logStartOffset = known?.logStartOffset ?? -1;
+    // Without it, Kafka's client keeps retrying what an unknown producer has sent.
+    const logStartOffset = writer?.logStartOffset(index) ?? -1;
     return { index, baseOffset: -1, logStartOffset, ...failureOf(call, error) };
   }
 }
 
-/** `min.insync.replicas` applies only to `acks=all`. */
-function acksOf(acks: number, topic: string, { services }: KafkaCall): Acks | undefined {
-  return acks === 0 && replicasBeyondQuorum(services.context, topic) > 0 ? 'leader' : ACKS[acks];
+interface Write extends Sent {
+  readonly batches: Uint8Array;
+  readonly writer: TopicWriter;
+  /** As in the request. */
+  readonly acks: number;
 }
 
 /**
  * Pins a producer without idempotence to this node, and sends a busy idempotent one to the leader.
  * @returns the response that redirects the producer, or null if this node takes the batch.
  */
-function route(request: ProduceRequest, call: KafkaCall, hasResponse: boolean): Partition | null {
-  const {
-    services: { router, pins },
-    session,
-    version,
-  } = call;
-  const { batches, partition: index } = request;
-  const leadership = router.leadership(request);
-  if (leadership === undefined || batches.length < BATCH_HEADER_BYTES) return null;
-  const { segmentId, topicId, leader } = leadership.segment;
+function route(
+  { writer, batches, partition: index, acks }: Write,
+  { session, version }: KafkaCall,
+): Partition | null {
+  if (batches.length < BATCH_HEADER_BYTES) return null;
   if (producerIdOf(batches, 0) < 0) {
-    pins.hold(leadership.segment, session.connection);
+    writer.pin(index, session.connection);
     return null;
   }
-  const mayRedirect = hasResponse && version >= FIRST_WITH_LEADER && leadership.type === 'There';
-  // Metadata would send the producer back to a pinned node.
-  if (!mayRedirect || pins.nodeOf(topicId, index) !== undefined) return null;
-  if (!session.redirects.isDue(segmentId, batches)) return null;
-  const currentLeader = { leaderId: leader.nodeId, leaderEpoch: leaderEpochOf(segmentId) };
+  const segment = acks !== 0 && version >= FIRST_WITH_LEADER ? writer.remoteSegment(index) : null;
+  if (segment === null || !session.redirects.isDue(segment.segmentId, batches)) return null;
+  const currentLeader = {
+    leaderId: segment.leader.nodeId,
+    leaderEpoch: leaderEpochOf(segment.segmentId),
+  };
   return { index, baseOffset: -1, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, currentLeader };
 }
 
-async function store(request: ProduceRequest, { services }: KafkaCall): Promise<Partition> {
-  const { batches, logStartOffset } = await services.produce.produce(request);
-  const { baseOffset, appendTimeMs } = assertDefined(batches[0], 'A request has a batch');
-  return { index: request.partition, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
+async function store(
+  { writer, topic, partition, batches, acks }: Write,
+  level: Acks,
+  timeoutMs: number,
+): Promise<Partition> {
+  const { batches: stored, logStartOffset } = await writer.append({
+    topic,
+    partition,
+    batches,
+    // `min.insync.replicas` applies only to `acks=all`.
+    acks: acks === 0 && writer.exceedsQuorum ? 'leader' : level,
+    timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
+  });
+  const { baseOffset, appendTimeMs } = assertDefined(stored[0], 'A request has a batch');
+  return { index: partition, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
 }
 
-function refusalOf({ topic, batches }: ProduceRequest, call: KafkaCall): WalrusError | null {
-  const limitBytes = batchLimitOf(call.services.context, topic);
-  if (batches.length <= limitBytes) return null;
+function checkSize({ writer: { batchBytesMax }, topic, batches }: Write): void {
+  if (batches.length <= batchBytesMax) return;
   const message = `Cannot append ${batches.length} bytes at once to topic ${topic}`;
-  return new WalrusError(
+  throw new WalrusError(
     'TOO_LARGE',
-    `${message}: the limit is ${limitBytes}, by max.message.bytes`,
+    `${message}: the limit is ${batchBytesMax}, by max.message.bytes`,
   );
 }

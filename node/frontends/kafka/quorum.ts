@@ -5,7 +5,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { describeQuorum as api } from '../../../protocol/kafka/messages/describeQuorum.ts';
 import type { Quorum } from '../../../protocol/peer/quorum.ts';
 import type { KafkaCall } from './call.ts';
-import { onCluster } from './clusterCall.ts';
+import { orFailure } from './call.ts';
 
 type Response = ResponseOf<typeof api>;
 type Partition = NonNullable<NonNullable<Response['topics']>[number]['partitions']>[number];
@@ -17,8 +17,8 @@ export async function describeQuorum(
   { topics }: RequestOf<typeof api>,
   call: KafkaCall,
 ): Promise<Response> {
-  return await onCluster(call, 'Describe', async () => {
-    const quorum = await call.services.nodes.quorum();
+  return await orFailure(call, async () => {
+    const quorum = await call.services.cluster.view(call.principal).quorum();
     const described = partitionOf(quorum, Math.floor(call.services.context.clock.wallMs()));
     const isSingle = topics.length === 1 && topics[0]?.partitions.length === 1;
     const addresses = new Map(quorum.members.map(({ nodeId, address }) => [nodeId, address]));

@@ -4,8 +4,9 @@
  */
 import { WalrusError } from '../../../base/errors.ts';
 import type { NodeId } from '../../../base/units.ts';
+import type { PublicMetadata } from '../../services/nodeInfo.ts';
 import { isSupportedReplication } from '../../state/handlers/replication.ts';
-import type { Metadata, Replication } from '../../state/types.ts';
+import type { Replication } from '../../state/types.ts';
 
 /** Majority quorums need an odd number, and one more replica never guarantees less. */
 function roundedUp(factor: number): number {
@@ -15,7 +16,7 @@ function roundedUp(factor: number): number {
 /**
  * Maps a replication factor to replicas and their quorum. @throws {WalrusError} INVALID_REPLICATION
  */
-export function replicationOf({ nodes }: Metadata, factor: number): Replication {
+export function replicationOf({ nodes }: PublicMetadata, factor: number): Replication {
   const replicas = roundedUp(factor);
   const replication = { replicas, ackQuorum: (replicas + 1) / 2 };
   const isSupported = factor > 0 && isSupportedReplication(replication);
@@ -31,7 +32,7 @@ export function replicationOf({ nodes }: Metadata, factor: number): Replication 
  * @throws {WalrusError} INVALID_REPLICATION
  */
 export function checkAssignments(
-  { nodes }: Metadata,
+  { nodes }: PublicMetadata,
   assignments: readonly { readonly brokerIds: readonly number[] }[],
   factor: number,
 ): void {

@@ -17,7 +17,7 @@ export interface ReceivedRequest {
 
 /**
  * @param frame - The request without its length.
- * @throws {WalrusError} MALFORMED, UNKNOWN_COMMAND, UNSUPPORTED_VERSION: Kafka has no answer to
+ * @throws {WalrusError} MALFORMED, UNKNOWN_COMMAND, UNSUPPORTED_VERSION: Kafka has no response to
  *   them that a client could read.
  */
 export function receive(frame: Uint8Array): ReceivedRequest {
@@ -28,7 +28,7 @@ export function receive(frame: Uint8Array): ReceivedRequest {
     throw new WalrusError('UNKNOWN_COMMAND', `Nodes do not serve Kafka's request with key ${key}`);
   }
   const [first, last] = served.versions;
-  // A client learns by this very request what it may send, and asks again with an older version.
+  // A client learns by this very request what it may send, and retries with an older version.
   if (served.name === 'ApiVersions' && version > last) {
     return { header: { ...header, version: 0 }, served: TOO_NEW, request: null };
   }
@@ -45,7 +45,7 @@ export const BARE_TOKEN: Served = {
   name: 'SaslAuthenticate',
   api: KAFKA_APIS.SaslAuthenticate,
   versions: [0, 0],
-  isSigningIn: true,
+  isBeforeAuthentication: true,
   serve: (token, call) => exchangeToken(token as Uint8Array, call),
 };
 

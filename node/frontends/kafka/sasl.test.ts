@@ -1,4 +1,4 @@
-/** Kafka clients that sign in. */
+/** Kafka clients that authenticate. */
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';

@@ -1,6 +1,6 @@
 /**
- * SaslHandshake and SaslAuthenticate: signing in with SCRAM, or with the password itself where the
- * connection is encrypted.
+ * SaslHandshake and SaslAuthenticate: authentication with SCRAM, or with the password itself where
+ * the connection is encrypted.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { decodeUtf8 } from '../../../base/bytes.ts';
@@ -47,19 +47,22 @@ export async function saslAuthenticate(
  */
 export async function exchangeToken(
   token: Uint8Array,
-  { session, guard }: KafkaCall,
+  { session, principal }: KafkaCall,
 ): Promise<Uint8Array> {
   const mechanism = assertDefined(session.mechanism, 'A handshake comes before the first token');
   if (mechanism !== PLAIN) {
-    return (await guard.signIn.scram({ mechanism, message: token })).message;
+    return (await principal.authenticator.scram({ mechanism, message: token })).message;
   }
   const [actsFor = '', user = '', password, ...rest] = decodeUtf8(token).split('\0', 4);
   if (password === undefined || rest.length > 0) {
-    throw new WalrusError('AUTHENTICATION_FAILED', 'Cannot sign in: PLAIN is \\0USER\\0PASSWORD');
+    throw new WalrusError(
+      'AUTHENTICATION_FAILED',
+      'Cannot authenticate: PLAIN is \\0USER\\0PASSWORD',
+    );
   }
   if (actsFor !== '' && actsFor !== user) {
-    throw new WalrusError('AUTHENTICATION_FAILED', 'Cannot sign in to act for another user');
+    throw new WalrusError('AUTHENTICATION_FAILED', 'Cannot authenticate on behalf of another user');
   }
-  await guard.signIn.password(user, password);
+  await principal.authenticator.password(user, password);
   return new Uint8Array(0);
 }

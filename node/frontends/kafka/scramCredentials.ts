@@ -1,6 +1,6 @@
 /** DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554): users, by mechanism. */
-import { NO_VERIFIER, isAbsent, userNameProblem } from '../../../base/access.ts';
-import type { ScramVerifier, UserRecord } from '../../../base/access.ts';
+import { NO_VERIFIER, userNameProblem } from '../../../base/access.ts';
+import type { ScramVerifier } from '../../../base/access.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { SCRAM_ITERATIONS } from '../../../base/limits.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
@@ -9,11 +9,11 @@ import type { alterUserScramCredentials as alterApi } from '../../../protocol/ka
 import type { describeUserScramCredentials as describeApi } from '../../../protocol/kafka/messages/describeUserScramCredentials.ts';
 import { SCRAM_MECHANISMS, verifierOfSalted } from '../../../protocol/scram.ts';
 import type { ScramMechanism } from '../../../protocol/scram.ts';
+import type { CredentialInfo } from '../../services/accessService.ts';
 import { MAX_SALT_BYTES } from '../../state/limits.ts';
 import type { CredentialChanges } from '../../services/admin/accessAdmin.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
-import { retryConflicts } from './retryConflicts.ts';
 
 type AlterRequest = RequestOf<typeof alterApi>;
 type Upsertion = AlterRequest['upsertions'][number];
@@ -42,10 +42,8 @@ export async function describeUserScramCredentials(
 ): Promise<ResponseOf<typeof describeApi>> {
   const wanted = Map.groupBy(request.users ?? [], ({ name }) => name);
   try {
-    const users = await call.guard.serve({ name: 'ListUsers', request: {} }, () =>
-      call.services.access.users(),
-    );
-    const names = wanted.size === 0 ? [...users.keys()].sort() : [...wanted.keys()];
+    const users = await call.services.access.users(call.principal);
+    const names = wanted.size === 0 ? [...users.keys()] : [...wanted.keys()];
     const results = names.map((user): Described => {
       if ((wanted.get(user)?.length ?? 1) === 1) return { user, ...describe(users.get(user)) };
       return { user, errorCode: K.DUPLICATE_RESOURCE, errorMessage: 'The user is named twice' };
@@ -56,13 +54,13 @@ export async function describeUserScramCredentials(
   }
 }
 
-function describe(user: UserRecord | undefined): Described {
+function describe(user: CredentialInfo | undefined): Described {
   if (user === undefined) {
     return { errorCode: K.RESOURCE_NOT_FOUND, errorMessage: 'The user has no SCRAM credentials' };
   }
   const credentialInfos = [...MECHANISMS].flatMap(([mechanism, name]) => {
-    const verifier = user[SCRAM_MECHANISMS[name].hash];
-    return isAbsent(verifier) ? [] : [{ mechanism, iterations: verifier.iterations }];
+    const iterations = user[SCRAM_MECHANISMS[name].hash];
+    return iterations === null ? [] : [{ mechanism, iterations }];
   });
   return { ...DONE, credentialInfos };
 }
@@ -90,20 +88,12 @@ async function alter(
   alterations: readonly Alteration[],
   call: KafkaCall,
 ): Promise<Outcome> {
-  const request = { name, sha256: NO_VERIFIER, sha512: NO_VERIFIER };
-  const change = {
-    name: alterations.some(isUpsertion) ? 'PutUser' : 'DeleteUser',
-    request,
-  } as const;
+  const request = alterations.some(isUpsertion) ? 'PutUser' : 'DeleteUser';
   try {
+    const editor = call.services.access.credentialEditor(call.principal, name, request);
     const changes = changesOf(alterations, call);
-    if ('errorCode' in changes) {
-      const refusal = call.guard.refusal(change);
-      return refusal === null ? changes : failureOf(call, refusal);
-    }
-    await call.guard.serve(change, () =>
-      retryConflicts(() => call.services.access.alterCredentials(name, changes)),
-    );
+    if ('errorCode' in changes) return changes;
+    await editor.alter(changes);
     return DONE;
   } catch (error) {
     const failure = failureOf(call, error);
@@ -162,8 +152,7 @@ function verifierOf(
   { services }: KafkaCall,
 ): ScramVerifier {
   if (!isUpsertion(alteration)) return NO_VERIFIER;
-  const { passwords } = services.context;
-  if (passwords === null)
-    throw new WalrusError('FEATURE_UNAVAILABLE', 'This node has no passwords');
-  return verifierOfSalted(passwords.math, mechanism, alteration.saltedPassword, alteration);
+  const { scram } = services.node;
+  if (scram === null) throw new WalrusError('FEATURE_UNAVAILABLE', 'This node has no passwords');
+  return verifierOfSalted(scram, mechanism, alteration.saltedPassword, alteration);
 }

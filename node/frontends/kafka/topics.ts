@@ -7,7 +7,7 @@ import { NO_UUID } from '../../../protocol/kafka/fields.ts';
 import type { createTopics as createApi } from '../../../protocol/kafka/messages/createTopics.ts';
 import type { deleteTopics as deleteApi } from '../../../protocol/kafka/messages/deleteTopics.ts';
 import { checkTopicName } from '../../../protocol/topicName.ts';
-import type { Metadata } from '../../state/types.ts';
+import type { PublicMetadata } from '../../services/nodeInfo.ts';
 import type { KafkaCall } from './call.ts';
 import { canonicalValue, configsOf } from './configs.ts';
 import { eachOnce } from './eachOnce.ts';
@@ -38,37 +38,31 @@ export async function createTopics(
 async function create(
   wanted: Wanted,
   isOnlyChecked: boolean,
-  { services, guard }: KafkaCall,
+  { services, principal }: KafkaCall,
 ): Promise<Created> {
-  const { context, topics, topicIds, router } = services;
+  const { node, topics } = services;
   const { name } = wanted;
-  const refusal = guard.refusal({
-    name: 'CreateTopic',
-    request: { name, partitions: 1, ifNotExists: false },
-  });
-  if (refusal !== null) throw refusal;
-  await router.barrier();
-  const request = requestOf(wanted, router.metadata);
+  const creator = topics.creator(principal, name);
+  await node.barrier();
+  // Kafka's order of checks: applications that create topics at every start expect TOPIC_EXISTS.
+  checkTopicName(name);
+  if (creator.existing() !== undefined)
+    throw new WalrusError('TOPIC_EXISTS', `Topic '${name}' already exists.`);
+  const request = requestOf(wanted, node.metadata);
   const created = {
     name,
     numPartitions: request.partitions,
-    configs: configsOf(context, request.settings ?? {}),
+    configs: configsOf(services, request.settings ?? {}),
   };
   if (isOnlyChecked)
-    return { ...created, replicationFactor: (await topics.check(request)).replicas };
-  const { topicId } = await guard.serve({ name: 'CreateTopic', request }, () =>
-    topics.create(request),
-  );
-  const replicationFactor = router.knownTopic(name)?.replication.replicas ?? DEFAULT;
-  return { ...created, topicId: topicIds.idOf(topicId), replicationFactor };
+    return { ...created, replicationFactor: (await creator.check(request)).replicas };
+  const { topicId } = await creator.create(request);
+  const replicationFactor = creator.existing()?.replicas ?? DEFAULT;
+  return { ...created, topicId: node.topicIds.idOf(topicId), replicationFactor };
 }
 
-/** Checks in Kafka's order: applications that create topics at every start expect TOPIC_EXISTS. */
-function requestOf(wanted: Wanted, metadata: Metadata): CreateTopicRequest {
+function requestOf(wanted: Wanted, metadata: PublicMetadata): CreateTopicRequest {
   const { name, configs, assignments } = wanted;
-  checkTopicName(name);
-  if (metadata.topics.has(name))
-    throw new WalrusError('TOPIC_EXISTS', `Topic '${name}' already exists.`);
   const settings = Object.fromEntries(
     configs.map((config) => [config.name, canonicalValue(config.name, config.value)]),
   );
@@ -83,7 +77,7 @@ function requestOf(wanted: Wanted, metadata: Metadata): CreateTopicRequest {
 
 function assignedCounts(
   { numPartitions, replicationFactor, assignments }: Wanted,
-  metadata: Metadata,
+  metadata: PublicMetadata,
 ): Pick<Wanted, 'numPartitions' | 'replicationFactor'> {
   if (numPartitions !== DEFAULT || replicationFactor !== DEFAULT) {
     throw new WalrusError(
@@ -107,7 +101,7 @@ export async function deleteTopics(
   { topics, topicNames }: DeleteRequest,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof deleteApi>> {
-  const { topicIds } = call.services;
+  const { topicIds } = call.services.node;
   const wanted =
     call.version < FIRST_WITH_IDS ? topicNames.map((name) => ({ name, topicId: NO_UUID })) : topics;
   const responses = await eachOnce(wanted, call, {
@@ -125,17 +119,15 @@ export async function deleteTopics(
 
 async function deleteOne(
   wanted: DeleteRequest['topics'][number],
-  { services, guard }: KafkaCall,
+  { services, principal }: KafkaCall,
 ): Promise<Deleted> {
-  const { router, topics, topicIds } = services;
+  const { node, topics } = services;
   if ((wanted.name === null) === (wanted.topicId === NO_UUID)) {
     throw new WalrusError('MALFORMED', 'Give either the name or the id of a topic');
   }
-  await router.barrier();
-  const name = wanted.name ?? topicIds.nameOf(wanted.topicId);
+  await node.barrier();
+  const name = wanted.name ?? node.topicIds.nameOf(wanted.topicId);
   if (name === undefined) return { ...wanted, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
-  const topicId = await guard.serve({ name: 'DeleteTopic', request: { name } }, () =>
-    topics.delete(name),
-  );
-  return { name, topicId: topicIds.idOf(topicId) };
+  const topicId = await topics.delete(principal, name);
+  return { name, topicId: node.topicIds.idOf(topicId) };
 }

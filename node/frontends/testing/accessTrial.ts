@@ -1,6 +1,6 @@
 /**
- * Users ask a node for this and that in both protocols, on connections that last, while the rules
- * about them change. Each answer is compared with what the rules say.
+ * Users ask a node for this and that in both protocols, on connections that last, while the ACLs
+ * about them change. Each response is compared with what the ACLs say.
  */
 import type { Access, AccessRule } from '../../../base/access.ts';
 import { assert } from '../../../base/assert.ts';
@@ -13,7 +13,7 @@ import { naiveAnswer } from '../../state/testing/naiveAnswer.ts';
 import { SecuredNode } from './securedNode.ts';
 
 const STEPS = 400;
-/** How often it asks between two changes of the rules. */
+/** How often it asks between two changes of the ACLs. */
 const QUESTIONS = 3;
 const USERS = ['ann', 'bob'] as const;
 const SHUT_OUT = /\((NOT_AUTHORIZED|CONNECTION_FAILED)\)$|^CLOSED$/;
@@ -54,7 +54,7 @@ interface Connections {
   readonly isRevoked: boolean;
 }
 
-/** @throws {Error} when an answer is not what the rules say. */
+/** @throws {Error} when a response is not what the ACLs say. */
 export async function accessTrial(seed: number): Promise<void> {
   const node = await new SecuredNode('on').start();
   const random = new SeededRandom(seed);

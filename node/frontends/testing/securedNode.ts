@@ -1,4 +1,4 @@
-/** A node with users and access rules, on virtual time, and clients for it. */
+/** A node with users and ACLs, on virtual time, and clients for it. */
 import * as crypto from 'node:crypto';
 import type { Access, AccessRule, UserRecord } from '../../../base/access.ts';
 import { assert, assertDefined } from '../../../base/assert.ts';
@@ -163,7 +163,7 @@ export class SecuredNode {
     }
   }
 
-  /** The code of the error; 'served' unless the client was refused. */
+  /** The code of the error; 'served' unless the client was rejected. */
   async outcome(client: SimBinaryClient, { name, request }: AnyRequest): Promise<string> {
     try {
       await this.wait(client.call(APIS[name] as AnyApi, request));

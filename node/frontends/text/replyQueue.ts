@@ -15,7 +15,7 @@ export const OK_REPLY = encodeTextReply({ type: 'OK' });
 const OKS = concatBytes(Array.from({ length: OKS_COUNT }, () => OK_REPLY));
 
 export class ReplyQueue {
-  /** null: not answered yet. */
+  /** null: no response yet. */
   #replies: (Uint8Array | null)[] = [];
   /** The memory that each command takes until its reply is written. */
   #sizes: number[] = [];

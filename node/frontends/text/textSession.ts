@@ -4,33 +4,33 @@
  * Commands take effect in the order in which they arrive, and are answered in that order. PUTs run
  * concurrently, because those of one topic keep their order anyway, and so do GETs of one topic.
  * Any other command waits until everything before it is answered, and what follows waits for it. A
- * PUT needs no object: its bytes go into the present batch, and its answer into the reply queue.
+ * PUT needs no object: its bytes go into the present batch, and its response into the reply queue.
  */
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { WalrusError } from '../../../base/errors.ts';
 import { sizeAdvice } from '../../../base/frameLimit.ts';
 import type { StreamHandlers } from '../../../base/network.ts';
 import { FrameDecoder } from '../../../protocol/frame.ts';
 import {
   encodeTextReply,
-  failureOfText,
   failureText,
   oversizeMessage,
   parseTextCommand,
 } from '../../../protocol/text.ts';
 import type { TextCommand, TextReply } from '../../../protocol/text.ts';
 import { TEXT_FRAME_LIMIT_BYTES } from '../../../protocol/dialect.ts';
-import type { Guard } from '../../security/guard.ts';
+import type { Principal } from '../../security/principal.ts';
+import type { Services } from '../../services/services.ts';
+import type { FrontendContext } from '../../start/serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
-import type { PutOwner } from './putProducer.ts';
-import { PutHabit } from './gathering.ts';
+import type { PutOwner } from '../../log/append/putProducer.ts';
+import { PutHabit } from '../../log/append/gathering.ts';
 import { LastPut } from './lastPut.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 import { Receipts } from '../../coordinators/cursors/receipts.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
-import { raisedFrameLimit } from '../../log/append/recordLimit.ts';
 import type { Handed } from '../../coordinators/cursors/handed.ts';
-import type { ReplyDone, TextCommands } from './textCommands.ts';
+import { TextCommands } from './textCommands.ts';
+import type { ReplyDone } from './textCommands.ts';
 
 /** The memory that a command takes in addition to its bytes. */
 const SLOT_BYTES = 64;
@@ -57,32 +57,30 @@ export class Flusher {
   }
 }
 
-export interface TextServices {
-  readonly context: ServerContext;
-  readonly commands: TextCommands;
+export interface TextServices extends Services {
   readonly flusher: Flusher;
 }
 
 export class TextSession implements StreamHandlers, PutOwner {
   readonly habit = new PutHabit();
   readonly #services: TextServices;
-  readonly #context: ServerContext;
+  readonly #context: FrontendContext;
   readonly #stream: ClientStream;
-  readonly #guard: Guard;
+  readonly #commands: TextCommands;
   readonly #decoder: FrameDecoder;
   readonly #replies = new ReplyQueue();
   /** Commands that wait for those before them, as copies of their frames. */
   #waiting: Uint8Array[] = [];
   /** 0 only if none waits: each one counts with its slot. */
   #waitingBytes = 0;
-  /** A command other than PUT is under way. */
+  /** A command other than PUT is in flight. */
   #isBusy = false;
   #isPumping = false;
   #isDirty = false;
   /** No more commands follow: the other side has ended, or its bytes cannot be read. */
   #isEnding = false;
   /** The error for bytes that cannot be read, written after the other replies. */
-  #refusal: Uint8Array | null = null;
+  #rejection: Uint8Array | null = null;
   /** The topic of the pending GETs; null if something else is pending. */
   #getTopic: string | null = null;
   /** The records of GETs whose replies are not written yet, by their slots. */
@@ -97,16 +95,16 @@ export class TextSession implements StreamHandlers, PutOwner {
   #isFlushPlanned = false;
   readonly #lastPut: LastPut;
 
-  constructor(services: TextServices, stream: ClientStream, guard: Guard) {
+  constructor(services: TextServices, stream: ClientStream, principal: Principal) {
     this.#services = services;
     this.#context = services.context;
     this.#stream = stream;
-    this.#guard = guard;
-    this.#lastPut = new LastPut(services.commands, guard);
+    this.#commands = new TextCommands(services, principal);
+    this.#lastPut = new LastPut(services, principal);
     this.#receipts = new Receipts(services.context.clock);
     this.#decoder = new FrameDecoder({
       maxFrameBytes: Math.min(services.context.limits.maxFrameBytes, TEXT_FRAME_LIMIT_BYTES),
-      raisedLimit: () => Math.min(raisedFrameLimit(services.context), TEXT_FRAME_LIMIT_BYTES),
+      raisedLimit: () => Math.min(services.node.raisedFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       what: 'command',
       onFrame: (frame) => this.#onFrame(frame),
     });
@@ -133,7 +131,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     this.#receipts.came(this.#cameCount);
     this.#stream.requested(this.#cameCount);
     this.#cameCount = 0;
-    if (error !== null) this.#refuse(error);
+    if (error !== null) this.#reject(error);
     this.#services.flusher.flush();
     this.#balance();
   }
@@ -168,7 +166,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   /**
    * The stream cannot be read any further. Writes the reason after the other replies, and closes.
    */
-  #refuse(error: WalrusError): void {
+  #reject(error: WalrusError): void {
     const { sizeBytes, limitBytes } = error.details;
     const isOfProtocol = limitBytes === TEXT_FRAME_LIMIT_BYTES;
     const remedy = isOfProtocol
@@ -177,7 +175,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     const message = oversizeMessage(Number(sizeBytes), Number(limitBytes), remedy);
     this.#context.metrics.failed('text', error.code);
     this.#isEnding = true;
-    this.#refusal = encodeTextReply({ type: 'ERR', message });
+    this.#rejection = encodeTextReply({ type: 'ERR', message });
     this.#endIfDone();
   }
 
@@ -206,7 +204,7 @@ export class TextSession implements StreamHandlers, PutOwner {
       return true;
     }
     const mustWait = this.#stream.isCongested || this.#stream.isSlowed;
-    if (mustWait || !(isAlone || this.#hasRoomForGet())) return false;
+    if (mustWait || !(isAlone || this.#hasCapacityForGet())) return false;
     const command = parseTextCommand(frame);
     if (command.type === 'GET' && this.#tryGet(command.topic, frame.length)) return true;
     if (!isAlone) return false;
@@ -215,7 +213,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   }
 
   /** Whether another GET may run at the same time, given how large the replies may be. */
-  #hasRoomForGet(): boolean {
+  #hasCapacityForGet(): boolean {
     if (this.#getTopic === null || this.#getBytes === null) return false;
     const { maxConnectionInFlightBytes } = this.#context.limits;
     const limitBytes = Math.min(maxConnectionInFlightBytes, this.#stream.replyBytesMax);
@@ -229,27 +227,20 @@ export class TextSession implements StreamHandlers, PutOwner {
    * next one.
    */
   #tryGet(topic: string, sizeBytes: number): boolean {
-    const { commands } = this.#services;
-    if (!commands.isKnown(topic)) return false;
+    if (!this.#services.node.knowsPartition({ topic, partition: 0 })) return false;
     if (this.#replies.size > 0 && topic !== this.#getTopic) return false;
     this.#getTopic = topic;
     const slot = this.#reserve(sizeBytes);
-    const refusal = this.#guard.refusal({ type: 'GET', topic });
-    if (refusal !== null) {
-      this.#fail(slot, refusal);
-      this.#planFlush();
-      return true;
-    }
     const startMs = this.#context.clock.monotonicMs();
     const done: ReplyDone = (reply, handed) => {
       this.#context.metrics.requested('text', this.#context.clock.monotonicMs() - startMs);
       if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
       const bytes = this.#encode(reply);
-      this.#getBytes = Math.max(this.#getBytes ?? 0, bytes.length);
-      this.#answer(slot, bytes);
+      if (reply.type !== 'ERR') this.#getBytes = Math.max(this.#getBytes ?? 0, bytes.length);
+      this.#respond(slot, bytes);
       this.#planFlush();
     };
-    commands.get(topic, { isOpen: () => this.#stream.isOpen, done });
+    this.#commands.get(topic, { isOpen: () => this.#stream.isOpen, done });
     return true;
   }
 
@@ -275,17 +266,21 @@ export class TextSession implements StreamHandlers, PutOwner {
       this.#fail(slot, new WalrusError('OVERLOADED', OVERLOADED_MESSAGE));
       return true;
     }
+    if (puts instanceof WalrusError) {
+      this.#fail(slot, puts);
+      return true;
+    }
     const start = this.#lastPut.recordStart;
     const length = frame.length - start;
-    const problem = this.#lastPut.refusal ?? puts.whyNotTaken(length);
+    const problem = puts.whyNotTaken(length);
     if (problem === null) puts.put(frame, start, length, { owner: this, slot });
     else this.#fail(slot, problem);
     return true;
   }
 
-  /** The answer to a PUT. The merger flushes after it has answered a whole batch. */
+  /** The response to a PUT. The merger flushes after it has answered a whole batch. */
   put(slot: number, error: WalrusError | null): void {
-    if (error === null) this.#answer(slot, OK_REPLY);
+    if (error === null) this.#respond(slot, OK_REPLY);
     else this.#fail(slot, error);
   }
 
@@ -294,37 +289,15 @@ export class TextSession implements StreamHandlers, PutOwner {
     const slot = this.#reserve(sizeBytes);
     this.#isBusy = true;
     const startMs = this.#context.clock.monotonicMs();
-    const refusal = this.#guard.refusal(command);
     const done: ReplyDone = (reply, handed) => {
       this.#isBusy = false;
-      if (refusal === null) this.#guard.served(command, outcomeOf(reply));
       if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
       this.#context.metrics.requested('text', this.#context.clock.monotonicMs() - startMs);
-      this.#answer(slot, this.#encode(reply));
+      this.#respond(slot, this.#encode(reply));
       this.#services.flusher.flush();
       this.#balance();
     };
-    if (refusal !== null) this.#refuseCommand(refusal, done);
-    else if (command.type === 'AUTH') this.#signIn(command, done);
-    else this.#services.commands.run(command, { isOpen: () => this.#stream.isOpen, done });
-  }
-
-  #refuseCommand(error: WalrusError, done: ReplyDone): void {
-    this.#context.metrics.failed('text', error.code);
-    done({ type: 'ERR', message: failureText(error) }, null);
-  }
-
-  #signIn({ user, password }: Extract<TextCommand, { type: 'AUTH' }>, done: ReplyDone): void {
-    this.#guard.signIn.password(user, password).then(
-      () => {
-        this.#lastPut.forget();
-        done({ type: 'OK' }, null);
-      },
-      (error: unknown) => {
-        if (isWalrusError(error)) this.#refuseCommand(error, done);
-        else this.#context.onBug(error);
-      },
-    );
+    this.#commands.run(command, { isOpen: () => this.#stream.isOpen, done });
   }
 
   #encode(reply: TextReply): Uint8Array {
@@ -333,7 +306,7 @@ export class TextSession implements StreamHandlers, PutOwner {
 
   #fail(slot: number, error: WalrusError): void {
     this.#context.metrics.failed('text', error.code);
-    this.#answer(slot, encodeTextReply({ type: 'ERR', message: failureText(error) }));
+    this.#respond(slot, encodeTextReply({ type: 'ERR', message: failureText(error) }));
   }
 
   #reserve(frameBytes: number): number {
@@ -342,7 +315,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     return this.#replies.reserve(sizeBytes);
   }
 
-  #answer(slot: number, reply: Uint8Array): void {
+  #respond(slot: number, reply: Uint8Array): void {
     this.#replies.fill(slot, reply);
     if (this.#isDirty) return;
     this.#isDirty = true;
@@ -410,13 +383,8 @@ export class TextSession implements StreamHandlers, PutOwner {
 
   #endIfDone(): void {
     if (!this.#isEnding || !this.isIdle) return;
-    if (this.#refusal !== null) this.#stream.write(this.#refusal);
-    this.#refusal = null;
+    if (this.#rejection !== null) this.#stream.write(this.#rejection);
+    this.#rejection = null;
     this.#stream.end();
   }
-}
-
-/** For the audit log: 'done', or an error code. */
-function outcomeOf(reply: TextReply): string {
-  return reply.type === 'ERR' ? failureOfText(reply.message).code : 'done';
 }

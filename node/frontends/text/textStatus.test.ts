@@ -3,10 +3,16 @@ import { nodeId } from '../../../base/units.ts';
 import { TestCluster, close, createTopic, plan } from '../../state/testing/fixture.ts';
 import { topicState } from './textStatus.ts';
 
-test('STATE has the ancestor’s fields first, and names damaged copies', () => {
+test('STATE has the ancestor’s fields first, and names damaged replicas', async () => {
   const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1));
-  const session = { damagedNodes: (id: number) => (id === 1 ? [nodeId(3)] : []) };
-  const text = topicState(cluster.state, session, cluster.state.topics.get('t')!);
+  const text = await topicState({
+    find: () => Promise.resolve(cluster.state.topics.get('t')!),
+    segments: () =>
+      [...cluster.state.segments.values()].map((each) => ({
+        ...each,
+        damagedNodes: each.segmentId === 1 ? [nodeId(3)] : [],
+      })),
+  });
   expect(JSON.parse(text)).toEqual({
     current_segment: 2,
     leader_node: 2,

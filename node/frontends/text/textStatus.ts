@@ -1,13 +1,12 @@
 /**
- * The answers to `STATE t` and `METRICS`: the ancestor's field names, in JSON (docs/protocol.md).
+ * The responses to `STATE t` and `METRICS`: the ancestor's field names, in JSON (docs/protocol.md).
  */
-import type { Session } from '../../segments/types.ts';
 import type { TextMetrics, TextTopicState } from '../../../protocol/text.ts';
 import type { NodeView } from '../../controller/clusterView.ts';
 import { nodeOfServer } from '../../raft/types.ts';
 import type { RaftStatus } from '../../raft/types.ts';
-import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
-import type { SegmentRecord, TopicRecord } from '../../state/types.ts';
+import type { SegmentStatus, TopicView } from '../../services/topicView.ts';
+import type { SegmentRecord } from '../../state/types.ts';
 
 /** Sealed segments that STATE lists at most: the newest. */
 const SEGMENT_COUNT_MAX = 10_000;
@@ -20,44 +19,19 @@ interface PartitionState extends TextTopicState {
  * `STATE` of a topic; with several partitions the first one's fields, and all of them in
  * `partitions`.
  */
-export function topicState(
-  metadata: IndexedMetadata,
-  session: Pick<Session, 'damagedNodes'>,
-  topic: TopicRecord,
-): string {
-  const partitions = topic.partitions.map((_, partition) => {
-    const segments = newestSegments(metadata, topic, partition);
-    return { ...partitionState(segments, partition), damaged_copies: damagedOf(segments, session) };
+export async function topicState(topic: Pick<TopicView, 'find' | 'segments'>): Promise<string> {
+  const partitions = (await topic.find()).partitions.map((_, partition) => {
+    const segments = topic.segments(partition, SEGMENT_COUNT_MAX);
+    return { ...partitionState(segments, partition), damaged_copies: damagedOf(segments) };
   });
   // A topic has at least one partition.
   return JSON.stringify(partitions.length > 1 ? { ...partitions[0], partitions } : partitions[0]);
 }
 
-function newestSegments(
-  metadata: IndexedMetadata,
-  topic: TopicRecord,
-  partition: number,
-): readonly SegmentRecord[] {
-  return (topic.partitions[partition]?.segments ?? [])
-    .slice(-SEGMENT_COUNT_MAX)
-    .map((id) => metadata.segments.get(id))
-    .filter((segment): segment is SegmentRecord => segment !== undefined);
-}
-
-/**
- * Of each segment with any, the nodes whose copy is damaged, as the metadata leader has told this
- * node.
- */
-function damagedOf(
-  segments: readonly SegmentRecord[],
-  session: Pick<Session, 'damagedNodes'>,
-): Readonly<Record<string, readonly number[]>> {
-  const damaged: Record<string, readonly number[]> = {};
-  for (const { segmentId } of segments) {
-    const nodes = session.damagedNodes(segmentId);
-    if (nodes.length > 0) damaged[segmentId] = nodes;
-  }
-  return damaged;
+/** The nodes with a damaged replica, by segment. */
+function damagedOf(segments: readonly SegmentStatus[]): Record<string, readonly number[]> {
+  const damaged = segments.filter(({ damagedNodes }) => damagedNodes.length > 0);
+  return Object.fromEntries(damaged.map((each) => [each.segmentId, each.damagedNodes]));
 }
 
 function partitionState(

@@ -1,16 +1,15 @@
 /**
- * Slows one connection down when its user exceeds a limit: what it sent too fast delays the next
- * read, what it got too fast delays the next answers. It is never an error to be fast.
+ * Throttles one connection when its user exceeds a quota: what it sent too fast delays the next
+ * read, what it got too fast delays the next responses. It is never an error to be fast.
  *
- * Bytes and requests are counted through ClientStream; for Kafka, see kafka/metering.ts. A session
- * asks the guard about each request, which counts the connection.
+ * Bytes and requests are counted through ClientStream; for Kafka, see kafka/metering.ts. The
+ * connection counts against its user from the first request on (principal.ts).
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Caller } from '../authorizer.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
 import { DEBT_MS_MAX } from './tokenBucket.ts';
-import type { FetchTurn, Rate, UserQuota } from './userQuotas.ts';
+import type { FetchTurn, Rate, UserQuota, UserQuotas } from './userQuotas.ts';
 
 /** How often a client that waits is told so. */
 const TELL_EVERY_MS = 1000;
@@ -24,11 +23,16 @@ export interface QuotaOwner {
   slowed(): void;
 }
 
+interface QuotaContext {
+  readonly clock: Clock;
+  readonly paces: UserQuotas;
+}
+
 export class ConnectionQuota {
-  readonly #context: Pick<ServerContext, 'clock' | 'paces'>;
+  readonly #context: QuotaContext;
   readonly #caller: Pick<Caller, 'user' | 'address'>;
   readonly #reading: Wait;
-  readonly #answering: Wait;
+  readonly #responding: Wait;
   /** null before the first request that needs to know who sends it. */
   #user: UserQuota | null = null;
   #fetchTurn: FetchTurn | null = null;
@@ -42,15 +46,11 @@ export class ConnectionQuota {
     requestsPerSecond: 0,
   };
 
-  constructor(
-    context: Pick<ServerContext, 'clock' | 'paces'>,
-    caller: Pick<Caller, 'user' | 'address'>,
-    owner: QuotaOwner,
-  ) {
+  constructor(context: QuotaContext, caller: Pick<Caller, 'user' | 'address'>, owner: QuotaOwner) {
     this.#context = context;
     this.#caller = caller;
     this.#reading = new Wait(context.clock, owner);
-    this.#answering = new Wait(context.clock, owner);
+    this.#responding = new Wait(context.clock, owner);
   }
 
   /** Whether more may be read. */
@@ -58,20 +58,20 @@ export class ConnectionQuota {
     return !this.#hasWaited || !this.#reading.isOn;
   }
 
-  /** Whether large answers may be made. */
-  get mayAnswer(): boolean {
-    return !this.#hasWaited || !this.#answering.isOn;
+  /** Whether large responses may be made. */
+  get mayRespond(): boolean {
+    return !this.#hasWaited || !this.#responding.isOn;
   }
 
-  /** The most that one answer should have: what the user may get in a second. */
-  get answerBytesMax(): number {
+  /** The most that one response should have: what the user may get in a second. */
+  get responseBytesMax(): number {
     return this.#user?.limitOf('consumeBytesPerSecond') ?? Infinity;
   }
 
   /** How long the client has to wait before its next request, or before its next Fetch. */
   waitMs(isFetching: boolean): number {
     if (!this.#hasWaited) return 0;
-    return Math.max(this.#reading.remainingMs, isFetching ? this.#answering.remainingMs : 0);
+    return Math.max(this.#reading.remainingMs, isFetching ? this.#responding.remainingMs : 0);
   }
 
   /** Counts a Fetch response to a Kafka client. */
@@ -85,7 +85,7 @@ export class ConnectionQuota {
     const turn = this.#fetchTurn;
     if (turn === null) return false;
     const earlyMs = turn.atMs - this.#context.clock.monotonicMs();
-    if (earlyMs < 1 || turn.perSecond !== this.answerBytesMax) return false;
+    if (earlyMs < 1 || turn.perSecond !== this.responseBytesMax) return false;
     this.#wait('consumeBytesPerSecond', Math.min(earlyMs, DEBT_MS_MAX));
     return true;
   }
@@ -122,7 +122,7 @@ export class ConnectionQuota {
   }
 
   #wait(rate: Rate, waitMs: number): void {
-    const wait = rate === 'consumeBytesPerSecond' ? this.#answering : this.#reading;
+    const wait = rate === 'consumeBytesPerSecond' ? this.#responding : this.#reading;
     if (wait.isOn) return; // it has a new look at the debt afterwards, with the next bytes
     this.#hasWaited = true;
     wait.begin(waitMs);
@@ -134,7 +134,7 @@ export class ConnectionQuota {
   end(): void {
     this.#hasEnded = true;
     this.#reading.end();
-    this.#answering.end();
+    this.#responding.end();
     if (this.#hasWaited) this.#context.paces.closed(this.#caller.address);
     if (this.#user !== null) this.#context.paces.leave(this.#user);
     this.#user = null;

@@ -34,7 +34,7 @@ async function textOf(node: SecuredNode, user: string): Promise<SimTextClient> {
   return client;
 }
 
-/** The time for so many commands, of which a few are under way at once, and the errors. */
+/** The time for so many commands, of which a few are in flight at once, and the errors. */
 async function timeOf(node: SecuredNode, client: SimTextClient, count: number, command = PUT) {
   const startMs = node.nowMs;
   const failures: string[] = [];
@@ -230,7 +230,7 @@ test('requests on connections beyond the limit are refused until another one clo
   await node.run(10);
   expect(await node.wait(third.ask('PUT orders x'))).toBe('OK');
 
-  // Whoever signs in counts as that user alone.
+  // Whoever authenticates counts as that user alone.
   const ann = node.text('bob');
   expect(await node.wait(ann.ask('AUTH ann right'))).toBe('OK');
   expect(await node.wait(ann.ask('PUT orders x'))).toBe('OK');

@@ -1,6 +1,6 @@
 /**
  * What users take of this node, each with all its connections together, and whether that is more
- * than their limits allow (`walrus user limit`). Each node counts for itself.
+ * than their quotas allow (`walrus quota set`). Each node counts separately.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
@@ -132,7 +132,7 @@ export class UserQuota {
 
 function tooManyConnections(name: string, limit: number): WalrusError {
   const message =
-    `overloaded: the user ${name} already has as many connections with this node as its limit ` +
+    `overloaded: the user ${name} already has as many connections to this node as its quota ` +
     `allows: ${limit}; close one of them, or use another node`;
   return new WalrusError('OVERLOADED', message, { details: { user: name, limit } });
 }

@@ -1,4 +1,4 @@
-/** Users, access rules and limits: the requests that change and list them. */
+/** Users, ACLs and quotas: the requests that change and list them. */
 import { NO_VERIFIER, isAbsent } from '../../../base/access.ts';
 import type { ScramVerifier, UserRecord } from '../../../base/access.ts';
 import { WalrusError } from '../../../base/errors.ts';

@@ -23,9 +23,9 @@ import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
-/** Fences and copies take their time. */
+/** Fences and replicas take their time. */
 const SEAL_TIMEOUT_MS = 30_000;
-const ASK_TIMEOUT_MS = 6000;
+const LEADER_TIMEOUT_MS = 6000;
 
 export class ClusterAdmin {
   readonly #context: ServerContext;
@@ -45,7 +45,7 @@ export class ClusterAdmin {
   }
 
   /**
-   * Gives up what the reachable copies of a segment do not hold (S4).
+   * Gives up what the reachable replicas of a segment do not hold (S4).
    * @throws {WalrusError} METADATA_UNAVAILABLE, SEGMENT_NOT_FOUND, CONFLICT, REPLICA_UNKNOWN,
    *   NOT_LEADER
    */
@@ -63,7 +63,7 @@ export class ClusterAdmin {
   async markDiskLost(request: MarkDiskLostRequest): Promise<MarkDiskLostResponse> {
     return await this.#callLeader(
       { api: APIS.MarkDiskLost, request },
-      { timeoutMs: ASK_TIMEOUT_MS, isRepeatable: true },
+      { timeoutMs: LEADER_TIMEOUT_MS, isRepeatable: true },
     );
   }
 
@@ -75,13 +75,13 @@ export class ClusterAdmin {
     const isRepeatable = request.nodeId !== undefined;
     return await this.#callLeader(
       { api: APIS.TransferLeadership, request },
-      { timeoutMs: ASK_TIMEOUT_MS, isRepeatable },
+      { timeoutMs: LEADER_TIMEOUT_MS, isRepeatable },
     );
   }
 
   /**
-   * Tries again if there was no leader. After an unknown outcome, only repeats what is safe to
-   * repeat.
+   * Tries again if there was no leader. After an unknown outcome, only retries what is safe to
+   * retry.
    */
   async #callLeader<Request, Response>(
     call: LeaderCall<Request, Response>,
@@ -122,7 +122,7 @@ export class ClusterAdmin {
   }
 
   /**
-   * Fewer members answer than a recovery needs as evidence (F), or there is no copy of a sealed
+   * Fewer members respond than a recovery needs as evidence (F), or there is no replica of a sealed
    * segment.
    */
   #isBlockedWithout(segment: SegmentRecord, diskId: string): boolean {

@@ -30,25 +30,22 @@ import { describeSettings } from './settingsDescription.ts';
 export class DescribeService {
   readonly #context: ServerContext;
   readonly #router: Router;
-  readonly #listener: string | null;
 
-  /** @param listener - The one whose clients ask; null for the default one. */
-  constructor(context: ServerContext, router: Router, listener: string | null = null) {
+  constructor(context: ServerContext, router: Router) {
     this.#context = context;
     this.#router = router;
-    this.#listener = listener;
   }
 
-  /** Where the clients who ask find a node. */
-  addressOf(node: Pick<NodeRecord, 'nodeId' | 'clientAddress'>): string {
-    return addressForClients(this.#router.metadata, node, this.#listener);
+  /** The address of a node for the clients of a listener; null is the default listener. */
+  addressOf(node: Pick<NodeRecord, 'nodeId' | 'clientAddress'>, listener: string | null): string {
+    return addressForClients(this.#router.metadata, node, listener);
   }
 
   /**
    * Topics that are asked for by name and not known here are looked for again, once, after a
    * barrier.
    */
-  async metadata({ topics }: MetadataRequest): Promise<MetadataResponse> {
+  async metadata({ topics }: MetadataRequest, listener: string | null): Promise<MetadataResponse> {
     if (topics?.some((name) => this.#router.knownTopic(name) === undefined) === true) {
       await this.#router.barrier();
     }
@@ -60,17 +57,17 @@ export class DescribeService {
       metadataLeader: leaderId ?? undefined,
       nodes: [...members.values()].map(({ record, isAlive }) => ({
         nodeId: record.nodeId,
-        clientAddress: this.addressOf(record),
+        clientAddress: this.addressOf(record, listener),
         zone: record.zone,
         isAlive,
       })),
       topics: known
         .filter((topic): topic is TopicRecord => topic !== undefined)
-        .map((topic) => this.#topicInfo(topic)),
+        .map((topic) => this.topicInfo(topic)),
     };
   }
 
-  #topicInfo({ name, topicId, replication, partitions }: TopicRecord): TopicInfo {
+  topicInfo({ name, topicId, replication, partitions }: TopicRecord): TopicInfo {
     return {
       name,
       topicId,
@@ -123,20 +120,23 @@ export class DescribeService {
     return { ...described, sealedBytes, sizes };
   }
 
-  /** The metadata leader's list, for the clients who ask. */
-  nodes(all: DescribeNodesResponse): DescribeNodesResponse {
-    const nodes = all.nodes.map((node) => ({ ...node, clientAddress: this.addressOf(node) }));
+  /** The metadata leader's list, with a listener's addresses. */
+  nodes(all: DescribeNodesResponse, listener: string | null): DescribeNodesResponse {
+    const nodes = all.nodes.map((node) => ({
+      ...node,
+      clientAddress: this.addressOf(node, listener),
+    }));
     return { ...all, nodes };
   }
 
-  cluster(): DescribeClusterResponse {
+  cluster(listener: string | null): DescribeClusterResponse {
     const { metadata, leaderId, members, raft } = clusterView(this.#context.parts, 'Memory');
     return {
       clusterId: metadata.clusterId,
       metadataEpoch: metadata.lastApplied,
       nodes: [...members.values()].map(({ record, isAlive }) => ({
         ...record,
-        clientAddress: this.addressOf(record),
+        clientAddress: this.addressOf(record, listener),
         isAlive,
       })),
       disks: [...metadata.disks.values()].sort((a, b) => a.nodeId - b.nodeId),

@@ -14,7 +14,7 @@ export interface LeaderCall<Request, Response> {
   readonly request: Request;
 }
 
-export interface AskOptions {
+export interface CallOptions {
   /** The time for one attempt. */
   readonly timeoutMs: number;
   /** Whether to try again after a failure. */
@@ -27,14 +27,14 @@ export function isLeaderless(error: WalrusError): boolean {
 }
 
 /**
- * Asks the metadata leader, and repeats this within the request time-out.
- * @throws {WalrusError} The leader's answer; METADATA_UNAVAILABLE without a leader; TIMED_OUT: the
- *   outcome is unknown.
+ * Calls the metadata leader, and retries within the request timeout.
+ * @throws {WalrusError} The leader's response; METADATA_UNAVAILABLE without a leader; TIMED_OUT:
+ *   the outcome is unknown.
  */
 export async function callLeader<Request, Response>(
   { clock, limits, parts }: ServerContext,
   call: LeaderCall<Request, Response>,
-  { timeoutMs, isRetried }: AskOptions,
+  { timeoutMs, isRetried }: CallOptions,
 ): Promise<Response> {
   const deadlineMs = clock.monotonicMs() + Math.max(limits.requestTimeoutMs, timeoutMs);
   let failure: WalrusError | null = null;

@@ -22,7 +22,7 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
 
-const ASK_TIMEOUT_MS = 6000;
+const LEADER_TIMEOUT_MS = 6000;
 
 export class NodesAdmin {
   readonly #context: ServerContext;
@@ -69,7 +69,7 @@ export class NodesAdmin {
     await parts.controller.sessions.settled();
     await parts.metadata.barrier();
     if (!parts.metadata.isLeader) {
-      throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+      throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
     }
     return describeNodes(clusterView(parts, 'Heartbeats'), parts.controller);
   }
@@ -79,18 +79,18 @@ export class NodesAdmin {
     const { levels, sessions } = controller;
     await sessions.settled();
     await metadata.barrier();
-    if (!metadata.isLeader) throw refusal('NoLeader', 'This node does not lead the metadata');
+    if (!metadata.isLeader) throw refusal('NoLeader', 'This node is not the metadata leader');
     const status = isToFinish ? await levels.finish() : levels.status();
     const { featureLevel, featureLevelMax, nodesBehind } = status;
     if (!isToFinish || featureLevel === featureLevelMax) return status;
-    const why = `waits for nodes ${nodesBehind.join(', ')} to run this version and to answer`;
+    const why = `waits for nodes ${nodesBehind.join(', ')} to be up and run this version`;
     throw refusal('NodesBehind', `Cannot finish the upgrade yet: it ${why}`);
   }
 
-  /** All of them may be repeated. */
+  /** All of them are safe to retry. */
   async #callLeader<Request, Response>(call: LeaderCall<Request, Response>): Promise<Response> {
     return await callLeader(this.#context, call, {
-      timeoutMs: ASK_TIMEOUT_MS,
+      timeoutMs: LEADER_TIMEOUT_MS,
       isRetried: (error) => isLeaderless(error) || error.code === 'TIMED_OUT',
     });
   }
@@ -99,7 +99,7 @@ export class NodesAdmin {
 /** @throws {WalrusError} NOT_LEADER */
 function quorumOf(status: RaftStatus): Quorum {
   if (status.role !== 'Leader')
-    throw new WalrusError('NOT_LEADER', 'This node does not lead the metadata');
+    throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
   const { voters, learners } = status.configuration;
   const own = { id: status.id, matchIndex: status.lastIndex, isActive: true, hasAnswered: true };
   const members = [...voters, ...learners].map(({ id, address }, index) => {

@@ -92,7 +92,7 @@ export class RecordDeletion {
       context.parts.rpc
         .call(address, ROLL_SEGMENT, request, ROLL_TIMEOUT_MS)
         .catch((error: unknown) => {
-          context.logger.log('info', 'cannot ask for a segment to be closed', {
+          context.logger.log('info', 'cannot request a segment rollover', {
             ...request,
             error: String(error),
           });

@@ -1,4 +1,4 @@
-/** VerifySegment: any node passes it to the node with the disk, which reads its copy again. */
+/** VerifySegment: any node passes it to the node with the disk, which reads its replica again. */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
@@ -13,7 +13,7 @@ import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
 /** For one piece, also from a slow disk. */
-const ASK_TIMEOUT_MS = 3000;
+const LEADER_TIMEOUT_MS = 3000;
 
 export class ReplicaVerification {
   readonly #context: ServerContext;
@@ -27,7 +27,7 @@ export class ReplicaVerification {
 
   /**
    * @throws {WalrusError} DISK_REFUSED if no node uses the disk; REPLICA_UNKNOWN if its node does
-   *   not answer.
+   *   not respond.
    */
   async verify(request: VerifySegmentRequest): Promise<VerifySegmentResponse> {
     const { disks, nodes } = this.#router.metadata;
@@ -37,10 +37,10 @@ export class ReplicaVerification {
     }
     const { rpc } = this.#context.parts;
     try {
-      return await rpc.call(node.peerAddress, APIS.VerifySegment, request, ASK_TIMEOUT_MS);
+      return await rpc.call(node.peerAddress, APIS.VerifySegment, request, LEADER_TIMEOUT_MS);
     } catch (cause) {
       if (!isWalrusError(cause, 'TIMED_OUT')) throw cause;
-      const message = `Node ${node.nodeId} does not answer at ${node.peerAddress}`;
+      const message = `Node ${node.nodeId} does not respond at ${node.peerAddress}`;
       throw new WalrusError('REPLICA_UNKNOWN', message, { cause });
     }
   }

@@ -39,8 +39,11 @@ export function describeSettings(
     if (common !== undefined) return { name, value: common, source: 'default' } as const;
     return { name, value: builtIn[name], source: 'built-in' } as const;
   });
-  const configs = UNALIASED_CONFIG_NAMES.flatMap((name) => {
+  const configs = UNALIASED_CONFIG_NAMES.flatMap((name): DescribeSettingsResponse['configs'] => {
     const value = effective[name];
+    if (value === undefined && name === 'segment.entries') {
+      return [{ name, value: String(config.maxSegmentEntries), source: 'built-in' }];
+    }
     return value === undefined
       ? []
       : [{ name, value, source: name in own ? 'topic' : 'default' } as const];

@@ -1,6 +1,6 @@
 /**
  * Creates, changes and deletes topics through the metadata leader, on any node that gets the
- * request, and hides elections. Before it answers, it makes sure that this node knows of the
+ * request, and hides elections. Before it responds, it makes sure that this node knows of the
  * change.
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -27,7 +27,7 @@ import type { Router } from '../../log/router.ts';
 import { storableChanges } from './settingChanges.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
-const ASK_TIMEOUT_MS = 6000;
+const LEADER_TIMEOUT_MS = 6000;
 
 export class TopicAdmin {
   readonly #context: ServerContext;
@@ -60,7 +60,7 @@ export class TopicAdmin {
   }
 
   /**
-   * Finds out whether a topic could be created, but for the places of its copies.
+   * Finds out whether a topic could be created, but for the places of its replicas.
    * @returns how many copies it would have.
    * @throws {WalrusError} As `create`.
    */
@@ -69,7 +69,7 @@ export class TopicAdmin {
     const { metadata } = this.#router;
     const replication = replicationOf(request) ?? defaultReplication(metadata);
     await this.#initialSettings(request);
-    throwRefusal(whyNotCreated(metadata, { ...request, replication }));
+    throwRejection(whyNotCreated(metadata, { ...request, replication }));
     return replication;
   }
 
@@ -92,11 +92,11 @@ export class TopicAdmin {
     return storableChanges(changes, present, this.#router.metadata.featureLevel);
   }
 
-  /** After an unknown outcome, a repeat is only safe if an existing topic counts as success. */
+  /** After an unknown outcome, a retry is only safe if an existing topic counts as success. */
   async #callLeader(request: CreateTopicRequest): Promise<CreateTopicResponse> {
     const call = { api: createTopicWith(request.settings), request };
     return await callLeader(this.#context, call, {
-      timeoutMs: ASK_TIMEOUT_MS,
+      timeoutMs: LEADER_TIMEOUT_MS,
       isRetried: ({ code, retriable }) =>
         retriable && (code !== 'TIMED_OUT' || request.ifNotExists),
     });
@@ -148,7 +148,7 @@ export class TopicAdmin {
   async #addPartitions(name: string, partitions: number): Promise<void> {
     const call = { api: alterTopicWith({}), request: { name, partitions, changes: {} } };
     await callLeader(this.#context, call, {
-      timeoutMs: ASK_TIMEOUT_MS,
+      timeoutMs: LEADER_TIMEOUT_MS,
       isRetried: ({ retriable }) => retriable,
     });
     if (this.#router.knownTopic(name)?.partitions.length !== partitions) {
@@ -167,7 +167,7 @@ export class TopicAdmin {
 
   async #propose(command: Command): Promise<void> {
     const result = await this.#context.parts.metadata.propose(command);
-    if (!result.ok) throwRefusal(result);
+    if (!result.ok) throwRejection(result);
   }
 
   /**
@@ -184,7 +184,7 @@ export class TopicAdmin {
   }
 }
 
-function throwRefusal(refusal: Refusal | null): void {
+function throwRejection(refusal: Refusal | null): void {
   if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
 }
 

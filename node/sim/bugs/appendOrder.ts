@@ -80,7 +80,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     what: 'Metadata sends a producer without idempotence to the new leader while it has batches in flight',
     changes: [
       {
-        file: 'node/frontends/kafka/leaderPins.ts',
+        file: 'node/log/append/leaderPins.ts',
         find: 'return found[0]?.nodeId;',
         replace: 'return undefined;',
       },

@@ -1,7 +1,7 @@
 /**
  * Merges single PUTs of many connections into record batches, and appends these as an idempotent
- * producer of this node: in order, several in flight, and repeated across rolls, leader changes and
- * lost answers until their time is over. A batch is sent at the end of the turn if nothing is in
+ * producer of this node: in order, several in flight, and retried across rolls, leader changes and
+ * lost responses until their time is over. A batch is sent at the end of the turn if nothing is in
  * flight and nobody is awaited (gathering.ts), or when it is full; meanwhile, the next one fills. A
  * single PUT needs no object, promise or closure: a group holds two arrays, of owners and of slots.
  */
@@ -13,8 +13,8 @@ import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { TopicRecord } from '../../state/types.ts';
-import { largerThanTopicTakes } from '../../log/append/recordLimit.ts';
-import { conformBatch } from '../../log/append/topicPolicy.ts';
+import { largerThanTopicTakes } from './recordLimit.ts';
+import { conformBatch } from './topicPolicy.ts';
 import { Gathering } from './gathering.ts';
 import { PutProducer } from './putProducer.ts';
 import type { PutGroup, PutOwner, PutServices } from './putProducer.ts';
@@ -44,7 +44,7 @@ export class PutMerger {
     return puts;
   }
 
-  /** Whether no PUT is waiting for its answer. */
+  /** Whether no PUT is waiting for its response. */
   get isIdle(): boolean {
     for (const topic of this.#topics.values()) if (!topic.isIdle) return false;
     return true;
@@ -146,7 +146,7 @@ export class TopicPuts {
 
   /**
    * Takes a record, `length` bytes of `source` from `start`, and copies it. `owner` gets one
-   * answer.
+   * response.
    */
   put(
     source: Uint8Array,

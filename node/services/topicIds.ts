@@ -2,14 +2,14 @@
  * The ids by which Kafka's clients name topics: 16 bytes, half of them from the cluster's id, so
  * that a client notices another cluster, and half the topic's own id, which is never used again.
  */
-import { NO_UUID } from '../../../protocol/kafka/fields.ts';
-import type { Router } from '../../log/router.ts';
+import { NO_UUID } from '../../protocol/kafka/fields.ts';
+import type { Router } from '../log/router.ts';
 
 const HALF_DIGITS = NO_UUID.length / 2;
 
 export class TopicIds {
   readonly #router: Router;
-  /** Names by id, as they were when somebody asked last. */
+  /** Names by id, as of the last lookup. */
   #names = new Map<number, string>();
   #namesAt = -1;
 

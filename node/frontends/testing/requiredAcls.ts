@@ -1,26 +1,16 @@
 /**
- * What each request of a client needs: the only place that says it, for all protocols. A new
- * request without an entry does not compile. An empty list is for everybody. What creates, deletes,
- * alters or operates something is a change, which the audit log names.
+ * The ACLs that each binary request and text command must require. Tests hold the services to this
+ * table, and a new request without an entry does not compile.
  */
-import { showPattern } from '../../base/access.ts';
-import type { Access, AccessRule, Operation, Resource } from '../../base/access.ts';
-import { quoted } from '../../base/quoting.ts';
-import type { ApiName } from '../../protocol/client/apis.ts';
-import type { AnyRequest } from '../../protocol/client/frames.ts';
-import type { TextCommand } from '../../protocol/text.ts';
-
-export type Needs = readonly Access[];
+import type { Access, Operation, Resource } from '../../../base/access.ts';
+import type { ApiName } from '../../../protocol/client/apis.ts';
+import type { AnyRequest } from '../../../protocol/client/frames.ts';
+import type { TextCommand } from '../../../protocol/text.ts';
+import type { Needs } from '../../security/authorizer.ts';
 
 type RequestOf<Name extends ApiName> = Extract<AnyRequest, { readonly name: Name }>['request'];
 
 const NOTHING: Needs = [];
-const CHANGES: ReadonlySet<Operation> = new Set<Operation>([
-  'Create',
-  'Delete',
-  'Alter',
-  'Operate',
-]);
 
 function on(resource: Exclude<Resource, 'cluster'>, operation: Operation, name: string): Access {
   return { operation, resource, name };
@@ -43,7 +33,7 @@ function topics(operation: Operation, named: readonly { readonly topic: string }
 const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Needs } = {
   Handshake: () => NOTHING,
   Authenticate: () => NOTHING,
-  // Without names, the answer has what the caller may describe (guard.ts).
+  // Without names, the response has what the caller may describe.
   Metadata: ({ topics: names = [] }) => names.map((name) => on('topic', 'Describe', name)),
   ListGroups: () => NOTHING,
   // An id alone allows nothing.
@@ -90,69 +80,13 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   DecommissionNode: () => OPERATE_CLUSTER,
 };
 
-/** What the change is about, where the need does not say it. */
-const SUBJECTS: { readonly [Name in ApiName]?: (request: RequestOf<Name>) => string } = {
-  SealUnclean: ({ segmentId }) => `segment ${segmentId}`,
-  MarkDiskLost: ({ diskId }) => `disk ${diskId}`,
-  TransferLeadership: ({ nodeId }) => `node ${nodeId ?? 'any'}`,
-  PutUser: ({ name }) => `user ${name}`,
-  DeleteUser: ({ name }) => `user ${name}`,
-  AlterRules: ({ add, remove }) =>
-    [
-      ...remove.map((rule) => `-${showRule(rule)}`),
-      ...add.map((rule) => `+${showRule(rule)}`),
-    ].join(', '),
-  AlterUserLimits: ({ principal, changes }) => `limits of ${principal} ${JSON.stringify(changes)}`,
-  DecommissionNode: ({ nodeId, isLeaving }) => `node ${nodeId}${isLeaving ? '' : ' stays'}`,
-};
-
-function showRule(rule: AccessRule): string {
-  const { principal, effect, operation, resource } = rule;
-  const names = resource === 'cluster' ? '' : ` ${showPattern(rule)}`;
-  return `${principal} ${effect} ${operation} ${resource}${names}`;
-}
-
 /** A request in either protocol. */
 export type ClientCall = AnyRequest | TextCommand;
-
-export function nameOf(call: ClientCall): string {
-  return 'name' in call ? call.name : call.type;
-}
-
-/** What comes before it is known who sends the requests. */
-const SIGN_IN: ReadonlySet<string> = new Set<ApiName | TextCommand['type']>([
-  'Handshake',
-  'Authenticate',
-  'AUTH',
-]);
-
-export function isSigningIn(call: ClientCall): boolean {
-  return SIGN_IN.has(nameOf(call));
-}
-
-/** The one topic that a request of the kinds that come often is about; null for all others. */
-export function topicOf(call: ClientCall): string | null {
-  if ('type' in call) return call.type === 'GET' ? call.topic : null;
-  if (call.name === 'Produce' || call.name === 'GetNext') return call.request.topic;
-  const [first, second] = call.name === 'Fetch' ? call.request.partitions : [];
-  return first === undefined || second !== undefined ? null : first.topic;
-}
 
 /** What somebody must be allowed to do for a request. */
 export function needsOf(call: ClientCall): Needs {
   if ('type' in call) return needsOfText(call);
   return (REQUESTS[call.name] as (request: unknown) => Needs)(call.request);
-}
-
-/** What a request changes, for the audit log; null if it changes nothing but records. */
-export function changeOf(call: ClientCall): string | null {
-  const change = needsOf(call).find(({ operation }) => CHANGES.has(operation));
-  if (change === undefined) return null;
-  if (change.resource !== 'cluster') return `${change.resource} ${quoted(change.name)}`;
-  const subject = 'name' in call ? SUBJECTS[call.name] : undefined;
-  return subject === undefined
-    ? 'the cluster'
-    : (subject as (request: unknown) => string)((call as AnyRequest).request);
 }
 
 function needsOfText(command: TextCommand): Needs {

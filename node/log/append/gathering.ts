@@ -1,17 +1,17 @@
 /**
  * Lets the next batch of PUTs wait a moment for the clients that were just answered.
  *
- * Clients that wait for each answer would otherwise form two halves that take turns. Each half
+ * Clients that wait for each response would otherwise form two halves that take turns. Each half
  * would wait for the other's batch, and each batch costs messages and syncs. So a batch waits for
  * the connections that have lately sent their next PUT promptly. It waits for no others.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
 
-/** The longest wait, counted from the answers, apart from the time that they take themselves. */
+/** The longest wait, counted from the responses, apart from the time that they take themselves. */
 export const GATHER_MS_MAX = 5;
 /** A timer of one millisecond may fire at once. */
 const TIMER_MS_MIN = 2;
-/** What it takes to write an answer and to read the next PUT, and the most for all of them. */
+/** What it takes to write a response and to read the next PUT, and the most for all of them. */
 const TURN_AROUND_MS = 0.03;
 export const TURN_AROUNDS_MS_MAX = 10;
 /** A connection is waited for after so many prompt PUTs in a row. */
@@ -19,7 +19,7 @@ export const PROMPT_COUNT_MIN = 3;
 
 /** How one connection sends its PUTs. Only `Gathering` uses the fields. */
 export class PutHabit {
-  /** The wait after its last answer, until it sends its next PUT. */
+  /** The wait after its last response, until it sends its next PUT. */
   round: Round | null = null;
   promptCount = 0;
 }
@@ -42,7 +42,7 @@ export class Gathering {
     this.#onOver = onOver;
   }
 
-  /** These connections have got their answers to a batch that left at `startMs`. */
+  /** These connections have got their responses to a batch that left at `startMs`. */
   answered(owners: readonly { readonly habit: PutHabit }[], startMs: number): void {
     this.end();
     const nowMs = this.#clock.monotonicMs();

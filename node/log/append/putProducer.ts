@@ -8,19 +8,19 @@ import { isLasting } from '../../../base/lastingFailure.ts';
 import { PIPELINE_WINDOW_MAX, ProducerPipeline } from '../../../protocol/producerPipeline.ts';
 import type { Sending } from '../../../protocol/producerPipeline.ts';
 import { stampProducer } from '../../../protocol/producerStamp.ts';
-import type { ProducerIds } from '../../log/append/producerIds.ts';
-import type { AppendQueues } from '../../log/append/appendQueues.ts';
-import type { PartitionName, Router } from '../../log/router.ts';
+import type { ProducerIds } from './producerIds.ts';
+import type { AppendQueues } from './appendQueues.ts';
+import type { PartitionName, Router } from '../router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { PutHabit } from './gathering.ts';
 
-/** How long to wait for an answer before a batch is sent again. */
+/** How long to wait for a response before a batch is sent again. */
 const ATTEMPT_MS_MAX = 5000;
 const RETRY_MS_MIN = 5;
 const RETRY_MS_MAX = 200;
 const EXPIRY_CHECK_MS = 250;
 
-/** The owner of a PUT gets the answer, together with the number that it gave. */
+/** The owner of a PUT gets the response, together with the number that it gave. */
 export interface PutOwner {
   readonly habit: PutHabit;
   put(slot: number, error: WalrusError | null): void;

@@ -1,0 +1,83 @@
+/**
+ * The client at the other end of a connection. A front end authenticates it and passes it to the
+ * services, which decide what it may do.
+ */
+import { WalrusError } from '../../base/errors.ts';
+import type { ByteStream } from '../../base/network.ts';
+import type { ApiName } from '../../protocol/client/apis.ts';
+import { Authenticator } from './authenticator.ts';
+import type { Caller } from './authorizer.ts';
+import { callerOf } from './authorizer.ts';
+import { ConnectionQuota } from './quotas/connectionQuota.ts';
+import type { QuotaOwner } from './quotas/connectionQuota.ts';
+import type { Security } from './security.ts';
+
+/** What the audit log calls a request. */
+export type RequestName = ApiName | 'AlterCluster';
+
+export interface PrincipalOptions extends QuotaOwner {
+  /** The listener that the client connected to; null for the default one. */
+  readonly listener: string | null;
+}
+
+export class Principal {
+  readonly #security: Security;
+  #hasCaughtUp = false;
+  readonly caller: Readonly<Caller>;
+  readonly authenticator: Authenticator;
+  readonly quota: ConnectionQuota;
+  readonly listener: string | null;
+  /** For the audit log: what the client's protocol calls requests, where that differs. */
+  requestNames: Readonly<Partial<Record<RequestName, string>>> = {};
+
+  constructor(
+    security: Security,
+    peer: Pick<ByteStream, 'remoteAddress' | 'security'>,
+    options: PrincipalOptions,
+  ) {
+    const caller = callerOf(peer);
+    this.#security = security;
+    this.caller = caller;
+    this.authenticator = new Authenticator(caller, security.passwords, security.authorizer.audit);
+    this.quota = new ConnectionQuota(security, caller, options);
+    this.listener = options.listener;
+  }
+
+  /**
+   * Returns why the connection must close, or null. Its user was deleted and the name is in use
+   * again, so a client that knows the new password gets in by reconnecting.
+   */
+  expiry(): WalrusError | null {
+    const { user, account } = this.caller;
+    if (account?.isRevoked !== true || !this.#security.authorizer.isEnforced) return null;
+    if (!this.#security.hasUser(user)) return null;
+    const message = `The user ${user} has been replaced: connect and authenticate again`;
+    return new WalrusError('CONNECTION_FAILED', message);
+  }
+
+  /** Returns a retriable error while a denial might be wrong: clients treat denials as final. */
+  uncertainty(): WalrusError | null {
+    if (!this.#security.authorizer.isEnforced) return null;
+    this.#hasCaughtUp ||= this.#security.hasCaughtUp();
+    if (this.#hasCaughtUp) return this.expiry();
+    const message = 'Cannot check the ACLs: this node is starting and may lack the latest ones';
+    return new WalrusError('METADATA_UNAVAILABLE', `${message}, try again`);
+  }
+
+  /** Counts the connection. Returns an error if it exceeds the user's connection quota. */
+  overload(what: string): WalrusError | null {
+    const overload = this.quota.refusal();
+    if (overload === null) return null;
+    const { user, address } = this.caller;
+    const on = 'limit of connections';
+    this.#security.authorizer.audit.record({
+      event: 'refusal',
+      user,
+      address,
+      outcome: 'refused',
+      what,
+      on,
+    });
+    return overload;
+  }
+}

@@ -1,0 +1,130 @@
+/** Managing users, ACLs and quotas. */
+import type {
+  AccessRule,
+  Operation,
+  Resource,
+  ScramVerifier,
+  UserRecord,
+} from '../../base/access.ts';
+import { OPERATIONS, isAbsent, showPattern } from '../../base/access.ts';
+import type { AlterRulesRequest } from '../../protocol/client/alterRules.ts';
+import type { AlterUserLimitsRequest } from '../../protocol/client/alterUserLimits.ts';
+import type { ListRulesResponse } from '../../protocol/client/listRules.ts';
+import type { ListUserLimitsResponse } from '../../protocol/client/listUserLimits.ts';
+import { onCluster } from '../security/guard.ts';
+import type { Principal } from '../security/principal.ts';
+import type { CredentialChanges } from './admin/accessAdmin.ts';
+import { retryConflicts } from './admin/retryConflicts.ts';
+import { Service } from './service.ts';
+
+const DESCRIBE = [onCluster('Describe')];
+/** Whoever has this can grant anything to anyone. */
+const ALTER = onCluster('Alter');
+
+/** A user's SCRAM iterations for each hash; null if there is no such credential. */
+export type CredentialInfo = Readonly<Record<keyof CredentialChanges, number | null>>;
+
+export interface AclEditor {
+  list(): Promise<ListRulesResponse>;
+  /** @throws {WalrusError} CONFLICT on a concurrent change, unless conflicts are retried. */
+  alter(
+    request: AlterRulesRequest,
+    options?: { readonly retriesConflicts: boolean },
+  ): Promise<void>;
+}
+
+export class AccessService extends Service {
+  /** Lists what the principal may do with a resource, for display; nothing without Describe. */
+  operations(principal: Principal, resource: Resource, name: string): readonly Operation[] {
+    const permits = (operation: Operation): boolean =>
+      this.guard.permits(principal, { operation, resource, name });
+    return permits('Describe') ? OPERATIONS.filter((each) => each !== 'All').filter(permits) : [];
+  }
+
+  /** Describes all users, sorted by name. */
+  async users(principal: Principal): Promise<ReadonlyMap<string, CredentialInfo>> {
+    this.guard.authorize(principal, 'ListUsers', DESCRIBE);
+    const users = [...(await this.backend.access.users()).values()];
+    users.sort((a, b) => (a.name < b.name ? -1 : 1));
+    return new Map(
+      users.map(({ name, sha256, sha512 }) => [
+        name,
+        { sha256: iterationsOf(sha256), sha512: iterationsOf(sha512) },
+      ]),
+    );
+  }
+
+  async putUser(principal: Principal, user: UserRecord): Promise<void> {
+    const audited = this.guard.authorizeChange(principal, 'PutUser', ALTER);
+    await audited(() => this.backend.access.putUser(user), `user ${user.name}`);
+  }
+
+  async deleteUser(principal: Principal, name: string): Promise<void> {
+    const audited = this.guard.authorizeChange(principal, 'DeleteUser', ALTER);
+    await audited(() => this.backend.access.deleteUser(name), `user ${name}`);
+  }
+
+  /** Opens a user's credentials, to change single mechanisms. */
+  credentialEditor(
+    principal: Principal,
+    name: string,
+    request: 'PutUser' | 'DeleteUser',
+  ): { alter(changes: CredentialChanges): Promise<void> } {
+    const audited = this.guard.authorizeChange(principal, request, ALTER);
+    const { access } = this.backend;
+    return {
+      alter: (changes) =>
+        audited(() => retryConflicts(() => access.alterCredentials(name, changes)), `user ${name}`),
+    };
+  }
+
+  async acls(principal: Principal): Promise<ListRulesResponse> {
+    this.guard.authorize(principal, 'ListRules', DESCRIBE);
+    return await this.backend.access.listRules();
+  }
+
+  aclEditor(principal: Principal): AclEditor {
+    const audited = this.guard.authorizeChange(principal, 'AlterRules', ALTER);
+    const { access } = this.backend;
+    return {
+      list: () => access.listRules(),
+      alter(request, options) {
+        const change = (): Promise<void> => access.alterRules(request);
+        const subject = [
+          ...request.remove.map((rule) => `-${showRule(rule)}`),
+          ...request.add.map((rule) => `+${showRule(rule)}`),
+        ].join(', ');
+        return audited(
+          options?.retriesConflicts === true ? () => retryConflicts(change) : change,
+          subject,
+        );
+      },
+    };
+  }
+
+  async quotas(principal: Principal): Promise<ListUserLimitsResponse> {
+    this.guard.authorize(principal, 'ListUserLimits', DESCRIBE);
+    return await this.backend.access.listUserLimits();
+  }
+
+  quotaEditor(principal: Principal): { alter(request: AlterUserLimitsRequest): Promise<void> } {
+    const audited = this.guard.authorizeChange(principal, 'AlterUserLimits', ALTER);
+    return {
+      alter: (request) =>
+        audited(
+          () => this.backend.access.alterUserLimits(request),
+          `limits of ${request.principal} ${JSON.stringify(request.changes)}`,
+        ),
+    };
+  }
+}
+
+function iterationsOf(verifier: ScramVerifier): number | null {
+  return isAbsent(verifier) ? null : verifier.iterations;
+}
+
+function showRule(rule: AccessRule): string {
+  const { principal, effect, operation, resource } = rule;
+  const names = resource === 'cluster' ? '' : ` ${showPattern(rule)}`;
+  return `${principal} ${effect} ${operation} ${resource}${names}`;
+}

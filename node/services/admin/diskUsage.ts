@@ -1,0 +1,62 @@
+/** Measures what each partition occupies on this node's disk. */
+import type { PartitionName } from '../../log/router.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
+import { isMember } from '../../state/queries.ts';
+import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
+import type { Backend } from '../backend.ts';
+import type { PartitionSelection } from '../partitionSelection.ts';
+import { selectPartitions } from '../partitionSelection.ts';
+
+/** How long leaders may take to confirm the ends from which the lag follows. */
+const CONFIRM_MS_MAX = 500;
+
+export interface DiskUsage {
+  readonly diskId: string;
+  /** null if the disk has failed. */
+  readonly space: { readonly totalBytes: number; readonly usableBytes: number } | null;
+  readonly partitions: readonly (PartitionName & ReturnType<typeof usageOf>)[];
+}
+
+/** Describes the selected partitions of which this disk has a replica. */
+export async function diskUsage(
+  { context: { parts }, router, fetcher }: Backend,
+  topics: PartitionSelection,
+): Promise<DiskUsage> {
+  const { diskId } = parts.self;
+  if (parts.storage.problem?.code === 'DISK_FAILED') return { diskId, space: null, partitions: [] };
+  const held = selectPartitions(router.metadata, topics).flatMap(({ record, ...name }) =>
+    record !== undefined && segmentsHere(parts, record).length > 0 ? { ...name, record } : [],
+  );
+  const ends = await fetcher.watermarks.confirm(held, CONFIRM_MS_MAX);
+  const partitions = held.map(({ record, ...name }, index) => ({
+    ...name,
+    ...usageOf(parts, record, ends[index]?.highWatermark ?? 0),
+  }));
+  const { usedBytes, roomBytes } = parts.space.look();
+  return {
+    diskId,
+    space: { totalBytes: usedBytes + roomBytes, usableBytes: roomBytes },
+    partitions,
+  };
+}
+
+function segmentsHere({ metadata, self }: NodeParts, record: PartitionRecord): SegmentRecord[] {
+  return record.segments
+    .flatMap((id) => metadata.metadata.segments.get(id) ?? [])
+    .filter((segment) => isMember(segment, self.diskId));
+}
+
+/** The lag counts the committed records that this node should have and lacks. */
+function usageOf(
+  parts: NodeParts,
+  record: PartitionRecord,
+  highWatermark: number,
+): { partitionSize: number; offsetLag: number } {
+  const usage = { partitionSize: 0, offsetLag: 0 };
+  for (const { segmentId, baseOffset, endOffset } of segmentsHere(parts, record)) {
+    const replica = parts.host.replica(segmentId);
+    usage.partitionSize += replica?.sizeBytes ?? 0;
+    usage.offsetLag += Math.max(0, (endOffset ?? highWatermark) - (replica?.tail ?? baseOffset));
+  }
+  return usage;
+}

@@ -1,0 +1,122 @@
+/**
+ * Assembles what the services are built on. Nothing here authorizes: these parts also serve the
+ * requests that other nodes have authorized and forwarded.
+ */
+import { SharedCursors } from '../coordinators/cursors/sharedCursors.ts';
+import { CommittedOffsets } from '../coordinators/groups/committedOffsets.ts';
+import { DescribedMembers } from '../coordinators/groups/describedMembers.ts';
+import { GroupCoordinator } from '../coordinators/groups/groupCoordinator.ts';
+import { GroupExpiry } from '../coordinators/groups/groupExpiry.ts';
+import { Membership } from '../coordinators/groups/membership.ts';
+import { OffsetCommitter } from '../coordinators/groups/offsetCommitter.ts';
+import { GroupLag } from '../coordinators/lag/groupLag.ts';
+import { AppendQueues } from '../log/append/appendQueues.ts';
+import { Appender } from '../log/append/appender.ts';
+import { LeaderPins } from '../log/append/leaderPins.ts';
+import { serveLeaderProducers } from '../log/append/leaderProducers.ts';
+import { ProducerIds } from '../log/append/producerIds.ts';
+import { PutMerger } from '../log/append/putMerger.ts';
+import type { PutServices } from '../log/append/putProducer.ts';
+import { Fetcher } from '../log/read/fetcher.ts';
+import { LogReader } from '../log/read/logReader.ts';
+import { OffsetLookup } from '../log/read/offsetLookup.ts';
+import { Progress } from '../log/read/progress.ts';
+import { Router } from '../log/router.ts';
+import type { ServerContext } from '../start/serverContext.ts';
+import { AccessAdmin } from './admin/accessAdmin.ts';
+import { ClusterAdmin } from './admin/clusterAdmin.ts';
+import { DescribeService } from './admin/describeService.ts';
+import { NodesAdmin } from './admin/nodesAdmin.ts';
+import { RecordDeletion } from './admin/recordDeletion.ts';
+import { ReplicaVerification } from './admin/replicaVerification.ts';
+import { TopicAdmin } from './admin/topicAdmin.ts';
+import { TopicWatch } from './admin/topicWatch.ts';
+
+export class Backend {
+  readonly context: ServerContext;
+  readonly router: Router;
+  readonly appender: Appender;
+  readonly merger: PutMerger;
+  readonly pins: LeaderPins;
+  readonly producerIds: ProducerIds;
+  readonly fetcher: Fetcher;
+  readonly offsets: OffsetLookup;
+  readonly cursors: SharedCursors;
+  readonly committed: CommittedOffsets;
+  readonly coordinator: GroupCoordinator;
+  readonly membership: Membership;
+  readonly lag: GroupLag;
+  readonly describe: DescribeService;
+  readonly watch: TopicWatch;
+  readonly topics: TopicAdmin;
+  readonly deletion: RecordDeletion;
+  readonly access: AccessAdmin;
+  readonly cluster: ClusterAdmin;
+  readonly nodes: NodesAdmin;
+  readonly verification: ReplicaVerification;
+  readonly #queues: AppendQueues;
+  readonly #expiry: GroupExpiry;
+
+  /** @param answer - Reports the outcome of a batch of merged values to their writers. */
+  constructor(context: ServerContext, answer: PutServices['answer']) {
+    const { parts, clock } = context;
+    const router = new Router(parts);
+    const reading = {
+      context,
+      router,
+      reader: new LogReader(context, router),
+      progress: new Progress(parts),
+    };
+    this.context = context;
+    this.router = router;
+    this.#expiry = new GroupExpiry(context);
+    const committer = new OffsetCommitter(parts.metadata, this.#expiry, (commits) => ({
+      type: 'CommitPositions',
+      commits,
+    }));
+    this.committed = new CommittedOffsets(context, router, committer);
+    this.coordinator = new GroupCoordinator(context, this.#expiry);
+    this.producerIds = new ProducerIds(parts.metadata, clock);
+    serveLeaderProducers(context);
+    this.#queues = new AppendQueues(context, router);
+    this.appender = new Appender(context, router, this.#queues);
+    this.topics = new TopicAdmin(context, router);
+    this.offsets = new OffsetLookup(reading);
+    this.cursors = new SharedCursors({ ...reading, committer });
+    this.describe = new DescribeService(context, router);
+    this.fetcher = new Fetcher(reading);
+    this.deletion = new RecordDeletion(reading, this.offsets);
+    this.access = new AccessAdmin(parts.metadata);
+    this.cluster = new ClusterAdmin(context);
+    this.nodes = new NodesAdmin(context);
+    const members = new DescribedMembers(context, router, this.coordinator);
+    this.lag = new GroupLag({ ...reading, members });
+    this.merger = new PutMerger({
+      context,
+      router,
+      producerIds: this.producerIds,
+      queues: this.#queues,
+      answer,
+    });
+    this.membership = new Membership(router, this.coordinator);
+    this.watch = new TopicWatch(context);
+    this.verification = new ReplicaVerification(context, router);
+    this.pins = new LeaderPins(context);
+  }
+
+  /** Whether no append is pending. */
+  get isIdle(): boolean {
+    return this.merger.isIdle && this.#queues.isIdle;
+  }
+
+  /** Fails pending requests. */
+  stop(): void {
+    this.merger.stop();
+    this.#queues.stop();
+    this.pins.stop();
+    this.cursors.stop();
+    this.coordinator.stop();
+    this.#expiry.stop();
+    this.lag.stop();
+  }
+}

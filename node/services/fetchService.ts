@@ -1,0 +1,87 @@
+/** Reading records and looking up offsets. */
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { FetchRequest, FetchResponse, FetchResult } from '../../protocol/client/fetch.ts';
+import type { NextTaker } from '../coordinators/cursors/handed.ts';
+import { asWalrusError } from '../log/append/appender.ts';
+import { leaderProducers } from '../log/append/leaderProducers.ts';
+import type { Fetcher } from '../log/read/fetcher.ts';
+import type { Reservation } from '../log/read/responseBudget.ts';
+import type { PartitionName } from '../log/router.ts';
+import type { ProducerEntry } from '../replication/producerEntry.ts';
+import { onTopic, onTopics } from '../security/guard.ts';
+import type { Principal } from '../security/principal.ts';
+import { PartitionOffsets } from './partitionOffsets.ts';
+import { Service } from './service.ts';
+
+type WantedRecords = Parameters<Fetcher['fetch']>[0];
+
+export class FetchService extends Service {
+  /** Reads partitions, if the principal may read all of them. */
+  async all(
+    principal: Principal,
+    request: FetchRequest,
+    reservation: Reservation,
+  ): Promise<FetchResponse> {
+    this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
+    return await this.backend.fetcher.fetch(request, reservation);
+  }
+
+  /** Reads partitions. Denials and retriable failures are results of single partitions. */
+  async each(
+    principal: Principal,
+    request: WantedRecords,
+    reservation: Reservation,
+  ): Promise<readonly FetchResult[]> {
+    const denials = request.partitions.map(({ topic }) =>
+      this.guard.denial(principal, 'Fetch', [onTopic('Read', topic)]),
+    );
+    const partitions = request.partitions.filter((_, index) => denials[index] === null);
+    // There is nothing to wait for if every partition is denied.
+    const maxWaitMs = denials.length > 0 && partitions.length === 0 ? 0 : request.maxWaitMs;
+    const { results } = await this.backend.fetcher
+      .fetch({ ...request, maxWaitMs, partitions }, reservation)
+      .catch((error: unknown) => {
+        if (!isWalrusError(error) || !error.retriable) throw error;
+        return { results: partitions.map((): FetchResult => error) };
+      });
+    const read = results.values();
+    return denials.map(
+      (denial) =>
+        denial ??
+        read.next().value ??
+        new WalrusError('SHUTTING_DOWN', 'The connection is closing'),
+    );
+  }
+
+  /**
+   * Takes the next record of a topic's shared cursor. Calls for a topic that this node knows are
+   * served in order. The taker gets all failures.
+   */
+  next(principal: Principal, topic: string, taker: NextTaker): void {
+    const { router, cursors, context } = this.backend;
+    const denial = this.guard.denial(principal, 'GetNext', [onTopic('Read', topic)]);
+    const known = router.knownTopic(topic);
+    if (denial !== null) taker.done(denial, null);
+    else if (known !== undefined) cursors.next(known, taker);
+    else {
+      router
+        .findTopic(topic)
+        .then(
+          (found) => cursors.next(found, taker),
+          (error: unknown) => taker.done(asWalrusError(error), null),
+        )
+        .catch((bug: unknown) => context.onBug(bug));
+    }
+  }
+
+  offsets(principal: Principal, name: PartitionName): PartitionOffsets {
+    this.guard.authorize(principal, 'ListOffsets', [onTopic('Describe', name.topic)]);
+    return new PartitionOffsets(this.backend, name);
+  }
+
+  /** Lists a partition's idempotent producers. As on Kafka, this needs the same ACL as a fetch. */
+  async producers(principal: Principal, name: PartitionName): Promise<ProducerEntry[]> {
+    this.guard.authorize(principal, 'Fetch', [onTopic('Read', name.topic)]);
+    return await leaderProducers(this.backend, name);
+  }
+}

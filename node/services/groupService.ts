@@ -1,0 +1,193 @@
+/** Listing, describing and deleting groups. */
+import { sleep } from '../../base/clock.ts';
+import { WalrusError } from '../../base/errors.ts';
+import { SHARED_GROUP } from '../../base/groupId.ts';
+import { quoted } from '../../base/quoting.ts';
+import type { NodeId } from '../../base/units.ts';
+import type { DescribeGroupResponse } from '../../protocol/client/describeGroup.ts';
+import type {
+  FetchPositionsRequest,
+  FetchPositionsResponse,
+} from '../../protocol/client/fetchPositions.ts';
+import type { ListGroupsResponse } from '../../protocol/client/listGroups.ts';
+import { decodeMembers } from '../coordinators/groups/classic/storedMembers.ts';
+import { groupNotFound } from '../coordinators/groups/committedOffsets.ts';
+import { checkGroupLevel } from '../coordinators/groups/groupLevel.ts';
+import type { GroupDescription } from '../coordinators/groups/types.ts';
+import type { PartitionName } from '../log/router.ts';
+import type { Audited } from '../security/guard.ts';
+import { onGroup } from '../security/guard.ts';
+import type { Principal } from '../security/principal.ts';
+import { checkLevel } from '../state/featureLevel.ts';
+import { groupRecordOf, hasGroup } from '../state/groupQueries.ts';
+import type { Metadata } from '../state/types.ts';
+import { subscriptionOf } from './admin/subscriptions.ts';
+import { Service } from './service.ts';
+
+/** How many groups are listed without yielding to other work. */
+const SLICE_COUNT = 5000;
+const DELETED = { offset: null, text: '', leaderEpoch: -1 };
+
+export interface ListedGroup extends Pick<GroupDescription, 'state' | 'protocolType'> {
+  readonly name: string;
+}
+
+/** What Describe on one group allows. */
+export interface GroupView {
+  /** @throws {WalrusError} FEATURE_UNAVAILABLE */
+  coordinator(): { readonly nodeId: NodeId; readonly address: string } | null;
+  /**
+   * null if the group does not exist.
+   * @throws {WalrusError} NOT_LEADER except on the coordinator.
+   */
+  members(): Promise<GroupDescription | null>;
+  /** The committed offsets by topic and partition. Every node has them. */
+  offsets(): Promise<ReturnType<Metadata['groups']['get']>>;
+}
+
+export class GroupService extends Service {
+  /** Lists the groups with committed offsets that the principal may see. */
+  async list(principal: Principal): Promise<ListGroupsResponse> {
+    this.guard.authorize(principal, 'ListGroups', []);
+    return { groups: this.#visible(principal, (await this.backend.committed.list()).groups) };
+  }
+
+  /** Lists the groups that this node coordinates and that the principal may see. */
+  async listCoordinated(principal: Principal): Promise<readonly ListedGroup[]> {
+    this.guard.authorize(principal, 'ListGroups', []);
+    const { context, coordinator, router } = this.backend;
+    await router.barrier();
+    const { groups, coordinators, groupMembers } = router.metadata;
+    const names = [...new Set([...groups.keys(), ...coordinators.keys(), ...groupMembers.keys()])];
+    const listed = [];
+    for (let at = 0; at < names.length; at += SLICE_COUNT) {
+      if (at > 0) await sleep(context.clock, 0);
+      const nodeOf = coordinator.placement();
+      const own = names
+        .slice(at, at + SLICE_COUNT)
+        .filter((name) => name !== SHARED_GROUP && nodeOf(name) === context.parts.self.nodeId);
+      for (const name of this.#visible(principal, own)) {
+        const { state, protocolType } =
+          coordinator.describe(name) ??
+          decodeMembers(router.metadata.groupMembers.get(name)) ??
+          this.#empty(name);
+        listed.push({ name, state, protocolType });
+      }
+    }
+    return listed;
+  }
+
+  #visible(principal: Principal, groups: readonly string[]): string[] {
+    return groups.filter((name) => this.guard.permits(principal, onGroup('Describe', name)));
+  }
+
+  /** Describes a group's members and lag. */
+  async describe(principal: Principal, group: string): Promise<DescribeGroupResponse> {
+    this.guard.authorize(principal, 'DescribeGroup', [onGroup('Describe', group)]);
+    return await this.backend.lag.describe(group);
+  }
+
+  async offsets(
+    principal: Principal,
+    request: FetchPositionsRequest,
+  ): Promise<FetchPositionsResponse> {
+    this.guard.authorize(principal, 'FetchPositions', [onGroup('Describe', request.group)]);
+    return await this.backend.committed.fetch(request);
+  }
+
+  /** Opens a group for describing. It need not exist. */
+  view(principal: Principal, group: string): GroupView {
+    this.guard.authorize(principal, 'FetchPositions', [onGroup('Describe', group)]);
+    const { coordinator, describe, router } = this.backend;
+    return {
+      coordinator() {
+        checkLevel('NameCoordinator', router.metadata.featureLevel);
+        checkGroupLevel(router.metadata, group);
+        const node = router.metadata.nodes.get(coordinator.nodeOf(group));
+        if (node === undefined) return null;
+        return { nodeId: node.nodeId, address: describe.addressOf(node, principal.listener) };
+      },
+      members: () => this.#load(group),
+      async offsets() {
+        await router.barrier();
+        return router.metadata.groups.get(group);
+      },
+    };
+  }
+
+  /** Deletes a group. If it has members, only its committed offsets are deleted. */
+  async delete(principal: Principal, group: string): Promise<void> {
+    await this.#deletion(principal, group)(() => this.backend.committed.delete(group));
+  }
+
+  /** Deletes a group, on its coordinator. @throws {WalrusError} CONFLICT if it has members. */
+  async deleteEmpty(principal: Principal, group: string): Promise<void> {
+    await this.#deletion(
+      principal,
+      group,
+    )(async () => {
+      if ((await this.#existing(group)).state !== 'Empty') throw notEmpty(group);
+      await this.backend.committed.delete(group);
+    });
+  }
+
+  /**
+   * Deletes committed offsets in topics that no member subscribes to, on the coordinator.
+   * @returns the outcome for each partition.
+   */
+  async deleteOffsets(
+    principal: Principal,
+    group: string,
+    partitions: readonly PartitionName[],
+  ): Promise<readonly ('deleted' | 'unknown' | 'subscribed')[]> {
+    const { coordinator, router } = this.backend;
+    return await this.#deletion(
+      principal,
+      group,
+    )(async () => {
+      const found = await this.#existing(group);
+      if (found.state !== 'Empty' && found.protocolType !== 'consumer') throw notEmpty(group);
+      const isSubscribed = subscriptionOf(found);
+      const outcomes = partitions.map((name) => {
+        if (!router.knowsPartition(name)) return 'unknown';
+        return isSubscribed(name.topic) ? 'subscribed' : 'deleted';
+      });
+      const deleted = partitions
+        .filter((_, index) => outcomes[index] === 'deleted')
+        .map((name) => ({ ...name, ...DELETED }));
+      if ((await coordinator.commit(group, null, deleted)) !== null) throw notCoordinator(group);
+      return outcomes;
+    });
+  }
+
+  #deletion(principal: Principal, group: string): Audited {
+    return this.guard.authorizeChange(principal, 'DeleteGroup', onGroup('Delete', group));
+  }
+
+  async #existing(group: string): Promise<GroupDescription> {
+    const found = await this.#load(group);
+    if (found === null) throw groupNotFound(group);
+    return found;
+  }
+
+  async #load(group: string): Promise<GroupDescription | null> {
+    const { coordinator, router } = this.backend;
+    if (!(await coordinator.load(group))) throw notCoordinator(group);
+    if (!hasGroup(router.metadata, group)) return null;
+    return coordinator.describe(group) ?? this.#empty(group);
+  }
+
+  #empty(group: string): GroupDescription {
+    const { protocolType } = groupRecordOf(this.backend.router.metadata, group);
+    return { state: 'Empty', protocolType, protocol: '', members: [] };
+  }
+}
+
+function notCoordinator(group: string): WalrusError {
+  return new WalrusError('NOT_LEADER', `This node does not coordinate group ${quoted(group)}`);
+}
+
+function notEmpty(group: string): WalrusError {
+  const details = { problem: 'NOT_EMPTY' };
+  return new WalrusError('CONFLICT', `Group ${quoted(group)} has members`, { details });
+}

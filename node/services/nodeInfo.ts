@@ -1,0 +1,64 @@
+/** What a front end may know without a principal: public facts, and hints for scheduling. */
+import { isWalrusError } from '../../base/errors.ts';
+import type { NodeId } from '../../base/units.ts';
+import type { ScramMath } from '../../protocol/scram.ts';
+import { raisedFrameLimit } from '../log/append/recordLimit.ts';
+import type { PartitionName } from '../log/router.ts';
+import { defaultReplication } from '../state/queries.ts';
+import type { Metadata } from '../state/types.ts';
+import type { Backend } from './backend.ts';
+import { TopicIds } from './topicIds.ts';
+
+const CATCH_UP_MS = 1000;
+
+/** The part of the metadata that needs no ACL. */
+export type PublicMetadata = Pick<Metadata, 'nodes' | 'featureLevel' | 'topicDefaults' | 'config'>;
+
+export class NodeInfo {
+  readonly #backend: Backend;
+  readonly nodeId: NodeId;
+  readonly topicIds: TopicIds;
+  /** null: this node has no password authentication. */
+  readonly scram: ScramMath | null;
+
+  constructor(backend: Backend, scram: ScramMath | null) {
+    this.#backend = backend;
+    this.nodeId = backend.context.parts.self.nodeId;
+    this.topicIds = new TopicIds(backend.router);
+    this.scram = scram;
+  }
+
+  get clusterId(): string {
+    return this.#backend.context.parts.identity.clusterId;
+  }
+
+  get metadata(): PublicMetadata {
+    return this.#backend.router.metadata;
+  }
+
+  get defaultReplicationFactor(): number {
+    return defaultReplication(this.#backend.router.metadata).replicas;
+  }
+
+  /** The largest frame that any topic's record limit calls for. */
+  get raisedFrameBytes(): number {
+    return raisedFrameLimit(this.#backend.context);
+  }
+
+  /** Whether requests for a partition start without waiting for metadata. Not for responses. */
+  knowsPartition(name: PartitionName): boolean {
+    return this.#backend.router.knowsPartition(name);
+  }
+
+  /** Waits for all changes made through other nodes. @throws {WalrusError} METADATA_UNAVAILABLE */
+  barrier(): Promise<void> {
+    return this.#backend.router.barrier();
+  }
+
+  /** As `barrier`, but settles for local state when there is no quorum. */
+  async catchUp(): Promise<void> {
+    await this.#backend.context.parts.metadata.barrier(CATCH_UP_MS).catch((error: unknown) => {
+      if (!isWalrusError(error)) throw error;
+    });
+  }
+}

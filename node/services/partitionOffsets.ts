@@ -1,0 +1,75 @@
+/** Offset lookups in one partition. Each segment is one leader epoch (KIP-320). */
+import type { Offset } from '../../base/units.ts';
+import type { ListOffsetsRequest, ListOffsetsResponse } from '../../protocol/client/listOffsets.ts';
+import { leaderEpochOf } from '../../protocol/recordBatch.ts';
+import type { TimedOffset } from '../log/read/recordScan.ts';
+import type { PartitionName } from '../log/router.ts';
+import { partitionRecord, segmentContaining } from '../state/queries.ts';
+import type { Metadata } from '../state/types.ts';
+import type { Backend } from './backend.ts';
+
+const NO_EPOCH = -1;
+
+interface EpochEnd {
+  readonly leaderEpoch: number;
+  readonly endOffset: number;
+}
+
+/** What Describe on a topic allows for one of its partitions. */
+export class PartitionOffsets {
+  readonly #backend: Backend;
+  readonly #name: PartitionName;
+
+  constructor(backend: Backend, { topic, partition }: PartitionName) {
+    this.#backend = backend;
+    this.#name = { topic, partition };
+  }
+
+  at(at: ListOffsetsRequest['at']): Promise<ListOffsetsResponse> {
+    return this.#backend.offsets.list({ ...this.#name, at });
+  }
+
+  /** The first record whose timestamp is at least this. */
+  since(timestampMs: number): Promise<TimedOffset | null> {
+    return this.#backend.offsets.since(this.#name, timestampMs);
+  }
+
+  /** The record with the largest timestamp. */
+  newest(): Promise<TimedOffset | null> {
+    return this.#backend.offsets.newest(this.#name);
+  }
+
+  /** The epoch in which the record at an offset was written, or will be. */
+  epochAt(at: Offset): number {
+    const segment = segmentContaining(this.#backend.router.metadata, this.#name, at);
+    return segment === undefined ? NO_EPOCH : leaderEpochOf(segment.segmentId);
+  }
+
+  /** @returns null for an unknown epoch. */
+  async endOfEpoch(epoch: number): Promise<EpochEnd | null> {
+    const { router, offsets } = this.#backend;
+    await router.findPartition(this.#name);
+    if (epoch < 0) return null;
+    const past = endOfPastEpoch(router.metadata, this.#name, epoch);
+    if (past !== null) return past;
+    // After this, the node knows every epoch that the client can have seen.
+    const { logEndOffset, highWatermark } = await offsets.end(this.#name);
+    const endOffset = logEndOffset ?? highWatermark;
+    const current = this.epochAt(endOffset) === epoch ? { leaderEpoch: epoch, endOffset } : null;
+    return endOfPastEpoch(router.metadata, this.#name, epoch) ?? current;
+  }
+}
+
+/** An epoch ends where the next one begins. @returns null if no later epoch is known. */
+function endOfPastEpoch(metadata: Metadata, name: PartitionName, epoch: number): EpochEnd | null {
+  const { segments = [], logStartOffset = 0 } =
+    partitionRecord(metadata, name.topic, name.partition) ?? {};
+  const position = segments.findLastIndex((id) => leaderEpochOf(id) <= epoch);
+  const [id, nextId] = [segments[position], segments[position + 1]];
+  const next = nextId === undefined ? undefined : metadata.segments.get(nextId);
+  if (next === undefined) return null;
+  return {
+    leaderEpoch: id === undefined ? epoch : leaderEpochOf(id),
+    endOffset: Math.max(next.baseOffset, logStartOffset),
+  };
+}

@@ -1,0 +1,82 @@
+/** A front end needs no authorization code: every method of every service checks its principal. */
+import { beforeAll, expect, jest, test } from '@jest/globals';
+import { isWalrusError } from '../../base/errors.ts';
+import { SILENT } from '../../base/log.ts';
+import { SeededRandom } from '../../base/random.ts';
+import { SecuredNode, math } from '../frontends/testing/securedNode.ts';
+import { NO_METRICS } from '../metrics/metrics.ts';
+import { AuditLog } from '../security/auditLog.ts';
+import { Principal } from '../security/principal.ts';
+import { securityOf } from '../security/security.ts';
+import { SimClock, SimProcess } from '../sim/simProcess.ts';
+import type { Backend } from './backend.ts';
+import { Service } from './service.ts';
+import { servicesOf } from './services.ts';
+
+const NAME = { topic: 'orders', partition: 0 };
+const REQUEST = { ...NAME, group: 'readers', topics: [], positions: [], partitions: [NAME] };
+/** Methods that are open to everyone, and show only what the principal may see. */
+const OPEN = [
+  'produce.newProducer',
+  'topics.list',
+  'groups.list',
+  'groups.listCoordinated',
+  'access.operations',
+];
+/** Methods that report a denial as a result, and have tests of their own in access.test.ts. */
+const DENYING_BY_RESULT = ['fetch.each', 'fetch.next'];
+
+let node: SecuredNode;
+beforeAll(async () => {
+  node = await new SecuredNode('on').start();
+});
+
+test('no service touches the backend for a principal without ACLs', async () => {
+  const parts = node.cluster.machines[0]!.parts!;
+  const clock = new SimClock(node.cluster.scheduler, new SimProcess(), { offsetMs: 0 });
+  const security = securityOf(
+    parts,
+    { clock, metrics: NO_METRICS },
+    {
+      mode: 'on',
+      superUsers: [],
+      scram: math,
+      random: new SeededRandom(1),
+      audit: new AuditLog(SILENT, clock),
+    },
+  );
+  const peer = { remoteAddress: 'client:1', security: { certificateName: 'ann' } };
+  const principal = new Principal(security, peer, {
+    listener: null,
+    resumed: jest.fn(),
+    slowed: jest.fn(),
+  });
+  // Any use of this backend is a TypeError.
+  const services = servicesOf({ context: { parts } } as unknown as Backend, security);
+  const outcomes = new Map<string, unknown>();
+  for (const [name, service] of Object.entries(services)) {
+    if (!(service instanceof Service)) continue;
+    for (const method of Object.getOwnPropertyNames(Object.getPrototypeOf(service))) {
+      const call = (Reflect.get(service, method) as (...all: unknown[]) => unknown).bind(
+        service,
+        principal,
+      );
+      if (method !== 'constructor') outcomes.set(`${name}.${method}`, await isDenied(call));
+    }
+  }
+  const notDenied = [...outcomes].filter(([, denied]) => denied === false).map(([name]) => name);
+  expect(notDenied.sort()).toEqual([...OPEN, ...DENYING_BY_RESULT].sort());
+  expect(outcomes.size).toBeGreaterThan(40);
+});
+
+/** The second argument of a method is a name or a request. */
+async function isDenied(call: (...rest: unknown[]) => unknown): Promise<boolean> {
+  for (const argument of ['orders', REQUEST, { topics: ['orders'] }]) {
+    try {
+      await call(argument, 'PutUser');
+    } catch (error) {
+      if (isWalrusError(error, 'NOT_AUTHORIZED')) return true;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,45 @@
+/**
+ * Everything that a front end can do (ADR 0210). Each method takes a principal, authorizes it, and
+ * throws NOT_AUTHORIZED or does the work. Where a request has several steps, the method returns a
+ * handle that offers only what was authorized. A handle lasts for one request.
+ */
+import { Guard } from '../security/guard.ts';
+import type { Security } from '../security/security.ts';
+import type { FrontendContext } from '../start/serverContext.ts';
+import { AccessService } from './accessService.ts';
+import type { Backend } from './backend.ts';
+import { ClusterService } from './clusterService.ts';
+import { FetchService } from './fetchService.ts';
+import { GroupService } from './groupService.ts';
+import { MemberService } from './memberService.ts';
+import { NodeInfo } from './nodeInfo.ts';
+import { ProduceService } from './produceService.ts';
+import { TopicService } from './topicService.ts';
+
+export interface Services {
+  readonly context: FrontendContext;
+  readonly node: NodeInfo;
+  readonly produce: ProduceService;
+  readonly fetch: FetchService;
+  readonly topics: TopicService;
+  readonly members: MemberService;
+  readonly groups: GroupService;
+  readonly cluster: ClusterService;
+  readonly access: AccessService;
+}
+
+/** Creates the services of a node. */
+export function servicesOf(backend: Backend, { authorizer, passwords }: Security): Services {
+  const guard = new Guard(authorizer);
+  return {
+    context: backend.context,
+    node: new NodeInfo(backend, passwords?.math ?? null),
+    produce: new ProduceService(backend, guard),
+    fetch: new FetchService(backend, guard),
+    topics: new TopicService(backend, guard),
+    members: new MemberService(backend, guard),
+    groups: new GroupService(backend, guard),
+    cluster: new ClusterService(backend, guard),
+    access: new AccessService(backend, guard),
+  };
+}

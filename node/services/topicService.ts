@@ -1,0 +1,156 @@
+/** Describing, creating, altering and deleting topics. */
+import { WalrusError } from '../../base/errors.ts';
+import type { TopicSettings } from '../../base/topicSettings.ts';
+import { offset } from '../../base/units.ts';
+import type { AlterTopicRequest } from '../../protocol/client/alterTopic.ts';
+import type { AwaitTopicRequest } from '../../protocol/client/awaitTopic.ts';
+import type { CreateTopicRequest, CreateTopicResponse } from '../../protocol/client/createTopic.ts';
+import type { DeleteRecordsResponse } from '../../protocol/client/deleteRecords.ts';
+import type {
+  DescribeSettingsRequest,
+  DescribeSettingsResponse,
+} from '../../protocol/client/describeSettings.ts';
+import type { DescribeTopicResponse } from '../../protocol/client/describeTopic.ts';
+import type { MetadataRequest, MetadataResponse } from '../../protocol/client/metadata.ts';
+import { checkTopicName } from '../../protocol/topicName.ts';
+import type { Reservation } from '../log/read/responseBudget.ts';
+import type { PartitionName } from '../log/router.ts';
+import { onCluster, onTopic } from '../security/guard.ts';
+import type { Principal } from '../security/principal.ts';
+import type { Replication, TopicRecord } from '../state/types.ts';
+import { Service } from './service.ts';
+import type { TopicView } from './topicView.ts';
+import { viewOf } from './topicView.ts';
+
+type TopicSpec = Omit<CreateTopicRequest, 'name'>;
+
+/** What Create on one topic allows. */
+export interface TopicCreator {
+  /** The topic's replication, if it exists as far as this node knows. */
+  existing(): Replication | undefined;
+  /** Validates only. */
+  check(spec: TopicSpec): Promise<Replication>;
+  create(spec: TopicSpec): Promise<CreateTopicResponse>;
+}
+
+/** What Alter on one topic allows, or on the cluster for its topic defaults. */
+export interface TopicEditor {
+  /** The topic after all changes so far; null for the cluster's defaults. */
+  current(): Promise<TopicRecord | null>;
+  alter(
+    change: Omit<AlterTopicRequest, 'name'>,
+    options?: { readonly isOnlyChecked: boolean },
+  ): Promise<void>;
+}
+
+export class TopicService extends Service {
+  /** Describes the nodes and the named topics; without names, all that the principal may see. */
+  async metadata(principal: Principal, request: MetadataRequest): Promise<MetadataResponse> {
+    const needs = (request.topics ?? []).map((name) => onTopic('Describe', name));
+    this.guard.authorize(principal, 'Metadata', needs);
+    const topics = request.topics ?? this.#visible(principal);
+    return await this.backend.describe.metadata({ topics }, principal.listener);
+  }
+
+  /** Lists the topics that the principal may see, by name. */
+  list(principal: Principal): readonly TopicView[] {
+    this.guard.authorize(principal, 'Metadata', []);
+    return this.#visible(principal).map((name) => viewOf(this.backend, name));
+  }
+
+  #visible(principal: Principal): string[] {
+    const names = [...this.backend.router.metadata.topics.keys()];
+    return names.filter((name) => this.guard.permits(principal, onTopic('Describe', name))).sort();
+  }
+
+  /** Opens a topic for describing. It need not exist. */
+  view(principal: Principal, name: string): TopicView {
+    this.guard.authorize(principal, 'Metadata', [onTopic('Describe', name)]);
+    return viewOf(this.backend, name);
+  }
+
+  async describe(principal: Principal, name: string): Promise<DescribeTopicResponse> {
+    this.guard.authorize(principal, 'DescribeTopic', [onTopic('Describe', name)]);
+    return await this.backend.describe.topic(name);
+  }
+
+  /** Describes the settings in effect. The cluster's defaults are public. */
+  async settings(
+    principal: Principal,
+    request: DescribeSettingsRequest,
+  ): Promise<DescribeSettingsResponse> {
+    const needs = request.topic === undefined ? [] : [onTopic('Describe', request.topic)];
+    this.guard.authorize(principal, 'DescribeSettings', needs);
+    return await this.backend.describe.settings(request);
+  }
+
+  /** Returns the configs that are set on the topic itself. */
+  async overrides(principal: Principal, name: string): Promise<TopicSettings> {
+    this.guard.authorize(principal, 'DescribeSettings', [onTopic('Describe', name)]);
+    checkTopicName(name);
+    return (await this.backend.router.findTopic(name)).settings;
+  }
+
+  async awaitChange(
+    principal: Principal,
+    request: AwaitTopicRequest,
+    reservation: Reservation,
+  ): Promise<void> {
+    this.guard.authorize(principal, 'AwaitTopic', [onTopic('Describe', request.topic)]);
+    await this.backend.watch.changed(request, reservation);
+  }
+
+  creator(principal: Principal, name: string): TopicCreator {
+    const audited = this.guard.authorizeChange(principal, 'CreateTopic', onTopic('Create', name));
+    const { router, topics } = this.backend;
+    return {
+      existing: () => router.knownTopic(name)?.replication,
+      check: (spec) => topics.check({ ...spec, name }),
+      create: (spec) => audited(() => topics.create({ ...spec, name })),
+    };
+  }
+
+  /** @param name - undefined for the cluster's defaults. */
+  editor(principal: Principal, name: string | undefined): TopicEditor {
+    const access = name === undefined ? onCluster('Alter') : onTopic('Alter', name);
+    const audited = this.guard.authorizeChange(principal, 'AlterTopic', access);
+    const { router, topics } = this.backend;
+    return {
+      async current() {
+        await router.barrier();
+        return name === undefined ? null : await router.findTopic(name);
+      },
+      alter: (change, options) => audited(() => topics.alter({ ...change, name }, options)),
+    };
+  }
+
+  /** @returns the id of the deleted topic. */
+  async delete(principal: Principal, name: string): Promise<number> {
+    const audited = this.guard.authorizeChange(principal, 'DeleteTopic', onTopic('Delete', name));
+    return await audited(() => this.backend.topics.delete(name));
+  }
+
+  /** Deletes the records before an offset, or before the high watermark. */
+  async deleteRecords(
+    principal: Principal,
+    { topic, partition }: PartitionName,
+    before: number | 'latest',
+  ): Promise<DeleteRecordsResponse> {
+    const audited = this.guard.authorizeChange(
+      principal,
+      'DeleteRecords',
+      onTopic('Delete', topic),
+    );
+    const { router, offsets, deletion } = this.backend;
+    return await audited(async () => {
+      await router.findPartition({ topic, partition });
+      const at =
+        before === 'latest'
+          ? (await offsets.list({ topic, partition, at: { type: before } })).offset
+          : before;
+      if (at < 0)
+        throw new WalrusError('OFFSET_OUT_OF_RANGE', `Cannot delete records before offset ${at}`);
+      return await deletion.delete({ topic, partition, beforeOffset: offset(at) });
+    });
+  }
+}

@@ -1,0 +1,59 @@
+/** A read-only handle on one topic. */
+import type { NodeId } from '../../base/units.ts';
+import type { TopicInfo } from '../../protocol/client/metadata.ts';
+import type { SegmentRecord, TopicRecord } from '../state/types.ts';
+import type { Backend } from './backend.ts';
+
+/** What Describe on one topic allows. */
+export interface TopicView {
+  readonly name: string;
+  /** Whether the topic exists, as far as this node knows. */
+  isKnown(): boolean;
+  /** Waits for metadata if the topic is not known. @throws {WalrusError} TOPIC_NOT_FOUND */
+  find(): Promise<TopicRecord>;
+  /** undefined if this node does not know the topic. */
+  layout(): TopicLayout | undefined;
+  /** The newest segments of a partition, oldest first. */
+  segments(partition: number, countMax: number): readonly SegmentStatus[];
+}
+
+export interface TopicLayout extends TopicInfo {
+  readonly partitions: readonly (TopicInfo['partitions'][number] & {
+    readonly replicaNodes: readonly NodeId[];
+    /** The node that non-idempotent producers must keep writing through (O5). */
+    readonly pinnedNode: NodeId | undefined;
+  })[];
+}
+
+export interface SegmentStatus extends SegmentRecord {
+  readonly damagedNodes: readonly NodeId[];
+}
+
+/** Opens a topic that the caller has authorized. */
+export function viewOf({ router, describe, pins, context }: Backend, name: string): TopicView {
+  return {
+    name,
+    isKnown: () => router.knownTopic(name) !== undefined,
+    find: () => router.findTopic(name),
+    layout() {
+      const topic = router.knownTopic(name);
+      if (topic === undefined) return undefined;
+      const info = describe.topicInfo(topic);
+      const partitions = info.partitions.map((each) => ({
+        ...each,
+        replicaNodes:
+          router.metadata.segments.get(each.segmentId)?.ensemble.map(({ nodeId }) => nodeId) ?? [],
+        pinnedNode: pins.nodeOf(topic.topicId, each.partition),
+      }));
+      return { ...info, partitions };
+    },
+    segments: (partition, countMax) =>
+      (router.knownTopic(name)?.partitions[partition]?.segments ?? [])
+        .slice(-countMax)
+        .flatMap((id) => router.metadata.segments.get(id) ?? [])
+        .map((each) => ({
+          ...each,
+          damagedNodes: context.parts.session.damagedNodes(each.segmentId),
+        })),
+  };
+}
