@@ -69,7 +69,9 @@ test('the causes of several nodes are told, and one that they share only once', 
     }
     stopped({ isHostSilent: true, goneByMs: null })(cluster);
   });
-  expect(message).toContain('hear from the host h3 of sea-3; see kubectl describe node h3. sea-1');
+  expect(message).toContain(
+    'contact with the host h3 of sea-3; see kubectl describe node h3. sea-1',
+  );
   expect(message.match(/has failed/g)).toHaveLength(1);
 });
 

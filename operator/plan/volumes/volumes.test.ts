@@ -268,7 +268,9 @@ test('the only node keeps its volume, and the condition says how to replace it',
   const steps = changeVolumes(situation);
   expect(steps.flatMap(({ risky, departure }) => risky ?? departure ?? [])).toEqual([]);
   const [finding] = steps.flatMap(({ findings = [] }) => findings);
-  expect(finding?.message).toMatch(/^Node 1 has the only replica of its records\. Set spec.replicas to 3/);
+  expect(finding?.message).toMatch(
+    /^Node 1 has the only replica of its records\. Set spec.replicas to 3/,
+  );
 });
 
 describe('the former disk of a node that got a new volume', () => {
