@@ -8,7 +8,7 @@ import { loadCommand } from './command.ts';
 import type { Command } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { dispatch } from './dispatch.ts';
-import { cliDocument } from './output/help.ts';
+import { cliDocument, overview } from './output/help.ts';
 import { DevCluster } from './dev/devCluster.ts';
 import { checkPorts } from './dev/ports.ts';
 import { completeLine } from './parsing/completion.ts';
@@ -122,6 +122,16 @@ describe('the command line', () => {
     expect(given('topic', 'create', 't', '-h')).toEqual([['t'], { help: [] }]);
     expect(given('put', 't', '-n', '3')).toEqual([['t', '-n', '3'], {}]);
     expect(given('topic', 'create', '-n')).toEqual([['-n'], {}]);
+  });
+
+  test('takes --bootstrap-server for --addr', () => {
+    expect(parse('topic', 'list', '--bootstrap-server=a:1').flags.get('addr')).toEqual(['a:1']);
+  });
+
+  test('lists each command once, under its heading', () => {
+    const help = overview(COMMANDS);
+    expect(help).toContain('\n\nConsumer groups:\n  group list ');
+    expect(help.match(/(?<=^ {2}).+?(?= {2})/gm)).toEqual(COMMANDS.map(({ name }) => name));
   });
 
   test('takes choices in any case', () => {

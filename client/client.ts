@@ -86,7 +86,7 @@ export class Client {
   }
 
   /**
-   * Reads topics together with all other members of a group, which share the partitions.
+   * Joins a consumer group, and reads the partitions assigned to this member.
    * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED; FEATURE_UNAVAILABLE
    *   while a node runs an earlier version.
    */
@@ -107,10 +107,10 @@ export class Client {
   }
 
   /**
-   * Closes everything: flushes the producers, commits the positions of the consumers' groups, and
-   * ends the connections. If records could not be stored, no positions are committed.
+   * Flushes the producers, commits offsets and closes the connections. If any record failed, no
+   * offsets are committed.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
-   *   positions not committed.
+   *   offsets not committed.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = timeoutMsOf(options);

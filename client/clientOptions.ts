@@ -19,17 +19,17 @@ import type { TlsOptions } from './net/tlsOptions.ts';
 export interface ClientOptions {
   /** `host:port` of one or more nodes. The client learns the others from them. */
   readonly addresses: readonly string[];
-  /** Signs in with this name. Needs `password`. */
+  /** Authenticates as this user. Needs `password`. */
   readonly user?: string;
-  /** The password of `user`. A function is asked for each new connection. */
+  /** The password of `user`. A function is called for each new connection. */
   readonly password?: string | (() => string | Promise<string>);
   /** The name of the program, for the nodes' logs. */
   readonly clientName?: string;
-  /** The time to connect to one node, default 3 s. */
+  /** Connection timeout per node, default 3 s. */
   readonly connectTimeoutMs?: number;
-  /** The time for a request with all its attempts, default 15 s. */
+  /** Request timeout, including retries, default 15 s. */
   readonly requestTimeoutMs?: number;
-  /** How long to try requests while no node has ever answered, default `requestTimeoutMs`. */
+  /** Request timeout until a node first responds, default `requestTimeoutMs`. */
   readonly firstContactMs?: number;
   /** Whether and how to use TLS, default false. */
   readonly tls?: boolean | TlsOptions;
@@ -60,7 +60,7 @@ const ADDRESS: Kind = {
 
 /** Checked by `credentialsOf`, whose message does not have the value. */
 const ANYTHING: Kind = { wanted: 'a string or a function', accepts: () => true };
-/** The options for signing in. */
+/** The options for authentication. */
 export const CREDENTIALS = { user: NON_EMPTY_STRING, password: ANYTHING } as const;
 
 const OPTIONS: OptionsOf<ClientOptions> = {

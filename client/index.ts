@@ -59,7 +59,7 @@ export type { NewTopic, TopicChanges } from './admin/topics.ts';
 export type { UserQuotas, QuotaUpdates, QuotaValues } from './admin/quotas.ts';
 
 /**
- * Connects to a cluster. Returns at once; the first request finds a node that answers.
+ * Connects to a cluster. Returns immediately; the first request opens a connection.
  * @throws {WalrusError} INVALID_CONFIG
  */
 export async function connect(options: ClientOptions): Promise<Client> {
@@ -74,11 +74,11 @@ export function textFailure(reply: Extract<TextReply, { type: 'ERR' }>): WalrusE
 
 /** How to connect with the text protocol. */
 export interface TextOptions {
-  /** The time for each reply in ms, default 15 s. */
+  /** Response timeout in ms, default 15 s. */
   readonly timeoutMs?: number;
   /** Whether and how to use TLS, default false. */
   readonly tls?: boolean | TlsOptions;
-  /** Signs in with this name. Needs `password` and `tls`, because the password is sent. */
+  /** Authenticates as this user. Needs `password` and `tls`, because the password is sent. */
   readonly user?: string;
   /** The password of `user`, or a function that returns it. */
   readonly password?: ClientOptions['password'];

@@ -25,7 +25,7 @@ export type TextRequest =
 /** A decoded reply. */
 export type TextReply =
   | Exclude<ParsedReply, { type: 'VALUE' }>
-  /** What GET answers. */
+  /** The response to GET. */
   | { readonly type: 'VALUE'; readonly payload: Buffer };
 
 const TYPE = oneOf(...TEXT_COMMANDS.filter((word) => word !== 'AUTH'));

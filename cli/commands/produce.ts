@@ -13,6 +13,7 @@ import { partitionHint, unknownFlag } from '../parsing/parse.ts';
 import { ProgressLine } from '../output/progress.ts';
 import { RecordCutter } from '../input/recordCutter.ts';
 import { encodingOf } from '../input/textEncoding.ts';
+import { noteStalls } from '../output/stallNote.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { unlessAborted, untilAborted } from '../input/untilAborted.ts';
 import { delimiterBytes, progressText } from '../parsing/values.ts';
@@ -97,7 +98,11 @@ export const produce: CommandBody = {
       onSlow: () => output.note(WAITING),
       giveUp: () => producer.abort(new WalrusError('TIMED_OUT', GIVEN_UP)),
     });
+    const stopNoting = noteStalls(output, () =>
+      producer.bufferedBytes > 0 ? counts().records : null,
+    );
     const failure = await sendAndClose(context, producer);
+    stopNoting();
     stopWatching();
     progress.end();
     if (failure !== null) throw withCounts(failure, producer.counts);

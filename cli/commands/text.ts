@@ -4,6 +4,7 @@ import type { TextReply } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf } from '../command.ts';
 import { EXIT } from '../output/output.ts';
+import { noteStalls } from '../output/stallNote.ts';
 import { firstReachable } from '../reachable.ts';
 
 type TextRequest = Parameters<ReturnType<typeof connectText>['send']>[0];
@@ -82,10 +83,9 @@ export const put: CommandBody = {
   flags: {},
   async run(context) {
     const payload = Buffer.from(context.args.slice(1).join(' '));
-    return show(
-      context,
-      await ask(context, { type: 'PUT', topic: argumentOf(context, 0), payload }),
-    );
+    const reply = ask(context, { type: 'PUT', topic: argumentOf(context, 0), payload });
+    const stopNoting = noteStalls(context.output, () => (context.signal.aborted ? null : 0));
+    return show(context, await reply.finally(stopNoting));
   },
 };
 

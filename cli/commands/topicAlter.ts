@@ -2,6 +2,7 @@
 import type { CommandBody, CommandContext } from '../command.ts';
 import { integerOf, isGiven } from '../command.ts';
 import { SETTING_FLAGS, SETTING_VALUES, frameRemark, settingsOf } from '../topicSettings.ts';
+import { retentionRemarks } from '../retentionRemark.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
 export const topicAlter: CommandBody = {
@@ -44,6 +45,8 @@ export const topicAlter: CommandBody = {
     const what = topic === null ? 'the defaults of all topics' : `topic ${topic}`;
     context.output.result({ topic, settings, partitions }, `changed ${what}`);
     await remarkOnFrames(context, topic);
+    for (const remark of await retentionRemarks(admin, topic, settings))
+      context.output.warn(remark);
     return undefined;
   },
 };

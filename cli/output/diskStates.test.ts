@@ -17,9 +17,9 @@ test.each<[Partial<DiskStatus>, string]>([
   [{ secondsUntilFull: 26 * 3600 }, '12.3 GB free, full in 26 hours'],
   [
     { space: 'Low', freeBytes: 9e6, secondsUntilFull: 130 },
-    'nearly full, 9.0 MB free, full in 2 minutes',
+    'nearly full, 9.0 MB free + reserve, full in 2 minutes',
   ],
-  [{ space: 'Full', freeBytes: 0, secondsUntilFull: 0 }, 'FULL, 0 B free'],
+  [{ space: 'Full', freeBytes: 0, secondsUntilFull: 0 }, 'FULL, 0 B free + reserve'],
   [{ isSlow: true, syncMs: 400 }, '12.3 GB free, slow (400 ms for a sync)'],
 ])('diskText() of %j', (change, text) => {
   expect(diskText({ ...DISK, ...change })).toBe(text);

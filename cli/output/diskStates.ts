@@ -36,7 +36,8 @@ export function diskText(disk: DiskStatus | undefined): string {
   if (disk === undefined) return '';
   const { space, freeBytes, secondsUntilFull, isSlow, syncMs } = disk;
   const parts = { Enough: [], Low: ['nearly full'], Full: ['FULL'] }[space] as string[];
-  parts.push(`${sizeText(freeBytes)} free`);
+  // On a tight disk, the reserve explains why `df` shows more.
+  parts.push(`${sizeText(freeBytes)} free${space === 'Enough' ? '' : ' + reserve'}`);
   if (space !== 'Full' && secondsUntilFull !== null) {
     parts.push(`full in ${spanText(secondsUntilFull)}`);
   }

@@ -1,4 +1,4 @@
-/** Users and access rules, as programs write them and as requests carry them. */
+/** Users and ACLs, as programs write them and as requests carry them. */
 import { ANY, OPERATIONS, RESOURCES, ruleProblem, userNameProblem } from '../../base/access.ts';
 import type { AccessRule, ScramVerifier, UserRecord } from '../../base/access.ts';
 import {
@@ -22,13 +22,13 @@ import type { ClientWorld } from '../world.ts';
 /** A user, or a new password for one. */
 export interface NewUser {
   readonly name: string;
-  /** It stays in this process: the cluster gets what checks it. */
+  /** Never sent: the cluster receives only SCRAM credentials. */
   readonly password: string;
 }
 
-/** A rule to add or to remove. */
+/** An ACL to add or remove. */
 export interface AclOptions {
-  /** The name of a user, or `*` for everybody. */
+  /** The name of a user, or `*` for all users. */
   readonly principal: string;
   readonly resource: AccessRule['resource'];
   /** Of the topic or group; `*` for all of them. The cluster has none. */
@@ -36,11 +36,11 @@ export interface AclOptions {
   /** `prefix`: every name that begins with `name`. Default `literal`. */
   readonly pattern?: AccessRule['pattern'];
   readonly operation: AccessRule['operation'];
-  /** A rule that denies wins over all that allow. Default `allow`. */
+  /** Deny takes precedence over allow. Default `allow`. */
   readonly effect?: AccessRule['effect'];
 }
 
-/** Changes of the access rules, which take effect together. */
+/** ACL changes, applied atomically. */
 export interface AclChanges {
   readonly add?: readonly AclOptions[];
   readonly remove?: readonly AclOptions[];
@@ -65,7 +65,7 @@ const RULE: OptionsOf<AclOptions> = {
   },
 };
 
-/** Each rule is checked by itself. */
+/** Each ACL is validated separately. */
 const RULES: Kind = listOf('ACLs', { wanted: 'an ACL', accepts: () => true });
 
 const CHANGES: OptionsOf<AclChanges> = {
@@ -75,7 +75,7 @@ const CHANGES: OptionsOf<AclChanges> = {
 };
 
 /**
- * Makes what checks the password, for each mechanism.
+ * Derives the SCRAM credentials for each mechanism.
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function userToSend({ random, scram }: ClientWorld, user: NewUser): UserRecord {

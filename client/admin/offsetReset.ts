@@ -1,4 +1,4 @@
-/** Sets where a group continues to read, within the records that its topics hold. */
+/** Resets committed offsets, within the records that its topics hold. */
 import { checkOptions, NON_EMPTY_STRING, required, wholeNumber } from '../../base/arguments.ts';
 import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
@@ -11,9 +11,9 @@ import type { ConnectionPool } from '../net/pool.ts';
 import { START_AT, startPosition } from '../consumer/startPosition.ts';
 import type { StartAt, StartPosition } from '../consumer/startPosition.ts';
 
-/** Which positions of a group to set, and to which value. */
+/** Which committed offsets to reset, and to where. */
 export interface OffsetReset {
-  /** Default: every topic in which the group has positions. */
+  /** Default: every topic in which the group has committed offsets. */
   readonly topic?: string;
   /** Of `topic`; default: all. */
   readonly partition?: number;
@@ -43,7 +43,10 @@ export class OffsetResetter {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Sets all positions of a topic, or none. @returns the new ones. */
+  /**
+   * Sets all offsets of a topic, or none.
+   * @returns the new ones.
+   */
   async reset(options: OffsetReset): Promise<readonly Position[]> {
     const { topic, partition, to } = checkOptions(MOVE, options);
     const at = startPosition('option "to" of resetGroupOffsets()', to);

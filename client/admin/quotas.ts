@@ -1,26 +1,26 @@
-/** Limits of users, as programs write and read them, and as requests carry them. */
+/** Quotas, as programs write and read them, and as requests carry them. */
 import { USER_LIMITS } from '../../base/userLimits.ts';
 import type { UserLimitChanges } from '../../base/userLimits.ts';
 import type { ListUserLimitsResponse } from '../../protocol/client/listUserLimits.ts';
 import { numberOf, numbersToSend } from './namedNumbers.ts';
 
-/** How much of each node a user may take. */
+/** A user's quotas, enforced per node. */
 export interface QuotaValues {
-  /** What the user may send to a node in a second. */
+  /** The rate at which the user may send to a node. */
   readonly produceBytesPerSecond?: number | 'unlimited';
-  /** What the user may get from a node in a second. */
+  /** The rate at which the user may receive from a node. */
   readonly consumeBytesPerSecond?: number | 'unlimited';
   readonly requestsPerSecond?: number | 'unlimited';
-  /** With each node. */
+  /** Per node. */
   readonly connections?: number | 'unlimited';
 }
 
-/** Changes of limits: null goes back to the limit of `*`. */
+/** Quota changes. null restores the default. */
 export type QuotaUpdates = {
   readonly [Name in keyof QuotaValues]: QuotaValues[Name] | null;
 };
 
-/** The limits that are set for a user, or, as `*`, for each user without a limit. */
+/** The quotas set for a user. The user `*` holds the defaults. */
 export interface UserQuotas {
   readonly user: string;
   readonly quotas: QuotaValues;

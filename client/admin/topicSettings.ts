@@ -22,7 +22,7 @@ import { numberOf, numbersToSend } from './namedNumbers.ts';
 /** Configs by their Kafka names: `'compression.type': 'zstd'`. */
 type ConfigValues = { readonly [Name in TopicConfigName]?: string | number | boolean };
 
-/** Settings of a topic. Sizes in bytes, times in ms. */
+/** Topic configs. Sizes in bytes, times in ms. */
 export interface TopicConfigValues extends ConfigValues {
   /** How long a sealed segment is kept after it was sealed. */
   readonly retentionMs?: number | 'unlimited';
@@ -32,19 +32,19 @@ export interface TopicConfigValues extends ConfigValues {
   readonly segmentBytes?: number;
   /** A segment that has records is closed at this age. */
   readonly segmentMs?: number;
-  /** Larger records (key, value and headers) are refused. */
+  /** Larger records (key, value and headers) are rejected. */
   readonly maxRecordBytes?: number;
 }
 
-/** Changes of settings: null takes one back to the default. */
+/** Config changes. null restores the default. */
 export type TopicConfigUpdates = {
   readonly [Name in keyof TopicConfigValues]: TopicConfigValues[Name] | null;
 };
 
-/** A setting that holds. */
+/** A config's value and its source. */
 export interface DescribedConfig {
   readonly value: number | 'unlimited';
-  /** Set for the topic, for all topics of the cluster, or by nobody. */
+  /** A topic override, a cluster default or the built-in value. */
   readonly source: SettingSource;
   /**
    * The limit that really applies. Present only if it is lower than `value`: for `maxRecordBytes`,
@@ -57,7 +57,7 @@ export type DescribedConfigs = {
   readonly [Name in TopicSettingName]?: DescribedConfig;
 } & DescribedKafkaConfigs;
 
-/** The other configs that are set for a topic or for the cluster, by their Kafka names. */
+/** The other configs that are set, and always `segment.entries`, by their Kafka names. */
 type DescribedKafkaConfigs = {
   readonly [Name in TopicConfigName]?: { readonly value: string; readonly source: SettingSource };
 };

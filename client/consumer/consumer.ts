@@ -24,7 +24,7 @@ export interface PartitionPosition {
   readonly offset: Offset;
 }
 
-/** A position to commit. */
+/** An offset to commit. */
 export type OffsetCommit = Readonly<Record<keyof PartitionPosition, number>>;
 
 const PARTITION = wholeNumber(0, 2 ** 32 - 1);
@@ -104,8 +104,8 @@ export class Consumer {
   }
 
   /**
-   * Saves positions for the group, by default those after all returned records. The last commit
-   * wins, whichever consumer of the group it comes from. Positions may go back.
+   * Commits offsets, by default the current positions. The group's last commit wins, and offsets
+   * may move backward.
    * @param positions - The next record to read of each partition.
    * @throws {WalrusError} INVALID_CONFIG without a group.
    */
@@ -133,7 +133,7 @@ export class Consumer {
     }
   }
 
-  /** Commits the positions if there is a group, then ends. */
+  /** Commits offsets if there is a group, then closes. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.abort();

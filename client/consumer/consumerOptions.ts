@@ -31,8 +31,8 @@ export interface SkippedRecords {
 /** How to read. Sizes in bytes, times in ms. */
 export interface ReadingOptions {
   /**
-   * Where to begin if the group has no position. Default: earliest. With a time, no older record is
-   * returned, wherever it is in the topic.
+   * Where to start without a committed offset, like `auto.offset.reset`. Default: earliest. With a
+   * time, no older record is returned, wherever it is in the topic.
    */
   readonly from?: StartAt;
   /**
@@ -51,9 +51,9 @@ export interface ReadingOptions {
    * node may still arrive. Default 16 MiB.
    */
   readonly maxBufferedBytes?: number;
-  /** The most that one fetch asks for. Default 2 MiB. */
+  /** Maximum bytes per fetch. Default 2 MiB. */
   readonly fetchBytes?: number;
-  /** How long a node waits for new records before it answers. Default 5 s. */
+  /** How long a node waits for new records before it responds. Default 5 s. */
   readonly maxWaitMs?: number;
   readonly requestTimeoutMs?: number;
 }
@@ -64,12 +64,11 @@ export interface ConsumerOptions extends ReadingOptions {
   /** Default: all. */
   readonly partitions?: readonly number[];
   /**
-   * Where to stop: never (default), or at the last record that is committed when the consumer is
-   * created. If the end cannot be found out, the consumer still returns everything that it can
-   * read, and then throws an error.
+   * Where to stop: never (default), or at the high watermark as of the consumer's creation. If that
+   * is unavailable, the consumer returns what it can read and then throws.
    */
   readonly until?: 'never' | 'latest';
-  /** Continues at the committed positions of this group. */
+  /** Resumes from this group's committed offsets. */
   readonly group?: string;
 }
 

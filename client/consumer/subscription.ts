@@ -46,7 +46,7 @@ export interface TopicPosition {
   readonly offset: Offset;
 }
 
-/** A position to save. */
+/** An offset to commit. */
 export type TopicOffsetCommit = Omit<TopicPosition, 'offset'> & { readonly offset: number };
 
 const PARTITION = wholeNumber(0, 2 ** 32 - 1);
@@ -130,7 +130,7 @@ export class Subscription {
     this.#saveLater();
   }
 
-  /** The partitions that this member reads now, each with the next record to return. */
+  /** The current assignment, with the next offset to read in each partition. */
   get positions(): TopicPosition[] {
     return this.#reading.cursors.map(({ read: { topic, partition }, position: offset }) => ({
       ...{ topic, partition, offset },
@@ -138,8 +138,8 @@ export class Subscription {
   }
 
   /**
-   * Returns whole batches, in order within each partition, until `close`. A batch counts as read
-   * once the loop asks for the next one.
+   * Returns whole batches, in order within each partition, until `close`. A batch counts as
+   * processed once the loop requests the next one.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
@@ -153,8 +153,8 @@ export class Subscription {
   }
 
   /**
-   * Saves positions now, by default those after all returned records, also if the loop has not
-   * asked for more. Partitions that others read by now are left out.
+   * Commits offsets now, by default past every returned record, including the current one.
+   * Partitions that are no longer assigned are skipped.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE for records that were not returned yet.
    */
   async commit(positions: readonly TopicOffsetCommit[] = this.positions): Promise<void> {
@@ -174,13 +174,13 @@ export class Subscription {
     await this.#saveSurely(cursors, this.#options.requestTimeoutMs);
   }
 
-  /** Ends the loop after the record that it has got. Then call `close`. */
+  /** Ends the loop after the current record. Then call `close`. */
   stop(): void {
     this.#isStopped = true;
     this.#reading.ahead.stop();
   }
 
-  /** Saves the positions after the records that the program has finished, and leaves the group. */
+  /** Commits the offsets of processed records, and leaves the group. */
   async close(): Promise<void> {
     if (this.#isClosing || this.#isOver) return;
     this.#isClosing = true;
@@ -195,7 +195,7 @@ export class Subscription {
     }
   }
 
-  /** Ends without saving positions. Others get the partitions after the session time-out. */
+  /** Stops without committing. The group rebalances after the session timeout. */
   abort(): void {
     if (this.#isOver) return;
     this.#release();

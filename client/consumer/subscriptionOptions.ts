@@ -18,10 +18,10 @@ import type { StartPosition } from './startPosition.ts';
 
 /** The options of a subscription. Times in ms. */
 export interface SubscriptionOptions extends ReadingOptions {
-  /** Shares the partitions among all subscriptions with this name. */
+  /** The consumer group to join. */
   readonly group: string;
   readonly topics: readonly string[];
-  /** After this time without a sign of life, others get the partitions. Default 5 s. */
+  /** After this time without a heartbeat, the group rebalances. Default 5 s. */
   readonly sessionTimeoutMs?: number;
 }
 

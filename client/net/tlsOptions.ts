@@ -5,20 +5,15 @@ import { WalrusError } from '../../base/errors.ts';
 
 /** How to secure connections. Files are in PEM, and are read again for each new connection. */
 export interface TlsOptions {
-  /**
-   * The authorities (CA) of which one must have signed the certificates of the nodes. Without it,
-   * those that Node.js knows.
-   */
+  /** CA certificates for verifying the nodes. Default: the CAs that Node.js trusts. */
   readonly caFile?: string;
   /** The same as a text in PEM, instead of a file. */
   readonly ca?: string;
-  /** A certificate of the program, for nodes that ask for one. */
+  /** The client certificate for mTLS. */
   readonly certFile?: string;
   /** The private key of `certFile`. */
   readonly keyFile?: string;
-  /**
-   * The host name that the certificates of the nodes must have. Without it, that of each address.
-   */
+  /** The expected host name in node certificates. Default: the host of each address. */
   readonly serverName?: string;
 }
 

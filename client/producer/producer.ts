@@ -51,7 +51,7 @@ export class Producer {
   /**
    * Adds a record. It is NOT stored yet when this returns or its promise resolves: `flush`, `close`
    * and `deliver` wait for that. The bytes are copied.
-   * @returns undefined or, if the buffer is full, a promise to wait for before the next call.
+   * @returns undefined or, under backpressure, a promise to await before the next call.
    * @throws {WalrusError} TOO_LARGE; or the failure of an earlier record that was not reported
    *   otherwise.
    */
@@ -90,8 +90,8 @@ export class Producer {
   }
 
   /**
-   * Sends a record and resolves when it is stored. It never waits for room, so limit how many calls
-   * you make at once.
+   * Sends a record and resolves when it is stored. It applies no backpressure, so limit concurrent
+   * calls.
    * @throws {WalrusError} Why it is not stored. After TIMED_OUT, it may still be stored;
    *   `details.cause` has the code of the cause.
    */

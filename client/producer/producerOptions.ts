@@ -38,14 +38,14 @@ export interface ProducerOptions {
    * default).
    */
   readonly batchBytes?: number;
-  /** The limit for records that are not stored yet. Beyond it, `send` waits. Default 16 MiB. */
+  /** `send` applies backpressure above this many unacknowledged bytes. Default 16 MiB. */
   readonly maxBufferedBytes?: number;
-  /** The time for one attempt, default 10 s. */
+  /** Timeout per attempt, default 10 s. */
   readonly requestTimeoutMs?: number;
   /**
-   * The time for all attempts together, default 120 s. After it, a batch fails with the cause (for
-   * example DISK_FULL), or with TIMED_OUT if it may still be stored. It counts from the first
-   * record; the others have at least half of it.
+   * Timeout including retries, default 120 s. After it, a batch fails with the cause (for example
+   * DISK_FULL), or with TIMED_OUT if it may still be stored. It counts from the first record; the
+   * others have at least half of it.
    */
   readonly deliveryTimeoutMs?: number;
 }

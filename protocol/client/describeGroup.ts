@@ -26,7 +26,7 @@ const POSITION = struct({
   lag: omissible(u64),
   /** How long the oldest of them has been in the log; 0 if there are none. */
   behindMs: omissible(u64),
-  /** How long ago the position changed. */
+  /** How long ago the committed offset changed. */
   unmovedMs: omissible(u64),
 });
 export type PositionLag = ValueOf<typeof POSITION>;
@@ -43,7 +43,7 @@ export type GroupMember = ValueOf<typeof GROUP_MEMBER>;
 
 const RESPONSE = struct({
   positions: list(POSITION),
-  /** Missing while the coordinator of the group does not answer. */
+  /** Missing while the coordinator of the group does not respond. */
   members: omissible(list(GROUP_MEMBER)),
 });
 export type DescribeGroupResponse = ValueOf<typeof RESPONSE>;

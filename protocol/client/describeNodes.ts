@@ -6,11 +6,11 @@ import { NODE_ID, NO_FIELDS, apiOf } from './codec.ts';
 const DEPARTURE = struct({
   /** Since 1970. */
   sinceMs: u64,
-  /** Copies of segments that are still written. */
+  /** Replicas of open segments. */
   openCopies: u32,
-  /** Copies of sealed segments that other nodes have still to make. */
+  /** Replicas of sealed segments that must still move. */
   copies: u32,
-  /** Copies that others have made, which the node still has to delete. */
+  /** Moved replicas that the node must still delete. */
   deletions: u32,
   /** At the present rate; undefined while that is unknown. */
   remainingMs: optional(u64),
@@ -38,7 +38,7 @@ export type NodeDescription = ValueOf<typeof NODE>;
 
 const RESPONSE = struct({
   nodes: list(NODE),
-  /** Copies that are on their way from one node to another. */
+  /** Replicas being moved between nodes. */
   movingCopies: u32,
 });
 export type DescribeNodesResponse = ValueOf<typeof RESPONSE>;

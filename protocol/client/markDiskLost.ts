@@ -1,6 +1,7 @@
 /**
- * MarkDiskLost: marks a disk as lost for ever (I3). For operators only. Refused while a live node
- * uses the disk. Without `confirm`, nothing is done, and the response reports the consequences.
+ * MarkDiskLost: marks a disk as permanently lost (I3). For operators only. Refused while a live
+ * node uses the disk. Without `confirm`, nothing is done, and the response reports the
+ * consequences.
  */
 import { bool, struct, text, u32 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
@@ -19,11 +20,11 @@ const RESPONSE = struct({
   nodeId: NODE_ID,
   /** The disk was already marked as lost before the request. */
   isLost: bool,
-  /** Segments that lose a copy. */
+  /** Segments that lose a replica. */
   segments: u32,
   /**
-   * Those of them with too few remaining copies. They need this disk, or an unclean seal that gives
-   * up records.
+   * Those of them with too few remaining replicas. They need this disk, or an unclean seal that
+   * gives up records.
    */
   blocked: u32,
 });

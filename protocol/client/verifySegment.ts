@@ -24,7 +24,7 @@ const STATE = choice({ SOUND: 0, DAMAGED: 1, INCOMPLETE: 2, GONE: 3 }, 'a replic
 
 const RESPONSE = struct({
   state: STATE,
-  /** Up to where the copy is verified. Everything is when this is the end of the segment. */
+  /** Up to where the replica is verified. Everything is when this is the end of the segment. */
   nextOffset: OFFSET,
   readBytes: u32,
   /** What is wrong, for people; '' if nothing is. */

@@ -40,7 +40,7 @@ export const disksFull: Check = ({ nodes }) =>
   nodes.flatMap(({ nodeId, status }) => {
     const { disk } = status ?? {};
     if (disk === undefined || disk.space === 'Enough') return [];
-    const left = `It has ${sizeText(disk.freeBytes)} free`;
+    const left = `It has ${sizeText(disk.freeBytes)} free beyond the node's reserve`;
     const time = disk.secondsUntilFull;
     const filling =
       time === null ? left : `${left}, enough for ${ageText(time * 1000)} at the current rate`;

@@ -15,7 +15,7 @@ export const nodesDown: Check = ({ nodes }) =>
       what: `Node ${node.nodeId} is down`,
       why: node.hasAnswered
         ? 'It is reachable from here, but the metadata leader gets no heartbeats from it: check the network between the nodes'
-        : 'The metadata leader gets no heartbeats from it, and it is unreachable from here',
+        : 'The metadata leader gets no heartbeats from it, and it is unreachable from here. If its disk is permanently lost, start it on an empty one with --replace-disk, or run `walrus cluster mark-disk-lost`',
       command: node.hasAnswered
         ? commandThere(node, 'walrus cluster status')
         : startCommand(node, nodes),
