@@ -45,7 +45,7 @@ test.each([
   ['node lower', 'upper', 'only to an intermediate CA'],
   ['node lower upper root', 'lower upper', 'only to an intermediate CA'],
   ['node lower upper', 'lower root', 'only to an intermediate CA'],
-  ['node lower', 'root', 'not signed by a CA'],
+  ['node lower', 'root', 'is not signed by a'],
   ['node', 'lower upper root', 'trusted'],
   ['node lower', 'upper root', 'trusted'],
   ['node lower upper', 'root', 'trusted'],

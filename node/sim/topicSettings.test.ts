@@ -73,6 +73,7 @@ test('settings are told with their source, and change while the topic runs', asy
     segmentBytes: { value: 16 * MIB, source: 'built-in' },
     segmentMs: { value: 60_000, source: 'topic' },
     maxRecordBytes: { value: expect.any(Number), source: 'built-in' },
+    'segment.entries': { value: expect.stringMatching(/^[0-9]+$/), source: 'built-in' },
   });
   const changes = { retentionMs: 'unlimited', segmentMs: null } as const;
   await world.wait(admin.alterTopic('t', { settings: changes }));
