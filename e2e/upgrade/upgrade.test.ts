@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { finishUpgrade } from '../chaos/adminPort.ts';
@@ -205,6 +206,8 @@ for (const version of Object.keys(RELEASES) as (keyof typeof RELEASES)[]) {
     async () => {
       const released = await start(RELEASES[version]);
       await TRIALS[version](released);
+      const { nodes } = await released.client.admin.describeCluster();
+      expect(new Set(nodes.map((node) => node.version))).toEqual(new Set([SOFTWARE_VERSION]));
       expect(released.cluster.failures).toEqual([]);
     },
     TEST_MS_MAX,
