@@ -3,7 +3,7 @@ import { JEST_REPORT } from './step.ts';
 import type { Step } from './step.ts';
 
 /** Every suite runs at least once in this many consecutive commits. */
-export const ROTATION_COMMITS = 8;
+export const ROTATION_COMMITS = 12;
 
 const EVERY_COMMIT = ['cases/core', 'crd/oldest', 'helm/chart', 'pod/pod'];
 const QUIET = ['cases/outside', 'cases/power'];
