@@ -128,11 +128,11 @@ export class ClientServer {
   }
 }
 
-function contextOf(parts: NodeParts, options: ServerOptions, { paces }: Security): ServerContext {
+function contextOf(parts: NodeParts, options: ServerOptions, { quotas }: Security): ServerContext {
   return {
     ...options,
     parts,
-    paces,
+    quotas,
     budget: new Budget(options.limits.maxNodeInFlightBytes),
     onBug: (bug) => {
       options.clock.defer(() => {

@@ -48,7 +48,7 @@ export class ClientStream {
   }
 
   /** Whether large replies have to wait, because the user has got too many bytes. */
-  get isSlowed(): boolean {
+  get isThrottled(): boolean {
     return !this.#quota.mayRespond;
   }
 

@@ -136,7 +136,7 @@ export class Router {
    * A segment's replicas on other nodes, best first: live before dead, intact before damaged, and
    * the leader before followers.
    */
-  otherHolders(segment: SegmentRecord): Holder[] {
+  remoteReplicas(segment: SegmentRecord): Holder[] {
     const { self, session } = this.#parts;
     const damaged = session.damagedNodes(segment.segmentId);
     const rank = (nodeId: NodeId): number =>

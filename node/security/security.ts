@@ -22,7 +22,7 @@ export interface SecurityOptions extends AccessOptions {
 export interface Security {
   readonly clock: Clock;
   readonly authorizer: Authorizer;
-  readonly paces: UserQuotas;
+  readonly quotas: UserQuotas;
   /** null: password authentication is unavailable. */
   readonly passwords: Passwords | null;
   /** Whether the node has caught up with the ACLs since it started. */
@@ -46,7 +46,7 @@ export function securityOf(
       options === undefined
         ? null
         : new Passwords({ math: options.scram, random: options.random, clock, metadata }),
-    paces: new UserQuotas({ clock, metrics, metadata }),
+    quotas: new UserQuotas({ clock, metrics, metadata }),
     hasCaughtUp: () => isBootRegistered(metadata.metadata, identity),
     hasUser: (name) => metadata.metadata.users.has(name),
   };

@@ -1,7 +1,7 @@
 /** Reading records and looking up offsets. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { FetchRequest, FetchResponse, FetchResult } from '../../protocol/client/fetch.ts';
-import type { NextTaker } from '../coordinators/cursors/handed.ts';
+import type { NextTaker } from '../coordinators/cursors/cursorRecord.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import { leaderProducers } from '../log/append/leaderProducers.ts';
 import type { Fetcher } from '../log/read/fetcher.ts';

@@ -12,8 +12,8 @@ import type {
 import type { ListGroupsResponse } from '../../protocol/client/listGroups.ts';
 import { decodeMembers } from '../coordinators/groups/classic/storedMembers.ts';
 import { groupNotFound } from '../coordinators/groups/committedOffsets.ts';
+import type { GroupDescription } from '../coordinators/groups/group.ts';
 import { checkGroupLevel } from '../coordinators/groups/groupLevel.ts';
-import type { GroupDescription } from '../coordinators/groups/types.ts';
 import type { PartitionName } from '../log/router.ts';
 import type { Audited } from '../security/guard.ts';
 import { onGroup } from '../security/guard.ts';
@@ -21,7 +21,7 @@ import type { Principal } from '../security/principal.ts';
 import { checkLevel } from '../state/featureLevel.ts';
 import { groupRecordOf, hasGroup } from '../state/groupQueries.ts';
 import type { Metadata } from '../state/types.ts';
-import { subscriptionOf } from './admin/subscriptions.ts';
+import { subscribedTopics } from './admin/subscriptions.ts';
 import { Service } from './service.ts';
 
 /** How many groups are listed without yielding to other work. */
@@ -147,7 +147,7 @@ export class GroupService extends Service {
     )(async () => {
       const found = await this.#existing(group);
       if (found.state !== 'Empty' && found.protocolType !== 'consumer') throw notEmpty(group);
-      const isSubscribed = subscriptionOf(found);
+      const isSubscribed = subscribedTopics(found);
       const outcomes = partitions.map((name) => {
         if (!router.knowsPartition(name)) return 'unknown';
         return isSubscribed(name.topic) ? 'subscribed' : 'deleted';

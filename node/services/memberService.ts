@@ -7,14 +7,12 @@ import type {
 import type { HeartbeatRequest, HeartbeatResponse } from '../../protocol/client/heartbeat.ts';
 import type { JoinGroupRequest, JoinGroupResponse } from '../../protocol/client/joinGroup.ts';
 import type {
-  GenerationClaim,
-  GroupProblem,
   JoinRequest,
   JoinResult,
-  MemberClaim,
   SyncRequest,
   SyncResult,
-} from '../coordinators/groups/types.ts';
+} from '../coordinators/groups/classic/messages.ts';
+import type { GenerationClaim, GroupProblem, MemberClaim } from '../coordinators/groups/group.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import type { PartitionName } from '../log/router.ts';
 import type { Needs } from '../security/authorizer.ts';

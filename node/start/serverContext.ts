@@ -59,7 +59,7 @@ export interface FrontendContext extends ServerOptions {
 export interface ServerContext extends FrontendContext {
   readonly parts: NodeParts;
   /** Tells whether a quota may be why a client (`host:port`) is silent. */
-  readonly paces: { isThrottled(address: string): boolean };
+  readonly quotas: { isThrottled(address: string): boolean };
 }
 
 /** The message for clients while the node has too many requests pending. */

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
-import type { Handed, NextTaker } from './handed.ts';
+import type { CursorRecord, NextTaker } from './cursorRecord.ts';
 
 /** How many requests one poll serves. */
 export const TAKE_COUNT_MAX = 1024;
@@ -14,7 +14,7 @@ const WAITING_COUNT_MAX = 10_000;
 
 /** The result of a poll. */
 export interface PollResult {
-  readonly handed: readonly Handed[];
+  readonly handed: readonly CursorRecord[];
   /** No cursor has more records. */
   readonly isEnd: boolean;
   /** Why a cursor could not be polled. */

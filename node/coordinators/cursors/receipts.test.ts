@@ -1,7 +1,7 @@
 /** When a record that was written to a client counts as delivered, and when it is given back. */
 import { describe, expect, test } from '@jest/globals';
 import { offset } from '../../../base/units.ts';
-import type { Handed } from './handed.ts';
+import type { CursorRecord } from './cursorRecord.ts';
 import { Receipts, ASSUME_DELIVERED_MS } from './receipts.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
 
@@ -18,7 +18,7 @@ function world(): World {
   const clock = new ManualClock();
   const receipts = new Receipts(clock);
   const fates = new Map<number, boolean>();
-  const handed = (at: number): Handed => ({
+  const handed = (at: number): CursorRecord => ({
     partition: 0,
     offset: offset(at),
     value: new Uint8Array(0),

@@ -12,7 +12,7 @@
  * If the connection breaks first, its records are released for redelivery.
  */
 import type { Clock, Timer } from '../../../base/clock.ts';
-import type { Handed } from './handed.ts';
+import type { CursorRecord } from './cursorRecord.ts';
 
 /** Shorter than `CONFIRM_MS_MAX`, and than the time that a rollover waits for deliveries. */
 export const ASSUME_DELIVERED_MS = 250;
@@ -21,7 +21,7 @@ export const ASSUME_DELIVERED_MS = 250;
 interface Group {
   /** Replies of the connection up to this number. */
   readonly end: number;
-  readonly handed: readonly Handed[];
+  readonly handed: readonly CursorRecord[];
   /** When the operating system had taken them; null until then. */
   releasedAtMs: number | null;
 }
@@ -58,7 +58,7 @@ export class Receipts {
    * @returns a function to call when the operating system has taken them; undefined if that is not
    *   needed.
    */
-  wrote(count: number, handed: readonly Handed[]): (() => void) | undefined {
+  wrote(count: number, handed: readonly CursorRecord[]): (() => void) | undefined {
     this.#repliedCount += count;
     if (handed.length === 0) return undefined;
     const group: Group = { end: this.#repliedCount, handed, releasedAtMs: null };

@@ -6,7 +6,7 @@ import type { WalrusError } from '../../../base/errors.ts';
 import type { NextRecord } from '../../../protocol/client/getNext.ts';
 import { TAKE_NEXT } from '../../../protocol/peer/requests.ts';
 import { Deliveries } from './deliveries.ts';
-import type { Handed } from './handed.ts';
+import type { CursorRecord } from './cursorRecord.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT_MS = 1000;
 
 /** The outcome of a TakeNext request. */
 export interface RemoteResult {
-  readonly handed: readonly Handed[];
+  readonly handed: readonly CursorRecord[];
   /** The partitions that are confirmed to have no more records. */
   readonly ended: ReadonlySet<number>;
   /** Why the request failed. */
@@ -85,7 +85,7 @@ export class RemoteCursors {
   #from(
     { address, topic, sequence }: { address: string; topic: string; sequence: number },
     record: NextRecord,
-  ): Handed {
+  ): CursorRecord {
     const { partition, offset: at } = record;
     return {
       ...record,

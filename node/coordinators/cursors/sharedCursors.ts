@@ -16,7 +16,7 @@ import type { TakeNextRequest, TakeNextResponse } from '../../../protocol/peer/r
 import type { TopicRecord } from '../../state/types.ts';
 import { CursorDemand, TAKE_COUNT_MAX } from './cursorDemand.ts';
 import type { PollResult } from './cursorDemand.ts';
-import type { Handed, NextTaker } from './handed.ts';
+import type { CursorRecord, NextTaker } from './cursorRecord.ts';
 import type { Taken, TakeResult } from './partitionCursor.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import { RemoteCursors } from './remoteCursors.ts';
@@ -112,7 +112,7 @@ export class SharedCursors {
 
   /** Polls the partitions round-robin until there are enough records. */
   async #poll(topic: string, count: number): Promise<PollResult> {
-    const handed: Handed[] = [];
+    const handed: CursorRecord[] = [];
     let failure: WalrusError | null = null;
     let isEnd = true;
     try {
@@ -231,7 +231,7 @@ export class SharedCursors {
     };
   }
 
-  #handedHere(owned: LocalCursor, { offset: at, value }: Taken): Handed {
+  #handedHere(owned: LocalCursor, { offset: at, value }: Taken): CursorRecord {
     const { partition } = owned.name;
     return {
       partition,

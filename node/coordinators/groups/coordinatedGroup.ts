@@ -41,7 +41,7 @@ export class CoordinatedGroup {
   constructor(options: CoordinatedGroupOptions) {
     this.#options = options;
     const { context, name, epoch, memory } = options;
-    const { clock, paces, parts } = context;
+    const { clock, quotas, parts } = context;
     this.epoch = epoch;
     this.usedMs = clock.monotonicMs();
     let idCount = 0;
@@ -53,7 +53,7 @@ export class CoordinatedGroup {
       memory,
       newMemberId: (prefix) => `${label(prefix)}-${epoch}-${(idCount += 1)}`,
       onChange: () => this.store(),
-      isThrottled: (address) => paces.isThrottled(address),
+      isThrottled: (address) => quotas.isThrottled(address),
     });
     if (members !== null && this.group.isEmpty) this.store();
   }

@@ -5,9 +5,9 @@ import type { Share } from '../../../protocol/client/joinGroup.ts';
 import { GROUP_MEMBERS } from '../../../protocol/peer/groups.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { Router } from '../../log/router.ts';
+import type { DescribedMember } from './group.ts';
 import type { GroupCoordinator } from './groupCoordinator.ts';
-import { shareOf } from './membership.ts';
-import type { DescribedMember } from './types.ts';
+import { assignedPartitions } from './membership.ts';
 
 /** How long the coordinator may take to respond. */
 const REQUEST_TIMEOUT_MS = 1000;
@@ -50,7 +50,7 @@ function describe(member: DescribedMember): GroupMember {
 /** The assignments of non-consumers, such as Kafka Connect workers, are not partitions. */
 function readsOf(assignment: Uint8Array): Share {
   try {
-    return shareOf(assignment);
+    return assignedPartitions(assignment);
   } catch (error) {
     if (!isWalrusError(error, 'MALFORMED')) throw error;
     return [];

@@ -17,23 +17,21 @@ import type { LogIndex, NodeId } from '../../../base/units.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
 import type { Metadata } from '../../state/types.ts';
+import type { JoinRequest, JoinResult, SyncRequest, SyncResult } from './classic/messages.ts';
 import { OffsetCommitter, reasonOf } from './offsetCommitter.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { CoordinatedGroup } from './coordinatedGroup.ts';
 import type { GroupExpiry } from './groupExpiry.ts';
 import { checkGroupLevel, commitCommandOf } from './groupLevel.ts';
+import { heartbeat, joinGroup, leaveGroup, syncGroup } from './classic/operations.ts';
 import type {
+  GroupOperation,
+  GroupResponse,
   GenerationClaim,
   GroupDescription,
   GroupProblem,
-  JoinResult,
-  JoinRequest,
   MemberClaim,
-  SyncResult,
-  SyncRequest,
-} from './types.ts';
-import { heartbeat, joinGroup, leaveGroup, syncGroup } from './classic/operations.ts';
-import type { GroupOperation, GroupResponse } from './group.ts';
+} from './group.ts';
 
 const PASS_MS = 1000;
 /** How often this node looks for groups that an earlier coordinator has left behind. */

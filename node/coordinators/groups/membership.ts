@@ -14,9 +14,10 @@ import type { JoinGroupRequest, JoinGroupResponse } from '../../../protocol/clie
 import type { Share } from '../../../protocol/client/joinGroup.ts';
 import { decodeAssignment, encodeAssignment } from '../../../protocol/kafka/assignment.ts';
 import type { Router } from '../../log/router.ts';
+import type { JoinRequest, Joined } from './classic/messages.ts';
+import type { GroupProblem } from './group.ts';
 import type { GroupCoordinator } from './groupCoordinator.ts';
 import { assignPartitions } from './assignor.ts';
-import type { GroupProblem, JoinRequest, Joined } from './types.ts';
 
 /** The same as for Kafka consumers, so that Kafka's tools can describe the members. */
 const PROTOCOL_TYPE = 'consumer';
@@ -63,13 +64,13 @@ export class Membership {
       assignments: this.#assignmentsOf(response),
     });
     if (share.problem !== null) return this.#rejoinOrThrow(group, share.problem, memberId);
-    return { memberId, joined: { generation, share: shareOf(share.assignment) } };
+    return { memberId, joined: { generation, share: assignedPartitions(share.assignment) } };
   }
 
   #assignmentsOf({ memberId, leaderId, members }: Joined): ReadonlyMap<string, Uint8Array> {
     if (memberId !== leaderId) return new Map();
     const assignees = members.map((member) => {
-      const { topics, reading } = wishesOf(member.metadata);
+      const { topics, reading } = decodeSubscription(member.metadata);
       return { memberId: member.memberId, topics: topics.map(({ topic }) => topic), reading };
     });
     const assignments = [...assignPartitions(assignees, (topic) => this.#countOf(topic))];
@@ -148,10 +149,10 @@ function joinRequestOf(request: JoinGroupRequest, clientAddress: string): JoinRe
     protocolType: PROTOCOL_TYPE,
     protocols: [{ name: PROTOCOL, metadata: metadata.finish() }],
     // Otherwise a member whose response is lost would be in the group twice for a while.
-    isIdGivenFirst: true,
-    knowsAssigned: false,
+    requiresKnownMemberId: true,
+    supportsSkipAssignment: false,
     isReconnect: (before, assignment) =>
-      isReconnect(wishesOf(before), request, shareOf(assignment)),
+      isReconnect(decodeSubscription(before), request, assignedPartitions(assignment)),
   };
 }
 
@@ -171,7 +172,7 @@ function isReconnect(before: Subscription, now: Subscription, share: Share): boo
 }
 
 /** Decodes the subscription and owned partitions of a Walrus client. */
-export function wishesOf(metadata: Uint8Array): Subscription {
+export function decodeSubscription(metadata: Uint8Array): Subscription {
   return SUBSCRIPTION.read(new ByteReader(metadata, 'the subscription of a group member'));
 }
 
@@ -189,7 +190,7 @@ function assignmentOf(share: Share): Uint8Array {
  * Decodes the assignment of any consumer.
  * @throws {WalrusError} MALFORMED
  */
-export function shareOf(assignment: Uint8Array): Share {
+export function assignedPartitions(assignment: Uint8Array): Share {
   if (assignment.length === 0) return [];
   return decodeAssignment(assignment).flatMap(({ topic, partitions }) =>
     partitions.map((partition) => ({ topic, partition })),

@@ -84,7 +84,7 @@ export class BinarySession implements StreamHandlers {
       pool: services.context.buffers,
       requestBytes: () => this.#inFlightBytes,
       unsentBytes: () => stream.pendingBytes,
-      isSlowed: () => stream.isSlowed,
+      isThrottled: () => stream.isThrottled,
       wantedBytesMax: () => stream.replyBytesMax,
     });
     this.#decoder = new FrameDecoder({

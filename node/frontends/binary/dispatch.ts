@@ -6,7 +6,7 @@ import { batchRoom } from '../../../protocol/client/recordRoom.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
-import type { Handed } from '../../coordinators/cursors/handed.ts';
+import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 
@@ -16,7 +16,7 @@ import type { Services } from '../../services/services.ts';
  */
 export interface Dispatched {
   readonly response: unknown;
-  readonly handed: Handed | null;
+  readonly handed: CursorRecord | null;
 }
 
 /** What a handler gets besides the request. */
@@ -134,7 +134,7 @@ function getNext(topic: string, { services, principal, reservation }: Call): Pro
   });
 }
 
-function responseOf(handed: Handed | null): GetNextResponse {
+function responseOf(handed: CursorRecord | null): GetNextResponse {
   if (handed === null) return { record: undefined };
   const { partition, offset, value } = handed;
   return { record: { partition, offset, value } };

@@ -6,7 +6,7 @@ import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.t
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
-import type { WantedPartition } from '../../log/read/fetcher.ts';
+import type { PartitionFetch } from '../../log/read/fetchState.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { gapBatch } from './gapBatch.ts';
@@ -31,7 +31,7 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
     maxBytes: Math.max(1, request.maxBytes), // the first batch is always returned
   };
   const responses = new Map<Requested, Partition>();
-  const wanted = new Map<Requested, WantedPartition>();
+  const wanted = new Map<Requested, PartitionFetch>();
   for (const { topic: name, topicId, partitions } of request.topics) {
     const topic =
       call.version < FIRST_WITH_IDS ? name : call.services.node.topicIds.nameOf(topicId);
@@ -65,7 +65,7 @@ async function read(
 ): Promise<readonly FetchResult[]> {
   const results = await services.fetch.each(
     principal,
-    { ...request, needsTrueEnd: true },
+    { ...request, needsConfirmedEnd: true },
     reservation,
   );
   const isEmpty = results.every((each) => isWalrusError(each) || each.batches.length === 0);
@@ -78,7 +78,7 @@ async function read(
 
 type Requested = Request['topics'][number]['partitions'][number];
 
-function partitionOf(topic: string, requested: Requested): WantedPartition {
+function partitionOf(topic: string, requested: Requested): PartitionFetch {
   const { partition, fetchOffset, partitionMaxBytes } = requested;
   // A negative offset is out of range, like one beyond the end.
   const from = Math.min(

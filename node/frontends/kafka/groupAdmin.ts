@@ -7,7 +7,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { describeGroups as describeApi } from '../../../protocol/kafka/messages/describeGroups.ts';
 import type { findCoordinator as findApi } from '../../../protocol/kafka/messages/findCoordinator.ts';
 import type { listGroups as listApi } from '../../../protocol/kafka/messages/listGroups.ts';
-import type { DescribedMember } from '../../coordinators/groups/types.ts';
+import type { DescribedMember } from '../../coordinators/groups/group.ts';
 import { authorizedOperations } from './aclOperations.ts';
 import type { KafkaCall } from './call.ts';
 import { errorMessageOf } from './call.ts';

@@ -3,7 +3,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { groupIdProblem } from '../../../base/groupId.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import type { GroupProblem } from '../../coordinators/groups/types.ts';
+import type { GroupProblem } from '../../coordinators/groups/group.ts';
 import type { ClassicMembership } from '../../services/memberService.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';

@@ -5,7 +5,8 @@ import type { heartbeat as heartbeatApi } from '../../../protocol/kafka/messages
 import type { joinGroup as joinApi } from '../../../protocol/kafka/messages/joinGroup.ts';
 import type { leaveGroup as leaveApi } from '../../../protocol/kafka/messages/leaveGroup.ts';
 import type { syncGroup as syncApi } from '../../../protocol/kafka/messages/syncGroup.ts';
-import type { GenerationClaim, JoinRequest } from '../../coordinators/groups/types.ts';
+import type { JoinRequest } from '../../coordinators/groups/classic/messages.ts';
+import type { GenerationClaim } from '../../coordinators/groups/group.ts';
 import type { KafkaCall } from './call.ts';
 import { numberOf, asMember } from './groupCall.ts';
 
@@ -61,8 +62,8 @@ function joinRequestOf(request: Join, { client, version }: KafkaCall): JoinReque
       name,
       metadata: metadata.slice(),
     })),
-    isIdGivenFirst: version >= FIRST_WITH_ID_FIRST,
-    knowsAssigned: version >= FIRST_WITH_SKIPPING,
+    requiresKnownMemberId: version >= FIRST_WITH_ID_FIRST,
+    supportsSkipAssignment: version >= FIRST_WITH_SKIPPING,
   };
 }
 

@@ -81,7 +81,7 @@ export class KafkaSession implements StreamHandlers {
       pool: buffers,
       requestBytes: () => this.#inFlightBytes,
       unsentBytes: () => stream.pendingBytes,
-      isSlowed: () => stream.isSlowed,
+      isThrottled: () => stream.isThrottled,
       wantedBytesMax: () => stream.replyBytesMax,
     });
     this.#decoder = new FrameDecoder({
@@ -278,11 +278,11 @@ export class KafkaSession implements StreamHandlers {
   }
 
   #mustWait({ header }: ReceivedRequest, isAlone: boolean): boolean {
-    const { isOpen, isCongested, isSlowed } = this.#stream;
+    const { isOpen, isCongested, isThrottled } = this.#stream;
     if (isAlone && this.#servedCount > 0) return true;
     if (!isOpen) return false;
     if (this.#isStopping) return isAlone && isCongested;
-    return isCongested || (isSlowed && isConsuming(header.key));
+    return isCongested || (isThrottled && isConsuming(header.key));
   }
 
   async #serve(entry: Entry, { header, served, request }: ReceivedRequest): Promise<void> {

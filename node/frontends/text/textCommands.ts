@@ -4,14 +4,14 @@ import { failureText } from '../../../protocol/text.ts';
 import type { TextCommand, TextReply } from '../../../protocol/text.ts';
 import { PutHabit } from '../../log/append/gathering.ts';
 import type { PutOwner } from '../../log/append/putProducer.ts';
-import type { Handed } from '../../coordinators/cursors/handed.ts';
+import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
 import { raftMetrics, topicState } from './textStatus.ts';
 
 /** Called once. `handed`: the record in the reply, which is settled when the reply is written. */
-export type ReplyDone = (reply: TextReply, handed: Handed | null) => void;
+export type ReplyDone = (reply: TextReply, handed: CursorRecord | null) => void;
 
 /** The receiver of a reply. */
 export interface ReplyTo {

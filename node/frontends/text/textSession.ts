@@ -28,7 +28,7 @@ import { LastPut } from './lastPut.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 import { Receipts } from '../../coordinators/cursors/receipts.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
-import type { Handed } from '../../coordinators/cursors/handed.ts';
+import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import { TextCommands } from './textCommands.ts';
 import type { ReplyDone } from './textCommands.ts';
 
@@ -36,7 +36,7 @@ import type { ReplyDone } from './textCommands.ts';
 const SLOT_BYTES = 64;
 /** How many GETs may be pending on one connection. */
 const GET_COUNT_MAX = 1024;
-const NOTHING_HANDED: readonly Handed[] = [];
+const NOTHING_HANDED: readonly CursorRecord[] = [];
 
 /**
  * Collects sessions with replies to write, so that the replies of one turn are sent in one write.
@@ -84,7 +84,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   /** The topic of the pending GETs; null if something else is pending. */
   #getTopic: string | null = null;
   /** The records of GETs whose replies are not written yet, by their slots. */
-  #handed: Map<number, Handed> | null = null;
+  #handed: Map<number, CursorRecord> | null = null;
   readonly #receipts: Receipts;
   /** Commands of the chunk that is being read. */
   #cameCount = 0;
@@ -203,7 +203,7 @@ export class TextSession implements StreamHandlers, PutOwner {
       this.#getTopic = null;
       return true;
     }
-    const mustWait = this.#stream.isCongested || this.#stream.isSlowed;
+    const mustWait = this.#stream.isCongested || this.#stream.isThrottled;
     if (mustWait || !(isAlone || this.#hasCapacityForGet())) return false;
     const command = parseTextCommand(frame);
     if (command.type === 'GET' && this.#tryGet(command.topic, frame.length)) return true;
@@ -353,9 +353,9 @@ export class TextSession implements StreamHandlers, PutOwner {
   }
 
   /** The records of the slots below `end`. */
-  #takeHanded(end: number): readonly Handed[] {
+  #takeHanded(end: number): readonly CursorRecord[] {
     if (this.#handed === null || this.#handed.size === 0) return NOTHING_HANDED;
-    const taken: Handed[] = [];
+    const taken: CursorRecord[] = [];
     for (const [slot, handed] of this.#handed) {
       if (slot >= end) continue;
       this.#handed.delete(slot);

@@ -13,7 +13,7 @@ import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { TopicRecord } from '../../state/types.ts';
-import { largerThanTopicTakes } from './recordLimit.ts';
+import { recordTooLarge } from './recordLimit.ts';
 import { conformBatch } from './topicPolicy.ts';
 import { Gathering } from './gathering.ts';
 import { PutProducer } from './putProducer.ts';
@@ -141,7 +141,7 @@ export class TopicPuts {
         this.#services.context.limits.maxFrameBytes;
     }
     if (length <= this.#maxRecordBytes) return null;
-    return largerThanTopicTakes(this.name, length, this.#maxRecordBytes);
+    return recordTooLarge(this.name, length, this.#maxRecordBytes);
   }
 
   /**

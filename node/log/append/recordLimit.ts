@@ -26,7 +26,7 @@ export function raisedFrameLimit({ limits, parts }: ServerContext): number {
   return frameLimitFor(limits, largestBytes);
 }
 
-export function largerThanTopicTakes(
+export function recordTooLarge(
   topic: string,
   recordBytes: number,
   maxRecordBytes: number,

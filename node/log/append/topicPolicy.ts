@@ -18,7 +18,7 @@ import type { Compression } from '../../../protocol/recordBatch.ts';
 import type { AckLevel } from '../../replication/pendingAppends.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
-import { largerThanTopicTakes } from './recordLimit.ts';
+import { recordTooLarge } from './recordLimit.ts';
 
 function policyOf({ parts }: ServerContext, topic: string): TopicSettings {
   return settingsOf(parts.metadata.metadata, topic);
@@ -90,7 +90,7 @@ function checkRecordSize(
   // Only the alias counts a record before compression.
   const isAlias = policy.maxRecordBytes !== undefined && policy['max.message.bytes'] === undefined;
   if (recordBytes > limitBytes && (isAlias || batch.length > limitBytes)) {
-    throw largerThanTopicTakes(topic, recordBytes, limitBytes);
+    throw recordTooLarge(topic, recordBytes, limitBytes);
   }
   const decompressedMax = Number(policy['max.decompressed.message.bytes'] ?? Infinity);
   if (recordBytes <= decompressedMax || compressionOf(batch) === 'none') return;

@@ -7,7 +7,7 @@ import type { Holder } from '../router.ts';
 import { within } from './within.ts';
 import type { Reservation } from './responseBudget.ts';
 import { NO_BATCHES, isBehind, isEnough, partitionAt } from './fetchState.ts';
-import type { FetchServices, PartitionRead, WantedPartition, FetchSpec } from './fetchState.ts';
+import type { FetchServices, PartitionRead, PartitionFetch, FetchSpec } from './fetchState.ts';
 import type { LocalFetcher } from './localFetcher.ts';
 import { mayWait, orWaitsEnd, waitForProgress } from './longPoll.ts';
 
@@ -17,7 +17,7 @@ const BACKLOG_WAIT_MS = 500;
 /** A partition that must be fetched from another node. */
 interface Remote {
   readonly index: number;
-  readonly wanted: WantedPartition;
+  readonly wanted: PartitionFetch;
   readonly holders: readonly Holder[];
 }
 

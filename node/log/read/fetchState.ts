@@ -11,16 +11,16 @@ import type { ServerContext } from '../../start/serverContext.ts';
 export const NO_BATCHES = new Uint8Array(0);
 
 /** A partition with a limit of its own, which a Kafka client may set. */
-export interface WantedPartition extends FetchPartition {
+export interface PartitionFetch extends FetchPartition {
   readonly maxBytes?: number;
   /** Set by the fetcher: the confirmed end when the fetch began, or null without a leader. */
   readonly end?: PartitionEnd | null;
 }
 
 export interface FetchSpec extends FetchRequest {
-  readonly partitions: readonly WantedPartition[];
+  readonly partitions: readonly PartitionFetch[];
   /** The client takes the high watermark for the end, so a lower bound will not do. */
-  readonly needsTrueEnd?: boolean;
+  readonly needsConfirmedEnd?: boolean;
 }
 
 export interface FetchServices {
@@ -34,12 +34,12 @@ export interface FetchServices {
 export type PartitionRead = FetchResult | { readonly holders: readonly Holder[] };
 
 /** Whether the client needs a confirmed high watermark, and no leader has given one. */
-export function lacksEnd({ needsTrueEnd }: FetchSpec, { end }: WantedPartition): boolean {
-  return needsTrueEnd === true && end === null;
+export function lacksEnd({ needsConfirmedEnd }: FetchSpec, { end }: PartitionFetch): boolean {
+  return needsConfirmedEnd === true && end === null;
 }
 
 /** Whether committed records are known to follow an offset. */
-export function isBehind({ end }: WantedPartition, at: Offset): boolean {
+export function isBehind({ end }: PartitionFetch, at: Offset): boolean {
   return at < (end?.highWatermark ?? 0);
 }
 
@@ -47,8 +47,8 @@ export function isBehind({ end }: WantedPartition, at: Offset): boolean {
 export function partitionAt(
   { partitions }: Pick<FetchSpec, 'partitions'>,
   index: number,
-): WantedPartition {
-  return partitions[index] as WantedPartition;
+): PartitionFetch {
+  return partitions[index] as PartitionFetch;
 }
 
 /** The total size of the batches that were read. */

@@ -13,12 +13,10 @@ import type { HighWatermarks } from './highWatermarks.ts';
 import { beforeKnownEnd } from './unconfirmedReads.ts';
 import type { Reservation } from './responseBudget.ts';
 import { bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
-import type { FetchServices, WantedPartition, FetchSpec } from './fetchState.ts';
+import type { FetchServices, FetchSpec } from './fetchState.ts';
 import { FetchForwarder } from './fetchForwarder.ts';
 import { LocalFetcher } from './localFetcher.ts';
 import { mayWait, waitForProgress } from './longPoll.ts';
-
-export type { WantedPartition };
 
 /** Caps the `maxWaitMs` of a request. */
 const WAIT_MS_MAX = 60_000;
@@ -108,7 +106,7 @@ export class Fetcher {
   /** Waits for partitions that this node does not know yet, for their ends, and for the disk. */
   async #prepare(request: FetchSpec, isPeer: boolean): Promise<FetchSpec> {
     const { router, reader, context } = this.#services;
-    const { partitions, needsTrueEnd = false } = request;
+    const { partitions, needsConfirmedEnd = false } = request;
     if (partitions.length > PARTITION_COUNT_MAX) {
       throw new WalrusError('MALFORMED', `A fetch has at most ${PARTITION_COUNT_MAX} partitions`);
     }
@@ -118,7 +116,7 @@ export class Fetcher {
       ? partitions.map((wanted) => reader.watermarks.asLeader(wanted))
       : await reader.watermarks.confirm(
           partitions,
-          needsTrueEnd ? leaderWaitMs(context) : CONFIRM_MS_MAX,
+          needsConfirmedEnd ? leaderWaitMs(context) : CONFIRM_MS_MAX,
         );
     const cached = reader.whenCached(partitions);
     if (cached !== null) await cached;

@@ -8,7 +8,7 @@ import type { Router } from '../router.ts';
 import { endUnconfirmed } from './unconfirmedReads.ts';
 import type { Reservation } from './responseBudget.ts';
 import { NO_BATCHES, bytesOf, isBehind, lacksEnd, partitionAt } from './fetchState.ts';
-import type { FetchServices, PartitionRead, WantedPartition, FetchSpec } from './fetchState.ts';
+import type { FetchServices, PartitionRead, PartitionFetch, FetchSpec } from './fetchState.ts';
 
 /** How much the last batch may exceed the wanted size if it is not the only one. */
 const EXCESS_BYTES_MAX = MIB;
@@ -53,7 +53,7 @@ export class LocalFetcher {
   }
 
   /** Validates the offset against the confirmed end, never the local one, which may lag. */
-  #validate(request: FetchSpec, wanted: WantedPartition): WalrusError | null {
+  #validate(request: FetchSpec, wanted: PartitionFetch): WalrusError | null {
     const { router, reader } = this.#services;
     const record = router.knownTopic(wanted.topic)?.partitions[wanted.partition];
     if (record === undefined) return partitionNotFound(wanted);
@@ -64,7 +64,7 @@ export class LocalFetcher {
   }
 
   #readOrFail(
-    wanted: WantedPartition,
+    wanted: PartitionFetch,
     maxBytes: number,
     reservation: Reservation | null,
   ): PartitionRead {
@@ -76,7 +76,7 @@ export class LocalFetcher {
     }
   }
 
-  #read(wanted: WantedPartition, maxBytes: number, reservation: Reservation | null): PartitionRead {
+  #read(wanted: PartitionFetch, maxBytes: number, reservation: Reservation | null): PartitionRead {
     const { reader } = this.#services;
     let at = wanted.offset;
     for (;;) {
@@ -102,8 +102,8 @@ export class LocalFetcher {
     }
   }
 
-  #elsewhere(segment: Parameters<Router['otherHolders']>[0], isPeer: boolean): PartitionRead {
-    const holders = this.#services.router.otherHolders(segment);
+  #elsewhere(segment: Parameters<Router['remoteReplicas']>[0], isPeer: boolean): PartitionRead {
+    const holders = this.#services.router.remoteReplicas(segment);
     if (holders.length === 0 || isPeer) {
       const what = `segment ${segment.segmentId}`;
       return new WalrusError('REPLICA_UNKNOWN', `This node cannot read ${what} now: try again`);
@@ -121,7 +121,7 @@ export class LocalFetcher {
     );
   }
 
-  #bounds({ topic, partition, end }: Pick<WantedPartition, 'topic' | 'partition' | 'end'>): {
+  #bounds({ topic, partition, end }: Pick<PartitionFetch, 'topic' | 'partition' | 'end'>): {
     committedOffset: Offset;
     logStartOffset: Offset;
   } {
@@ -135,17 +135,17 @@ export class LocalFetcher {
   }
 
   /** Builds a partition's result, with its log start offset and high watermark. */
-  result(wanted: WantedPartition, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
+  result(wanted: PartitionFetch, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
     return { ...this.#bounds(wanted), nextOffset, batches };
   }
 
   /** A node with an old segment may know little about the open one. */
-  withKnownEnd(wanted: WantedPartition, result: FetchedPartition): FetchedPartition {
+  withKnownEnd(wanted: PartitionFetch, result: FetchedPartition): FetchedPartition {
     const known = this.#bounds(wanted).committedOffset;
     return { ...result, committedOffset: offset(Math.max(result.committedOffset, known)) };
   }
 }
 
-function isBeyondEnd({ offset: at, end }: WantedPartition): boolean {
+function isBeyondEnd({ offset: at, end }: PartitionFetch): boolean {
   return at > (end?.logEndOffset ?? Infinity);
 }

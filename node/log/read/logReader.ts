@@ -125,7 +125,7 @@ export class LogReader {
   async readElsewhere(segment: SegmentRecord, from: Offset, maxBytes: number): Promise<ReadResult> {
     const { segmentId, endOffset } = segment;
     if (endOffset !== null) {
-      for (const { address, diskId } of this.#router.otherHolders(segment)) {
+      for (const { address, diskId } of this.#router.remoteReplicas(segment)) {
         const range = { from, limit: endOffset, maxBytes };
         const read = await this.#readFromPeer(address, { segmentId, diskId, ...range });
         if (read !== null && read.bytes.length > 0) return read;

@@ -79,7 +79,7 @@ async function read(
   }
   const request = { maxWaitMs: 0, minBytes: 0, maxBytes, partitions: [wanted] };
   const result = await fetchInTurn(context.parts.rpc, request, {
-    holders: router.otherHolders(local.segment),
+    holders: router.remoteReplicas(local.segment),
   });
   if (!(result instanceof WalrusError))
     return { bytes: result.batches, nextOffset: result.nextOffset };

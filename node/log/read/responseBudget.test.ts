@@ -9,10 +9,10 @@ const LEAST = { leastBytes: 10, wantedBytes: 40 };
 function roomOf(limitBytes: number): { budget: ResponseBudget; unsent: { bytes: number } } {
   const unsent = { bytes: 0 };
   const unsentBytes = (): number => unsent.bytes;
-  const isSlowed = (): boolean => false;
+  const isThrottled = (): boolean => false;
   const wantedBytesMax = (): number => Infinity;
   const pool = new BufferPool({ maxFreeBytes: 0 });
-  const needs = { requestBytes: () => 0, unsentBytes, isSlowed, wantedBytesMax };
+  const needs = { requestBytes: () => 0, unsentBytes, isThrottled, wantedBytesMax };
   const options = { limitBytes, pool, ...needs };
   return { budget: new ResponseBudget(options), unsent };
 }

@@ -34,7 +34,7 @@ export interface ResponseBudgetOptions {
   /** The bytes of responses that are written but not sent. */
   unsentBytes(): number;
   /** Whether the connection is throttled, so that responses wait even if there is capacity. */
-  isSlowed(): boolean;
+  isThrottled(): boolean;
   /** The most that one response should have. */
   wantedBytesMax(): number;
 }
@@ -149,7 +149,7 @@ export class ResponseBudget {
   #grant({ leastBytes, wantedBytes }: CapacityRequest, isFirst: boolean): number {
     const { limitBytes } = this.#options;
     const unsentBytes = this.#options.unsentBytes();
-    if (this.#mayWait && this.#options.isSlowed()) return 0;
+    if (this.#mayWait && this.#options.isThrottled()) return 0;
     const freeBytes = limitBytes - this.#takenBytes - unsentBytes - this.#options.requestBytes();
     const mayExceed = isFirst && unsentBytes === 0;
     if (freeBytes < leastBytes && !mayExceed) return 0;

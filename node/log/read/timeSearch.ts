@@ -47,7 +47,7 @@ export class TimeSearch {
     const { context, router } = this.#services;
     const { segmentId } = segment;
     let isLeaderOld = false;
-    for (const { address, diskId } of router.otherHolders(segment)) {
+    for (const { address, diskId } of router.remoteReplicas(segment)) {
       try {
         const request = { segmentId, diskId, timestampMs };
         return await context.parts.rpc.call(address, FIND_TIME, request, REQUEST_TIMEOUT_MS);

@@ -25,7 +25,7 @@ export interface QuotaOwner {
 
 interface QuotaContext {
   readonly clock: Clock;
-  readonly paces: UserQuotas;
+  readonly quotas: UserQuotas;
 }
 
 export class ConnectionQuota {
@@ -95,10 +95,10 @@ export class ConnectionQuota {
     const isCounted = this.#user?.name === this.#caller.user;
     // A request that outlives its connection must not count it again: nobody would undo that.
     if (isCounted || this.#hasEnded) return null;
-    const { paces } = this.#context;
-    const user = paces.enter(this.#caller.user);
+    const { quotas } = this.#context;
+    const user = quotas.enter(this.#caller.user);
     if (user instanceof WalrusError) return user;
-    if (this.#user !== null) paces.leave(this.#user);
+    if (this.#user !== null) quotas.leave(this.#user);
     this.#user = user;
     for (const rate of Object.keys(this.#early) as Rate[]) {
       this.take(rate, this.#early[rate], rate === 'requestsPerSecond');
@@ -127,7 +127,7 @@ export class ConnectionQuota {
     this.#hasWaited = true;
     wait.begin(waitMs);
     this.#user?.waits(rate, waitMs);
-    this.#context.paces.throttles(this.#caller.address, waitMs);
+    this.#context.quotas.throttles(this.#caller.address, waitMs);
   }
 
   /** The connection has ended. */
@@ -135,8 +135,8 @@ export class ConnectionQuota {
     this.#hasEnded = true;
     this.#reading.end();
     this.#responding.end();
-    if (this.#hasWaited) this.#context.paces.closed(this.#caller.address);
-    if (this.#user !== null) this.#context.paces.leave(this.#user);
+    if (this.#hasWaited) this.#context.quotas.closed(this.#caller.address);
+    if (this.#user !== null) this.#context.quotas.leave(this.#user);
     this.#user = null;
   }
 }

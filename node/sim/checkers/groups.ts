@@ -2,9 +2,13 @@
  * A group with members, seen at its coordinators and in the metadata while a run goes on: who has
  * which partition, whose commits are taken, and where the group is.
  */
+import type { GenerationClaim, GroupDescription } from '../../coordinators/groups/group.ts';
 import type { GroupCoordinator } from '../../coordinators/groups/groupCoordinator.ts';
-import { PROTOCOL, shareOf, wishesOf } from '../../coordinators/groups/membership.ts';
-import type { GenerationClaim, GroupDescription } from '../../coordinators/groups/types.ts';
+import {
+  PROTOCOL,
+  assignedPartitions,
+  decodeSubscription,
+} from '../../coordinators/groups/membership.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import type { GroupPosition } from '../../state/types.ts';
@@ -76,7 +80,7 @@ export class GroupWatch {
     const readers = readersOf(group);
     const owners = new Map<number, string>();
     for (const { memberId, assignment } of group.members) {
-      for (const { partition } of shareOf(assignment)) {
+      for (const { partition } of assignedPartitions(assignment)) {
         const reading = readers.get(partition) ?? [];
         const reader = reading.includes(memberId) ? undefined : reading[0];
         const other = owners.get(partition) ?? reader;
@@ -192,7 +196,7 @@ function epochAt({ metadata }: NodeParts, group: string): number {
 function readersOf({ protocol, members }: GroupDescription): ReadonlyMap<number, string[]> {
   const readers = new Map<number, string[]>();
   for (const { memberId, metadata } of protocol === PROTOCOL ? members : []) {
-    for (const { partition } of wishesOf(metadata).reading) {
+    for (const { partition } of decodeSubscription(metadata).reading) {
       readers.set(partition, [...(readers.get(partition) ?? []), memberId]);
     }
   }

@@ -2,8 +2,8 @@
  * MembersSurvive: whatever happens to coordinators, a member is not forgotten within its session
  * timeout, and no generation that a member has learned of can be issued again.
  */
+import type { GroupProblem, MemberClaim } from '../../coordinators/groups/group.ts';
 import type { GroupCoordinator } from '../../coordinators/groups/groupCoordinator.ts';
-import type { GroupProblem, MemberClaim } from '../../coordinators/groups/types.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';

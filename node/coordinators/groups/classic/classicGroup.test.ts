@@ -6,8 +6,8 @@ import { effort } from '../../../../base/testing/effort.ts';
 import { ManualClock } from '../../../../base/testing/manualClock.ts';
 import { ClassicGroup, NEW_MEMBER_MS_MAX } from './classicGroup.ts';
 import { INITIAL_DELAY_MS } from './joinTimer.ts';
+import type { JoinRequest, JoinResult, Joined, SyncResult } from './messages.ts';
 import { MEMBERS_MAX } from './validation.ts';
-import type { JoinResult, JoinRequest, Joined, SyncResult } from '../types.ts';
 
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 60_000;
@@ -20,7 +20,7 @@ const JOIN: JoinRequest = {
   ...{ memberId: '', instanceId: null, clientId: 'app', clientAddress: 'somewhere' },
   ...{ sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: REBALANCE_MS },
   ...{ protocolType: 'consumer', protocols: [protocolOf('range', 1)] },
-  ...{ isIdGivenFirst: false, knowsAssigned: true },
+  ...{ requiresKnownMemberId: false, supportsSkipAssignment: true },
 };
 
 function stage() {
@@ -89,13 +89,13 @@ describe('a group', () => {
 
   test('gives a new member its id first, and waits for it for a session only', () => {
     const { clock, group, joining } = stage();
-    const [response] = joining({ isIdGivenFirst: true });
+    const [response] = joining({ requiresKnownMemberId: true });
     expect(response).toEqual({ problem: 'MEMBER_ID_REQUIRED', memberId: 'app-1' });
     expect(group.isEmpty).toBe(false);
-    const again = joining({ isIdGivenFirst: true, memberId: 'app-1' });
+    const again = joining({ requiresKnownMemberId: true, memberId: 'app-1' });
     clock.advance(2 * INITIAL_DELAY_MS);
     expect(joinedOf(again).memberId).toBe('app-1');
-    joining({ isIdGivenFirst: true });
+    joining({ requiresKnownMemberId: true });
     clock.advance(SESSION_MS);
     expect(joining({ memberId: 'app-2' })).toEqual([
       { problem: 'UNKNOWN_MEMBER', memberId: 'app-2' },
@@ -188,7 +188,7 @@ describe('a group', () => {
     const large = { name: 'range', metadata: new Uint8Array(65 * 1024 * 1024) };
     expect(joining({ protocols: [large] })).toEqual(full);
     expect(joining({ instanceId: 'x'.repeat(65 * 1024 * 1024) })).toEqual(full);
-    for (let count = 0; count < MEMBERS_MAX; count += 1) joining({ isIdGivenFirst: true });
+    for (let count = 0; count < MEMBERS_MAX; count += 1) joining({ requiresKnownMemberId: true });
     expect(joining()).toEqual(full);
     clock.advance(SESSION_MS);
     const waiting = joining();
@@ -251,8 +251,8 @@ class Client {
   #join(): void {
     this.#isWaiting = true;
     const attempt = (this.#attempt += 1);
-    const isIdGivenFirst = chance(this.#random, 0.5);
-    const request = { ...JOIN, memberId: this.#memberId, isIdGivenFirst };
+    const requiresKnownMemberId = chance(this.#random, 0.5);
+    const request = { ...JOIN, memberId: this.#memberId, requiresKnownMemberId };
     this.#at.group.join(request, (response) => {
       if (attempt !== this.#attempt || this.isGone) return;
       this.#isWaiting = false;

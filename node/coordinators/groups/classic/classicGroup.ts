@@ -13,6 +13,13 @@
  */
 import { assertDefined } from '../../../../base/assert.ts';
 import { Deadline } from './deadline.ts';
+import type {
+  JoinRequest,
+  JoinResult,
+  MemberSubscription,
+  SyncRequest,
+  SyncResult,
+} from './messages.ts';
 import {
   descriptionOf,
   joinResponse,
@@ -25,18 +32,16 @@ import type { Generation } from './responses.ts';
 import { Members } from './members.ts';
 import type { Member } from './members.ts';
 import type {
+  Group,
+  GroupOptions,
+  Respond,
+  StoredGroup,
   GenerationClaim,
   GroupDescription,
   GroupProblem,
   GroupState,
-  JoinResult,
-  JoinRequest,
   MemberClaim,
-  MemberSubscription,
-  SyncResult,
-  SyncRequest,
-} from '../types.ts';
-import type { Group, GroupOptions, Respond, StoredGroup } from '../group.ts';
+} from '../group.ts';
 import { JoinTimer } from './joinTimer.ts';
 import { PendingMembers } from './pendingMembers.ts';
 import { decodeMembers, encodeMembers } from './storedMembers.ts';
@@ -141,11 +146,11 @@ export class ClassicGroup implements Group {
   }
 
   #joinNew(request: JoinRequest, respond: Respond<JoinResult>): void {
-    const { instanceId, clientId, isIdGivenFirst, sessionTimeoutMs } = request;
+    const { instanceId, clientId, requiresKnownMemberId, sessionTimeoutMs } = request;
     const memberId = this.#options.newMemberId(instanceId ?? clientId);
     const earlier = instanceId === null ? undefined : this.#members.idOf(instanceId);
     if (earlier !== undefined) this.#replaceStaticMember(earlier, memberId, request, respond);
-    else if (instanceId === null && isIdGivenFirst) {
+    else if (instanceId === null && requiresKnownMemberId) {
       this.#pending.add(memberId, sessionTimeoutMs);
       respond({ problem: 'MEMBER_ID_REQUIRED', memberId });
     } else this.#add(memberId, request, respond);
@@ -216,7 +221,7 @@ export class ClassicGroup implements Group {
     if (this.#state === 'Stable' && this.#members.chooseProtocol() === this.#current.protocol) {
       const joined = joinResponse(this.#members, this.#current, member);
       const isAssigned = leaderId === earlierId;
-      if (request.knowsAssigned) respond({ ...joined, isAssigned });
+      if (request.supportsSkipAssignment) respond({ ...joined, isAssigned });
       // An older leader would run its assignor again if it knew that it leads.
       else respond({ ...joined, leaderId, members: [] });
       return;

@@ -1,8 +1,8 @@
 /** The members of a classic group, with their leader, common protocols and memory use. */
 import { assertDefined } from '../../../../base/assert.ts';
 import type { Deadline } from './deadline.ts';
-import type { GroupProtocol, JoinResult, MemberSubscription, SyncResult } from '../types.ts';
 import type { GroupMemory } from '../group.ts';
+import type { GroupProtocol, JoinResult, MemberSubscription, SyncResult } from './messages.ts';
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** The fixed memory overhead of a member. */

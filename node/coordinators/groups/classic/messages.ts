@@ -23,9 +23,9 @@ export interface JoinRequest extends MemberClaim, MemberSubscription {
   /** Such as `consumer`: all members have the same. */
   readonly protocolType: string;
   /** Whether a new member first gets an id, with which it joins again. */
-  readonly isIdGivenFirst: boolean;
+  readonly requiresKnownMemberId: boolean;
   /** Whether the client supports `isAssigned` in the response. */
-  readonly knowsAssigned: boolean;
+  readonly supportsSkipAssignment: boolean;
   /** Whether a member of a stable group only reconnects, given what it last sent and received. */
   readonly isReconnect?: (metadata: Uint8Array, assignment: Uint8Array) => boolean;
 }

@@ -1,15 +1,15 @@
 /** The requests of the classic protocol, as operations for the coordinator. */
 import type {
+  Group,
+  GroupOperation,
+  GroupResponse,
+  Respond,
   GenerationClaim,
   GroupProblem,
-  JoinResult,
-  JoinRequest,
   MemberClaim,
-  SyncResult,
-  SyncRequest,
-} from '../types.ts';
-import type { Group, GroupOperation, GroupResponse, Respond } from '../group.ts';
+} from '../group.ts';
 import type { ClassicGroup } from './classicGroup.ts';
+import type { JoinRequest, JoinResult, SyncRequest, SyncResult } from './messages.ts';
 
 interface LeaveResult extends GroupResponse {
   /** The error for each member, in request order. */

@@ -1,16 +1,9 @@
 /** Builds the responses of a classic group. */
 import { bytesEqual } from '../../../../base/bytes.ts';
+import type { GroupDescription, GroupProblem, GroupState } from '../group.ts';
 import { metadataOf } from './members.ts';
 import type { Member, Members } from './members.ts';
-import type {
-  GroupDescription,
-  GroupProblem,
-  GroupState,
-  JoinRequest,
-  Joined,
-  MemberSubscription,
-  SyncResult,
-} from '../types.ts';
+import type { JoinRequest, Joined, MemberSubscription, SyncResult } from './messages.ts';
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 

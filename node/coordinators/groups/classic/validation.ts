@@ -1,9 +1,10 @@
 /** Validates requests against the state of a classic group. Pure. */
+import type { GroupProblem, GroupState, MemberClaim } from '../group.ts';
 import { bytesOf } from './members.ts';
 import type { Member, Members } from './members.ts';
+import type { JoinRequest, SyncRequest } from './messages.ts';
 import type { PendingMembers } from './pendingMembers.ts';
 import type { Generation } from './responses.ts';
-import type { GroupProblem, GroupState, JoinRequest, MemberClaim, SyncRequest } from '../types.ts';
 
 /** The maximum size of a group, including pending members. */
 export const MEMBERS_MAX = 1000;

@@ -6,7 +6,7 @@ import type { Offset } from '../../../base/units.ts';
  * A record for a client. Call `settle` exactly once, to say whether it counts as delivered
  * (`Receipts`).
  */
-export interface Handed {
+export interface CursorRecord {
   readonly partition: number;
   readonly offset: Offset;
   readonly value: Uint8Array;
@@ -22,4 +22,4 @@ export interface NextTaker {
 }
 
 /** `null, null`: the cursor is at the end. */
-export type NextDone = (error: WalrusError | null, handed: Handed | null) => void;
+export type NextDone = (error: WalrusError | null, handed: CursorRecord | null) => void;
