@@ -68,8 +68,8 @@ for (const [version, commit] of Object.entries(RELEASES)) {
         await sea.helmInstall(['--reset-then-reuse-values']);
         await sea.replaced(before);
         await sea.ready();
-        const finished = await sea.walrusInPod(['cluster', 'upgrade', '--finish', '--json']);
-        expect(JSON.parse(finished)).toMatchObject({ featureLevel: FEATURE_LEVEL_MAX });
+        const finalized = await sea.walrusInPod(['cluster', 'upgrade', '--finalize', '--json']);
+        expect(JSON.parse(finalized)).toMatchObject({ featureLevel: FEATURE_LEVEL_MAX });
       });
       expect(report).toMatchObject(WHOLE);
 
