@@ -4,7 +4,7 @@ import path from 'node:path';
 import process from 'node:process';
 import readline from 'node:readline';
 import { KAFKA, install } from '../e2e/kafka/install.ts';
-import { cacheRoot } from '../e2e/kube/spec.ts';
+import { cacheRoot } from '../scripts/tools/cache.ts';
 import { Unavailable } from './peers/fetch.ts';
 import { kill, startProgram } from './processes.ts';
 

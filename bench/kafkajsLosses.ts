@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Cluster } from '../e2e/chaos/cluster.ts';
 import { ClientProcess } from '../e2e/kafka/clientProcess.ts';
 import { install } from '../e2e/kafka/install.ts';
-import { cacheRoot } from '../e2e/kube/spec.ts';
+import { cacheRoot } from '../scripts/tools/cache.ts';
 import { KAFKA_CACHED, KafkaBrokers } from './kafkaBrokers.ts';
 import { waitFor } from './processes.ts';
 

@@ -9,10 +9,10 @@ import path from 'node:path';
 import { SOFTWARE_VERSION } from '../base/version.ts';
 import { thisMachine } from '../scripts/image/base.ts';
 import { buildImage } from '../scripts/image/build.ts';
+import { cacheRoot } from '../scripts/tools/cache.ts';
 import { LocalCluster } from './kube/cluster.ts';
 import type { KubeCluster } from './kube/cluster.ts';
 import { ROOT } from './kube/root.ts';
-import { cacheRoot } from './kube/spec.ts';
 
 const VERSION = `${SOFTWARE_VERSION}-e2e`;
 /** An archive that was used this recently may be in use by another run. */

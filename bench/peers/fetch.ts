@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
-import { cacheRoot } from '../../e2e/kube/spec.ts';
+import { cacheRoot } from '../../scripts/tools/cache.ts';
 
 const FETCH_MS_MAX = 600_000;
 

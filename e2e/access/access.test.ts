@@ -6,7 +6,7 @@ import path from 'node:path';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { connect, connectText } from '../../client/index.ts';
 import { loneNode } from '../chaos/loneNode.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 
 const TEST_MS_MAX = 120_000;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { loadCrashingImage } from '../image.ts';
 import { TestedCluster, WHOLE, changed } from './testedCluster.ts';
 

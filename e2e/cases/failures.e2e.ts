@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { pause, waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { PAUSE_IMAGE } from '../kube/nodeFiles.ts';
 import { TestedCluster, WHOLE, changed } from './testedCluster.ts';
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import path from 'node:path';
 import { MIB } from '../../base/units.ts';
-import { waitFor } from '../chaos/wait.ts';
-import { run } from '../kube/commands.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { GROWING, GrowingDisks } from '../kube/growingDisks.ts';
 import { ROOT } from '../kube/root.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import { startCluster } from '../kube/cluster.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
 import { MortalOperator } from './mortalOperator.ts';

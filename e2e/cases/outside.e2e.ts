@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { systemWorld } from '../../client/io/system.ts';
 import type { ClientWorld } from '../../client/world.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import { LoadClients } from '../load/clients.ts';
 import { longestPauseMs, sampleOf, wallMs } from '../load/latency.ts';
 import type { Sample } from '../load/latency.ts';

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
 /** How long a host is off: long enough for writers to go on without it. */

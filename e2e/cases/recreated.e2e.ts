@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { run } from '../kube/commands.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { TestedCluster } from './testedCluster.ts';
 
 /** The kubelet refreshes a mounted Secret about once a minute. */

@@ -3,11 +3,11 @@
  * it.
  */
 import { messageOf } from '../../base/errors.ts';
-import { pause, waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { loadSuiteImage } from '../image.ts';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import { removeDefinition } from '../kube/definition.ts';
-import { CommandError, run } from '../kube/commands.ts';
+import { CommandError, run } from '../../scripts/tools/commands.ts';
 import type { KubeObject } from '../kube/manifests.ts';
 import path from 'node:path';
 import { ROOT } from '../kube/root.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { storageClass } from '../kube/manifests.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 

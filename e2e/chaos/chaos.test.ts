@@ -19,7 +19,7 @@ import { decodeRecord, encodeRecord } from '../load/record.ts';
 import { makeReport, showReport } from './report.ts';
 import { RetainedReader } from './retained.ts';
 import type { RunResult } from './report.ts';
-import { waitFor } from './wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const SIZE = 40;
 

@@ -6,7 +6,7 @@ import type { Admin, Client } from '../../client/index.ts';
 import { messageOf } from '../../base/errors.ts';
 import { NodeProcess } from './nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
-import { DeadlineError, pause, waitFor } from './wait.ts';
+import { DeadlineError, pause, waitFor } from '../../scripts/tools/wait.ts';
 
 /** How long the cluster may take to be whole again after a fault. */
 export const WHOLE_MS_MAX = 60_000;

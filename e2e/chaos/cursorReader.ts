@@ -4,7 +4,7 @@ import type { TextClient } from '../../client/index.ts';
 import type { CursorEvent } from './cursorCheck.ts';
 import { decodeRecord } from '../load/record.ts';
 import type { RecordName } from '../load/record.ts';
-import { pause } from './wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 
 const TIMEOUT_MS = 3000;
 const RECONNECT_MS = 50;

@@ -9,7 +9,7 @@ import type { NodeProcess } from './nodeProcess.ts';
 import type { FaultKind, PlannedFault } from './plan.ts';
 import { rotArenas } from './rot.ts';
 import { finishUpgrade, upgradeNode } from './upgrade.ts';
-import { pause, waitFor } from './wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 
 const LONG_FAULTS: { readonly [Kind in FaultKind]?: LongFault } = {
   decommission,

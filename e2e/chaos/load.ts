@@ -4,7 +4,7 @@ import type { Cluster } from './cluster.ts';
 import { CursorReader, nameOf } from './cursorReader.ts';
 import type { Ledger } from '../load/ledger.ts';
 import { RETAINED_TOPIC, RetainedReader } from './retained.ts';
-import { waitFor } from './wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { BinaryWriter, TextWriter } from '../load/writers.ts';
 
 export const TOPICS = {

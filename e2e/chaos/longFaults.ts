@@ -10,7 +10,7 @@ import type { NodeProcess } from './nodeProcess.ts';
 import type { PlannedFault } from './plan.ts';
 import { RETAINED_TOPIC } from './retained.ts';
 import type { SmallDisk } from './smallDisk.ts';
-import { DeadlineError, pause, waitFor } from './wait.ts';
+import { DeadlineError, pause, waitFor } from '../../scripts/tools/wait.ts';
 
 /** What faults are done to. */
 export interface FaultRun {

@@ -13,7 +13,7 @@ import { Cluster } from './cluster.ts';
 import type { NodeProcess } from './nodeProcess.ts';
 import { readBack } from '../load/readBack.ts';
 import { rotArenas } from './rot.ts';
-import { waitFor } from './wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const LIMIT_MS = 120_000;
 const TOPIC = 'rotten';

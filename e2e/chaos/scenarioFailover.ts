@@ -8,7 +8,7 @@ import { verify } from './verify.ts';
 import { messageOf } from '../../base/errors.ts';
 import { TROUBLES } from '../load/logCheck.ts';
 import type { NodeProcess } from './nodeProcess.ts';
-import { waitFor } from './wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 /** The promise of the default settings. */
 const SERVED_AGAIN_MS_MAX = 3000;

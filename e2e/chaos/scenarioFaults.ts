@@ -18,7 +18,7 @@ import { RETAINED_TOPIC } from './retained.ts';
 import { reachLevel } from './upgrade.ts';
 import { verify } from './verify.ts';
 import type { Verification } from './verify.ts';
-import { pause, waitFor } from './wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 
 /** After them every segment must get all its copies again before the next fault. */
 const KINDS_THAT_TAKE_COPIES: readonly string[] = ['wipeDisk', 'rot', 'decommission'];

@@ -12,7 +12,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { Cluster } from './cluster.ts';
 import type { ChaosOptions } from './options.ts';
 import type { NodeProcess } from './nodeProcess.ts';
-import { waitFor } from './wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const TOPIC = 'chaos-file';
 const MB = 1_000_000;

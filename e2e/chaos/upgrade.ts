@@ -6,7 +6,7 @@ import { finishUpgrade as askToFinish } from './adminPort.ts';
 import { WHOLE_MS_MAX } from './cluster.ts';
 import type { Cluster } from './cluster.ts';
 import type { LongFault } from './longFaults.ts';
-import { waitFor } from './wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 /** @returns the arguments of node for the latest release; null when the history lacks it. */
 export function releasedCommand(directory: string): string[] | null {

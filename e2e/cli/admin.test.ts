@@ -16,7 +16,7 @@ import type {
 } from '../../protocol/admin/types.ts';
 import { NodeProcess } from '../chaos/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from './walrus.ts';
 
 const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');

@@ -10,7 +10,7 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import type { NodeProcess } from '../chaos/nodeProcess.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from './walrus.ts';
 
 const LIMIT_MS = 120_000;

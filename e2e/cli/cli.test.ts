@@ -12,7 +12,7 @@ import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { loneNode } from '../chaos/loneNode.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from './walrus.ts';
 import type { Outcome } from './walrus.ts';
 

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { KIND } from '../../operator/api/walrusCluster.ts';
 import { suiteCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
-import { CommandError } from '../kube/commands.ts';
+import { CommandError } from '../../scripts/tools/commands.ts';
 import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import type { Fields } from './cases.ts';

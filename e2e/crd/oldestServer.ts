@@ -5,11 +5,11 @@
  */
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { cacheKey, go, isBuilt, makeWhole } from '../kube/cache.ts';
-import { run } from '../kube/commands.ts';
+import { cacheRoot, isBuilt, makeWhole } from '../../scripts/tools/cache.ts';
+import { cacheKey, go } from '../kube/cache.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { thisMachine } from '../kube/requirements.ts';
 import { ROOT } from '../kube/root.ts';
-import { cacheRoot } from '../kube/spec.ts';
 
 const SOURCE = path.join(ROOT, 'e2e', 'crd', 'go');
 const PROGRAM = 'crdcheck';

@@ -10,7 +10,7 @@ import { effort } from '../../base/testing/effort.ts';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import type { NodeProcess } from '../chaos/nodeProcess.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const TEST_MS_MAX = 180_000;
 const READY_MS_MAX = 60_000;

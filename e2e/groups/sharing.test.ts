@@ -10,7 +10,7 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster } from '../chaos/cluster.ts';
-import { pause, waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
 const NODE = path.join(ROOT, 'node_modules', '.bin', 'node');

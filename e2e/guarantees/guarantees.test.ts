@@ -8,7 +8,7 @@ import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster, WHOLE_MS_MAX } from '../chaos/cluster.ts';
 import type { NodeProcess } from '../chaos/nodeProcess.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { readBack } from '../load/readBack.ts';
 

@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
-import { run } from '../kube/commands.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
 

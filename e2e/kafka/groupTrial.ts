@@ -7,7 +7,7 @@ import { isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import type { Cluster } from '../chaos/cluster.ts';
 import type { NodeProcess } from '../chaos/nodeProcess.ts';
-import { pause, waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { coordinatorOf } from './coordinator.ts';
 import { Deliveries } from './deliveries.ts';

@@ -8,7 +8,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { cacheRoot } from '../kube/spec.ts';
+import { cacheRoot } from '../../scripts/tools/cache.ts';
 import { applicationsOf } from './acceptance/applications.ts';
 import { runAcceptance } from './acceptance/run.ts';
 import { ClientProcess } from './clientProcess.ts';
@@ -22,7 +22,7 @@ import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
 import { runStockTools } from './stockTools.ts';
-import type { KafkaSuite } from './suites.ts';
+import type { KafkaSuite } from '../../scripts/ci/kafkaSuites.ts';
 
 const SHORT = {
   sequences: 12,

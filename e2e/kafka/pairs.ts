@@ -6,7 +6,7 @@
 import net from 'node:net';
 import path from 'node:path';
 import type { Client } from '../../client/index.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { CODECS } from './groupClients.ts';
 import type { Codec, KafkaClient } from './groupClients.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { freePorts } from '../../base/testing/ports.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { HOST, STARTED, newClusterId, settingsOf } from './brokerSettings.ts';
 import { ClientProcess, outputOf } from './clientProcess.ts';
 import { javaCommand } from './install.ts';

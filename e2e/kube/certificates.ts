@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { run } from './commands.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { apiUrl } from './controlPlane.ts';
 import { nodeAddress } from './addresses.ts';
 import { addressesIn, nodeNames, nodeNumber, pathsOf } from './spec.ts';

@@ -4,11 +4,11 @@
  */
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { pause, waitFor } from '../chaos/wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { apiGet } from './api.ts';
 import { auditedWrites } from './audit.ts';
 import type { AuditedWrite } from './audit.ts';
-import { run } from './commands.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { down, isApiReady, isReady, kubectl, readSpec, startProgram, up } from './lifecycle.ts';
 import type { Say } from './lifecycle.ts';
 import { listOf } from './manifests.ts';

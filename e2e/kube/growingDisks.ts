@@ -7,10 +7,10 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { GIB, MIB } from '../../base/units.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { apiGet } from './api.ts';
 import type { LocalCluster } from './cluster.ts';
-import { CommandError } from './commands.ts';
+import { CommandError } from '../../scripts/tools/commands.ts';
 import { ROOM_BYTES_MAX, makeDevice, removeDevice, setRoom } from './loopDevices.ts';
 import { volumeOn } from './manifests.ts';
 import type { KubeObject } from './manifests.ts';

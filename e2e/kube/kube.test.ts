@@ -1,9 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { cacheRoot } from '../../scripts/tools/cache.ts';
 import { addressesOf, freeSlots, nodeAddress, podRangeOf, SLOT_COUNT } from './addresses.ts';
 import { cacheDir, cacheKey, kubernetesVersion } from './cache.ts';
 import { ForeignCluster, LocalCluster } from './cluster.ts';
-import { CommandError } from './commands.ts';
+import { CommandError } from '../../scripts/tools/commands.ts';
 import { argumentsOf } from './controlPlane.ts';
 import { isDefinitionOurs } from './definition.ts';
 import { initialObjects } from './manifests.ts';
@@ -11,7 +12,7 @@ import { nodeFiles, nodeLabels } from './nodeFiles.ts';
 import { parseOptions } from './options.ts';
 import { complaint, missing, packagesOf, requirements, whenUnlocked } from './requirements.ts';
 import type { Machine } from './requirements.ts';
-import { cacheRoot, DEFAULTS, NAME, stateRoot } from './spec.ts';
+import { DEFAULTS, NAME, stateRoot } from './spec.ts';
 import type { ClusterSpec } from './spec.ts';
 
 const SPEC: ClusterSpec = { ...DEFAULTS, slot: 3, dir: '/state/c', cache: '/cache/c' };

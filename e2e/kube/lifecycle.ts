@@ -1,12 +1,13 @@
 /** Brings a cluster of this machine up and down. */
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { waitFor } from '../chaos/wait.ts';
+import { cacheRoot, isBuilt } from '../../scripts/tools/cache.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { apiGet } from './api.ts';
-import { build, cacheDir, isBuilt } from './cache.ts';
+import { build, cacheDir } from './cache.ts';
 import { makeCertificates } from './certificates.ts';
 import { removeCgroups } from './cgroups.ts';
-import { run, start } from './commands.ts';
+import { run, start } from '../../scripts/tools/commands.ts';
 import { AUDIT_POLICY, argumentsOf, corefile } from './controlPlane.ts';
 import type { ControlPlaneProgram } from './controlPlane.ts';
 import { detachBelow } from './loopDevices.ts';
@@ -15,7 +16,7 @@ import { inNamespace, makeNetwork, namespacesOf, removeNamespace } from './netwo
 import { startNode } from './node.ts';
 import { findProcesses, killAll } from './processes.ts';
 import { ensureRequirements } from './requirements.ts';
-import { cacheRoot, namespaceOf, nodeNames, pathsOf, stateRoot } from './spec.ts';
+import { namespaceOf, nodeNames, pathsOf, stateRoot } from './spec.ts';
 import type { ClusterOptions, ClusterSpec } from './spec.ts';
 
 export type Say = (line: string) => void;

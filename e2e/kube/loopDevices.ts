@@ -5,7 +5,7 @@
  */
 import fs from 'node:fs/promises';
 import { MIB } from '../../base/units.ts';
-import { run, tryRun } from './commands.ts';
+import { run, tryRun } from '../../scripts/tools/commands.ts';
 
 export const ROOM_BYTES_MAX = 1200 * MIB;
 /** What the file system needs for itself. */

@@ -3,7 +3,7 @@
  * are plugged into, and a namespace for each node. Routes lead to each node's pods; nothing leads
  * out to other networks.
  */
-import { CommandError, run, tryRun } from './commands.ts';
+import { CommandError, run, tryRun } from '../../scripts/tools/commands.ts';
 import { freeSlots, nodeAddress, podRangeOf } from './addresses.ts';
 import { addressesIn, namespaceOf, nodeNamespace, nodeNumber } from './spec.ts';
 import type { ClusterSpec } from './spec.ts';

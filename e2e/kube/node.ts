@@ -1,10 +1,10 @@
 /** One node of a cluster: its start, its end, and its images. */
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { nodeAddress } from './addresses.ts';
 import { makeCgroups } from './cgroups.ts';
-import { run, start } from './commands.ts';
+import { run, start } from '../../scripts/tools/commands.ts';
 import { inNamespace, makeNodeNetwork, removeNodeNetwork } from './network.ts';
 import { nodeFiles, nodeLabels } from './nodeFiles.ts';
 import { findProcesses, killAll, killProgram } from './processes.ts';

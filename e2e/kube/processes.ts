@@ -4,8 +4,8 @@
  */
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { waitFor } from '../chaos/wait.ts';
-import { tryRun } from './commands.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { tryRun } from '../../scripts/tools/commands.ts';
 
 const END_MS_MAX = 20_000;
 const STOP_MS_MAX = 10_000;

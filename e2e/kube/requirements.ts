@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { CommandError, run } from './commands.ts';
+import { CommandError, run } from '../../scripts/tools/commands.ts';
 
 const LOCK_RETRY_MS = 2000;
 /** Ten minutes. */

@@ -55,11 +55,6 @@ export function stateRoot(env: NodeJS.ProcessEnv): string {
   return path.join(env['XDG_STATE_HOME'] ?? path.join(home, '.local', 'state'), 'walrus', 'kube');
 }
 
-export function cacheRoot(env: NodeJS.ProcessEnv): string {
-  const home = env['HOME'] ?? os.homedir();
-  return path.join(env['XDG_CACHE_HOME'] ?? path.join(home, '.cache'), 'walrus');
-}
-
 /** The network namespace of the control plane, and the prefix of those of the nodes. */
 export function namespaceOf(name: string): string {
   return `walrus-kube.${name}`;

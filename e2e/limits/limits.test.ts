@@ -7,7 +7,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster, WHOLE_MS_MAX } from '../chaos/cluster.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 
 const TEST_MS_MAX = 180_000;

@@ -8,7 +8,7 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import { NodeProcess } from '../chaos/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 
 const WALRUS = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];

@@ -4,7 +4,7 @@
  */
 import { Client } from '../../client/client.ts';
 import type { ClientWorld } from '../../client/world.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import type { Ledger } from './ledger.ts';
 import { LogReader } from './logReader.ts';
 import type { ReaderOutcome } from './readerCheck.ts';

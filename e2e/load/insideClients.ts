@@ -2,8 +2,8 @@
  * The clients in a pod, seen from the test: their objects, their start, their end and what they
  * said.
  */
-import { pause, waitFor } from '../chaos/wait.ts';
-import { CommandError } from '../kube/commands.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
+import { CommandError } from '../../scripts/tools/commands.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
 import type { ClientsPlan } from './clients.ts';
 import { POD_MAIN, podFiles } from './podFiles.ts';

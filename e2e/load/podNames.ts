@@ -6,7 +6,7 @@
 import { Resolver } from 'node:dns/promises';
 import { systemWorld } from '../../client/io/system.ts';
 import type { ClientWorld } from '../../client/world.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 
 const ASK_EVERY_MS = 200;
 const DOMAIN = 'cluster.local';

@@ -13,7 +13,7 @@ import {
   walkBatches,
 } from '../../protocol/recordBatch.ts';
 import { RecordIterator } from '../../protocol/recordIterator.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 
 const TIMEOUT_MS = 10_000;
 const FETCH_BYTES = 2 * 1024 * 1024;

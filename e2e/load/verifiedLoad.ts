@@ -4,7 +4,7 @@
  * what was acknowledged.
  */
 import { useNativeCrc32c } from '../../client/io/system.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
 import { addressesIn } from '../kube/spec.ts';
 import { LoadClients } from './clients.ts';

@@ -8,7 +8,7 @@ import { SeededRandom, between } from '../../base/random.ts';
 import { messageOf } from '../../base/errors.ts';
 import { Ledger } from './ledger.ts';
 import { RECORD_HEADER_BYTES, encodeRecord } from './record.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 
 /** How long a text PUT may take before its outcome counts as unknown. */
 const TEXT_TIMEOUT_MS = 3000;

@@ -8,7 +8,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { stringify } from 'yaml';
 import { clusterAlerts, operatorAlerts } from '../../operator/desired/alerts.ts';
-import { run } from '../kube/commands.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { ROOT } from '../kube/root.ts';
 import type { AlertCase } from './alertCase.ts';
 import { CLUSTER_ALERT_CASES } from './clusterAlertCases.ts';

@@ -4,7 +4,7 @@
  */
 import { connect, connectText } from '../../client/index.ts';
 import type { Client, TextClient } from '../../client/index.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 
 const TOPICS = ['orders', 'payments', 'shipments'];
 const TEXT_TOPIC = 'greetings';

@@ -7,10 +7,10 @@ import type { ChildProcess } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { freePorts } from '../../base/testing/ports.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { LocalCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
-import { run } from '../kube/commands.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
 

@@ -1,9 +1,9 @@
 /** Prometheus and promtool, built once from their Go module: `<cache>/walrus/prometheus-<key>/`. */
 import path from 'node:path';
-import { cacheKey, isBuilt, makeWhole } from '../kube/cache.ts';
-import { run } from '../kube/commands.ts';
+import { cacheRoot, isBuilt, makeWhole } from '../../scripts/tools/cache.ts';
+import { cacheKey } from '../kube/cache.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { thisMachine } from '../kube/requirements.ts';
-import { cacheRoot } from '../kube/spec.ts';
 
 const MODULE = 'github.com/prometheus/prometheus';
 const VERSION = 'v0.316.0'; // Prometheus 3.16

@@ -5,7 +5,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { stringify } from 'yaml';
 import { freePorts } from '../../base/testing/ports.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { ROOT } from '../kube/root.ts';
 import { prometheusDir } from './prometheus.ts';
 import { PrometheusApi } from './prometheusApi.ts';

@@ -23,7 +23,7 @@ import type { Json, KubeApi } from '../../operator/kube/api.ts';
 import { FakeApiServer } from '../../operator/kube/testing/fakeApiServer.ts';
 import { connectTopics } from '../../operator/observe/topicClient.ts';
 import { Cluster } from '../chaos/cluster.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
 const TEST_MS_MAX = 120_000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
-import type { User } from './user.ts';
+import type { User } from '../../scripts/tools/installedCli.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
 const MANUALS = ['client', 'embedded'];

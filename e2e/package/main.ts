@@ -11,9 +11,15 @@ import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { runJavaScript, runTypeScript } from './examples.ts';
-import { GIT_SOURCE, installGlobally, installInProject, installNode, pack } from './installs.ts';
+import {
+  GIT_SOURCE,
+  installGlobally,
+  installInProject,
+  installNode,
+  pack,
+} from '../../scripts/tools/installs.ts';
 import { doMainJob, requireLibraries, startOperator } from './mainJob.ts';
-import { User } from './user.ts';
+import { User } from '../../scripts/tools/installedCli.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
 const startMs = performance.now();

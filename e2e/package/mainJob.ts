@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
-import type { User } from './user.ts';
+import type { User } from '../../scripts/tools/installedCli.ts';
 
 /** A cluster, records from the command line, and programs that are given the address of a node. */
 export async function doMainJob(

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { loadSuiteImage } from '../image.ts';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
-import { CommandError, run } from '../kube/commands.ts';
+import { CommandError, run } from '../../scripts/tools/commands.ts';
 
 const NAMESPACE = 'pod-e2e';
 const POD = 'walrus-0';

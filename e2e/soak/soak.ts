@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { MIB } from '../../base/units.ts';
 import type { Cluster } from '../chaos/cluster.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import { JOBS, LASTING_PARTITIONS, LASTING_TOPIC } from './churn.ts';
 import { levelOf } from './levels.ts';
 import type { Level } from './levels.ts';

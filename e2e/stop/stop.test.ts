@@ -14,7 +14,7 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { loneNode } from '../chaos/loneNode.ts';
 import type { NodeProcess } from '../chaos/nodeProcess.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const CLI = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const WALRUS = [CLI, 'node'];

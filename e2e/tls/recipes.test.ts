@@ -7,7 +7,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { connectText } from '../../client/index.ts';
 import { loneNode } from '../chaos/loneNode.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 
 const TEST_MS_MAX = 120_000;

@@ -12,7 +12,7 @@ import type { Client } from '../../client/index.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { NodeProcess } from '../chaos/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 
 const WALRUS = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];

@@ -4,7 +4,7 @@ import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { WHOLE_MS_MAX } from '../chaos/cluster.ts';
-import { pause } from '../chaos/wait.ts';
+import { pause } from '../../scripts/tools/wait.ts';
 import { batchOf } from '../kafka/batches.ts';
 import { errorsIn } from '../kafka/differential/normalize.ts';
 import { Wire } from '../kafka/wire.ts';

@@ -10,7 +10,7 @@ import type { Client } from '../../client/index.ts';
 import { finishUpgrade } from '../chaos/adminPort.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
-import { waitFor } from '../chaos/wait.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { outputOf } from '../kafka/clientProcess.ts';
 import { KAFKA_TOPIC, KafkaUse, NEW_TOPIC } from './kafkaUse.ts';

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { KAFKA_SUITES } from '../../e2e/kafka/suites.ts';
+import { KAFKA_SUITES } from './kafkaSuites.ts';
 import { SOURCES } from '../checkSteps.ts';
 import { NAMED_SUITES, ROTATION_COMMITS } from './kubernetes.ts';
 import { plan, planOnly } from './plan.ts';

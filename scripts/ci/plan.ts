@@ -1,6 +1,6 @@
 /** The steps of a CI run. Pure: a commit always gets the same steps and seeds. */
-import { KAFKA_SUITES } from '../../e2e/kafka/suites.ts';
-import type { KafkaSuite } from '../../e2e/kafka/suites.ts';
+import { KAFKA_SUITES } from './kafkaSuites.ts';
+import type { KafkaSuite } from './kafkaSuites.ts';
 import { STEPS as CHECKS, isTest } from '../checkSteps.ts';
 import { KUBERNETES_BUILD, suiteSteps, suitesOfTurn } from './kubernetes.ts';
 import { JEST_REPORT } from './step.ts';

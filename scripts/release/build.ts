@@ -1,8 +1,8 @@
 /** Builds the artifacts of a release from this checkout. */
 import fs from 'node:fs';
 import process from 'node:process';
-import { run } from '../../e2e/kube/commands.ts';
-import { pack } from '../../e2e/package/installs.ts';
+import { run } from '../tools/commands.ts';
+import { pack } from '../tools/installs.ts';
 import { thisMachine } from '../image/base.ts';
 import { buildImage } from '../image/build.ts';
 import { artifactsOf, imageName, writeChecksums } from './artifacts.ts';

@@ -3,9 +3,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { parse, parseDocument } from 'yaml';
-import { HELM, fetchHelm, isBuilt, makeWhole } from '../../e2e/kube/cache.ts';
-import { run } from '../../e2e/kube/commands.ts';
-import { cacheRoot } from '../../e2e/kube/spec.ts';
+import { cacheRoot, isBuilt, makeWhole } from '../tools/cache.ts';
+import { run } from '../tools/commands.ts';
+import { HELM, fetchHelm } from '../tools/helm.ts';
 
 /** The chart's source. */
 export const CHART = path.resolve(import.meta.dirname, '..', '..', 'helm', 'walrus');

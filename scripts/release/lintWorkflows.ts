@@ -2,7 +2,7 @@
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
-import { run } from '../../e2e/kube/commands.ts';
+import { run } from '../tools/commands.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
 const ACTIONLINT = 'github.com/rhysd/actionlint/cmd/actionlint@v1.7.12';

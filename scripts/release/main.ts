@@ -5,7 +5,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { run } from '../../e2e/kube/commands.ts';
+import { run } from '../tools/commands.ts';
 import { build } from './build.ts';
 import { CHART, pinnedHelm, repositoryOf } from './chart.ts';
 import { verify } from './verify.ts';

@@ -4,7 +4,7 @@
  * observation: the action, a tab and the result.
  */
 import path from 'node:path';
-import { waitFor } from '../../chaos/wait.ts';
+import { waitFor } from '../../../scripts/tools/wait.ts';
 import { outputOf } from '../clientProcess.ts';
 import { PROGRAMS } from '../groupClients.ts';
 import { javaCommand } from '../install.ts';

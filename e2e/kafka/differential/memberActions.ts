@@ -3,7 +3,7 @@
  * leader is arbitrary.
  */
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import { waitFor } from '../../chaos/wait.ts';
+import { waitFor } from '../../../scripts/tools/wait.ts';
 import type { Request, Response } from '../wire.ts';
 import { TIMEOUT_MS } from './session.ts';
 import type { Actions, World } from './world.ts';

@@ -1,6 +1,6 @@
 /** Random requests that write, read, look up and delete records. */
 import { between } from '../../../base/random.ts';
-import { waitFor } from '../../chaos/wait.ts';
+import { waitFor } from '../../../scripts/tools/wait.ts';
 import { BATCH_FORMS, batchOf, recordsIn } from '../batches.ts';
 import type { FetchedRecord, TextRecord } from '../batches.ts';
 import type { Request } from '../wire.ts';

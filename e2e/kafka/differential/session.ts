@@ -3,7 +3,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { SeededRandom, between, chance, pick } from '../../../base/random.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { pause, waitFor } from '../../chaos/wait.ts';
+import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import { Wire } from '../wire.ts';
 import type { ApiName, Request, Response } from '../wire.ts';
 import { Normalizer, errorsIn } from './normalize.ts';

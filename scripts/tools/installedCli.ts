@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import process from 'node:process';
-import { waitFor } from '../chaos/wait.ts';
-import { run } from '../kube/commands.ts';
+import { waitFor } from './wait.ts';
+import { run } from './commands.ts';
 
 const START_MS_MAX = 60_000;
 

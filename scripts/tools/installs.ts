@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
-import { run } from '../kube/commands.ts';
+import { run } from './commands.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
 /** An install from git fetches the compiler, too. */
