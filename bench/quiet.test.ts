@@ -36,13 +36,13 @@ test('a leg is repeated until the host leaves it alone', async () => {
   const { run, summary } = machineWith();
   expect(await run([4, 0])).toBe(1);
   expect(await run([30, 2, 0])).toBe(2);
-  expect(summary()).toMatch(/quiet for all 2 legs.*at most 4 %.*that reason: 1\./);
+  expect(summary()).toMatch(/quiet for all 2 runs.*at most 4 %.*that reason: 1\./);
 });
 
 test('of three disturbed attempts, the least disturbed counts, and the leg is named', async () => {
   const { run, summary } = machineWith();
   expect(await run([30, 10, 20, 0])).toBe(2);
-  expect(summary()).toContain('NOT quiet for 1 of 1 legs (a leg)');
+  expect(summary()).toContain('NOT quiet for 1 of 1 runs (a leg)');
 });
 
 test('the repeats of a run have a limit', async () => {
@@ -55,5 +55,5 @@ test("a busy machine is named, unless the leg's own idle cluster explains it", a
   const { run, summary } = machineWith(40);
   await run([], { idlePercent: 25 });
   await run([]);
-  expect(summary()).toContain('NOT quiet for 1 of 2 legs');
+  expect(summary()).toContain('NOT quiet for 1 of 2 runs');
 });

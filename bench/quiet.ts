@@ -110,9 +110,9 @@ export class QuietMachine {
     const named = `${names.slice(0, NAMED_COUNT_MAX).join('; ')}${more}`;
     return [
       noisy.length === 0
-        ? `The machine was quiet for all ${legs.length} legs.`
-        : `The machine was NOT quiet for ${noisy.length} of ${legs.length} legs (${named}).`,
-      `During a leg, the host gave ${stolen.median.toFixed(0)} % of the processors to other machines (median; at most ${stolen.max.toFixed(0)} %). ` +
+        ? `The machine was quiet for all ${legs.length} runs.`
+        : `The machine was NOT quiet for ${noisy.length} of ${legs.length} runs (${named}).`,
+      `CPU steal time was ${stolen.median.toFixed(0)} % (median; at most ${stolen.max.toFixed(0)} %). ` +
         `Attempts that were discarded for that reason: ${this.#repeatsCount}.`,
     ];
   }

@@ -6,7 +6,7 @@ import { shortNumber } from './stats.ts';
 import type { Spread } from './stats.ts';
 
 const COMPARISON_HEAD = [
-  '| item | ratio: median (min-max) | by processor time | Walrus: median (min-max) | p50 / p99 ms | baseline: median (min-max) | p50 / p99 ms | target | met |',
+  '| item | ratio: median (min-max) | by CPU time | Walrus: median (min-max) | p50 / p99 ms | baseline: median (min-max) | p50 / p99 ms | target | met |',
   '|---|---|---|---|---|---|---|---|---|',
 ];
 const MEASUREMENT_HEAD = [
