@@ -74,3 +74,10 @@ test.each([
   const headings = headingsOf(`docs/${page}`).join('\n');
   expect(terms.filter((term) => !headings.includes(term))).toEqual([]);
 });
+
+test('ADR 0002 lists every runtime dependency', () => {
+  const manifest = fs.readFileSync(path.join(ROOT, 'package.json'), 'utf8');
+  const { dependencies } = JSON.parse(manifest) as { dependencies: Record<string, string> };
+  const adr = proseOf('docs/adr/0002-runtime-dependencies.md');
+  expect(Object.keys(dependencies).filter((name) => !adr.includes(`\`${name}\``))).toEqual([]);
+});
