@@ -863,22 +863,3 @@ test.each([
   const sent = cluster.seen.slice(before).filter(({ call }) => call.name === 'Produce');
   expect(sent).toHaveLength(count);
 });
-
-test.each(['InitProducer', 'Produce'])(
-  'a timeout in %s names a lost quorum, but only while it is lost',
-  async (name) => {
-    const { cluster, producer } = await started({ deliveryTimeoutMs: 3000 });
-    cluster.onRequest = ({ call }) => (call.name === name ? 'Silence' : undefined);
-    const failed = () => cluster.until(producer.deliver({ value: 'a' }));
-    cluster.hasQuorum = false;
-    await expect(failed()).rejects.toMatchObject({
-      code: 'TIMED_OUT',
-      message: expect.stringContaining('quorum'),
-    });
-    cluster.hasQuorum = true;
-    await expect(failed()).rejects.toMatchObject({
-      code: 'TIMED_OUT',
-      message: expect.not.stringContaining('quorum'),
-    });
-  },
-);

@@ -314,7 +314,9 @@ testInFull(
     expect(status.err).toContain('The metadata has no leader');
     const put = await walrus(survivor.clientAddress, ['put', 't', 'x']);
     expect(put.code).toBe(4);
-    expect(put.err).toMatch(/^walrus: (Nothing was stored|The outcome is unknown): /);
+    expect(put.err).toMatch(
+      /^walrus: still waiting .*\nwalrus: (Nothing was stored|The outcome is unknown): /,
+    );
     expect(put.err).toMatch(/too few nodes are up for a quorum.*see `walrus cluster status`/i);
     expect(put.err).not.toMatch(/unknown.*unknown/);
   },
