@@ -66,7 +66,7 @@ afterEach(async () => {
     expect(await askAs('alice')).not.toMatch(/not accepted|may not/);
     expect(await change('acl deny alice --all --topic * --group * --cluster')).toBe(true);
     expect(await askAs('alice')).toContain('The user alice is not authorized');
-    expect(await askAs('root')).toContain('not accepted');
+    expect(await askAs('root')).toContain('the client certificate was rejected');
 
     const log = fs.readFileSync(at('audit.log'), 'utf8');
     expect(log).toContain('"user":"alice","outcome":"done","what":"certificate"');
