@@ -63,7 +63,7 @@ afterEach(async () => {
       return (await walrus(node.clientAddress, words)).code === 0;
     };
     await waitFor('it takes rules', WAIT_MS_MAX, () => change('acl allow * --describe --cluster'));
-    expect(await askAs('alice')).not.toMatch(/not accepted|may not/);
+    expect(await askAs('alice')).not.toMatch(/was rejected|not authorized/);
     expect(await change('acl deny alice --all --topic * --group * --cluster')).toBe(true);
     expect(await askAs('alice')).toContain('The user alice is not authorized');
     expect(await askAs('root')).toContain('the client certificate was rejected');
