@@ -78,20 +78,20 @@ const RETENTION = `### What retention deletes
 Retention deletes whole segments, the oldest first, and never the open one.
 
 - **By age**: the age counts from when the segment was sealed, not from the times of its records. So a record stays for at least \`--retention\`, and at
-  most for as long again as its segment was open. Old records that you import are not deleted at once.
+  most that plus the time that its segment was open. Old records that you import are not deleted at once.
 - **By size**: the segments that are left, including the open one, have at least \`--retention-bytes\`. A partition takes up to this and one more segment, on
-  each of its replicas. With both limits, a segment goes when the first one says so.
+  each of its replicas. With both limits, a segment is deleted when either is exceeded.
 - **Space** is released within seconds, and USED in \`walrus node list\` falls; the files of a disk do not shrink. This also works on a full disk and for an idle topic.
   FREE includes freed blocks of every size, except 4 MiB of each small size. A batch needs one block that can hold it, so a disk with only small free blocks rejects large batches.
 - **Segment size**: without \`--segment-bytes\`, a segment is sealed at the smallest of \`maxSegmentBytes\`, \`--retention-bytes\` and 1/64 of its leader's volume (about 160 MiB of 10 GiB;
   less if the node leads more than five partitions). The last two never reduce it below 16 MiB. Retention by size cannot shrink a partition that is one large segment:
   use \`walrus topic delete-records\` or \`--retention\`, which delete all of it.
-- **Small segments** take more space than their records. A copy grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each, so a segment of 256 KiB takes 1.1 MiB, and one
+- **Small segments** take more space than their records. A replica grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each, so a segment of 256 KiB takes 1.1 MiB, and one
   of 1.2 MiB takes 5.1 MiB. \`--retention-bytes\` and \`walrus topic list\` count the records; USED and \`DISK_FULL\` count the blocks. With segments of 64 MiB or more,
   the difference is at most about 6 %.
-- **Clocks**: the time is what most nodes' clocks show. If most of them are wrong, segments go too early or too late by as much.
-- **Consumers** that come too late go on at the oldest record that is left and are told how many they missed ([client.md](client.md#records-that-are-gone-or-cannot-be-read)).
-  \`GET\` goes on as well; the node's log says what it skipped.
+- **Clocks**: the time is what most nodes' clocks show. If most of them are wrong, deletion is early or late by the same amount.
+- **Consumers** that fall behind resume at the log start offset, and are told how many they missed ([client.md](client.md#records-that-are-gone-or-cannot-be-read)).
+  \`GET\` resumes there too; the node's log says what it skipped.
 
 The metrics \`walrus_retention_segments_total\` and \`walrus_retention_bytes_total\` count what was deleted, by \`reason\`: \`age\` or \`bytes\`.
 `;

@@ -1,6 +1,6 @@
 /**
  * Which nodes vote on the metadata. Every registered disk is a learner, and as many as wanted (1,
- * 3, 5, 7) are voters, spread over hosts and zones (P5). Pure: returns the next change to make, or
+ * 3, 5, 7) are voters, spread over hosts and zones (Z5). Pure: returns the next change to make, or
  * none.
  */
 import { nodeId } from '../../base/units.ts';

@@ -3,7 +3,7 @@
  * cluster. JSON; the operator and the CLI read it, a node answers it. Times are milliseconds since
  * the epoch, ids as elsewhere in hex.
  *
- * | request | answer | |
+ * | request | response | |
  * |---|---|---|
  * | `GET /admin/v1/node` | `NodeStatus` | of the node asked |
  * | `GET /admin/v1/cluster` | `ClusterStatus` | as the node asked has it; `leader.isFresh` says how good that is |

@@ -1,4 +1,4 @@
-/** The settings for TLS (docs/security.md). */
+/** The settings for TLS (docs/tls.md). */
 import { OPTIONAL_FILE, choice, text } from '../kinds.ts';
 
 export const TLS = {

@@ -1,5 +1,5 @@
 /**
- * The placement rule (P1, P2, ADR 0200). New segments, recovery, repair, moves and voters all rank
+ * The placement rule (Z1, Z2, ADR 0200). New segments, recovery, repair, moves and voters all rank
  * nodes with it. Pure.
  *
  * Each node adds a penalty to a set, given the others. Hosts nest in zones, so adding the node with
@@ -89,7 +89,7 @@ export function bestOf<T>(pool: readonly T[], count: number, measure: Measure<T>
 }
 
 /**
- * The nodes that may take a replica beside `others` (P1). Filter by health and free space only
+ * The nodes that may take a replica beside `others` (Z1). Filter by health and free space only
  * afterwards: a replica waits for a host that is down or full rather than share another one.
  */
 export function onFreestHosts<T extends Location>(

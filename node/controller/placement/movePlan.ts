@@ -2,7 +2,7 @@
  * Plans which replicas of sealed segments move to which disks (S6). Pure. First those on nodes that
  * leave the cluster, and those that crowd a zone or host. Then, while nothing else is to be done,
  * replicas of the fullest disks move to those that hold clearly less. Spreading always lowers a
- * segment's crowding and balancing never raises it, so neither undoes the other (P4).
+ * segment's crowding and balancing never raises it, so neither undoes the other (Z4).
  */
 import type { NodeId, SegmentId } from '../../../base/units.ts';
 import type { CommandOf } from '../../state/commands.ts';
@@ -144,7 +144,7 @@ function isBusy({ moves, underReplicated }: IndexedMetadata, id: SegmentId): boo
 interface Replica {
   /** The nodes of the segment's other replicas. */
   readonly siblings: readonly Candidate[];
-  /** The nodes that P1 allows, and that hold no bytes of the segment. */
+  /** The nodes that Z1 allows, and that hold no bytes of the segment. */
   readonly allowed: readonly NodeId[];
 }
 
@@ -177,7 +177,7 @@ function targetsFor(
 }
 
 /**
- * For each of these sealed segments, a move that lowers its crowding, if one can begin now (P3).
+ * For each of these sealed segments, a move that lowers its crowding, if one can begin now (Z3).
  */
 export function spreadOut(view: MoveView, ids: Iterable<SegmentId>): readonly Move[] {
   const loads = loadsOf(view);

@@ -1,5 +1,5 @@
 /**
- * Restores the spread over zones and hosts, as the metadata leader (P3): it rolls misplaced open
+ * Restores the spread over zones and hosts, as the metadata leader (Z3): it rolls misplaced open
  * segments and moves replicas of sealed ones. A new leader finds the remaining work in the
  * metadata.
  */
