@@ -6,7 +6,7 @@ import type { Step } from './step.ts';
 export const ROTATION_COMMITS = 12;
 
 const EVERY_COMMIT = ['cases/core', 'crd/oldest', 'helm/chart', 'pod/pod'];
-const QUIET = ['cases/outside', 'cases/power'];
+const QUIET = ['cases/outside', 'cases/power', 'operator/processes'];
 const DEFAULT_MINUTES = 4;
 const MINUTES: Readonly<Record<string, number>> = {
   'cases/core': 7,
@@ -17,7 +17,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'cases/growing': 6,
   'cases/security': 6,
   'cases/upgrade': 6,
-  'crd/crd': 1,
+  'crd/crd': 3,
   'crd/oldest': 1,
   'helm/chart': 2,
   'monitoring/alerts': 2,
