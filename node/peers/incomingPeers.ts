@@ -26,7 +26,7 @@ const NO_CORRELATION_ID = 0;
 const MAX_INCOMING = 1024;
 
 export interface IncomingListener {
-  onHello(from: PeerIdentity): void;
+  onHello(from: PeerIdentity, sourceIp: string): void;
   onMessage(from: PeerIdentity, message: Uint8Array): void;
 }
 
@@ -66,7 +66,7 @@ export class IncomingPeers {
   }
 
   accept(stream: ByteStream): StreamHandlers {
-    const name = stream.remoteAddress.slice(0, stream.remoteAddress.lastIndexOf(':'));
+    const name = sourceIpOf(stream);
     const connection: Connection = { stream, isNew: true, name, timer: undefined, from: undefined };
     if (this.#connections.size >= MAX_INCOMING) stream.destroy();
     else this.#connections.add(connection);
@@ -152,7 +152,7 @@ export class IncomingPeers {
     const welcome = { protocolVersion: PEER_PROTOCOL_VERSION, ...local };
     for (const part of encodePeerFrame([encodeHelloAnswer(welcome)])) connection.stream.write(part);
     this.#trouble.clear(connection.name);
-    this.#listener.onHello(connection.from);
+    this.#listener.onHello(connection.from, sourceIpOf(connection.stream));
   }
 
   /** Tells a client, in its own protocol, that this is the wrong port. */
@@ -184,6 +184,10 @@ export class IncomingPeers {
     for (const part of encodePeerFrame([encodeHelloAnswer(error)])) stream.write(part);
     stream.end();
   }
+}
+
+function sourceIpOf({ remoteAddress }: ByteStream): string {
+  return remoteAddress.slice(0, remoteAddress.lastIndexOf(':'));
 }
 
 function refusalIn(dialect: 'BINARY' | 'HTTP' | 'TEXT', error: WalrusError): readonly Uint8Array[] {

@@ -55,6 +55,7 @@ export class OutgoingPeer {
   #problem: WalrusError | null = null;
   #timer: Timer | undefined;
   #restUntilMs = 0;
+  #readySinceMs = 0;
   #silentMs = 0;
   #lastSentMs = 0;
   /**
@@ -108,6 +109,15 @@ export class OutgoingPeer {
     if (this.#state !== 'resting') return;
     this.#restUntilMs = 0;
     if (this.#waiting.length > 0) this.#planConnect();
+  }
+
+  /**
+   * The peer has a new IP address, so this connection may lead to the old one. A recent connection
+   * is kept, or two nodes whose source addresses vary would make each other reconnect for ever.
+   */
+  peerMoved(): void {
+    const ageMs = this.#context.clock.monotonicMs() - this.#readySinceMs;
+    if (this.#state === 'ready' && ageMs >= SILENCE_MS) this.#leave('idle');
   }
 
   stop(): void {
@@ -196,6 +206,7 @@ export class OutgoingPeer {
 
   #becomeReady(): void {
     this.#state = 'ready';
+    this.#readySinceMs = this.#context.clock.monotonicMs();
     this.#timer?.cancel();
     this.#failures = 0;
     this.#problem = null;

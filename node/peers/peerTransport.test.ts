@@ -191,6 +191,37 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.received.at(-1)).toBe('1 node1:6000 hello again');
   });
 
+  test.each([
+    ['replaces its connection when a peer returns with a new IP', '10.0.0.2', 30_000, 1],
+    ['keeps its connection when a peer connects from the same IP', '10.0.0.1', 30_000, 0],
+    ['keeps a recent connection when the IP of a peer varies', '10.0.0.2', 100, 0],
+  ])('%s', async (_, laterIp, afterMs, reconnects) => {
+    const clock = new ManualClock();
+    const network = new FakeNetwork(clock);
+    let ip = '10.0.0.1';
+    const seenByA: Network = {
+      connect: (address, handlers) => network.connect(address, handlers),
+      listen: (host, port, accept) =>
+        network.listen(host, port, (stream) =>
+          accept(Object.assign(stream, { remoteAddress: `${ip}:${network.connectCount}` })),
+        ),
+    };
+    const a = await startNode(1, seenByA, { clock });
+    const b = await startNode(2, network, { clock });
+    say(a, b, 'ping');
+    say(b, a, 'pong');
+    clock.advance(afterMs);
+
+    ip = laterIp;
+    const successor = await startNode(2, network, { clock }); // no connection was closed
+    say(successor, a, 'request');
+    clock.advance(1);
+    say(a, successor, 'reply');
+    clock.advance(1);
+    expect(successor.received).toHaveLength(reconnects);
+    expect(b.received).toHaveLength(2 - reconnects);
+  });
+
   test('keeps the connection to a peer after both had nothing to say', async () => {
     const { clock, a, b } = await pair();
     for (let i = 0; i < 10; i += 1) {

@@ -11,7 +11,8 @@
  * - Urgent messages and large ones each have a connection of their own. Otherwise, heartbeats and
  *   Raft messages would wait behind records, and a busy node could be taken for dead.
  * - TCP takes minutes to notice a dead connection, after a cut cable or the loss of a host. So if a
- *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced.
+ *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced. It is also
+ *   replaced when the peer connects from a new IP address, since such a peer is not silent.
  */
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
@@ -36,6 +37,8 @@ export class StreamPeerTransport implements PeerTransport {
   readonly #context: PeerContext;
   readonly #onDropped: () => void;
   readonly #outgoing = new Map<string, Lanes>();
+  /** Where the last hello of each peer address came from, the oldest first. */
+  readonly #sourceIps = new Map<string, string>();
   readonly #incoming: IncomingPeers;
   #receiver: ((from: PeerIdentity, message: Uint8Array) => void) | undefined;
   #listener: Listener | undefined;
@@ -56,7 +59,8 @@ export class StreamPeerTransport implements PeerTransport {
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {
-      onHello: ({ address }) => {
+      onHello: ({ address }, sourceIp) => {
+        this.#noteSource(address, sourceIp);
         for (const lane of this.#outgoing.get(address) ?? []) lane.heardHello();
       },
       onMessage: (from, message) => {
@@ -143,6 +147,16 @@ export class StreamPeerTransport implements PeerTransport {
     this.#outgoing.clear();
     this.#incoming.stop();
     await this.#listener?.close();
+  }
+
+  #noteSource(address: string, sourceIp: string): void {
+    const previous = this.#sourceIps.get(address) ?? sourceIp;
+    this.#sourceIps.delete(address);
+    this.#sourceIps.set(address, sourceIp);
+    const [oldest = address] = this.#sourceIps.keys();
+    if (this.#sourceIps.size > MAX_PEERS) this.#sourceIps.delete(oldest);
+    if (previous === sourceIp) return;
+    for (const lane of this.#outgoing.get(address) ?? []) lane.peerMoved();
   }
 
   #lanesOf(address: string): Lanes {
