@@ -234,7 +234,7 @@ export class TestedCluster {
   }
 
   async pods(): Promise<readonly Pod[]> {
-    const selector = `app.kubernetes.io/instance=${this.name}`;
+    const selector = `app.kubernetes.io/instance=${this.name},statefulset.kubernetes.io/pod-name`;
     const list = `/api/v1/namespaces/${this.namespace}/pods?labelSelector=${selector}`;
     return ((await this.kube.poll(list)) as { items: readonly Pod[] }).items;
   }

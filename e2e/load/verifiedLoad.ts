@@ -224,7 +224,7 @@ interface PodItem {
 
 /** The nodes by the addresses of their pods. */
 async function nodePlaces({ cluster, namespace, name }: LoadOptions) {
-  const selector = `app.kubernetes.io/instance=${name}`;
+  const selector = `app.kubernetes.io/instance=${name},statefulset.kubernetes.io/pod-name`;
   const { items } = (await cluster.get(['pods', '-n', namespace, '-l', selector])) as {
     items: readonly PodItem[];
   };
