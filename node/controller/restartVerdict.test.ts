@@ -224,7 +224,9 @@ function broken(view: ClusterView, restarted: NodeId): string[] {
 type Up = ReadonlyMap<string, MemberView>;
 
 function brokenVoters({ metadata, voters }: ClusterView, up: Up): string[] {
-  const disks = [...metadata.disks.values()].filter(({ state }) => state === 'REGISTERED');
+  const disks = [...metadata.disks.values()].filter(
+    ({ state, nodeId: id }) => state === 'REGISTERED' && !metadata.leavingNodes.has(id),
+  );
   const votersUp = voters.filter((id) => up.get(id.split('/')[1] ?? '')?.hasMetadata === true);
   const wantsOne = metadata.config.metadataVoters === 1 || disks.length < 3;
   if (voters.length === 1 && wantsOne) return [];
