@@ -22,6 +22,9 @@ import { endUnconfirmed } from './unconfirmedReads.ts';
 const RETRY_MS = 25;
 const NOTHING: FindTimeResponse = { isFound: false, offset: offset(0) };
 
+/** Below the client library's 5 s timeout, so that a starved node still reports the cause. */
+const WAIT_MS_MAX = 3500;
+
 export interface OffsetServices {
   readonly context: ServerContext;
   readonly router: Router;
@@ -117,7 +120,8 @@ export class OffsetLookup {
   ): Promise<Result> {
     const { clock, limits } = this.#services.context;
     const deadlineMs =
-      clock.monotonicMs() + Math.min(leaderWaitMs(this.#services.context), limits.requestTimeoutMs);
+      clock.monotonicMs() +
+      Math.min(leaderWaitMs(this.#services.context), limits.requestTimeoutMs, WAIT_MS_MAX);
     for (;;) {
       try {
         const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());
