@@ -8,6 +8,7 @@ import { ROOT } from '../kube/root.ts';
 
 /** Where the image has the compiled product (scripts/image/files.ts). */
 const PRODUCT = '/app/dist/';
+const NOT_IN_IMAGE = /^(e2e|scripts)\//;
 const MAIN = 'podMain.ts';
 const FROM = /(?<= from ')(\.\.?\/[^']+)(?=';)/g;
 
@@ -22,7 +23,7 @@ export async function podFiles(): Promise<Record<string, string>> {
     files[name] = source.replace(FROM, (specifier) => {
       const target = path.resolve(path.dirname(file), specifier);
       const where = path.relative(ROOT, target);
-      if (!where.startsWith(`e2e${path.sep}`)) return PRODUCT + where.replace(/\.ts$/, '.js');
+      if (!NOT_IN_IMAGE.test(where)) return PRODUCT + where.replace(/\.ts$/, '.js');
       wanted.push(target);
       return `./${path.basename(target)}`;
     });

@@ -123,10 +123,7 @@ function brokerOf({ nodeId, clientAddress, zone }: MetadataResponse['nodes'][num
 }
 
 /** The nodes that clients can connect to. */
-export async function brokersOf({
-  services,
-  principal,
-}: KafkaCall): Promise<{
+export async function brokersOf({ services, principal }: KafkaCall): Promise<{
   readonly brokers: readonly Broker[];
   readonly aliveIds: ReadonlySet<number>;
   readonly all: readonly Broker[];
