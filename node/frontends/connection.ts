@@ -44,7 +44,8 @@ export interface ConnectionOptions {
   onClosed(connection: Connection): void;
 }
 
-type Session = StreamHandlers & {
+/** One connection of a front end. */
+export type Session = StreamHandlers & {
   readonly isIdle: boolean;
   /** Accepts nothing more, and ends once pending requests are answered. */
   finish(): void;

@@ -19,22 +19,26 @@ import type {
 import type { Quorum } from '../../protocol/peer/quorum.ts';
 import type { NodeView } from '../controller/clusterView.ts';
 import { clusterView } from '../controller/clusterView.ts';
-import type { PartitionName } from '../log/router.ts';
 import { onCluster } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskUsage } from './admin/diskUsage.ts';
 import { diskUsage } from './admin/diskUsage.ts';
+import type { Placement } from './admin/placements.ts';
+import { placements } from './admin/placements.ts';
 import type { PartitionSelection } from './partitionSelection.ts';
 import { Service } from './service.ts';
 
 const DESCRIBE = [onCluster('Describe')];
 const OPERATE = onCluster('Operate');
 
+/** The metadata's Raft group, as this node sees it. */
+export type RaftView = Pick<NodeView, 'raft' | 'leaderId'> & Pick<Metadata, 'nodes'>;
+
 /** What Describe on the cluster allows. */
 export interface ClusterView {
-  /** The cluster as this node knows it. */
-  local(): NodeView;
+  raft(): RaftView;
+  placements(topics: PartitionSelection): readonly Placement[];
   describe(): DescribeClusterResponse;
   quorum(): Promise<Quorum>;
   diskUsage(topics: PartitionSelection): Promise<DiskUsage>;
@@ -42,10 +46,8 @@ export interface ClusterView {
 
 /** What Alter on the cluster allows. */
 export interface ClusterEditor {
-  /** The metadata after all changes so far. */
-  current(): Promise<Metadata>;
-  /** undefined if the partition does not exist. */
-  hasLiveLeader(name: PartitionName): boolean | undefined;
+  /** Includes all changes made through other nodes. */
+  placements(topics: PartitionSelection): Promise<readonly Placement[]>;
   upgradeStatus(): Promise<UpgradeStatus>;
   finishUpgrade(): Promise<UpgradeStatus>;
 }
@@ -55,7 +57,11 @@ export class ClusterService extends Service {
     this.guard.authorize(principal, 'DescribeCluster', DESCRIBE);
     const { context, describe, nodes } = this.backend;
     return {
-      local: () => clusterView(context.parts, 'Memory'),
+      raft() {
+        const { raft, leaderId, metadata } = clusterView(context.parts, 'Memory');
+        return { raft, leaderId, nodes: metadata.nodes };
+      },
+      placements: (topics) => placements(this.backend, topics),
       describe: () => describe.cluster(principal.listener),
       quorum: () => nodes.quorum(),
       diskUsage: (topics) => diskUsage(this.backend, topics),
@@ -64,17 +70,11 @@ export class ClusterService extends Service {
 
   editor(principal: Principal): ClusterEditor {
     const audited = this.guard.authorizeChange(principal, 'AlterCluster', onCluster('Alter'));
-    const { context, nodes, router } = this.backend;
+    const { nodes, router } = this.backend;
     return {
-      async current() {
+      placements: async (topics) => {
         await router.barrier();
-        return router.metadata;
-      },
-      hasLiveLeader(name) {
-        const leadership = router.leadership(name);
-        if (leadership === undefined) return undefined;
-        const { nodeId } = leadership.segment.leader;
-        return leadership.type !== 'Nobody' && context.parts.session.aliveNodeIds.has(nodeId);
+        return placements(this.backend, topics);
       },
       upgradeStatus: () => nodes.upgrade(false),
       finishUpgrade: () => audited(() => nodes.upgrade(true), 'the feature level'),

@@ -1,14 +1,18 @@
 /** Writing records. */
 import { assert } from '../../base/assert.ts';
+import { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import type { ProduceRequest } from '../../protocol/client/produce.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
 import type { Produced } from '../log/append/appender.ts';
+import { PutHabit } from '../log/append/gathering.ts';
 import type { PinHolder } from '../log/append/leaderPins.ts';
 import type { TopicPuts } from '../log/append/putMerger.ts';
+import type { PutOwner } from '../log/append/putProducer.ts';
 import { batchLimitOf, replicasBeyondQuorum } from '../log/append/topicPolicy.ts';
 import { onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
+import { OVERLOADED_MESSAGE } from '../start/serverContext.ts';
 import type { PartitionRecord, SegmentRecord } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 import { Service } from './service.ts';
@@ -16,8 +20,10 @@ import { Service } from './service.ts';
 export class ProduceService extends Service {
   /** Opens a topic for writing. It need not exist. */
   writer(principal: Principal, topic: string): TopicWriter {
-    this.guard.authorize(principal, 'Produce', [onTopic('Write', topic)]);
-    return new TopicWriter(this.backend, topic, this.guard.validity(principal));
+    return new TopicWriter(this.backend, topic, () => {
+      this.guard.authorize(principal, 'Produce', [onTopic('Write', topic)]);
+      return this.guard.validity(principal);
+    });
   }
 
   /**
@@ -31,34 +37,58 @@ export class ProduceService extends Service {
   }
 }
 
-/** What Write on one topic allows. */
+/** What Write on one topic allows. It may be kept: it authorizes again when the ACLs change. */
 export class TopicWriter {
   readonly #backend: Backend;
   readonly #topic: string;
-  /** While this holds, the writer may serve further requests. */
-  readonly isValid: () => boolean;
+  readonly #authorize: () => () => boolean;
+  #isValid: () => boolean;
 
-  constructor(backend: Backend, topic: string, isValid: () => boolean) {
+  /** @param authorize - Throws, or returns a test of whether its decision still holds. */
+  constructor(backend: Backend, topic: string, authorize: () => () => boolean) {
     this.#backend = backend;
     this.#topic = topic;
-    this.isValid = isValid;
+    this.#authorize = authorize;
+    this.#isValid = authorize();
+  }
+
+  /** Whether the result of the last `values()` may still be used. */
+  isValid(): boolean {
+    return this.#isValid();
+  }
+
+  #reauthorize(): void {
+    if (!this.#isValid()) this.#isValid = this.#authorize();
   }
 
   /** Appends batches. Calls for a partition that this node knows keep their order. */
   append(request: ProduceRequest): Promise<Produced> {
     assert(request.topic === this.#topic, 'A writer appends only to its own topic');
+    this.#reauthorize();
     return this.#backend.appender.produce(request);
   }
 
-  /** Where single values are merged into batches; null if this node does not know the topic. */
+  /** The allocation-free path for single values; null if this node does not know the topic. */
   values(): TopicPuts | null {
+    this.#reauthorize();
     const topic = this.#backend.router.knownTopic(this.#topic);
     return topic === undefined ? null : this.#backend.merger.topic(topic);
   }
 
-  /** As `values`, but waits for metadata. @throws {WalrusError} TOPIC_NOT_FOUND */
-  async findValues(): Promise<TopicPuts> {
-    return this.#backend.merger.topic(await this.#backend.router.findTopic(this.#topic));
+  /** Appends one value to any partition, and resolves once a quorum has it. */
+  async put(value: Uint8Array): Promise<void> {
+    this.#reauthorize();
+    const { context, merger, router } = this.#backend;
+    const copy = value.slice(); // the caller's buffer is only valid in this turn
+    const puts = merger.topic(await router.findTopic(this.#topic));
+    const problem = puts.whyNotTaken(copy.length);
+    if (problem !== null) throw problem;
+    if (context.budget.isExhausted) throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
+    const error = await new Promise<WalrusError | null>((resolve) => {
+      const owner: PutOwner = { habit: new PutHabit(), put: (_slot, outcome) => resolve(outcome) };
+      puts.put(copy, 0, copy.length, { owner, slot: 0 });
+    });
+    if (error !== null) throw error;
   }
 
   /** @throws {WalrusError} TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, METADATA_UNAVAILABLE */

@@ -31,7 +31,7 @@ beforeAll(async () => {
   node = await new SecuredNode('on').start();
 });
 
-test('no service touches the backend for a principal without ACLs', async () => {
+function servicesWithoutBackend() {
   const parts = node.cluster.machines[0]!.parts!;
   const clock = new SimClock(node.cluster.scheduler, new SimProcess(), { offsetMs: 0 });
   const security = securityOf(
@@ -53,6 +53,24 @@ test('no service touches the backend for a principal without ACLs', async () => 
   });
   // Any use of this backend is a TypeError.
   const services = servicesOf({ context: { parts } } as unknown as Backend, security);
+  return { services, principal };
+}
+
+test('a writer that is kept loses access with its ACL', async () => {
+  const { services, principal } = servicesWithoutBackend();
+  node.allow('ann', [{ operation: 'Write', resource: 'topic', name: 'orders' }]);
+  const writer = services.produce.writer(principal, 'orders');
+  node.allow('ann', []);
+  const batches = new Uint8Array(0);
+  expect(() => writer.append({ ...NAME, acks: 'quorum', timeoutMs: 1, batches })).toThrow(
+    'not authorized',
+  );
+  expect(() => writer.values()).toThrow('not authorized');
+  await expect(writer.put(batches)).rejects.toThrow('not authorized');
+});
+
+test('no service touches the backend for a principal without ACLs', async () => {
+  const { services, principal } = servicesWithoutBackend();
   const outcomes = new Map<string, unknown>();
   for (const [name, service] of Object.entries(services)) {
     if (!(service instanceof Service)) continue;

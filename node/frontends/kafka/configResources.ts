@@ -13,7 +13,7 @@ export async function listConfigResources(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof api>> {
   return await orFailure(call, () => {
-    const { nodes } = call.services.cluster.view(call.principal).local().metadata;
+    const { nodes } = call.services.cluster.view(call.principal).raft();
     if (resourceTypes.some((type) => !ALL_TYPES.includes(type)))
       return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
     const defaults = call.version === 0 ? [RESOURCE.CLIENT_METRICS] : ALL_TYPES;

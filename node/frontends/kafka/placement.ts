@@ -7,10 +7,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { alterPartitionReassignments as alterApi } from '../../../protocol/kafka/messages/alterPartitionReassignments.ts';
 import type { electLeaders as electApi } from '../../../protocol/kafka/messages/electLeaders.ts';
 import type { listPartitionReassignments as listApi } from '../../../protocol/kafka/messages/listPartitionReassignments.ts';
-import { partitionRecord, unsealedSegment } from '../../state/queries.ts';
-import type { CopyMove, Metadata } from '../../state/types.ts';
-import type { PartitionName } from '../../log/router.ts';
-import { selectPartitions } from '../../services/partitionSelection.ts';
+import type { Placement } from '../../services/admin/placements.ts';
 import type { KafkaCall } from './call.ts';
 import { failureOf, orFailure } from './call.ts';
 
@@ -31,33 +28,24 @@ export async function listPartitionReassignments(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof listApi>> {
   return await orFailure(call, () => {
-    const { metadata } = call.services.cluster.view(call.principal).local();
+    const view = call.services.cluster.view(call.principal);
     const wanted = topics?.map(({ name, partitionIndexes }) => ({
       topic: name,
       partitions: partitionIndexes,
     }));
-    const moving = selectPartitions(metadata, wanted ?? null).flatMap((name) => {
-      const move = moveOf(metadata, name);
+    const moving = view.placements(wanted ?? null).flatMap(({ move, ...name }) => {
       if (move === undefined) return [];
-      const { ensemble = [] } = metadata.segments.get(move.segmentId) ?? {};
       return {
         topic: name.topic,
         partitionIndex: name.partition,
-        replicas: [...ensemble, move.to].map(({ nodeId }) => nodeId),
-        addingReplicas: [move.to.nodeId],
-        removingReplicas: [move.from.nodeId],
+        replicas: [...move.replicas, move.to],
+        addingReplicas: [move.to],
+        removingReplicas: [move.from],
       };
     });
     const byTopic = Map.groupBy(moving, ({ topic }) => topic);
     return { topics: [...byTopic].map(([name, partitions]) => ({ name, partitions })) };
   });
-}
-
-function moveOf(metadata: Metadata, { topic, partition }: PartitionName): CopyMove | undefined {
-  const id = partitionRecord(metadata, topic, partition)?.segments.find((each) =>
-    metadata.moves.has(each),
-  );
-  return id === undefined ? undefined : metadata.moves.get(id);
 }
 
 /** AlterPartitionReassignments. */
@@ -66,12 +54,17 @@ export async function alterPartitionReassignments(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof alterApi>> {
   return await orFailure(call, async () => {
-    const metadata = await call.services.cluster.editor(call.principal).current();
+    const selection = topics.map(({ name, partitions }) => ({
+      topic: name,
+      partitions: partitions.map(({ partitionIndex }) => partitionIndex),
+    }));
+    const found = await call.services.cluster.editor(call.principal).placements(selection);
+    const byName = new Map(found.map((each) => [`${each.topic}/${each.partition}`, each]));
     const responses = topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex, replicas }) => ({
         partitionIndex,
-        ...reassign(metadata, { topic: name, partition: partitionIndex }, replicas),
+        ...reassign(byName.get(`${name}/${partitionIndex}`), replicas),
       })),
     }));
     return { allowReplicationFactorChange, responses };
@@ -79,18 +72,13 @@ export async function alterPartitionReassignments(
 }
 
 /** @param replicas - null cancels a reassignment. */
-function reassign(
-  metadata: Metadata,
-  name: PartitionName,
-  replicas: readonly number[] | null,
-): Outcome {
-  const ensemble = unsealedSegment(metadata, name.topic, name.partition)?.ensemble;
+function reassign(placement: Placement | undefined, replicas: readonly number[] | null): Outcome {
+  const { replicas: ensemble, move } = placement ?? {};
   if (ensemble === undefined) return { errorCode: K.UNKNOWN_TOPIC_OR_PARTITION };
-  if (replicas === null && moveOf(metadata, name) === undefined)
-    return { errorCode: K.NO_REASSIGNMENT_IN_PROGRESS };
+  if (replicas === null && move === undefined) return { errorCode: K.NO_REASSIGNMENT_IN_PROGRESS };
   if (
     replicas?.length === ensemble.length &&
-    ensemble.every(({ nodeId }) => replicas.includes(nodeId))
+    ensemble.every((nodeId) => replicas.includes(nodeId))
   ) {
     return { errorCode: K.NONE };
   }
@@ -117,11 +105,11 @@ export async function electLeaders(
     const editor = call.services.cluster.editor(call.principal);
     if (![PREFERRED_ELECTION, UNCLEAN_ELECTION].includes(electionType))
       return failed(K.INVALID_REQUEST);
-    const results = selectPartitions(await editor.current(), topicPartitions)
+    const results = (await editor.placements(topicPartitions))
       .map((name) => ({
         topic: name.topic,
         partitionId: name.partition,
-        ...elect(editor.hasLiveLeader(name), electionType),
+        ...elect(name, electionType),
       }))
       .filter(({ errorCode }) => topicPartitions !== null || errorCode !== K.ELECTION_NOT_NEEDED);
     const byTopic = [...Map.groupBy(results, ({ topic }) => topic)];
@@ -136,8 +124,8 @@ export async function electLeaders(
   }
 }
 
-function elect(hasLiveLeader: boolean | undefined, type: number): Outcome {
-  if (hasLiveLeader === undefined) return { errorCode: K.UNKNOWN_TOPIC_OR_PARTITION };
+function elect({ replicas, hasLiveLeader }: Placement, type: number): Outcome {
+  if (replicas === undefined) return { errorCode: K.UNKNOWN_TOPIC_OR_PARTITION };
   if (hasLiveLeader) return { errorCode: K.ELECTION_NOT_NEEDED };
   return {
     errorCode:

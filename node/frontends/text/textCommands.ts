@@ -1,13 +1,10 @@
 /** What the commands of the text protocol do, except for the fast path of PUT. */
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { isWalrusError } from '../../../base/errors.ts';
 import { failureText } from '../../../protocol/text.ts';
 import type { TextCommand, TextReply } from '../../../protocol/text.ts';
-import { PutHabit } from '../../log/append/gathering.ts';
-import type { PutOwner } from '../../log/append/putProducer.ts';
 import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
-import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
 import { raftMetrics, topicState } from './textStatus.ts';
 
 /** Called once. `handed`: the record in the reply, which is settled when the reply is written. */
@@ -66,17 +63,17 @@ export class TextCommands {
   }
 
   async #reply(command: OtherCommand): Promise<TextReply> {
-    const { cluster, topics } = this.#services;
+    const { cluster, produce, topics } = this.#services;
     const principal = this.#principal;
     switch (command.type) {
       case 'AUTH':
         await principal.authenticator.password(command.user, command.password);
         return OK;
       case 'METRICS':
-        return { type: 'JSON', text: raftMetrics(cluster.view(principal).local()) };
+        return { type: 'JSON', text: raftMetrics(cluster.view(principal).raft()) };
       case 'PUT':
-        // The topic has to be looked up first, and the frame is only valid in this turn.
-        return await this.#put(command.topic, command.payload.slice());
+        await produce.writer(principal, command.topic).put(command.payload);
+        return OK;
       case 'REGISTER':
         await topics.creator(principal, command.topic).create({ partitions: 1, ifNotExists: true });
         return OK;
@@ -89,25 +86,6 @@ export class TextCommands {
     if (!isWalrusError(error)) throw error;
     this.#services.context.metrics.failed('text', error.code);
     return { type: 'ERR', message: failureText(error) };
-  }
-
-  async #put(name: string, payload: Uint8Array): Promise<TextReply> {
-    const puts = await this.#services.produce.writer(this.#principal, name).findValues();
-    const problem = puts.whyNotTaken(payload.length);
-    if (problem !== null) throw problem;
-    if (this.#services.context.budget.isExhausted) {
-      throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
-    }
-    return await new Promise((resolve, reject) => {
-      const owner: PutOwner = {
-        habit: new PutHabit(),
-        put: (_slot, error) => {
-          if (error === null) resolve(OK);
-          else reject(error);
-        },
-      };
-      puts.put(payload, 0, payload.length, { owner, slot: 0 });
-    });
   }
 
   /** The next record of a topic's shared cursor. */

@@ -2,9 +2,9 @@
  * The responses to `STATE t` and `METRICS`: the ancestor's field names, in JSON (docs/protocol.md).
  */
 import type { TextMetrics, TextTopicState } from '../../../protocol/text.ts';
-import type { NodeView } from '../../controller/clusterView.ts';
 import { nodeOfServer } from '../../raft/types.ts';
 import type { RaftStatus } from '../../raft/types.ts';
+import type { RaftView } from '../../services/clusterService.ts';
 import type { SegmentStatus, TopicView } from '../../services/topicView.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 
@@ -64,11 +64,11 @@ const STATES = {
 } as const;
 
 /** `METRICS`: the metadata's Raft group as this node sees it. */
-export function raftMetrics({ raft, leaderId, metadata }: NodeView): string {
+export function raftMetrics({ raft, leaderId, nodes }: RaftView): string {
   const { voters, learners } = raft.configuration;
   const members = [...voters, ...learners].map(({ id, address }) => [
     String(nodeOfServer(id)),
-    { address: metadata.nodes.get(nodeOfServer(id) as never)?.peerAddress ?? address },
+    { address: nodes.get(nodeOfServer(id) as never)?.peerAddress ?? address },
   ]);
   const metrics: TextMetrics = {
     id: nodeOfServer(raft.id),
