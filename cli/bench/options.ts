@@ -82,7 +82,7 @@ export const FLAGS = {
     kind: 'integer',
     value: 'R',
     description: 'Replication factor of the temporary topic: 1, 3 or 5.',
-    default: '3, or 1 on a single node',
+    default: '3, or 1 with fewer than three nodes',
   },
   'max-bytes': {
     kind: 'text',

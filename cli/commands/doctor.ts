@@ -57,11 +57,11 @@ function lookedAt({ nodes, segments, groups, httpProblem, upgrade }: Facts): str
   const { open = 0, recovering = 0, sealed = 0 } = segments ?? {};
   const parts = [
     [counted(nodes.length, 'node'), nodes.length > 0],
-    ['their disks', httpProblem === null],
+    ['disks', httpProblem === null],
     [counted(open + recovering + sealed, 'segment'), segments !== null],
     [counted(new Set(groups?.map(({ group }) => group)).size, 'group'), groups !== null],
-    ['their versions', upgrade !== null],
+    ['versions', upgrade !== null],
   ] as const;
   const known = parts.filter(([, isKnown]) => isKnown).map(([text]) => text);
-  return known.length === 0 ? 'Looked at nothing.' : `Looked at ${known.join(', ')}.`;
+  return known.length === 0 ? 'Checked nothing.' : `Checked ${known.join(', ')}.`;
 }

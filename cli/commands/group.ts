@@ -133,7 +133,11 @@ function showPositions(context: CommandContext, positions: readonly CommittedOff
   context.output.table(positions, [['TOPIC', 'PARTITION', 'OFFSET'], ...rows]);
 }
 
-const MOVE_NOTE = "Stop the group's consumers first, or their next commit overwrites the change.";
+const MOVE_NOTE =
+  "Unlike `kafka-consumer-groups`, this applies immediately unless you pass `--dry-run`. Stop the group's consumers first, or their next commit overwrites the change.";
+const DRY_RUN = {
+  'dry-run': { kind: 'switch', description: 'Shows the new offsets without committing them.' },
+} as const;
 
 export const groupSet: CommandBody = {
   args: [
@@ -141,7 +145,7 @@ export const groupSet: CommandBody = {
     { name: 'TOPIC[/PARTITION]', description: 'the topic, or one partition of it' },
     { name: 'POSITION', description: POSITIONS },
   ],
-  flags: {},
+  flags: DRY_RUN,
   notes: [
     MOVE_NOTE,
     'A numeric offset needs a partition if the topic has several. To skip unreadable records: `walrus group set-offsets billing orders/0 1200`.',
@@ -167,6 +171,7 @@ export const groupReset: CommandBody = {
       value: 'POSITION',
       description: `Required: ${POSITIONS}.`,
     },
+    ...DRY_RUN,
   },
   notes: [MOVE_NOTE],
   async run(context) {
@@ -191,10 +196,15 @@ async function move(
   place: Omit<OffsetReset, 'to'>,
   position: string,
 ): Promise<undefined> {
+  const dryRun = isGiven(context, 'dry-run');
   const to = startPosition(position, Date.now());
   const { admin } = await context.client();
   try {
-    showPositions(context, await admin.resetGroupOffsets(argumentOf(context, 0), { ...place, to }));
+    showPositions(
+      context,
+      await admin.resetGroupOffsets(argumentOf(context, 0), { ...place, to, dryRun }),
+    );
+    if (dryRun) context.output.note('Dry run: nothing was committed');
   } catch (error) {
     throw withDateHint(error, position);
   }

@@ -53,7 +53,8 @@ export const produce: CommandBody = {
     acks: {
       kind: 'text',
       value: 'WHO',
-      description: 'Replicas that must store a record before it is acknowledged.',
+      description:
+        "Replicas that must store a record before it is acknowledged. Kafka's acks=1 is leader, and its acks=all is quorum.",
       choices: ['leader', 'quorum', 'all'],
       default: 'quorum',
     },

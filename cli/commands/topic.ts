@@ -33,7 +33,7 @@ export const topicCreate: CommandBody = {
       kind: 'integer',
       value: 'R',
       description: 'Number of replicas, on separate disks: 1, 3 or 5.',
-      default: '3, or 1 on a single node',
+      default: '3, or 1 with fewer than three nodes',
     },
     'ack-quorum': {
       kind: 'integer',

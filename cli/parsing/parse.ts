@@ -1,6 +1,7 @@
 /** Parses a command line with the table of the command. */
 import { nearest } from '../../base/nearest.ts';
 import type { Command, FlagSpec, Given } from '../command.ts';
+import { KAFKA_TOOLS, kafkaFlagHint } from './kafkaHints.ts';
 import { TLS_FLAGS } from './tlsFlags.ts';
 import { UsageError } from './usageError.ts';
 import { USER_FLAGS } from './userFlags.ts';
@@ -169,7 +170,7 @@ export function unknownFlag(command: Pick<Command, 'name' | 'flags'>, given: str
     names.length === 0
       ? `see walrus ${command.name} --help`
       : `did you mean ${names.join(' or ')}?`;
-  return new UsageError(`Unknown flag ${given}: ${hint}`);
+  return new UsageError(`Unknown flag ${given}: ${kafkaFlagHint(command, given) ?? hint}`);
 }
 
 type Named = Pick<Command, 'name' | 'alias'>;
@@ -210,6 +211,7 @@ export function unknownCommand(commands: readonly Named[], words: readonly strin
   const isGroup = groupOf(commands, word).length > 0;
   const near = isGroup ? nearPair : (nearWord ?? nearPair);
   const given = isGroup || near?.includes(' ') === true ? pair : word;
-  const hint = near === undefined ? 'see walrus --help' : `did you mean "${near}"?`;
+  const meant = near ?? KAFKA_TOOLS.get(word);
+  const hint = meant === undefined ? 'see walrus --help' : `did you mean "${meant}"?`;
   throw new UsageError(`Unknown command "${given}": ${hint}`);
 }

@@ -1,5 +1,11 @@
 /** Resets committed offsets, within the records that its topics hold. */
-import { checkOptions, NON_EMPTY_STRING, required, wholeNumber } from '../../base/arguments.ts';
+import {
+  checkOptions,
+  NON_EMPTY_STRING,
+  required,
+  wholeNumber,
+  BOOLEAN,
+} from '../../base/arguments.ts';
 import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
@@ -19,12 +25,19 @@ export interface OffsetReset {
   readonly partition?: number;
   /** For an offset, name the partition, unless the topic has only one. */
   readonly to: StartAt;
+  /** Returns the new offsets without committing them. Default: false. */
+  readonly dryRun?: boolean;
 }
 
 const MOVE: OptionsOf<OffsetReset> = {
   call: 'resetGroupOffsets()',
   main: 'to',
-  kinds: { topic: NON_EMPTY_STRING, partition: wholeNumber(0), to: required(START_AT) },
+  kinds: {
+    topic: NON_EMPTY_STRING,
+    partition: wholeNumber(0),
+    to: required(START_AT),
+    dryRun: BOOLEAN,
+  },
 };
 
 interface Place {
@@ -48,14 +61,14 @@ export class OffsetResetter {
    * @returns the new ones.
    */
   async reset(options: OffsetReset): Promise<readonly Position[]> {
-    const { topic, partition, to } = checkOptions(MOVE, options);
+    const { topic, partition, to, dryRun = false } = checkOptions(MOVE, options);
     const at = startPosition('option "to" of resetGroupOffsets()', to);
     if (topic === undefined && partition !== undefined) {
       throw new WalrusError('INVALID_CONFIG', `Name the topic of partition ${partition}, too`);
     }
     const moved: Position[] = [];
     for (const name of topic === undefined ? await this.#topics() : [topic]) {
-      moved.push(...(await this.#moveTopic(name, partition, at)));
+      moved.push(...(await this.#moveTopic(name, partition, { to: at, dryRun })));
     }
     return moved;
   }
@@ -70,7 +83,7 @@ export class OffsetResetter {
   async #moveTopic(
     topic: string,
     partition: number | undefined,
-    to: StartPosition,
+    { to, dryRun }: { readonly to: StartPosition; readonly dryRun: boolean },
   ): Promise<readonly Position[]> {
     const group = { pool: this.#pool, group: this.#group, topic, timeoutMs: this.#timeoutMs };
     const positions = new GroupPositions(group);
@@ -87,7 +100,7 @@ export class OffsetResetter {
       const place = { topic, partition: each };
       moved.push({ ...place, offset: await this.#offsetOf(place, to) });
     }
-    await positions.commit(moved);
+    if (!dryRun) await positions.commit(moved);
     return moved;
   }
 

@@ -23,7 +23,7 @@ export interface NewTopic {
   readonly name: string;
   /** Default 1. */
   readonly partitions?: number;
-  /** 1, 3 or 5. Default: 3, or 1 on a single node. */
+  /** 1, 3 or 5. Default: 3, or 1 with fewer than three nodes. */
   readonly replicationFactor?: number;
   /** Alias of `replicationFactor` that also requires `ackQuorum`. */
   readonly replicas?: number;

@@ -112,3 +112,20 @@ test('topic describe shows the entry limit of segments by its config name', asyn
   await run('topic create own --replication-factor 1 --config segment.entries=5');
   expect(await run('topic describe own')).toContain('segment.entries: 5 (set for the topic)');
 });
+
+test('a dry run shows the new offsets and commits nothing', async () => {
+  await run('group set-offsets dry t 1');
+  expect(await run('group reset-offsets dry --to latest --dry-run')).toMatch(/^t +0 +2$/m);
+  expect(await admin.listGroupOffsets('dry')).toMatchObject([{ offset: 1 }]);
+});
+
+test.each([
+  ['consume t --from-beginning', 'use --from earliest', 'consume t --from earliest'],
+  ['consume --topic t', 'pass TOPIC as an argument', 'consume t'],
+  ['group reset-offsets k t --to-latest', 'use --to latest', 'group reset-offsets k t --to latest'],
+  ['group reset-offsets k t --to 0 --execute', 'omit it', 'group reset-offsets k t --to 0'],
+  ['consumer-groups --list', 'did you mean "group"', 'group list'],
+])("Kafka's `%s` gets advice that works", async (typed, advice, followed) => {
+  expect((await walrus(cluster.addresses.join(','), typed.split(' '))).err).toContain(advice);
+  await run(followed);
+});

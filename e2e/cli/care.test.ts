@@ -124,8 +124,7 @@ testInFull(
     await waitFor('all is well', LIMIT_MS / 2, async () => {
       const { code, out } = await doctor(...addresses);
       return (
-        code === 0 &&
-        /^(Nothing is wrong|notice:)[^]*Looked at 3 nodes, their disks, 1 segment/.test(out)
+        code === 0 && /^(Nothing is wrong|notice:)[^]*Checked 3 nodes, disks, 1 segment/.test(out)
       );
     });
 

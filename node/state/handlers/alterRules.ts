@@ -38,7 +38,7 @@ export function alterRules(
 function checkRules(rules: readonly AccessRule[], featureLevel: number): Refusal | null {
   if (rules.length > MAX_RULES_PER_COMMAND) {
     const bound = `the limit is ${MAX_RULES_PER_COMMAND} per request`;
-    return refuse('TOO_LARGE', `Cannot change ${rules.length} access rules: ${bound}`);
+    return refuse('TOO_LARGE', `Cannot change ${rules.length} ACLs: ${bound}`);
   }
   for (const rule of rules) {
     const problem = ruleProblem(rule);
