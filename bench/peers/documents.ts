@@ -103,7 +103,7 @@ function headlineOf(contests: readonly ContestResult[]): string {
         ),
     );
   return [
-    '| records | Walrus | beside | ratio, median of the rounds |',
+    '| workload | Walrus | compared with | ratio, median of the rounds |',
     '|---|---|---|---|',
     ...rows,
   ].join('\n');

@@ -7,7 +7,7 @@ import type { Spread } from '../stats.ts';
 type FigureName = ContestResult['figure'];
 
 const HEAD = [
-  "| item | beside | Walrus | p50 / p99 ms | the peer | p50 / p99 ms | ratio | the floor's ratio | target | met |",
+  "| item | compared with | Walrus | p50 / p99 ms | the peer | p50 / p99 ms | ratio | the baseline's ratio | target | met |",
   '|---|---|---|---|---|---|---|---|---|---|',
 ];
 const LABELS = { rate: '', p50Ms: 'p50: ', p99Ms: 'p99: ' } as const;
