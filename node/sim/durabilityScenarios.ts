@@ -1,0 +1,77 @@
+/** Scenarios that take away replicas right after an acknowledgement or a seal (W3, R3-R5). */
+import { between, chance } from '../../base/random.ts';
+import type { Machine } from './simCluster.ts';
+import { CRASH_ONLY } from './simDisk.ts';
+import { drawSegment, powerFail, whenState } from './stage.ts';
+import type { Cast, Stage } from './stage.ts';
+
+export function powerFailureAtAcknowledgement(stage: Stage): number | null {
+  const { cluster, random } = stage;
+  const cast = drawSegment(stage);
+  if (cast === null) return null;
+  const machines = chance(random, 0.5) ? cluster.machines : [cast.leader, ...cast.others];
+  const isWorst = chance(random, 0.6);
+  for (const { disk } of machines) {
+    disk.faults = {
+      ...CRASH_ONLY,
+      ...(isWorst ? { lostWriteProbability: 1, lostNameProbability: 1 } : {}),
+      slowSyncProbability: 0.7,
+      slowSyncMs: { min: 20, max: 400 },
+    };
+  }
+  stage.later(between(random, 20, 500), () => {
+    stage.atAcknowledgement(500, () => powerFail(stage, machines, 300));
+  });
+  return 2500;
+}
+
+/** Cuts a member off from its leader for a while, so that it lags. */
+function lag(stage: Stage, { leader, others }: Cast): readonly Machine[] {
+  const { cluster } = stage;
+  const laggard = others[0];
+  if (laggard === undefined) return [];
+  cluster.network.cut(leader.address, laggard.address);
+  return others.slice(1);
+}
+
+export function lagAndLose(stage: Stage): number | null {
+  const { cluster, random } = stage;
+  const cast = drawSegment(stage);
+  if (cast === null) return null;
+  const full = lag(stage, cast);
+  const backMs = between(random, 1500, 3000);
+  const isPower = chance(random, 0.5);
+  const losesDisk = chance(random, 0.4);
+  stage.later(between(random, 20, 400), () => {
+    stage.atAcknowledgement(400, () => {
+      if (isPower) cluster.crash(cast.leader);
+      else cluster.kill(cast.leader);
+      cluster.network.heal();
+      for (const machine of full.slice(0, cast.segment.ackQuorum - 1)) {
+        if (losesDisk && stage.tryLoseDisk(machine, between(random, 50, 300))) continue;
+        cluster.network.isolate(machine.address);
+      }
+    });
+  });
+  stage.later(400 + 400 + backMs, () => {
+    if (!cast.leader.isRunning) cluster.start(cast.leader);
+  });
+  return 400 + 400 + backMs + 500;
+}
+
+export function loseAfterSeal(stage: Stage): number | null {
+  const { cluster, random } = stage;
+  const cast = drawSegment(stage);
+  if (cast === null) return null;
+  const full = lag(stage, cast);
+  stage.later(between(random, 20, 400), () => {
+    stage.atAcknowledgement(400, () => {
+      cluster.kill(cast.leader);
+      cluster.network.heal();
+      whenState(stage, cast, ['SEALED'], () => {
+        for (const machine of full) stage.tryLoseDisk(machine, 200);
+      });
+    });
+  });
+  return 4000;
+}
