@@ -1,4 +1,4 @@
-/** Whole zones and hosts fail (P1-P6). */
+/** Whole zones and hosts fail (Z1-Z6). */
 import { between, chance, pick } from '../../base/random.ts';
 import type { DomainKind } from '../../protocol/admin/failureDomains.ts';
 import { clusterStatusOf } from '../admin/clusterStatus.ts';

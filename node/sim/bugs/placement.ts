@@ -5,7 +5,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'OpenOnSameHost',
     focus: 'loseHost',
-    rule: 'P1',
+    rule: 'Z1',
     what: 'while a host is down, new segments put two replicas on another one',
     foundBy: ['HostsApart'],
     seeds: 30,
@@ -21,7 +21,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'RepairOnSameHost',
     focus: 'loseHost',
-    rule: 'P1',
+    rule: 'Z1',
     what: 'a repair goes to a host that has a replica, instead of waiting for a free one',
     foundBy: ['HostsApart'],
     seeds: 30,
@@ -37,7 +37,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'ZonesIgnored',
     focus: 'loseZone',
-    rule: 'P2',
+    rule: 'Z2',
     what: 'the placement rule ignores zones',
     foundBy: ['SpreadKept', 'SpreadRestored'],
     seeds: 30,
@@ -53,7 +53,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'OpenSegmentsStayCrowded',
     focus: 'loseZone',
-    rule: 'P3',
+    rule: 'Z3',
     what: 'open segments are not rolled when a zone returns',
     foundBy: ['SpreadRestored'],
     seeds: 30,
@@ -69,7 +69,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'SealedSegmentsStayCrowded',
     focus: 'loseZone',
-    rule: 'P3',
+    rule: 'Z3',
     what: 'replicas of sealed segments are not moved when a zone returns',
     foundBy: ['SpreadRestored'],
     seeds: 30,
@@ -85,7 +85,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'BalanceUndoesSpread',
     focus: 'loseZone',
-    rule: 'P4',
+    rule: 'Z4',
     what: 'balancing moves a replica into a zone that has one',
     foundBy: ['SpreadKept'],
     seeds: 30,
@@ -101,7 +101,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'VotersStayCrowded',
     focus: 'loseHost',
-    rule: 'P5',
+    rule: 'Z5',
     what: 'a voter that shares its host or zone is never exchanged',
     foundBy: ['SpreadRestored'],
     seeds: 30,
@@ -117,7 +117,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
   {
     name: 'SurvivalOverstated',
     focus: 'loseZone',
-    rule: 'P6',
+    rule: 'Z6',
     what: 'the status takes one surviving replica of an open segment for a quorum',
     foundBy: ['SurvivesAsReported'],
     seeds: 30,
