@@ -23,6 +23,7 @@ const FULL_DISK_BYTES = 1024;
  * is shorter, or messages are lost.
  */
 const HANDOVER_MS_MAX = 100;
+const COORDINATOR_POLL_MS = 3;
 const HANDOVER_POLL_MS = 0.2;
 /** Some are served again after later ones. */
 const LATE_REQUESTS: Partial<NetworkFaults> = {
@@ -202,8 +203,7 @@ export function lateSuccessor(stage: Stage): number | null {
  */
 export function replacedCoordinator(stage: Stage): number | null {
   const { cluster, random } = stage;
-  const coordinator = metadataOf(cluster)?.coordinators.get(SHARING_GROUP);
-  const machine = coordinator === undefined ? undefined : machineOf(cluster, coordinator.nodeId);
+  const machine = coordinatorOf(stage);
   if (machine?.isServing !== true) return null;
   switch (between(random, 0, 4)) {
     case 0:
@@ -224,4 +224,33 @@ export function replacedCoordinator(stage: Stage): number | null {
       return 3500;
   }
   return between(random, 1000, 8000);
+}
+
+/** Offset commits reach the metadata leader after newer ones, or after a change of coordinator. */
+export function lateCommits(stage: Stage): number | null {
+  const { cluster, random } = stage;
+  const machine = coordinatorOf(stage);
+  if (machine?.isServing !== true) return null;
+  if (machine === metadataLeader(cluster)) {
+    // Its commits do not cross the network, so the two roles must separate first.
+    cluster.kill(machine);
+    return 1000;
+  }
+  const calm = cluster.network.faults;
+  cluster.network.faults = { ...calm, ...LATE_REQUESTS, duplicateProbability: 1 };
+  const watch = (): void => {
+    if (coordinatorOf(stage) === machine) stage.later(COORDINATOR_POLL_MS, watch);
+    else cluster.network.heal();
+  };
+  stage.later(between(random, 1000, 2500), () => {
+    cluster.network.faults = calm;
+    cluster.network.stall(machine.address);
+    watch();
+  });
+  return 4500;
+}
+
+function coordinatorOf({ cluster }: Stage): Machine | undefined {
+  const coordinator = metadataOf(cluster)?.coordinators.get(SHARING_GROUP);
+  return coordinator === undefined ? undefined : machineOf(cluster, coordinator.nodeId);
 }

@@ -1,9 +1,12 @@
 /** Scenarios that take away replicas right after an acknowledgement or a seal (W3, R3-R5). */
 import { between, chance } from '../../base/random.ts';
+import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import type { Machine } from './simCluster.ts';
 import { CRASH_ONLY } from './simDisk.ts';
 import { drawSegment, powerFail, whenState } from './stage.ts';
 import type { Cast, Stage } from './stage.ts';
+
+const RPC_KINDS = [MESSAGE_KIND.RPC_REQUEST, MESSAGE_KIND.RPC_RESPONSE];
 
 export function powerFailureAtAcknowledgement(stage: Stage): number | null {
   const { cluster, random } = stage;
@@ -74,4 +77,22 @@ export function loseAfterSeal(stage: Stage): number | null {
     });
   });
   return 4000;
+}
+
+export function lostAppends(stage: Stage): number | null {
+  const { cluster, random } = stage;
+  const cast = drawSegment(stage);
+  if (cast === null) return null;
+  const { leader, others } = cast;
+  for (const { disk } of others) {
+    disk.faults = { ...CRASH_ONLY, slowSyncProbability: 1, slowSyncMs: { min: 50, max: 150 } };
+  }
+  stage.later(between(random, 30, 100), () => {
+    for (const { address } of others) cluster.network.cut(leader.address, address, RPC_KINDS);
+    stage.later(between(random, 150, 300), () => {
+      cluster.kill(leader);
+      for (const { disk } of others) disk.faults = CRASH_ONLY;
+    });
+  });
+  return 3000;
 }

@@ -1,11 +1,13 @@
 /** Scenarios in which a recovery fences a segment while its replicas are partitioned (W4, R2). */
-import { between, chance, pick } from '../../base/random.ts';
+import { between, chance } from '../../base/random.ts';
+import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import type { Machine } from './simCluster.ts';
 import { CRASH_ONLY } from './simDisk.ts';
 import {
   cutBoth,
   drawSegment,
   healBoth,
+  keepsMajority,
   metadataLeader,
   metadataOf,
   powerFail,
@@ -15,9 +17,15 @@ import type { Cast, Stage } from './stage.ts';
 
 const POLL_MS = 3;
 
+/** W-1 members, which make a quorum with the leader. */
+function loyalOf({ segment, others }: Cast): readonly Machine[] {
+  return others.slice(0, segment.ackQuorum - 1);
+}
+
 /** Leaves a leader with only W-1 members. */
-function cutOff({ cluster }: Stage, { segment, leader, others }: Cast): readonly Machine[] {
-  const loyal = others.slice(0, segment.ackQuorum - 1);
+function cutOff({ cluster }: Stage, cast: Cast): readonly Machine[] {
+  const { leader } = cast;
+  const loyal = loyalOf(cast);
   for (const machine of cluster.machines) {
     if (machine !== leader && !loyal.includes(machine)) cutBoth(cluster, leader, machine);
   }
@@ -49,76 +57,90 @@ export function zombieAndPowerFailure(stage: Stage): number | null {
   return 5000;
 }
 
+/**
+ * The leader gets the fence but no Raft messages. Nodes route no batches to a segment that their
+ * metadata shows as recovering, so only a leader with stale metadata depends on its own fence.
+ */
 export function fenceLeader(stage: Stage): number | null {
   const { cluster, random } = stage;
   const metadata = metadataLeader(cluster);
-  const isFit = ({ leader, others }: Cast): boolean =>
-    leader !== metadata && !others.includes(metadata as Machine);
-  const cast = drawSegment(stage, isFit);
-  const loyal = cast?.others[0];
-  // The metadata must have its majority without these two.
-  if (cast === null || !metadata || !loyal || cluster.machines.length < 4) return null;
+  if (metadata === undefined) return null;
+  const cast = drawSegment(stage, (drawn) => {
+    const away = [drawn.leader, ...loyalOf(drawn)];
+    return hasRecords(drawn) && !away.includes(metadata) && keepsMajority(cluster, away);
+  });
+  if (cast === null) return null;
   const { leader, segment } = cast;
-  for (const machine of cluster.machines) {
-    cutBoth(cluster, leader, machine);
-    cutBoth(cluster, loyal, machine);
-  }
-  whenState(stage, cast, ['RECOVERING'], () => healBoth(cluster, leader, metadata));
+  const loyal = loyalOf(cast);
+  for (const { address } of [leader, ...loyal]) cluster.network.isolate(address);
+  letFenceThrough(stage, cast, metadata);
   // Nothing was committed in the meantime, so the segment has room for records after the fence.
   const watch = (): void => {
     const epoch = leader.parts?.host.replica(segment.segmentId)?.fenceEpoch ?? 0;
-    if (epoch > 0) healBoth(cluster, leader, loyal);
-    else stage.later(1, watch);
+    if (epoch === 0) stage.later(POLL_MS, watch);
+    else for (const machine of loyal) healBoth(cluster, leader, machine);
   };
   watch();
   return between(random, 2500, 4000);
 }
 
+/**
+ * Opens the link to an isolated leader just in time for the fence. Any earlier, and the leader
+ * would get the controller's request to roll the segment, and stop appending for that reason.
+ */
+function letFenceThrough(stage: Stage, { leader, segment }: Cast, metadata: Machine): void {
+  const { network } = stage.cluster;
+  const service = metadata.parts?.metadata;
+  let isOpen = false;
+  service?.onApplied(() => {
+    if (isOpen || service.metadata.segments.get(segment.segmentId)?.state !== 'RECOVERING') return;
+    isOpen = true;
+    network.heal(metadata.address, leader.address);
+    stage.later(0, () => {
+      network.cut(metadata.address, leader.address, [MESSAGE_KIND.RPC_REQUEST]);
+      network.cut(leader.address, metadata.address, [MESSAGE_KIND.RPC_RESPONSE]);
+    });
+  });
+}
+
+/** Segments of idle topics have nothing to lose. */
+function hasRecords({ leader, segment }: Cast): boolean {
+  return (leader.parts?.host.replica(segment.segmentId)?.tail ?? 0) > segment.baseOffset;
+}
+
+/** A member misses a segment from its start, so its replica gets no producer snapshot. */
 export function copyMadeByFence(stage: Stage): number | null {
   const { cluster, random } = stage;
   const metadata = metadataLeader(cluster);
   if (metadata === undefined || cluster.machines.length < 4) return null;
-  const laggard = pick(
-    random,
-    cluster.machines.filter((machine) => machine !== metadata),
-  );
-  for (const machine of cluster.machines) {
-    if (machine !== metadata && machine !== laggard) cutBoth(cluster, laggard, machine);
-  }
   const first = metadataOf(cluster)?.nextSegmentId ?? 0;
   const isFit = ({ segment, leader, others }: Cast): boolean =>
-    segment.segmentId >= first &&
-    leader !== metadata &&
-    others.includes(laggard) &&
-    !others.includes(metadata);
-  const watch = (): void => {
+    segment.segmentId >= first && ![leader, ...others.slice(1)].includes(metadata);
+  untilApplied(stage, metadata, () => {
     const cast = drawSegment(stage, isFit);
-    if (cast === null) {
-      stage.later(POLL_MS, watch);
-      return;
-    }
+    const [laggard, ...holders] = cast?.others ?? [];
+    if (cast === null || laggard === undefined) return false;
+    cluster.network.cut(cast.leader.address, laggard.address);
     stage.later(between(random, 50, 300), () => {
-      stage.atAcknowledgement(200, () => {
-        cluster.kill(cast.leader);
-        // Only the metadata leader can reach the others. It copies, and the next leader gets no
-        // answer from them.
-        for (const member of cast.others) {
-          for (const machine of cluster.machines) {
-            if (machine !== metadata && machine !== member) cutBoth(cluster, member, machine);
-          }
-        }
-        whenState(stage, cast, ['SEALED'], () => {
-          stage.later(500, () => {
-            for (const machine of cluster.machines) {
-              if (machine !== laggard) healBoth(cluster, laggard, machine);
-            }
-          });
-        });
-      });
+      stage.atAcknowledgement(200, () => cluster.kill(cast.leader));
     });
-  };
-  watch();
-  return 6000;
+    untilApplied(stage, metadata, () => {
+      if (metadataOf(cluster)?.segments.get(cast.segment.segmentId)?.state !== 'SEALED')
+        return false;
+      for (const { address } of holders) cluster.network.isolate(address);
+      return true;
+    });
+    return true;
+  });
+  return 8000;
+}
+
+/** Tries an action after each metadata change, before other nodes learn of it, until it succeeds. */
+function untilApplied(stage: Stage, metadata: Machine, attempt: () => boolean): void {
+  let isDone = false;
+  metadata.parts?.metadata.onApplied(() => {
+    if (!isDone) stage.later(0, () => (isDone ||= attempt()));
+  });
 }
 
 export function rivalRecoveries(stage: Stage): number | null {

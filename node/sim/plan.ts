@@ -121,7 +121,42 @@ const FOCUSED_ON_DOMAINS: Partial<RunPlan> = {
   network: CALM_NETWORK,
   endsWithPowerFailure: false,
 };
+/**
+ * A failover risks records only if the old leader gets batches and its segment has room. So there
+ * are enough producers for one to be connected to it, and they outlast a recovery.
+ */
+const FOCUSED_ON_FAILOVER: Partial<RunPlan> = {
+  partitionsPerTopic: 1,
+  producersPerTopic: 4,
+  recordsPerProducer: 100,
+  paceMs: 200,
+  config: { ...LONG_SEGMENTS, maxSegmentEntries: 200 },
+};
+/** With five voters, the metadata keeps its majority without any two replicas of a segment. */
+const WITH_FIVE_VOTERS: Partial<RunPlan> = {
+  ...FOCUSED_ON_FAILOVER,
+  nodeCount: 5,
+  isFiveFold: false,
+  config: { ...LONG_SEGMENTS, maxSegmentEntries: 60, metadataVoters: 5 },
+};
+const FOCUSED_ON_GROUP: Partial<RunPlan> = {
+  hasGroup: true,
+  isFiveFold: false,
+  partitionsPerTopic: 2,
+  producersPerTopic: 1,
+  recordsPerProducer: 100,
+  paceMs: 200,
+  endsWithPowerFailure: false,
+  config: LONG_SEGMENTS,
+};
 const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>> = {
+  fenceLeader: { ...WITH_FIVE_VOTERS, windowMax: 1 },
+  copyMadeByFence: WITH_FIVE_VOTERS,
+  zombieAndPowerFailure: FOCUSED_ON_FAILOVER,
+  zombie: FOCUSED_ON_FAILOVER,
+  lostAppends: FOCUSED_ON_FAILOVER,
+  lagAndLose: FOCUSED_ON_FAILOVER,
+  replacedWitness: WITH_FIVE_VOTERS,
   emptyWitness: { isFiveFold: false },
   // A segment of several pages: those that are written again are written as a whole.
   failedSync: { isFiveFold: false, recordsPerProducer: 400, config: LONG_SEGMENTS },
@@ -207,16 +242,8 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     endsWithPowerFailure: false,
   },
   starvedLeader: { pipelinedCount: 400, partitionsPerTopic: 1, recordsPerProducer: 20 },
-  replacedCoordinator: {
-    hasGroup: true,
-    isFiveFold: false,
-    partitionsPerTopic: 2,
-    producersPerTopic: 1,
-    recordsPerProducer: 100,
-    paceMs: 200,
-    endsWithPowerFailure: false,
-    config: LONG_SEGMENTS,
-  },
+  replacedCoordinator: FOCUSED_ON_GROUP,
+  lateCommits: { ...FOCUSED_ON_GROUP, recordsPerProducer: 300 },
 };
 
 /** Scenarios that a random run does not draw like the others. */
@@ -230,6 +257,9 @@ const SPECIAL: readonly ScenarioKind[] = [
   'replacedCoordinator',
   'plannedHandover',
   'starvedLeader',
+  'lostAppends',
+  'lateCommits',
+  'replacedWitness',
 ];
 
 /** How likely a run loses zones or hosts, among its single faults. */

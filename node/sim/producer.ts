@@ -17,6 +17,9 @@ import type { Machine, SimCluster } from './simCluster.ts';
 /** How long a producer waits for an answer before it asks another node. */
 const ANSWER_MS_MAX = 3000;
 const RETRY_MS = 20;
+/** A sequence gap that outlasts this many retries is a lost record. Fast retries only cost CPU. */
+const FAST_GAP_RETRIES_MAX = 50;
+const SLOW_RETRY_MS = 2000;
 const BATCH_RECORDS_MAX = 4;
 /** After these errors, a producer cannot know what has become of its batch, and abandons its id. */
 const FATAL_CODES = ['UNKNOWN_PRODUCER', 'PRODUCER_FENCED'];
@@ -51,6 +54,8 @@ export class SimProducer {
    * then ignored.
    */
   #attempt = 0;
+  /** Rejections for a sequence gap since the last acknowledgement. */
+  #gapCount = 0;
   #deadline: Timer | null = null;
   #isWaiting = false;
 
@@ -124,6 +129,7 @@ export class SimProducer {
     const { cluster, history } = this.#options;
     if (batch.isAcknowledged) return;
     batch.isAcknowledged = true;
+    this.#gapCount = 0;
     for (const [index, operation] of batch.operations.entries()) {
       operation.offset = baseOffset + index;
       operation.acknowledgedMs = cluster.scheduler.nowMs;
@@ -166,7 +172,9 @@ export class SimProducer {
     const hinted = typeof leader === 'number' ? cluster.machines[leader - 1] : undefined;
     this.#machine = hinted ?? pick(random, cluster.machines);
     const attempt = this.#attempt;
-    this.#deadline = cluster.scheduler.schedule(RETRY_MS, () => {
+    if (error?.code === 'OUT_OF_ORDER_SEQUENCE') this.#gapCount += 1;
+    const retryMs = this.#gapCount > FAST_GAP_RETRIES_MAX ? SLOW_RETRY_MS : RETRY_MS;
+    this.#deadline = cluster.scheduler.schedule(retryMs, () => {
       if (attempt !== this.#attempt) return;
       this.#watch();
       for (const batch of this.#batches) this.#send(batch);

@@ -5,12 +5,18 @@
 import { between, chance, pick } from '../../base/random.ts';
 import { LEADER_GONE_MS_MAX } from '../controller/recovery/recovery.ts';
 import { STUCK_MS } from '../controller/liveness/sessions.ts';
-import { nodeOfServer } from '../raft/types.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import { Violation } from './history.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import { CRASH_ONLY } from './simDisk.ts';
-import { cutBoth, drawSegment, machineOf, metadataLeader, metadataOf, whenState } from './stage.ts';
+import {
+  cutBoth,
+  drawSegment,
+  keepsMajority,
+  metadataLeader,
+  metadataOf,
+  whenState,
+} from './stage.ts';
 import type { Cast, Stage } from './stage.ts';
 
 const POLL_MS = 1;
@@ -27,16 +33,6 @@ const REPLACED_MS_MAX = STUCK_MS + LEADER_GONE_MS_MAX + 3000;
 /** How much of a segment a member has stored durably. */
 function tailOf({ parts }: Machine, { segmentId }: SegmentRecord): number {
   return parts?.host.replica(segmentId)?.durableTail ?? 0;
-}
-
-/** Whether the metadata has a majority while some machines are away. */
-function keepsMajority(cluster: SimCluster, away: readonly Machine[]): boolean {
-  const voters = metadataLeader(cluster)?.parts?.raft.status().configuration.voters ?? [];
-  const left = voters.filter(({ id }) => {
-    const machine = machineOf(cluster, nodeOfServer(id));
-    return machine?.isServing === true && !away.includes(machine);
-  });
-  return left.length > voters.length / 2;
 }
 
 /** An open segment with two members beside its leader, and with records. */
@@ -74,6 +70,30 @@ export function emptyWitness(stage: Stage): number | null {
     if (!leader.isRunning) cluster.start(leader);
   });
   return 6000;
+}
+
+/**
+ * Like emptyWitness, but the disk is replaced while the segment is still open. The leader dies
+ * later than the disk, yet before the controller can tell it to roll the segment.
+ */
+export function replacedWitness(stage: Stage): number | null {
+  const { cluster, random } = stage;
+  const cast = drawTrio(
+    stage,
+    (leader, witness, laggard) =>
+      ![leader, witness, laggard].includes(metadataLeader(cluster) as Machine) &&
+      keepsMajority(cluster, [leader, witness]),
+  );
+  if (cast === null) return null;
+  const { leader } = cast;
+  const [witness, laggard] = cast.others;
+  cluster.network.cut(leader.address, laggard.address);
+  stage.later(between(random, 50, 150), () => {
+    if (!stage.tryLoseDisk(witness, between(random, 50, 300))) return;
+    cluster.network.cut(leader.address, witness.address);
+    stage.later(between(random, 400, 650), () => cluster.kill(leader));
+  });
+  return 4000;
 }
 
 /**

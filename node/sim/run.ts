@@ -13,6 +13,7 @@ import { checkEmptySegments } from './checkers/emptySegments.ts';
 import { checkCursorKept, checkCursorOrder, checkSharedCursor } from './checkers/sharedCursor.ts';
 import { watchElections } from './checkers/electionSafety.ts';
 import { watchLease } from './checkers/leaseHeld.ts';
+import { checkOffsetNeverReused } from './checkers/offsetNeverReused.ts';
 import { SpreadChecker } from './checkers/spread.ts';
 import { StateMachineSafety } from './checkers/stateMachineSafety.ts';
 import type { SimPartition } from './clientPort.ts';
@@ -373,7 +374,10 @@ class SimRun {
     const cluster = this.#cluster;
     const isServing = (): boolean => cluster.machines.every((machine) => machine.isServing);
     const isCalm = (): boolean => isDone() && isServing() && !isAnyLeaving(cluster);
-    await cluster.runWhile(() => !isCalm(), CALM_MS_MAX);
+    await cluster.runWhile(() => !isCalm(), SETTLE_MS);
+    // Fail early: producers whose records were lost would retry for the whole timeout.
+    checkOffsetNeverReused(this.#history);
+    if (!isCalm()) await cluster.runWhile(() => !isCalm(), CALM_MS_MAX - SETTLE_MS);
     for (const machine of cluster.machines) {
       if (machine.isServing) continue;
       const why = machine.failure?.message ?? 'it does not say why';

@@ -6,6 +6,7 @@
  */
 import { electionStorm, pauseMetadataLeader, restartStorm, swizzle } from './churnScenarios.ts';
 import {
+  lateCommits,
   lateProposals,
   lateSuccessor,
   lostDeliveries,
@@ -16,7 +17,12 @@ import {
 import { closeWithoutMembers } from './closingScenarios.ts';
 import { fullDisks, fullLeader } from './diskScenarios.ts';
 import { loseHost, loseZone } from './domainScenarios.ts';
-import { lagAndLose, loseAfterSeal, powerFailureAtAcknowledgement } from './durabilityScenarios.ts';
+import {
+  lagAndLose,
+  loseAfterSeal,
+  lostAppends,
+  powerFailureAtAcknowledgement,
+} from './durabilityScenarios.ts';
 import {
   copyMadeByFence,
   fenceLeader,
@@ -26,7 +32,13 @@ import {
 } from './fencingScenarios.ts';
 import { plannedHandover, starvedLeader } from './handoverScenarios.ts';
 import { replaceNode } from './leavingScenarios.ts';
-import { emptyWitness, failedSync, hangingSyncs, lonelyTail } from './recoveryScenarios.ts';
+import {
+  emptyWitness,
+  failedSync,
+  hangingSyncs,
+  lonelyTail,
+  replacedWitness,
+} from './recoveryScenarios.ts';
 import { rotAndLose, rotCopy, rotEveryCopy } from './rotScenarios.ts';
 import type { Stage } from './stage.ts';
 import { rollingVersion } from './versionScenarios.ts';
@@ -179,6 +191,12 @@ export const SCENARIOS = {
   plannedHandover,
   /** A leader is paused until its lease lapses, or until it is replaced. */
   starvedLeader,
+  /** Appends are lost while the members still acknowledge earlier ones. Then the leader dies. */
+  lostAppends,
+  /** A coordinator's offset commits are duplicated, or delayed until it has been replaced. */
+  lateCommits,
+  /** As emptyWitness, but the new disk registers while the segment is still open. */
+  replacedWitness,
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 export type ScenarioKind = keyof typeof SCENARIOS;

@@ -7,6 +7,7 @@ import { concatBytes } from '../../base/bytes.ts';
 import type { PeerIdentity, PeerMembership, PeerTransport } from '../../base/network.ts';
 import { chance } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
+import type { MessageKind } from '../../protocol/peer/envelope.ts';
 import { clusterMismatch } from '../peers/peerContext.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimProcess } from './simProcess.ts';
@@ -47,7 +48,10 @@ export class SimNetwork {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #endpoints = new Map<string, Endpoint>();
-  readonly #cut = new Set<string>();
+  /** By direction: the kinds of messages that still pass. */
+  readonly #cut = new Map<string, readonly MessageKind[]>();
+  /** By sender: the deliveries that wait for `heal`. */
+  readonly #stalled = new Map<string, (() => void)[]>();
   readonly #observe: (message: Uint8Array) => void;
 
   constructor(
@@ -81,9 +85,9 @@ export class SimNetwork {
     return transport;
   }
 
-  /** Messages from one address to another are lost until `heal`. */
-  cut(from: string, to: string): void {
-    this.#cut.add(`${from} ${to}`);
+  /** Messages from one address to another are lost until `heal`, except for some kinds. */
+  cut(from: string, to: string, except: readonly MessageKind[] = []): void {
+    this.#cut.set(`${from} ${to}`, except);
   }
 
   /** Cuts an address off from all others, both ways. */
@@ -95,16 +99,36 @@ export class SimNetwork {
     }
   }
 
+  /** Holds back the messages from an address until everything is healed, as TCP may. */
+  stall(from: string): void {
+    if (!this.#stalled.has(from)) this.#stalled.set(from, []);
+  }
+
   /** Repairs one direction, or everything. */
   heal(from?: string, to?: string): void {
-    if (from === undefined || to === undefined) this.#cut.clear();
-    else this.#cut.delete(`${from} ${to}`);
+    if (from !== undefined && to !== undefined) {
+      this.#cut.delete(`${from} ${to}`);
+      return;
+    }
+    this.#cut.clear();
+    const held = [...this.#stalled.values()].flat();
+    this.#stalled.clear();
+    for (const send of held) send();
+  }
+
+  #isCut(from: string, to: string, message: Uint8Array): boolean {
+    return this.#cut.get(`${from} ${to}`)?.every((kind) => kind !== message[0]) ?? false;
   }
 
   #send(from: Endpoint, to: string, message: Uint8Array): void {
+    const held = this.#stalled.get(from.identity.address);
+    if (held !== undefined) {
+      held.push(() => this.#send(from, to, message));
+      return;
+    }
     this.counts.sent += 1;
     const isLost = chance(this.#random, this.faults.lossProbability);
-    if (isLost || this.#cut.has(`${from.identity.address} ${to}`)) {
+    if (isLost || this.#isCut(from.identity.address, to, message)) {
       this.counts.lost += 1;
       return;
     }
@@ -125,7 +149,7 @@ export class SimNetwork {
     this.#scheduler.schedule(delay, () => {
       const endpoint = this.#endpoints.get(to);
       // A cut also affects messages in flight.
-      if (endpoint === undefined || this.#cut.has(`${from.address} ${to}`)) return;
+      if (endpoint === undefined || this.#isCut(from.address, to, message)) return;
       // Uses a separate buffer that is overwritten afterwards, so that a view which is used too
       // long is noticed.
       endpoint.process.enter(() => {

@@ -1,6 +1,7 @@
 /** What scenarios work with: the cluster and its state, and the machines that take part. */
 import { between, pick } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
+import { nodeOfServer } from '../raft/types.ts';
 import type { Metadata, SegmentRecord } from '../state/types.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import type { SimDisk } from './simDisk.ts';
@@ -53,6 +54,16 @@ export function termOf(machine: Machine): number {
 /** The metadata of the metadata leader. */
 export function metadataOf(cluster: SimCluster): Metadata | undefined {
   return metadataLeader(cluster)?.parts?.metadata.metadata;
+}
+
+/** Whether the metadata has a majority while some machines are away. */
+export function keepsMajority(cluster: SimCluster, away: readonly Machine[]): boolean {
+  const voters = metadataLeader(cluster)?.parts?.raft.status().configuration.voters ?? [];
+  const left = voters.filter(({ id }) => {
+    const machine = machineOf(cluster, nodeOfServer(id));
+    return machine?.isServing === true && !away.includes(machine);
+  });
+  return left.length > voters.length / 2;
 }
 
 /** The same items in random order. */

@@ -50,7 +50,7 @@ export const ADMISSION_BUGS: readonly PlantedBug[] = [
     name: 'EpochRisesWithEachAttempt',
     focus: 'putBackVoter',
     rule: 'I2',
-    what: 'each retry of a refused boot raises the boot epoch, until it is admitted',
+    what: 'each retry of a rejected boot raises the boot epoch, until it is admitted',
     foundBy: TWO_WORDS,
     seeds: 20,
     knownSeed: 2,
@@ -67,7 +67,7 @@ export const ADMISSION_BUGS: readonly PlantedBug[] = [
     name: 'CountsByOwnConfiguration',
     focus: 'promotedUnaware',
     rule: 'I2',
-    what: 'a server counts admissions by the configuration in its own log, although an answer has shown a newer one',
+    what: 'a server counts admissions by the configuration in its own log, although a response has shown a newer one',
     foundBy: ['Progress'],
     seeds: 20,
     changes: [

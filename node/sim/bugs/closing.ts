@@ -41,7 +41,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a member reports its tail before it is fenced',
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 11,
+    knownSeed: 2,
     changes: [
       {
         file: HOST,
@@ -84,7 +84,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     name: 'OneAnswerIsEnough',
     focus: 'lagAndLose',
     rule: 'R3',
-    what: 'recovery continues with fewer than F answers',
+    what: 'recovery continues with fewer than F responses',
     foundBy: LOSS,
     seeds: 60,
     knownSeed: 5,
@@ -100,7 +100,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     name: 'CopyToFewer',
     focus: 'lonelyTail',
     rule: 'R5',
-    what: 'a segment is sealed with copies on fewer than W disks',
+    what: 'a segment is sealed with replicas on fewer than W disks',
     foundBy: LOSS,
     seeds: 150,
     changes: [

@@ -7,7 +7,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     name: 'DamagedCopyIsEvidence',
     focus: 'rotAndLose',
     rule: 'D1, R3',
-    what: 'a member with a damaged copy reports the end of the good part as its tail',
+    what: 'a member with a damaged replica reports the end of the good part as its tail',
     foundBy: LOSS,
     seeds: 40,
     knownSeed: 5,

@@ -63,7 +63,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     name: 'FullDiskLeads',
     focus: 'fullLeader',
     rule: 'progress',
-    what: 'a node with a full disk keeps leading while others have room',
+    what: 'a node with a full disk keeps leading while others have free space',
     foundBy: ['Progress'],
     seeds: 10,
     knownSeed: 1,
@@ -100,7 +100,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     name: 'UnknownDeleted',
     focus: 'restartStorm',
     rule: 'S3',
-    what: 'a node deletes copies that its metadata does not know',
+    what: 'a node deletes replicas that its metadata does not know',
     foundBy: LOSS,
     seeds: 40,
     changes: [

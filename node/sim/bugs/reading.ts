@@ -82,7 +82,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
   {
     name: 'StaleLease',
     rule: 'GET',
-    what: 'a leader that was replaced while cut off, and does not know it yet, answers that there are no more records',
+    what: 'a leader that was replaced while cut off, and does not know it yet, reports that there are no more records',
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 150,
@@ -129,7 +129,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
   {
     name: 'EndNotLookedAt',
     rule: 'GET',
-    what: 'a node answers that a topic has no more records without a look at one partition, whose new leader does not know its role yet',
+    what: 'a node reports that a topic has no more records without a look at one partition, whose new leader does not know its role yet',
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
@@ -197,7 +197,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
   {
     name: 'LostAnswerLeftOut',
     rule: 'GET',
-    what: 'after a lost answer, a node gets newer records instead of the lost ones',
+    what: 'after a lost response, a node gets newer records instead of the lost ones',
     focus: 'lostDeliveries',
     foundBy: ['SharedCursor'],
     seeds: 40,
@@ -258,7 +258,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     name: 'LateCommitCounts',
     focus: 'lateProposals',
     rule: 'client',
-    what: 'a late commit of positions overwrites a newer one',
+    what: 'a late offset commit overwrites a newer one',
     foundBy: ['GroupPositions'],
     seeds: 60,
     knownSeed: 2,
@@ -273,7 +273,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
   {
     name: 'CommitsWhatIsFetched',
     rule: 'client',
-    what: 'a consumer commits the positions of fetched records, handed out or not',
+    what: 'a consumer commits the offsets of fetched records, handed out or not',
     foundBy: ['ConsumerOrder', 'GroupPositions'],
     seeds: 20,
     knownSeed: 2,

@@ -7,7 +7,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
   {
     name: 'OpenSegmentExpires',
     rule: 'S5',
-    what: 'retention takes the open segment, too, and the metadata let it',
+    what: 'retention deletes the open segment',
     foundBy: ['Retention'],
     seeds: 30,
     knownSeed: 5,
@@ -33,7 +33,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
   {
     name: 'DeletionForgotten',
     rule: 'S3',
-    what: 'a disk that starts again has the copies back that it has deleted',
+    what: 'deleted replicas reappear after a restart',
     foundBy: ['Retention', 'CopiesWhole'],
     seeds: 60,
     knownSeed: 36,
@@ -48,7 +48,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
   {
     name: 'EmptySegmentsStay',
     rule: 'ADR 0111',
-    what: 'nothing removes the segments without records that changes of leaders leave',
+    what: 'empty segments left by leader changes are never removed',
     foundBy: ['Retention'],
     seeds: 30,
     knownSeed: 2,

@@ -40,9 +40,9 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'CommitWithoutQuorum',
-    focus: 'lagAndLose',
+    focus: 'lostAppends',
     rule: 'W5',
-    what: 'a record is committed with W - 1 durable copies',
+    what: 'a record is committed with W - 1 durable replicas',
     foundBy: LOSS,
     seeds: 100,
     knownSeed: 1,
@@ -57,12 +57,12 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'AnswerCountsForAll',
-    focus: 'lagAndLose',
+    focus: 'lostAppends',
     rule: 'W5',
-    what: "a member's answer acknowledges everything that was sent to it",
+    what: "a member's response acknowledges everything that was sent to it",
     foundBy: LOSS,
     seeds: 130,
-    knownSeed: 6,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/replication/follower.ts',
@@ -124,12 +124,12 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'EnsembleChanges',
-    focus: 'lagAndLose',
+    focus: 'replacedWitness',
     rule: 'W6',
     what: 'a new disk replaces a lost one in open segments',
     foundBy: LOSS,
     seeds: 120,
-    knownSeed: 47,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/state/handlers/registerNode.ts',
@@ -171,10 +171,10 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     name: 'OwnFenceSkipped',
     focus: 'fenceLeader',
     rule: 'W4',
-    what: 'a fenced leader still appends to its own copy',
+    what: 'a fenced leader still appends to its own replica',
     foundBy: LOSS,
     seeds: 100,
-    knownSeed: 31,
+    knownSeed: 1,
     changes: [
       {
         file: LEADER,
