@@ -6,7 +6,14 @@ import { between, chance, pick } from '../../base/random.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import { OPEN_MS_MAX } from '../segments/lead/leaderReport.ts';
 import { SHARING_GROUP, TEXT_TOPIC } from './history.ts';
-import { drawSegment, machineOf, metadataLeader, metadataOf, whenState } from './stage.ts';
+import {
+  drawSegment,
+  machineOf,
+  metadataLeader,
+  metadataOf,
+  untilApplied,
+  whenState,
+} from './stage.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import { CRASH_ONLY } from './simDisk.ts';
 import type { NetworkFaults } from './simNetwork.ts';
@@ -124,35 +131,43 @@ export function staleLeader(stage: Stage): number | null {
  */
 export function unfitLeader(stage: Stage): number | null {
   const { cluster, random } = stage;
-  const cast = drawSegment(stage, ({ segment, leader }) => {
-    return segment.topic === TEXT_TOPIC && leader !== metadataLeader(cluster);
-  });
-  if (cast === null) return null;
+  const metadata = metadataLeader(cluster);
+  const cast = drawSegment(stage, ({ segment }) => segment.topic === TEXT_TOPIC);
+  if (cast === null || metadata === undefined) return null;
   const { leader, segment } = cast;
-  if (chance(random, 0.2)) {
+  if (leader !== metadata && chance(random, 0.2)) {
     const led = leader.parts?.segments.leaders() ?? [];
     led.find((other) => other.segment.segmentId === segment.segmentId)?.suspend();
-    hearsLate(cluster, leader);
+    cutMetadata(cluster, leader);
     return between(random, 1000, 2000);
   }
-  const isNext = (machine: Machine): boolean => {
-    return machine !== leader && machine !== metadataLeader(cluster) && machine.isServing;
-  };
-  const candidates = cluster.machines.filter(isNext);
-  if (candidates.length === 0) return null;
-  const next = pick(random, candidates);
-  const { disk } = next;
-  disk.faults = { ...CRASH_ONLY, capacityBytes: disk.usedBytes() + FULL_DISK_BYTES };
+  untilApplied(stage, metadata, () => {
+    const next = drawSegment(
+      stage,
+      (drawn) =>
+        drawn.segment.topic === TEXT_TOPIC &&
+        drawn.segment.segmentId > segment.segmentId &&
+        drawn.leader !== metadata,
+    );
+    if (next === null) return false;
+    const { disk } = next.leader;
+    disk.faults = { ...CRASH_ONLY, capacityBytes: disk.usedBytes() + FULL_DISK_BYTES };
+    // Only once its recovery begins: without Raft messages it soon loses its lease.
+    untilApplied(stage, metadata, () => {
+      if (metadataOf(cluster)?.segments.get(next.segment.segmentId)?.state === 'OPEN') return false;
+      cutMetadata(cluster, next.leader);
+      return true;
+    });
+    return true;
+  });
   leader.parts?.segments.closeAll();
-  // Only now, because it must first learn that it should lead.
-  stage.later(OPEN_MS_MAX / 2, () => hearsLate(cluster, next));
   return OPEN_MS_MAX + 2000;
 }
 
-/** Metadata changes arrive late at a machine. */
-function hearsLate({ network }: SimCluster, { address }: Machine): void {
-  const late = { slowKind: MESSAGE_KIND.RAFT, slowProbability: 1, slowMs: LATE_METADATA_MS };
-  network.faults = { ...network.faults, ...late, slowTo: address };
+/** A machine gets no metadata changes, but its heartbeats and replication continue. */
+function cutMetadata({ network, machines }: SimCluster, { address }: Machine): void {
+  const kinds = Object.values(MESSAGE_KIND).filter((kind) => kind !== MESSAGE_KIND.RAFT);
+  for (const from of machines) network.cut(from.address, address, kinds);
 }
 
 /**
@@ -232,9 +247,8 @@ export function lateCommits(stage: Stage): number | null {
   const machine = coordinatorOf(stage);
   if (machine?.isServing !== true) return null;
   if (machine === metadataLeader(cluster)) {
-    // Its commits do not cross the network, so the two roles must separate first.
-    cluster.kill(machine);
-    return 1000;
+    moveMetadataLeader(stage);
+    return HANDOVER_MS_MAX;
   }
   const calm = cluster.network.faults;
   cluster.network.faults = { ...calm, ...LATE_REQUESTS, duplicateProbability: 1 };
@@ -248,6 +262,22 @@ export function lateCommits(stage: Stage): number | null {
     watch();
   });
   return 4500;
+}
+
+/** Forwarded proposals are applied again after later ones. */
+export function duplicateProposals(stage: Stage): number {
+  const { network } = stage.cluster;
+  moveMetadataLeader(stage);
+  network.faults = { ...network.faults, ...LATE_REQUESTS, duplicateProbability: 1 };
+  return 3000;
+}
+
+/** The metadata leader's own proposals do not cross the network, so nothing can delay them. */
+function moveMetadataLeader({ cluster, random }: Stage): void {
+  const raft = metadataLeader(cluster)?.parts?.raft;
+  const status = raft?.status();
+  const others = status?.configuration.voters.filter(({ id }) => id !== status.id) ?? [];
+  if (others.length > 0) raft?.transferLeadership(pick(random, others).id).catch(() => undefined);
 }
 
 function coordinatorOf({ cluster }: Stage): Machine | undefined {

@@ -1,11 +1,15 @@
-/** A scenario in which a leader closes its segment while acknowledgements are outstanding. */
+/** Scenarios that lose messages while a segment closes or its successor opens. */
 import { between, chance } from '../../base/random.ts';
+import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import { CRASH_ONLY } from './simDisk.ts';
-import { drawSegment, healBoth, metadataLeader } from './stage.ts';
+import { drawSegment, healBoth, metadataLeader, metadataOf, untilApplied } from './stage.ts';
 import type { Cast, Stage } from './stage.ts';
 
 /** Less than a message takes. */
 const FREEZE_POLL_MS = 0.05;
+/** How long a new leader waits for one replica's producer snapshot (producerLoader.ts). */
+const SNAPSHOT_TIMEOUT_MS = 1000;
+const OUTAGE_MS = 50;
 
 export function closeWithoutMembers(stage: Stage): number | null {
   const { cluster, random } = stage;
@@ -54,4 +58,37 @@ function answerAfterFreeze(stage: Stage, { leader, segment }: Cast): void {
     stage.later(between(random, 100, 400), () => healBoth(cluster, leader, metadata));
   };
   watch();
+}
+
+/** A new leader gets no producer snapshot of the previous segment, and must replay its batches. */
+export function lostSnapshots(stage: Stage): number | null {
+  const { cluster } = stage;
+  const metadata = metadataLeader(cluster);
+  if (metadata === undefined) return null;
+  const first = metadataOf(cluster)?.nextSegmentId ?? 0;
+  const isFit = ({ segment, leader }: Cast): boolean => {
+    const previous = [...(metadataOf(cluster)?.segments.values() ?? [])].find(
+      ({ topic, partition, endOffset }) =>
+        topic === segment.topic &&
+        partition === segment.partition &&
+        endOffset === segment.baseOffset,
+    );
+    const isOutsider = previous?.ensemble.every(({ nodeId }) => nodeId !== leader.nodeId) === true;
+    return segment.segmentId >= first && segment.baseOffset > 0 && isOutsider;
+  };
+  untilApplied(stage, metadata, () => {
+    const cast = drawSegment(stage, isFit);
+    if (cast === null) return false;
+    // One brief outage for each replica's response: the leader keeps its session.
+    for (const index of cast.segment.ensemble.keys()) {
+      const atMs = index * SNAPSHOT_TIMEOUT_MS;
+      stage.later(Math.max(0, atMs - OUTAGE_MS), () => {
+        for (const { address } of cluster.machines)
+          cluster.network.cut(address, cast.leader.address, [MESSAGE_KIND.RAFT]);
+      });
+      stage.later(atMs + OUTAGE_MS, () => cluster.network.heal());
+    }
+    return true;
+  });
+  return 8000;
 }

@@ -11,6 +11,7 @@ import {
   metadataLeader,
   metadataOf,
   powerFail,
+  untilApplied,
   whenState,
 } from './stage.ts';
 import type { Cast, Stage } from './stage.ts';
@@ -41,7 +42,7 @@ export function zombie(stage: Stage): number | null {
 
 export function zombieAndPowerFailure(stage: Stage): number | null {
   const { cluster, random } = stage;
-  const cast = drawSegment(stage);
+  const cast = drawSegment(stage, hasRecords);
   if (cast === null) return null;
   const loyal = cutOff(stage, cast);
   stage.later(between(random, 300, 900), () => {
@@ -133,14 +134,6 @@ export function copyMadeByFence(stage: Stage): number | null {
     return true;
   });
   return 8000;
-}
-
-/** Tries an action after each metadata change, before other nodes learn of it, until it succeeds. */
-function untilApplied(stage: Stage, metadata: Machine, attempt: () => boolean): void {
-  let isDone = false;
-  metadata.parts?.metadata.onApplied(() => {
-    if (!isDone) stage.later(0, () => (isDone ||= attempt()));
-  });
 }
 
 export function rivalRecoveries(stage: Stage): number | null {

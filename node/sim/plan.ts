@@ -157,6 +157,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
   lostAppends: FOCUSED_ON_FAILOVER,
   lagAndLose: FOCUSED_ON_FAILOVER,
   replacedWitness: WITH_FIVE_VOTERS,
+  lostSnapshots: WITH_FIVE_VOTERS,
   emptyWitness: { isFiveFold: false },
   // A segment of several pages: those that are written again are written as a whole.
   failedSync: { isFiveFold: false, recordsPerProducer: 400, config: LONG_SEGMENTS },
@@ -170,6 +171,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     recordsPerProducer: 20,
   },
   unfitLeader: {
+    nodeCount: 3,
     isFiveFold: false,
     putCount: 300,
     partitionsPerTopic: 1,
@@ -199,6 +201,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
   fullLeader: { recordsPerProducer: 400, paceMs: 100 },
   changeVoters: { isFiveFold: true, recordsPerProducer: 400, paceMs: 100 },
   lateProposals: { libraryCount: 400, recordsPerProducer: 50 },
+  duplicateProposals: { libraryCount: 300, recordsPerProducer: 20, paceMs: 50 },
   replaceNode: {
     isFiveFold: false,
     isFirstSingle: true,
@@ -259,6 +262,8 @@ const SPECIAL: readonly ScenarioKind[] = [
   'starvedLeader',
   'lostAppends',
   'lateCommits',
+  'duplicateProposals',
+  'lostSnapshots',
   'replacedWitness',
 ];
 

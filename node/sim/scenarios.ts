@@ -6,6 +6,7 @@
  */
 import { electionStorm, pauseMetadataLeader, restartStorm, swizzle } from './churnScenarios.ts';
 import {
+  duplicateProposals,
   lateCommits,
   lateProposals,
   lateSuccessor,
@@ -14,7 +15,7 @@ import {
   staleLeader,
   unfitLeader,
 } from './clientScenarios.ts';
-import { closeWithoutMembers } from './closingScenarios.ts';
+import { closeWithoutMembers, lostSnapshots } from './closingScenarios.ts';
 import { fullDisks, fullLeader } from './diskScenarios.ts';
 import { loseHost, loseZone } from './domainScenarios.ts';
 import {
@@ -197,6 +198,10 @@ export const SCENARIOS = {
   lateCommits,
   /** As emptyWitness, but the new disk registers while the segment is still open. */
   replacedWitness,
+  /** A new leader's requests for the producer snapshot all time out. */
+  lostSnapshots,
+  /** Forwarded proposals are applied again after later ones. */
+  duplicateProposals,
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 export type ScenarioKind = keyof typeof SCENARIOS;

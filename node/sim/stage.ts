@@ -137,3 +137,11 @@ export function whenState(
   if (now !== undefined && states.includes(now.state)) act();
   else stage.later(STATE_POLL_MS, () => whenState(stage, cast, states, act));
 }
+
+/** Retries an action after each metadata change, before other nodes learn of it. */
+export function untilApplied(stage: Stage, metadata: Machine, attempt: () => boolean): void {
+  let isDone = false;
+  metadata.parts?.metadata.onApplied(() => {
+    if (!isDone) stage.later(0, () => (isDone ||= attempt()));
+  });
+}

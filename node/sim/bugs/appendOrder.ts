@@ -47,6 +47,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     name: 'UnknownOutcomeResent',
     rule: 'O3',
     what: 'a batch without a producer id goes to the next leader although the last may have stored it',
+    knownSeed: 17,
     changes: [
       {
         file: SENDER,
@@ -57,7 +58,6 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     foundBy: ['AppendOrder'],
     focus: 'starvedLeader',
     seeds: 60,
-    knownSeed: 17,
   },
   {
     name: 'WaitingOvertakesCutOff',
@@ -78,6 +78,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     name: 'MetadataMovesProducer',
     rule: 'O5',
     what: 'Metadata sends a producer without idempotence to the new leader while it has batches in flight',
+    knownSeed: 2,
     changes: [
       {
         file: 'node/log/append/leaderPins.ts',

@@ -27,7 +27,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves records beyond the end of a sealed segment',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 60,
-    knownSeed: 13,
+    knownSeed: 1,
     changes: [
       {
         file: HOST,
@@ -43,6 +43,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a node reports the high watermark that it knows, without confirming it with the leader',
     foundBy: ['HighWatermark'],
     seeds: 30,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/log/read/highWatermarks.ts',
@@ -57,6 +58,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a lagging member rejects an offset beyond its own high watermark',
     foundBy: ['HighWatermark'],
     seeds: 30,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/log/read/localFetcher.ts',
@@ -71,6 +73,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',
     foundBy: ['HighWatermark'],
     seeds: 30,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/log/read/highWatermarks.ts',
@@ -86,7 +89,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 150,
-    knownSeed: 3,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -102,6 +105,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 60,
+    knownSeed: 5,
     changes: [
       {
         file: 'node/controller/liveness/leases.ts',
@@ -117,7 +121,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'unfitLeader',
     foundBy: ['SharedCursor'],
     seeds: 80,
-    knownSeed: 6,
+    knownSeed: 1,
     changes: [
       {
         file: RECOVERY,
@@ -133,7 +137,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 15,
+    knownSeed: 1,
     changes: [
       {
         file: CURSORS,
@@ -246,6 +250,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a node that does not know a topic says so without asking the metadata leader',
     foundBy: ['MetadataLinearizable'],
     seeds: 20,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/log/router.ts',
@@ -256,12 +261,12 @@ export const READING_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'LateCommitCounts',
-    focus: 'lateProposals',
+    focus: 'duplicateProposals',
     rule: 'client',
     what: 'a late offset commit overwrites a newer one',
     foundBy: ['GroupPositions'],
     seeds: 60,
-    knownSeed: 2,
+    knownSeed: 1,
     changes: [
       {
         file: 'client/consumer/groupOffsets.ts',

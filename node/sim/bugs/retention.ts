@@ -66,7 +66,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
     what: 'a segment with records is removed as if it had none',
     foundBy: ['Library', 'Progress'],
     seeds: 30,
-    knownSeed: 2,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/state/queries.ts',

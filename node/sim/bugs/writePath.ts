@@ -80,7 +80,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a leader still acknowledges after its session has expired',
     foundBy: ['LeaseHeld'],
     seeds: 40,
-    knownSeed: 8,
+    knownSeed: 2,
     changes: [WITHOUT_LEASE],
   },
   {
@@ -195,7 +195,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a lease, once granted, never expires',
     foundBy: ['LeaseHeld'],
     seeds: 40,
-    knownSeed: 8,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -231,7 +231,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 4,
+    knownSeed: 8,
     changes: [
       {
         file: 'node/replication/producerEntry.ts',
@@ -242,13 +242,13 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'SegmentNotFolded',
-    focus: 'copyMadeByFence',
+    focus: 'lostSnapshots',
     rule: 'idempotence',
     what: 'a new leader rebuilds the producer state without the segments that have no producer snapshot',
     // A producer whose last sequences are forgotten is refused for ever.
     foundBy: ['ProducerKnown', 'ProducerOrder', 'Progress'],
     seeds: 60,
-    knownSeed: 28,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/segments/lead/producerLoader.ts',
