@@ -380,3 +380,8 @@ function onlyOneLoss(faults: readonly FaultKind[]): FaultKind[] {
   const firstLoss = faults.find((kind) => DISK_LOSSES.includes(kind));
   return faults.filter((kind) => kind === firstLoss || !DISK_LOSSES.includes(kind));
 }
+
+/** The topic settings that differ from the defaults. */
+export function replicationOf(plan: RunPlan): { replicas?: number; ackQuorum?: number } {
+  return plan.isFiveFold ? { replicas: 5, ackQuorum: 3 } : {};
+}

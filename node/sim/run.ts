@@ -25,7 +25,7 @@ import { LibraryUser } from './libraryUser.ts';
 import { keepLookingUp } from './lookups.ts';
 import { Nemesis } from './nemesis.ts';
 import { PipeliningUser } from './pipeliningUser.ts';
-import { drawPlan } from './plan.ts';
+import { drawPlan, replicationOf } from './plan.ts';
 import type { RunPlan } from './plan.ts';
 import { SimProducer } from './producer.ts';
 import { failureOf } from './runResult.ts';
@@ -265,7 +265,7 @@ class SimRun {
       random: this.#random.fork(),
       history: this.#history,
       partitions: this.#ofLibrary,
-      replication: this.#replication,
+      replication: replicationOf(this.#plan),
       recordCount,
       paceMs,
       firstProducerId: 2_000_000,
@@ -436,18 +436,13 @@ class SimRun {
     });
   }
 
-  /** The settings of a topic that are not the defaults. */
-  get #replication(): { readonly replicas?: number; readonly ackQuorum?: number } {
-    return this.#plan.isFiveFold ? { replicas: 5, ackQuorum: 3 } : {};
-  }
-
   #createTopic(topic: string): void {
     const invokedMs = this.#cluster.scheduler.nowMs;
     const { partitionsPerTopic: partitions } = this.#plan;
     const newTopic = { name: topic, partitions, replicas: undefined, ackQuorum: undefined };
     const port = this.#ports.portOf(pick(this.#random, this.#cluster.machines));
     const isSingle = this.#plan.isFirstSingle && topic === 'topic-0';
-    const replication = isSingle ? { replicas: 1, ackQuorum: 1 } : this.#replication;
+    const replication = isSingle ? { replicas: 1, ackQuorum: 1 } : replicationOf(this.#plan);
     port.createTopic({ ...newTopic, ...replication }, (error) => {
       if (error !== null) {
         this.#cluster.scheduler.schedule(50, () => this.#createTopic(topic));
