@@ -64,6 +64,6 @@ test('a segment whose nodes are down names them until enough are up to go on wit
   expect(recoveryObstacle(cluster.segment(1), up(2, 3))).toBeNull();
   expect(recoveryObstacle(cluster.segment(1), up(3))).toMatchObject({
     code: 'NOT_ENOUGH_REPLICAS',
-    message: 'Segment 1 needs 2 of its replicas to continue, but node 1 and node 2 do not answer',
+    message: 'Segment 1 needs 2 of its replicas to continue, but node 1 and node 2 do not respond',
   });
 });

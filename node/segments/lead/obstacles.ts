@@ -34,9 +34,9 @@ export function quorumObstacle(
   const { refuses, silent, behind } = nodes;
   const takingCount = ensemble.length - refuses.length - silent.length;
   if (takingCount - behind.length >= ackQuorum) return null;
-  const reasons = (Object.keys(TROUBLES) as Trouble[])
-    .filter((trouble) => nodes[trouble].length > 0)
-    .map((trouble) => `${named(nodes[trouble])} ${TROUBLES[trouble]}`);
+  const reasons = (Object.keys(TROUBLES) as Trouble[]).flatMap((trouble) =>
+    nodes[trouble].map((id) => `node ${id} ${TROUBLES[trouble]}`),
+  );
   return new WalrusError(
     takingCount < ackQuorum ? 'NOT_ENOUGH_REPLICAS' : 'TIMED_OUT',
     `${ackQuorum} replicas of segment ${segmentId} must store it, but ${reasons.join(', ')}`,
@@ -57,7 +57,7 @@ export function recoveryObstacle(
   const what = `Segment ${segment.segmentId} needs ${needed} of its replicas to continue`;
   return new WalrusError(
     'NOT_ENOUGH_REPLICAS',
-    `${what}, but ${named(down)} ${down.length > 1 ? 'do' : 'does'} not answer`,
+    `${what}, but ${named(down)} ${down.length > 1 ? 'do' : 'does'} not respond`,
   );
 }
 
