@@ -10,7 +10,8 @@ import path from 'node:path';
 import { DASHBOARDS } from '../../scripts/monitoring/dashboards/index.ts';
 import { cacheRoot } from '../../scripts/tools/cache.ts';
 import { Cluster } from '../chaos/cluster.ts';
-import { waitFor } from '../../scripts/tools/wait.ts';
+import { SAMPLE_MS } from '../../node/segments/fillForecast.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { cacheDir } from '../kube/cache.ts';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
@@ -24,7 +25,9 @@ import type { Target } from './prometheusProcess.ts';
 const NAMESPACE = 'monitoring-e2e';
 const NAME = 'sea';
 const SETUP_MS_MAX = 25 * 60_000; // with building Prometheus
-const SHOWN_MS_MAX = 90_000;
+/** "Time until full" has data only after the second sample of the free space. */
+const SHOWN_MS_MAX = SAMPLE_MS + 90_000;
+const LOOK_INTERVAL_MS = 5000;
 const CONDITION_MS_MAX = 90_000;
 /**
  * Definitions are removed only from a cluster of our own: elsewhere people's objects would go with
@@ -159,21 +162,26 @@ describe('monitoring', () => {
     return log.split('\n').filter((line) => words.every((word) => line.includes(word)));
   }
 
-  test('every panel of every dashboard has data', async () => {
-    let missing: readonly string[] = [];
-    const look = async (): Promise<boolean> => {
-      const answers = await Promise.all(
-        QUERIES.map(async ({ name, uid, expr }) => {
-          const samples = (await prometheus?.api.query(filled(expr, uid))) ?? [];
-          return samples.some(({ value }) => !Number.isNaN(value)) ? [] : [name];
-        }),
-      );
-      missing = answers.flat();
-      return missing.length === 0;
-    };
-    await waitFor('all have data', SHOWN_MS_MAX, look).catch(() => undefined);
-    expect(missing).toEqual([]);
-  });
+  test(
+    'every panel of every dashboard has data',
+    async () => {
+      let missing: readonly string[] = [];
+      const look = async (): Promise<boolean> => {
+        await pause(LOOK_INTERVAL_MS);
+        const answers = await Promise.all(
+          QUERIES.map(async ({ name, uid, expr }) => {
+            const samples = (await prometheus?.api.query(filled(expr, uid))) ?? [];
+            return samples.some(({ value }) => !Number.isNaN(value)) ? [] : [name];
+          }),
+        );
+        missing = answers.flat();
+        return missing.length === 0;
+      };
+      await waitFor('all have data', SHOWN_MS_MAX, look).catch(() => undefined);
+      expect(missing).toEqual([]);
+    },
+    2 * SHOWN_MS_MAX,
+  );
 
   test('every choice at the top of a dashboard has values', async () => {
     for (const { uid, variables } of DASHBOARDS) {

@@ -16,11 +16,12 @@ const MINUTES: Readonly<Record<string, number>> = {
   'cases/failures': 6,
   'cases/growing': 6,
   'cases/security': 6,
-  'cases/upgrade': 6,
+  'cases/upgrade': 8,
   'crd/crd': 3,
   'crd/oldest': 1,
   'helm/chart': 2,
   'monitoring/alerts': 2,
+  'monitoring/monitoring': 7,
   'pod/pod': 1,
 };
 
