@@ -148,7 +148,7 @@ export class Reconciler {
     const first = plan({ desired: wanted, observed, newClusterId });
     const identity = first.writes.find((write) => write.type === 'Annotate');
     await this.#annotate(cluster, identity?.annotations ?? {});
-    await this.#remember(cluster, statusOf(wanted, observed, first));
+    await this.#report(cluster, statusOf(wanted, observed, first), first);
   }
 
   async #annotate(cluster: WalrusCluster, others: Readonly<Record<string, string>>): Promise<void> {
@@ -165,7 +165,7 @@ export class Reconciler {
   }
 
   async #keep(cluster: WalrusCluster): Promise<number> {
-    const { observer, defaults, random, events, resyncMs, security } = this.#options;
+    const { observer, defaults, random, resyncMs, security } = this.#options;
     const observed = await observer.observe(cluster, desired(cluster, { defaults }));
     const kept = await security.keep(observed);
     const tls = tlsStage(observed, isUsable(observed));
@@ -196,12 +196,7 @@ export class Reconciler {
         });
     // Before an action that may take long, and after the writes, which depend on the
     // resourceVersion that was read.
-    const status = statusOf(wanted, observed, next);
-    // Events are recorded before the status replaces the former state. An operator that dies in
-    // between records the same events again.
-    const told = [...next.events, ...transitions(cluster.status, status)];
-    for (const event of told) await events.record(cluster, event);
-    if (!isDeepStrictEqual(status, cluster.status)) await this.#remember(cluster, status);
+    await this.#report(cluster, statusOf(wanted, observed, next), next);
     if (failure !== undefined) throw failure.error;
     const isToldOutside = await keepListeners(this.#options, observed);
     const isRefused = await this.#act(observed, next);
@@ -210,6 +205,16 @@ export class Reconciler {
     const idleMs = between(random, Math.ceil(resyncMs * RESYNC_SHARE_MIN), resyncMs);
     if (kept.hasChanged || isToldOutside) return POLL_MS;
     return isRefused ? idleMs : Math.min(next.requeueAfterMs ?? idleMs, resyncMs);
+  }
+
+  /**
+   * Records the events before the status replaces the former state. An operator that dies in
+   * between records the same events again.
+   */
+  async #report(cluster: WalrusCluster, status: WalrusClusterStatus, next: Plan): Promise<void> {
+    const told = [...next.events, ...transitions(cluster.status, status)];
+    for (const event of told) await this.#options.events.record(cluster, event);
+    if (!isDeepStrictEqual(status, cluster.status)) await this.#remember(cluster, status);
   }
 
   /**

@@ -66,6 +66,18 @@ describe('an operator', () => {
     expect(world.breaches).toEqual([]);
   });
 
+  test("records the events of a cluster's first status before it writes that status", async () => {
+    const world = worldWith(() => new KubeError(404, 'NotFound', 'not found'));
+    const watch = world.server.onRequest;
+    let recorded: readonly string[] | undefined;
+    world.server.onRequest = (asked) => {
+      if (monitored(world) === 'False ApiMissing') recorded ??= reasons(world);
+      watch(asked);
+    };
+    await world.run(MINUTE_MS);
+    expect(recorded).toContain('MonitoringApiMissing');
+  });
+
   test.each([403, 404])(
     'takes a %d of an API server that starts for no missing API',
     async (status) => {
