@@ -47,6 +47,7 @@ export class OutgoingPeer {
   readonly #address: string;
   readonly #context: PeerContext;
   readonly #trouble: TroubleLog;
+  readonly #onFailed: () => void;
   #state: State = 'idle';
   #stream: ByteStream | undefined;
   #waiting: Message[] = [];
@@ -56,6 +57,8 @@ export class OutgoingPeer {
   #timer: Timer | undefined;
   #restUntilMs = 0;
   #readySinceMs = 0;
+  /** Whether the peer has sent anything since another connection to it last failed. */
+  #isHeard = true;
   #silentMs = 0;
   #lastSentMs = 0;
   /**
@@ -64,7 +67,8 @@ export class OutgoingPeer {
    */
   #hasSpoken = false;
 
-  constructor(address: string, context: PeerContext, trouble: TroubleLog) {
+  constructor(address: string, context: PeerContext, trouble: TroubleLog, onFailed: () => void) {
+    this.#onFailed = onFailed;
     this.#address = address;
     this.#context = context;
     this.#trouble = trouble;
@@ -101,6 +105,7 @@ export class OutgoingPeer {
   /** The peer has sent something on its own connection. */
   heard(): void {
     this.#hasSpoken = true;
+    this.#isHeard = true;
     this.#silentMs = 0;
   }
 
@@ -118,6 +123,15 @@ export class OutgoingPeer {
   peerMoved(): void {
     const ageMs = this.#context.clock.monotonicMs() - this.#readySinceMs;
     if (this.#state === 'ready' && ageMs >= SILENCE_MS) this.#leave('idle');
+  }
+
+  /**
+   * Another connection to the peer has failed. After two failures without a word from the peer,
+   * this one may be half-open, and TCP would back off for minutes after the peer has returned.
+   */
+  siblingFailed(): void {
+    if (this.#state === 'ready' && this.#hasSpoken && !this.#isHeard) this.#leave('idle');
+    this.#isHeard = false;
   }
 
   stop(): void {
@@ -206,6 +220,7 @@ export class OutgoingPeer {
 
   #becomeReady(): void {
     this.#state = 'ready';
+    this.#isHeard = true;
     this.#readySinceMs = this.#context.clock.monotonicMs();
     this.#timer?.cancel();
     this.#failures = 0;
@@ -246,6 +261,7 @@ export class OutgoingPeer {
     // At least half of the pause, so that nodes which lost a peer together do not return together.
     const jittered = between(this.#context.random, Math.ceil(restMs / 2), restMs);
     this.#restUntilMs = this.#context.clock.monotonicMs() + jittered;
+    this.#onFailed();
   }
 
   #planConnect(): void {

@@ -222,6 +222,23 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.received).toHaveLength(2 - reconnects);
   });
 
+  test('drops an idle connection to a peer that its other connections cannot reach', async () => {
+    const { clock, network, a, b } = await pair();
+    say(a, b, 'ping');
+    say(b, a, 'pong');
+    clock.advance(1);
+    network.freeze(b.address);
+    for (let i = 0; i < 150; i += 1) {
+      a.transport.sendUrgent(b.address, [encodeUtf8('heartbeat')]);
+      clock.advance(100);
+    }
+    network.thaw(b.address);
+    const successor = await startNode(2, network, { clock }); // same IP; nothing was closed
+    say(a, successor, 'reply');
+    clock.advance(1);
+    expect(successor.received).toContain('1 node1:6000 reply');
+  });
+
   test('keeps the connection to a peer after both had nothing to say', async () => {
     const { clock, a, b } = await pair();
     for (let i = 0; i < 10; i += 1) {

@@ -12,7 +12,8 @@
  *   Raft messages would wait behind records, and a busy node could be taken for dead.
  * - TCP takes minutes to notice a dead connection, after a cut cable or the loss of a host. So if a
  *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced. It is also
- *   replaced when the peer connects from a new IP address, since such a peer is not silent.
+ *   replaced when the peer connects from a new IP address, since such a peer is not silent, and
+ *   when other connections to a silent peer keep failing.
  */
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
@@ -164,7 +165,10 @@ export class StreamPeerTransport implements PeerTransport {
     if (known !== undefined) return known;
     if (this.#outgoing.size >= MAX_PEERS) this.#forgetOne();
     const trouble = new TroubleLog(this.#context.logger);
-    const lane = (): OutgoingPeer => new OutgoingPeer(address, this.#context, trouble);
+    const onFailed = (): void => {
+      for (const each of lanes) each.siblingFailed();
+    };
+    const lane = (): OutgoingPeer => new OutgoingPeer(address, this.#context, trouble, onFailed);
     const lanes: Lanes = [lane(), lane(), lane()];
     this.#outgoing.set(address, lanes);
     return lanes;
