@@ -1,12 +1,35 @@
 /** Parses a command line with the table of the command. */
 import { nearest } from '../../base/nearest.ts';
 import type { Command, FlagSpec, Given } from '../command.ts';
-import { KAFKA_TOOLS, kafkaFlagHint } from './kafkaHints.ts';
 import { TLS_FLAGS } from './tlsFlags.ts';
 import { UsageError } from './usageError.ts';
 import { USER_FLAGS } from './userFlags.ts';
 
 const SHORT_FLAG = /^-[a-z]/i;
+
+/** Kafka's flag, and our flag with its value. */
+const KAFKA_FLAGS = new Map<string, readonly [name: string, value: string]>([
+  ['--from-beginning', ['from', 'earliest']],
+  ['--offset', ['from', 'OFFSET']],
+  ['--to-earliest', ['to', 'earliest']],
+  ['--to-latest', ['to', 'latest']],
+  ['--to-offset', ['to', 'OFFSET']],
+  ['--to-datetime', ['to', 'TIME']],
+]);
+const KAFKA_ARGUMENTS = new Map([
+  ['--topic', 'TOPIC'],
+  ['--group', 'GROUP'],
+]);
+
+/** Our commands, by Kafka's tool without its `kafka-`. */
+const KAFKA_TOOLS: ReadonlyMap<string, string> = new Map([
+  ['acls', 'acl'],
+  ['configs', 'topic alter'],
+  ['console-consumer', 'consume'],
+  ['console-producer', 'produce'],
+  ['consumer-groups', 'group'],
+  ['topics', 'topic'],
+]);
 
 /** Flags that every command takes. */
 export const GLOBAL_FLAGS: Readonly<Record<string, FlagSpec>> = {
@@ -171,6 +194,21 @@ export function unknownFlag(command: Pick<Command, 'name' | 'flags'>, given: str
       ? `see walrus ${command.name} --help`
       : `did you mean ${names.join(' or ')}?`;
   return new UsageError(`Unknown flag ${given}: ${kafkaFlagHint(command, given) ?? hint}`);
+}
+
+/** Returns advice if a flag is Kafka's and the command has an equivalent. */
+function kafkaFlagHint(
+  { flags, args = [] }: Pick<Command, 'flags'> & Partial<Pick<Command, 'args'>>,
+  given: string,
+): string | undefined {
+  const ours = KAFKA_FLAGS.get(given);
+  if (ours !== undefined && Object.hasOwn(flags, ours[0])) return `use --${ours.join(' ')}`;
+  if (given === '--execute' && Object.hasOwn(flags, 'dry-run'))
+    return 'omit it, as the change applies unless you pass --dry-run';
+  const argument = KAFKA_ARGUMENTS.get(given);
+  if (argument === undefined || !args.some(({ name }) => name.startsWith(argument)))
+    return undefined;
+  return `pass ${argument} as an argument`;
 }
 
 type Named = Pick<Command, 'name' | 'alias'>;
