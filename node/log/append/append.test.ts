@@ -13,7 +13,7 @@ import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { CALM_NETWORK } from '../../sim/simNetwork.ts';
-import { metadataOf } from '../../sim/stage.ts';
+import { cutBoth, metadataOf } from '../../sim/stage.ts';
 import { reachLevel } from '../../sim/versionScenarios.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import { REDIRECT_AFTER_BYTES } from '../../frontends/kafka/redirects.ts';
@@ -201,6 +201,40 @@ test('an idempotent producer may try another node long before its timeout', asyn
   lapseLease(leader());
   const results = await cluster.settled(send(client, { count: 2, producer }), STALL_MS_MAX + 500);
   expect(results).toMatchObject(Array(2).fill({ errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }));
+});
+
+describe('a node that cannot learn of a new topic', () => {
+  /** Creates a topic while one node is isolated, and connects to that node. */
+  async function connectToUnaware(): Promise<{ client: SimKafkaClient; producer: ProducerInfo }> {
+    const unaware = cluster.machines.findLast(({ parts }) => parts?.metadata.isLeader === false)!;
+    const client = connect(unaware);
+    const producer = await identityOf(client);
+    for (const other of cluster.machines) if (other !== unaware) cutBoth(cluster, unaware, other);
+    await cluster.run(3000);
+    await newTopic();
+    return { client, producer };
+  }
+  afterEach(async () => {
+    cluster.network.heal();
+    await cluster.run(5000);
+  });
+
+  test('holds batches without a producer id, so that later ones do not overtake them', async () => {
+    const sent = send((await connectToUnaware()).client, { count: 3 });
+    await cluster.run(10_000);
+    cluster.network.heal();
+    await expectStoredInOrder(sent);
+  });
+
+  test.each([
+    { kind: 'without', waitMs: 40_000 },
+    { kind: 'with', waitMs: 10_000 },
+  ])('rejects a batch $kind a producer id within $waitMs ms', async ({ kind, waitMs }) => {
+    const { client, producer } = await connectToUnaware();
+    const sent = send(client, { count: 1, producer: kind === 'with' ? producer : undefined });
+    const errorCode = KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER;
+    expect(await cluster.settled(sent, waitMs)).toMatchObject([{ errorCode }]);
+  });
 });
 
 test('waiting batches fail when their topic is deleted', async () => {

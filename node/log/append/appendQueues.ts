@@ -24,11 +24,16 @@ export class AppendQueues {
   readonly #busy = new Set<PartitionQueue>();
   #timer: Timer | null = null;
   #runCount = 0;
+  #isStopped = false;
 
   constructor(context: ServerContext, router: Router) {
     const nextRun = (): number => (this.#runCount += 1);
     this.#services = { context, router, nextRun, localLink: localLink(new IncomingRuns(context)) };
     context.parts.metadata.onApplied((change) => this.#onApplied(change));
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
   get isIdle(): boolean {
@@ -56,6 +61,7 @@ export class AppendQueues {
 
   /** Fails all batches. */
   stop(): void {
+    this.#isStopped = true;
     this.#timer?.cancel();
     const error = new WalrusError('SHUTTING_DOWN', 'This node is stopping');
     for (const queue of this.#busy) queue.stop(error);

@@ -1,10 +1,12 @@
 /** Serves Produce requests: validates their batches, and appends them in order. */
+import { sleep } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { leavesDoubt, toldAtEnd } from '../../../base/lastingFailure.ts';
 import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/client/produce.ts';
 import type { StoredBatch } from '../../../protocol/peer/forwarding.ts';
+import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import type { AppendDone } from './queuedBatch.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
@@ -13,6 +15,8 @@ import { admitBatches } from './topicPolicy.ts';
 
 /** Caps the timeout of a request. */
 const TIMEOUT_MS_MAX = 600_000;
+/** The pause between lookups of a partition while the metadata is unavailable. */
+const LOOKUP_RETRY_MS = 50;
 
 export interface Produced extends ProduceResponse {
   readonly batches: readonly StoredBatch[];
@@ -44,16 +48,33 @@ export class Appender {
     let { batches: bytes } = request;
     if (!this.#router.knowsPartition(request)) {
       bytes = bytes.slice(); // the request's buffer is only valid in this turn
-      await this.#router.findPartition(request);
+      await this.#findPartition(request, bytes);
     }
     const batches = await this.#append(request, admitBatches(this.#context, request.topic, bytes));
     const record = this.#router.knownTopic(request.topic)?.partitions[request.partition];
     return { batches, logStartOffset: record?.logStartOffset ?? offset(0) };
   }
 
+  /**
+   * Waits until the partition is known here. A batch without a producer id waits for its whole
+   * timeout, as in the queue: after an early rejection, later batches would overtake its retry.
+   */
+  async #findPartition(request: ProduceRequest, bytes: Uint8Array): Promise<void> {
+    const { clock } = this.#context;
+    const mayRetry = bytes.length < BATCH_HEADER_BYTES || producerIdOf(bytes, 0) >= 0;
+    const deadlineMs = clock.monotonicMs() + (mayRetry ? 0 : timeoutOf(request));
+    for (;;) {
+      const error = await this.#router.findPartition(request).then(() => null, asWalrusError);
+      if (error === null) return;
+      const isWaiting = error.code === 'METADATA_UNAVAILABLE' && !this.#queues.isStopped;
+      if (!isWaiting || clock.monotonicMs() >= deadlineMs) throw error;
+      await sleep(clock, LOOKUP_RETRY_MS);
+    }
+  }
+
   #append(request: ProduceRequest, batches: readonly Uint8Array[]): Promise<StoredBatch[]> {
     const { acks } = request;
-    const timeoutMs = Math.min(Math.max(1, request.timeoutMs), TIMEOUT_MS_MAX);
+    const timeoutMs = timeoutOf(request);
     return new Promise((resolve, reject) => {
       const results: StoredBatch[] = [];
       const errors: WalrusError[] = [];
@@ -72,6 +93,10 @@ export class Appender {
       }
     });
   }
+}
+
+function timeoutOf({ timeoutMs }: ProduceRequest): number {
+  return Math.min(Math.max(1, timeoutMs), TIMEOUT_MS_MAX);
 }
 
 /** Returns an expected failure, and rethrows a bug. */
