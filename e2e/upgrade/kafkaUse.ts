@@ -72,9 +72,9 @@ export class KafkaUse {
 
   /**
    * Produces numbers with one producer id, and commits each offset, until the signal. Each batch is
-   * sent twice, through different nodes, as after a lost response. @returns how many.
+   * sent twice, through different nodes, as after a lost response.
    */
-  async send(signal: AbortSignal): Promise<number> {
+  async send(signal: AbortSignal, onRound: () => void): Promise<number> {
     const producer = await this.#retry((address) =>
       this.#wire.send(address, 'InitProducerId', 4, { transactionalId: null }),
     );
@@ -89,6 +89,7 @@ export class KafkaUse {
         expect(responses[0]?.partitionResponses[0]?.baseOffset).toBe(count);
       }
       await this.#commit(BUSY_GROUP, count + 1);
+      onRound();
       await pause(PAUSE_MS);
     }
     await this.#expectCommitted(BUSY_GROUP, count);

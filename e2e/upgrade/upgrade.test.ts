@@ -8,7 +8,7 @@ import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { finishUpgrade } from '../chaos/adminPort.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster, WHOLE_MS_MAX } from '../chaos/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
@@ -21,19 +21,25 @@ const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
 /** Records that are awaited at once. */
 const WINDOW = 20;
+/** Rounds that each load completes after each restart, so that every mix of versions serves it. */
+const ROUNDS_PER_RESTART = 2;
+
+/** Produces numbers in rounds until the signal. @returns how many; all are acknowledged. */
+type Load = (signal: AbortSignal, onRound: () => void) => Promise<number>;
 
 const cleanups: (() => Promise<void> | void)[] = [];
 afterAll(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 }, TEST_MS_MAX);
 
-/** Sends numbers until it is told to stop. @returns how many; all of them are acknowledged. */
-async function send(client: Client, signal: AbortSignal): Promise<number> {
+/** The load of the client library. */
+async function send(client: Client, signal: AbortSignal, onRound: () => void): Promise<number> {
   const producer = await client.producer({ topic: TOPIC });
   let count = 0;
   while (!signal.aborted) {
     const window = Array.from({ length: WINDOW }, () => producer.deliver({ value: `${count++}` }));
     await Promise.all(window);
+    onRound();
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   await producer.close();
@@ -135,20 +141,30 @@ async function start(commit: string): Promise<Released> {
 async function upgrade(
   { cluster, client, command }: Released,
   check: (isFirstUpgraded: boolean) => Promise<void>,
-  loads: Record<string, (signal: AbortSignal) => Promise<number>> = {},
+  loads: Record<string, Load> = {},
 ): Promise<void> {
   const stop = new AbortController();
+  const all: Record<string, Load> = { [TOPIC]: (...args) => send(client, ...args), ...loads };
+  const rounds = new Map<string, number>();
+  const checkUnderLoad = async (isFirstUpgraded: boolean): Promise<void> => {
+    rounds.clear();
+    await check(isFirstUpgraded);
+    for (const topic of Object.keys(all)) {
+      await waitFor(`${topic} is written`, WHOLE_MS_MAX, () => {
+        return (rounds.get(topic) ?? 0) >= ROUNDS_PER_RESTART;
+      });
+    }
+  };
   const rollAll = async (): Promise<void> => {
     for (const each of effort([PRESENT], [PRESENT, command, PRESENT]))
-      await roll(cluster, each, check);
+      await roll(cluster, each, checkUnderLoad);
     await reachLevel(cluster);
     expect(await accessAnswers(cluster)).toEqual(['done']);
     const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);
     expect(told.out).toContain('the upgrade is final');
   };
-  const all = { [TOPIC]: (signal: AbortSignal) => send(client, signal), ...loads };
   const verified = Object.entries(all).map(async ([topic, load]) => {
-    const count = await load(stop.signal);
+    const count = await load(stop.signal, () => rounds.set(topic, (rounds.get(topic) ?? 0) + 1));
     expect(count).toBeGreaterThan(topic === TOPIC ? 5 * WINDOW : 5);
     const wanted = Array.from({ length: count }, (_, i) => String(i));
     for (const address of cluster.addresses)
@@ -179,7 +195,7 @@ const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void
       await kafka.expectKept();
       if (isFirstUpgraded) expect(await finishUpgrade(cluster)).toBeLessThan(3);
     };
-    await upgrade(released, check, { [KAFKA_TOPIC]: (signal) => kafka.send(signal) });
+    await upgrade(released, check, { [KAFKA_TOPIC]: (...args) => kafka.send(...args) });
     await kafka.expectKept();
 
     await kafka.useLevel3();
