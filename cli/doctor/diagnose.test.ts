@@ -289,6 +289,14 @@ describe('diagnose', () => {
     expect(causes).toEqual(['It has 4.0 MB left for records; t (9.0 MB)']);
   });
 
+  test.each([DOWN, { isAlive: false }])('a node with a lost disk needs an empty one', (differs) => {
+    const nodes = [node(1), node(2, differs, { isDiskLost: true }), node(3)];
+    expect(diagnose({ ...WELL, nodes })[0]).toMatchObject({
+      why: expect.stringContaining('marked as lost'),
+      command: expect.stringMatching(/^walrus node --node-id 2 --join .* an empty --data-dir/),
+    });
+  });
+
   test('the most severe comes first', () => {
     const nodes = [node(1, {}, { isDraining: true }), node(2, DOWN), node(3)];
     const segments = { ...SEGMENTS, unavailable: 1 };

@@ -56,17 +56,15 @@ const JOIN_COUNT_MAX = 3;
  * Shows why a node does not run, or starts it. It joins `nodes`: with an empty data directory, it
  * would otherwise create a cluster of its own.
  */
-export function startCommand(
-  node: Pick<NodeFacts, 'nodeId' | 'peerAddress'>,
-  nodes: readonly NodeFacts[],
-): string {
+export function startCommand(node: NodeFacts, nodes: readonly NodeFacts[]): string {
   const pod = podOf(node);
   if (pod !== null) return `kubectl -n ${pod.namespace} describe pod ${pod.pod}`;
   const host = parseAddress(node.peerAddress)?.host ?? node.peerAddress;
   const others = nodes.filter(({ nodeId }) => nodeId !== node.nodeId).slice(0, JOIN_COUNT_MAX);
   const addresses = others.map(({ peerAddress }) => peerAddress).join(',');
   const join = addresses === '' ? '' : ` --join ${addresses}`;
-  return `walrus node --node-id ${node.nodeId}${join} ...   # on ${host}, with --data-dir and all other settings that it had`;
+  const dataDir = node.status?.isDiskLost === true ? 'an empty --data-dir' : '--data-dir';
+  return `walrus node --node-id ${node.nodeId}${join} ...   # on ${host}, with ${dataDir} and all other settings that it had`;
 }
 
 /** Runs a command where a node runs. */

@@ -90,6 +90,8 @@ async function recoverAndStart(): Promise<void> {
   cluster.startNode(survivor);
   await waitFor('the survivor serves', WAIT_MS_MAX, () => survivor.isReady());
   expect(await ok(survivor, 'consume', 'orders')).toBe(RECORDS);
+  const advice = /^critical: 1 partition accepts no records.*marked as lost.*an empty --data-dir/s;
+  await until(survivor, ['doctor'], advice);
 }
 
 async function replaceLost(): Promise<void> {

@@ -5,7 +5,7 @@ import { hasAckQuorum } from '../controller/restartVerdict.ts';
 import type { ClusterView, MemberView } from '../controller/clusterView.ts';
 import { locationOf } from '../controller/placement/failureDomains.ts';
 import { survivalOf } from '../controller/placement/survival.ts';
-import { neediestTopic } from '../state/queries.ts';
+import { neediestTopic, registeredDisk } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { limitUsageOf } from './limitUsage.ts';
@@ -35,6 +35,7 @@ function memberStatus(metadata: IndexedMetadata, member: MemberView): MemberStat
     isAlive,
     isDraining,
     isDiskWritable,
+    ...(registeredDisk(metadata, record) === undefined ? { isDiskLost: true } : {}),
     ...(member.disk === undefined ? {} : { disk: member.disk }),
     role,
     isCaughtUp: member.hasMetadata && !member.isCatchingUp,
@@ -53,13 +54,16 @@ function listenersOf({ listenerAddresses }: IndexedMetadata, id: NodeId): Record
 function segmentCounts(view: ClusterView): ClusterStatus['segments'] {
   const { metadata } = view;
   let [unsealed, unavailable, full, all] = [0, 0, 0, 0];
-  for (const { partitions } of metadata.topics.values()) {
+  const aliveCount = [...view.members.values()].filter(({ isAlive }) => isAlive).length;
+  for (const { partitions, replication } of metadata.topics.values()) {
+    // After a forced recovery, a segment has a quorum of one, but its successor needs the topic's.
+    const hasNodes = aliveCount >= replication.ackQuorum;
     for (const { segments } of partitions) {
       const last = metadata.segments.get(segments.at(-1) ?? (0 as never));
       all += segments.length;
       if (last === undefined) continue;
       unsealed += 1;
-      if (!hasAckQuorum(view, last)) unavailable += 1;
+      if (!hasNodes || !hasAckQuorum(view, last)) unavailable += 1;
       else if (isFull(view, last)) full += 1;
     }
   }

@@ -106,6 +106,8 @@ export interface MemberStatus {
   readonly isAlive: boolean;
   readonly isDraining: boolean;
   readonly isDiskWritable: boolean;
+  /** Present if its disk is marked as lost: the node can only return with an empty one. */
+  readonly isDiskLost?: true;
   /** Absent until the metadata leader has heard it; nodes of release 0.1.0 never say. */
   readonly disk?: DiskStatus;
   readonly role: 'Voter' | 'Learner' | 'None';
@@ -156,7 +158,7 @@ export interface ClusterStatus {
     readonly sealed: number;
     /** Segments with fewer complete replicas than their topic asks for. */
     readonly underReplicated: number;
-    /** Unsealed segments with fewer than W members up. */
+    /** Partitions with fewer than W members up for their unsealed segment or its successor. */
     readonly unavailable: number;
     /**
      * Unsealed segments that refuse records although W members are up, because too few of their

@@ -2,7 +2,7 @@
 import { counted } from '../../parsing/values.ts';
 import type { NodeFacts } from '../facts.ts';
 import { commandThere, listed, nodesText, startCommand } from '../finding.ts';
-import type { Check } from '../finding.ts';
+import type { Check, Finding } from '../finding.ts';
 
 /** Clocks that differ by less are usual. The http port tells whole seconds only. */
 const CLOCK_MS_MAX = 5000;
@@ -13,13 +13,27 @@ export const nodesDown: Check = ({ nodes }) =>
     .map((node) => ({
       severity: 'warning',
       what: `Node ${node.nodeId} is down`,
-      why: node.hasAnswered
-        ? 'It is reachable from here, but the metadata leader gets no heartbeats from it: check the network between the nodes'
-        : 'The metadata leader gets no heartbeats from it, and it is unreachable from here. If its disk is permanently lost, start it on an empty one with --replace-disk, or run `walrus cluster mark-disk-lost`',
-      command: node.hasAnswered
-        ? commandThere(node, 'walrus cluster status')
-        : startCommand(node, nodes),
+      ...remedyOf(node, nodes),
     }));
+
+function remedyOf(node: NodeFacts, nodes: readonly NodeFacts[]): Pick<Finding, 'why' | 'command'> {
+  if (node.status?.isDiskLost === true) {
+    return {
+      why: 'Its disk is marked as lost and cannot rejoin: start the node on an empty one, or decommission it',
+      command: startCommand(node, nodes),
+    };
+  }
+  if (node.hasAnswered) {
+    return {
+      why: 'It is reachable from here, but the metadata leader gets no heartbeats from it: check the network between the nodes',
+      command: commandThere(node, 'walrus cluster status'),
+    };
+  }
+  return {
+    why: 'The metadata leader gets no heartbeats from it, and it is unreachable from here. If its disk is permanently lost, start it on an empty one with --replace-disk, or run `walrus cluster mark-disk-lost`',
+    command: startCommand(node, nodes),
+  };
+}
 
 /** Clients that know its address may write to the wrong cluster. */
 export const nodesElsewhere: Check = ({ nodes }) =>

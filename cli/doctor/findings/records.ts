@@ -8,7 +8,7 @@ import type { Check, Finding } from '../finding.ts';
 
 /** As the alert WalrusGroupStuck. */
 const UNMOVED_MS_MAX = 15 * 60 * 1000;
-/** The positions of GET. Nobody has to go on with it. */
+/** The committed offsets of GET, which nobody has to keep up with. */
 const SHARED_CURSORS = '$text';
 /** How many groups are named, each kind of problem for itself. */
 const GROUPS_COUNT_MAX = 5;
@@ -22,7 +22,7 @@ export const segmentsUnavailable: Check = ({ segments }) => {
     {
       severity: 'critical',
       what: `${counted(count, 'partition accepts', 'partitions accept')} no records`,
-      why: 'Too few replicas of their open segments are up for a quorum',
+      why: 'Too few of their replicas are up for a quorum: start the nodes that are down',
       command: SEGMENTS,
     },
   ];
