@@ -144,6 +144,11 @@ export class ProducerPipeline<Batch, Outcome> {
     return this.#queue.length === 0 && this.#underWay.size === 0;
   }
 
+  /** Why the batches are being retried; null if they are not. */
+  get failure(): WalrusError | null {
+    return this.isIdle ? null : this.#chainFailure;
+  }
+
   /** Whether a batch added now would be sent at once, whatever the windows of the others are. */
   get hasRoom(): boolean {
     return this.#state === 'Flowing' && this.#queue.length < this.#options.windowMax;

@@ -1,6 +1,7 @@
 /** `walrus produce`: sends lines of standard input or of files, or whole files, as records. */
 import fs from 'node:fs';
 import { sizeAdvice } from '../../base/frameLimit.ts';
+import { causeCodeOf } from '../../base/lastingFailure.ts';
 import { WalrusError, isWalrusError } from '../../client/index.ts';
 import type { Acks, Producer, ProducerCounts } from '../../client/index.ts';
 import type { CommandBody, CommandContext, Given } from '../command.ts';
@@ -97,10 +98,12 @@ export const produce: CommandBody = {
     const stopWatching = giveUpWhenStuck(signal, {
       progress: () => producer.counts.acknowledgedRecords,
       onSlow: () => output.note(WAITING),
-      giveUp: () => producer.abort(new WalrusError('TIMED_OUT', GIVEN_UP)),
+      giveUp: () => producer.abort(givenUp(producer.retryCause)),
     });
-    const stopNoting = noteStalls(output, () =>
-      producer.bufferedBytes > 0 ? counts().records : null,
+    const stopNoting = noteStalls(
+      output,
+      () => (producer.bufferedBytes > 0 ? counts().records : null),
+      () => producer.retryCause,
     );
     const failure = await sendAndClose(context, producer);
     stopNoting();
@@ -138,10 +141,21 @@ async function sendAndClose(context: CommandContext, producer: Producer): Promis
   return failure;
 }
 
+function givenUp(cause: WalrusError | null): WalrusError {
+  if (cause === null) return new WalrusError('TIMED_OUT', GIVEN_UP);
+  const details = { cause: causeCodeOf(cause) };
+  return new WalrusError('TIMED_OUT', `${GIVEN_UP}: ${cause.message}`, { details, cause });
+}
+
 function withCounts(failure: unknown, counts: ProducerCounts): unknown {
   if (!isWalrusError(failure)) return failure;
   const { acknowledgedRecords, failedRecords } = counts;
-  const { code, message, cause } = failure;
+  const { code, cause } = failure;
+  // The library speaks of one batch, but users would take it for the whole input.
+  const message =
+    acknowledgedRecords > 0
+      ? failure.message.replace('Nothing was stored', 'Some records were not stored')
+      : failure.message;
   const details = { ...failure.details, acknowledgedRecords, failedRecords };
   const outcome =
     `${acknowledgedRecords} records are acknowledged, ${failedRecords} are not, and the rest of the input ` +

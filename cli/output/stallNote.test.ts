@@ -1,4 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
+import { WalrusError } from '../../base/errors.ts';
 import { noteStalls } from './stallNote.ts';
 
 afterEach(() => void jest.useRealTimers());
@@ -14,4 +15,21 @@ test.each([
   jest.advanceTimersByTime(60_000);
   stop();
   expect([note.mock.calls.length, jest.getTimerCount()]).toEqual([count, 0]);
+});
+
+test('noteStalls() names each cause once, when it becomes known', () => {
+  jest.useFakeTimers();
+  const note = jest.fn();
+  const cause = jest.fn<() => WalrusError | null>();
+  const stop = noteStalls({ note }, () => 7, cause);
+  const full = new WalrusError('DISK_FULL', 'The disk is full');
+  for (const each of [null, full, null, full]) {
+    cause.mockReturnValue(each);
+    jest.advanceTimersByTime(10_000);
+  }
+  stop();
+  expect(note.mock.calls).toEqual([
+    ['walrus: still waiting for an acknowledgement; `walrus doctor` may show why'],
+    ['walrus: still waiting for an acknowledgement: The disk is full (DISK_FULL)'],
+  ]);
 });

@@ -1,27 +1,37 @@
 /** Tells the user when writes stall, long before they time out. */
+import type { WalrusError } from '../../base/errors.ts';
+import { causeCodeOf } from '../../base/lastingFailure.ts';
 import type { Output } from './output.ts';
 
 const CHECK_MS = 1000;
 const STALLED_CHECKS = 5;
 
 /**
- * Prints one note per stall.
+ * Prints a note when a stall begins, and one for each cause that shows up later.
  * @param acknowledged - The number of acknowledged records; null while none is pending.
+ * @param cause - Why records are being retried, if that is known.
  * @returns a function that stops watching.
  */
 export function noteStalls(
   output: Pick<Output, 'note'>,
   acknowledged: () => number | null,
+  cause: () => WalrusError | null = () => null,
 ): () => void {
   let last = acknowledged();
   let checks = 0;
+  const toldCodes = new Set<string | null>();
   const timer = setInterval(() => {
     const count = acknowledged();
     checks = count !== null && count === last ? checks + 1 : 0;
     last = count;
-    if (checks === STALLED_CHECKS) {
-      output.note('walrus: still waiting for an acknowledgement; `walrus doctor` may show why');
-    }
+    if (checks === 0) toldCodes.clear();
+    if (checks < STALLED_CHECKS) return;
+    const error = cause();
+    const code = error === null ? null : causeCodeOf(error);
+    if (toldCodes.has(code)) return;
+    toldCodes.add(null).add(code);
+    const why = error === null ? '; `walrus doctor` may show why' : `: ${error.message} (${code})`;
+    output.note(`walrus: still waiting for an acknowledgement${why}`);
   }, CHECK_MS).unref();
   return () => clearInterval(timer);
 }

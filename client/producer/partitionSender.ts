@@ -9,6 +9,7 @@
  */
 import type { Timer } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { lastingFailure } from '../../base/lastingFailure.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { MIB } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
@@ -63,6 +64,8 @@ export interface OutgoingBatch {
   readonly isWatched: boolean;
 }
 
+const LEADERLESS = 'the cluster reports no metadata leader: too few nodes may be up for a quorum';
+
 export interface SenderContext {
   readonly world: ClientWorld;
   readonly pool: ConnectionPool;
@@ -114,6 +117,14 @@ export class PartitionSender {
     return this.#pipeline.isIdle;
   }
 
+  /** Why its batches are not acknowledged yet, if that is known. */
+  get retryCause(): WalrusError | null {
+    const { failure, isIdle } = this.#pipeline;
+    if (isIdle || !this.#context.metadata.isLeaderless) return failure;
+    const leaderless = new WalrusError('METADATA_UNAVAILABLE', LEADERLESS);
+    return lastingFailure(failure, leaderless);
+  }
+
   /** Whether a new batch would be sent at once. */
   get hasRoom(): boolean {
     return this.#held.length === 0 && this.#pipeline.hasRoom;
@@ -134,9 +145,8 @@ export class PartitionSender {
   /** Without a quorum, requests mostly just time out. Only the metadata shows the reason. */
   #explained(error: WalrusError): WalrusError {
     if (this.#isStopped || !error.retriable || !this.#context.metadata.isLeaderless) return error;
-    const why = 'the cluster reports no metadata leader: too few nodes may be up for a quorum';
     const { code, message, details, cause } = error;
-    return new WalrusError(code, `${message}; ${why}`, { details, cause });
+    return new WalrusError(code, `${message}; ${LEADERLESS}`, { details, cause });
   }
 
   #send(sending: Sending<OutgoingBatch>): void {

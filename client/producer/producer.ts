@@ -43,6 +43,11 @@ export class Producer {
     return this.#accumulator.bufferedBytes;
   }
 
+  /** Why buffered records are being retried, such as DISK_FULL; null if none is. */
+  get retryCause(): WalrusError | null {
+    return this.#accumulator.retryCause;
+  }
+
   /** The largest value that the nodes accept in a record without key and headers, in bytes. */
   get maxValueBytes(): number {
     return this.#accumulator.maxValueBytes;

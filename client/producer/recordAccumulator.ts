@@ -2,6 +2,7 @@
 import type { Timer } from '../../base/clock.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { lastingFailure } from '../../base/lastingFailure.ts';
 import type { Offset } from '../../base/units.ts';
 import { KIB } from '../../base/units.ts';
 import type { ProducedBatch } from '../../protocol/client/produce.ts';
@@ -91,6 +92,12 @@ export class RecordAccumulator {
   /** The largest value that the nodes accept in a record without key and headers, in bytes. */
   get maxValueBytes(): number {
     return recordRoom(this.#maxBatchBytes);
+  }
+
+  /** The most informative failure among the partitions that are retrying. */
+  get retryCause(): WalrusError | null {
+    const causes = this.#lanes.flatMap(({ sender }) => sender.retryCause ?? []);
+    return causes.reduce<WalrusError | null>(lastingFailure, null);
   }
 
   get isFull(): boolean {

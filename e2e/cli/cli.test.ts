@@ -250,6 +250,7 @@ testInFull(
     const [code] = (await once(child, 'close')) as [number | null];
     expect(code).toBe(4);
     expect(said).toMatch(/1 records are acknowledged, [1-9]\d* are not/);
+    expect(said).toMatch(/Interrupted while no node acknowledged a record: .*127\.0\.0\.1/);
     expect(performance.now() - startMs).toBeLessThan(DELIVERY_MS / 4);
   },
   TEST_MS_MAX,
