@@ -132,6 +132,9 @@ export const topicDescribe: CommandBody = {
       description: 'Shows the cluster-wide default configs.',
     },
   },
+  notes: [
+    "The segment table goes to standard output, and the topic's configs to standard error. `--json` prints both to standard output.",
+  ],
   async run(context) {
     const name = topicOf(context, 'describe');
     const { admin } = await context.client();

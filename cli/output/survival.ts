@@ -8,12 +8,12 @@ export function domainNames(critical: readonly CriticalDomain[]): string {
   return listed(critical.map(({ name }) => (name === '' ? '(unlabeled)' : name)));
 }
 
-/** One line: `Survives the loss of any one zone: no (needs a, b); of any one host: yes.` */
+/** One line: `Survives the loss of any one zone: no (depends on a, b); of any one host: yes.` */
 export function survivalText(domains: FailureDomains | undefined): string {
   if (domains === undefined) return 'Survives the loss of any one zone or host: unknown.';
   const answers = DOMAIN_KINDS.map((kind) => {
     const { count, critical } = domains[kind];
-    const why = count === 1 ? 'there is only one' : `needs ${domainNames(critical)}`;
+    const why = count === 1 ? 'there is only one' : `depends on ${domainNames(critical)}`;
     return `of any one ${kind}: ${critical.length === 0 ? 'yes' : `no (${why})`}`;
   });
   return `Survives the loss ${answers.join('; ')}.`;

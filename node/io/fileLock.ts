@@ -71,7 +71,7 @@ function begin(file: string, { readOnly = false } = {}): DatabaseSync {
     throw new WalrusError(
       'DATA_DIR_LOCKED',
       `Cannot lock ${file}: ${describeOwner(file)} uses this data directory; ` +
-        'stop it, or give this one another directory',
+        'stop it first, or check the path',
       { details: { file }, cause },
     );
   }

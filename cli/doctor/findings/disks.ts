@@ -5,10 +5,10 @@ import { counted } from '../../parsing/values.ts';
 import type { Check } from '../finding.ts';
 
 const FREE_SPACE =
-  'walrus topic list   # shows sizes; then add a node, or set --retention-bytes, which deletes the oldest segments';
+  'walrus topic list   # shows sizes; then add a node, or set --retention or --retention-bytes, which delete the oldest segments';
 /** For a disk whose reason names the topics that fill it. */
 const SHRINK_TOPIC =
-  'walrus topic alter TOPIC --retention-bytes SIZE   # deletes all but the newest SIZE of each partition, in whole segments; or remove other files, or add a node';
+  'walrus topic alter TOPIC --retention-bytes SIZE   # deletes all but the newest SIZE of each partition, in whole segments; or set --retention TIME, remove other files, or add a node';
 
 export const disksFailed: Check = ({ nodes }) =>
   nodes

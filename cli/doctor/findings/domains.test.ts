@@ -48,7 +48,7 @@ test.each([
 test.each([
   [factsOf(3, []), 'yes', 0],
   [factsOf(1, [A]), 'no (there is only one)', 0],
-  [factsOf(3, [{ ...A, name: '' }, A]), 'no (needs (unlabeled), a)', 1],
+  [factsOf(3, [{ ...A, name: '' }, A]), 'no (depends on (unlabeled), a)', 1],
 ])('the summary answers whether or not there is a finding (%#)', (facts, answer, findings) => {
   expect(survivalText(facts.failureDomains)).toBe(
     `Survives the loss of any one zone: ${answer}; of any one host: yes.`,
