@@ -1,5 +1,5 @@
 /**
- * Users and access rules, as the metadata, both protocols, the client library and the command line
+ * Users and ACLs, as the metadata, both protocols, the client library and the command line
  * know them. The model is Kafka's: what no rule allows is denied, and a rule that denies wins over
  * all that allow.
  */

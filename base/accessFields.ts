@@ -1,4 +1,4 @@
-/** Users and access rules in messages, commands and snapshots. */
+/** Users and ACLs in messages, commands and snapshots. */
 import type { AccessRule, ScramVerifier, UserRecord } from './access.ts';
 import { bytes, choice, field, struct, text, u32 } from './fields.ts';
 import type { Field } from './fields.ts';

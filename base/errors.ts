@@ -92,7 +92,7 @@ export const ERROR_CODES = {
   NODE_NOT_FOUND: { retriable: false },
   /** The name and the password do not belong together, or this connection cannot sign in. */
   AUTHENTICATION_FAILED: { retriable: false },
-  /** The access rules do not allow it. */
+  /** The ACLs do not allow it. */
   NOT_AUTHORIZED: { retriable: false },
   /** The expected state was no longer true (compare-and-set). */
   CONFLICT: { retriable: true },

@@ -1,6 +1,6 @@
 /**
  * Decides which failure to report when something was retried until its time was over. A problem
- * that somebody has to fix is more important than one that passes by itself. So a full disk is
+ * that somebody has to fix is more important than one that passes on its own. So a full disk is
  * never reported as a change of leaders or a missing answer.
  */
 import { ERROR_CODES, WalrusError } from './errors.ts';

@@ -24,7 +24,7 @@ export interface StreamHandlers {
   onClose(error: Error | null): void;
   /**
    * The other side sends no more, but may still read. An owner with this callback must call `end`
-   * after its last bytes. Without the callback, the stream ends by itself.
+   * after its last bytes. Without the callback, the stream ends on its own.
    */
   onEnd?(): void;
 }
@@ -95,7 +95,7 @@ export interface Network {
 
 /**
  * Messages between nodes: datagrams that may be lost, duplicated, delayed and reordered, but never
- * damaged, because the transport checks them. The sender has its own time-outs and retries.
+ * damaged, because the transport checks them. The sender has its own timeouts and retries.
  */
 export interface PeerTransport {
   /** Sets the id for handshakes, and who hears of peers with another one. */

@@ -12,7 +12,7 @@ const ASK_AGAIN_MS = 100;
 
 /**
  * Asks the nodes that are up until one answers, even if the metadata leader changes.
- * @param ask - Asks one node. It reads everything that it depends on, such as the epoch, anew each
+ * @param ask - Asks one node. It reads everything that it depends on, such as the epoch, again each
  *   time.
  * @throws {WalrusError} The refusal of the node.
  */

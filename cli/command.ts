@@ -87,7 +87,7 @@ export interface CommandBody {
   readonly hints?: Hints;
   /** Further paragraphs and examples. */
   readonly notes?: readonly string[];
-  /** Stops by itself when it is interrupted. Any other command is abandoned at once. */
+  /** Stops on its own when it is interrupted. Any other command is abandoned at once. */
   readonly endsBySignal?: boolean;
   /** Gets its arguments unparsed, because it has a parser of its own. */
   readonly isRaw?: boolean;

@@ -16,7 +16,7 @@ import { DEFAULT_ADDRESSES, addressesOf } from './parsing/values.ts';
 
 /**
  * How long to look for a cluster. With a wrong address, nobody wants to wait for the whole request
- * time-out.
+ * timeout.
  */
 const FIRST_CONTACT_MS = 3000;
 

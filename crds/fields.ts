@@ -184,12 +184,12 @@ export function userName(): TUnsafe<string> {
   return formed({ maxLength: TOPIC_NAME_LENGTH_MAX, pattern, words });
 }
 
-/** The names of topics or groups that an access rule is about. A group id can be any text. */
+/** The names of topics or groups that an ACL is about. A group id can be any text. */
 export function ruleName(): TUnsafe<string> {
   return Type.Unsafe({ type: 'string', minLength: 1, maxLength: TOPIC_NAME_LENGTH_MAX });
 }
 
-/** What the name in an access rule about topics looks like. */
+/** What the name in an ACL about topics looks like. */
 export function topicRuleName(): Rule {
   const isValid = matching('self.name', String.raw`^([A-Za-z0-9._-]+\*?|\*)$`);
   return {

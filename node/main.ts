@@ -53,7 +53,7 @@ import { nodeOptionsOf } from './start/nodeOptions.ts';
 const HANDOVER_CHECK_MS = 20;
 /** How long each part of a node may take to close, after `shutdownTimeout`. */
 const CLOSE_MS_MAX = 3000;
-/** How long connections may take to end by themselves. */
+/** How long connections may take to end on their own. */
 const LINGER_MS_MAX = 500;
 
 /** The addresses on which a node really listens. */

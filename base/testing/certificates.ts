@@ -1,5 +1,5 @@
 /**
- * Certificates for tests, made anew in each run: X.509 in DER (RFC 5280), with keys and signatures
+ * Certificates for tests, recreated in each run: X.509 in DER (RFC 5280), with keys and signatures
  * of node:crypto. Unlike those of a program, they may have any dates.
  */
 import { createPrivateKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * A program that wakes up as often as an idle node must with the default time-outs, and does
+ * A program that wakes up as often as an idle node must with the default timeouts, and does
  * nothing else: every 200 ms, the leader sends Raft's heartbeat, and each follower that of its
  * session. Each heartbeat is one byte, and is answered.
  *

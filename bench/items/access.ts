@@ -1,4 +1,4 @@
-/** What the checks of the access rules cost: the same load with and without them, by turns. */
+/** What the checks of the ACLs cost: the same load with and without them, by turns. */
 import path from 'node:path';
 import type { AccessRuleOptions } from '../../client/index.ts';
 import { Cluster } from '../cluster.ts';

@@ -10,7 +10,7 @@ const RESTART_MS = 1000;
 const RESTART_MAX_MS = 30_000;
 /** If a node runs for this long, its start has succeeded, and the next delay is short again. */
 const HEALTHY_MS = 60_000;
-/** Longer than the shutdown time-out of the nodes and the time to close. */
+/** Longer than the shutdown timeout of the nodes and the time to close. */
 const KILL_AFTER_MS = 20_000;
 
 /** Describes how a node's process ended. */
@@ -77,7 +77,7 @@ export class NodeProcess {
   #again(ranMs: number, how: string): void {
     if (ranMs >= HEALTHY_MS) this.#delayMs = RESTART_MS;
     const delayMs = this.#delayMs;
-    // A node that ended by itself is likely to do so again. One that was killed is not.
+    // A node that ended on its own is likely to do so again. One that was killed is not.
     this.#delayMs = this.#lastWords === '' ? RESTART_MS : Math.min(2 * delayMs, RESTART_MAX_MS);
     const why = this.#lastWords === '' ? '' : `: ${this.#lastWords}`;
     this.#output.note(`node ${this.#id} ${how}${why}; restarting it in ${delayMs / 1000} s`);

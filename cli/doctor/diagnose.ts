@@ -31,7 +31,7 @@ import {
   segmentsUnderReplicated,
 } from './findings/records.ts';
 
-/** Of equally severe findings, the first one is told first: mend it, and others may go with it. */
+/** Of equally severe findings, the first one is told first: fix it, and others may go with it. */
 const CHECKS: readonly Check[] = [
   noAnswer,
   clientPortsSilent,

@@ -209,7 +209,7 @@ export class ConnectionPool {
 
   /**
    * A host without power closes no connection, and writers wait until the metadata names a new
-   * leader. So the question for it does not wait for one node's time-out: the first answer counts.
+   * leader. So the question for it does not wait for one node's timeout: the first answer counts.
    */
   #attempt<Request, Response>(
     connection: Connection,

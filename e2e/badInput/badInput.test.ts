@@ -149,7 +149,7 @@ interface Refused {
   readonly err: string;
 }
 
-/** Starts a node that is to end by itself. */
+/** Starts a node that is to end on its own. */
 function start(args: readonly string[], env: Record<string, string> = {}): Promise<Refused> {
   const ports = ['--client-port', '--peer-port', '--http-port'];
   const free = ports.flatMap((flag) => (args.includes(flag) ? [] : [flag, '0']));

@@ -125,7 +125,7 @@ async function rot(
 
 /**
  * Takes a node's disk away. Under its old identity the node must be refused, with its empty disk
- * and for good; with the operator's word it must be let in.
+ * and permanently; with the operator's word it must be let in.
  */
 async function wipe(cluster: Cluster, node: NodeProcess, holdMs: number): Promise<void> {
   await node.kill();

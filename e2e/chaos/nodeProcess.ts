@@ -129,7 +129,7 @@ export class NodeProcess {
     return await this.ended();
   }
 
-  /** Waits for the process to end by itself. @throws {DeadlineError} */
+  /** Waits for the process to end on its own. @throws {DeadlineError} */
   async ended(): Promise<Ending> {
     await waitFor(`node ${this.nodeId} ends`, EXIT_MS_MAX, () => this.#child === null);
     return await this.#ended;

@@ -104,7 +104,7 @@ async function goThrough(run: Run, planned: PlannedFault): Promise<void> {
   faults.push(fault);
   await cluster.waitUntilReady();
   await load.waitUntilServed();
-  // Two disks may be lost one after the other only when the copies were made anew in between.
+  // Two disks may be lost one after the other only when the copies were recreated in between.
   if (KINDS_THAT_TAKE_COPIES.includes(fault.kind)) {
     await waitFor('every segment has all its copies again', WHOLE_MS_MAX, async () => {
       return (await cluster.segments(topics))?.lackingCount === 0;

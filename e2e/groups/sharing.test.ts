@@ -18,7 +18,7 @@ const WALRUS = path.join(ROOT, 'cli', 'walrus.mjs');
 const PARTITIONS = 6;
 const TEST_MS_MAX = 180_000;
 const SHARED_MS_MAX = 30_000;
-/** The session time-out of 5 s, and room for a busy machine. */
+/** The session timeout of 5 s, and room for a busy machine. */
 const TAKEN_OVER_MS_MAX = 20_000;
 const PACE_MS = 5;
 

@@ -51,7 +51,7 @@ function labelsIn({ metadata, spec }: KubernetesObject): readonly (readonly [str
   return [metadata, template?.metadata].flatMap((meta) => Object.entries(meta?.labels ?? {}));
 }
 
-/** `UPDATE_GOLDEN=1 npm run e2e -- e2e/helm` writes them anew. */
+/** `UPDATE_GOLDEN=1 npm run e2e -- e2e/helm` writes them again. */
 const isUpdate = (process.env['UPDATE_GOLDEN'] ?? '') !== '';
 
 describe('the chart', () => {

@@ -106,7 +106,7 @@ function takeBatch(
   return after;
 }
 
-/** A connection to one node that is made anew when it breaks. */
+/** A connection to one node that is recreated when it breaks. */
 class NodeReader {
   readonly #address: string;
   #connection: Connection | null = null;

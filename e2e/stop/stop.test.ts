@@ -19,7 +19,7 @@ import { waitFor } from '../../scripts/tools/wait.ts';
 const CLI = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const WALRUS = [CLI, 'node'];
 const SHUTDOWN_TIMEOUT_MS = 2000;
-/** The time-out, what closing takes, and room for a busy machine. */
+/** The timeout, what closing takes, and room for a busy machine. */
 const STOP_MS_MAX = SHUTDOWN_TIMEOUT_MS + 6000;
 /**
  * Of all nodes that end together: far below the time that they would have to hand over to each

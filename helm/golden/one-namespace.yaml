@@ -184,7 +184,7 @@ spec:
       app.kubernetes.io/instance: walrus
   template:
     metadata:
-      # Without the version of the chart, which Flux may change with every commit: the pods would be made anew.
+      # Without the version of the chart, which Flux may change with every commit: the pods would be recreated.
       labels:
         app.kubernetes.io/instance: walrus
         app.kubernetes.io/name: walrus-operator

@@ -21,20 +21,20 @@ export interface NodeTiming {
 }
 
 /**
- * As a share of the session time-out: without an answered heartbeat for this long, a node
+ * As a share of the session timeout: without an answered heartbeat for this long, a node
  * acknowledges nothing.
  */
 const LEASE_SHARE = 0.8;
-/** A session time-out is at least this many intervals between heartbeats. */
+/** A session timeout is at least this many intervals between heartbeats. */
 const HEARTBEATS_PER_SESSION = 5;
 /**
- * The longest interval between heartbeats, however long the time-out is: they tell the metadata
+ * The longest interval between heartbeats, however long the timeout is: they tell the metadata
  * leader about full disks, drains and damage.
  */
 const HEARTBEAT_INTERVAL_MS_MAX = 200;
 
 /**
- * The lease of a node with this session time-out. It ends before the node can be replaced. A leader
+ * The lease of a node with this session timeout. It ends before the node can be replaced. A leader
  * answers a heartbeat only after a majority has confirmed that no other node leads, and that
  * confirmation begins after the heartbeat has arrived. So any election whose winner could take this
  * node for dead is newer than the sending of the heartbeat. The lease is counted from that sending.

@@ -21,7 +21,7 @@ import type { SpreadFindings } from './placement/spreadSurvey.ts';
 export interface MemberView {
   readonly record: NodeRecord;
   /**
-   * It runs on its registered disk, and has not been silent for a session time-out. A new leader
+   * It runs on its registered disk, and has not been silent for a session timeout. A new leader
    * may not have heard from it yet.
    */
   readonly isAlive: boolean;

@@ -62,7 +62,7 @@ export class FeatureLevels {
     this.#options = options;
   }
 
-  /** This node begins to lead the metadata: the time counts anew. */
+  /** This node begins to lead the metadata: the time counts again. */
   begin(): void {
     this.#readySinceMs = null;
   }

@@ -26,7 +26,7 @@ test.each([3, 7])('%i idle nodes need one round of Raft for each heartbeat', asy
   expect(heard).toHaveBeenCalledTimes((nodeCount * 10_000) / heartbeatIntervalMs);
 });
 
-// It takes several seeds to get a follower with the shortest election time-out.
+// It takes several seeds to get a follower with the shortest election timeout.
 test.each([1, 2, 3])(
   'an idle leader that pauses for 0.29 s keeps its followers, seed %i',
   async (seed) => {

@@ -10,7 +10,7 @@ import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { SlowedUsers } from './slowedUsers.ts';
 
 /**
- * From a tenth of a millisecond, the time of a good disk, to ten seconds, the range of time-outs.
+ * From a tenth of a millisecond, the time of a good disk, to ten seconds, the range of timeouts.
  */
 const SECONDS_BUCKETS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,

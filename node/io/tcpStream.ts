@@ -23,7 +23,7 @@ import { DirectWriter } from './socketShortcuts.ts';
 const SMALL_PART_BYTES = 4 * KIB;
 /** The largest part that is made by copying. */
 const GATHER_BYTES = 64 * KIB;
-/** How long `end` waits for the other side before it closes for good. */
+/** How long `end` waits for the other side before it closes permanently. */
 const LINGER_MS = 5_000;
 
 /** What TLS has decided before the stream begins. */

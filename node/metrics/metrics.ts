@@ -45,7 +45,7 @@ export interface Metrics {
   scrubbed(bytes: number): void;
   /** A client's connection was refused because there are too many. */
   connectionRefused(): void;
-  /** The access rules do not allow what a client wanted: it was refused, or only logged. */
+  /** The ACLs do not allow what a client wanted: it was refused, or only logged. */
   accessRefused(outcome: 'refused' | 'logged'): void;
   /** A connection has to wait, because its user exceeds this limit. */
   userSlowed(user: string, limit: UserLimitName, waitMs: number): void;

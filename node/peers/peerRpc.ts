@@ -1,6 +1,6 @@
 /**
  * Requests between nodes over the peer transport, which may lose, repeat, delay and reorder them.
- * Every request has a time-out, only its first answer counts, and a repeated request is served
+ * Every request has a timeout, only its first answer counts, and a repeated request is served
  * again, because all requests are idempotent. This file also distributes incoming messages by their
  * kind.
  */
@@ -118,7 +118,7 @@ export class TransportPeerRpc implements PeerRpc {
     if (address === this.#options.self.address) return await this.#callSelf(api, request);
     if (this.#outstanding.size >= OUTSTANDING_COUNT_MAX && api.apiKey !== HEARTBEAT.apiKey) {
       const waiting = `${this.#outstanding.size} requests to other nodes are waiting`;
-      throw new WalrusError('OVERLOADED', `Cannot ask ${address} for ${api.name}: ${waiting}`);
+      throw new WalrusError('OVERLOADED', `Cannot send ${api.name} to ${address}: ${waiting}`);
     }
     const correlationId = this.#nextCorrelationId;
     this.#nextCorrelationId = (correlationId + 1) % CORRELATION_COUNT;

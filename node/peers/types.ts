@@ -22,7 +22,7 @@ export interface CallOptions {
 export interface PeerRpc {
   /**
    * Sends a request to a peer address and waits for the answer.
-   * @param options - At least its time-out, in milliseconds.
+   * @param options - At least its timeout, in milliseconds.
    * @throws {WalrusError} The peer's error; TIMED_OUT if it did not answer (outcome unknown);
    *   OVERLOADED if too many requests are waiting.
    */

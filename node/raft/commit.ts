@@ -41,7 +41,7 @@ export function advanceCommit(raft: Raft): void {
 /**
  * A leader that was removed or demoted steps down once that change is committed (thesis §4.2.2). It
  * asks the voter with the longest log to stand for election at once, so that nobody has to wait for
- * a time-out.
+ * a timeout.
  */
 function leaveOffice(raft: Raft): void {
   let best: ServerId | null = null;

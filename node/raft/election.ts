@@ -1,4 +1,4 @@
-/** Elections: time-out, pre-vote, vote, victory (Raft §5.2, thesis §9.6). */
+/** Elections: timeout, pre-vote, vote, victory (Raft §5.2, thesis §9.6). */
 import { assert } from '../../base/assert.ts';
 import { logIndex, term } from '../../base/units.ts';
 import { appendEntries } from './appendLog.ts';

@@ -43,7 +43,7 @@ export type RaftEvent =
   | { readonly type: 'TransferLeadership'; readonly to: ServerId }
   /** A message to this peer could not be sent. */
   | { readonly type: 'PeerUnreachable'; readonly id: ServerId }
-  /** Stand for election now, without waiting for the time-out. */
+  /** Stand for election now, without waiting for the timeout. */
   | { readonly type: 'Campaign' }
   /** Whether this server may promise anything: votes, acknowledgements, leadership (ADR 0011). */
   | { readonly type: 'SetAdmitted'; readonly isAdmitted: boolean };

@@ -51,7 +51,7 @@ function tickTransfer(raft: Raft): void {
   raft.output.transferAborted = true;
 }
 
-/** A chunk that is not answered within an election time-out is sent again. */
+/** A chunk that is not answered within an election timeout is sent again. */
 function tickSnapshots(raft: Raft): void {
   for (const [id, progress] of raft.progress) {
     if (progress.transfer === null) continue;

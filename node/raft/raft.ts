@@ -239,7 +239,7 @@ function checkOptions(options: RaftOptions): void {
   assert(options.snapshotChunkBytes >= 1, 'snapshotChunkBytes must be at least 1');
 }
 
-/** Draws a new election time-out and starts to wait for it (Raft §5.2). */
+/** Draws a new election timeout and starts to wait for it (Raft §5.2). */
 export function resetElectionTimeout(raft: Raft): void {
   const { electionTicksMin, electionTicksMax } = raft.options;
   const span = electionTicksMax - electionTicksMin + 1;

@@ -64,7 +64,7 @@ export class Trail {
     this.#baseTerm = term;
   }
 
-  /** Forgets everything: the log begins anew after a snapshot's last entry. */
+  /** Forgets everything: the log begins again after a snapshot's last entry. */
   restartAfter(index: LogIndex, term: Term): void {
     this.#baseIndex = index;
     this.#baseTerm = term;

@@ -90,7 +90,7 @@ export interface RaftStatus {
   readonly progress: readonly {
     readonly id: ServerId;
     readonly matchIndex: LogIndex;
-    /** Heard from within the last election time-out. */
+    /** Heard from within the last election timeout. */
     readonly isActive: boolean;
     /** Heard from since this server became the leader. */
     readonly hasAnswered: boolean;

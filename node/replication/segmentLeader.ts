@@ -241,7 +241,7 @@ export class SegmentLeader {
     this.#advance();
   }
 
-  /** Computes anew what W members have stored durably, and acknowledges it (W5). */
+  /** Computes again what W members have stored durably, and acknowledges it (W5). */
   #advance(): void {
     if (this.#state === 'Frozen' || this.#state === 'Ended') return;
     const reached = this.#reachedBy(this.segment.ackQuorum);

@@ -38,7 +38,7 @@ export interface HeartbeatOptions {
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
   readonly intervalMs: number;
-  /** No longer than any time-out of the leader, so that a node stops before it is replaced. */
+  /** No longer than any timeout of the leader, so that a node stops before it is replaced. */
   readonly leaseMs: number;
   /** What to report about this node now. */
   describe(): HeartbeatRequest;

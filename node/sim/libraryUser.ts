@@ -2,7 +2,7 @@
  * A program that uses the real client library (client/) on virtual time. It has an idempotent
  * producer for each partition of its own topic, and consumers of a group, one after the other,
  * which continue at the group's committed positions. The library finds the leaders, follows them
- * across rolls, and retries by itself.
+ * across rolls, and retries automatically.
  */
 import { decodeUtf8, encodeUtf8 } from '../../base/bytes.ts';
 import type { Clock } from '../../base/clock.ts';

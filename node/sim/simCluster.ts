@@ -29,7 +29,7 @@ import { SimDisk } from './simDisk.ts';
 import { SimNetwork } from './simNetwork.ts';
 import { SimClock, SimProcess } from './simProcess.ts';
 
-/** The times of a real node with this session time-out. */
+/** The times of a real node with this session timeout. */
 export function timingWith(sessionTimeout: string): NodeTiming {
   const env = { WALRUS_SESSION_TIMEOUT: sessionTimeout };
   return timingOf(resolveConfig({ argv: [], env }).settings);
@@ -96,7 +96,7 @@ export class Machine {
   process: SimProcess | null = null;
   node: WalrusNode | null = null;
   clock: Clock | null = null;
-  /** Why the last process ended by itself, or could not start. */
+  /** Why the last process ended on its own, or could not start. */
   failure: WalrusError | null = null;
 
   constructor(id: NodeId, makeDisk: (clock: Clock) => SimDisk) {
@@ -155,7 +155,7 @@ export class SimCluster {
     this.#onOpened.push(listener);
   }
 
-  /** Calls back when a process has ended by itself, or could not start. */
+  /** Calls back when a process has ended on its own, or could not start. */
   onFailed(listener: (machine: Machine, error: WalrusError) => void): void {
     this.#onFailed.push(listener);
   }

@@ -14,7 +14,7 @@ const CONFIG = {
   maxSegmentBytes: 16 * 1024 * 1024,
   maxSegmentAgeMs: 3_600_000,
 };
-/** Longer than any time-out of a node. */
+/** Longer than any timeout of a node. */
 const ENDED_MS = 30_000;
 
 interface World {

@@ -47,7 +47,7 @@ export interface BootAdmissionOptions {
   readonly join: readonly string[];
   /** The address of this node. */
   readonly ownAddress: string;
-  /** How long to wait for all members before a majority is enough: an election time-out. */
+  /** How long to wait for all members before a majority is enough: an election timeout. */
   readonly patienceMs: number;
   /** The boot is refused: this node must stop. */
   readonly onRefused: (error: WalrusError) => void;

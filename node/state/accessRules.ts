@@ -1,5 +1,5 @@
 /**
- * The access rules, in the form in which requests ask for them: by principal and resource, then by
+ * The ACLs, in the form in which requests ask for them: by principal and resource, then by
  * name. The rules with the same name are one pair of bit sets, so a decision takes a few look-ups,
  * however many rules there are. There is no other list of the rules.
  */

@@ -17,7 +17,7 @@
  * - A copy moves to a place that is planned for it.
  * - A DELETED segment is in no partition, and at least one place still has to confirm its deletion.
  * - The coordinators of groups are known nodes, and so are those with listeners.
- * - Users and access rules have valid names.
+ * - Users and ACLs have valid names.
  * - Ids are below the next one, tokens are unique, and the indexes match the records.
  */
 import { ruleProblem, userNameProblem } from '../../base/access.ts';

@@ -31,7 +31,7 @@ export const MAX_POSITIONS_PER_COMMAND = 10_000;
 export const MAX_EMPTY_BEFORE_SEGMENT = 50;
 export const MAX_SEGMENTS_PER_CONFIRMATION = 10_000;
 /**
- * A dead node is only noticed after its session time-out. Until then, its segments have no leader.
+ * A dead node is only noticed after its session timeout. Until then, its segments have no leader.
  */
 export const MAX_SESSION_TIMEOUT_MS = 60_000;
 /** How many places outside the ensemble a segment may have at a time. */

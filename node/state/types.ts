@@ -36,7 +36,7 @@ export interface DiskRecord {
   readonly bootEpoch: number;
   readonly bootNonce: string;
   /**
-   * The session time-out of that boot. Its lease, and how long it may be silent, follow from it.
+   * The session timeout of that boot. Its lease, and how long it may be silent, follow from it.
    */
   readonly sessionTimeoutMs: number;
   readonly state: DiskState;
@@ -250,7 +250,7 @@ export interface Metadata {
   /** By name. */
   readonly users: ReadonlyMap<string, StoredUser>;
   /**
-   * The index of the last command that removed a user or access rules. Missing ones count as
+   * The index of the last command that removed a user or ACLs. Missing ones count as
    * changed then.
    */
   readonly accessRemovedAt: LogIndex;

@@ -1,7 +1,7 @@
 /**
  * Finds places in the part of a log that is no longer in its own index: the blocks that a start has
  * skipped because everything in them is proven durable (docs/adr/0161), and everything up to the
- * last mark. Only where each block starts is kept for good. The places within a block are in an
+ * last mark. Only where each block starts is kept permanently. The places within a block are in an
  * index that may be dropped and is made again from the frames. Damage is found when the frames are
  * read. An index says nothing about it (D2).
  */

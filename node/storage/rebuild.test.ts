@@ -1,5 +1,5 @@
 /**
- * A damaged replica is copied anew: whole and verified, or not at all, wherever the power fails.
+ * A damaged replica is copied again: whole and verified, or not at all, wherever the power fails.
  */
 import { describe, expect, test } from '@jest/globals';
 import { concatBytes } from '../../base/bytes.ts';

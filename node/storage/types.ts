@@ -3,7 +3,7 @@
  * directory. Calls are synchronous and single-threaded; durability is reported by callback, once
  * for each group commit.
  *
- * Errors (WalrusError): DISK_FULL, DISK_FAILED (the disk is read-only from then on, for good),
+ * Errors (WalrusError): DISK_FULL, DISK_FAILED (the disk is read-only from then on, permanently),
  * FENCED, WRONG_TOKEN, OUT_OF_ORDER_APPEND, CORRUPT_BATCH, CORRUPT_SEGMENT, OFFSET_OUT_OF_RANGE,
  * OVERLOADED, TOO_LARGE.
  */

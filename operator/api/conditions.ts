@@ -139,7 +139,7 @@ export type ReasonOf<T extends ConditionType> = Extract<
   string
 >;
 
-/** A condition, as far as each pass decides it anew. */
+/** A condition, as far as each pass decides it again. */
 export type Judgement<T extends ConditionType> = readonly [
   status: 'True' | 'False' | 'Unknown',
   reason: ReasonOf<T>,

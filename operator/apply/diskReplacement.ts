@@ -79,7 +79,7 @@ async function checkLost(
 }
 
 /**
- * Whether copies are missing that the nodes can add by themselves. With fewer nodes than copies,
+ * Whether copies are missing that the nodes can add automatically. With fewer nodes than copies,
  * those wait for the new disk.
  */
 function canRepair({ nodes, replicasMax = 1, segments }: ClusterStatus): boolean {

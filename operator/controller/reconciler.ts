@@ -1,6 +1,6 @@
 /**
  * One pass over one cluster: observe, desired, plan, apply, status. Each pass reads everything
- * anew.
+ * again.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/clock.ts';

@@ -41,7 +41,7 @@ export interface Stores {
 }
 
 /**
- * How many nodes are asked at once. A node that hangs only takes its own place, until its time-out.
+ * How many nodes are asked at once. A node that hangs only takes its own place, until its timeout.
  */
 const ASKED_AT_ONCE_MAX = 32;
 

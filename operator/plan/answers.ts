@@ -15,7 +15,7 @@ export function answerOf(wanted: KubernetesObject, actual: Content): string {
   return `${checksum(wanted)} ${checksum(contentOf(actual))}`;
 }
 
-/** These fields change by themselves, or are left out in lists. */
+/** These fields change automatically, or are left out in lists. */
 const OF_NO_MATTER: ReadonlySet<string> = new Set(['metadata', 'status', 'apiVersion', 'kind']);
 
 function contentOf(object: Content): Content {

@@ -153,7 +153,7 @@ function whereToLook({ cluster, pods }: Observed, ordinals: readonly number[]): 
   return kubectl(cluster, `logs ${podName(cluster, first)} -c ${NODE}`);
 }
 
-/** For pods that come back by themselves. */
+/** For pods that come back automatically. */
 function whatEnds({ pods }: Observed, ordinals: readonly number[]): string | null {
   const ending = pods.filter(({ ordinal, isDeleting }) => isDeleting && ordinals.includes(ordinal));
   if (ending.length < ordinals.length) return null;

@@ -244,7 +244,7 @@ function isNew({ observed }: Situation, operation: Operation | null, ordinal: nu
 
 /**
  * A node that cannot ask the leader answers from memory, and a new leader begins every session
- * anew. So a node that was down counts as up only when its pod is ready, too, or the node itself
+ * again. So a node that was down counts as up only when its pod is ready, too, or the node itself
  * says so.
  */
 function downNodes({ observed, places, leader }: Situation): readonly number[] {

@@ -118,7 +118,7 @@ export type RiskyAction =
       readonly metadataVoters: number;
       readonly epoch: number;
     }
-  /** Evict or delete a pod, by UID: the StatefulSet makes it anew, of the update revision. */
+  /** Evict or delete a pod, by UID: the StatefulSet recreates it, of the update revision. */
   | {
       readonly type: 'RestartPod';
       readonly ordinal: number;

@@ -1,5 +1,5 @@
 /**
- * The users and access rules of model clusters, as the client library shows them to one operator.
+ * The users and ACLs of model clusters, as the client library shows them to one operator.
  */
 import type { AccessRule } from '../../base/access.ts';
 import type { LimitedUser } from '../../client/index.ts';

@@ -87,7 +87,7 @@ describe('an operator', () => {
       await world.run(MINUTE_MS);
       expect(monitored(world)).toBe('True Created');
       isStarting = true;
-      // Every watch begins anew.
+      // Every watch begins again.
       world.apply(NAME, { drainTimeout: '31s' });
       world.server.compact();
       await world.run(3000);

@@ -62,7 +62,7 @@ export async function shrunk(
 }
 
 /**
- * The host of a node goes for good.
+ * The host of a node goes permanently.
  * @param killedAfter - As for `shrunk`.
  * @returns how many writes there were.
  */

@@ -235,7 +235,7 @@ export async function hung(): Promise<void> {
 }
 
 /**
- * Who waits to join is to be made anew, of a changed template; before that is done it has joined,
+ * Who waits to join is to be recreated, of a changed template; before that is done it has joined,
  * and is needed.
  */
 export async function joinedMeanwhile(): Promise<void> {

@@ -100,7 +100,7 @@ export interface MemberStatus {
   readonly listeners?: Readonly<Record<string, string>>;
   readonly httpAddress: string;
   /**
-   * Whether the metadata leader has heard from the node within its session time-out. A new leader
+   * Whether the metadata leader has heard from the node within its session timeout. A new leader
    * gives every node that time to be heard from.
    */
   readonly isAlive: boolean;

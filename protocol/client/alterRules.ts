@@ -1,5 +1,5 @@
 /**
- * AlterRules: removes and adds access rules in one step. Rules that are gone or there already are
+ * AlterRules: removes and adds ACLs in one step. Rules that are gone or there already are
  * no mistake, so a repeat changes nothing.
  */
 import { RULE } from '../../base/accessFields.ts';

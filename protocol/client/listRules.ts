@@ -1,4 +1,4 @@
-/** ListRules: all access rules, by principal, resource and name. */
+/** ListRules: all ACLs, by principal, resource and name. */
 import { RULE } from '../../base/accessFields.ts';
 import { list, struct } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';

@@ -98,7 +98,7 @@ function packageFiles(root: string, platform: Platform): PackageFile[] {
   });
 }
 
-/** The program: compiled anew, so that nothing is in it that is not in the source any more. */
+/** The program: compiled again, so that nothing is in it that is not in the source any more. */
 function program(root: string, version: string): TarEntry[] {
   const compiled = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-image-'));
   try {

@@ -10,7 +10,7 @@ spec:
     matchLabels: {{- include "walrus.selector" . | nindent 6 }}
   template:
     metadata:
-      # Without the version of the chart, which Flux may change with every commit: the pods would be made anew.
+      # Without the version of the chart, which Flux may change with every commit: the pods would be recreated.
       labels: {{- include "walrus.labelsAnd" (list "walrus.selector" . .Values.operator.podLabels) | nindent 8 }}
       {{- $scraped := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/path" "/metrics" }}
       annotations: {{- merge dict (.Values.operator.podAnnotations | default dict) $scraped | toYaml | nindent 8 }}

@@ -20,7 +20,7 @@ function start(nodeCount = 1) {
   return { scheduler, sessions, metadata };
 }
 
-/** The first node registered with this session time-out. */
+/** The first node registered with this session timeout. */
 function liveBy({ disks }: MutableMetadata, sessionTimeoutMs: number): void {
   disks.set(ONE.diskId, { ...disks.get(ONE.diskId)!, sessionTimeoutMs });
 }

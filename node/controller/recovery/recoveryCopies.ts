@@ -105,7 +105,11 @@ export class RecoveryCopies {
       if (!isWalrusError(error)) throw error;
       const { segmentId } = segment;
       const { nodeId } = to;
-      this.#options.logger.log('warn', 'a copy failed', { segmentId, nodeId, why: error.message });
+      this.#options.logger.log('warn', 'copying to a replica failed', {
+        segmentId,
+        nodeId,
+        why: error.message,
+      });
     }
   }
 

@@ -157,7 +157,7 @@ describe('"The newest configuration that it knows" counts', () => {
 
   test('so a server that has missed its promotion is admitted by those who took part', () => {
     const admission = new Admission(idOf(1), 'p');
-    // Server 3 is gone for good; 2 and 3 have made 1 a voter, which its log does not hold.
+    // Server 3 is gone permanently; 2 and 3 have made 1 a voter, which its log does not hold.
     confirm(admission, 2, configuration([1, 2, 3], [], [3, 12]));
     expect(decide(admission, configuration([2, 3], [1], [3, 10]))).toBe('Admitted');
   });

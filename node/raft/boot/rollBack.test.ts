@@ -174,7 +174,7 @@ class Model {
     else if (this.#messages.length > 0) this.#deliver(pick(this.#random, this.#messages));
   }
 
-  /** Everybody starts anew, and every message arrives. */
+  /** Everybody starts again, and every message arrives. */
   calm(): void {
     this.restartAll();
     for (let at = 0; at < this.#messages.length; at += 1) {

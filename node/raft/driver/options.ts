@@ -61,7 +61,7 @@ export interface RaftDriverOptions {
   readonly logger: Logger;
   /** Sends a message, as parts of one frame. May lose, delay, repeat and reorder it. */
   readonly send: (to: Member, parts: readonly Uint8Array[]) => void;
-  /** The disk has failed or is damaged, and the server has stopped for good. */
+  /** The disk has failed or is damaged, and the server has stopped permanently. */
   readonly onFatal: (error: WalrusError) => void;
   /** How much longer starved servers may be silent. Default: 0. */
   readonly graceTicks?: () => number;

@@ -234,7 +234,7 @@ export class RaftDriver implements RaftNode {
     if (this.#hasFailed()) return;
     this.#handle({ type: 'SetAdmitted', isAdmitted: true });
     const { voters } = latestConfiguration(this.#raft).configuration;
-    // No other server can lead, so there is no need to wait for a time-out.
+    // No other server can lead, so there is no need to wait for a timeout.
     if (voters.length === 1 && voters[0]?.id === this.#raft.id) this.#handle({ type: 'Campaign' });
   }
 

@@ -28,7 +28,7 @@ const RAFT_OPTIONS: Partial<RaftOptions> = {
 };
 const PACKETS_MAX = 60;
 
-/** How often things go wrong in one run; drawn anew for each seed ("swarm"). */
+/** How often things go wrong in one run; drawn again for each seed ("swarm"). */
 interface Faults {
   readonly loss: number;
   readonly duplicate: number;

@@ -1,5 +1,5 @@
 /**
- * Damaged copies on simulated clusters: found, not served, not believed, and made anew (D1, S2).
+ * Damaged copies on simulated clusters: found, not served, not believed, and recreated (D1, S2).
  */
 import { describe, expect, test } from '@jest/globals';
 import { isWalrusError } from '../../../base/errors.ts';

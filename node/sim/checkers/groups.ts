@@ -36,7 +36,7 @@ export class GroupWatch {
     this.#survival = new SurvivalWatch(options);
   }
 
-  /** How often the members have begun anew. */
+  /** How often the members have begun again. */
   get generationCount(): number {
     return [...this.#generations.values()].reduce((sum, generation) => sum + generation, 0);
   }

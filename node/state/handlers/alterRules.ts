@@ -1,4 +1,4 @@
-/** AlterRules: removes and adds access rules in one step, so that nobody sees a part of it. */
+/** AlterRules: removes and adds ACLs in one step, so that nobody sees a part of it. */
 import { hasPlainName, ruleProblem } from '../../../base/access.ts';
 import type { AccessRule } from '../../../base/access.ts';
 import { ruleKey } from '../accessRules.ts';

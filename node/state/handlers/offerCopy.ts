@@ -4,7 +4,7 @@
  * replica that moves, or is one too many and is deleted.
  *
  * An offer may be applied late, when the place has been told to delete its copy, and even after it
- * was planned anew. Replica sets come back to what they were, so a comparison with them does not
+ * was planned again. Replica sets come back to what they were, so a comparison with them does not
  * find that. The index does: an offer is void when any copy was dropped since its place looked.
  */
 import type { ApplyResult, CommandOf } from '../commands.ts';

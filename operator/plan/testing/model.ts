@@ -156,7 +156,7 @@ export class ModelCluster {
     this.#cluster = { apiVersion, kind, spec, metadata: { ...metadata, ...identity } };
   }
 
-  /** Pods come a step further; the StatefulSet makes missing ones anew. */
+  /** Pods come a step further; the StatefulSet recreates missing ones. */
   tick(): void {
     this.nowMs += 1000;
     this.#nodes.tick();
@@ -250,7 +250,7 @@ export class ModelCluster {
     this.isDroppingVolumes = false;
   }
 
-  /** Long enough for every time-out. */
+  /** Long enough for every timeout. */
   wait(): void {
     this.nowMs += 60 * MINUTE_MS;
     this.#removeEnded();

@@ -26,7 +26,7 @@ export function rise(selector: string): string {
   return `clamp_min(deriv(${selector}[$__rate_interval]), 0)`;
 }
 
-/** One series for each pod, also when a pod that was made anew has another address. */
+/** One series for each pod, also when a pod that was recreated has another address. */
 export function byPod(expr: string): string {
   return `max by (pod) (${expr})`;
 }
