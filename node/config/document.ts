@@ -52,17 +52,18 @@ walrus topic describe orders
 - **During an upgrade**, these commands fail with \`FEATURE_UNAVAILABLE\` until all nodes support them.
 
 \`client.admin\` takes the same settings in milliseconds and bytes: \`createTopic\`, \`alterTopic\`, \`alterDefaultConfigs\`, \`describeTopic\`.
+`;
 
-### What retention deletes
+const RETENTION = `### What retention deletes
 
-Retention deletes whole sealed segments, oldest first, when either limit is reached.
+Retention deletes whole sealed segments, oldest first, when either limit is reached. It never deletes the open segment.
 
 - **By age**: age counts from the seal, not from record timestamps, so imported old records do not expire early. A record stays for \`--retention\`, plus at most the time that its segment was open.
 - **By size**: each replica keeps at least \`--retention-bytes\`, including the open segment, and at most one segment more.
 - **One large segment** therefore stays until \`--retention-bytes\` of newer records follow it. \`walrus topic alter TOPIC\` warns about this and prints the
-  \`walrus topic delete-records\` command that deletes the whole segment.
+  \`walrus topic delete-records\` command that deletes the whole segment; \`--retention\` also frees it.
 - **Segment size**: without \`--segment-bytes\`, it is the smallest of \`maxSegmentBytes\`, \`--retention-bytes\` and 1/64 of the leader's volume
-  (less if it leads over five partitions). The last two never reduce it below 16 MiB.
+  (about 160 MiB of 10 GiB; less if it leads over five partitions). The last two never reduce it below 16 MiB.
 - **Space** is released within seconds, even on a full disk or for an idle topic: USED in \`walrus node list\` falls, but files do not shrink.
   FREE counts all freed blocks except 4 MiB of each small size. A batch must fit into one block, so a disk with only small free blocks rejects large batches.
 - **Overhead**: a replica grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each. A 256 KiB segment takes 1.1 MiB, a 1.2 MiB one 5.1 MiB; from 64 MiB,
@@ -71,29 +72,6 @@ Retention deletes whole sealed segments, oldest first, when either limit is reac
 - **Lagging consumers** resume at the log start offset and [learn how many records they missed](client.md#records-that-are-gone-or-cannot-be-read). For \`GET\`, the node logs the gap.
 
 \`walrus_retention_segments_total\` and \`walrus_retention_bytes_total\` count deletions by \`reason\`: \`age\` or \`bytes\`.
-`;
-
-const RETENTION = `### What retention deletes
-
-Retention deletes whole segments, the oldest first, and never the open one.
-
-- **By age**: the age counts from when the segment was sealed, not from the times of its records. So a record stays for at least \`--retention\`, and at
-  most that plus the time that its segment was open. Old records that you import are not deleted at once.
-- **By size**: the segments that are left, including the open one, have at least \`--retention-bytes\`. A partition takes up to this and one more segment, on
-  each of its replicas. With both limits, a segment is deleted when either is exceeded.
-- **Space** is released within seconds, and USED in \`walrus node list\` falls; the files of a disk do not shrink. This also works on a full disk and for an idle topic.
-  FREE includes freed blocks of every size, except 4 MiB of each small size. A batch needs one block that can hold it, so a disk with only small free blocks rejects large batches.
-- **Segment size**: without \`--segment-bytes\`, a segment is sealed at the smallest of \`maxSegmentBytes\`, \`--retention-bytes\` and 1/64 of its leader's volume (about 160 MiB of 10 GiB;
-  less if the node leads more than five partitions). The last two never reduce it below 16 MiB. Retention by size cannot shrink a partition that is one large segment:
-  use \`walrus topic delete-records\` or \`--retention\`, which delete all of it.
-- **Small segments** take more space than their records. A replica grows by blocks of 16 KiB, 128 KiB, 1 MiB and then 4 MiB each, so a segment of 256 KiB takes 1.1 MiB, and one
-  of 1.2 MiB takes 5.1 MiB. \`--retention-bytes\` and \`walrus topic list\` count the records; USED and \`DISK_FULL\` count the blocks. With segments of 64 MiB or more,
-  the difference is at most about 6 %.
-- **Clocks**: the time is what most nodes' clocks show. If most of them are wrong, deletion is early or late by the same amount.
-- **Consumers** that fall behind resume at the log start offset, and are told how many they missed ([client.md](client.md#records-that-are-gone-or-cannot-be-read)).
-  \`GET\` resumes there too; the node's log says what it skipped.
-
-The metrics \`walrus_retention_segments_total\` and \`walrus_retention_bytes_total\` count what was deleted, by \`reason\`: \`age\` or \`bytes\`.
 `;
 
 const BUILT_IN: Readonly<Record<TopicSettingName, string>> = {
