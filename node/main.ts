@@ -15,6 +15,7 @@ import { installZlib } from '../protocol/compression/decompress.ts';
 import { installEncoders } from '../protocol/compression/recompress.ts';
 import { scramMathOf } from '../protocol/scram.ts';
 import type { NodeSettings } from './config/config.ts';
+import { awaitsFirstRaise } from './controller/featureLevels.ts';
 import { adminGate } from './io/adminGate.ts';
 import { adminRoutes } from './io/adminRoutes.ts';
 import { loweredSettings } from './config/memoryLimit.ts';
@@ -128,6 +129,7 @@ class NodeProcess implements RunningNode, AdminNode {
   #server: ClientServer | null = null;
   #http: RunningHttpServer | null = null;
   #peerPort = 0;
+  #registeredMs = Infinity;
   #isStopping = false;
   /** Set once the node has left the cluster. */
   #removal: WalrusError | null = null;
@@ -314,6 +316,7 @@ class NodeProcess implements RunningNode, AdminNode {
       });
       this.#server.groupLag.start(settings.groupMetricsMax);
     });
+    this.#registeredMs = this.#clock.monotonicMs();
     this.#announce(node.parts);
   }
 
@@ -337,8 +340,10 @@ class NodeProcess implements RunningNode, AdminNode {
     else if (this.#removal !== null) reasons.push(this.#removal.message);
     else if (this.#node?.isRegistered !== true) reasons.push('The node is not registered yet');
     else {
-      const { health } = this.#node.parts.storage;
-      if (health.state === 'READ_ONLY') reasons.push(health.error.message);
+      const { storage, metadata } = this.#node.parts;
+      if (storage.health.state === 'READ_ONLY') reasons.push(storage.health.error.message);
+      if (awaitsFirstRaise(metadata.metadata, this.#clock.monotonicMs() - this.#registeredMs))
+        reasons.push('The new cluster is enabling its features');
     }
     return { isOk: reasons.length === 0, reasons };
   }

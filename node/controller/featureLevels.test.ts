@@ -4,8 +4,9 @@ import type { NodeFacts } from '../../protocol/peer/nodeFacts.ts';
 import { TestCluster, createTopic, place, plan, registration } from '../state/testing/fixture.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
+import { FEATURE_LEVEL_MAX } from '../state/featureLevel.ts';
 import { factsFor } from './testing/facts.ts';
-import { FeatureLevels } from './featureLevels.ts';
+import { FIRST_RAISE_MS_MAX, FeatureLevels, awaitsFirstRaise } from './featureLevels.ts';
 
 type World = ReturnType<typeof world>;
 
@@ -82,4 +83,13 @@ test('the time begins anew when a node goes back to its earlier version', () => 
 test('a cluster that is new has no earlier version to go back to', () => {
   const { levels } = levelsOf(newWorld(3, 3, 3), 1000);
   expect(levels.next()).toMatchObject({ level: 3 });
+});
+
+test('awaitsFirstRaise() holds only in a new cluster, until the raise or for a bounded time', () => {
+  const { metadata } = newWorld(1, 1, 1);
+  expect(awaitsFirstRaise(metadata, FIRST_RAISE_MS_MAX - 1)).toBe(true);
+  expect(awaitsFirstRaise(metadata, FIRST_RAISE_MS_MAX)).toBe(false);
+  expect(awaitsFirstRaise(world(1, 1, 1).metadata, 0)).toBe(false);
+  metadata.raiseFeatureLevel(FEATURE_LEVEL_MAX);
+  expect(awaitsFirstRaise(metadata, 0)).toBe(false);
 });

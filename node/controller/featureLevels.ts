@@ -46,6 +46,19 @@ function isNew({ disks }: Metadata): boolean {
   return [...disks.values()].every(({ bootEpoch, state }) => bootEpoch === 1 && state !== 'LOST');
 }
 
+/** How long a node of a new cluster waits for the raise, which an earlier version may prevent. */
+export const FIRST_RAISE_MS_MAX = 3000;
+
+/**
+ * Whether the level is about to rise in a new cluster. Until then, it would reject users, ACLs and
+ * topic configs, so its nodes do not report that they are ready.
+ * @param servingMs - The time since this node was registered.
+ */
+export function awaitsFirstRaise(metadata: Metadata, servingMs: number): boolean {
+  const isLow = metadata.featureLevel < FEATURE_LEVEL_MAX;
+  return isLow && servingMs < FIRST_RAISE_MS_MAX && isNew(metadata);
+}
+
 export interface FeatureLevelsOptions {
   readonly clock: Clock;
   readonly metadata: MetadataService;
