@@ -15,7 +15,7 @@ import { splitBatches } from '../../protocol/recordBatch.ts';
 import { generationName, generationNumber } from '../peers/generation.ts';
 import { serverId } from '../raft/types.ts';
 import { ProducerStates } from '../replication/producerStates.ts';
-import { registeredDisk, registeredPlaces, segmentAt } from '../state/queries.ts';
+import { newestSnapshotAt, registeredDisk, registeredPlaces, segmentAt } from '../state/queries.ts';
 import type { Metadata, NodeRecord } from '../state/types.ts';
 import { openStorage } from '../storage/engine.ts';
 import type { DiskIdentity, Replica, StorageEngine } from '../storage/types.ts';
@@ -117,7 +117,7 @@ async function recover(
     if (token.startsWith(tokenPrefix)) storage.deleteReplica(segmentId);
   }
   await flush(storage, clock);
-  for (const replica of firstReplicas(storage, state)) {
+  for (const replica of replicasWithSnapshots(storage, state)) {
     const stray = rewrite.copies.get(replica.segmentId);
     if (stray !== undefined) await copy(stray, replica, () => flush(storage, clock));
   }
@@ -139,14 +139,19 @@ export function survivorIn(state: Metadata, { nodeId, diskId }: DiskIdentity): N
 }
 
 /**
- * Gives the first segment of each partition a replica with a producer snapshot. New nodes copy even
- * an empty segment, and the next leader needs a snapshot to start from (ADR 0111).
+ * Gives two segments of each partition a replica with a producer snapshot: the first, because new
+ * nodes copy even an empty segment, and the newest with records, from which the next leader starts
+ * (ADR 0111). Nodes drop the snapshots of older segments, and the later ones may be lost.
  */
-function firstReplicas(storage: StorageEngine, state: Metadata): Replica[] {
+function replicasWithSnapshots(storage: StorageEngine, state: Metadata): Replica[] {
   const producerSnapshot = new ProducerStates().encode();
   const partitions = [...state.topics.values()].flatMap((topic) => topic.partitions);
-  return partitions.map(({ segments }) => {
-    const { segmentId, token, baseOffset } = segmentAt(state, segments, 0);
+  const wanted = partitions.flatMap(({ segments }) =>
+    [...new Set([0, newestSnapshotAt(state, segments)])].map((at) =>
+      segmentAt(state, segments, at),
+    ),
+  );
+  return wanted.map(({ segmentId, token, baseOffset }) => {
     const replica =
       storage.replica(segmentId) ??
       storage.createReplica({ segmentId, token, baseOffset, producerSnapshot });

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { assertDefined } from '../../base/assert.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
-import { segmentId } from '../../base/units.ts';
+import { KIB, offset, segmentId } from '../../base/units.ts';
 import { requestRecovery } from '../admin/forcedRecovery.ts';
 import { batchSpots, rotBody } from '../sim/copyRot.ts';
 import { recordsFrom } from '../sim/serverPort.ts';
@@ -10,6 +10,7 @@ import { SimClients } from '../sim/simClients.ts';
 import { SimCluster } from '../sim/simCluster.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { beginByOperator } from '../sim/simOperator.ts';
+import type { ClusterConfig } from '../state/types.ts';
 import { openStorage } from '../storage/engine.ts';
 import { dumpBatches } from './dump.ts';
 import { OverlayDisk } from './overlayDisk.ts';
@@ -17,12 +18,13 @@ import { OverlayDisk } from './overlayDisk.ts';
 const clusterId = 'c'.repeat(32);
 const withinMs = 60_000;
 
-async function begin() {
+async function begin(config: Partial<ClusterConfig> = {}) {
   const log: string[] = [];
   const cluster = new SimCluster({
     seed: 1,
     nodeCount: 3,
     clusterId,
+    config,
     trace: (line) => log.push(line),
   });
   const clients = new SimClients(cluster);
@@ -65,6 +67,34 @@ test('a requested recovery runs at the next start, once, and nodes with a cluste
   request(1);
   expect([await ask('PUT t d'), await ask('GET t')]).toEqual(['OK', 'OK a']);
   expect(ended).toEqual([survivor.nodeId, early.nodeId]);
+});
+
+test('a partition opens although the survivor has dropped its producer snapshots', async () => {
+  const { cluster, early, late, survivor, ask } = await begin({ maxSegmentEntries: 1 });
+  for (const value of ['d', 'e']) await ask(`PUT t ${value}`);
+  await cluster.run(3000);
+  const parts = assertDefined(survivor.parts, 'It runs');
+  const { metadata, storage, self } = parts;
+  const start = { topic: 't', topicId: 1, partition: 0, logStartOffset: offset(1) };
+  await cluster.settled(metadata.propose({ type: 'AdvanceLogStart', ...start }));
+  for (const machine of [early, late]) {
+    cluster.crash(machine);
+    machine.disk.wipe();
+  }
+  // As if the newest segments had been on other nodes. A rewrite of the catalog makes it permanent.
+  for (const replica of storage.replicas()) replica.dropProducers();
+  for (let id = 1000; id < 1030; id += 1) {
+    const filler = { token: clusterId, baseOffset: offset(0), segmentId: segmentId(id) };
+    storage.createReplica({ ...filler, producerSnapshot: new Uint8Array(90 * KIB) });
+    storage.deleteReplica(filler.segmentId);
+    await cluster.run(1000);
+  }
+  cluster.onFailed((machine) => cluster.scheduler.schedule(100, () => cluster.start(machine)));
+  requestRecovery(parts, { diskId: self.diskId, recovery: 1 });
+  await cluster.run(1000);
+  for (const machine of [early, late]) cluster.start(machine);
+  await cluster.runUntil(() => cluster.machines.every(({ isServing }) => isServing), withinMs);
+  expect([await ask('PUT t f'), await ask('GET t')]).toEqual(['OK', 'OK b']);
 });
 
 test('a dump continues behind damage, and without the metadata', async () => {
