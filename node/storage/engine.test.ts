@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { concatBytes } from '../../base/bytes.ts';
 import { SeededRandom } from '../../base/random.ts';
 import { effort } from '../../base/testing/effort.ts';
@@ -7,6 +7,7 @@ import { setMaxTimestamp } from '../../protocol/recordBatch.ts';
 import { NO_FAULTS, SimDisk } from '../sim/simDisk.ts';
 import { openStorage } from './engine.ts';
 import { frameBytes } from './frame.ts';
+import { FramePeeker } from './framePeeker.ts';
 import { formatDisk } from './formatDisk.ts';
 import { makeBatch } from './testing/batches.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
@@ -22,6 +23,24 @@ const ALL = Number.MAX_SAFE_INTEGER;
 const REPLICAS_COUNT = effort(2000, 10_000);
 
 describe('Engine', () => {
+  test('checks a repeated run of small batches in linear time, across blocks', () => {
+    const world = new StorageWorld(1, NO_FAULTS);
+    const replica = world.create(7, 0);
+    const batches = Array.from({ length: 3000 }, (_, at) => makeBatch(2 * at, { count: 2 }));
+    for (const batch of batches) replica.append(batch, LEADER);
+    world.clock.run();
+    const peek = jest.spyOn(FramePeeker.prototype, 'peek');
+    const ends = batches.map((batch) => replica.append(batch, LEADER));
+    const peekCount = peek.mock.calls.length;
+    peek.mockRestore();
+    expect(ends).toEqual(batches.map((_, at) => 2 * at + 2));
+    expect(peekCount).toBeLessThan(3 * batches.length);
+
+    expect(replica.append(makeBatch(10, { count: 2 }), LEADER)).toBe(12);
+    const other = makeBatch(12, { count: 2, text: 'another' });
+    expect(() => replica.append(other, LEADER)).toThrow('its tail is 6000');
+  });
+
   test('gives back what was appended, before and after a restart', async () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(7, 100);

@@ -27,11 +27,16 @@ import type { AppendCredentials, ReadResult, Replica, ReplicaTail } from './type
 
 const NOTHING = new Uint8Array(0);
 
+/** Where a frame begins. */
+type Boundary = Pick<IndexEntry, 'offset' | 'place'>;
+
 export class StoredReplica implements Replica {
   log: ReplicaLog;
   damage: WalrusError | null = null;
   readonly #context: StorageContext;
   #isDeleted = false;
+  /** The stored batch that was repeated last. */
+  #lastRepeated: (Boundary & { readonly nextOffset: number }) | null = null;
 
   constructor(context: StorageContext, log: ReplicaLog) {
     this.#context = context;
@@ -135,7 +140,7 @@ export class StoredReplica implements Replica {
     const { tail, record } = this.log;
     const base = baseOffsetOf(batch);
     if (base >= record.baseOffset && base < tail) {
-      const { frame } = this.#find(base);
+      const frame = this.#findRepeated(base);
       const isSame =
         frame.baseOffset === base &&
         frame.count === recordsCountOf(batch) &&
@@ -144,6 +149,22 @@ export class StoredReplica implements Replica {
     }
     const message = `Cannot append offset ${base} to segment ${record.segmentId}: its tail is ${tail}`;
     throw new WalrusError('OUT_OF_ORDER_APPEND', message, { details: { tail } });
+  }
+
+  /**
+   * A leader repeats whole messages, which can have thousands of small batches. Finding each from
+   * the index would take longer than the leader waits, so it would repeat them again.
+   */
+  #findRepeated(at: number): Frame {
+    const last = this.#lastRepeated;
+    const { frame, cursor } =
+      last?.nextOffset === at
+        ? this.#walk(last, ({ baseOffset }) => baseOffset === at)
+        : this.#find(at);
+    const place = cursor.blockIndex * BLOCK_SPAN + cursor.position;
+    const nextOffset = frame.baseOffset + frame.count;
+    this.#lastRepeated = { offset: frame.baseOffset, place, nextOffset };
+    return frame;
   }
 
   fence(epoch: number, done: (error: WalrusError | null, tail: ReplicaTail | null) => void): void {
@@ -297,6 +318,7 @@ export class StoredReplica implements Replica {
   adopt(log: ReplicaLog): ReplicaLog {
     const old = this.log;
     log.onDurable = old.onDurable;
+    this.#lastRepeated = null;
     this.log = log;
     this.damage = null;
     return old;
@@ -332,7 +354,7 @@ export class StoredReplica implements Replica {
    * Walks from an index entry to the first frame that meets a condition; there is one before the
    * tail.
    */
-  #walk(entry: IndexEntry, isIt: (frame: Frame) => boolean): { frame: Frame; cursor: LogCursor } {
+  #walk(entry: Boundary, isIt: (frame: Frame) => boolean): { frame: Frame; cursor: LogCursor } {
     const { log } = this;
     log.prepareWalk();
     const cursor = log.cursorAt(entry.place);
