@@ -16,6 +16,17 @@ test('only what was not committed may come again', () => {
   expect(deliveries.problems).toEqual(['0/1 came again after the group had committed 2']);
 });
 
+test('a replaced member may read on, but nobody may start before the committed offset', () => {
+  const deliveries = new Deliveries();
+  deliveries.add(record(0, 'value-0'), 1);
+  for (const offset of [1, 2]) deliveries.add(record(offset, `value-${offset}`), 2);
+  for (let times = 0; times < 2; times += 1) deliveries.committed(new Map([[0, 3]]));
+  deliveries.add(record(1, 'value-1'), 1);
+  expect(deliveries.problems).toEqual([]);
+  deliveries.add(record(2, 'value-2'), 3);
+  expect(deliveries.problems).toEqual(['0/2 came again after the group had committed 3']);
+});
+
 test('what is stored twice or missing is found', () => {
   const deliveries = new Deliveries();
   deliveries.add(record(0, 'a'));

@@ -6,6 +6,8 @@ export type Positions = ReadonlyMap<number, number>;
 
 export class Deliveries {
   readonly #places = new Map<string, string>();
+  /** By member and partition: the offset after the last one that it got. */
+  readonly #nextOffsets = new Map<string, number>();
   /** Positions that were committed before everything that comes from now on. */
   #committed: Positions = new Map();
   #newest: Positions = new Map();
@@ -16,7 +18,10 @@ export class Deliveries {
     return this.#places.size;
   }
 
-  add({ partition, offset, value }: Printed): void {
+  add({ partition, offset, value }: Printed, member = 0): void {
+    const reader = `${member}/${partition}`;
+    const isContinued = this.#nextOffsets.get(reader) === offset;
+    this.#nextOffsets.set(reader, offset + 1);
     const place = `${partition}/${offset}`;
     const before = this.#places.get(value);
     this.#places.set(value, place);
@@ -27,7 +32,8 @@ export class Deliveries {
     }
     this.repeatsCount += 1;
     const committed = this.#committed.get(partition) ?? 0;
-    if (offset >= committed) return;
+    // A member whose session has expired reads on until it learns that. It must never start here.
+    if (offset >= committed || isContinued) return;
     this.problems.push(`${place} came again after the group had committed ${committed}`);
   }
 

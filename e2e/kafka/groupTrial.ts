@@ -118,9 +118,10 @@ class GroupTrial {
   #startMember(): ClientProcess {
     const address = this.#place.cluster.addresses.join();
     const command = this.#client.consume(address, this.#group, [this.#topic]);
-    return this.#start(command, `member-${this.#processes.length}`, (line) => {
+    const member = this.#processes.length;
+    return this.#start(command, `member-${member}`, (line) => {
       const record = recordIn(line);
-      if (record !== null) this.#deliveries.add(record);
+      if (record !== null) this.#deliveries.add(record, member);
     });
   }
 
