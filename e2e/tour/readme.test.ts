@@ -79,6 +79,11 @@ function atOurPorts(text: string): string {
   });
 }
 
+/** The size of the same records depends on how the pipe splits them into batches. */
+function atUsualSize(text: string): string {
+  return text.replace(/\b1\.[35] MB$/, '1.4 MB');
+}
+
 test('the tour has its steps', () => {
   expect(steps.length).toBeGreaterThanOrEqual(10);
   expect(steps[0]?.command).toBe('npm start');
@@ -96,7 +101,7 @@ test('every command of the tour prints what the README says', () => {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    expect({ command, printed: printed.toString().trimEnd() }).toEqual({
+    expect({ command, printed: atUsualSize(printed.toString().trimEnd()) }).toEqual({
       command,
       printed: atOurPorts(output),
     });
