@@ -58,7 +58,7 @@ function kafkaSteps({ isFull, turn }: PlanInput): Step[] {
 function wholeSearches(): Step[] {
   return [
     background('sim/bugs', 10, 'npm run sim -- --bugs --jobs 2'),
-    background('fuzz', 4, 'npm run fuzz'),
+    background('fuzz', 25, 'npm run fuzz'),
     background('tla/small', 4, 'npm run tla'),
     background('tla/mutants', 6, 'npm run tla -- --mutants'),
     background('tla/large', 25, 'npm run tla -- --large'),
