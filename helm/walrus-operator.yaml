@@ -1890,9 +1890,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -1909,9 +1909,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1921,9 +1921,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -1998,9 +1998,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -2020,9 +2020,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -2041,9 +2041,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -2062,9 +2062,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.3.0-dev"
+    app.kubernetes.io/version: "0.4.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.3.0-dev
+    helm.sh/chart: walrus-0.4.0-dev
 spec:
   replicas: 2
   selector:
@@ -2110,12 +2110,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.3.0-dev
+          image: walrus/walrus:0.4.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.3.0-dev
+            - --image=walrus/walrus:0.4.0-dev
             - --image-repository=walrus/walrus
             - --log-level=info
             - --resync=15

@@ -11,7 +11,7 @@ import { Wire } from '../kafka/wire.ts';
 
 export const KAFKA_TOPIC = 'payments';
 export const NEW_TOPIC = 'stamped';
-const NEW_GROUP = 'billing: v2';
+export const NEW_GROUP = 'billing: v2';
 const USER = { name: 'bob', password: 'from the release' };
 const SETTINGS = { retentionMs: 86_400_000, maxRecordBytes: 5000 };
 const [IDLE_GROUP, BUSY_GROUP] = ['idle', 'busy'];

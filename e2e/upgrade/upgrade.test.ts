@@ -13,7 +13,7 @@ import { reachLevel } from '../chaos/upgrade.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { outputOf } from '../kafka/clientProcess.ts';
-import { KAFKA_TOPIC, KafkaUse, NEW_TOPIC } from './kafkaUse.ts';
+import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
 import { RELEASES, checkOut, isKnown } from './released.ts';
 
 const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
@@ -176,6 +176,36 @@ async function upgrade(
   await Promise.all([...verified, rolled]);
 }
 
+/** Upgrades a release that speaks Kafka's protocol, and then uses the release's own client. */
+async function upgradeWithKafka(released: Released, level: number): Promise<void> {
+  const { cluster, client, folder } = released;
+  await waitFor('its level', TEST_MS_MAX, async () => (await finishUpgrade(cluster)) === level);
+  const kafka = new KafkaUse(cluster.addresses, client);
+  cleanups.push(() => kafka.close());
+  await kafka.prepare();
+  const check = async (isFirstUpgraded: boolean): Promise<void> => {
+    expect(await accessAnswers(cluster)).toEqual(['done']);
+    await kafka.expectKept();
+    if (isFirstUpgraded) expect(await finishUpgrade(cluster)).toBeLessThanOrEqual(level);
+  };
+  await upgrade(released, check, { [KAFKA_TOPIC]: (...args) => kafka.send(...args) });
+  await kafka.expectKept();
+
+  await kafka.useLevel3();
+  const program = [process.execPath, path.join(__dirname, 'releasedClient.mjs')];
+  const args = [folder, cluster.addresses.join(), NEW_TOPIC];
+  const printed = await outputOf([...program, ...args], path.join(folder, 'client.log'));
+  expect(JSON.parse(printed.join(''))).toMatchObject({
+    values: ['a', 'b'],
+    // The client of 0.2.0 is not shown group ids that it would reject.
+    groups: [...(level < 3 ? [] : [NEW_GROUP]), 'busy', 'idle', 'library', 'reset'],
+    offsets: { idle: [1], library: [2] },
+    topics: [TOPIC, KAFKA_TOPIC, NEW_TOPIC],
+    settings: { retentionMs: { value: 86_400_000 } },
+    users: ['ann', 'bob'],
+  });
+}
+
 const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void>> = {
   '0.1.0': (released) =>
     upgrade(released, async (isFirstUpgraded) => {
@@ -184,34 +214,8 @@ const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void
       if (isFirstUpgraded) await expectToldOfOlderNodes(released.cluster);
     }),
 
-  '0.2.0': async (released) => {
-    const { cluster, client, folder } = released;
-    await waitFor('level 2', TEST_MS_MAX, async () => (await finishUpgrade(cluster)) === 2);
-    const kafka = new KafkaUse(cluster.addresses, client);
-    cleanups.push(() => kafka.close());
-    await kafka.prepare();
-    const check = async (isFirstUpgraded: boolean): Promise<void> => {
-      expect(await accessAnswers(cluster)).toEqual(['done']);
-      await kafka.expectKept();
-      if (isFirstUpgraded) expect(await finishUpgrade(cluster)).toBeLessThan(3);
-    };
-    await upgrade(released, check, { [KAFKA_TOPIC]: (...args) => kafka.send(...args) });
-    await kafka.expectKept();
-
-    await kafka.useLevel3();
-    const program = [process.execPath, path.join(__dirname, 'releasedClient.mjs')];
-    const args = [folder, cluster.addresses.join(), NEW_TOPIC];
-    const printed = await outputOf([...program, ...args], path.join(folder, 'client.log'));
-    expect(JSON.parse(printed.join(''))).toMatchObject({
-      values: ['a', 'b'],
-      // It is not shown group ids that it would reject.
-      groups: ['busy', 'idle', 'library', 'reset'],
-      offsets: { idle: [1], library: [2] },
-      topics: [TOPIC, KAFKA_TOPIC, NEW_TOPIC],
-      settings: { retentionMs: { value: 86_400_000 } },
-      users: ['ann', 'bob'],
-    });
-  },
+  '0.2.0': (released) => upgradeWithKafka(released, 2),
+  '0.3.0': (released) => upgradeWithKafka(released, 3),
 };
 
 for (const version of Object.keys(RELEASES) as (keyof typeof RELEASES)[]) {

@@ -1,4 +1,4 @@
-/** What releases 0.1.0 and 0.2.0 wrote is read, written and applied as they did it. */
+/** What the releases wrote is read, written and applied as they did it. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { concatBytes, fromHex, toHex } from '../../../base/bytes.ts';
@@ -16,7 +16,8 @@ function linesOf(file: string): readonly string[] {
 test.each([
   { file: 'commands-1.txt', first: 1, last: 22 },
   { file: 'commands-2.txt', first: 23, last: 37 },
-])('the released commands of $file are read as they were meant', ({ file, first, last }) => {
+  { file: 'commands-3.txt', first: 38, last: 41, also: ['SetHost'] },
+])('the released commands of $file are read as they were meant', ({ file, first, last, also }) => {
   const types = new Set<CommandType>();
   const withHex = (_: string, value: unknown) =>
     value instanceof Uint8Array ? toHex(value) : value;
@@ -28,23 +29,29 @@ test.each([
     types.add(command.type);
   }
   const released = Object.entries(COMMAND_NUMBERS).filter(([, n]) => n >= first && n <= last);
-  expect([...types].sort()).toEqual(released.map(([type]) => type).sort());
+  expect([...types].sort()).toEqual([...released.map(([type]) => type), ...(also ?? [])].sort());
 });
 
-test.each(['snapshot-3.hex', 'snapshot-4.hex'])('the released %s is read whole', (file) => {
-  const hex = linesOf(file).join('');
-  const state = decodeSnapshot(fromHex(hex));
-  expect(toHex(encodeSnapshot(state))).toBe(hex);
-  expect([state.topics.size, state.segments.size, state.nodes.size]).not.toContain(0);
-});
+test.each(['snapshot-3.hex', 'snapshot-4.hex', 'snapshot-5.hex'])(
+  'the released %s is read whole',
+  (file) => {
+    const hex = linesOf(file).join('');
+    const state = decodeSnapshot(fromHex(hex));
+    expect(toHex(encodeSnapshot(state))).toBe(hex);
+    expect([state.topics.size, state.segments.size, state.nodes.size]).not.toContain(0);
+  },
+);
 
 /** One entry a line: its index, its result, and its bytes in hex. */
-test('a log of release 0.2.0 leads to the same results and the same snapshot', () => {
+test.each([
+  ['0.2.0', 'log-2.txt', 'snapshot-4.hex'],
+  ['0.3.0', 'log-3.txt', 'snapshot-5.hex'],
+])('a log of release %s leads to the same results and the same snapshot', (_, log, snapshot) => {
   const machine = new MetadataStateMachine();
-  for (const line of linesOf('log-2.txt')) {
+  for (const line of linesOf(log)) {
     const [index, outcome, hex = ''] = line.split(' ');
     const result = machine.apply(logIndex(Number(index)), fromHex(hex));
     expect([index, result.ok ? 'ok' : result.code]).toEqual([index, outcome]);
   }
-  expect(toHex(concatBytes([...machine.snapshot()]))).toBe(linesOf('snapshot-4.hex').join(''));
+  expect(toHex(concatBytes([...machine.snapshot()]))).toBe(linesOf(snapshot).join(''));
 });
