@@ -10,6 +10,8 @@ import { FIRST_RAISE_MS_MAX, FeatureLevels, awaitsFirstRaise } from './featureLe
 
 type World = ReturnType<typeof world>;
 
+const MAX = FEATURE_LEVEL_MAX;
+
 /**
  * Three nodes with a topic; one of them has been restarted.
  * @param levels - What their versions understand; 0: it is silent.
@@ -43,37 +45,37 @@ function levelsOf(world: World, holdMs: number) {
 }
 
 test('the level rises once every node has run a version that knows it for long enough', () => {
-  const { clock, levels } = levelsOf(world(3, 3, 3), 1000);
+  const { clock, levels } = levelsOf(world(MAX, MAX, MAX), 1000);
   expect(levels.next()).toBeNull();
   clock.advance(400);
   expect(levels.status()).toEqual({
     featureLevel: 1,
-    featureLevelMax: 3,
+    featureLevelMax: MAX,
     nodesBehind: [],
     finalInMs: 600,
   });
   clock.advance(600);
-  expect(levels.next()).toMatchObject({ level: 3 });
+  expect(levels.next()).toMatchObject({ level: MAX });
 });
 
 test.each([
-  [1, 3, 3],
-  [3, 3, 0],
+  [MAX - 1, MAX, MAX],
+  [MAX, MAX, 0],
 ])('a node with an earlier version, or a silent one, keeps the level: %j %j %j', (...known) => {
   const { clock, levels } = levelsOf(world(...known), 0);
   clock.advance(10_000);
   expect(levels.next()).toBeNull();
-  const nodesBehind = [known.findIndex((level) => level < 3) + 1];
+  const nodesBehind = [known.findIndex((level) => level < MAX) + 1];
   expect(levels.status()).toMatchObject({ nodesBehind, finalInMs: null });
 });
 
 test('the time begins anew when a node goes back to its earlier version', () => {
-  const { clock, current, levels } = levelsOf(world(3, 3, 3), 1000);
+  const { clock, current, levels } = levelsOf(world(MAX, MAX, MAX), 1000);
   levels.next();
   clock.advance(900);
   current.factsOf = world(2, 1, 2).factsOf;
   expect(levels.next()).toBeNull();
-  current.factsOf = world(3, 3, 3).factsOf;
+  current.factsOf = world(MAX, MAX, MAX).factsOf;
   clock.advance(200);
   expect(levels.next()).toBeNull();
   clock.advance(1000);
@@ -81,8 +83,8 @@ test('the time begins anew when a node goes back to its earlier version', () => 
 });
 
 test('a cluster that is new has no earlier version to go back to', () => {
-  const { levels } = levelsOf(newWorld(3, 3, 3), 1000);
-  expect(levels.next()).toMatchObject({ level: 3 });
+  const { levels } = levelsOf(newWorld(MAX, MAX, MAX), 1000);
+  expect(levels.next()).toMatchObject({ level: MAX });
 });
 
 test('awaitsFirstRaise() holds only in a new cluster, until the raise or for a bounded time', () => {
@@ -90,6 +92,6 @@ test('awaitsFirstRaise() holds only in a new cluster, until the raise or for a b
   expect(awaitsFirstRaise(metadata, FIRST_RAISE_MS_MAX - 1)).toBe(true);
   expect(awaitsFirstRaise(metadata, FIRST_RAISE_MS_MAX)).toBe(false);
   expect(awaitsFirstRaise(world(1, 1, 1).metadata, 0)).toBe(false);
-  metadata.raiseFeatureLevel(FEATURE_LEVEL_MAX);
+  metadata.raiseFeatureLevel(MAX);
   expect(awaitsFirstRaise(metadata, 0)).toBe(false);
 });

@@ -55,6 +55,8 @@ export interface IndexedMetadata extends Metadata {
   readonly formerByDisk: ReadonlyMap<string, ReadonlySet<SegmentId>>;
   /** OPEN and RECOVERING segments by their leader's node. */
   readonly unsealedByLeader: ReadonlyMap<NodeId, ReadonlySet<SegmentId>>;
+  /** The same by the node of their first member, the partition's preferred leader (O5). */
+  readonly unsealedByPreferred: ReadonlyMap<NodeId, ReadonlySet<SegmentId>>;
   readonly segmentByToken: ReadonlyMap<string, SegmentId>;
   readonly recovering: ReadonlySet<SegmentId>;
   /** SEALED segments whose size is not recorded yet. */
@@ -97,6 +99,10 @@ function isUnsealed(segment: SegmentRecord): boolean {
   return segment.state === 'OPEN' || segment.state === 'RECOVERING';
 }
 
+function preferredLeaderOf({ ensemble, leader }: SegmentRecord): NodeId {
+  return (ensemble[0] ?? leader).nodeId;
+}
+
 export class MutableMetadata implements IndexedMetadata {
   clusterId = '';
   config = UNSET_CONFIG;
@@ -129,6 +135,7 @@ export class MutableMetadata implements IndexedMetadata {
   segmentsByDisk = new Map<string, Set<SegmentId>>();
   formerByDisk = new Map<string, Set<SegmentId>>();
   unsealedByLeader = new Map<NodeId, Set<SegmentId>>();
+  unsealedByPreferred = new Map<NodeId, Set<SegmentId>>();
   segmentByToken = new Map<string, SegmentId>();
   recovering = new Set<SegmentId>();
   unsized = new Set<SegmentId>();
@@ -401,7 +408,10 @@ export class MutableMetadata implements IndexedMetadata {
     for (const place of placesOf(segment)) addTo(this.segmentsByDisk, place.diskId, id);
     for (const place of segment.formerPlaces) addTo(this.formerByDisk, place.diskId, id);
     this.segmentByToken.set(segment.token, id);
-    if (isUnsealed(segment)) addTo(this.unsealedByLeader, segment.leader.nodeId, id);
+    if (isUnsealed(segment)) {
+      addTo(this.unsealedByLeader, segment.leader.nodeId, id);
+      addTo(this.unsealedByPreferred, preferredLeaderOf(segment), id);
+    }
     if (segment.state === 'RECOVERING') this.recovering.add(id);
     if (segment.state === 'SEALED' && segment.sizeBytes === null) this.unsized.add(id);
     if (this.#isUnderReplicated(segment)) this.underReplicated.add(id);
@@ -412,7 +422,10 @@ export class MutableMetadata implements IndexedMetadata {
     for (const place of placesOf(segment)) removeFrom(this.segmentsByDisk, place.diskId, id);
     for (const place of segment.formerPlaces) removeFrom(this.formerByDisk, place.diskId, id);
     this.segmentByToken.delete(segment.token);
-    if (isUnsealed(segment)) removeFrom(this.unsealedByLeader, segment.leader.nodeId, id);
+    if (isUnsealed(segment)) {
+      removeFrom(this.unsealedByLeader, segment.leader.nodeId, id);
+      removeFrom(this.unsealedByPreferred, preferredLeaderOf(segment), id);
+    }
     this.recovering.delete(id);
     this.unsized.delete(id);
     this.underReplicated.delete(id);

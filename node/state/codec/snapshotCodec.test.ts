@@ -86,6 +86,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
       expect(back.segmentsByDisk).toEqual(state.segmentsByDisk);
       expect(back.formerByDisk).toEqual(state.formerByDisk);
       expect(back.unsealedByLeader).toEqual(state.unsealedByLeader);
+      expect(back.unsealedByPreferred).toEqual(state.unsealedByPreferred);
       expect(back.segmentByToken).toEqual(state.segmentByToken);
       expect(back.recovering).toEqual(state.recovering);
       expect(back.unsized).toEqual(state.unsized);
@@ -146,7 +147,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
 
   test('refuse a version that is not known', () => {
     const bytes = encodeSnapshot(richState());
-    for (const version of [0, 2, 6]) {
+    for (const version of [0, 2, 7]) {
       expect(codeOf(withChecksum(bytes.with(4, version)))).toBe('UNSUPPORTED_VERSION');
     }
   });

@@ -42,10 +42,11 @@ import {
   SEGMENT_ID,
 } from './fields.ts';
 
-/** What release 0.1.0 reads, and what is written at feature levels 2 and 3. */
+/** What release 0.1.0 reads, and what is written at feature levels 2 to 4. */
 export const RELEASED_VERSION = 3;
 export const LEVEL_2_VERSION = 4;
 export const LEVEL_3_VERSION = 5;
+export const LEVEL_4_VERSION = 6;
 
 const DISK: Field<DiskRecord> = struct({
   diskId: IDENTIFIER,
