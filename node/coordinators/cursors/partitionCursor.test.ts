@@ -47,7 +47,7 @@ function cursorOver(recordsCount: number, change: Change = (batch) => batch) {
     readHere: (from: number): LocalRead =>
       from >= recordsCount
         ? { type: 'End', segment: null as never, highWatermark: offset(recordsCount) }
-        : { type: 'Batches', read: readFrom(from, recordsCount, change) },
+        : { type: 'Batches', isCutShort: false, read: readFrom(from, recordsCount, change) },
   };
   return { cursor: new PartitionCursor(options), clock, passedOver, options };
 }

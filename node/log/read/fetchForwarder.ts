@@ -6,7 +6,7 @@ import { fetchFrom, fetchInTurn } from './remoteFetch.ts';
 import type { Holder } from '../router.ts';
 import { within } from './within.ts';
 import type { Reservation } from './responseBudget.ts';
-import { NO_BATCHES, isBehind, isEnough, partitionAt } from './fetchState.ts';
+import { NO_BATCHES, bytesOf, isBehind, isEnough, partitionAt } from './fetchState.ts';
 import type { FetchServices, PartitionRead, PartitionFetch, FetchSpec } from './fetchState.ts';
 import type { LocalFetcher } from './localFetcher.ts';
 import { mayWait, orWaitsEnd, waitForProgress } from './longPoll.ts';
@@ -19,6 +19,18 @@ interface Remote {
   readonly index: number;
   readonly wanted: PartitionFetch;
   readonly holders: readonly Holder[];
+}
+
+/** A fetch whose partitions are on several nodes. */
+interface SplitFetch {
+  readonly request: FetchSpec;
+  readonly byNode: readonly (readonly Remote[])[];
+  /** The limits for each node. */
+  readonly limits: Omit<FetchRequest, 'partitions'>;
+  /** Filled in as nodes respond. */
+  readonly results: FetchResult[];
+  readonly leftMs: number;
+  readonly reservation: Reservation | null;
 }
 
 export class FetchForwarder {
@@ -49,29 +61,51 @@ export class FetchForwarder {
     const maxBytes = await this.#reservePerNode(request, byNode.length, reservation);
     if (reservation?.isOpen === false) return results;
     const limits = { maxWaitMs, maxBytes, minBytes: request.minBytes };
+    const fetch = { request, byNode, limits, results, leftMs, reservation };
+    if (byNode.length === 1 && here.length === 0) {
+      await orWaitsEnd([this.#fetchRemote(remotes, limits, results)], reservation);
+    } else if (maxWaitMs > 0 && request.minBytes > 1) await this.#awaitMinBytes(fetch);
+    else await this.#awaitAny(fetch);
+    return [...results];
+  }
+
+  /** The first node that has something ends the long poll, but must not starve a slower one. */
+  async #awaitAny(fetch: SplitFetch): Promise<void> {
+    const { request, byNode, limits, results, reservation } = fetch;
     const requests = byNode.map((group) => this.#fetchRemote(group, limits, results));
-    if (requests.length === 1 && here.length === 0) {
-      await orWaitsEnd(requests, reservation);
-      return [...results];
-    }
-    // The first node that has something ends the long poll, but must not starve a slower one.
-    await Promise.race([
-      ...requests,
-      waitForProgress(this.#services, request.partitions, { leftMs, reservation }),
-    ]);
+    await Promise.race([...requests, waitForProgress(this.#services, request.partitions, fetch)]);
     const backlogs = requests.filter(
       (_, i) => byNode[i]?.some(({ wanted }) => isBehind(wanted, wanted.offset)) === true,
     );
     if (backlogs.length > 0 && mayWait(reservation)) {
       await within(this.#services.context.clock, BACKLOG_WAIT_MS, Promise.all(backlogs));
     }
-    return [...results];
+  }
+
+  /**
+   * `minBytes` counts for all nodes together, so they first return what they have. Then each waits
+   * for its share of the rest: before the sum is reached, one of them has its share.
+   */
+  async #awaitMinBytes(fetch: SplitFetch): Promise<void> {
+    const { request, byNode, limits, results, reservation } = fetch;
+    const { clock } = this.#services.context;
+    const deadlineMs = clock.monotonicMs() + fetch.leftMs;
+    await this.#awaitAny({ ...fetch, limits: { ...limits, maxWaitMs: 0 } });
+    const leftMs = Math.ceil(deadlineMs - clock.monotonicMs());
+    if (leftMs <= 0 || isEnough(results, request.minBytes) || results.some(hasBacklog)) return;
+    const shareBytes = Math.ceil((request.minBytes - bytesOf(results)) / (byNode.length + 1));
+    const polls = byNode.map((group) => {
+      const minBytes = bytesOf(group.flatMap(({ index }) => results[index] ?? [])) + shareBytes;
+      return this.#fetchRemote(group, { ...limits, maxWaitMs: leftMs, minBytes }, results);
+    });
+    const progress = waitForProgress(this.#services, request.partitions, { leftMs, reservation });
+    await Promise.race([...polls, progress]);
   }
 
   /** Fetches partitions that have the same first holder, into `results`. */
   async #fetchRemote(
     group: readonly Remote[],
-    limits: Omit<FetchRequest, 'partitions'>,
+    limits: SplitFetch['limits'],
     results: FetchResult[],
   ): Promise<void> {
     const { rpc } = this.#services.context.parts;
@@ -106,4 +140,9 @@ export class FetchForwarder {
     };
     return Math.min(eachBytes, Math.floor((await reservation.takeForwarded(need)) / nodesCount));
   }
+}
+
+function hasBacklog(result: FetchResult): boolean {
+  if (result instanceof WalrusError) return false;
+  return result.batches.length > 0 && result.nextOffset < result.committedOffset;
 }

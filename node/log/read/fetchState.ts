@@ -30,8 +30,11 @@ export interface FetchServices {
   readonly progress: Progress;
 }
 
+/** A result is cut short if it would not grow by waiting: a limit or a seal has ended it. */
+export type PartitionResult = FetchResult & { readonly isCutShort?: boolean };
+
 /** The result of a local read, or the replicas to try in order. */
-export type PartitionRead = FetchResult | { readonly holders: readonly Holder[] };
+export type PartitionRead = PartitionResult | { readonly holders: readonly Holder[] };
 
 /** Whether the client needs a confirmed high watermark, and no leader has given one. */
 export function lacksEnd({ needsConfirmedEnd }: FetchSpec, { end }: PartitionFetch): boolean {
@@ -58,11 +61,15 @@ export function bytesOf(reads: readonly PartitionRead[]): number {
   return bytes;
 }
 
-/** Whether the fetch can complete: it has `minBytes`, or an error to report. */
-export function isEnough(results: readonly FetchResult[], minBytes: number): boolean {
+/**
+ * Whether the fetch can complete: it has `minBytes`, an error to report, or a partition that only
+ * the next fetch can advance. Whole batches rarely add up to a limit, so a backlog may never fill
+ * `minBytes`.
+ */
+export function isEnough(results: readonly PartitionResult[], minBytes: number): boolean {
   let bytes = 0;
   for (const result of results) {
-    if (result instanceof WalrusError) return true;
+    if (result instanceof WalrusError || result.isCutShort === true) return true;
     bytes += result.batches.length;
   }
   return bytes >= minBytes;

@@ -46,10 +46,13 @@ export class LocalFetcher {
     }
     return partitions.map(
       (wanted, index) =>
-        reads.get(index) ??
-        this.#validate(request, wanted) ??
-        this.result(wanted, wanted.offset, NO_BATCHES),
+        reads.get(index) ?? this.#validate(request, wanted) ?? this.#unread(wanted),
     );
+  }
+
+  /** The result for a partition that the response has no space for. */
+  #unread(wanted: PartitionFetch): PartitionRead {
+    return { ...this.result(wanted, wanted.offset, NO_BATCHES), isCutShort: true };
   }
 
   /** Validates the offset against the confirmed end, never the local one, which may lag. */
@@ -96,7 +99,7 @@ export class LocalFetcher {
           return this.result(wanted, at, NO_BATCHES);
         case 'Batches': {
           const { bytes, nextOffset } = found.read;
-          return this.result(wanted, nextOffset, bytes);
+          return { ...this.result(wanted, nextOffset, bytes), isCutShort: found.isCutShort };
         }
       }
     }

@@ -26,8 +26,11 @@ const READ_TIMEOUT_MS = 3000;
 
 /** The result of reading an offset locally. */
 export type LocalRead =
-  /** `bytes` is valid during this turn only. */
-  | { readonly type: 'Batches'; readonly read: ReadResult }
+  /**
+   * `bytes` is valid during this turn only. The read is cut short if the size limit or a seal has
+   * ended it, rather than the high watermark.
+   */
+  | { readonly type: 'Batches'; readonly read: ReadResult; readonly isCutShort: boolean }
   /** Nothing is committed there yet, as far as this node knows. */
   | { readonly type: 'End'; readonly segment: SegmentRecord; readonly highWatermark: Offset }
   /** A gap or the end of a segment: continue at `to`. */
@@ -111,7 +114,10 @@ export class LogReader {
     try {
       const read = host.read(segment, from, range);
       // A member that lagged when the segment was closed has less than the sealed end.
-      return read.bytes.length === 0 ? { type: 'Elsewhere', segment } : { type: 'Batches', read };
+      if (read.bytes.length === 0) return { type: 'Elsewhere', segment };
+      const isSealed = segment.endOffset !== null;
+      const isCutShort = isSealed || read.nextOffset < host.committedOffset(segment);
+      return { type: 'Batches', read, isCutShort };
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       return { type: 'Elsewhere', segment };

@@ -1,0 +1,70 @@
+/** A fetch waits for `minBytes` only while too little is available, on whichever nodes. */
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { splitBatches } from '../../../protocol/recordBatch.ts';
+import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
+import { produceOf } from '../testing/ordersRequests.ts';
+
+const { CreateTopics, Fetch, Produce } = KAFKA_APIS;
+const MAX_WAIT_MS = 400;
+/** Five partitions with one replica each, and three batches of a little over 1000 bytes. */
+const WIDE = 'wide';
+const PARTITIONS = [0, 1, 2, 3, 4];
+let stage: KafkaCluster;
+
+beforeAll(async () => {
+  // Segments hold four batches of a little under 200 bytes.
+  stage = await new KafkaCluster().start(11);
+  const topics = [{ name: WIDE, numPartitions: PARTITIONS.length, replicationFactor: 1 }];
+  await stage.call(CreateTopics, { topics });
+  for (const index of [...PARTITIONS, ...PARTITIONS, ...PARTITIONS]) {
+    const request = produceOf(1000);
+    const partitionData = [{ ...request.topicData[0]!.partitionData[0]!, index }];
+    await stage.call(Produce, { ...request, topicData: [{ name: WIDE, partitionData }] });
+  }
+  await stage.cluster.run(200);
+});
+
+describe.each([1, 2, 3, 4, 5])('node %d', (id) => {
+  async function fetch(
+    topic: string,
+    { minBytes = 0, fetchOffset = 0, partitionMaxBytes = 100_000, maxBytes = 100_000 },
+  ) {
+    const partitions = (topic === WIDE ? PARTITIONS : [0]).map((partition) => ({
+      partition,
+      fetchOffset,
+      partitionMaxBytes,
+    }));
+    const request = { maxWaitMs: MAX_WAIT_MS, minBytes, maxBytes, topics: [{ topic, partitions }] };
+    const startMs = stage.cluster.scheduler.nowMs;
+    const { responses } = await stage.call(Fetch, request, { to: stage.node(id), version: 12 });
+    return {
+      hasWaited: stage.cluster.scheduler.nowMs - startMs > MAX_WAIT_MS / 2,
+      batchCount: responses[0]!.partitions.flatMap(({ records }) => splitBatches(records!)).length,
+    };
+  }
+
+  test('does not wait when whole batches fall short of a size limit', async () => {
+    for (const limit of [{ partitionMaxBytes: 400 }, { maxBytes: 400 }]) {
+      const result = await fetch(TOPIC, { minBytes: 400, fetchOffset: 8, ...limit });
+      expect(result).toEqual({ hasWaited: false, batchCount: 2 });
+    }
+    const result = await fetch(WIDE, { minBytes: 12_500, partitionMaxBytes: 2500 });
+    expect(result).toEqual({ hasWaited: false, batchCount: 10 });
+  });
+
+  test('does not wait at the end of a sealed segment', async () => {
+    const result = await fetch(TOPIC, { minBytes: 1000, fetchOffset: 3 });
+    expect(result).toEqual({ hasWaited: false, batchCount: 1 });
+  });
+
+  test('adds up the bytes on all nodes', async () => {
+    expect(await fetch(WIDE, { minBytes: 15_000 })).toEqual({ hasWaited: false, batchCount: 15 });
+  });
+
+  test('waits when the log has too little', async () => {
+    const result = await fetch(TOPIC, { minBytes: 1000, fetchOffset: 8 });
+    expect(result).toEqual({ hasWaited: true, batchCount: 3 });
+    expect(await fetch(WIDE, { minBytes: 20_000 })).toEqual({ hasWaited: true, batchCount: 15 });
+  });
+});
