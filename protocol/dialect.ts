@@ -32,6 +32,12 @@ const KAFKA_KEY_AT = 4;
 export const DIALECT_BYTES_MAX = 6;
 
 /**
+ * How long a client may take to send those bytes: Kafka's `connections.max.idle.ms`. Sarama and
+ * kafka-go connect long before their first request, and begin TLS only then.
+ */
+export const SILENT_MS_MAX = 600_000;
+
+/**
  * Recognises the protocol.
  * @param first - The bytes that have arrived so far. None of them have to be removed afterwards.
  * @returns null if more bytes are needed (never with DIALECT_BYTES_MAX of them).

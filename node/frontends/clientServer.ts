@@ -34,6 +34,8 @@ export class ClientServer {
   readonly #backend: Backend;
   readonly #shared: SharedByConnections;
   readonly #connections = new Set<Connection>();
+  /** The admitted connections whose protocol is not known yet, the oldest first. */
+  readonly #silent = new Set<Connection>();
   readonly #limit: ConnectionLimit;
   /** The groups with members that this node coordinates. */
   readonly coordinator: GroupCoordinator;
@@ -66,14 +68,36 @@ export class ClientServer {
    * @param listener - The name of the listener that it came through; null for the default one.
    */
   accept(stream: ByteStream, listener: string | null = null): StreamHandlers {
+    const refusal = stream.refusal ?? this.#takeSlot();
     const connection = new Connection(this.#shared, stream, {
       listener,
-      refusal: stream.refusal ?? this.#limit.refusal(this.#connections.size),
-      onClosed: (closed) => void this.#connections.delete(closed),
+      refusal,
+      onIdentified: (identified) => void this.#silent.delete(identified),
+      onClosed: (closed) => this.#forget(closed),
     });
     this.#connections.add(connection);
+    if (refusal === null) this.#silent.add(connection);
     if (this.#isStopped) connection.end();
     return connection;
+  }
+
+  /**
+   * At the limit, the oldest silent connection gives up its slot.
+   * @returns why there is no slot; null if there is one.
+   */
+  #takeSlot(): WalrusError | null {
+    const refusal = this.#limit.refusal(this.#connections.size);
+    if (refusal === null) return null;
+    const [oldest] = this.#silent;
+    if (oldest === undefined) return refusal;
+    this.#forget(oldest);
+    oldest.destroy();
+    return null;
+  }
+
+  #forget(connection: Connection): void {
+    this.#connections.delete(connection);
+    this.#silent.delete(connection);
   }
 
   /** The network has closed a new connection at once, because there are too many. */

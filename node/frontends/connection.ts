@@ -1,12 +1,17 @@
 /**
  * One client connection. Recognises the protocol from the first bytes, then passes everything to
- * the session for that protocol. A connection that sends nothing, or whose protocol cannot be
- * recognised, is closed, because it would take the place of others.
+ * the session for that protocol. Until then it is silent, and may have to give up its slot.
  */
 import type { Timer } from '../../base/clock.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { ByteStream, StreamHandlers } from '../../base/network.ts';
-import { CLIENT_MAGIC, DIALECT_BYTES_MAX, dialectOf, httpRefusal } from '../../protocol/dialect.ts';
+import {
+  CLIENT_MAGIC,
+  DIALECT_BYTES_MAX,
+  SILENT_MS_MAX,
+  dialectOf,
+  httpRefusal,
+} from '../../protocol/dialect.ts';
 import type { Dialect } from '../../protocol/dialect.ts';
 import { encodeFailure } from '../../protocol/client/frames.ts';
 import { encodeTextReply, failureText } from '../../protocol/text.ts';
@@ -21,9 +26,7 @@ import type { Flusher } from './text/textSession.ts';
 const HTTP_REJECTION = httpRefusal(
   'This is the client port of a Walrus node: it speaks its own protocols and that of Kafka, not HTTP.',
 );
-/** Within this time, a connection must have sent enough to recognise its protocol. */
-export const FIRST_BYTES_MS = 10_000;
-/** The same for a connection that will be rejected. */
+/** How long a connection that will be rejected may stay silent. */
 const REJECTED_FIRST_BYTES_MS = 1_000;
 /** The correlation id of a response that belongs to no request: the connection ends. */
 const NO_CORRELATION_ID = 0;
@@ -41,6 +44,8 @@ export interface ConnectionOptions {
   readonly listener: string | null;
   /** Why it cannot be served, which it is told in its own protocol; null if it is served. */
   readonly refusal: WalrusError | null;
+  /** Its protocol is known. */
+  onIdentified(connection: Connection): void;
   onClosed(connection: Connection): void;
 }
 
@@ -62,6 +67,8 @@ export class Connection implements StreamHandlers {
   readonly #principal: Principal;
   readonly #options: ConnectionOptions;
   readonly #firstBytesTimer: Timer;
+  /** Closes at once. */
+  readonly destroy: () => void;
   #first = new Uint8Array(0);
   #session: Session | null = null;
   #dialect: Dialect | null = null;
@@ -83,8 +90,9 @@ export class Connection implements StreamHandlers {
     // A port rejects an encrypted connection only for its certificate.
     if (caller.isEncrypted && stream.refusal) authenticator.certificateRejected(stream.refusal);
     else if (hasName && options.refusal === null) authenticator.byCertificate();
-    const withinMs = options.refusal === null ? FIRST_BYTES_MS : REJECTED_FIRST_BYTES_MS;
-    this.#firstBytesTimer = services.context.clock.setTimer(withinMs, () => stream.destroy());
+    const withinMs = options.refusal === null ? SILENT_MS_MAX : REJECTED_FIRST_BYTES_MS;
+    this.destroy = () => stream.destroy();
+    this.#firstBytesTimer = services.context.clock.setTimer(withinMs, this.destroy);
   }
 
   /** null until it is known. */
@@ -164,6 +172,7 @@ export class Connection implements StreamHandlers {
     this.#first = new Uint8Array(0);
     this.#dialect = dialect;
     this.#firstBytesTimer.cancel();
+    this.#options.onIdentified(this);
     const { refusal } = this.#options;
     if (refusal === null) this.#begin(dialect, bytes);
     else this.#rejectService(dialect, refusal);

@@ -32,7 +32,7 @@ export class ConnectionLimit {
     this.#options = options;
   }
 
-  /** @returns why one more connection cannot be served; null if it can. */
+  /** @returns why one more connection does not fit; null if it does. It or another is closed. */
   refusal(openCount: number): WalrusError | null {
     const { maxConnections } = this.#options;
     if (openCount < maxConnections) return null;

@@ -4,7 +4,7 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { decodeUtf8Lossy } from '../../base/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { ServerLimits } from '../start/serverContext.ts';
-import { FIRST_BYTES_MS } from '../frontends/connection.ts';
+import { SILENT_MS_MAX } from '../../protocol/dialect.ts';
 import { SimBinaryClient } from './simBinaryClient.ts';
 import { SimClients, clientAddressOf } from './simClients.ts';
 import type { SimTextClient } from './simClients.ts';
@@ -357,6 +357,18 @@ describe('bad input', () => {
     expect(await at.wait(next.ask('STATE t'))).toMatch(/^ERR unknown/);
   });
 
+  test('at the limit, the oldest silent connection gives up its slot', async () => {
+    const at = await world({ nodes: 1, limits: { maxConnections: 3 } });
+    const clients = [at.clients.text(at.machines[0]!)];
+    await at.wait(clients[0]!.ask('STATE t'));
+    for (let i = 0; i < 3; i += 1) {
+      clients.push(at.clients.text(at.machines[0]!));
+      await at.cluster.run(100);
+    }
+    expect(await at.wait(clients[3]!.ask('STATE t'))).toMatch(/^ERR unknown/);
+    expect(clients.map(({ isClosed }) => isClosed)).toEqual([false, true, false, false]);
+  });
+
   test('a connection that says nothing, or not enough, is closed; one that has spoken may rest', async () => {
     const at = await world({ nodes: 1 });
     const [machine] = at.machines;
@@ -365,7 +377,10 @@ describe('bad input', () => {
     const silent = at.clients.text(machine!);
     const half = at.clients.text(machine!);
     half.stream.write(Uint8Array.of(5));
-    await at.cluster.run(FIRST_BYTES_MS - 1000);
+    const late = at.clients.text(machine!);
+    await at.cluster.run(SILENT_MS_MAX - 1000);
+    expect(await at.wait(late.ask('STATE t'))).toMatch(/^ERR unknown/);
+    late.stream.destroy();
     expect([silent.isClosed, half.isClosed]).toEqual([false, false]);
     await at.cluster.run(2000);
     expect([silent.isClosed, half.isClosed, spoken.isClosed]).toEqual([true, true, false]);

@@ -19,7 +19,9 @@ export const LIMITS = {
     default: 10_000,
     min: 1,
     max: 1_000_000,
-    description: 'The most client connections. Additional ones get OVERLOADED and are closed.',
+    description:
+      'The most client connections. An additional one replaces the oldest that has sent nothing, ' +
+      'or else gets OVERLOADED and is closed.',
   }),
   maxConnectionInFlightBytes: bytes({
     default: 8 * MIB,

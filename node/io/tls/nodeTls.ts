@@ -3,6 +3,7 @@ import type { Registry } from 'prom-client';
 import type { Clock } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/log.ts';
 import type { Network } from '../../../base/network.ts';
+import { SILENT_MS_MAX } from '../../../protocol/dialect.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import type { TcpNetwork } from '../tcpNetwork.ts';
 import { Certificates } from './certificates.ts';
@@ -84,6 +85,7 @@ export class NodeTls {
       certificates: this.#certificates,
       plainRefusal: mode === 'required' ? REFUSALS[port] : null,
       rule,
+      ...(port === 'client' && { silentMsMax: SILENT_MS_MAX }),
       logger: this.#options.logger,
     });
   }

@@ -196,7 +196,8 @@ describe('TlsGate', () => {
       await once(socket, 'connect');
       const startMs = performance.now();
       if (first !== null) socket.write(first);
-      await once(socket.resume(), 'close');
+      // A socket that is closed with unread bytes is reset.
+      await new Promise((resolve) => socket.resume().on('close', resolve));
       return performance.now() - startMs;
     });
     expect(await ask(connectTls(port))).toBe(HELLO); // others do not wait for them
@@ -204,6 +205,16 @@ describe('TlsGate', () => {
     expect(Math.min(...times)).toBeLessThan(400); // for the third, and the one above
     expect(Math.max(...times)).toBeGreaterThan(400);
     expect(gate.plainCount).toBe(0);
+  });
+
+  test('lets a silent connection begin its handshake late, but not stall in it', async () => {
+    const { port } = await serve({ silentMsMax: 60_000, passMsMax: 500 });
+    const [late, stalled] = [connectPlain(port), connectPlain(port)];
+    await once(late, 'connect');
+    stalled.write(Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc]));
+    await once(stalled.resume(), 'close');
+    const socket = tls.connect({ socket: late, host: '127.0.0.1', ca: authority.certificate });
+    expect(await ask(socket)).toBe(HELLO);
   });
 
   test('goes on with a new certificate when the old one has expired', async () => {

@@ -15,7 +15,7 @@ import type { Certificates } from './certificates.ts';
 import { certificateOf } from './shownCertificate.ts';
 import type { CertificateRule } from './shownCertificate.ts';
 
-/** The time for the first bytes and the handshake together. */
+/** The time for the handshake, and by default also for the first bytes. */
 const PASS_MS_MAX = 10_000;
 /** How many connections may be on their way through the gate. */
 const WAITING_COUNT_MAX = 1_000;
@@ -29,6 +29,8 @@ export interface TlsGateOptions {
   /** null: the other end is not asked for a certificate. */
   readonly rule: CertificateRule | null;
   readonly logger: Logger;
+  /** How long a connection may wait before its first bytes. */
+  readonly silentMsMax?: number;
   readonly passMsMax?: number;
   readonly waitingCountMax?: number;
 }
@@ -53,7 +55,7 @@ interface Waiting {
 export class TlsGate {
   readonly #options: TlsGateOptions;
   readonly #server: tls.Server;
-  /** By the other end, the oldest first. */
+  /** By the other end, the oldest first. A handshake counts from its beginning. */
   readonly #waiting = new Map<string, Waiting>();
   #plainCount = 0;
   #plainTotal = 0;
@@ -96,11 +98,15 @@ export class TlsGate {
   /** Takes a new connection, which must be paused, and calls back when it has passed. */
   admit(socket: net.Socket, pass: Pass): void {
     const { passMsMax = PASS_MS_MAX, waitingCountMax = WAITING_COUNT_MAX } = this.#options;
-    const [oldest] = this.#waiting.size >= waitingCountMax ? this.#waiting.values() : [];
-    oldest?.socket.destroy();
+    const [oldest] = this.#waiting.size >= waitingCountMax ? this.#waiting.keys() : [];
+    if (oldest !== undefined) this.#leave(oldest)?.socket.destroy();
     const key = keyOf(socket);
-    const timer = setTimeout(() => socket.destroy(), passMsMax);
-    this.#waiting.set(key, { socket, timer, pass });
+    const waitFor = (timeoutMs: number): void => {
+      this.#leave(key);
+      const timer = setTimeout(() => socket.destroy(), timeoutMs);
+      this.#waiting.set(key, { socket, timer, pass });
+    };
+    waitFor(this.#options.silentMsMax ?? passMsMax);
     let first: Uint8Array = new Uint8Array(0);
     const onData = (chunk: Uint8Array): void => {
       first = first.length === 0 ? chunk : concatBytes([first, chunk]);
@@ -109,6 +115,7 @@ export class TlsGate {
       socket.off('data', onData).off('end', onEnd);
       socket.pause();
       if (dialect === 'TLS') {
+        waitFor(passMsMax);
         socket.unshift(first);
         socket.allowHalfOpen = false; // who sends no more gives the handshake up
         this.#server.emit('connection', socket);
