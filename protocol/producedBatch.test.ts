@@ -174,3 +174,12 @@ describe('checkProducedBatch()', () => {
     expect(result.refused).toBeGreaterThan(result.accepted);
   });
 });
+
+test.each([
+  ['no record', BATCH_FIELD.RECORDS_COUNT, 0],
+  ['a gap', BATCH_FIELD.LAST_OFFSET_DELTA, 5],
+])('a batch with %s is valid in a log, but not from a producer', (_, at, value) => {
+  const batch = patched(batchOf([1, 2]), (bytes) => writeInt32(bytes, at, value));
+  expect(validateBatch(batch, 0, batch.length)).toBe(null);
+  expect(refusalOf(batch)).toMatch(/^CORRUPT_BATCH: .* it must fill its offsets$/);
+});

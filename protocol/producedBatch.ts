@@ -10,6 +10,9 @@ import {
   attributesOf,
   batchError,
   isControl,
+  isSparse,
+  lastOffsetDeltaOf,
+  recordsCountOf,
   isTransactional,
   maxTimestampOf,
   setMaxTimestamp,
@@ -26,6 +29,11 @@ import { RecordIterator } from './recordIterator.ts';
  *   UNSUPPORTED_VERSION for transactional ones.
  */
 export function checkProducedBatch(bytes: Uint8Array, at: number, maxBytes?: number): number {
+  if (isSparse(bytes, at)) {
+    const [count, delta] = [recordsCountOf(bytes, at), lastOffsetDeltaOf(bytes, at)];
+    const message = `has ${count} records and lastOffsetDelta ${delta}: it must fill its offsets`;
+    throw batchError({ kind: 'COUNT', message });
+  }
   if (isControl(bytes, at)) {
     throw new WalrusError('MALFORMED', 'Cannot append a control batch: only nodes write them', {
       details: { problem: 'CONTROL' },

@@ -325,9 +325,9 @@ describe('validateBatch()', () => {
     ['MAGIC', 'magic', (b: Uint8Array) => void (b[BATCH_FIELD.MAGIC] = 1)],
     ['LENGTH', 'fewer than', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.BATCH_LENGTH, 48)],
     ['LENGTH', 'fewer than', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.BATCH_LENGTH, -1)],
-    ['COUNT', '0 records', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.RECORDS_COUNT, 0)],
+    ['COUNT', '-1 records', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.RECORDS_COUNT, -1)],
     ['COUNT', 'Delta 2', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.RECORDS_COUNT, 4)],
-    ['COUNT', 'Delta 5', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.LAST_OFFSET_DELTA, 5)],
+    ['COUNT', 'Delta -1', (b: Uint8Array) => writeInt32(b, BATCH_FIELD.LAST_OFFSET_DELTA, -1)],
     [
       'COUNT',
       'do not fit',

@@ -6,21 +6,24 @@
  *
  * | at | size | field                | notes                                                         |
  * |----|------|----------------------|---------------------------------------------------------------|
- * | 0  | 8    | baseOffset           | offset of the first record; set by the segment's leader       |
+ * | 0  | 8    | baseOffset           | the first offset that it covers; set by the segment's leader  |
  * | 8  | 4    | batchLength          | bytes after this field; the whole batch is 12 bytes larger    |
  * | 12 | 4    | partitionLeaderEpoch | set by nodes                                                  |
  * | 16 | 1    | magic                | 2                                                             |
  * | 17 | 4    | crc                  | CRC-32C of everything from `attributes` to the end            |
  * | 21 | 2    | attributes           | bits 0-2 compression, 3 log append time, 4 transactional,     |
  * |    |      |                      | 5 control, 6 delete horizon                                   |
- * | 23 | 4    | lastOffsetDelta      | recordsCount - 1                                              |
+ * | 23 | 4    | lastOffsetDelta      | it covers lastOffsetDelta + 1 offsets: its span               |
  * | 27 | 8    | baseTimestamp        | ms since 1970 of the first record                             |
  * | 35 | 8    | maxTimestamp         | the highest of the records                                    |
  * | 43 | 8    | producerId           | -1 without idempotence                                        |
  * | 51 | 2    | producerEpoch        | -1 without idempotence                                        |
  * | 53 | 4    | baseSequence         | sequence of the first record; -1 without idempotence          |
- * | 57 | 4    | recordsCount         | at least 1                                                    |
+ * | 57 | 4    | recordsCount         | the span, or less in a sparse batch                           |
  * | 61 |      | records              | see recordIterator.ts                                         |
+ *
+ * The spans of a segment's batches adjoin. Only compaction writes sparse batches, which may have no
+ * record at all.
  *
  * @see Apache Kafka documentation, "Record Batch"; KIP-98
  */
@@ -82,7 +85,7 @@ const COMPRESSIONS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 /** How the records are compressed. */
 export type Compression = (typeof COMPRESSIONS)[number];
 
-/** The offset of the batch's first record. */
+/** The first offset that the batch covers. A sparse batch may have no record there. */
 export function baseOffsetOf(bytes: Uint8Array, at = 0): Offset {
   return readInt64(bytes, at + BATCH_FIELD.BASE_OFFSET) as Offset;
 }
@@ -109,7 +112,17 @@ export function lastOffsetDeltaOf(bytes: Uint8Array, at = 0): number {
   return readInt32(bytes, at + BATCH_FIELD.LAST_OFFSET_DELTA);
 }
 
-/** The offset after the batch's last record. */
+/** How many offsets the batch covers. */
+export function spanOf(bytes: Uint8Array, at = 0): number {
+  return lastOffsetDeltaOf(bytes, at) + 1;
+}
+
+/** Whether the batch has fewer records than offsets. */
+export function isSparse(bytes: Uint8Array, at = 0): boolean {
+  return recordsCountOf(bytes, at) !== spanOf(bytes, at);
+}
+
+/** The offset after the batch's span. */
 export function nextOffsetOf(bytes: Uint8Array, at = 0): Offset {
   return (baseOffsetOf(bytes, at) + lastOffsetDeltaOf(bytes, at) + 1) as Offset;
 }
@@ -279,9 +292,8 @@ export function validateBatchHeader(
 function countProblem(bytes: Uint8Array, at: number, sizeBytes: number): BatchProblem | null {
   const count = recordsCountOf(bytes, at);
   const lastOffsetDelta = lastOffsetDeltaOf(bytes, at);
-  if (count < 1) return { kind: 'COUNT', message: `has ${count} records, not 1 or more` };
-  if (lastOffsetDelta !== count - 1) {
-    const message = `has ${count} records and lastOffsetDelta ${lastOffsetDelta}, not ${count - 1}`;
+  if (count < 0 || lastOffsetDelta < Math.max(0, count - 1)) {
+    const message = `has ${count} records and lastOffsetDelta ${lastOffsetDelta}`;
     return { kind: 'COUNT', message };
   }
   const isPlain = compressionOf(bytes, at) === 'none';
@@ -366,4 +378,22 @@ export function splitBatches(bytes: Uint8Array): Uint8Array[] {
     at += sizeBytes;
   }
   return batches;
+}
+
+/** Whether any batch of a checked concatenation meets a condition. */
+export function someBatch(
+  bytes: Uint8Array,
+  isMet: (bytes: Uint8Array, at: number) => boolean,
+): boolean {
+  for (let at = 0; at < bytes.length; at += batchSizeOf(bytes, at)) {
+    if (isMet(bytes, at)) return true;
+  }
+  return false;
+}
+
+/** The offset after the last batch of a checked concatenation, which must not be empty. */
+export function endOffsetOf(bytes: Uint8Array): Offset {
+  let at = 0;
+  while (at + batchSizeOf(bytes, at) < bytes.length) at += batchSizeOf(bytes, at);
+  return nextOffsetOf(bytes, at);
 }

@@ -11,7 +11,7 @@
  * | length         | varint         | bytes of the record after this field |
  * | attributes     | int8           | unused                               |
  * | timestampDelta | varlong        | from the batch's baseTimestamp       |
- * | offsetDelta    | varint         | 0, 1, 2, ... in order                |
+ * | offsetDelta    | varint         | rises, by 1 unless the batch is sparse |
  * | keyLength      | varint         | -1: no key                           |
  * | key            | bytes          |                                      |
  * | valueLength    | varint         | -1: null (a tombstone)               |
@@ -35,6 +35,7 @@ import {
   batchError,
   batchSizeOf,
   compressionOf,
+  isSparse,
   maxTimestampOf,
   recordsCountOf,
   validateBatchHeader,
@@ -94,13 +95,14 @@ export class RecordIterator {
   /** ABSENT_LENGTH when the value is null. */
   valueLength = ABSENT_LENGTH;
   headersCount = 0;
-  /** The producer's count of the record within the batch. `offset` does not depend on it. */
+  /** As stored. Only in a sparse batch does `offset` depend on it: release 0.1.0 stored any. */
   offsetDelta = 0;
 
   readonly #cursor: VarintCursor;
   readonly #end: number;
   readonly #count: number;
   readonly #baseOffset: number;
+  readonly #isSparse: boolean;
   readonly #baseTimestampMs: number;
   /** The time of every record if the log sets it, else null. */
   readonly #logAppendTimeMs: number | null;
@@ -131,6 +133,7 @@ export class RecordIterator {
     this.#cursor = new VarintCursor(this.bytes, isPlain ? start : 0, this.#end);
     this.#count = recordsCountOf(bytes, at);
     this.#baseOffset = baseOffsetOf(bytes, at);
+    this.#isSparse = isSparse(bytes, at);
     this.#baseTimestampMs = baseTimestampOf(bytes, at);
     const isLogTime = (attributesOf(bytes, at) & BATCH_ATTRIBUTE.LOG_APPEND_TIME) !== 0;
     this.#logAppendTimeMs = isLogTime ? maxTimestampOf(bytes, at) : null;
@@ -191,6 +194,7 @@ export class RecordIterator {
     const end = this.#end | 0;
     const count = this.#count | 0;
     const baseOffset = this.#baseOffset;
+    const isGapped = this.#isSparse;
     let at = cursor.at | 0;
     let lastTimeDelta = -1;
     for (let index = this.#index + 1; index < count && at <= lastAt; index += 1) {
@@ -214,7 +218,7 @@ export class RecordIterator {
       if (timeDelta !== lastTimeDelta) this.#setTime(timeDelta >> 1);
       lastTimeDelta = timeDelta;
       this.offsetDelta = offsetDelta >> 1;
-      this.offset = (baseOffset + index) as Offset;
+      this.offset = (baseOffset + (isGapped ? offsetDelta >> 1 : index)) as Offset;
       this.keyLength = (key >> 1) - (key & 1); // ABSENT_LENGTH for ABSENT_ZIGZAG
       this.keyStart = keyStart;
       this.valueLength = value >> 1;
@@ -233,7 +237,7 @@ export class RecordIterator {
     cursor.int8();
     this.#setTime(cursor.varlong());
     this.offsetDelta = cursor.varint();
-    this.offset = (this.#baseOffset + index) as Offset;
+    this.offset = (this.#baseOffset + (this.#isSparse ? this.offsetDelta : index)) as Offset;
     this.keyLength = readLength(cursor);
     this.keyStart = cursor.skip(Math.max(this.keyLength, 0));
     this.valueLength = readLength(cursor);
@@ -247,6 +251,11 @@ export class RecordIterator {
     // With `??`, V8 would allocate a number for each record.
     if (this.#logAppendTimeMs !== null) this.timestampMs = this.#logAppendTimeMs;
     else this.timestampMs = Math.min(this.#baseTimestampMs + deltaMs, TIMESTAMP_MS_END);
+  }
+
+  /** Where the present record ends in `bytes`. */
+  get recordEnd(): number {
+    return this.#cursor.limit;
   }
 
   /** The size of the present record's key, value and headers. */

@@ -1,6 +1,7 @@
 /** A record batch, as a consumer returns it. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
+import { isSparse } from '../../protocol/recordBatch.ts';
 import type { RecordHeader } from '../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../protocol/recordIterator.ts';
 
@@ -74,8 +75,13 @@ export class ConsumedBatch implements FetchedBatch {
     this.#reader = reader;
     this.firstOffset = firstOffset;
     this.#records = this.#open();
-    if (reader.sinceMs === -Infinity) return;
+    if (this.#hasEveryOffset) return;
     this.firstOffset = this.#next(this.#records) ? this.#records.offset : nextOffset;
+  }
+
+  /** Whether each offset from `firstOffset` on has a record that is wanted. */
+  get #hasEveryOffset(): boolean {
+    return this.#reader.sinceMs === -Infinity && !isSparse(this.bytes);
   }
 
   get sizeBytes(): number {
@@ -84,7 +90,7 @@ export class ConsumedBatch implements FetchedBatch {
 
   /** The number of records to read. */
   get recordsCount(): number {
-    if (this.#reader.sinceMs === -Infinity) return this.nextOffset - this.firstOffset;
+    if (this.#hasEveryOffset) return this.nextOffset - this.firstOffset;
     return (this.#recordsCount ??= this.#count());
   }
 

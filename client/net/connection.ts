@@ -14,6 +14,7 @@ import { OpenRequests } from '../../base/openRequests.ts';
 import { MIB } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { APIS } from '../../protocol/client/apis.ts';
+import { inVersion } from '../../protocol/client/codec.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import {
   begunResponse,
@@ -134,7 +135,7 @@ export class Connection {
 
   /** Whether the node has said that it knows a request. */
   speaks(api: AnyApi): boolean {
-    return this.isOpen && this.#versionProblem(api) === null;
+    return this.isOpen && this.#versionProblem(this.#asSpoken(api)) === null;
   }
 
   /**
@@ -156,10 +157,11 @@ export class Connection {
     }
     return new Promise<Response>((resolve, reject) => {
       const send = (): void => {
-        const problem = this.#error ?? this.#versionProblem(api);
+        const spoken = this.#asSpoken(api);
+        const problem = this.#error ?? this.#versionProblem(spoken);
         if (problem !== null) reject(problem);
         else
-          this.#send<Request, Response>(api, request, {
+          this.#send<Request, Response>(spoken, request, {
             timeoutMs,
             head,
             resolve: (each) => resolve(each),
@@ -219,6 +221,13 @@ export class Connection {
     const unsent = this.#unsent;
     this.#unsent = [];
     for (const send of unsent) send();
+  }
+
+  /** The api in the node's latest version, if that is earlier and may be used. */
+  #asSpoken<Request, Response>(api: Api<Request, Response>): Api<Request, Response> {
+    if (api.downgrades !== true) return api;
+    const spoken = this.#node?.apis.find(({ apiKey }) => apiKey === api.apiKey)?.maxVersion;
+    return spoken === undefined || spoken >= api.maxVersion ? api : inVersion(api, spoken);
   }
 
   #versionProblem(api: AnyApi): WalrusError | null {

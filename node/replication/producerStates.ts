@@ -18,6 +18,7 @@ import {
   producerEpochOf,
   producerIdOf,
   recordsCountOf,
+  spanOf,
   splitBatches,
 } from '../../protocol/recordBatch.ts';
 import { REPEATABLE_BATCH_COUNT_MAX, nextSequenceOf } from './producerEntry.ts';
@@ -148,7 +149,7 @@ export class ProducerStates {
     for (const bytes of splitBatches(batches)) {
       const batch = producerBatchOf(bytes, 0);
       this.record(batch, at);
-      at = offset(at + batch.recordsCount);
+      at = offset(at + spanOf(bytes));
     }
   }
 

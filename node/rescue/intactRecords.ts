@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { MIB, offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
-import { baseOffsetOf, crcOf, recordsCountOf, splitBatches } from '../../protocol/recordBatch.ts';
+import { baseOffsetOf, crcOf, spanOf, splitBatches } from '../../protocol/recordBatch.ts';
 import { chainDigest, emptyDigest, formatDigest } from '../storage/digest.ts';
 import type { ReadResult, Replica } from '../storage/types.ts';
 
@@ -67,7 +67,7 @@ export async function intactRuns(
     const continued = runs.at(-1)?.to === first ? runs.pop() : undefined;
     if (continued === undefined) digest = emptyDigest();
     for (const batch of splitBatches(bytes)) {
-      chainDigest(digest, baseOffsetOf(batch), recordsCountOf(batch), crcOf(batch));
+      chainDigest(digest, baseOffsetOf(batch), spanOf(batch), crcOf(batch));
     }
     runs.push({ from: continued?.from ?? first, to, digest: formatDigest(digest) });
     await new Promise<void>((resolve) => clock.defer(resolve));

@@ -1,6 +1,7 @@
 /** Reading records and looking up offsets. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { FetchRequest, FetchResponse, FetchResult } from '../../protocol/client/fetch.ts';
+import { isSparse, someBatch } from '../../protocol/recordBatch.ts';
 import type { NextTaker } from '../coordinators/cursors/cursorRecord.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import { leaderProducers } from '../log/append/leaderProducers.ts';
@@ -23,7 +24,9 @@ export class FetchService extends Service {
     reservation: Reservation,
   ): Promise<FetchResponse> {
     this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
-    return await this.backend.fetcher.fetch(request, reservation);
+    const response = await this.backend.fetcher.fetch(request, reservation);
+    if (request.needsDense !== true) return response;
+    return { results: response.results.map((each, at) => denseOnly(each, request.partitions[at])) };
   }
 
   /** Reads partitions. Denials and retriable failures are results of single partitions. */
@@ -84,4 +87,11 @@ export class FetchService extends Service {
     this.guard.authorize(principal, 'Fetch', [onTopic('Read', name.topic)]);
     return await leaderProducers(this.backend, name);
   }
+}
+
+/** Clients of release 0.3.0 and earlier would take a sparse batch for damage. */
+function denseOnly(result: FetchResult, name: PartitionName | undefined): FetchResult {
+  if (result instanceof WalrusError || !someBatch(result.batches, isSparse)) return result;
+  const why = 'it is compacted, which needs a client of version 0.4.0 or later';
+  return new WalrusError('UNSUPPORTED_VERSION', `Cannot read topic ${name?.topic ?? ''}: ${why}`);
 }

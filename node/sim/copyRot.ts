@@ -53,7 +53,7 @@ export function batchSpots({ parts }: Machine, segmentId: SegmentId): BatchSpot[
       baseOffset: frame.baseOffset,
       endPlace: cursor.blockIndex * BLOCK_SPAN + cursor.position + size,
     });
-    at += frame.count;
+    at += frame.span;
     cursor.position += size;
   }
   return found.map(({ endPlace, ...spot }) => ({ ...spot, isProven: endPlace <= proven }));

@@ -1,5 +1,5 @@
 /**
- * The digest of a replica: 64 bits, chained over (baseOffset, record count, crc) of its batches. It
+ * The digest of a replica: 64 bits, chained over (baseOffset, span, crc) of its batches. It
  * detects accidents, not attacks. It has two lanes of 32 bits. Each is a MurmurHash3 round per
  * word, with the other lane as its first word.
  */
@@ -32,11 +32,11 @@ function finish(hash: number): number {
 }
 
 /** Continues `digest` over one batch, in place. */
-export function chainDigest(digest: Digest, baseOffset: number, count: number, crc: number): void {
+export function chainDigest(digest: Digest, baseOffset: number, span: number, crc: number): void {
   const offsetLow = baseOffset >>> 0;
   const offsetHigh = Math.floor(baseOffset / 2 ** 32);
-  const high = round(round(round(round(digest.high, crc), offsetLow), count), offsetHigh);
-  const low = round(round(round(round(digest.low, offsetLow), offsetHigh), crc), count);
+  const high = round(round(round(round(digest.high, crc), offsetLow), span), offsetHigh);
+  const low = round(round(round(round(digest.low, offsetLow), offsetHigh), crc), span);
   const oldHigh = digest.high;
   digest.high = finish(round(high, digest.low));
   digest.low = finish(round(low, oldHigh ^ 0x9e3779b9));

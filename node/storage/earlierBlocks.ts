@@ -135,7 +135,7 @@ export class EarlierBlocks {
         if (frame.baseOffset !== next.offset) break;
         next.place = placeOf(sequenceOf(start), position);
         if (index.wants(next.place)) index.add(next);
-        next.offset += frame.count;
+        next.offset += frame.span;
         next.digestHigh = frame.digestHigh;
         next.digestLow = frame.digestLow;
         next.maxTimestampBefore = Math.max(next.maxTimestampBefore, frame.maxTimestamp);

@@ -16,13 +16,7 @@ import { BlockAllocator } from './blockAllocator.ts';
 import { beginBoot, type BootOptions } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
 import { FramePeeker } from './framePeeker.ts';
-import {
-  BALLAST_BYTES,
-  blockBytes,
-  LARGE_BLOCKS_FORMAT_VERSION,
-  LOCK_PATH,
-  STORAGE_DIRECTORY,
-} from './geometry.ts';
+import { BALLAST_BYTES, blockBytes, LOCK_PATH, STORAGE_DIRECTORY } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
 import { Prewriter } from './prewriter.ts';
 import { ReadAhead } from './readAhead.ts';
@@ -132,7 +126,7 @@ export class Engine implements StorageEngine {
         // Not the boot epoch, because two processes may try the same boot.
         return { boot: superblock.writes, count: this.#blockCount };
       },
-      noteLargeBlock: () => this.#noteLargeBlock(),
+      raiseFormat: (version) => this.#raiseFormat(version),
       onDamage: (id) => this.#onDamage(id),
     };
     this.#prewriter = new Prewriter({
@@ -213,10 +207,9 @@ export class Engine implements StorageEngine {
     this.#superblock = superblock;
   }
 
-  #noteLargeBlock(): void {
-    if (this.#superblock.formatVersion === LARGE_BLOCKS_FORMAT_VERSION) return;
+  #raiseFormat(formatVersion: number): void {
+    if (this.#superblock.formatVersion >= formatVersion) return;
     const writes = this.#superblock.writes + 1;
-    const formatVersion = LARGE_BLOCKS_FORMAT_VERSION;
     const superblock = { ...this.#superblock, writes, formatVersion };
     try {
       writeSuperblocks(this.#disk, superblock, 0);

@@ -21,7 +21,7 @@ import {
   batchSizeOf,
   crcOf,
   latestTimestampOf,
-  recordsCountOf,
+  spanOf,
 } from '../../protocol/recordBatch.ts';
 import { MIB } from '../../base/units.ts';
 import type { BlockEpoch } from './blockHeader.ts';
@@ -45,7 +45,8 @@ export interface Frame {
   digestHigh: number;
   digestLow: number;
   baseOffset: number;
-  count: number;
+  /** How many offsets the batch covers. */
+  span: number;
   crc: number;
   maxTimestamp: number;
 }
@@ -58,7 +59,7 @@ export function newFrame(): Frame {
     digestHigh: 0,
     digestLow: 0,
     baseOffset: 0,
-    count: 0,
+    span: 0,
     crc: 0,
     maxTimestamp: 0,
   };
@@ -130,7 +131,7 @@ export function decodeFrame(spot: FrameSpot, into: Frame): boolean {
   into.digestHigh = view.getUint32(at + 32, true);
   into.digestLow = view.getUint32(at + 36, true);
   into.baseOffset = baseOffsetOf(bytes, batchAt);
-  into.count = recordsCountOf(bytes, batchAt);
+  into.span = spanOf(bytes, batchAt);
   into.crc = crcOf(bytes, batchAt);
   into.maxTimestamp = latestTimestampOf(bytes, batchAt);
   return true;

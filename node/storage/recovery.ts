@@ -206,12 +206,12 @@ function acceptFrame(walk: Walk, frame: Frame): boolean {
   const { log } = walk;
   if (frame.baseOffset !== log.tail) return false;
   const digest = { high: log.digest.high, low: log.digest.low };
-  chainDigest(digest, frame.baseOffset, frame.count, frame.crc);
+  chainDigest(digest, frame.baseOffset, frame.span, frame.crc);
   if (digest.high !== frame.digestHigh || digest.low !== frame.digestLow) return false;
   log.noteBatch(goodPlace(walk), frame.baseOffset);
   log.digest.high = digest.high;
   log.digest.low = digest.low;
-  log.tail += frame.count;
+  log.tail += frame.span;
   log.maxTimestamp = Math.max(log.maxTimestamp, frame.maxTimestamp);
   walk.proven = Math.max(walk.proven, frame.syncedPlace);
   return true;
@@ -287,7 +287,7 @@ function checkBodies(tools: Tools, walk: Walk): void {
       log.index.truncate(place);
       return;
     }
-    state.tail = frame.baseOffset + frame.count;
+    state.tail = frame.baseOffset + frame.span;
     state.high = frame.digestHigh;
     state.low = frame.digestLow;
     maxTimestamp = Math.max(maxTimestamp, frame.maxTimestamp);

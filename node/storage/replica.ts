@@ -10,7 +10,7 @@ import {
   baseOffsetOf,
   batchSizeOf,
   crcOf,
-  recordsCountOf,
+  spanOf,
   validateBatch,
 } from '../../protocol/recordBatch.ts';
 import { firstBadHeader } from './blockCheck.ts';
@@ -142,10 +142,8 @@ export class StoredReplica implements Replica {
     if (base >= record.baseOffset && base < tail) {
       const frame = this.#findRepeated(base);
       const isSame =
-        frame.baseOffset === base &&
-        frame.count === recordsCountOf(batch) &&
-        frame.crc === crcOf(batch);
-      if (isSame) return offset(base + frame.count);
+        frame.baseOffset === base && frame.span === spanOf(batch) && frame.crc === crcOf(batch);
+      if (isSame) return offset(base + frame.span);
     }
     const message = `Cannot append offset ${base} to segment ${record.segmentId}: its tail is ${tail}`;
     throw new WalrusError('OUT_OF_ORDER_APPEND', message, { details: { tail } });
@@ -162,7 +160,7 @@ export class StoredReplica implements Replica {
         ? this.#walk(last, ({ baseOffset }) => baseOffset === at)
         : this.#find(at);
     const place = cursor.blockIndex * BLOCK_SPAN + cursor.position;
-    const nextOffset = frame.baseOffset + frame.count;
+    const nextOffset = frame.baseOffset + frame.span;
     this.#lastRepeated = { offset: frame.baseOffset, place, nextOffset };
     return frame;
   }
@@ -205,8 +203,8 @@ export class StoredReplica implements Replica {
     const cursor = log.cursorAt(entry.place);
     while (tail < end) {
       const frame = this.#peek(cursor, tail);
-      if (frame?.baseOffset !== tail || tail + frame.count > end) break;
-      tail += frame.count;
+      if (frame?.baseOffset !== tail || tail + frame.span > end) break;
+      tail += frame.span;
       digest = { high: frame.digestHigh, low: frame.digestLow };
       cursor.position += frameBytes(frame.batchLength);
     }
@@ -242,9 +240,9 @@ export class StoredReplica implements Replica {
     }
     const { frame } = this.#walk(
       entry,
-      (candidate) => candidate.baseOffset + candidate.count >= end,
+      (candidate) => candidate.baseOffset + candidate.span >= end,
     );
-    if (frame.baseOffset + frame.count !== end) return null;
+    if (frame.baseOffset + frame.span !== end) return null;
     return formatDigest({ high: frame.digestHigh, low: frame.digestLow });
   }
 
@@ -347,7 +345,7 @@ export class StoredReplica implements Replica {
   #find(at: number): { frame: Frame; cursor: LogCursor } {
     const entry = this.log.floorByOffset(at);
     if (!entry) throw this.#lost(at);
-    return this.#walk(entry, (frame) => frame.baseOffset + frame.count > at);
+    return this.#walk(entry, (frame) => frame.baseOffset + frame.span > at);
   }
 
   /**
@@ -363,7 +361,7 @@ export class StoredReplica implements Replica {
       const frame = this.#peek(cursor, expected);
       if (frame?.baseOffset !== expected) throw this.#lost(expected, cursor);
       if (isIt(frame)) return { frame, cursor };
-      expected += frame.count;
+      expected += frame.span;
       cursor.position += frameBytes(frame.batchLength);
     }
     throw this.#lost(expected, cursor);

@@ -10,13 +10,21 @@ import {
   baseOffsetOf,
   crcOf,
   latestTimestampOf,
-  recordsCountOf,
+  isSparse,
+  spanOf,
 } from '../../protocol/recordBatch.ts';
 import { BLOCK_DATA_START, encodeBlockHeader, encodeMark, MARK_START } from './blockHeader.ts';
 import { chainDigest, emptyDigest, type Digest } from './digest.ts';
 import { EarlierBlocks, firstEntry, isIndexed } from './earlierBlocks.ts';
 import { encodeFrame, frameBytes, type Frame } from './frame.ts';
-import { BLOCK_SPAN, blockBytes, CHUNK_CLASS, placeOf } from './geometry.ts';
+import {
+  BLOCK_SPAN,
+  blockBytes,
+  CHUNK_CLASS,
+  LARGE_BLOCKS_FORMAT_VERSION,
+  placeOf,
+  SPARSE_FORMAT_VERSION,
+} from './geometry.ts';
 import type { CommitMember } from './groupCommit.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
 import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
@@ -91,19 +99,20 @@ export class ReplicaLog implements CommitMember {
    * @throws {WalrusError} DISK_FULL, DISK_FAILED; then nothing has been accepted
    */
   push(batch: Uint8Array): void {
+    if (isSparse(batch)) this.#context.raiseFormat(SPARSE_FORMAT_VERSION);
     const size = frameBytes(batch.length);
     let block = this.record.blocks.at(-1);
     if (!block || !hasRoom(block, size)) block = this.#addBlock(size);
     const baseOffset = baseOffsetOf(batch);
-    const count = recordsCountOf(batch);
+    const span = spanOf(batch);
     const place = placeOf(this.record.blocks.length - 1, block.end);
     this.noteBatch(place, baseOffset);
-    chainDigest(this.digest, baseOffset, count, crcOf(batch));
+    chainDigest(this.digest, baseOffset, span, crcOf(batch));
     this.maxTimestamp = Math.max(this.maxTimestamp, latestTimestampOf(batch));
     this.#stage(block, size, batch);
     block.end += size;
     this.sizeBytes += size;
-    this.tail = baseOffset + count;
+    this.tail = baseOffset + span;
     this.#context.commit.enlist(this, size);
     if (this.#run && this.#run.length >= EARLY_WRITE_BYTES) this.#writeEarly(this.#run, block);
   }
@@ -179,7 +188,7 @@ export class ReplicaLog implements CommitMember {
     if (!this.writeStaged()) this.#context.commit.assertWritable(0);
     this.restIndex();
     const { address, blockClass } = this.#allocate(BLOCK_DATA_START + frameSize);
-    if (blockClass > CHUNK_CLASS) this.#context.noteLargeBlock();
+    if (blockClass > CHUNK_CLASS) this.#context.raiseFormat(LARGE_BLOCKS_FORMAT_VERSION);
     const { boot, count } = nextBlockEpoch();
     const block = { address, blockClass, boot, count, end: BLOCK_DATA_START };
     catalog.append({ kind: 'ALLOCATE', segmentId, block });

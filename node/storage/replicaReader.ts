@@ -100,7 +100,7 @@ class BatchReading {
         this.#isDone = size > this.#bytes.length - this.#length;
         break;
       }
-      if (frame.baseOffset + frame.count > this.#limit) {
+      if (frame.baseOffset + frame.span > this.#limit) {
         this.#isDone = true;
         break;
       }
@@ -111,7 +111,7 @@ class BatchReading {
       }
       this.#bytes.copyWithin(this.#length, batchAt, batchAt + frame.batchLength);
       this.#length += frame.batchLength;
-      this.#nextOffset = frame.baseOffset + frame.count;
+      this.#nextOffset = frame.baseOffset + frame.span;
       this.#isDone = this.#nextOffset >= this.#limit;
       at += size;
     }

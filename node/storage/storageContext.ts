@@ -35,11 +35,11 @@ export interface StorageContext {
   /** An epoch that no block of this disk has ever had. */
   readonly nextBlockEpoch: () => BlockEpoch;
   /**
-   * A block of several chunks is about to be used. Records durably that older versions cannot read
-   * this disk.
+   * Records durably that versions which do not know this format cannot read the disk. Called before
+   * the first use of what it adds.
    * @throws {WalrusError} DISK_FAILED
    */
-  readonly noteLargeBlock: () => void;
+  readonly raiseFormat: (formatVersion: number) => void;
   /** A replica was found to be damaged. Called in the middle of the operation that has found it. */
   readonly onDamage: (segmentId: number) => void;
 }

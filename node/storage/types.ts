@@ -52,7 +52,7 @@ export interface AppendCredentials {
 export interface ReplicaTail {
   readonly tail: Offset;
   /**
-   * Chained over (baseOffset, record count, crc) of every batch from the segment's base; 16 hex
+   * Chained over (baseOffset, span, crc) of every batch from the segment's base; 16 hex
    * digits. Equal digests at equal offsets mean equal bytes.
    */
   readonly digest: string;
@@ -120,7 +120,7 @@ export interface Replica {
   /**
    * Accepts a batch (RecordBatch v2 with its base offset set) at the tail. Checks token, fence,
    * contiguity and CRC. The bytes are copied; the caller may reuse them. A repeat of a stored batch
-   * (same base offset, record count and crc) is accepted without being stored again.
+   * (same base offset, span and crc) is accepted without being stored again.
    * @returns the offset after the batch: the caller acknowledges when `durableTail` has reached it.
    * @throws {WalrusError} FENCED, WRONG_TOKEN, OUT_OF_ORDER_APPEND, CORRUPT_BATCH, DISK_FULL,
    *   DISK_FAILED, OVERLOADED

@@ -43,6 +43,8 @@ export interface Api<Request, Response> {
   /** The versions that this build speaks, both included. */
   readonly minVersion: number;
   readonly maxVersion: number;
+  /** Whether a client may use an earlier version with a node that lacks the latest. */
+  readonly downgrades?: boolean;
   /** The fields, for docs/protocol.md; '' for none. */
   readonly layout: { readonly request: string; readonly response: string };
   readonly writeRequest: (writer: BodyWriter, request: Request, version: number) => void;

@@ -6,6 +6,8 @@
  *   u16 error number; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, u32
  *   batchesBytes; else a failure (failure.ts); then, after the list, the batches of all results,
  *   one after the other.
+ *
+ * Version 1 has the same fields, and says that the client can read sparse batches.
  */
 import { ByteReader } from '../../base/bytes.ts';
 import { WalrusError } from '../../base/errors.ts';
@@ -29,6 +31,8 @@ export interface FetchRequest {
   /** About how many bytes to return. If there is a batch, at least one is returned. */
   readonly maxBytes: number;
   readonly partitions: readonly FetchPartition[];
+  /** Set by a node that has read version 0. */
+  readonly needsDense?: boolean;
 }
 
 export interface FetchedPartition {
@@ -111,7 +115,8 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
   apiKey: 7,
   name: 'Fetch',
   minVersion: 0,
-  maxVersion: 0,
+  maxVersion: 1,
+  downgrades: true,
   layout: {
     request:
       'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset)',
@@ -125,8 +130,9 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
       w.text(item.topic).u32(item.partition).u64(item.offset),
     );
   },
-  readRequest(reader) {
+  readRequest(reader, version) {
     return {
+      ...(version === 0 && { needsDense: true }),
       maxWaitMs: reader.u32(),
       minBytes: reader.u32(),
       maxBytes: reader.u32(),

@@ -20,7 +20,7 @@ import type { NodeId, Offset } from '../../../base/units.ts';
 import type { ReadResult } from '../../storage/types.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import type { LocalRead } from '../../log/read/logReader.ts';
-import { batchSizeOf, nextOffsetOf } from '../../../protocol/recordBatch.ts';
+import { batchSizeOf, endOffsetOf, nextOffsetOf } from '../../../protocol/recordBatch.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { InFlight } from './inFlight.ts';
 import type { TakeCall } from './inFlight.ts';
@@ -92,6 +92,8 @@ export class PartitionCursor {
   #batchAt = 0;
   /** The offset of the current record of `#records`; -1 for none. */
   #nextInBuffer = -1;
+  /** Compaction has left no record from here to `#nextInBuffer`. */
+  #gapFrom = 0;
   #state: 'Serving' | 'Closing' | 'Ended' = 'Serving';
   #onDrained: (() => void) | null = null;
 
@@ -209,6 +211,10 @@ export class PartitionCursor {
   #load(wanted: Offset): SegmentRecord | null {
     let at = wanted;
     while (this.#nextInBuffer !== at) {
+      if (at >= this.#gapFrom && at < this.#nextInBuffer) {
+        at = this.#skipTo(at, offset(this.#nextInBuffer));
+        continue;
+      }
       this.#drop();
       const found = this.#options.readHere(at, READ_BYTES);
       switch (found.type) {
@@ -266,7 +272,7 @@ export class PartitionCursor {
   }
 
   /**
-   * Buffers the batches and seeks to `wanted`, or past its batch if that is unreadable.
+   * Buffers the batches and seeks to the first record from `wanted` on, or past an unreadable batch.
    * @returns the next offset to deliver.
    */
   #fill(bytes: Uint8Array, wanted: Offset): Offset {
@@ -277,8 +283,9 @@ export class PartitionCursor {
       this.#records = new RecordIterator(batches, 0);
       let at = this.#step();
       while (at < wanted) at = this.#step();
-      assert(at === wanted, 'A read must contain the requested offset');
-      this.#nextInBuffer = wanted;
+      if (at === Number.POSITIVE_INFINITY) return this.#skipTo(wanted, endOffsetOf(batches));
+      this.#gapFrom = wanted;
+      this.#nextInBuffer = at;
       return wanted;
     } catch (error) {
       const next = nextOffsetOf(batches, this.#batchAt);
@@ -309,6 +316,7 @@ export class PartitionCursor {
     const taken = { offset: offset(at), value };
     if (this.#released[0] === at) this.#released.shift();
     else this.#nextOffset = offset(at + 1);
+    this.#gapFrom = at + 1;
     this.#lookAhead();
     const dueMs = this.#options.clock.monotonicMs() + CONFIRM_MS_MAX;
     this.#inFlight.add(taken.offset, taker, dueMs);

@@ -2,6 +2,7 @@
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { lastingFailure } from '../../../base/lastingFailure.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
+import { inVersion } from '../../../protocol/client/codec.ts';
 import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 import type { Holder } from '../router.ts';
@@ -27,7 +28,7 @@ export async function fetchFrom(
   request: FetchRequest,
 ): Promise<readonly FetchResult[]> {
   try {
-    return (await rpc.call(address, APIS.Fetch, request, request.maxWaitMs + RESPONSE_EXTRA_MS))
+    return (await rpc.call(address, PEER_FETCH, request, request.maxWaitMs + RESPONSE_EXTRA_MS))
       .results;
   } catch (error) {
     if (!isWalrusError(error)) throw error;
@@ -56,3 +57,6 @@ export async function fetchInTurn(
 function unreadable(): WalrusError {
   return new WalrusError('REPLICA_UNKNOWN', 'No replica can be read now: try again');
 }
+
+/** The version that every release serves. Peers return batches as they are stored, in any version. */
+const PEER_FETCH = inVersion(APIS.Fetch, 0);

@@ -1,7 +1,7 @@
 /** Reads a replica of a sealed segment again, piece by piece, and verifies it. */
 import { WalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
-import { baseOffsetOf, batchSizeOf, crcOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
+import { baseOffsetOf, batchSizeOf, crcOf, spanOf } from '../../../protocol/recordBatch.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { chainDigest, formatDigest, parseDigest } from '../../storage/digest.ts';
 import type { ReadResult, Replica } from '../../storage/types.ts';
@@ -28,9 +28,9 @@ export function checkPiece(replica: Replica, segment: SegmentRecord, from: Offse
   const { bytes, nextOffset } = piece;
   const digest = parseDigest(before);
   for (let at = 0; at < bytes.length; at += batchSizeOf(bytes, at)) {
-    const [baseOffset, count] = [baseOffsetOf(bytes, at), recordsCountOf(bytes, at)];
-    chainDigest(digest, baseOffset, count, crcOf(bytes, at));
-    if (baseOffset + count !== segment.endOffset) continue;
+    const [baseOffset, span] = [baseOffsetOf(bytes, at), spanOf(bytes, at)];
+    chainDigest(digest, baseOffset, span, crcOf(bytes, at));
+    if (baseOffset + span !== segment.endOffset) continue;
     const found = formatDigest(digest);
     if (found === segment.digest) continue;
     const sealed = `it was sealed with ${segment.digest ?? 'none'}`;
