@@ -59,7 +59,7 @@ test('the level rises once every node has run a version that knows it for long e
 });
 
 test.each([
-  [MAX - 1, MAX, MAX],
+  [1, MAX, MAX],
   [MAX, MAX, 0],
 ])('a node with an earlier version, or a silent one, keeps the level: %j %j %j', (...known) => {
   const { clock, levels } = levelsOf(world(...known), 0);
