@@ -42,7 +42,7 @@ export const ANY = '*';
  * What a rule is about. Read, Write, Delete and Alter include Describe. Operate is for the cluster
  * alone: what its operators do, such as a decommission. All is every one of them.
  */
-export const OPERATIONS = [
+export const BASIC_OPERATIONS = [
   'All',
   'Read',
   'Write',
@@ -51,6 +51,17 @@ export const OPERATIONS = [
   'Alter',
   'Describe',
   'Operate',
+] as const;
+
+/**
+ * Feature level 4 adds Kafka's narrower operations. Where no rule decides DescribeConfigs or
+ * AlterConfigs, Describe or Alter does. No request needs IdempotentWrite, as on Kafka since 3.0.
+ */
+export const OPERATIONS = [
+  ...BASIC_OPERATIONS,
+  'DescribeConfigs',
+  'AlterConfigs',
+  'IdempotentWrite',
 ] as const;
 
 export type RuleOperation = (typeof OPERATIONS)[number];
@@ -121,6 +132,16 @@ function groupPatternProblem(name: string): string | null {
 export function hasPlainName({ pattern, name }: Pick<AccessRule, 'pattern' | 'name'>): boolean {
   if (pattern === 'literal' && name === ANY) return true;
   return name.length <= NAME_LENGTH_MAX && /^[A-Za-z0-9._-]+$/.test(name);
+}
+
+/** Whether releases before feature level 4 know a rule's operation. */
+export function hasBasicOperation({ operation }: Pick<AccessRule, 'operation'>): boolean {
+  return BASIC_OPERATIONS.some((each) => each === operation);
+}
+
+/** Returns the CLI's flag for an operation, without the hyphens before it: `alter-configs`. */
+export function flagOf(operation: RuleOperation): string {
+  return operation.replace(/\B[A-Z]/g, '-$&').toLowerCase();
 }
 
 /** Returns `orders`, `orders-*`, `"my app"*` or `*`. A star within quotes is part of the name. */

@@ -1734,7 +1734,7 @@ spec:
                         description: "The topic or group: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster."
                       operations:
                         type: array
-                        maxItems: 8
+                        maxItems: 11
                         x-kubernetes-list-type: atomic
                         description: "The operations to allow or deny: see docs/security.md."
                         items:
@@ -1748,6 +1748,9 @@ spec:
                             - Alter
                             - Describe
                             - Operate
+                            - DescribeConfigs
+                            - AlterConfigs
+                            - IdempotentWrite
                       effect:
                         type: string
                         enum:
@@ -1822,7 +1825,7 @@ spec:
                   description: The version of the Secret from which the password was last set.
                 appliedRules:
                   type: array
-                  maxItems: 1024
+                  maxItems: 1408
                   x-kubernetes-list-type: atomic
                   description: The ACLs that the operator has created, and deletes if they are removed from the spec.
                   items:

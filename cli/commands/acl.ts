@@ -22,6 +22,9 @@ const OPERATIONS: Readonly<Record<string, readonly [AccessRule['operation'], str
     'Describe the resource. Implied by --read, --write, --delete and --alter.',
   ],
   operate: ['Operate', 'With --cluster: maintenance operations, such as a decommission.'],
+  'describe-configs': ['DescribeConfigs', 'Only read configs; with --cluster, quotas.'],
+  'alter-configs': ['AlterConfigs', 'Only alter configs; with --cluster, also quotas.'],
+  'idempotent-write': ['IdempotentWrite', 'Accepted as on Kafka. No request needs it.'],
   all: ['All', 'All operations.'],
 };
 

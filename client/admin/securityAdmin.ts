@@ -1,7 +1,9 @@
 /** Admin calls for users, ACLs and quotas. `Admin` documents them. */
 import type { AccessRule } from '../../base/access.ts';
 import { STRING, checkArgument } from '../../base/arguments.ts';
+import { isWalrusError } from '../../base/errors.ts';
 import { APIS } from '../../protocol/client/apis.ts';
+import { inVersion } from '../../protocol/client/codec.ts';
 import { aclsToSend, userToSend } from './access.ts';
 import type { AclChanges, NewUser } from './access.ts';
 import { userQuotas, quotasToSend } from './quotas.ts';
@@ -29,7 +31,12 @@ export class SecurityAdmin {
   }
 
   async listAcls(): Promise<readonly AccessRule[]> {
-    return (await this.#requests.callNew(APIS.ListRules, {})).rules;
+    try {
+      return (await this.#requests.call(APIS.ListRules, {})).rules;
+    } catch (error) {
+      if (!isWalrusError(error, 'UNSUPPORTED_VERSION', 'UNKNOWN_COMMAND')) throw error;
+    }
+    return (await this.#requests.callNew(inVersion(APIS.ListRules, 0), {})).rules;
   }
 
   async alterAcls(changes: AclChanges): Promise<void> {

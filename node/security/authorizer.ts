@@ -2,7 +2,7 @@
  * Decides what a client may do, for all protocols. Requests are checked on the node to which the
  * client is connected; a node that they are forwarded to trusts it.
  */
-import { ANY, hasPlainName, ruleProblem } from '../../base/access.ts';
+import { ANY, flagOf, hasPlainName, ruleProblem } from '../../base/access.ts';
 import type { Access } from '../../base/access.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream } from '../../base/network.ts';
@@ -145,7 +145,7 @@ function rulesFor(user: string, needs: Needs): string {
 /** null if no command allows exactly this. */
 function flagsFor(need: Access): string | null {
   const { operation, resource, name } = need;
-  const flag = `--${operation.toLowerCase()}`;
+  const flag = `--${flagOf(operation)}`;
   if (resource === 'cluster') return `${flag} --cluster`;
   const rule = { ...need, principal: ANY, pattern: 'literal', effect: 'allow' } as const;
   if (name === ANY || ruleProblem(rule) !== null) return null;

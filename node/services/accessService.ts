@@ -103,12 +103,16 @@ export class AccessService extends Service {
   }
 
   async quotas(principal: Principal): Promise<ListUserLimitsResponse> {
-    this.guard.authorize(principal, 'ListUserLimits', DESCRIBE);
+    this.guard.authorize(principal, 'ListUserLimits', [onCluster('DescribeConfigs')]);
     return await this.backend.access.listUserLimits();
   }
 
   quotaEditor(principal: Principal): { alter(request: AlterUserLimitsRequest): Promise<void> } {
-    const audited = this.guard.authorizeChange(principal, 'AlterUserLimits', ALTER);
+    const audited = this.guard.authorizeChange(
+      principal,
+      'AlterUserLimits',
+      onCluster('AlterConfigs'),
+    );
     return {
       alter: (request) =>
         audited(

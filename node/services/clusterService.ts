@@ -1,4 +1,5 @@
 /** Describing and operating the cluster. */
+import type { NodeId } from '../../base/units.ts';
 import type { UpgradeStatus } from '../../protocol/admin/types.ts';
 import type { DecommissionNodeRequest } from '../../protocol/client/decommissionNode.ts';
 import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
@@ -66,6 +67,12 @@ export class ClusterService extends Service {
       quorum: () => nodes.quorum(),
       diskUsage: (topics) => diskUsage(this.backend, topics),
     };
+  }
+
+  /** Lists the brokers as owners of configs. */
+  configurableNodes(principal: Principal): readonly NodeId[] {
+    this.guard.authorize(principal, 'DescribeCluster', [onCluster('DescribeConfigs')]);
+    return [...this.backend.router.metadata.nodes.keys()];
   }
 
   editor(principal: Principal): ClusterEditor {

@@ -16,11 +16,11 @@ import type { GroupDescription } from '../coordinators/groups/group.ts';
 import { checkGroupLevel } from '../coordinators/groups/groupLevel.ts';
 import type { PartitionName } from '../log/router.ts';
 import type { Audited } from '../security/guard.ts';
-import { onGroup } from '../security/guard.ts';
+import { onCluster, onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { checkLevel } from '../state/featureLevel.ts';
 import { groupRecordOf, hasGroup } from '../state/groupQueries.ts';
-import type { Metadata } from '../state/types.ts';
+import type { GroupPositions } from '../state/types.ts';
 import { subscribedTopics } from './admin/subscriptions.ts';
 import { Service } from './service.ts';
 
@@ -32,6 +32,9 @@ export interface ListedGroup extends Pick<GroupDescription, 'state' | 'protocolT
   readonly name: string;
 }
 
+/** The committed offsets of a group in one topic, by partition. */
+export type TopicOffsets = NonNullable<ReturnType<GroupPositions['get']>>;
+
 /** What Describe on one group allows. */
 export interface GroupView {
   /** @throws {WalrusError} FEATURE_UNAVAILABLE */
@@ -41,8 +44,13 @@ export interface GroupView {
    * @throws {WalrusError} NOT_LEADER except on the coordinator.
    */
   members(): Promise<GroupDescription | null>;
-  /** The committed offsets by topic and partition. Every node has them. */
-  offsets(): Promise<ReturnType<Metadata['groups']['get']>>;
+  /**
+   * The committed offsets by topic and partition. Every node has them.
+   * @param topics - Each one needs Describe. null for all that the principal may describe.
+   */
+  offsets(
+    topics: readonly string[] | null,
+  ): Promise<ReadonlyMap<string, TopicOffsets | WalrusError>>;
 }
 
 export class GroupService extends Service {
@@ -77,22 +85,43 @@ export class GroupService extends Service {
     return listed;
   }
 
-  #visible(principal: Principal, groups: readonly string[]): string[] {
+  #visible(principal: Principal, groups: readonly string[]): readonly string[] {
+    if (this.guard.permits(principal, onCluster('Describe'))) return groups;
     return groups.filter((name) => this.guard.permits(principal, onGroup('Describe', name)));
   }
 
-  /** Describes a group's members and lag. */
+  /** Keeps the entries about topics that the principal may describe. */
+  #describable<Entry extends { readonly topic: string }>(
+    principal: Principal,
+    entries: readonly Entry[],
+  ): Entry[] {
+    return entries.filter(({ topic }) => this.guard.permits(principal, onTopic('Describe', topic)));
+  }
+
+  /** Describes a group's members and lag, in the topics that the principal may describe. */
   async describe(principal: Principal, group: string): Promise<DescribeGroupResponse> {
     this.guard.authorize(principal, 'DescribeGroup', [onGroup('Describe', group)]);
-    return await this.backend.lag.describe(group);
+    const { positions, members } = await this.backend.lag.describe(group);
+    return {
+      positions: this.#describable(principal, positions),
+      members: members?.map((each) => ({
+        ...each,
+        reads: this.#describable(principal, each.reads),
+      })),
+    };
   }
 
   async offsets(
     principal: Principal,
     request: FetchPositionsRequest,
   ): Promise<FetchPositionsResponse> {
-    this.guard.authorize(principal, 'FetchPositions', [onGroup('Describe', request.group)]);
-    return await this.backend.committed.fetch(request);
+    const topics = onTopics('Describe', request.partitions ?? []);
+    this.guard.authorize(principal, 'FetchPositions', [
+      onGroup('Describe', request.group),
+      ...topics,
+    ]);
+    const response = await this.backend.committed.fetch(request);
+    return { ...response, positions: this.#describable(principal, response.positions) };
   }
 
   /** Opens a group for describing. It need not exist. */
@@ -108,11 +137,27 @@ export class GroupService extends Service {
         return { nodeId: node.nodeId, address: describe.addressOf(node, principal.listener) };
       },
       members: () => this.#load(group),
-      async offsets() {
-        await router.barrier();
-        return router.metadata.groups.get(group);
-      },
+      offsets: (topics) => this.#offsetsIn(principal, group, topics),
     };
+  }
+
+  async #offsetsIn(
+    principal: Principal,
+    group: string,
+    wanted: readonly string[] | null,
+  ): ReturnType<GroupView['offsets']> {
+    const { router } = this.backend;
+    await router.barrier();
+    const committed = router.metadata.groups.get(group);
+    const mayDescribe = (topic: string): boolean =>
+      this.guard.permits(principal, onTopic('Describe', topic));
+    const topics = wanted ?? [...(committed?.keys() ?? [])].filter(mayDescribe);
+    return new Map(
+      topics.map((topic) => {
+        const denial = this.guard.denial(principal, 'FetchPositions', [onTopic('Describe', topic)]);
+        return [topic, denial ?? committed?.get(topic) ?? new Map()];
+      }),
+    );
   }
 
   /** Deletes a group. If it has members, only its committed offsets are deleted. */
@@ -132,14 +177,15 @@ export class GroupService extends Service {
   }
 
   /**
-   * Deletes committed offsets in topics that no member subscribes to, on the coordinator.
+   * Deletes committed offsets in topics that no member subscribes to, on the coordinator. Each topic
+   * needs Read.
    * @returns the outcome for each partition.
    */
   async deleteOffsets(
     principal: Principal,
     group: string,
     partitions: readonly PartitionName[],
-  ): Promise<readonly ('deleted' | 'unknown' | 'subscribed')[]> {
+  ): Promise<readonly ('deleted' | 'unknown' | 'subscribed' | WalrusError)[]> {
     const { coordinator, router } = this.backend;
     return await this.#deletion(
       principal,
@@ -149,6 +195,8 @@ export class GroupService extends Service {
       if (found.state !== 'Empty' && found.protocolType !== 'consumer') throw notEmpty(group);
       const isSubscribed = subscribedTopics(found);
       const outcomes = partitions.map((name) => {
+        const denial = this.guard.denial(principal, 'DeleteGroup', [onTopic('Read', name.topic)]);
+        if (denial !== null) return denial;
         if (!router.knowsPartition(name)) return 'unknown';
         return isSubscribed(name.topic) ? 'subscribed' : 'deleted';
       });

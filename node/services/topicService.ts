@@ -1,4 +1,5 @@
 /** Describing, creating, altering and deleting topics. */
+import type { Access, Operation } from '../../base/access.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import { offset } from '../../base/units.ts';
@@ -33,14 +34,11 @@ export interface TopicCreator {
   create(spec: TopicSpec): Promise<CreateTopicResponse>;
 }
 
-/** What Alter on one topic allows, or on the cluster for its topic defaults. */
-export interface TopicEditor {
+/** Changes one topic, or the cluster's topic defaults. */
+export interface TopicEditor<Change> {
   /** The topic after all changes so far; null for the cluster's defaults. */
   current(): Promise<TopicRecord | null>;
-  alter(
-    change: Omit<AlterTopicRequest, 'name'>,
-    options?: { readonly isOnlyChecked: boolean },
-  ): Promise<void>;
+  alter(change: Change, options?: { readonly isOnlyChecked: boolean }): Promise<void>;
 }
 
 export class TopicService extends Service {
@@ -79,14 +77,14 @@ export class TopicService extends Service {
     principal: Principal,
     request: DescribeSettingsRequest,
   ): Promise<DescribeSettingsResponse> {
-    const needs = request.topic === undefined ? [] : [onTopic('Describe', request.topic)];
+    const needs = request.topic === undefined ? [] : [onTopic('DescribeConfigs', request.topic)];
     this.guard.authorize(principal, 'DescribeSettings', needs);
     return await this.backend.describe.settings(request);
   }
 
   /** Returns the configs that are set on the topic itself. */
   async overrides(principal: Principal, name: string): Promise<TopicSettings> {
-    this.guard.authorize(principal, 'DescribeSettings', [onTopic('Describe', name)]);
+    this.guard.authorize(principal, 'DescribeSettings', [onTopic('DescribeConfigs', name)]);
     checkTopicName(name);
     return (await this.backend.router.findTopic(name)).settings;
   }
@@ -110,9 +108,37 @@ export class TopicService extends Service {
     };
   }
 
+  /** Changes configs, adds partitions, or both. */
+  async alter(principal: Principal, request: AlterTopicRequest): Promise<void> {
+    const { name, changes, partitions } = request;
+    if (partitions !== undefined && Object.keys(changes).length > 0) {
+      this.guard.authorize(principal, 'AlterTopic', [onTopicOrCluster('AlterConfigs', name)]);
+    }
+    const operation = partitions === undefined ? 'AlterConfigs' : 'Alter';
+    await this.#editor(principal, name, operation).alter(request);
+  }
+
   /** @param name - undefined for the cluster's defaults. */
-  editor(principal: Principal, name: string | undefined): TopicEditor {
-    const access = name === undefined ? onCluster('Alter') : onTopic('Alter', name);
+  configEditor(
+    principal: Principal,
+    name: string | undefined,
+  ): TopicEditor<Pick<AlterTopicRequest, 'changes'>> {
+    return this.#editor(principal, name, 'AlterConfigs');
+  }
+
+  partitionEditor(
+    principal: Principal,
+    name: string,
+  ): TopicEditor<{ readonly partitions: number }> {
+    return this.#editor(principal, name, 'Alter');
+  }
+
+  #editor(
+    principal: Principal,
+    name: string | undefined,
+    operation: Operation,
+  ): TopicEditor<Partial<AlterTopicRequest>> {
+    const access = onTopicOrCluster(operation, name);
     const audited = this.guard.authorizeChange(principal, 'AlterTopic', access);
     const { router, topics } = this.backend;
     return {
@@ -120,7 +146,8 @@ export class TopicService extends Service {
         await router.barrier();
         return name === undefined ? null : await router.findTopic(name);
       },
-      alter: (change, options) => audited(() => topics.alter({ ...change, name }, options)),
+      alter: (change, options) =>
+        audited(() => topics.alter({ changes: {}, ...change, name }, options)),
     };
   }
 
@@ -153,4 +180,8 @@ export class TopicService extends Service {
       return await deletion.delete({ topic, partition, beforeOffset: offset(at) });
     });
   }
+}
+
+function onTopicOrCluster(operation: Operation, name: string | undefined): Access {
+  return name === undefined ? onCluster(operation) : onTopic(operation, name);
 }

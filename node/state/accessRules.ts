@@ -4,7 +4,7 @@
  * however many rules there are. There is no other list of the rules.
  */
 import { ANY, OPERATIONS, RESOURCES } from '../../base/access.ts';
-import type { Access, AccessRule, Resource, RuleOperation } from '../../base/access.ts';
+import type { Access, AccessRule, Operation, Resource, RuleOperation } from '../../base/access.ts';
 import type { LogIndex } from '../../base/units.ts';
 
 /** The operations that rules with the same principal, resource and name allow and deny. */
@@ -40,7 +40,21 @@ const DENYING = bitsByOperation((operation) => ['All', operation]);
 const ALLOWING = {
   ...DENYING,
   Describe: bitsOf(['All', 'Describe', 'Read', 'Write', 'Delete', 'Alter']),
+  DescribeConfigs: bitsOf(['DescribeConfigs', 'AlterConfigs']),
+  AlterConfigs: bitOf('AlterConfigs'),
 };
+/** The wider operation that decides when no rule names the narrower one. */
+const FALLBACKS: Readonly<Partial<Record<Operation, Operation>>> = {
+  DescribeConfigs: 'Describe',
+  AlterConfigs: 'Alter',
+};
+
+function isAllowedBy(found: Effects, operation: Operation): boolean {
+  if ((found.deny & DENYING[operation]) !== 0) return false;
+  if ((found.allow & ALLOWING[operation]) !== 0) return true;
+  const wider = FALLBACKS[operation];
+  return wider !== undefined && isAllowedBy(found, wider);
+}
 
 export class AccessRules {
   readonly #grants: Readonly<Record<Resource, Map<string, Grants>>> = {
@@ -100,7 +114,7 @@ export class AccessRules {
     const found: Effects = { allow: 0, deny: 0 };
     collect(found, this.#grants[resource].get(principal), name);
     collect(found, this.#grants[resource].get(ANY), name);
-    return (found.deny & DENYING[operation]) === 0 && (found.allow & ALLOWING[operation]) !== 0;
+    return isAllowedBy(found, operation);
   }
 
   /** Every rule, in an order that means nothing. */

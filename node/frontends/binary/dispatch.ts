@@ -54,8 +54,7 @@ const HANDLERS: Handlers = {
     services.topics.settings(principal, request),
   CreateTopic: (request, { services, principal }) =>
     services.topics.creator(principal, request.name).create(request),
-  AlterTopic: (request, { services, principal }) =>
-    services.topics.editor(principal, request.name).alter(request),
+  AlterTopic: (request, { services, principal }) => services.topics.alter(principal, request),
   DeleteTopic: ({ name }, { services, principal }) =>
     services.topics.delete(principal, name).then(() => EMPTY),
   DeleteRecords: (request, { services, principal }) =>

@@ -3,22 +3,12 @@ import type { Operation, Resource } from '../../../base/access.ts';
 import { OPERATION_CODES } from './aclRules.ts';
 import type { KafkaCall } from './call.ts';
 
-/** Kafka's code of an operation, and what it needs here; null if it needs nothing. */
-type Reported = readonly [code: number, needs: Operation | null];
+const CONFIGS = ['DescribeConfigs', 'AlterConfigs'] as const;
 
-const DESCRIBE_CONFIGS: Reported = [10, 'Describe'];
-const ALTER_CONFIGS: Reported = [11, 'Alter'];
-const IDEMPOTENT_WRITE: Reported = [12, null];
-
-function reported(...operations: readonly Operation[]): Reported[] {
-  const own = operations.map((operation): Reported => [OPERATION_CODES[operation], operation]);
-  return [...own, DESCRIBE_CONFIGS, ALTER_CONFIGS];
-}
-
-const REPORTED: Readonly<Record<Resource, readonly Reported[]>> = {
-  topic: reported('Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe'),
-  group: reported('Read', 'Delete', 'Describe'),
-  cluster: [...reported('Create', 'Alter', 'Describe', 'Operate'), IDEMPOTENT_WRITE],
+const REPORTED: Readonly<Record<Resource, readonly Operation[]>> = {
+  topic: ['Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', ...CONFIGS],
+  group: ['Read', 'Delete', 'Describe', ...CONFIGS],
+  cluster: ['Create', 'Alter', 'Describe', 'Operate', 'IdempotentWrite', ...CONFIGS],
 };
 
 /**
@@ -37,6 +27,6 @@ export function authorizedOperations(
 export function operationBits(resource: Resource, operations: readonly string[]): number {
   if (!operations.includes('Describe')) return 0;
   return REPORTED[resource]
-    .filter(([, operation]) => operation === null || operations.includes(operation))
-    .reduce((bits, [code]) => bits | (1 << code), 0);
+    .filter((operation) => operations.includes(operation))
+    .reduce((bits, operation) => bits | (1 << OPERATION_CODES[operation]), 0);
 }

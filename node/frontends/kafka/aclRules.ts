@@ -45,6 +45,9 @@ export const OPERATION_CODES = {
   Describe: 8,
   /** Kafka's ClusterAction: what only brokers do there. */
   Operate: 9,
+  DescribeConfigs: 10,
+  AlterConfigs: 11,
+  IdempotentWrite: 12,
 } as const;
 
 /** Why there are no ACLs for them here, by Kafka's number. */
@@ -54,9 +57,6 @@ const MISSING_RESOURCES: Readonly<Record<number, string>> = {
   7: 'there are no ACLs for users: managing them needs Alter on the cluster',
 };
 const MISSING_OPERATIONS: Readonly<Record<number, string>> = {
-  10: 'there is no operation DescribeConfigs: Describe includes it, so name that instead',
-  11: 'there is no operation AlterConfigs: Alter includes it, but on the cluster also allows changing users and ACLs',
-  12: 'there is no operation IdempotentWrite: Write on a topic is enough, so leave out --idempotent',
   13: 'there is no operation CreateTokens, because nodes have no delegation tokens',
   14: 'there is no operation DescribeTokens, because nodes have no delegation tokens',
   15: 'there is no operation TwoPhaseCommit, because nodes have no transactions',

@@ -116,7 +116,7 @@ test.each([
   [{ host: '10.0.0.1' }, 'ACLs apply to all hosts, not to 10.0.0.1 alone'],
   [{ resourceType: 5 }, 'nodes have no transactions'],
   [{ resourceType: 99 }, 'there is no resource type 99'],
-  [{ operation: 12 }, 'there is no operation IdempotentWrite: Write on a topic is enough'],
+  [{ operation: 13 }, 'CreateTokens'],
   [{ operation: 99 }, 'there is no operation 99'],
   [{ operation: 9 }, 'Operate applies only to the cluster'],
   [{ resourcePatternType: 1 }, 'the pattern type must be LITERAL or PREFIXED'],

@@ -52,7 +52,7 @@ async function alter(
     async serve(resource) {
       const { resourceType, resourceName: name, configs } = resource;
       const owner = ownerOf(resource);
-      const editor = topics.editor(call.principal, owner === 'topic' ? name : undefined);
+      const editor = topics.configEditor(call.principal, owner === 'topic' ? name : undefined);
       checkAlteration(resource, owner);
       if (owner === 'topic') checkTopicName(name);
       // A node has no dynamic configs of its own to delete.

@@ -13,7 +13,7 @@ export async function listConfigResources(
   call: KafkaCall,
 ): Promise<ResponseOf<typeof api>> {
   return await orFailure(call, () => {
-    const { nodes } = call.services.cluster.view(call.principal).raft();
+    const nodeIds = call.services.cluster.configurableNodes(call.principal);
     if (resourceTypes.some((type) => !ALL_TYPES.includes(type)))
       return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
     const defaults = call.version === 0 ? [RESOURCE.CLIENT_METRICS] : ALL_TYPES;
@@ -21,7 +21,7 @@ export async function listConfigResources(
     const visible = call.services.topics.list(call.principal).map(({ name }) => name);
     const resources = [
       ...visible.map((resourceName) => ({ resourceName, resourceType: RESOURCE.TOPIC })),
-      ...[...nodes.keys()].map((id) => ({
+      ...nodeIds.map((id) => ({
         resourceName: String(id),
         resourceType: RESOURCE.BROKER,
       })),

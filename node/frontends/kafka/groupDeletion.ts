@@ -4,7 +4,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { deleteGroups as deleteApi } from '../../../protocol/kafka/messages/deleteGroups.ts';
 import type { offsetDelete as offsetDeleteApi } from '../../../protocol/kafka/messages/offsetDelete.ts';
 import type { KafkaCall } from './call.ts';
-import { inGroup, withCodes } from './groupCall.ts';
+import { groupFailureOf, inGroup, withCodes } from './groupCall.ts';
 
 const K = KAFKA_ERROR;
 const OUTCOME_CODES = {
@@ -42,7 +42,9 @@ export async function offsetDelete(
     return {
       topics: withCodes(
         topics,
-        outcomes.map((outcome) => OUTCOME_CODES[outcome]),
+        outcomes.map((each) =>
+          typeof each === 'string' ? OUTCOME_CODES[each] : groupFailureOf(call, each),
+        ),
       ),
     };
   });

@@ -1,4 +1,5 @@
 /** OffsetCommit and OffsetFetch. All protocols share a group's committed offsets. */
+import { assertDefined } from '../../../base/assert.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
@@ -79,34 +80,40 @@ function failedGroup(
   wanted: WantedTopics | null,
   errorCode: number,
 ): FetchedGroup {
-  const topics = (wanted ?? []).map(({ name, partitionIndexes }) => ({
-    name,
-    partitions: partitionIndexes.map((partitionIndex) => ({
-      ...{ partitionIndex, committedOffset: NO_OFFSET, errorCode },
-    })),
-  }));
+  const topics = (wanted ?? []).map((each) =>
+    failedTopic(each.name, each.partitionIndexes, errorCode),
+  );
   return { groupId, topics, errorCode };
 }
 
-async function offsetsOf(
-  group: string,
-  wanted: WantedTopics | null,
-  { services, principal }: KafkaCall,
-) {
-  const committed = await services.groups.view(principal, group).offsets();
-  const topics =
-    wanted ??
-    [...(committed ?? [])].map(([name, all]) => ({ name, partitionIndexes: [...all.keys()] }));
-  return topics.map(({ name, partitionIndexes }) => ({
-    name,
-    partitions: partitionIndexes.map((partitionIndex) => {
-      const found = committed?.get(name)?.get(partitionIndex);
+async function offsetsOf(group: string, wanted: WantedTopics | null, call: KafkaCall) {
+  const view = call.services.groups.view(call.principal, group);
+  const committed = await view.offsets(wanted?.map(({ name }) => name) ?? null);
+  const topics = wanted ?? [...committed.keys()].map((name) => ({ name, partitionIndexes: null }));
+  return topics.map(({ name, partitionIndexes }) => {
+    const offsets = assertDefined(committed.get(name), 'Each topic has a result');
+    if (isWalrusError(offsets)) {
+      // Clients take an error of one partition as final.
+      if (offsets.retriable) throw offsets;
+      return failedTopic(name, partitionIndexes ?? [], groupFailureOf(call, offsets));
+    }
+    const partitions = (partitionIndexes ?? [...offsets.keys()]).map((partitionIndex) => {
+      const found = offsets.get(partitionIndex);
       return {
         partitionIndex,
         committedOffset: found?.rawOffset ?? NO_OFFSET,
         committedLeaderEpoch: found?.leaderEpoch ?? -1,
         metadata: found?.text ?? '',
       };
-    }),
-  }));
+    });
+    return { name, partitions };
+  });
+}
+
+function failedTopic(name: string, partitionIndexes: readonly number[], errorCode: number) {
+  const failure = { committedOffset: NO_OFFSET, errorCode };
+  return {
+    name,
+    partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...failure })),
+  };
 }

@@ -27,14 +27,14 @@ export async function createPartitions(
   const results = await eachOnce(topics, call, {
     keyOf: ({ name }) => name,
     async serve({ name, count, assignments }): Promise<Created> {
-      const editor = services.topics.editor(principal, name);
+      const editor = services.topics.partitionEditor(principal, name);
       const { partitions, replication } = assertDefined(await editor.current(), 'It is a topic');
       checkPartitions(name, count, partitions.length);
       if (assignments !== null && assignments.length !== count - partitions.length) {
         throw invalidAssignment('it must have one entry for each new partition');
       }
       checkAssignments(services.node.metadata, assignments ?? [], replication.replicas);
-      await editor.alter({ partitions: count, changes: {} }, { isOnlyChecked: validateOnly });
+      await editor.alter({ partitions: count }, { isOnlyChecked: validateOnly });
       return { name };
     },
     failed: ({ name }, failure) => ({ name, ...failure }),

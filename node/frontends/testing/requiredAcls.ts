@@ -41,10 +41,13 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
 
   CreateTopic: ({ name }) => [on('topic', 'Create', name)],
   DeleteTopic: ({ name }) => [on('topic', 'Delete', name)],
-  AlterTopic: ({ name }) => (name === undefined ? ALTER_CLUSTER : [on('topic', 'Alter', name)]),
+  AlterTopic: ({ name, partitions }) => {
+    const operation = partitions === undefined ? 'AlterConfigs' : 'Alter';
+    return name === undefined ? cluster(operation) : [on('topic', operation, name)];
+  },
   DescribeTopic: ({ topic }) => [on('topic', 'Describe', topic)],
   DescribeSettings: ({ topic }) =>
-    topic === undefined ? NOTHING : [on('topic', 'Describe', topic)],
+    topic === undefined ? NOTHING : [on('topic', 'DescribeConfigs', topic)],
   AwaitTopic: ({ topic }) => [on('topic', 'Describe', topic)],
   ListOffsets: ({ topic }) => [on('topic', 'Describe', topic)],
   Produce: ({ topic }) => [on('topic', 'Write', topic)],
@@ -59,7 +62,10 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   JoinGroup: ({ group, topics: wanted }) => [on('group', 'Read', group), ...topics('Read', wanted)],
   Heartbeat: ({ group, positions }) => [on('group', 'Read', group), ...topics('Read', positions)],
   LeaveGroup: ({ group }) => [on('group', 'Read', group)],
-  FetchPositions: ({ group }) => [on('group', 'Describe', group)],
+  FetchPositions: ({ group, partitions = [] }) => [
+    on('group', 'Describe', group),
+    ...topics('Describe', partitions),
+  ],
   DescribeGroup: ({ group }) => [on('group', 'Describe', group)],
   DeleteGroup: ({ group }) => [on('group', 'Delete', group)],
 
@@ -68,12 +74,12 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   VerifySegment: () => DESCRIBE_CLUSTER,
   ListUsers: () => DESCRIBE_CLUSTER,
   ListRules: () => DESCRIBE_CLUSTER,
-  ListUserLimits: () => DESCRIBE_CLUSTER,
+  ListUserLimits: () => cluster('DescribeConfigs'),
   // Who may do this can make anybody everything.
   PutUser: () => ALTER_CLUSTER,
   DeleteUser: () => ALTER_CLUSTER,
   AlterRules: () => ALTER_CLUSTER,
-  AlterUserLimits: () => ALTER_CLUSTER,
+  AlterUserLimits: () => cluster('AlterConfigs'),
   SealUnclean: () => OPERATE_CLUSTER,
   MarkDiskLost: () => OPERATE_CLUSTER,
   TransferLeadership: () => OPERATE_CLUSTER,

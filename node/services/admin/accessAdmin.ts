@@ -11,6 +11,7 @@ import type { ListUsersResponse } from '../../../protocol/client/listUsers.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { sortedRules } from '../../state/accessRules.ts';
 import type { Command } from '../../state/commands.ts';
+import { checkOperations } from '../../state/handlers/alterRules.ts';
 
 /** New verifiers of a user. NO_VERIFIER deletes one; a mechanism that is left out keeps its own. */
 export type CredentialChanges = Partial<Omit<UserRecord, 'name'>>;
@@ -67,7 +68,11 @@ export class AccessAdmin {
 
   /** @throws {WalrusError} TOO_LARGE, and as `putUser` */
   async alterRules({ remove, add }: AlterRulesRequest): Promise<void> {
-    await this.#change((unchangedSince) => ({ type: 'AlterRules', remove, add, unchangedSince }));
+    await this.#change((unchangedSince) => {
+      const refusal = checkOperations([...remove, ...add], this.#metadata.metadata.featureLevel);
+      if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
+      return { type: 'AlterRules', remove, add, unchangedSince };
+    });
   }
 
   async listRules(): Promise<ListRulesResponse> {

@@ -1,5 +1,5 @@
 /** AlterRules: removes and adds ACLs in one step, so that nobody sees a part of it. */
-import { hasPlainName, ruleProblem } from '../../../base/access.ts';
+import { hasBasicOperation, hasPlainName, ruleProblem } from '../../../base/access.ts';
 import type { AccessRule } from '../../../base/access.ts';
 import { ruleKey } from '../accessRules.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
@@ -10,13 +10,28 @@ import type { Refusal } from '../result.ts';
 
 /** From this feature level on, the group id in a rule may be any text. */
 const ANY_GROUP_ID_LEVEL = 3;
+/** From this feature level on, a rule may have any operation. */
+const ANY_OPERATION_LEVEL = 4;
+
+/** Also checked before a command is proposed, because earlier releases could not decode it. */
+export function checkOperations(
+  rules: readonly AccessRule[],
+  featureLevel: number,
+): Refusal | null {
+  const rule = rules.find((each) => !hasBasicOperation(each));
+  if (rule === undefined || featureLevel >= ANY_OPERATION_LEVEL) return null;
+  const needs = `needs feature level ${ANY_OPERATION_LEVEL} (\`walrus cluster upgrade\`)`;
+  return refuse('FEATURE_UNAVAILABLE', `An ACL for ${rule.operation} ${needs}`);
+}
 
 /** Does nothing if the rules are so already. */
 export function alterRules(
   state: MutableMetadata,
   { remove, add, unchangedSince }: CommandOf<'AlterRules'>,
 ): ApplyResult {
-  const refusal = checkRules([...remove, ...add], state.featureLevel);
+  const rules = [...remove, ...add];
+  const refusal =
+    checkRules(rules, state.featureLevel) ?? checkOperations(rules, state.featureLevel);
   if (refusal !== null) return refusal;
   const kept = new Set(add.map(ruleKey));
   const gone = remove.filter((rule) => state.rules.has(rule) && !kept.has(ruleKey(rule)));

@@ -19,5 +19,13 @@ export function naiveAnswer(
   const isIncluded = (rule: AccessRule): boolean =>
     ['All', operation].includes(rule.operation) ||
     (operation === 'Describe' && includes.includes(rule.operation));
-  return !isDenied && matching.some((rule) => rule.effect === 'allow' && isIncluded(rule));
+  const allowed = matching.filter((rule) => rule.effect === 'allow');
+  if (isDenied) return false;
+  if (operation !== 'DescribeConfigs' && operation !== 'AlterConfigs')
+    return allowed.some(isIncluded);
+  const wider = operation === 'AlterConfigs' ? 'Alter' : 'Describe';
+  return (
+    allowed.some((rule) => [operation, 'AlterConfigs'].includes(rule.operation)) ||
+    naiveAnswer(rules, principal, { operation: wider, resource, name })
+  );
 }

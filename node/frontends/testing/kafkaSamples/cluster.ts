@@ -30,5 +30,5 @@ export const CLUSTER_SAMPLES: KafkaSamples = {
     request: { topicPartitions: [{ topic: 'orders', partitions: [0] }] },
     needs: ALTER,
   },
-  ListConfigResources: { request: {}, needs: DESCRIBE },
+  ListConfigResources: { request: {}, needs: [{ ...DESCRIBE[0], operation: 'DescribeConfigs' }] },
 };

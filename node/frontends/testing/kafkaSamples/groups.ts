@@ -9,7 +9,7 @@ export const GROUP_SAMPLES: KafkaSamples = {
   },
   OffsetFetch: {
     request: { groupId: 'readers', topics: [{ name: 'orders', partitionIndexes: [0] }] },
-    needs: onReaders('Describe'),
+    needs: [...onReaders('Describe'), ...onOrders('Describe')],
   },
   FindCoordinator: { request: { key: 'readers' }, needs: onReaders('Describe') },
   JoinGroup: {

@@ -21,11 +21,11 @@ export const SECURITY_SAMPLES: KafkaSamples = {
   },
   DescribeClientQuotas: {
     request: {},
-    needs: [{ operation: 'Describe', resource: 'cluster', name: '' }],
+    needs: [{ operation: 'DescribeConfigs', resource: 'cluster', name: '' }],
   },
   AlterClientQuotas: {
     request: { entries: [{ entity: [{ entityType: 'user', entityName: 'carl' }] }] },
-    needs: [{ operation: 'Alter', resource: 'cluster', name: '' }],
+    needs: [{ operation: 'AlterConfigs', resource: 'cluster', name: '' }],
   },
   DescribeUserScramCredentials: {
     request: {},

@@ -17,11 +17,11 @@ export const TOPIC_SAMPLES: KafkaSamples = {
   },
   DescribeConfigs: {
     request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
-    needs: onOrders('Describe'),
+    needs: onOrders('DescribeConfigs'),
   },
   AlterConfigs: {
     request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
-    needs: onOrders('Alter'),
+    needs: onOrders('AlterConfigs'),
   },
   CreatePartitions: {
     request: { topics: [{ name: 'orders', count: 1 }] },
@@ -29,6 +29,6 @@ export const TOPIC_SAMPLES: KafkaSamples = {
   },
   IncrementalAlterConfigs: {
     request: { resources: [{ resourceType: 2, resourceName: 'orders' }] },
-    needs: onOrders('Alter'),
+    needs: onOrders('AlterConfigs'),
   },
 };

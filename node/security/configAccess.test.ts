@@ -1,0 +1,57 @@
+/** The operations that feature level 4 adds to ACLs. */
+import { expect, test } from '@jest/globals';
+import type { AccessRule, RuleOperation } from '../../base/access.ts';
+import { logIndex } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import { inVersion } from '../../protocol/client/codec.ts';
+import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { AccessRules } from '../state/accessRules.ts';
+import { onTopic } from './guard.ts';
+
+function ruleOf(operation: RuleOperation, effect: AccessRule['effect'] = 'allow'): AccessRule {
+  const orders = { resource: 'topic', pattern: 'literal', name: 'orders' } as const;
+  return { principal: 'ann', ...orders, operation, effect };
+}
+
+test.each<[RuleOperation, RuleOperation | null, string]>([
+  ['DescribeConfigs', null, 'DescribeConfigs'],
+  ['AlterConfigs', null, 'DescribeConfigs AlterConfigs'],
+  ['AlterConfigs', 'Alter', 'DescribeConfigs AlterConfigs'],
+  ['Read', null, 'Describe DescribeConfigs'],
+  ['Read', 'DescribeConfigs', 'Describe'],
+  ['Alter', 'AlterConfigs', 'Describe Alter DescribeConfigs'],
+  // As in earlier releases.
+  ['All', 'Alter', 'Describe DescribeConfigs'],
+  ['All', 'Describe', 'Alter AlterConfigs'],
+])('allowing %s and denying %s permits %s', (allowed, denied, expected) => {
+  const rules = new AccessRules();
+  rules.add(ruleOf(allowed), logIndex(1));
+  if (denied !== null) rules.add(ruleOf(denied, 'deny'), logIndex(1));
+  const permitted = (['Describe', 'Alter', 'DescribeConfigs', 'AlterConfigs'] as const).filter(
+    (operation) => rules.allows('ann', onTopic(operation, 'orders')),
+  );
+  expect(permitted.join(' ')).toBe(expected);
+});
+
+test('AlterConfigs does not add partitions', async () => {
+  const node = await new SecuredNode('on').start();
+  node.allow('ann', [onTopic('AlterConfigs', 'orders')]);
+  const request = { name: 'orders', changes: {}, partitions: 2 };
+  const outcome = await node.outcome(node.binary('ann'), { name: 'AlterTopic', request });
+  expect(outcome).toBe('NOT_AUTHORIZED');
+});
+
+test('earlier releases see neither such a command nor such an ACL', async () => {
+  const node = await new SecuredNode('on').start();
+  const add = [ruleOf('DescribeConfigs'), ruleOf('Read')];
+  await node.wait(node.admin.alterRules({ add, remove: [] }));
+  const list = async (version: number) =>
+    (await node.wait(node.binary('root').call(inVersion(APIS.ListRules, version), {}))).rules;
+  expect([await list(0), await list(1)]).toEqual([add.slice(1), add]);
+  node.metadata.featureLevel = 3;
+  const { lastApplied } = node.metadata;
+  await expect(node.wait(node.admin.alterRules({ add: [], remove: add }))).rejects.toThrow(
+    'needs feature level 4',
+  );
+  expect(node.metadata.lastApplied).toBe(lastApplied);
+});
