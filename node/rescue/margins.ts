@@ -2,9 +2,11 @@
  * How far a recovery skips ahead (F1). The lost majority may have continued without the survivor,
  * and nothing on its disk says how far. So each counter skips more than they can have used.
  */
+import { RECOVERY_OFFSET_STEP } from '../state/gaps.ts';
+
 const MARGINS = {
   /** 115 days of a million records per second in one partition. */
-  offset: 10 ** 13,
+  offset: RECOVERY_OFFSET_STEP,
   /** 115 days of one segment per second. Not more: they are Kafka's 31-bit leader epochs. */
   segmentId: 10 ** 7,
   topicId: 10 ** 9,

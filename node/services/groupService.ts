@@ -23,6 +23,7 @@ import { groupRecordOf, hasGroup } from '../state/groupQueries.ts';
 import type { GroupPositions } from '../state/types.ts';
 import { subscribedTopics } from './admin/subscriptions.ts';
 import { Service } from './service.ts';
+import { offsetsAfterHoles } from '../state/gaps.ts';
 
 /** How many groups are listed without yielding to other work. */
 const SLICE_COUNT = 5000;
@@ -148,7 +149,7 @@ export class GroupService extends Service {
   ): ReturnType<GroupView['offsets']> {
     const { router } = this.backend;
     await router.barrier();
-    const committed = router.metadata.groups.get(group);
+    const committed = offsetsAfterHoles(router.metadata, group);
     const mayDescribe = (topic: string): boolean =>
       this.guard.permits(principal, onTopic('Describe', topic));
     const topics = wanted ?? [...(committed?.keys() ?? [])].filter(mayDescribe);

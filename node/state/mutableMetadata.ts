@@ -40,6 +40,7 @@ import type {
 
 export interface MutablePartition extends PartitionRecord {
   logStartOffset: Offset;
+  gapStart?: Offset | undefined;
   readonly segments: SegmentId[];
 }
 
@@ -58,6 +59,8 @@ export interface IndexedMetadata extends Metadata {
   /** The same by the node of their first member, the partition's preferred leader (O5). */
   readonly unsealedByPreferred: ReadonlyMap<NodeId, ReadonlySet<SegmentId>>;
   readonly segmentByToken: ReadonlyMap<string, SegmentId>;
+  /** SEALED segments with a hole after them, by `partitionKey`. */
+  readonly holesByPartition: ReadonlyMap<string, ReadonlySet<SegmentId>>;
   readonly recovering: ReadonlySet<SegmentId>;
   /** SEALED segments whose size is not recorded yet. */
   readonly unsized: ReadonlySet<SegmentId>;
@@ -84,6 +87,11 @@ export function placesOf(segment: SegmentRecord): readonly ReplicaPlace[] {
   return [...segment.ensemble, ...segment.partialPlaces, ...segment.formerPlaces];
 }
 
+/** Names a partition in an index. */
+export function partitionKey(at: Pick<SegmentRecord, 'topicId' | 'partition'>): string {
+  return `${at.topicId}/${at.partition}`;
+}
+
 function addTo<K>(index: Map<K, Set<SegmentId>>, key: K, id: SegmentId): void {
   const ids = index.get(key);
   if (ids === undefined) index.set(key, new Set([id]));
@@ -101,6 +109,10 @@ function isUnsealed(segment: SegmentRecord): boolean {
 
 function preferredLeaderOf({ ensemble, leader }: SegmentRecord): NodeId {
   return (ensemble[0] ?? leader).nodeId;
+}
+
+function hasHole({ state, lossy }: SegmentRecord): boolean {
+  return state === 'SEALED' && lossy !== null;
 }
 
 export class MutableMetadata implements IndexedMetadata {
@@ -137,6 +149,7 @@ export class MutableMetadata implements IndexedMetadata {
   unsealedByLeader = new Map<NodeId, Set<SegmentId>>();
   unsealedByPreferred = new Map<NodeId, Set<SegmentId>>();
   segmentByToken = new Map<string, SegmentId>();
+  holesByPartition = new Map<string, Set<SegmentId>>();
   recovering = new Set<SegmentId>();
   unsized = new Set<SegmentId>();
   underReplicated = new Set<SegmentId>();
@@ -412,6 +425,7 @@ export class MutableMetadata implements IndexedMetadata {
       addTo(this.unsealedByLeader, segment.leader.nodeId, id);
       addTo(this.unsealedByPreferred, preferredLeaderOf(segment), id);
     }
+    if (hasHole(segment)) addTo(this.holesByPartition, partitionKey(segment), id);
     if (segment.state === 'RECOVERING') this.recovering.add(id);
     if (segment.state === 'SEALED' && segment.sizeBytes === null) this.unsized.add(id);
     if (this.#isUnderReplicated(segment)) this.underReplicated.add(id);
@@ -426,6 +440,7 @@ export class MutableMetadata implements IndexedMetadata {
       removeFrom(this.unsealedByLeader, segment.leader.nodeId, id);
       removeFrom(this.unsealedByPreferred, preferredLeaderOf(segment), id);
     }
+    if (hasHole(segment)) removeFrom(this.holesByPartition, partitionKey(segment), id);
     this.recovering.delete(id);
     this.unsized.delete(id);
     this.underReplicated.delete(id);

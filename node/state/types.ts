@@ -62,6 +62,8 @@ export interface TopicRecord {
 export interface PartitionRecord {
   /** The oldest offset that is kept. */
   readonly logStartOffset: Offset;
+  /** Where the hole right before `logStartOffset` begins, if there is one (gaps.ts). */
+  readonly gapStart?: Offset | undefined;
   /** The partition's segments in offset order; the last one is the only one that is not sealed. */
   readonly segments: readonly SegmentId[];
 }

@@ -14,6 +14,7 @@ import { OffsetMoves } from './offsetMoves.ts';
 import { UnreadResponder } from './unreadResponder.ts';
 import { UnreadRecords } from './unreadRecords.ts';
 import type { PartitionOffset } from './unreadRecords.ts';
+import { countWithoutHoles, lowestValidOffset } from '../../state/gaps.ts';
 
 export interface GroupLagServices {
   readonly context: ServerContext;
@@ -94,19 +95,20 @@ export class GroupLag {
   #lagOf(group: string, committed: PartitionOffset, unread: Unread | null): PositionLag {
     const { metadata } = this.#router;
     const { topic, partition, offset } = committed;
-    const { logStartOffset = offset } = partitionRecord(metadata, topic, partition) ?? {};
+    const record = partitionRecord(metadata, topic, partition);
     const { forMs, isExact } = this.#moves.unmoved(group, committed);
     const known = {
       topic,
       partition,
       offset,
-      logStartOffset,
-      isBelowStart: offset < logStartOffset,
+      logStartOffset: record?.logStartOffset ?? offset,
+      isBelowStart: record !== undefined && offset < lowestValidOffset(record),
     };
     const unmoved = isExact ? { unmovedMs: Math.round(forMs) } : {};
     if (unread === null) return { ...known, ...unmoved };
     const { endOffset, oldestMs } = unread;
-    const lag = Math.max(0, endOffset - nextReadable(metadata, committed, offset));
+    const from = nextReadable(metadata, committed, offset);
+    const lag = countWithoutHoles(metadata, committed, { from, to: endOffset });
     const ageMs = oldestMs === undefined ? undefined : this.#context.clock.wallMs() - oldestMs;
     const behindMs = lag === 0 ? 0 : ageMs;
     const behind = behindMs === undefined ? {} : { behindMs: Math.max(0, behindMs) };

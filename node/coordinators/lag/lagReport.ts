@@ -11,6 +11,7 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import { PartitionEnds } from './partitionEnds.ts';
 import type { OffsetMoves } from './offsetMoves.ts';
 import type { PartitionOffset, UnreadRecords } from './unreadRecords.ts';
+import { countWithoutHoles } from '../../state/gaps.ts';
 
 /** Between two reports. */
 export const REPORT_INTERVAL_MS = 15_000;
@@ -177,7 +178,7 @@ export class LagReport {
       const next = nextReadable(metadata, { topic, partition }, offset);
       const end = this.#ends.endOf(topic, partition) ?? next;
       if (end <= next) continue;
-      records += end - next;
+      records += countWithoutHoles(metadata, { topic, partition }, { from: next, to: end });
       const earlier = known.get(partition);
       const oldestMs = earlier?.next === next ? earlier.oldestMs : undefined;
       lagging.push({ topic, partition, offset, next, oldestMs });

@@ -9,6 +9,7 @@ import { endUnconfirmed } from './unconfirmedReads.ts';
 import type { Reservation } from './responseBudget.ts';
 import { NO_BATCHES, bytesOf, isBehind, lacksEnd, partitionAt } from './fetchState.ts';
 import type { FetchServices, PartitionRead, PartitionFetch, FetchSpec } from './fetchState.ts';
+import { lowestValidOffset } from '../../state/gaps.ts';
 
 /** How much the last batch may exceed the wanted size if it is not the only one. */
 const EXCESS_BYTES_MAX = MIB;
@@ -60,7 +61,7 @@ export class LocalFetcher {
     const { router, reader } = this.#services;
     const record = router.knownTopic(wanted.topic)?.partitions[wanted.partition];
     if (record === undefined) return partitionNotFound(wanted);
-    if (wanted.offset < record.logStartOffset || isBeyondEnd(wanted))
+    if (wanted.offset < lowestValidOffset(record) || isBeyondEnd(wanted))
       return this.#outOfRange(wanted);
     if (!lacksEnd(request, wanted)) return null;
     return reader.watermarks.isOffline(wanted) ? null : endUnconfirmed(wanted);

@@ -20,6 +20,7 @@ import type { ReadResult } from '../../storage/types.ts';
 import { HighWatermarks } from './highWatermarks.ts';
 import type { PartitionName, Router } from '../router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
+import { lowestValidOffset } from '../../state/gaps.ts';
 
 /** How long another node may take to read. */
 const READ_TIMEOUT_MS = 3000;
@@ -73,7 +74,8 @@ export class LogReader {
     const record = partitionRecord(metadata, name.topic, name.partition);
     if (record === undefined) throw partitionNotFound(name);
     const { logStartOffset } = record;
-    if (from < logStartOffset) return { type: 'Removed', logStartOffset };
+    if (from < lowestValidOffset(record)) return { type: 'Removed', logStartOffset };
+    if (from < logStartOffset) return { type: 'Skip', to: logStartOffset };
     const segment = segmentContaining(metadata, name, from);
     if (segment === undefined) return { type: 'Removed', logStartOffset };
     if (segment.endOffset !== null && from >= segment.endOffset) {

@@ -6,7 +6,7 @@ import { RULE, USER_FIELDS } from '../../../base/accessFields.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { ByteWriter } from '../../../base/bytes.ts';
 import type { ByteReader } from '../../../base/bytes.ts';
-import { choice, list, nullable, since, struct, text, u32, u64 } from '../../../base/fields.ts';
+import { choice, list, nullable, omissible, optional, since, struct, text, u32, u64 } from '../../../base/fields.ts';
 import type { Field, ValueOf } from '../../../base/fields.ts';
 import { SETTINGS } from '../../../base/topicSettingFields.ts';
 import { LIMITS } from '../../../base/userLimitFields.ts';
@@ -66,6 +66,7 @@ const TOPIC: Field<MutableTopic> = struct({
   partitions: list(
     struct({
       logStartOffset: OFFSET,
+      gapStart: { ...omissible(OFFSET), ...since(LEVEL_4_VERSION, optional(OFFSET), undefined) },
       segments: list(SEGMENT_ID) as Field<SegmentId[]>, // a list that was read is nobody else's
     }),
   ),
@@ -200,7 +201,7 @@ function storedRules({ rules }: MutableMetadata): StoredRule[] {
 
 function copyOfTopic(topic: MutableTopic): MutableTopic {
   const partitions = topic.partitions.map((partition) => ({
-    logStartOffset: partition.logStartOffset,
+    ...partition,
     segments: partition.segments.slice(),
   }));
   return { ...topic, partitions };

@@ -6,6 +6,8 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { SegmentRecord } from '../types.ts';
 import { dropBelowStart } from './retention.ts';
+import { HOLES_LEVEL } from '../featureLevel.ts';
+import { gapStartFor } from '../gaps.ts';
 
 /**
  * Moves a partition's start and tombstones the sealed segments that end at or below it
@@ -34,6 +36,9 @@ export function advanceLogStart(
       `Cannot advance ${command.topic}/${command.partition} to ${logStartOffset}: it must be in ` +
         `${partition.logStartOffset}..${max}, where the sealed segments end`,
     );
+  }
+  if (state.featureLevel >= HOLES_LEVEL) {
+    partition.gapStart = gapStartFor(state, partition, logStartOffset);
   }
   partition.logStartOffset = logStartOffset;
   dropBelowStart(state, partition);

@@ -1,0 +1,99 @@
+/**
+ * Offsets without records: the hole after an unclean seal (S4) or a forced recovery (F3). A reader
+ * that has read everything before a hole has missed nothing, also once retention has passed it.
+ */
+import { offset } from '../../base/units.ts';
+import type { Offset } from '../../base/units.ts';
+import { partitionKey } from './mutableMetadata.ts';
+import type { IndexedMetadata } from './mutableMetadata.ts';
+import { nextReadable, segmentAt } from './queries.ts';
+import type {
+  GroupPosition,
+  GroupPositions,
+  LossyRange,
+  Metadata,
+  PartitionRecord,
+} from './types.ts';
+
+/** A forced recovery continues each partition at a multiple of this (rescue/margins.ts). */
+export const RECOVERY_OFFSET_STEP = 10 ** 13;
+
+interface Partition {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** The lowest offset at which a reader has missed no deleted record. */
+export function lowestValidOffset({ gapStart, logStartOffset }: PartitionRecord): Offset {
+  // Below feature level 4, nothing records where a deleted hole began.
+  const isAfterRecovery = logStartOffset % RECOVERY_OFFSET_STEP === 0;
+  return gapStart ?? (isAfterRecovery ? offset(0) : logStartOffset);
+}
+
+/** Returns a partition's `gapStart` for a new log start offset, before its segments are deleted. */
+export function gapStartFor(
+  metadata: Metadata,
+  partition: PartitionRecord,
+  start: Offset,
+): Offset | undefined {
+  const { segments } = partition;
+  let recordsEnd = lowestValidOffset(partition);
+  for (let at = 0; at < segments.length; at += 1) {
+    const { baseOffset, endOffset } = segmentAt(metadata, segments, at);
+    if (baseOffset >= start || endOffset === null) break;
+    if (endOffset > baseOffset) recordsEnd = endOffset;
+  }
+  return recordsEnd < start ? recordsEnd : undefined;
+}
+
+function holesOf(metadata: IndexedMetadata, { topic, partition }: Partition): LossyRange[] {
+  const topicId = metadata.topics.get(topic)?.topicId ?? 0;
+  const ids = metadata.holesByPartition.get(partitionKey({ topicId, partition })) ?? [];
+  return [...ids].flatMap((id) => metadata.segments.get(id)?.lossy ?? []);
+}
+
+/** Counts the offsets of a range that are in no hole. */
+export function countWithoutHoles(
+  metadata: IndexedMetadata,
+  at: Partition,
+  { from, to }: { readonly from: Offset; readonly to: Offset },
+): number {
+  let count = Math.max(0, to - from);
+  for (const hole of holesOf(metadata, at)) {
+    count -= Math.max(0, Math.min(to, hole.to) - Math.max(from, hole.from));
+  }
+  return count;
+}
+
+/**
+ * A group's committed offsets as Kafka's clients see them: one in a hole counts as its end. They
+ * commit only after a record, and their tools subtract the offset from the high watermark.
+ */
+export function offsetsAfterHoles(
+  metadata: IndexedMetadata,
+  group: string,
+): GroupPositions | undefined {
+  const topics = metadata.groups.get(group);
+  if (topics === undefined) return topics;
+  const result = new Map(topics);
+  for (const [topic, positions] of topics) {
+    let moved: Map<number, GroupPosition> | undefined;
+    for (const [partition, position] of positions) {
+      const next = afterHole(metadata, { topic, partition }, position.offset);
+      if (next === undefined) continue;
+      moved ??= new Map(positions);
+      // With the earlier epoch, a client would take the offset for a truncated log (KIP-320).
+      moved.set(partition, { ...position, offset: next, rawOffset: next, leaderEpoch: -1 });
+    }
+    if (moved !== undefined) result.set(topic, moved);
+  }
+  return result;
+}
+
+/** @returns undefined unless the offset is in a hole. */
+function afterHole(metadata: Metadata, at: Partition, from?: Offset): Offset | undefined {
+  const record = metadata.topics.get(at.topic)?.partitions[at.partition];
+  if (from === undefined || record === undefined || from < lowestValidOffset(record)) return undefined;
+  const next = nextReadable(metadata, at, from);
+  return next > from ? next : undefined;
+}
