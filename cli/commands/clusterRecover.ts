@@ -2,19 +2,15 @@
  * `walrus cluster recover`. Exits with 0 after a plan or a recovery. With `--json`, it prints
  * `{outcome, plan}`; the plan is null if there was nothing left to plan.
  */
-import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { WalrusError } from '../../base/errors.ts';
 import { isInUse, recoverDirectory } from '../../node/io/stoppedNode.ts';
 import type { PartitionPlan, RecoveryPlan } from '../../node/io/stoppedNode.ts';
-import type { ClusterStatus } from '../../protocol/admin/types.ts';
-import { readAdmin } from '../adminPort.ts';
+import { probeLeader } from '../leaderProbe.ts';
 import { isGiven } from '../command.ts';
 import type { CommandBody } from '../command.ts';
 import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
 import { listed } from '../doctor/finding.ts';
 import type { Output } from '../output/output.ts';
-
-/** How long another node may take to say that the cluster has a leader. */
-const PROBE_TIMEOUT_MS = 3000;
 
 export const clusterRecover: CommandBody = {
   args: [],
@@ -43,7 +39,7 @@ export const clusterRecover: CommandBody = {
     }
     const seen: { plan: RecoveryPlan | null } = { plan: null };
     const confirm = async (plan: RecoveryPlan): Promise<boolean> => {
-      await checkNoLeader(plan);
+      await checkNoLeader(plan, { output, isDryRun });
       seen.plan = plan;
       if (!output.isJson) printPlan(output, plan);
       return !isDryRun;
@@ -67,27 +63,35 @@ export const clusterRecover: CommandBody = {
   },
 };
 
-/** A recovery would stop a cluster that still works. @throws {WalrusError} CONFLICT */
-async function checkNoLeader({ clusterId, fenced }: RecoveryPlan): Promise<void> {
-  const probes = fenced.map(async ({ httpAddress }) => {
-    try {
-      const status = (await readAdmin(
-        httpAddress,
-        '/cluster',
-        PROBE_TIMEOUT_MS,
-      )) as ClusterStatus | null;
-      return status?.clusterId === clusterId && status.leader.isFresh ? [httpAddress] : [];
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      return [];
-    }
-  });
-  const [address] = (await Promise.all(probes)).flat();
-  if (address === undefined) return;
-  throw new WalrusError(
-    'CONFLICT',
-    `Cannot recover: the node at ${address} reports that the cluster has a metadata leader. Run \`walrus doctor\` instead`,
+/**
+ * A recovery must not compete with a cluster that still works.
+ * @throws {WalrusError} CONFLICT if a node has a leader or, except in a dry run, does not say.
+ */
+async function checkNoLeader(
+  { clusterId, others }: RecoveryPlan,
+  { output, isDryRun }: { readonly output: Output; readonly isDryRun: boolean },
+): Promise<void> {
+  const probes = await Promise.all(
+    others.map(async (node) => ({ ...node, ...(await probeLeader(node, clusterId)) })),
   );
+  const working = probes.find(({ type }) => type === 'HasLeader');
+  if (working !== undefined) {
+    throw new WalrusError(
+      'CONFLICT',
+      `Cannot recover: the node at ${working.httpAddress} reports that the cluster has a metadata leader. Run \`walrus doctor\` instead`,
+    );
+  }
+  for (const probe of probes) {
+    if (probe.type === 'Down') {
+      output.warn(`Node ${probe.nodeId} cannot be reached at ${probe.peerAddress}`);
+    } else if (probe.type === 'Unknown') {
+      const problem =
+        `node ${probe.nodeId} is up, but does not say whether the cluster has a metadata leader: ${probe.why}. ` +
+        'Provide the admin token (WALRUS_ADMIN_TOKEN_FILE) and the TLS flags that it needs, or stop it';
+      if (!isDryRun) throw new WalrusError('CONFLICT', `Cannot recover: ${problem}`);
+      output.warn(`With --yes, this would fail: ${problem}`);
+    }
+  }
 }
 
 function printPlan(output: Output, plan: RecoveryPlan): void {

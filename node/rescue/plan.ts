@@ -32,7 +32,9 @@ export interface RecoveryPlan {
   /** The end of its Raft log. Of several survivors, the highest knows most. */
   readonly lastTerm: number;
   readonly lastIndex: number;
-  /** Nodes whose disks can never return. */
+  /** All other nodes. */
+  readonly others: readonly NodeRecord[];
+  /** Those of them whose disks are retired. */
   readonly fenced: readonly NodeRecord[];
   readonly partitions: readonly PartitionPlan[];
   readonly salvaged: readonly SalvagePlan[];

@@ -93,9 +93,10 @@ async function recover(
   const { state, lastIndex, lastTerm } = stored;
   const { clusterId, nodeId, diskId } = identity;
   const survivor = survivorIn(state, identity);
-  const fenced = [...state.nodes.values()]
-    .filter((node) => node.diskId !== diskId && registeredDisk(state, node) !== undefined)
+  const others = [...state.nodes.values()]
+    .filter((node) => node.nodeId !== nodeId)
     .sort((a, b) => a.nodeId - b.nodeId);
+  const nodes = { survivor, others, fenced: others.filter((node) => registeredDisk(state, node)) };
   const next = nextGeneration(disk, identity);
   const generation = generationNumber(next);
   const skipped = generation - generationNumber(ownGeneration(disk)) - 1;
@@ -110,7 +111,7 @@ async function recover(
     tokenPrefix,
     nowMs: clock.wallMs(),
   });
-  const plan = { clusterId, generation, survivor, lastTerm, lastIndex, fenced, ...rewrite.run() };
+  const plan = { clusterId, generation, lastTerm, lastIndex, ...nodes, ...rewrite.run() };
   if (!(await confirm(plan))) return 'Declined';
   mark(disk, 'recovering', next);
   for (const { segmentId, token } of storage.replicas()) {

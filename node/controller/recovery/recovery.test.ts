@@ -212,9 +212,9 @@ describe('run()', () => {
 
 describe('runUnclean()', () => {
   /** The same with each call: what an operator is told, and does. */
-  async function unclean(confirmedEnd: number | null): Promise<UncleanEnd> {
+  async function unclean(confirmedEnd: number | null, alive: number[] = []): Promise<UncleanEnd> {
     const end = confirmedEnd === null ? null : offset(confirmedEnd);
-    return await settled(recovery.runUnclean(segment(), end));
+    return await settled(recovery.runUnclean(segment(), end, (id) => alive.includes(id)));
   }
 
   beforeEach(() => {
@@ -233,6 +233,12 @@ describe('runUnclean()', () => {
     expect(segment().state).toBe('RECOVERING');
     expect(await unclean(10)).toEqual(foreseen);
     expect(segment()).toMatchObject({ state: 'SEALED', endOffset: 10, lossy: foreseen.lossy });
+  });
+
+  test('gives up no member whose node is up, even if it is silent', async () => {
+    members = { ...members, 1: { tail: 5 } };
+    await expect(unclean(5, [1, 2])).rejects.toThrow('node 2 is up');
+    expect(await unclean(5, [1])).toMatchObject({ endOffset: 5 });
   });
 
   test('seals only where it was confirmed, whoever answers by then', async () => {

@@ -16,7 +16,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
-import type { LogIndex, Offset } from '../../../base/units.ts';
+import type { LogIndex, NodeId, Offset } from '../../../base/units.ts';
 import { FENCE_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import type { FenceSegmentResponse } from '../../../protocol/peer/replicas.ts';
 import { SEGMENT_ENTRIES_MAX } from '../../replication/segmentLeader.ts';
@@ -70,6 +70,13 @@ interface Begun {
   readonly decidedIndex: LogIndex;
 }
 
+interface FenceOptions {
+  readonly timeoutMs: number;
+  readonly takesDamaged: boolean;
+  /** Called for a member that could not be asked. */
+  readonly onSilent?: (nodeId: NodeId) => void;
+}
+
 /** Where an unclean seal ends, and what it gives up. */
 export interface UncleanEnd {
   readonly endOffset: Offset;
@@ -104,10 +111,15 @@ export class Recovery {
    * begins above every offset that may have been handed out.
    * @param confirmedEnd - The end that the operator was shown; null: only reports what would be
    *   lost.
-   * @throws {WalrusError} CONFLICT unless the recovery waits and would end there; REPLICA_UNKNOWN
-   *   when no member responds.
+   * @param isAlive - As Sessions.
+   * @throws {WalrusError} CONFLICT unless the recovery waits and would end there, or if a live
+   *   member is silent; REPLICA_UNKNOWN when no member responds.
    */
-  async runUnclean(found: SegmentRecord, confirmedEnd: Offset | null): Promise<UncleanEnd> {
+  async runUnclean(
+    found: SegmentRecord,
+    confirmedEnd: Offset | null,
+    isAlive: (nodeId: NodeId) => boolean,
+  ): Promise<UncleanEnd> {
     if (found.state !== 'RECOVERING') {
       const why = `it is ${found.state}, not waiting for recovery`;
       throw new WalrusError('CONFLICT', `Cannot seal segment ${found.segmentId} unclean: ${why}`);
@@ -115,7 +127,7 @@ export class Recovery {
     const propose = this.#options.metadata.asLeader();
     const begun = confirmedEnd === null ? null : await this.#begin(found, propose);
     const { segment } = begun ?? { segment: found };
-    const answers = await this.#fenceAll(segment);
+    const answers = await this.#fenceAll(segment, isAlive);
     const believed = consistent(answers.filter(({ isDamaged = false }) => !isDamaged));
     const isWhole = believed.length >= evidenceNeeded(segment);
     const evidence = isWhole ? believed : answers;
@@ -232,8 +244,14 @@ export class Recovery {
    * The responses of all members that respond in time, intact replicas first, because they are
    * preferred for reading.
    */
-  async #fenceAll(segment: SegmentRecord): Promise<readonly Evidence[]> {
-    const how = { timeoutMs: UNCLEAN_FENCE_TIMEOUT_MS, takesDamaged: true };
+  async #fenceAll(
+    segment: SegmentRecord,
+    isAlive: (nodeId: NodeId) => boolean,
+  ): Promise<readonly Evidence[]> {
+    const onSilent = (nodeId: NodeId): void => {
+      if (isAlive(nodeId)) throw isUp(segment, nodeId);
+    };
+    const how = { timeoutMs: UNCLEAN_FENCE_TIMEOUT_MS, takesDamaged: true, onSilent };
     const answers = await Promise.all(
       segment.ensemble.map((place) => this.#fenceOne(segment, place, how)),
     );
@@ -254,7 +272,7 @@ export class Recovery {
   async #fenceOne(
     segment: SegmentRecord,
     place: ReplicaPlace,
-    { timeoutMs, takesDamaged }: { readonly timeoutMs: number; readonly takesDamaged: boolean },
+    { timeoutMs, takesDamaged, onSilent }: FenceOptions,
   ): Promise<Evidence | null> {
     const { segmentId, token, epoch } = segment;
     const address = registeredAddress(this.#options.metadata.metadata, place);
@@ -273,6 +291,7 @@ export class Recovery {
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       const { nodeId } = place;
+      if (isWalrusError(error, 'TIMED_OUT', 'OVERLOADED')) onSilent?.(nodeId);
       this.#options.logger.log('warn', 'a replica cannot take part in a recovery', {
         segmentId,
         nodeId,
@@ -301,5 +320,11 @@ function tooFew(
 
 function endsElsewhere({ segmentId }: SegmentRecord, tail: Offset, end: Offset): WalrusError {
   const why = `with the replicas that respond now, it would end at ${tail}, not at ${end}; review the new plan`;
+  return new WalrusError('CONFLICT', `Cannot seal segment ${segmentId} unclean: ${why}`);
+}
+
+/** An unclean seal gives up what is gone, not what is slow. */
+function isUp({ segmentId }: SegmentRecord, nodeId: NodeId): WalrusError {
+  const why = `node ${nodeId} is up, but its replica does not respond; try again, or stop that node`;
   return new WalrusError('CONFLICT', `Cannot seal segment ${segmentId} unclean: ${why}`);
 }

@@ -167,7 +167,8 @@ export class RecoveryScheduler {
     }
     this.#recovering.add(segmentId);
     try {
-      return await this.#options.recovery.runUnclean(segment, confirmedEnd);
+      const { recovery, sessions } = this.#options;
+      return await recovery.runUnclean(segment, confirmedEnd, (id) => sessions.isAlive(id));
     } finally {
       this.#recovering.delete(segmentId);
     }

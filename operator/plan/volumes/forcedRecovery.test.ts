@@ -59,6 +59,15 @@ test.each<[string, string, Partial<NodeStatus>]>([
   expect(forceRecovery(situation(request, node))?.risky).toBeUndefined();
 });
 
+test('a running pod that the operator cannot ask is not taken for lost', () => {
+  const { observed } = situation('d.1', { hasLostQuorum: true }, []);
+  const nodes = new Map([...observed.admin.nodes].filter(([ordinal]) => ordinal === 1));
+  const cutOff = situationOf({ ...observed, admin: { ...observed.admin, nodes, cluster: null } });
+  const step = forceRecovery(cutOff);
+  expect([step?.risky, recoveryAdvice(cutOff)]).toEqual([undefined, '']);
+  expect(step?.operation?.blockedBy).toContain('does not respond to the operator');
+});
+
 test('a request is cleared when there is a quorum, and when it is done', () => {
   expect(forceRecovery(situation('d.1', { hasLostQuorum: true }, [2]))).toMatchObject(CLEARED);
   expect(forceRecovery(situation('d.1', { recoveries: 1 }, []))).toMatchObject(CLEARED);

@@ -9,6 +9,7 @@ import { kubectl, podName } from '../../desired/names.ts';
 import type { Situation } from '../situation.ts';
 import { POLL_MS } from '../step.ts';
 import type { Step } from '../step.ts';
+import type { PodView } from '../../observe/types.ts';
 
 function requestOf({ observed }: Situation): string {
   return observed.cluster.metadata.annotations?.[RECOVER_FROM_ANNOTATION] ?? '';
@@ -21,6 +22,13 @@ function requestFor({ diskId, recoveries = 0 }: NodeStatus): string {
 
 function survivorsOf({ places }: Situation): readonly NodeStatus[] {
   return places.flatMap(({ node }) => (node?.hasLostQuorum === true ? [node] : []));
+}
+
+/** A pod that runs on a live host, but whose node cannot be asked: it is not known to be lost. */
+function unaskedPod({ places }: Situation): PodView | undefined {
+  return places
+    .flatMap(({ pod, node }) => (pod !== null && node === null ? [pod] : []))
+    .find((pod) => pod.phase === 'Running' && pod.trouble === null && !pod.isHostSilent);
 }
 
 /** Whether the requested recovery has taken place. */
@@ -41,7 +49,17 @@ export function forceRecovery(situation: Situation): Step | null {
   }
   if (situation.leader !== null) return clear(situation);
   const survivor = survivorsOf(situation).find((node) => requestFor(node) === request);
-  if (survivor === undefined) return waiting(request);
+  if (survivor === undefined) {
+    return waiting(
+      `no node without a quorum matches ${RECOVER_FROM_ANNOTATION}=${request}: it is restarting, or the value is not the one in the condition Available`,
+    );
+  }
+  const unasked = unaskedPod(situation);
+  if (unasked !== undefined) {
+    return waiting(
+      `${unasked.name} runs, but does not respond to the operator, so it may still have a quorum`,
+    );
+  }
   const { nodeId: ordinal, recoveries = 0 } = survivor;
   const diskId = survivor.diskId ?? '';
   const message = `Recovering the cluster from disk ${diskId} of node ${ordinal}, as ${RECOVER_FROM_ANNOTATION} requests`;
@@ -65,8 +83,7 @@ function clear({ observed }: Situation): Step {
   return { writes: [{ type: 'Annotate', annotations, resourceVersion }], isLast: true };
 }
 
-function waiting(request: string): Step {
-  const blockedBy = `no node without a quorum matches ${RECOVER_FROM_ANNOTATION}=${request}: it is restarting, or the value is not the one in the condition Available`;
+function waiting(blockedBy: string): Step {
   return {
     operation: {
       kind: 'Recover',
@@ -83,6 +100,7 @@ function waiting(request: string): Step {
 export function recoveryAdvice(situation: Situation): string {
   const [survivor] = survivorsOf(situation);
   if (survivor === undefined || situation.leader !== null) return '';
+  if (unaskedPod(situation) !== undefined) return '';
   const { cluster } = situation.observed;
   const annotation = `${RECOVER_FROM_ANNOTATION}=${requestFor(survivor)}`;
   const command = kubectl(
