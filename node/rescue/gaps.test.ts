@@ -95,7 +95,8 @@ describe.each([
     for (const [groupId, committedOffset] of Object.entries({ done: OLD_RECORDS, behind: 1 })) {
       const topics = [{ name: TOPIC, partitions: [{ committedOffset, committedLeaderEpoch: 1 }] }];
       // One of them is the coordinator.
-      for (const to of stage.machines) await stage.call(KAFKA_APIS.OffsetCommit, { groupId, topics }, { to });
+      for (const to of stage.machines)
+        await stage.call(KAFKA_APIS.OffsetCommit, { groupId, topics }, { to });
     }
     await cluster.run(1000);
     await lose(stage);

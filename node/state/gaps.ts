@@ -93,7 +93,8 @@ export function offsetsAfterHoles(
 /** @returns undefined unless the offset is in a hole. */
 function afterHole(metadata: Metadata, at: Partition, from?: Offset): Offset | undefined {
   const record = metadata.topics.get(at.topic)?.partitions[at.partition];
-  if (from === undefined || record === undefined || from < lowestValidOffset(record)) return undefined;
+  if (from === undefined || record === undefined || from < lowestValidOffset(record))
+    return undefined;
   const next = nextReadable(metadata, at, from);
   return next > from ? next : undefined;
 }

@@ -6,7 +6,18 @@ import { RULE, USER_FIELDS } from '../../../base/accessFields.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { ByteWriter } from '../../../base/bytes.ts';
 import type { ByteReader } from '../../../base/bytes.ts';
-import { choice, list, nullable, omissible, optional, since, struct, text, u32, u64 } from '../../../base/fields.ts';
+import {
+  choice,
+  list,
+  nullable,
+  omissible,
+  optional,
+  since,
+  struct,
+  text,
+  u32,
+  u64,
+} from '../../../base/fields.ts';
 import type { Field, ValueOf } from '../../../base/fields.ts';
 import { SETTINGS } from '../../../base/topicSettingFields.ts';
 import { LIMITS } from '../../../base/userLimitFields.ts';
