@@ -1,4 +1,5 @@
 /** Combines a topic's settings with the cluster's defaults. */
+import { isExpiring } from './cleanupPolicy.ts';
 import { UNLIMITED } from './namedNumbers.ts';
 import { TOPIC_SETTING_NAMES, changedSettings, numberIn } from './topicSettings.ts';
 import type { TopicSettingName, TopicSettings } from './topicSettings.ts';
@@ -19,7 +20,7 @@ export function effectiveSettings(defaults: TopicSettings, own = defaults): Topi
     const value = numberIn(merged, name);
     if (value !== undefined) numbers[name] = value;
   }
-  if (merged['cleanup.policy'] === '') numbers.retentionMs = numbers.retentionBytes = UNLIMITED;
+  if (!isExpiring(merged)) numbers.retentionMs = numbers.retentionBytes = UNLIMITED;
   const effective = { ...merged, ...numbers };
   CACHE.set(own, { defaults, effective });
   return effective;

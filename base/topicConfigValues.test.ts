@@ -15,6 +15,7 @@ test.each([
   ['min.cleanable.dirty.ratio', '0.0001', '1.0E-4'],
   ['cleanup.policy', 'delete,delete', 'delete'],
   ['cleanup.policy', 'delete,', undefined],
+  ['cleanup.policy', 'compact, delete', 'compact,delete'],
   ['compression.type', 'GZIP', undefined],
   ['compression.gzip.level', '0', undefined],
   ['leader.replication.throttled.replicas', '0:1, 1:2', '0:1,1:2'],

@@ -29,14 +29,25 @@ export const HONOURED_CONFIGS = {
     type: listOf(/^(?:delete|compact)$/, 'delete and compact'),
     default: 'delete',
     broker: 'log.cleanup.policy',
-    help: '`delete` applies retention. An empty list keeps all records.',
-    rejects: { value: 'compact', reason: 'Walrus has no log compaction' },
+    help: '`delete` applies retention, and `compact` keeps the latest record of each key. An empty list keeps all records.',
   },
   'compression.type': {
     type: word('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),
     default: 'producer',
     broker: 'compression.type',
     help: 'The codec of stored batches. `producer` keeps each batch as it was sent.',
+  },
+  'delete.retention.ms': {
+    type: long(0),
+    default: '86400000',
+    broker: 'log.cleaner.delete.retention.ms',
+    help: 'How long a tombstone stays after compaction has removed the older records of its key from all disks.',
+  },
+  'max.compaction.lag.ms': {
+    type: long(1),
+    default: NO_LIMIT,
+    broker: 'log.cleaner.max.compaction.lag.ms',
+    help: 'Compacts a partition, whatever its dirty ratio, once it has an uncompacted segment of this age. Also closes the open segment at this age.',
   },
   'max.decompressed.message.bytes': {
     type: int(1, 2_147_483_639),
@@ -67,6 +78,18 @@ export const HONOURED_CONFIGS = {
     default: 'CreateTime',
     broker: 'log.message.timestamp.type',
     help: "Whether records keep the producer's timestamp or get the leader's.",
+  },
+  'min.cleanable.dirty.ratio': {
+    type: RATIO,
+    default: '0.5',
+    broker: 'log.cleaner.min.cleanable.ratio',
+    help: 'Compacts a partition once this share of its sealed bytes is uncompacted, or when the disk is nearly full.',
+  },
+  'min.compaction.lag.ms': {
+    type: long(0),
+    default: '0',
+    broker: 'log.cleaner.min.compaction.lag.ms',
+    help: 'Compacts a segment no sooner than this long after it was sealed.',
   },
   'min.insync.replicas': {
     type: int(1),
@@ -110,7 +133,6 @@ export const HONOURED_CONFIGS = {
 const ALWAYS_SYNCED = 'Every record is synced to disk before it is acknowledged.';
 const FIXED_LEVEL = 'Affects only the size of stored batches. Nodes always use a fast level.';
 const KAFKA_FILES = "Tunes only Kafka's log files.";
-const NO_COMPACTION = 'Applies only to compacted topics.';
 const NO_THROTTLE = 'The node setting `moveBytesPerSecond` throttles all replica moves.';
 const NO_TIERS = 'Applies only with tiered storage.';
 
@@ -140,12 +162,6 @@ const ACCEPTED_CONFIGS = {
     default: '3',
     broker: 'compression.zstd.level',
     help: FIXED_LEVEL,
-  },
-  'delete.retention.ms': {
-    type: long(0),
-    default: '86400000',
-    broker: 'log.cleaner.delete.retention.ms',
-    help: NO_COMPACTION,
   },
   'errors.deadletterqueue.group.enable': {
     type: BOOLEAN,
@@ -189,24 +205,6 @@ const ACCEPTED_CONFIGS = {
     default: '-2',
     broker: 'log.local.retention.ms',
     help: NO_TIERS,
-  },
-  'max.compaction.lag.ms': {
-    type: long(1),
-    default: NO_LIMIT,
-    broker: 'log.cleaner.max.compaction.lag.ms',
-    help: NO_COMPACTION,
-  },
-  'min.cleanable.dirty.ratio': {
-    type: RATIO,
-    default: '0.5',
-    broker: 'log.cleaner.min.cleanable.ratio',
-    help: NO_COMPACTION,
-  },
-  'min.compaction.lag.ms': {
-    type: long(0),
-    default: '0',
-    broker: 'log.cleaner.min.compaction.lag.ms',
-    help: NO_COMPACTION,
   },
   preallocate: { type: BOOLEAN, default: 'false', broker: 'log.preallocate', help: KAFKA_FILES },
   'remote.copy.lag.bytes': {

@@ -1192,8 +1192,8 @@ spec:
                     cleanup.policy:
                       maxLength: 4096
                       type: string
-                      description: "`delete` applies retention. An empty list keeps all records. A string with a list of delete and compact,
-                        but not compact."
+                      description: "`delete` applies retention, and `compact` keeps the latest record of each key. An empty list keeps all
+                        records. A string with a list of delete and compact."
                     compression.gzip.level:
                       maxLength: 4096
                       type: string
@@ -1222,7 +1222,8 @@ spec:
                     delete.retention.ms:
                       maxLength: 4096
                       type: string
-                      description: Applies only to compacted topics. A string with an integer from 0 (64 bits).
+                      description: How long a tombstone stays after compaction has removed the older records of its key from all disks. A
+                        string with an integer from 0 (64 bits).
                     errors.deadletterqueue.group.enable:
                       type: string
                       enum:
@@ -1266,7 +1267,8 @@ spec:
                     max.compaction.lag.ms:
                       maxLength: 4096
                       type: string
-                      description: Applies only to compacted topics. A string with an integer from 1 (64 bits).
+                      description: Compacts a partition, whatever its dirty ratio, once it has an uncompacted segment of this age. Also closes
+                        the open segment at this age. A string with an integer from 1 (64 bits).
                     max.decompressed.message.bytes:
                       maxLength: 4096
                       type: string
@@ -1291,11 +1293,12 @@ spec:
                     min.cleanable.dirty.ratio:
                       maxLength: 4096
                       type: string
-                      description: Applies only to compacted topics. A string with a number from 0 to 1.
+                      description: Compacts a partition once this share of its sealed bytes is uncompacted, or when the disk is nearly full. A
+                        string with a number from 0 to 1.
                     min.compaction.lag.ms:
                       maxLength: 4096
                       type: string
-                      description: Applies only to compacted topics. A string with an integer from 0 (64 bits).
+                      description: Compacts a segment no sooner than this long after it was sealed. A string with an integer from 0 (64 bits).
                     min.insync.replicas:
                       maxLength: 4096
                       type: string

@@ -21,6 +21,7 @@ import { adminRoutes } from './io/adminRoutes.ts';
 import { loweredSettings } from './config/memoryLimit.ts';
 import { memoryLimitBytes, nodeBuffers } from './io/buffers.ts';
 import { ClientPorts } from './io/clientPorts.ts';
+import { CompactorThread } from './io/compactorThread.ts';
 import { ConsoleLogger } from './io/consoleLogger.ts';
 import { startHttpServer } from './io/httpServer.ts';
 import type { Check, RunningHttpServer } from './io/httpServer.ts';
@@ -124,6 +125,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #network: TcpNetwork;
   readonly #transport: StreamPeerTransport;
   readonly #clientPorts: ClientPorts;
+  readonly #compactor: CompactorThread;
   #peerAddress = '';
   #node: WalrusNode | null = null;
   #server: ClientServer | null = null;
@@ -146,6 +148,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#logger = logger;
     this.#clock = options.clock;
     this.#tls = tls;
+    this.#compactor = new CompactorThread(this.#clock);
     this.#audit = new AuditLog(auditLoggerOf(settings, logger), this.#clock);
     this.startedAtMs = this.#clock.wallMs();
     this.ended = new Promise((resolve) => {
@@ -293,6 +296,7 @@ class NodeProcess implements RunningNode, AdminNode {
         transport: this.#transport,
         metrics: this.#metrics,
         buffers: this.#buffers,
+        compactor: this.#compactor,
         onFatal: (error) => this.#fail(error),
       },
     );
@@ -417,6 +421,7 @@ class NodeProcess implements RunningNode, AdminNode {
     await this.#clientPorts.close();
     this.#server?.stop();
     await shutdown.step('closing the disk', CLOSE_MS_MAX, async () => this.#node?.stop());
+    await shutdown.step('ending compaction', CLOSE_MS_MAX, () => this.#compactor.close());
     await shutdown.step('closing the peer port', CLOSE_MS_MAX, () => this.#transport.stop());
   }
 

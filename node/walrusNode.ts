@@ -23,6 +23,8 @@ import { BootAdmission, serveBoots } from './start/bootAdmission.ts';
 import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterEntry.ts';
 import type { NodeParts } from './start/nodeParts.ts';
 import { Controller } from './controller/controller.ts';
+import { Cleaner } from './segments/compaction/cleaner.ts';
+import type { CompactorPort } from './segments/compaction/compactor.ts';
 import { Deletion } from './segments/deletion.ts';
 import { DiskSpace } from './segments/diskSpace.ts';
 import { Drain } from './segments/lead/drain.ts';
@@ -66,6 +68,8 @@ export interface World {
   readonly metrics: Metrics;
   /** Large buffers of batches and frames that pass through. */
   readonly buffers: BufferPool;
+  /** Where compaction decodes and filters records. */
+  readonly compactor: CompactorPort;
   /** The node cannot continue: its disk failed, or the metadata refuses it. Called once. */
   onFatal(error: WalrusError): void;
 }
@@ -198,6 +202,7 @@ export class WalrusNode {
     parts.repair.start();
     parts.scrub.start();
     parts.deletion.start();
+    parts.cleaner.start();
   }
 
   /** The members or the metadata refuse this disk. */
@@ -226,6 +231,7 @@ export class WalrusNode {
     parts.repair.stop();
     parts.scrub.stop();
     parts.deletion.stop();
+    parts.cleaner.stop();
     parts.drain.end();
     parts.admission.stop();
     parts.quorum.cancel();
@@ -325,12 +331,6 @@ export class WalrusNode {
     const leading = { clock, random, logger, rpc, metadata, raft, metrics, buffers, timing, moves };
     const starvation = this.#starvation;
     const controller = new Controller({ ...leading, starvation });
-    const repairing = { self, clock, logger, metadata, host, rpc, metrics, buffers };
-    const repair = new Repair({ ...repairing, moveBytesPerSecond: moves.bytesPerSecond });
-    const { diskId } = self;
-    const { scrub: settings } = this.#options;
-    const scrub = new Scrub({ diskId, clock, random, metadata, host, metrics, settings });
-    const deletion = new Deletion({ diskId, clock, logger, metadata, host });
     serveReplicas(onceRegistered(rpc, storage), host, metadata);
     serveBoots({ rpc, identity, raft, metadata: () => metadata.metadata });
     rpc.handle(NODE_FACTS, () => nodeFacts({ storage, space }, clock));
@@ -341,10 +341,29 @@ export class WalrusNode {
     const { leaderlessMs } = timing;
     const leads = { ...core, clock, logger, session, segments, controller };
     const drain = new Drain({ ...leads, leaderlessMs });
-    const services = { space, session, segments, controller, repair, scrub, deletion, drain };
-    const parts = { ...core, ...this.#watchers(core), rpc, host, starvation, ...services };
+    const made = { rpc, host, starvation, space, session, segments, controller, drain };
+    const services = { ...core, ...made };
+    const parts = { ...services, ...this.#watchers(core), ...this.#upkeep(services) };
     routePeerMessages(rpc, parts);
     return parts;
+  }
+
+  /** The background work on sealed segments. */
+  #upkeep(
+    parts: Pick<NodeParts, 'self' | 'metadata' | 'host' | 'rpc' | 'space' | 'session' | 'segments'>,
+  ): Pick<NodeParts, 'repair' | 'scrub' | 'deletion' | 'cleaner'> {
+    const { moves, scrub, compaction } = this.#options;
+    const shared = { ...this.#world, ...parts, diskId: parts.self.diskId };
+    return {
+      repair: new Repair({ ...shared, moveBytesPerSecond: moves.bytesPerSecond }),
+      scrub: new Scrub({ ...shared, settings: scrub }),
+      deletion: new Deletion(shared),
+      cleaner: new Cleaner({
+        ...shared,
+        producers: parts.segments.producers,
+        settings: compaction,
+      }),
+    };
   }
 
   #watchers(core: Pick<NodeParts, 'identity' | 'raft'>): Pick<NodeParts, 'admission' | 'quorum'> {

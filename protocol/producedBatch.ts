@@ -19,16 +19,29 @@ import {
 } from './recordBatch.ts';
 import { RecordIterator } from './recordIterator.ts';
 
+/** What a node and a topic require of a batch. */
+export interface Demands {
+  /** The most that the records may take once they are decompressed. */
+  readonly maxBytes?: number;
+  /** The topic, if it is compacted, so that every record needs a key. */
+  readonly compactedTopic?: string | undefined;
+}
+
+/** The error for a record without a key. */
+export function keyMissing(topic: string): WalrusError {
+  const message = `Cannot append a record without a key: topic ${topic} is compacted`;
+  return new WalrusError('MALFORMED', message, { details: { problem: 'KEY' } });
+}
+
 /**
  * Checks the records of the batch at `at`, also compressed ones. A wrong `maxTimestamp` is
  * corrected, as Kafka's brokers do: some producers leave it out, and reading from a time depends on
  * it.
- * @param maxBytes - The most that the records may take once they are decompressed.
  * @returns the size of the largest record: its key, value and headers.
- * @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE, MALFORMED for control batches,
+ * @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE, MALFORMED for control batches and missing keys,
  *   UNSUPPORTED_VERSION for transactional ones.
  */
-export function checkProducedBatch(bytes: Uint8Array, at: number, maxBytes?: number): number {
+export function checkProducedBatch(bytes: Uint8Array, at: number, demands: Demands = {}): number {
   if (isSparse(bytes, at)) {
     const [count, delta] = [recordsCountOf(bytes, at), lastOffsetDeltaOf(bytes, at)];
     const message = `has ${count} records and lastOffsetDelta ${delta}: it must fill its offsets`;
@@ -44,9 +57,10 @@ export function checkProducedBatch(bytes: Uint8Array, at: number, maxBytes?: num
       'transactions are not supported, so consumers would see its records before a commit';
     throw new WalrusError('UNSUPPORTED_VERSION', `Cannot append a transactional batch: ${why}`);
   }
-  const { latestMs, largestBytes } = checkRecords(
-    new CheckedRecords(bytes, at, undefined, maxBytes),
+  const { latestMs, largestBytes, lacksKey } = checkRecords(
+    new CheckedRecords(bytes, at, undefined, demands.maxBytes),
   );
+  if (lacksKey && demands.compactedTopic !== undefined) throw keyMissing(demands.compactedTopic);
   const isLogTime = (attributesOf(bytes, at) & BATCH_ATTRIBUTE.LOG_APPEND_TIME) !== 0;
   if (!isLogTime && latestMs !== maxTimestampOf(bytes, at)) setMaxTimestamp(bytes, at, latestMs);
   return largestBytes;
@@ -73,6 +87,7 @@ class CheckedRecords extends RecordIterator {
   /** -1 if the records have no time. */
   latestMs = -1;
   largestBytes = 0;
+  lacksKey = false;
 }
 
 function checkRecords(records: CheckedRecords): CheckedRecords {
@@ -91,6 +106,7 @@ function checkRecord(records: CheckedRecords): void {
   if (offsetDelta !== index) fail(`has the offsetDelta ${offsetDelta} in record ${index}`);
   if (timestampMs > records.latestMs) records.latestMs = timestampMs;
   if (sizeBytes > records.largestBytes) records.largestBytes = sizeBytes;
+  if (records.keyLength < 0) records.lacksKey = true;
   records.checkedCount = index + 1;
 }
 

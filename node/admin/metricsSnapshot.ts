@@ -40,6 +40,7 @@ export function snapshotOf({ parts, server, transport }: SnapshotSources): Metri
       secondsUntilFull: space.secondsUntilFull(),
       pendingBytes: storage.pendingBytes,
     },
+    compaction: parts.cleaner.backlog,
     connections: { ...counts, peer: transport.connectionCount(), http: 0 },
     peerQueueBytes: transport.queuedBytes(),
     inFlightBytes: server?.inFlightBytes ?? 0,

@@ -18,6 +18,7 @@ test.each([GIB, Infinity])(
 test('the smallest limit of the CRD lowers batches and queues', () => {
   expect(loweredSettings(settings, 256 * MIB)).toEqual({
     maxFrameBytes: 5_592_405,
+    compactionMemoryBytes: 16 * MIB,
     maxConnectionInFlightBytes: 16 * MIB,
     maxNodeInFlightBytes: 16 * MIB,
     maxPeerQueueBytes: 16 * MIB,

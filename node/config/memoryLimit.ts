@@ -32,6 +32,7 @@ export function loweredSettings(
     ['maxConnectionInFlightBytes', queueBytes],
     ['maxNodeInFlightBytes', queueBytes],
     ['maxPeerQueueBytes', queueBytes],
+    ['compactionMemoryBytes', queueBytes],
   ] as const;
   return Object.fromEntries(caps.filter(([name, cap]) => settings[name] > cap));
 }

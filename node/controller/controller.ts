@@ -37,6 +37,7 @@ import type { PeerRpc } from '../peers/types.ts';
 import { checkLeads } from './checkLeads.ts';
 import { Leases } from './liveness/leases.ts';
 import { RecoveryScheduler } from './recovery/recoveryScheduler.ts';
+import { serveRewrites } from './rewrites.ts';
 import { Rollovers } from './rollovers.ts';
 
 export interface ControllerOptions {
@@ -128,6 +129,7 @@ export class Controller {
       await this.#register(request);
       return null;
     });
+    serveRewrites({ ...options, planner: this.#planner, wallMs: () => this.facts.wallMs() });
     rpc.handle(HEARTBEAT, (beat) => leases.renew(beat));
     rpc.handle(CLOSE_SEGMENT, async (request) => ({
       nextSegmentId: await rollovers.close(request),

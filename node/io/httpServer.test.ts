@@ -36,6 +36,7 @@ const SNAPSHOT: MetricsSnapshot = {
     pendingBytes: 4,
   },
   connections: { text: 1, binary: 2, kafka: 0, peer: 3, http: 4 },
+  compaction: { sizeBytes: 0, delayMs: 0 },
   peerQueueBytes: 6,
   inFlightBytes: 7,
   cluster: {

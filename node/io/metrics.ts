@@ -74,6 +74,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #recoverySeconds: Note;
   readonly #repairs: Counter<'outcome'>;
   readonly #movedBytes: Counter;
+  readonly #compactedBytes: Counter<'direction'>;
   readonly #scrubbedBytes: Counter;
   readonly #refused: Counter;
   readonly #accessRefusals: Counter<'outcome'>;
@@ -129,6 +130,7 @@ export class PrometheusMetrics implements Metrics {
       ['outcome'],
     );
     this.#movedBytes = counter('walrus_moved_bytes_total', 'Bytes of replicas moved here');
+    this.#compactedBytes = compactedBytesOf(registry);
     this.#scrubbedBytes = counter(
       'walrus_scrubbed_bytes_total',
       'Bytes of sealed segments verified in the background',
@@ -156,6 +158,7 @@ export class PrometheusMetrics implements Metrics {
     }
     for (const reason of ROLL_REASONS) this.#rolls.inc({ reason }, 0);
     for (const reason of RETENTION_REASONS) this.expired(reason, 0, 0);
+    for (const direction of ['read', 'written'] as const) this.compacted(direction, 0);
     for (const outcome of REPAIR_OUTCOMES) this.#repairs.inc({ outcome }, 0);
     for (const outcome of ['refused', 'logged']) this.#accessRefusals.inc({ outcome }, 0);
   }
@@ -216,6 +219,10 @@ export class PrometheusMetrics implements Metrics {
     this.#movedBytes.inc(bytes);
   }
 
+  compacted(direction: 'read' | 'written', bytes: number): void {
+    this.#compactedBytes.inc({ direction }, bytes);
+  }
+
   scrubbed(bytes: number): void {
     this.#scrubbedBytes.inc(bytes);
   }
@@ -247,6 +254,15 @@ function requestSecondsOf(registry: Registry): Record<ClientProtocol, Note> {
   });
   const of = (protocol: ClientProtocol): Note => histogram.series({ protocol });
   return { text: of('text'), binary: of('binary'), kafka: of('kafka') };
+}
+
+function compactedBytesOf(registry: Registry): Counter<'direction'> {
+  return new Counter({
+    name: 'walrus_compaction_bytes_total',
+    help: 'Bytes that compaction on this node has read and written, counting one replica',
+    labelNames: ['direction'],
+    registers: [registry],
+  });
 }
 
 function groupBytesOf(registry: Registry): Note {

@@ -90,6 +90,16 @@ const GAUGES: readonly GaugeSpec[] = [
     read: ({ disk }) => disk.pendingBytes,
   },
   {
+    name: 'walrus_compaction_backlog_bytes',
+    help: 'Uncompacted bytes of the partitions that are due for compaction on this node',
+    read: ({ compaction }) => compaction.sizeBytes,
+  },
+  {
+    name: 'walrus_compaction_delay_seconds',
+    help: 'Longest time that a partition has been due for compaction on this node',
+    read: ({ compaction }) => compaction.delayMs / 1000,
+  },
+  {
     name: 'walrus_connections',
     help: 'Open connections by protocol',
     label: 'protocol',

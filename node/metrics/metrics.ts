@@ -41,6 +41,8 @@ export interface Metrics {
   repaired(outcome: 'done' | 'failed'): void;
   /** Bytes of sealed copies were copied to this node, because they move here. */
   moved(bytes: number): void;
+  /** Compaction on this node has read segments, or replaced some with one of this size. */
+  compacted(direction: 'read' | 'written', bytes: number): void;
   /** Bytes of sealed copies were verified in the background. */
   scrubbed(bytes: number): void;
   /** A client's connection was refused because there are too many. */
@@ -99,6 +101,14 @@ export interface GroupLagReport {
   readonly leftOut: number;
 }
 
+/** The partitions that are due for compaction on one node. */
+export interface CompactionBacklog {
+  /** What they have that was never compacted. */
+  readonly sizeBytes: number;
+  /** How long the first of them has been due. */
+  readonly delayMs: number;
+}
+
 /** What is read at the moment when the metrics are read. */
 export interface MetricsSnapshot {
   readonly raft: {
@@ -125,6 +135,7 @@ export interface MetricsSnapshot {
     /** Accepted and not yet durable. */
     readonly pendingBytes: number;
   };
+  readonly compaction: CompactionBacklog;
   readonly connections: Readonly<Record<Protocol, number>>;
   readonly peerQueueBytes: number;
   /** Bytes of requests and replies that clients have under way. */
@@ -156,6 +167,7 @@ export const NO_METRICS: Metrics = {
   recovered: () => undefined,
   repaired: () => undefined,
   moved: () => undefined,
+  compacted: () => undefined,
   scrubbed: () => undefined,
   connectionRefused: () => undefined,
   accessRefused: () => undefined,

@@ -198,12 +198,13 @@ export class ReplicaHost {
   }
 
   /**
-   * Whether the metadata, as applied here, names this disk for a copy that a recovery or a repair
-   * makes.
+   * Whether the metadata, as applied here, names this disk for a copy that a recovery, a repair
+   * or a rewrite makes.
    */
   takesCopy(segmentId: SegmentId): boolean {
     const segment = this.#options.metadata().segments.get(segmentId);
-    if (segment?.state !== 'RECOVERING' && segment?.state !== 'SEALED') return false;
+    if (segment === undefined || segment.state === 'OPEN' || segment.state === 'DELETED')
+      return false;
     return [...segment.ensemble, ...segment.partialPlaces].some(
       ({ diskId }) => diskId === this.diskId,
     );

@@ -47,6 +47,7 @@ const SEGMENT: SegmentRecord = {
   sealedAtMs: null,
   sizeBytes: null,
   copyDroppedAt: logIndex(0),
+  originId: segmentId(1),
   lossy: null,
   partialPlaces: [],
   formerPlaces: [],

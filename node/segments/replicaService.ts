@@ -168,7 +168,7 @@ class ReplicaService {
 
   async copy(request: CopySegmentRequest): Promise<CopySegmentResponse> {
     const { segmentId, endOffset } = request;
-    this.segmentFor(request);
+    if (this.#metadata.metadata.segments.has(segmentId)) this.segmentFor(request);
     const durableTail = this.#host.takesCopy(segmentId)
       ? this.#host.copy(segmentId, request)
       : await this.#copyOnceNamed(request);
@@ -176,12 +176,13 @@ class ReplicaService {
     return { durableTail, digest: this.#host.replica(segmentId)?.digestAt(endOffset) ?? '' };
   }
 
-  /** The change that names this disk may be committed but not applied here yet. */
+  /** The change that names this disk, or stages the segment, may be committed but not applied here yet. */
   async #copyOnceNamed(request: CopySegmentRequest): Promise<Offset> {
     const { segmentId, epoch } = request;
     const batches = request.batches.slice(); // the message ends with this turn
     const producerSnapshot = request.producerSnapshot.slice();
     await this.#metadata.barrier();
+    this.segmentFor(request);
     return this.#host.copy(segmentId, { epoch, batches, producerSnapshot });
   }
 

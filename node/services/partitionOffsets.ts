@@ -4,7 +4,7 @@ import type { ListOffsetsRequest, ListOffsetsResponse } from '../../protocol/cli
 import { leaderEpochOf } from '../../protocol/recordBatch.ts';
 import type { TimedOffset } from '../log/read/recordScan.ts';
 import type { PartitionName } from '../log/router.ts';
-import { partitionRecord, segmentContaining } from '../state/queries.ts';
+import { partitionRecord, segmentAt, segmentContaining } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 
@@ -42,7 +42,7 @@ export class PartitionOffsets {
   /** The epoch in which the record at an offset was written, or will be. */
   epochAt(at: Offset): number {
     const segment = segmentContaining(this.#backend.router.metadata, this.#name, at);
-    return segment === undefined ? NO_EPOCH : leaderEpochOf(segment.segmentId);
+    return segment === undefined ? NO_EPOCH : leaderEpochOf(segment.originId);
   }
 
   /** @returns null for an unknown epoch. */
@@ -64,12 +64,12 @@ export class PartitionOffsets {
 function endOfPastEpoch(metadata: Metadata, name: PartitionName, epoch: number): EpochEnd | null {
   const { segments = [], logStartOffset = 0 } =
     partitionRecord(metadata, name.topic, name.partition) ?? {};
-  const position = segments.findLastIndex((id) => leaderEpochOf(id) <= epoch);
-  const [id, nextId] = [segments[position], segments[position + 1]];
-  const next = nextId === undefined ? undefined : metadata.segments.get(nextId);
-  if (next === undefined) return null;
+  const epochAt = (at: number): number => leaderEpochOf(segmentAt(metadata, segments, at).originId);
+  const position = segments.findLastIndex((_, at) => epochAt(at) <= epoch);
+  if (position + 1 === segments.length) return null;
+  const next = segmentAt(metadata, segments, position + 1);
   return {
-    leaderEpoch: id === undefined ? epoch : leaderEpochOf(id),
+    leaderEpoch: position < 0 ? epoch : epochAt(position),
     endOffset: Math.max(next.baseOffset, logStartOffset),
   };
 }

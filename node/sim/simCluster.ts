@@ -16,6 +16,8 @@ import { resolveConfig } from '../config/config.ts';
 import { timingOf } from '../config/timing.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
+import type { CompactionSettings } from '../segments/compaction/cleaner.ts';
+import { inlineCompactor } from '../segments/compaction/compactor.ts';
 import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
@@ -47,6 +49,13 @@ export const SIM_SCRUB: ScrubSettings = { intervalMs: 1000, bytesPerSecond: 16 *
 /** Segments are small in a run, and so are the differences between disks. */
 export const SIM_MOVES: MoveSettings = { bytesPerSecond: 4 * MIB, unevenBytesMin: 16 * KIB };
 
+/** A run has few keys, and its passes must still fill their maps. */
+export const SIM_COMPACTION: CompactionSettings = {
+  intervalMs: 1000,
+  bytesPerSecond: 4 * MIB,
+  mapBytes: KIB,
+};
+
 const CALM: ClusterConfig = {
   metadataVoters: 3,
   maxSegmentEntries: 1_000_000,
@@ -57,6 +66,7 @@ const CALM: ClusterConfig = {
 export interface SimClusterOptions {
   readonly seed: number;
   readonly nodeCount: number;
+  readonly compaction?: CompactionSettings;
   /** What differs from a cluster whose segments stay open for long. */
   readonly config?: Partial<ClusterConfig>;
   readonly timing?: NodeTiming;
@@ -192,6 +202,7 @@ export class SimCluster {
       transport: isEarlier ? withoutNewRequests(attached) : attached,
       metrics: NO_METRICS,
       buffers: new BufferPool({ maxFreeBytes: 8 * MIB, spoils: true }),
+      compactor: inlineCompactor(),
       onFatal: (error: WalrusError) => this.#fail(machine, process, error),
     };
     const node = new WalrusNode(this.#nodeOptions(machine), world, stateMachineOf(isEarlier));
@@ -231,6 +242,7 @@ export class SimCluster {
       directWrites: true,
       scrub: SIM_SCRUB,
       moves: SIM_MOVES,
+      compaction: this.#options.compaction ?? SIM_COMPACTION,
       space: { lowBytes: 0, fullBytes: 0 },
       raft: this.#options.raft ?? {},
     };

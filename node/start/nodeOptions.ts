@@ -3,6 +3,7 @@ import type { NodeId } from '../../base/units.ts';
 import type { NodeAddresses } from './clusterEntry.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
+import type { CompactionSettings } from '../segments/compaction/cleaner.ts';
 import type { SpaceMarks } from '../segments/diskSpace.ts';
 import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
@@ -41,6 +42,7 @@ export interface WalrusNodeOptions {
   readonly timing: NodeTiming;
   readonly scrub: ScrubSettings;
   readonly moves: MoveSettings;
+  readonly compaction: CompactionSettings;
   /** Below how much room its disk counts as nearly full, and as full. 0: the default. */
   readonly space: SpaceMarks;
   /** Whether streams that nobody reads may bypass the page cache. */
@@ -72,5 +74,10 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
     directWrites: settings.directWrites,
     scrub: { intervalMs: settings.scrubInterval, bytesPerSecond: settings.scrubBytesPerSecond },
     moves: { bytesPerSecond: settings.moveBytesPerSecond, unevenBytesMin: UNEVEN_BYTES_MIN },
+    compaction: {
+      intervalMs: settings.compactionInterval,
+      bytesPerSecond: settings.compactionBytesPerSecond,
+      mapBytes: settings.compactionMemoryBytes,
+    },
   };
 }

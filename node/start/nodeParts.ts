@@ -15,6 +15,7 @@ import type { SegmentManager } from '../segments/lead/segmentManager.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { Repair } from '../segments/repair/repair.ts';
 import type { Scrub } from '../segments/repair/scrub.ts';
+import type { Cleaner } from '../segments/compaction/cleaner.ts';
 import type { Deletion } from '../segments/deletion.ts';
 import type { Drain } from '../segments/lead/drain.ts';
 
@@ -37,6 +38,7 @@ export interface NodeParts {
   readonly repair: Repair;
   readonly scrub: Scrub;
   readonly deletion: Deletion;
+  readonly cleaner: Cleaner;
   /** How much longer to wait for nodes while any of them gets too little CPU. */
   readonly starvation: { readonly graceMs: number };
   readonly drain: Drain;

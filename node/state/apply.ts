@@ -23,6 +23,7 @@ import { deleteUser, putUser } from './handlers/users.ts';
 import { expireGroups, markIdleGroups } from './handlers/idleGroups.ts';
 import { markDiskLost } from './handlers/markDiskLost.ts';
 import { nameCoordinator } from './handlers/nameCoordinator.ts';
+import { noteCompaction } from './handlers/noteCompaction.ts';
 import { noteSizes } from './handlers/noteSizes.ts';
 import { offerCopy } from './handlers/offerCopy.ts';
 import { dropCopies, planCopies } from './handlers/planCopies.ts';
@@ -31,6 +32,7 @@ import { raiseFeatureLevel } from './handlers/raiseFeatureLevel.ts';
 import { registerNode } from './handlers/registerNode.ts';
 import { removeNode } from './handlers/removeNode.ts';
 import { replaceReplicas } from './handlers/replaceReplicas.ts';
+import { abortRewrite, commitRewrite, planRewrite } from './handlers/rewrites.ts';
 import { sealAndOpen } from './handlers/sealAndOpen.ts';
 import { setConfig } from './handlers/setConfig.ts';
 import { setHost } from './handlers/setHost.ts';
@@ -142,6 +144,14 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return markIdleGroups(state, command);
     case 'ExpireGroups':
       return expireGroups(state, command);
+    case 'PlanRewrite':
+      return planRewrite(state, command);
+    case 'CommitRewrite':
+      return commitRewrite(state, command);
+    case 'AbortRewrite':
+      return abortRewrite(state, command);
+    case 'NoteCompaction':
+      return noteCompaction(state, command);
     default:
       return assertNever(command, 'apply() must know every command');
   }

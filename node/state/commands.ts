@@ -10,7 +10,14 @@ import type { ListenerAddress } from '../../base/listeners.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../base/topicSettings.ts';
 import type { UserLimitChanges } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
-import type { ClusterConfig, LossyRange, NodeRecord, ReplicaPlace, Replication } from './types.ts';
+import type {
+  ClusterConfig,
+  CompactionProgress,
+  LossyRange,
+  NodeRecord,
+  ReplicaPlace,
+  Replication,
+} from './types.ts';
 
 /** The controller chooses this for a new segment. `apply` assigns the id. */
 export interface OpenPlan {
@@ -257,6 +264,31 @@ export type Command =
       readonly type: 'ExpireGroups';
       readonly groups: readonly string[];
       readonly unchangedSince: LogIndex;
+    }
+  /**
+   * Stages the output of a rewrite that begins with a sealed segment, before its first byte is
+   * written: so abandoned output gets a tombstone too. The plan's leader is the writer.
+   */
+  | { readonly type: 'PlanRewrite'; readonly firstInput: SegmentId; readonly plan: OpenPlan }
+  /** A4: replaces adjacent sealed segments with a staged one, which is durable on a quorum. */
+  | {
+      readonly type: 'CommitRewrite';
+      readonly segmentId: SegmentId;
+      readonly inputs: readonly SegmentId[];
+      readonly digest: string;
+      readonly sizeBytes: number;
+      /** Whether it may lack records, which only a compacted topic allows. */
+      readonly isCompacted: boolean;
+    }
+  /** Tombstones a segment if it is still staged. */
+  | { readonly type: 'AbortRewrite'; readonly segmentId: SegmentId }
+  | {
+      readonly type: 'NoteCompaction';
+      readonly topic: TopicIdentity;
+      readonly partition: number;
+      /** Compare-and-set: `changedAt` of the present progress, or 0. */
+      readonly expectedAt: LogIndex;
+      readonly progress: CompactionProgress;
     };
 
 export interface DiskBoot {
@@ -353,6 +385,7 @@ export type ApplyValue =
       readonly index: LogIndex;
       readonly refused: readonly RefusedCommit[];
     }
+  | { readonly type: 'Staged'; readonly segmentId: SegmentId }
   | { readonly type: 'Coordinator'; readonly epoch: LogIndex }
   | { readonly type: 'ProducerIds'; readonly first: number; readonly count: number }
   | { readonly type: 'Node'; readonly nodeId: NodeId };

@@ -16,6 +16,7 @@
  *   node has at most one REGISTERED disk.
  * - A copy moves to a place that is planned for it.
  * - A DELETED segment is in no partition, and at least one place still has to confirm its deletion.
+ * - A STAGED segment is in no partition either, but its topic exists.
  * - The coordinators of groups are known nodes, and so are those with listeners.
  * - Users and ACLs have valid names.
  * - Ids are below the next one, tokens are unique, and the indexes match the records.
@@ -26,7 +27,7 @@ import { listenerAddressesProblem } from '../../base/listeners.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import { hasGroup } from './groupQueries.ts';
 import { limitsProblem } from './handlers/alterUserLimits.ts';
-import { placesOf } from './mutableMetadata.ts';
+import { isListed, placesOf } from './mutableMetadata.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from './mutableMetadata.ts';
 import { isUnsealed, nextBaseOffset, successorOf } from './queries.ts';
 import type { CopyMove, ReplicaPlace, SegmentRecord } from './types.ts';
@@ -79,6 +80,11 @@ function assertSegment(state: MutableMetadata, segment: SegmentRecord): void {
   assertPlaces(state, segment);
   if (segment.state === 'DELETED') {
     assertOf(segment, segment.formerPlaces.length > 0, 'is DELETED and waits for nobody');
+    return;
+  }
+  if (segment.state === 'STAGED') {
+    const isOwn = state.topics.get(segment.topic)?.topicId === segment.topicId;
+    assertOf(segment, isOwn && segment.endOffset === null, 'must have a topic and no end yet');
     return;
   }
   assertChain(state, segment);
@@ -173,8 +179,8 @@ function assertPartition(
     assertOf(segment, segment.partition === index, 'is in another partition than its own');
     const isLast = at === segments.length - 1;
     assertOf(segment, isUnsealed(segment) === isLast, 'must be sealed unless it is the last');
-    const before = segments[at - 1]?.segmentId ?? 0;
-    assertOf(segment, segment.segmentId > before, 'must come after the one before it');
+    const before = segments[at - 1]?.originId ?? 0;
+    assertOf(segment, segment.originId > before, 'must come after the one before it');
   }
   const first = assertDefined(segments[0], `${what} must have a segment`);
   const last = assertDefined(segments.at(-1), `${what} must have a segment`);
@@ -186,7 +192,7 @@ function assertPartition(
   assert(first.baseOffset === 0 || hasSnapshot, `${what} has lost its producers' last snapshot`);
 }
 
-/** No segment outside the partitions but the DELETED ones, and none twice. */
+/** No segment outside the partitions but the STAGED and DELETED ones, and none twice. */
 function assertInPartitions(state: MutableMetadata): void {
   const listed = new Set<SegmentId>();
   let count = 0;
@@ -198,9 +204,8 @@ function assertInPartitions(state: MutableMetadata): void {
   }
   assert(listed.size === count, 'A segment must be in one partition');
   for (const segment of state.segments.values()) {
-    const isListed = listed.has(segment.segmentId);
-    const isRight = isListed === (segment.state !== 'DELETED');
-    assertOf(segment, isRight, 'must be in its partition unless it is DELETED');
+    const isRight = listed.has(segment.segmentId) === isListed(segment);
+    assertOf(segment, isRight, 'must be in its partition unless it is STAGED or DELETED');
   }
 }
 
@@ -302,6 +307,7 @@ function assertIndexes(state: MutableMetadata): void {
       unsealed += 1;
     }
     if (segment.state === 'RECOVERING') recovering += 1;
+    assert(state.staged.has(id) === (segment.state === 'STAGED'), 'The staged ones must be known');
     if (segment.state === 'SEALED' && segment.sizeBytes === null) unsized += 1;
     if (isUnderReplicated(state, segment)) {
       assert(state.underReplicated.has(id), `Segment ${id} must be known as under-replicated`);
@@ -317,7 +323,7 @@ function assertIndexes(state: MutableMetadata): void {
 }
 
 function isUnderReplicated(state: MutableMetadata, segment: SegmentRecord): boolean {
-  if (segment.state === 'DELETED') return false;
+  if (!isListed(segment)) return false;
   const wanted = state.topics.get(segment.topic)?.replication.replicas ?? 0;
   return state.registeredCount(segment.ensemble) < wanted;
 }

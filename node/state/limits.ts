@@ -29,6 +29,10 @@ export const MAX_POSITIONS_PER_GROUP = 100_000;
 export const MAX_POSITIONS_PER_COMMAND = 10_000;
 /** How many empty segments go when the size of the one after them is recorded. */
 export const MAX_EMPTY_BEFORE_SEGMENT = 50;
+/** The segments that one rewrite replaces. */
+export const MAX_REWRITE_INPUTS = 256;
+/** The times that a partition keeps for its tombstones. */
+export const MAX_SETTLED_TIMES = 8;
 export const MAX_SEGMENTS_PER_CONFIRMATION = 10_000;
 /**
  * A dead node is only noticed after its session timeout. Until then, its segments have no leader.

@@ -14,7 +14,7 @@ test('random commands keep every promise, on every instance, from every snapshot
     }
   }
   // The runs mean something: every kind of command took place, and many were refused.
-  expect(accepted.size).toBe(37);
+  expect(accepted.size).toBe(41);
   for (const [type, count] of accepted)
     expect([type, count >= effort(1, 10)]).toEqual([type, true]);
   expect(refused).toBeGreaterThan(effort(400, 1000));
@@ -33,7 +33,10 @@ test.each([
   ],
   [
     'an empty segment that goes together with the one that has the snapshot',
-    { positionOf: (ids: readonly unknown[], id: unknown) => ids.indexOf(id) + 1 },
+    {
+      positionOf: (_: unknown, ids: readonly unknown[], { segmentId }: { segmentId: unknown }) =>
+        ids.indexOf(segmentId) + 1,
+    },
     LAST_SNAPSHOT,
   ],
   [

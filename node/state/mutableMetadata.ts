@@ -24,6 +24,7 @@ import type { OffsetKey, OffsetValue } from './groupOffsets.ts';
 import { groupRecordOf, hasGroup } from './groupQueries.ts';
 import type {
   ClusterConfig,
+  Compaction,
   CopyMove,
   DiskRecord,
   GroupCoordinator,
@@ -42,6 +43,7 @@ export interface MutablePartition extends PartitionRecord {
   logStartOffset: Offset;
   gapStart?: Offset | undefined;
   readonly segments: SegmentId[];
+  compaction?: Compaction | undefined;
 }
 
 export interface MutableTopic extends TopicRecord {
@@ -62,9 +64,10 @@ export interface IndexedMetadata extends Metadata {
   /** SEALED segments with a hole after them, by `partitionKey`. */
   readonly holesByPartition: ReadonlyMap<string, ReadonlySet<SegmentId>>;
   readonly recovering: ReadonlySet<SegmentId>;
+  readonly staged: ReadonlySet<SegmentId>;
   /** SEALED segments whose size is not recorded yet. */
   readonly unsized: ReadonlySet<SegmentId>;
-  /** Segments, not DELETED, with fewer members on REGISTERED disks than their topic's R. */
+  /** Segments in partitions with fewer members on REGISTERED disks than their topic's R. */
   readonly underReplicated: ReadonlySet<SegmentId>;
   readonly rules: Omit<AccessRules, 'add' | 'remove'>;
   /** What users may do is the same while this is. Each node counts for itself. */
@@ -90,6 +93,11 @@ export function placesOf(segment: SegmentRecord): readonly ReplicaPlace[] {
 /** Names a partition in an index. */
 export function partitionKey(at: Pick<SegmentRecord, 'topicId' | 'partition'>): string {
   return `${at.topicId}/${at.partition}`;
+}
+
+/** Whether a segment is part of its partition's log. */
+export function isListed({ state }: SegmentRecord): boolean {
+  return state !== 'DELETED' && state !== 'STAGED';
 }
 
 function addTo<K>(index: Map<K, Set<SegmentId>>, key: K, id: SegmentId): void {
@@ -151,6 +159,7 @@ export class MutableMetadata implements IndexedMetadata {
   segmentByToken = new Map<string, SegmentId>();
   holesByPartition = new Map<string, Set<SegmentId>>();
   recovering = new Set<SegmentId>();
+  staged = new Set<SegmentId>();
   unsized = new Set<SegmentId>();
   underReplicated = new Set<SegmentId>();
   accessVersion = 0;
@@ -427,6 +436,7 @@ export class MutableMetadata implements IndexedMetadata {
     }
     if (hasHole(segment)) addTo(this.holesByPartition, partitionKey(segment), id);
     if (segment.state === 'RECOVERING') this.recovering.add(id);
+    if (segment.state === 'STAGED') this.staged.add(id);
     if (segment.state === 'SEALED' && segment.sizeBytes === null) this.unsized.add(id);
     if (this.#isUnderReplicated(segment)) this.underReplicated.add(id);
   }
@@ -442,12 +452,13 @@ export class MutableMetadata implements IndexedMetadata {
     }
     if (hasHole(segment)) removeFrom(this.holesByPartition, partitionKey(segment), id);
     this.recovering.delete(id);
+    this.staged.delete(id);
     this.unsized.delete(id);
     this.underReplicated.delete(id);
   }
 
   #isUnderReplicated(segment: SegmentRecord): boolean {
-    if (segment.state === 'DELETED') return false;
+    if (!isListed(segment)) return false;
     const topic = this.topics.get(segment.topic);
     assert(topic !== undefined, 'A segment that is not DELETED must have its topic');
     return this.registeredCount(segment.ensemble) < topic.replication.replicas;

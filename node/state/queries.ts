@@ -6,6 +6,7 @@ import { effectiveSettings } from '../../base/effectiveSettings.ts';
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import { MAX_SEGMENTS, MAX_SEGMENTS_PER_PARTITION } from './limits.ts';
+import { isListed } from './mutableMetadata.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
 import type {
   DiskRecord,
@@ -130,8 +131,17 @@ export function hasRoomForSegment(metadata: Metadata, topic: string, partition: 
 }
 
 /** The position of a segment, or of the first later one, in its partition's list. */
-export function positionOf(ids: readonly SegmentId[], segmentId: SegmentId): number {
-  return firstPosition(ids.length, (position) => (ids[position] ?? 0) >= segmentId);
+export function positionOf(
+  metadata: Metadata,
+  ids: readonly SegmentId[],
+  { originId }: SegmentRecord,
+): number {
+  return firstPosition(ids.length, (at) => segmentAt(metadata, ids, at).originId >= originId);
+}
+
+/** Whether a rewrite has made a segment. Its batches then have no producer ids. */
+export function isRewritten({ segmentId, originId }: SegmentRecord): boolean {
+  return originId !== segmentId;
 }
 
 /** Whether a segment was sealed without records, and without a hole after it (S4). */
@@ -145,13 +155,13 @@ export function sizeOf({ baseOffset, endOffset, sizeBytes }: SegmentRecord): num
 }
 
 /**
- * The segment that follows in the partition, or undefined for the last one and for DELETED ones.
+ * The segment that follows in the partition, or undefined for the last one and for those in none.
  */
 export function successorOf(metadata: Metadata, segment: SegmentRecord): SegmentRecord | undefined {
-  if (segment.state === 'DELETED') return undefined;
+  if (!isListed(segment)) return undefined;
   const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
-  const at = firstPosition(ids.length, (position) => (ids[position] ?? 0) > segment.segmentId);
-  return at === ids.length ? undefined : segmentAt(metadata, ids, at);
+  const at = positionOf(metadata, ids, segment) + 1;
+  return at >= ids.length ? undefined : segmentAt(metadata, ids, at);
 }
 
 /**
@@ -221,6 +231,11 @@ export function segmentsLedBy(metadata: IndexedMetadata, nodeId: NodeId): readon
 /** Segments that are being recovered; by id. */
 export function recoveringSegments(metadata: IndexedMetadata): readonly SegmentRecord[] {
   return records(metadata, metadata.recovering);
+}
+
+/** The outputs of the rewrites in progress; by id. */
+export function stagedSegments(metadata: IndexedMetadata): readonly SegmentRecord[] {
+  return records(metadata, metadata.staged);
 }
 
 /** Segments with fewer members on registered disks than their topic wants; by id. */

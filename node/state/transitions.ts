@@ -1,6 +1,6 @@
 /**
  * How the record of a segment may change: OPEN -> RECOVERING -> SEALED -> DELETED, and only
- * forward. Every change is checked, also in production, independently of the handlers.
+ * forward. The output of a rewrite begins as STAGED. Every change is checked, also in production, independently of the handlers.
  */
 import { assert } from '../../base/assert.ts';
 import type { SegmentRecord, SegmentState } from './types.ts';
@@ -8,6 +8,7 @@ import type { SegmentRecord, SegmentState } from './types.ts';
 const RANK: Readonly<Record<SegmentState, number>> = {
   OPEN: 0,
   RECOVERING: 1,
+  STAGED: 1,
   SEALED: 2,
   DELETED: 3,
 };
@@ -20,6 +21,7 @@ export function assertTransition(before: SegmentRecord, after: SegmentRecord): v
     before.topicId === after.topicId &&
       before.partition === after.partition &&
       before.baseOffset === after.baseOffset &&
+      before.originId === after.originId &&
       before.token === after.token &&
       before.leader.diskId === after.leader.diskId &&
       before.leaderBootEpoch === after.leaderBootEpoch &&

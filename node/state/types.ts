@@ -66,6 +66,23 @@ export interface PartitionRecord {
   readonly gapStart?: Offset | undefined;
   /** The partition's segments in offset order; the last one is the only one that is not sealed. */
   readonly segments: readonly SegmentId[];
+  /** Absent until the partition is first compacted. */
+  readonly compaction?: Compaction | undefined;
+}
+
+/** How far a partition is compacted (docs/design.md, A1-A4). */
+export interface CompactionProgress {
+  /** No record is superseded by one below this offset. */
+  readonly cleanOffset: Offset;
+  /** The first tombstone below `cleanOffset`; null if there is none. */
+  readonly firstTombstone: Offset | null;
+  /** By `atMs`, no disk had a record that one below `offset` supersedes. Oldest first. */
+  readonly settled: readonly { readonly offset: Offset; readonly atMs: number }[];
+}
+
+export interface Compaction extends CompactionProgress {
+  /** The index of the command that set it last. */
+  readonly changedAt: LogIndex;
 }
 
 /**
@@ -82,10 +99,16 @@ export interface LossyRange {
   readonly to: Offset;
 }
 
-export type SegmentState = 'OPEN' | 'RECOVERING' | 'SEALED' | 'DELETED';
+/** STAGED: the output of a rewrite, which is in no partition until it replaces its inputs. */
+export type SegmentState = 'OPEN' | 'RECOVERING' | 'STAGED' | 'SEALED' | 'DELETED';
 
 export interface SegmentRecord {
   readonly segmentId: SegmentId;
+  /**
+   * The segment that was opened at its base offset: itself, unless a rewrite has made it. These ids
+   * rise within a partition.
+   */
+  readonly originId: SegmentId;
   readonly topic: string;
   /** Tells a deleted topic's segments from those of a new topic with the same name. */
   readonly topicId: number;
@@ -100,6 +123,7 @@ export interface SegmentRecord {
   readonly epoch: number;
   /** Leader session token. */
   readonly token: string;
+  /** For the output of a rewrite: its writer, which need not be in the ensemble. */
   readonly leader: ReplicaPlace;
   /** The boot epoch of the leader's disk. After a restart, it is no longer the leader (W1). */
   readonly leaderBootEpoch: number;

@@ -3,6 +3,7 @@
  * detects accidents, not attacks. It has two lanes of 32 bits. Each is a MurmurHash3 round per
  * word, with the other lane as its first word.
  */
+import { baseOffsetOf, batchSizeOf, crcOf, spanOf } from '../../protocol/recordBatch.ts';
 
 /** A digest. It is mutable, so that an append creates no objects. Both halves are unsigned. */
 export interface Digest {
@@ -40,6 +41,13 @@ export function chainDigest(digest: Digest, baseOffset: number, span: number, cr
   const oldHigh = digest.high;
   digest.high = finish(round(high, digest.low));
   digest.low = finish(round(low, oldHigh ^ 0x9e3779b9));
+}
+
+/** Continues `digest` over a concatenation of batches, in place. */
+export function chainBatches(digest: Digest, bytes: Uint8Array): void {
+  for (let at = 0; at < bytes.length; at += batchSizeOf(bytes, at)) {
+    chainDigest(digest, baseOffsetOf(bytes, at), spanOf(bytes, at), crcOf(bytes, at));
+  }
 }
 
 /** Of 16 hex digits. */

@@ -24,12 +24,6 @@ export const DELIBERATE: readonly Deliberate[] = [
     walrus: /^"-1"$/,
   },
   {
-    reason: 'Walrus has no log compaction, and says so.',
-    action: /"cleanup\.policy","value":"compact"/,
-    kafka: /"NONE"/,
-    walrus: /"INVALID_CONFIG"/,
-  },
-  {
     reason: 'Walrus has no transactions, and says so.',
     action: /^InitProducerId .*"transactionalId":"/,
     kafka: /"NONE"/,

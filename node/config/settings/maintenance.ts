@@ -32,6 +32,27 @@ export const MAINTENANCE = {
       'Throttles replicas that move to this node from decommissioned or fuller nodes. Restoring ' +
       'missing replicas is not throttled.',
   }),
+  compactionInterval: duration({
+    default: 5 * SECOND,
+    min: 100,
+    max: DAY,
+    description:
+      'The pause between two searches for partitions to compact, like `log.cleaner.backoff.ms` in Kafka.',
+  }),
+  compactionBytesPerSecond: bytes({
+    default: 256 * MIB,
+    min: 64 * KIB,
+    max: 100 * GIB,
+    description: 'Throttles what compaction on this node reads. It writes less than that.',
+  }),
+  compactionMemoryBytes: bytes({
+    default: 128 * MIB,
+    min: KIB,
+    max: 2 * GIB,
+    description:
+      'The most memory for the keys of one compaction pass. With more keys, a partition takes ' +
+      'several passes. It is lowered to fit a memory limit.',
+  }),
   groupRetention: duration({
     default: 0,
     min: 0,

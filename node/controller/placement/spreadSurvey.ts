@@ -4,6 +4,7 @@
  * large cluster are up to one round old.
  */
 import type { SegmentId } from '../../../base/units.ts';
+import { isListed } from '../../state/mutableMetadata.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { isEmpty } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
@@ -62,7 +63,7 @@ export class SpreadSurvey {
   step(metadata: IndexedMetadata, topology: Topology): readonly SegmentId[] {
     const misplaced: SegmentId[] = [];
     for (const segment of this.#segments.next(metadata.segments, SURVEY_COUNT_MAX)) {
-      if (segment.state === 'DELETED' || replicationOf(metadata, segment).replicas === 1) continue;
+      if (!isListed(segment) || replicationOf(metadata, segment).replicas === 1) continue;
       const members = topology.membersOf(segment);
       if (topology.isMisplaced(members)) misplaced.push(segment.segmentId);
       if (segment.state !== 'SEALED' || isEmpty(segment)) continue;

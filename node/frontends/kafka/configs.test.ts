@@ -66,7 +66,7 @@ test('AlterConfigs replaces all configs, also those set through an alias', async
 
 test('IncrementalAlterConfigs applies all changes of a resource or none', async () => {
   const { name } = await world.create({ 'max.compaction.lag.ms': '5' });
-  expect(await alter(name, [SET, 'flush.ms', '1'], [APPEND, 'cleanup.policy', 'compact'])).toBe(
+  expect(await alter(name, [SET, 'flush.ms', '1'], [APPEND, 'cleanup.policy', 'shred'])).toBe(
     K.INVALID_CONFIG,
   );
   expect(await alter(name, [SET, 'min.compaction.lag.ms', '6'])).toBe(K.INVALID_CONFIG);

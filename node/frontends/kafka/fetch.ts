@@ -6,10 +6,10 @@ import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.t
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
+import { emptyBatch } from '../../../protocol/logBatch.ts';
 import type { PartitionFetch } from '../../log/read/fetchState.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
-import { gapBatch } from './gapBatch.ts';
 
 type Request = RequestOf<typeof api>;
 type Response = ResponseOf<typeof api>;
@@ -88,11 +88,16 @@ function partitionOf(topic: string, requested: Requested): PartitionFetch {
   return { topic, partition, offset: from, maxBytes: Math.max(1, partitionMaxBytes) };
 }
 
-/** A fetch that has skipped a hole and found nothing behind it must still move the consumer. */
+/**
+ * Kafka's consumers move only by the batches that they receive. After a gap with no record behind
+ * it, they would never reach the high watermark, so they get a batch without records.
+ */
 function overGap(result: FetchResult, { fetchOffset }: Requested): FetchResult {
   if (result instanceof WalrusError || result.batches.length > 0) return result;
   const hasSkipped = result.nextOffset > fetchOffset && fetchOffset >= 0;
-  return hasSkipped ? { ...result, batches: gapBatch(result.nextOffset) } : result;
+  return hasSkipped
+    ? { ...result, batches: emptyBatch((result.nextOffset - 1) as Offset, 1) }
+    : result;
 }
 
 function responseOf(result: FetchResult, { isolationLevel }: Request, call: KafkaCall): Partition {

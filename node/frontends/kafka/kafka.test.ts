@@ -351,7 +351,7 @@ describe('CreateTopics and DeleteTopics', () => {
     const config = (key: string, value: string) => [{ name: key, value }];
     const topics = [
       { ...base, name: 'kept', configs: config('retention.ms', '86400000') },
-      { ...base, name: 'compacted', configs: config('cleanup.policy', 'compact') },
+      { ...base, name: 'tiered', configs: config('remote.storage.enable', 'true') },
       { ...base, name: 'odd', configs: config('x'.repeat(30_000), '1') },
       { ...base, name: 'even', replicationFactor: 4 },
       { ...base, name: 'many', replicationFactor: 30_000 },
@@ -454,8 +454,8 @@ describe('settings', () => {
   test('that cannot be are refused', async () => {
     const topic = await newTopic();
     const codes = [
-      await alter(TOPIC, topic, [['cleanup.policy', 'compact', 0]]),
-      await alter(TOPIC, topic, [['cleanup.policy', 'compact', 2]]),
+      await alter(TOPIC, topic, [['cleanup.policy', 'shred', 0]]),
+      await alter(TOPIC, topic, [['cleanup.policy', 'shred', 2]]),
       await alter(TOPIC, topic, [['retention.ms', 'long', 0]]),
       await alter(BROKER, '1', [['log.segment.bytes', '70000', 0]]),
       await alter(TOPIC, 'missing', []),

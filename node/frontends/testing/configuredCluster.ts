@@ -3,6 +3,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { splitBatches } from '../../../protocol/recordBatch.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
+import type { SimClusterOptions } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { SecuredNode } from './securedNode.ts';
 
@@ -18,8 +19,8 @@ export function listed(configs: Configs): { name: string; value: string | null }
 export class ConfiguredCluster extends SecuredNode {
   #topicCount = 0;
 
-  constructor(nodeCount: number) {
-    super('off', { nodeCount, config: { metadataVoters: 3 } });
+  constructor(nodeCount: number, options: Partial<SimClusterOptions> = {}) {
+    super('off', { nodeCount, config: { metadataVoters: 3 }, ...options });
   }
 
   /** Sends a request over a new connection to a node. */

@@ -5,10 +5,12 @@
  * flight and nobody is awaited (gathering.ts), or when it is full; meanwhile, the next one fills. A
  * single PUT needs no object, promise or closure: a group holds two arrays, of owners and of slots.
  */
+import { isCompacted } from '../../../base/cleanupPolicy.ts';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
 import { KIB } from '../../../base/units.ts';
+import { keyMissing } from '../../../protocol/producedBatch.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { settingsOf } from '../../state/queries.ts';
@@ -91,6 +93,8 @@ export class TopicPuts {
   #isGone = false;
   /** The largest record that the topic takes, as of an index of the metadata. */
   #maxRecordBytes = Infinity;
+  /** A PUT has no key. */
+  #needsKeys = false;
   #limitIndex = -1;
 
   constructor(services: PutServices, topic: TopicRecord) {
@@ -136,10 +140,11 @@ export class TopicPuts {
     const { metadata } = this.#services.router;
     if (metadata.lastApplied !== this.#limitIndex) {
       this.#limitIndex = metadata.lastApplied;
-      this.#maxRecordBytes =
-        settingsOf(metadata, this.name).maxRecordBytes ??
-        this.#services.context.limits.maxFrameBytes;
+      const settings = settingsOf(metadata, this.name);
+      this.#maxRecordBytes = settings.maxRecordBytes ?? this.#services.context.limits.maxFrameBytes;
+      this.#needsKeys = isCompacted(settings);
     }
+    if (this.#needsKeys) return keyMissing(this.name);
     if (length <= this.#maxRecordBytes) return null;
     return recordTooLarge(this.name, length, this.#maxRecordBytes);
   }

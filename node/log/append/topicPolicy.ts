@@ -1,4 +1,5 @@
 /** What a topic's configs mean for the batches that are appended to it, in every protocol. */
+import { isCompacted } from '../../../base/cleanupPolicy.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/frameLimit.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
@@ -53,8 +54,12 @@ export function admitBatches(
     throw new WalrusError('MALFORMED', 'A Produce request has no batch', {
       details: { problem: 'EMPTY' },
     });
+  const compactedTopic = isCompacted(policyOf(context, topic)) ? topic : undefined;
   return found.map((batch) => {
-    checkRecordSize(context, topic, { batch, recordBytes: checkWithinMemory(context, batch) });
+    checkRecordSize(context, topic, {
+      batch,
+      recordBytes: checkWithinMemory(context, batch, compactedTopic),
+    });
     checkTimestampBounds(context, topic, batch);
     const stored = conformBatch(context, topic, batch);
     const isInflated = stored.length > batch.length && compressionOf(batch) !== 'none';
@@ -65,11 +70,17 @@ export function admitBatches(
 }
 
 /** As `checkProducedBatch`, on a node whose memory limit may not allow the largest batches. */
-function checkWithinMemory({ limits }: ServerContext, batch: Uint8Array): number {
+function checkWithinMemory(
+  { limits }: ServerContext,
+  batch: Uint8Array,
+  compactedTopic: string | undefined,
+): number {
   const { maxBatchBytes = FRAME_LIMIT_BYTES_MAX } = limits;
-  if (maxBatchBytes === FRAME_LIMIT_BYTES_MAX) return checkProducedBatch(batch, 0);
+  if (maxBatchBytes === FRAME_LIMIT_BYTES_MAX)
+    return checkProducedBatch(batch, 0, { compactedTopic });
   try {
-    if (batch.length <= maxBatchBytes) return checkProducedBatch(batch, 0, maxBatchBytes);
+    if (batch.length <= maxBatchBytes)
+      return checkProducedBatch(batch, 0, { maxBytes: maxBatchBytes, compactedTopic });
   } catch (error) {
     if (!isWalrusError(error, 'TOO_LARGE')) throw error;
   }

@@ -6,8 +6,13 @@
 import { WalrusError } from '../../../base/errors.ts';
 import { MIB } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
-import type { FetchRequest, FetchResponse, FetchResult } from '../../../protocol/client/fetch.ts';
-import { batchSizeOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
+import type {
+  FetchRequest,
+  FetchResponse,
+  FetchResult,
+  FetchedPartition,
+} from '../../../protocol/client/fetch.ts';
+import { batchSizeOf, recordsCountOf, someBatch } from '../../../protocol/recordBatch.ts';
 import { leaderWaitMs } from './highWatermarks.ts';
 import type { HighWatermarks } from './highWatermarks.ts';
 import { beforeKnownEnd } from './unconfirmedReads.ts';
@@ -22,6 +27,8 @@ import { mayWait, waitForProgress } from './longPoll.ts';
 const WAIT_MS_MAX = 60_000;
 /** The wait for a leader where the client can do without a confirmed high watermark. */
 const CONFIRM_MS_MAX = 500;
+/** How often a fetch starts over. After that, the client skips the empty batches itself. */
+const GAP_COUNT_MAX = 64;
 const PARTITION_COUNT_MAX = 10_000;
 /** The size limit for a peer's response, which is one message. A single batch may exceed it. */
 const NODE_BYTES_MAX = 64 * MIB;
@@ -54,7 +61,7 @@ export class Fetcher {
   async fetch(request: FetchSpec, reservation: Reservation): Promise<FetchResponse> {
     const maxBytes = Math.min(request.maxBytes, reservation.wantedBytesMax);
     const prepared = await this.#prepare({ ...request, maxBytes }, false);
-    const results = (await this.#fetch(prepared, reservation)).results.map((result, index) => {
+    const results = (await this.#fetchPastGaps(prepared, reservation)).map((result, index) => {
       const wanted = partitionAt(prepared, index);
       return lacksEnd(prepared, wanted) ? beforeKnownEnd(wanted, result) : result;
     });
@@ -68,6 +75,27 @@ export class Fetcher {
     reservation.noteSize(bytes);
     if (records > 0) this.#services.context.metrics.read(records, bytes);
     return { results };
+  }
+
+  /**
+   * Compaction leaves batches without records, and some clients get stuck on a response that has
+   * nothing else. So the fetch starts over behind them, until a record or the end comes.
+   */
+  async #fetchPastGaps(
+    first: FetchSpec,
+    reservation: Reservation,
+  ): Promise<readonly FetchResult[]> {
+    for (let request = first, count = 0; ; count += 1) {
+      const { results } = await this.#fetch(request, reservation);
+      if (count === GAP_COUNT_MAX || !results.some(isGap)) return results;
+      const partitions = request.partitions.map((wanted, index) => {
+        const result = results[index];
+        return isGap(result) ? { ...wanted, offset: result.nextOffset } : wanted;
+      });
+      request = { ...request, partitions, maxWaitMs: 0 };
+      reservation.keep(0);
+      reservation.buffers.release();
+    }
   }
 
   /** @param reservation - null for a peer, which limits its own requests. */
@@ -126,6 +154,15 @@ export class Fetcher {
       partitions: partitions.map((wanted, index) => ({ ...wanted, end: ends[index] ?? null })),
     };
   }
+}
+
+function isGap(result: FetchResult | undefined): result is FetchedPartition {
+  if (result === undefined || result instanceof WalrusError) return false;
+  return result.batches.length > 0 && !someBatch(result.batches, hasRecords);
+}
+
+function hasRecords(batches: Uint8Array, at: number): boolean {
+  return recordsCountOf(batches, at) > 0;
 }
 
 function countRecords(batches: Uint8Array): number {

@@ -11,6 +11,7 @@ import type { Offset } from '../../../base/units.ts';
 import { READ_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import {
   isMember,
+  isRewritten,
   nextBaseOffset,
   partitionRecord,
   segmentContaining,
@@ -127,7 +128,8 @@ export class LogReader {
   }
 
   /**
-   * Reads a sealed segment from its other replicas, trying each in turn.
+   * Reads a sealed segment from its other replicas, trying each in turn, and then from the segment
+   * that has replaced it meanwhile.
    * @throws {WalrusError} REPLICA_UNKNOWN if none is readable.
    */
   async readElsewhere(segment: SegmentRecord, from: Offset, maxBytes: number): Promise<ReadResult> {
@@ -138,6 +140,13 @@ export class LogReader {
         const read = await this.#readFromPeer(address, { segmentId, diskId, ...range });
         if (read !== null && read.bytes.length > 0) return read;
       }
+    }
+    const present = segmentContaining(this.#router.metadata, segment, from);
+    if (present !== undefined && present.segmentId !== segmentId && isRewritten(present)) {
+      const local = this.readHere(present, from, maxBytes);
+      return local.type === 'Batches'
+        ? local.read
+        : await this.readElsewhere(present, from, maxBytes);
     }
     const what = `segment ${segmentId} from offset ${from}`;
     throw new WalrusError('REPLICA_UNKNOWN', `No replica of ${what} can be read now: try again`);

@@ -9,7 +9,7 @@ import type { SegmentId } from '../../../base/units.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { partitionRecord, positionOf, segmentAt } from '../../state/queries.ts';
-import type { Metadata } from '../../state/types.ts';
+import type { Metadata, SegmentRecord } from '../../state/types.ts';
 
 /** Cleans up after the first change of the metadata, and then after each seal or copy. */
 export function cleanUpProducers(service: MetadataService, host: ReplicaHost): void {
@@ -29,12 +29,19 @@ function cleanUpTo(metadata: Metadata, host: ReplicaHost, segmentId: SegmentId):
   const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
   const newest = withRecordsBefore(metadata, ids, ids.length);
   const fallback = withRecordsBefore(metadata, ids, newest);
-  const end = positionOf(ids, segmentId);
+  const end = positionOf(metadata, ids, segment);
   const from = withRecordsBefore(metadata, ids, withRecordsBefore(metadata, ids, end));
   for (const [index, id] of ids.slice(from, end + 1).entries()) {
     if (from + index < newest) host.unloadProducers(id);
     if (from + index < fallback) host.replica(id)?.dropProducers();
   }
+}
+
+/** Whether the replicas of a sealed segment keep their producer snapshot. */
+export function keepsSnapshot(metadata: Metadata, segment: SegmentRecord): boolean {
+  const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
+  const fallback = withRecordsBefore(metadata, ids, withRecordsBefore(metadata, ids, ids.length));
+  return positionOf(metadata, ids, segment) >= fallback;
 }
 
 /** The position of the last sealed segment with records before `end`; 0 if there is none. */

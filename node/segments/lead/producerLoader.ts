@@ -10,8 +10,9 @@ import { ProducerStates } from '../../replication/producerStates.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
-import { partitionRecord } from '../../state/queries.ts';
+import { isRewritten, partitionRecord, successorOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
+import { keepsSnapshot } from './producerCleanup.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
 
@@ -49,6 +50,26 @@ export class ProducerLoader {
    * @throws {WalrusError} REPLICA_UNKNOWN when no replica can give it now: try again.
    */
   async load(segment: SegmentRecord): Promise<ProducerStates> {
+    const states = await this.#before(segment);
+    this.#open(segment, states);
+    return states;
+  }
+
+  /**
+   * The encoded state at the end of a sealed segment, for the segment that replaces it; empty if no
+   * leader will begin from there.
+   * @throws {WalrusError} REPLICA_UNKNOWN when no replica can give it now.
+   */
+  async snapshotAfter(segment: SegmentRecord): Promise<Uint8Array> {
+    const { metadata } = this.#options.metadata;
+    const present = metadata.segments.get(segment.segmentId);
+    const next = present === undefined ? undefined : successorOf(metadata, present);
+    if (next === undefined) throw unknownAt(segment);
+    if (!keepsSnapshot(metadata, segment)) return new Uint8Array(0);
+    return (await this.#before(next)).encode();
+  }
+
+  async #before(segment: SegmentRecord): Promise<ProducerStates> {
     const unfolded: SegmentRecord[] = [];
     let states: ProducerStates | null = null;
     for (let at = segment; states === null;) {
@@ -59,12 +80,13 @@ export class ProducerLoader {
         states = new ProducerStates();
       } else {
         states = await this.#request(previous);
+        // A rewritten segment's batches no longer say who has produced them.
+        if (states === null && isRewritten(previous)) throw unknownAt(segment);
         if (states === null) unfolded.push(previous);
         at = previous;
       }
     }
     for (const previous of unfolded.reverse()) await this.#fold(previous, states);
-    this.#open(segment, states);
     return states;
   }
 

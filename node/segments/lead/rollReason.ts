@@ -1,4 +1,6 @@
 /** Decides when a segment is full or old. Pure. */
+import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';
+import { TOPIC_SETTINGS } from '../../../base/topicSettings.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { MIB } from '../../../base/units.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
@@ -66,11 +68,13 @@ export function whyFull(
 /**
  * At what age a segment with records is closed. Only sealed segments are deleted: so no segment
  * gets older than the topic keeps its records, whatever else is set, and even if nobody writes to
- * it.
+ * it. The same goes for compaction and its maximum lag.
  */
 export function segmentAgeMaxMs(
-  { segmentMs, retentionMs = Infinity }: TopicSettings,
+  settings: TopicSettings,
   { maxSegmentAgeMs }: Pick<ClusterConfig, 'maxSegmentAgeMs'>,
 ): number {
-  return Math.min(segmentMs ?? maxSegmentAgeMs, retentionMs);
+  const { segmentMs = maxSegmentAgeMs, retentionMs = Infinity } = settings;
+  const lagMs = isCompacted(settings) ? compactionConfigsOf(settings).lagMsMax : Infinity;
+  return Math.min(segmentMs, retentionMs, Math.max(lagMs, TOPIC_SETTINGS.segmentMs.min));
 }

@@ -48,7 +48,7 @@ export interface SegmentManagerOptions extends Pick<
 
 export class SegmentManager implements SegmentAppender {
   readonly #options: SegmentManagerOptions;
-  readonly #producers: ProducerLoader;
+  readonly producers: ProducerLoader;
   readonly #leaders = new Map<SegmentId, SegmentLeader>();
   readonly #opening = new Set<SegmentId>();
   /** Why the leader of a segment could not begin, or cannot continue. */
@@ -63,7 +63,7 @@ export class SegmentManager implements SegmentAppender {
     this.#options = options;
     this.#report = new LeaderReport(options.clock);
     this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
-    this.#producers = new ProducerLoader(options);
+    this.producers = new ProducerLoader(options);
     const { metadata } = options;
     metadata.onApplied((change) => this.#onApplied(change));
     cleanUpProducers(metadata, options.host);
@@ -210,6 +210,7 @@ export class SegmentManager implements SegmentAppender {
     const leader = this.#leaders.get(segmentId);
     switch (segment?.state) {
       case undefined:
+      case 'STAGED':
       case 'DELETED':
         if (leader !== undefined) this.#end(leader, null, false);
         break;
@@ -272,7 +273,7 @@ export class SegmentManager implements SegmentAppender {
   async #loadProducers(segment: SegmentRecord): Promise<ProducerStates | null> {
     for (;;) {
       try {
-        return await this.#producers.load(segment);
+        return await this.producers.load(segment);
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         const { segmentId } = segment;

@@ -17,7 +17,8 @@ import type {
   TransferLeadershipResponse,
 } from '../../../protocol/client/transferLeadership.ts';
 import { transferLeadership } from '../../controller/leadershipTransfer.ts';
-import { isUnsealed, segmentsOnDisk } from '../../state/queries.ts';
+import { isListed } from '../../state/mutableMetadata.ts';
+import { isMember, isUnsealed, segmentsOnDisk } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
@@ -116,8 +117,7 @@ export class ClusterAdmin {
   #membersOn(diskId: string): readonly SegmentRecord[] {
     const { metadata } = this.#context.parts.metadata;
     return segmentsOnDisk(metadata, diskId).filter(
-      ({ state, ensemble }) =>
-        state !== 'DELETED' && ensemble.some((place) => place.diskId === diskId),
+      (segment) => isListed(segment) && isMember(segment, diskId),
     );
   }
 

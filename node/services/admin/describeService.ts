@@ -1,4 +1,5 @@
 /** Metadata and the Describe requests: the metadata as this node has applied it. */
+import { assert } from '../../../base/assert.ts';
 import { nodeId } from '../../../base/units.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { DescribeClusterResponse } from '../../../protocol/client/describeCluster.ts';
@@ -156,6 +157,7 @@ function describeSegment(
   segment: SegmentRecord,
   damagedNodes: readonly NodeId[],
 ): SegmentDescription {
+  assert(segment.state !== 'STAGED', 'A staged segment is in no partition');
   return {
     segmentId: segment.segmentId,
     state: segment.state,

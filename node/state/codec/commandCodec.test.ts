@@ -79,6 +79,10 @@ describe('encodeCommand() and decodeCommand()', () => {
       MarkIdleGroups: 40,
       ExpireGroups: 41,
       SetHost: 50,
+      PlanRewrite: 51,
+      CommitRewrite: 52,
+      AbortRewrite: 53,
+      NoteCompaction: 54,
     });
   });
 

@@ -63,6 +63,10 @@ export const COMMAND_NUMBERS = {
   MarkIdleGroups: 40,
   ExpireGroups: 41,
   SetHost: 50,
+  PlanRewrite: 51,
+  CommitRewrite: 52,
+  AbortRewrite: 53,
+  NoteCompaction: 54,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

@@ -21,6 +21,7 @@ import { SETTINGS, SETTING_CHANGES } from '../../../base/topicSettingFields.ts';
 import { LIMIT_CHANGES } from '../../../base/userLimitFields.ts';
 import type { CommandOf, CommandType, SealExpectation } from '../commands.ts';
 import {
+  COMPACTION_FIELDS,
   CONFIG,
   DIGEST,
   I32,
@@ -157,4 +158,19 @@ export const COMMAND_FIELDS: {
   }),
   MarkIdleGroups: struct({ unchangedSince: LOG_INDEX, nowMs: u64 }),
   ExpireGroups: struct({ groups: list(text), unchangedSince: LOG_INDEX }),
+  PlanRewrite: struct({ firstInput: SEGMENT_ID, plan: PLAN }),
+  CommitRewrite: struct({
+    segmentId: SEGMENT_ID,
+    inputs: list(SEGMENT_ID),
+    digest: DIGEST,
+    sizeBytes: u64,
+    isCompacted: bool,
+  }),
+  AbortRewrite: struct({ segmentId: SEGMENT_ID }),
+  NoteCompaction: struct({
+    topic: TOPIC,
+    partition: u32,
+    expectedAt: LOG_INDEX,
+    progress: struct(COMPACTION_FIELDS),
+  }),
 };

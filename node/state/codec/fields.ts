@@ -71,3 +71,10 @@ export const NODE = struct({
   zone: text,
   version: text,
 });
+
+/** The fields of a partition's compaction progress. */
+export const COMPACTION_FIELDS = {
+  cleanOffset: OFFSET,
+  firstTombstone: nullable(OFFSET),
+  settled: list(struct({ offset: OFFSET, atMs: u64 })),
+} as const;

@@ -37,6 +37,7 @@ import type {
   StoredUser,
 } from '../types.ts';
 import {
+  COMPACTION_FIELDS,
   CONFIG,
   DIGEST,
   I32,
@@ -79,6 +80,11 @@ const TOPIC: Field<MutableTopic> = struct({
       logStartOffset: OFFSET,
       gapStart: { ...omissible(OFFSET), ...since(LEVEL_4_VERSION, optional(OFFSET), undefined) },
       segments: list(SEGMENT_ID) as Field<SegmentId[]>, // a list that was read is nobody else's
+      compaction: since(
+        LEVEL_4_VERSION,
+        optional(struct({ ...COMPACTION_FIELDS, changedAt: LOG_INDEX })),
+        undefined,
+      ),
     }),
   ),
 });
@@ -104,7 +110,10 @@ const GROUP_RECORD: Field<GroupRecord> = struct({
   idleSinceMs: nullable(u64),
 });
 const STORED_RULE = struct({ rule: RULE, changedAt: LOG_INDEX });
-const STATE = choice({ OPEN: 1, RECOVERING: 2, SEALED: 3, DELETED: 4 }, 'a segment state');
+const STATE = choice(
+  { OPEN: 1, RECOVERING: 2, SEALED: 3, DELETED: 4, STAGED: 5 },
+  'a segment state',
+);
 
 /** The size of a slice, unless a single record is larger: one or two milliseconds of work. */
 export const SLICE_BYTES = 32 * 1024;
@@ -356,6 +365,7 @@ function writeSegment(
   if (version < LEVEL_2_VERSION) return;
   writer.optional(segment.sizeBytes ?? undefined, (w, size) => w.u64(size));
   writer.u64(segment.copyDroppedAt);
+  if (version >= LEVEL_4_VERSION) writer.u64(segment.originId);
 }
 
 function readSegment(
@@ -393,6 +403,7 @@ function readSegment(
     lossy: LOSSY.read(reader),
     sizeBytes: version >= LEVEL_2_VERSION && reader.bool() ? reader.u64() : null,
     copyDroppedAt: version < LEVEL_2_VERSION ? logIndex(0) : LOG_INDEX.read(reader),
+    originId: version < LEVEL_4_VERSION ? id : SEGMENT_ID.read(reader),
   };
 }
 

@@ -1,4 +1,5 @@
 /** AlterSettings: the settings of a topic, or the defaults for all topics. */
+import { isCompacted } from '../../../base/cleanupPolicy.ts';
 import { whyNotSet } from '../../../base/namedNumbers.ts';
 import { isConfigName } from '../../../base/topicConfigs.ts';
 import { parseConfig } from '../../../base/topicConfigValues.ts';
@@ -11,6 +12,7 @@ import {
 } from '../../../base/topicSettings.ts';
 import type { TopicSettingChanges } from '../../../base/topicSettings.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
+import { REWRITE_LEVEL } from '../featureLevel.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
@@ -35,13 +37,12 @@ export function alterSettings(
 
 /** Why some settings are rejected, or null. */
 export function checkSettings(settings: TopicSettingChanges, featureLevel: number): Refusal | null {
+  if (featureLevel < REWRITE_LEVEL && isCompacted(settings)) {
+    return tooEarly('cleanup.policy to compact', REWRITE_LEVEL, featureLevel);
+  }
   if (featureLevel < CONFIGS_LEVEL && hasConfigs(settings)) {
     const names = Object.keys(settings).filter(isConfigName).join(', ');
-    const why = `this needs feature level ${CONFIGS_LEVEL}, and the cluster has ${featureLevel}`;
-    return refuse(
-      'FEATURE_UNAVAILABLE',
-      `Cannot set ${names} yet: ${why} (see \`walrus cluster upgrade\`)`,
-    );
+    return tooEarly(names, CONFIGS_LEVEL, featureLevel);
   }
   for (const [name, value] of Object.entries(settings)) {
     const alias = aliasOf(name);
@@ -50,6 +51,14 @@ export function checkSettings(settings: TopicSettingChanges, featureLevel: numbe
     if (problem !== null) return refuse('INVALID_CONFIG', `Cannot change settings: ${problem}`);
   }
   return null;
+}
+
+function tooEarly(what: string, level: number, featureLevel: number): Refusal {
+  const why = `this needs feature level ${level}, and the cluster has ${featureLevel}`;
+  return refuse(
+    'FEATURE_UNAVAILABLE',
+    `Cannot set ${what} yet: ${why} (see \`walrus cluster upgrade\`)`,
+  );
 }
 
 function problemOf(name: string, value: number | string | null): string | null {

@@ -5,6 +5,7 @@
 import { assertDefined } from '../../../base/assert.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
+import { stagedSegments } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
 import { tombstone } from './deletion.ts';
 
@@ -23,6 +24,9 @@ export function deleteTopic(
     for (const id of partition.segments) {
       tombstone(state, assertDefined(state.segments.get(id), `Segment ${id} must be there`));
     }
+  }
+  for (const output of stagedSegments(state)) {
+    if (output.topicId === topic.topicId) tombstone(state, output);
   }
   state.removeTopic(topic.name);
   for (const group of [...state.groups.keys()]) state.removePositions(group, topic.name);

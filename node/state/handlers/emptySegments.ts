@@ -13,7 +13,7 @@ import { tombstone } from './deletion.ts';
 /** Tombstones the empty segments right before one that has a snapshot. */
 export function dropEmptyBefore(state: MutableMetadata, segment: SegmentRecord): void {
   const { segments } = state.partitionOf(segment);
-  const end = positionOf(segments, segment.segmentId);
+  const end = positionOf(state, segments, segment);
   const min = Math.max(0, end - MAX_EMPTY_BEFORE_SEGMENT);
   let from = end;
   while (from > min && isEmpty(segmentAt(state, segments, from - 1))) from -= 1;

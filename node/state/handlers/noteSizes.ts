@@ -22,7 +22,7 @@ export function noteSizes(state: MutableMetadata, { sizes }: CommandOf<'NoteSize
     if (state.featureLevel < SPACE_LEVEL) continue;
     const partition = state.partitionOf(segment);
     if (segment.baseOffset > partition.logStartOffset) continue;
-    dropBelowStart(state, partition, positionOf(partition.segments, segmentId));
+    dropBelowStart(state, partition, positionOf(state, partition.segments, segment));
     state.touchTopic(segment.topic);
   }
   return done();

@@ -15,12 +15,20 @@ export function checkPlan(
   plan: OpenPlan,
   replication: Replication,
 ): Refusal | null {
+  return checkEnsemble(state, plan, replication) ?? checkLeader(state, plan);
+}
+
+/** The same, apart from the leader. */
+export function checkEnsemble(
+  state: MutableMetadata,
+  plan: OpenPlan,
+  replication: Replication,
+): Refusal | null {
   return (
     checkToken(state, plan) ??
     checkSize(plan, replication) ??
     checkDistinctNodes(plan.ensemble) ??
-    checkRegistered(state, plan.ensemble) ??
-    checkLeader(state, plan)
+    checkRegistered(state, plan.ensemble)
   );
 }
 
@@ -76,6 +84,7 @@ export function openSegment(
   const segmentId = state.takeSegmentId();
   state.putSegment({
     segmentId,
+    originId: segmentId,
     topic: topic.name,
     topicId: topic.topicId,
     partition: at.partition,

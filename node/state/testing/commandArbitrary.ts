@@ -275,6 +275,27 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     groups: fc.array(text, { maxLength: 3 }),
     unchangedSince: anIndex,
   }),
+  PlanRewrite: fc.record({ ...typed('PlanRewrite'), firstInput: aSegment, plan: aPlan }),
+  CommitRewrite: fc.record({
+    ...typed('CommitRewrite'),
+    segmentId: aSegment,
+    inputs: fc.array(aSegment, { maxLength: 3 }),
+    digest: hex(16),
+    sizeBytes: u64,
+    isCompacted: fc.boolean(),
+  }),
+  AbortRewrite: fc.record({ ...typed('AbortRewrite'), segmentId: aSegment }),
+  NoteCompaction: fc.record({
+    ...typed('NoteCompaction'),
+    topic: aTopic,
+    partition: u32,
+    expectedAt: anIndex,
+    progress: fc.record({
+      cleanOffset: anOffset,
+      firstTombstone: fc.option(anOffset),
+      settled: fc.array(fc.record({ offset: anOffset, atMs: u64 }), { maxLength: 3 }),
+    }),
+  }),
 };
 
 /** The names of all commands. */

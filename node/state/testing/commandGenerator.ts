@@ -14,6 +14,7 @@ import type { Command, CommandOf, CommandType, OpenPlan, PositionsCommit } from 
 import type { IndexedMetadata } from '../mutableMetadata.ts';
 import type { ReplicaPlace, SegmentRecord } from '../types.ts';
 import { CONFIG, SESSION_TIMEOUT_MS, nodeRecord, userRecord } from './fixture.ts';
+import { REWRITE_MAKERS } from './rewriteCommands.ts';
 
 const NODES = 6;
 const TOPICS = ['a', 'b', 'c'];
@@ -486,6 +487,7 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
     1,
     (source) => ({ type: 'ExpireGroups', groups: GROUPS, unchangedSince: earlierIndex(source) }),
   ],
+  ...REWRITE_MAKERS,
 };
 
 const WEIGHTED: readonly Make[] = Object.values(MAKERS).flatMap(([weight, make]) =>

@@ -74,7 +74,7 @@ export class Oracle {
     if (command.type === 'RaiseFeatureLevel') this.#checkLevel(before, command);
     if (command.type === 'ReplaceReplicas') checkReplacement(before, command);
     if (command.type === 'ConfirmDeleted') this.#noteConfirmed(before, command);
-    if (command.type !== 'DeleteTopic') checkRetention(before, after);
+    checkDeletions(before, command, after);
     this.#checkProducerIds(result);
     this.#checkCoordinators(command, result, after);
   }
@@ -160,17 +160,19 @@ export class Oracle {
     const digest = assertDefined(segment.digest, 'A sealed segment must have a digest');
     const promised = this.#sealed.get(id);
     if (promised === undefined) {
-      assert(
-        base === (this.#handedOut.get(key) ?? 0),
-        'Offsets must neither overlap nor leave gaps',
-      );
-      assert(end >= base, 'A segment must not end before it begins');
-      this.#handedOut.set(key, segment.lossy?.to ?? end);
+      if (segment.originId === id) this.#handOut(key, segment, end);
       this.#sealed.set(id, { key, base, end, digest });
     } else {
       const isSame = promised.end === end && promised.digest === digest && promised.base === base;
       assert(isSame && promised.key === key, 'A sealed end must never change');
     }
+  }
+
+  #handOut(key: string, { baseOffset, lossy }: SegmentRecord, end: number): void {
+    const next = this.#handedOut.get(key) ?? 0;
+    assert(baseOffset === next, 'Offsets must neither overlap nor leave gaps');
+    assert(end >= baseOffset, 'A segment must not end before it begins');
+    this.#handedOut.set(key, lossy?.to ?? end);
   }
 
   /** A disk that is named again after it confirmed holds bytes again. */
@@ -279,6 +281,33 @@ function checkSeal(
   checkPlan(before, command.next, next.ackQuorum);
 }
 
+function checkDeletions(before: Before, command: Command, after: Metadata): void {
+  if (command.type === 'CommitRewrite') checkRewrite(before, command, after);
+  else if (command.type !== 'DeleteTopic') checkRetention(before, after);
+}
+
+/** A4: exactly the inputs go, and the output covers exactly their offsets. */
+function checkRewrite(before: Before, command: CommandOf<'CommitRewrite'>, after: Metadata): void {
+  const gone = [...before.segments.values()]
+    .filter(
+      ({ segmentId, state }) =>
+        state === 'SEALED' && after.segments.get(segmentId)?.state !== state,
+    )
+    .sort((a, b) => a.originId - b.originId);
+  const isRepeat = before.segments.get(command.segmentId)?.state === 'SEALED';
+  const wanted = isRepeat ? [] : command.inputs;
+  assert(gone.map(({ segmentId }) => segmentId).join() === wanted.join(), 'Only the inputs go');
+  if (isRepeat) return;
+  const output = assertDefined(after.segments.get(command.segmentId), 'It must be there');
+  let next: number | null = output.baseOffset;
+  for (const { baseOffset, endOffset } of gone) {
+    assert(baseOffset === next, 'The inputs must adjoin');
+    next = endOffset;
+  }
+  const isSameEnd = output.endOffset === next && output.lossy?.to === gone.at(-1)?.lossy?.to;
+  assert(isSameEnd, 'The output must end where its inputs did');
+}
+
 /**
  * ADR 0111: while a topic exists, a segment goes only when a later sealed one that stays has
  * records, and so a snapshot of the producers' state. One without records and without a hole also
@@ -297,7 +326,9 @@ function checkRetention(before: Before, after: Metadata): void {
     const isTraceless = next === segment.baseOffset && segment.lossy === null;
     const isBelowStart = next <= partition.logStartOffset;
     assert(isTraceless || isBelowStart, 'Records go only below the log start');
-    const later = partition.segments.filter((id) => id > segment.segmentId);
+    const later = partition.segments.filter(
+      (id) => (after.segments.get(id)?.originId ?? 0) > segment.originId,
+    );
     const hasSnapshot = later.some((id) => {
       const isFresh = after.featureLevel >= 3 && before.segments.get(id)?.sizeBytes === null;
       return isSnapshotKnown(after.segments.get(id), isTraceless || isFresh);

@@ -1,0 +1,231 @@
+/**
+ * Compacts this node's share of the partitions (ADR 0220). A round finds those that are due, starts
+ * the time of tombstones, and aborts abandoned rewrites. Passes run beside the rounds, one at a
+ * time, for the partition that has waited longest.
+ */
+import type { BufferPool } from '../../../base/bufferPool.ts';
+import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';
+import type { Clock, Timer } from '../../../base/clock.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { Logger } from '../../../base/log.ts';
+import { CLUSTER_TIME } from '../../../protocol/peer/rewrites.ts';
+import type { CompactionBacklog } from '../../metrics/metrics.ts';
+import { SegmentCopier } from '../../replication/segmentCopier.ts';
+import { partitionKey } from '../../state/mutableMetadata.ts';
+import { settingsOf, stagedSegments } from '../../state/queries.ts';
+import type { PartitionRecord, TopicRecord } from '../../state/types.ts';
+import type { DiskSpace } from '../diskSpace.ts';
+import { volumeShareBytes } from '../lead/rollReason.ts';
+import { CopyRate } from '../repair/copyRate.ts';
+import type { Session } from '../types.ts';
+import { cleanerOf } from './cleanerChoice.ts';
+import { DuePartitions } from './duePartitions.ts';
+import { Pass, noteCompaction } from './pass.ts';
+import type { PartitionIdentity, PassServices } from './pass.ts';
+import { planPass } from './passPlan.ts';
+import type { PassPlan } from './passPlan.ts';
+import { leaderAddressOf } from './stagedOutput.ts';
+import { withPendingDeletions, withSettled } from './tombstones.ts';
+
+/** Topics and segments that a round looks at in one turn, and the pause after them. */
+const SLICE_COUNT_MAX = 2000;
+const SLICE_PAUSE_MS = 10;
+const TIME_TIMEOUT_MS = 2000;
+
+export interface CompactionSettings {
+  /** The pause between two rounds. */
+  readonly intervalMs: number;
+  readonly bytesPerSecond: number;
+  readonly mapBytes: number;
+}
+
+export interface CleanerOptions extends Omit<PassServices, 'copier' | 'rate' | 'mapBytes'> {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly buffers: BufferPool;
+  readonly session: Pick<Session, 'stayingNodeIds' | 'aliveNodeIds'>;
+  readonly space: Pick<DiskSpace, 'capacityBytes' | 'level'>;
+  readonly settings: CompactionSettings;
+}
+
+interface Found {
+  readonly topic: TopicRecord;
+  readonly record: PartitionRecord;
+}
+
+export class Cleaner {
+  readonly #options: CleanerOptions;
+  readonly #services: PassServices;
+  readonly #due: DuePartitions;
+  /** The `partitionKey` of the pass that runs. */
+  #running: string | null = null;
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  constructor(options: CleanerOptions) {
+    const { clock, settings } = options;
+    this.#options = options;
+    this.#due = new DuePartitions(clock);
+    const rate = new CopyRate(clock, settings.bytesPerSecond);
+    const copier = new SegmentCopier(options);
+    this.#services = { ...options, copier, rate, mapBytes: settings.mapBytes };
+  }
+
+  /** Begins the rounds. Called once the node is registered. */
+  start(): void {
+    if (this.#isStopped) return;
+    this.#timer = this.#options.clock.setTimer(this.#options.settings.intervalMs, () => {
+      void this.#attempt('a round of compaction', {}, () => this.#round()).then(() => this.start());
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  get backlog(): CompactionBacklog {
+    return this.#due.backlog();
+  }
+
+  async #round(): Promise<void> {
+    await this.#abortAbandoned();
+    let look: Look | undefined;
+    const found = new Map<PartitionIdentity, number>();
+    for await (const at of this.#ownPartitions()) {
+      look ??= await this.#look();
+      const plan = this.#plan(at, look.nowMs);
+      if (plan !== null) found.set(at, plan.compaction?.dirtyBytes ?? 0);
+      await this.#settle(at, look);
+    }
+    this.#due.replace(found);
+    if (this.#running === null) void this.#work();
+  }
+
+  /** Topics may come and go meanwhile. */
+  async *#ownPartitions(): AsyncGenerator<PartitionIdentity> {
+    const { clock, metadata } = this.#options;
+    let count = 0;
+    for (const { name: topic, topicId, partitions } of metadata.metadata.topics.values()) {
+      const own = isCompacted(settingsOf(metadata.metadata, topic)) ? partitions : [];
+      for (const [partition, { segments }] of own.entries()) {
+        const at = { topic, topicId, partition };
+        if (segments.length > 1 && this.#isMine(at)) yield at;
+        count += segments.length;
+        if (count < SLICE_COUNT_MAX) continue;
+        count = 0;
+        await new Promise<void>((resolve) => clock.setTimer(SLICE_PAUSE_MS, resolve));
+      }
+    }
+  }
+
+  /**
+   * The order matters: what was clean, and nowhere else, before the time was read has been so since
+   * that time.
+   */
+  async #look(): Promise<Look> {
+    const { metadata } = this.#options.metadata;
+    const { lastApplied } = metadata;
+    const deleting = withPendingDeletions(metadata);
+    return { lastApplied, deleting, nowMs: await this.#clusterTime() };
+  }
+
+  /** One wrong clock must not remove tombstones early. */
+  async #clusterTime(): Promise<number> {
+    const { rpc, metadata } = this.#options;
+    const address = leaderAddressOf(metadata);
+    const { nowMs } = await rpc.call(address, CLUSTER_TIME, null, TIME_TIMEOUT_MS);
+    if (nowMs !== null) return nowMs;
+    throw new WalrusError('METADATA_UNAVAILABLE', "The metadata leader lacks the nodes' clocks");
+  }
+
+  #isMine(at: PartitionIdentity): boolean {
+    const { session, self } = this.#options;
+    return !this.#isStopped && cleanerOf(at, session.stayingNodeIds) === self.nodeId;
+  }
+
+  #find({ topic: name, topicId, partition }: PartitionIdentity): Found | null {
+    const topic = this.#options.metadata.metadata.topics.get(name);
+    const record = topic?.partitions[partition];
+    return topic?.topicId === topicId && record !== undefined ? { topic, record } : null;
+  }
+
+  #plan(at: PartitionIdentity, nowMs: number): PassPlan | null {
+    const { metadata, space, self } = this.#options;
+    const found = this.#find(at);
+    if (found === null || !this.#isMine(at)) return null;
+    const ledCount = metadata.metadata.unsealedByLeader.get(self.nodeId)?.size ?? 0;
+    const shareBytes = volumeShareBytes(space.capacityBytes, ledCount);
+    const isShortOfSpace = space.level !== 'Enough';
+    return planPass(metadata.metadata, found, { nowMs, shareBytes, isShortOfSpace });
+  }
+
+  /** A3. It leaves out a partition that a pass works on, whose own progress would be refused. */
+  async #settle(at: PartitionIdentity, { lastApplied, deleting, nowMs }: Look): Promise<void> {
+    const { metadata } = this.#options;
+    const progress = this.#find(at)?.record.compaction;
+    const key = partitionKey(at);
+    if (progress === undefined || progress.changedAt > lastApplied) return;
+    if (deleting.has(key) || key === this.#running) return;
+    const configs = compactionConfigsOf(settingsOf(metadata.metadata, at.topic));
+    const next = withSettled(progress, configs, nowMs);
+    if (next !== null) await noteCompaction(metadata, at, progress, next);
+  }
+
+  /** A staged segment blocks its partition's next rewrite, and the removal of its disks. */
+  async #abortAbandoned(): Promise<void> {
+    const { metadata, session, self } = this.#options;
+    for (const output of stagedSegments(metadata.metadata)) {
+      const { segmentId, leader: writer } = output;
+      const isAbandoned =
+        writer.nodeId === self.nodeId
+          ? partitionKey(output) !== this.#running
+          : !session.aliveNodeIds.has(writer.nodeId) && this.#isMine(output);
+      if (isAbandoned) await metadata.propose({ type: 'AbortRewrite', segmentId });
+    }
+  }
+
+  async #work(): Promise<void> {
+    for (let at = this.#due.next(); at !== null && !this.#isStopped; at = this.#due.next()) {
+      const job = at;
+      const { topic, partition } = job;
+      this.#running = partitionKey(job);
+      const isDone = await this.#attempt('compaction', { topic, partition }, () => this.#pass(job));
+      this.#running = null;
+      this.#due.ended(job, isDone);
+    }
+  }
+
+  async #pass(at: PartitionIdentity): Promise<void> {
+    const plan = this.#plan(at, await this.#clusterTime());
+    if (plan === null) return;
+    const progress = this.#find(at)?.record.compaction;
+    const isWanted = (): boolean => this.#isMine(at);
+    await new Pass(this.#services, { ...at, plan, progress, isWanted }).run();
+  }
+
+  /** @returns whether it has succeeded. */
+  async #attempt(
+    what: string,
+    where: { readonly topic?: string; readonly partition?: number },
+    work: () => Promise<void>,
+  ): Promise<boolean> {
+    try {
+      await work();
+      return true;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const details = { ...where, code: error.code, why: error.message };
+      this.#options.logger.log('info', `${what} has to wait`, details);
+      return false;
+    }
+  }
+}
+
+/** What a round knows at its beginning. */
+interface Look {
+  readonly lastApplied: number;
+  /** The partitions with pending deletions at that index. */
+  readonly deleting: ReadonlySet<string>;
+  readonly nowMs: number;
+}

@@ -1,0 +1,194 @@
+/**
+ * One pass over a partition: reads the keys of its dirty range, rewrites its groups of segments,
+ * and records how far it got (ADR 0220).
+ *
+ * Removing a superseded record is safe in any order and at any time. So a pass may end anywhere,
+ * skip a group, or overlap with that of another node. Only its progress needs every group.
+ */
+import { assertDefined } from '../../../base/assert.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { logIndex, offset } from '../../../base/units.ts';
+import type { Offset } from '../../../base/units.ts';
+import type { Random } from '../../../base/random.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import type { SegmentCopier } from '../../replication/segmentCopier.ts';
+import type { Compaction, CompactionProgress, SegmentRecord } from '../../state/types.ts';
+import { chainBatches, emptyDigest, formatDigest } from '../../storage/digest.ts';
+import type { ProducerLoader } from '../lead/producerLoader.ts';
+import type { CopyRate } from '../repair/copyRate.ts';
+import type { CompactorPort } from './compactor.ts';
+import type { Group, PassPlan } from './passPlan.ts';
+import { StagedOutput } from './stagedOutput.ts';
+import type { OutputServices } from './stagedOutput.ts';
+import { NOT_COMPACTED, afterPass } from './tombstones.ts';
+
+export interface PassServices extends OutputServices {
+  readonly random: Random;
+  readonly metrics: Metrics;
+  readonly copier: SegmentCopier;
+  readonly compactor: CompactorPort;
+  readonly producers: Pick<ProducerLoader, 'snapshotAfter'>;
+  readonly rate: CopyRate;
+  /** The memory for the key map. */
+  readonly mapBytes: number;
+}
+
+/** A partition of one particular topic. */
+export interface PartitionIdentity {
+  readonly topic: string;
+  readonly topicId: number;
+  readonly partition: number;
+}
+
+export interface PassJob extends PartitionIdentity {
+  readonly plan: PassPlan;
+  /** What the plan was made from. */
+  readonly progress: Compaction | undefined;
+  /** false ends the pass at the next piece. */
+  readonly isWanted: () => boolean;
+}
+
+/** Takes batches, which are valid until it resolves. @returns whether it wants more. */
+type Visit = (batches: Uint8Array) => Promise<boolean>;
+
+export class Pass {
+  readonly #services: PassServices;
+  readonly #job: PassJob;
+
+  constructor(services: PassServices, job: PassJob) {
+    this.#services = services;
+    this.#job = job;
+  }
+
+  /** @throws {WalrusError} if any part has failed. What was rewritten before stays. */
+  async run(): Promise<void> {
+    const { compactor, mapBytes, random, metadata } = this.#services;
+    const { compaction, groups } = this.#job.plan;
+    const { keepFrom = 0, purgeBelow = 0, dirty = { from: 0, to: 0 } } = compaction ?? {};
+    const keyCountMax = Math.max(0, dirty.to - dirty.from);
+    const map = { sizeBytes: keyCountMax === 0 ? 0 : mapBytes, keyCountMax, seed: random.uint32() };
+    await compactor.call('begin', { keepFrom, purgeBelow, map });
+    let end = Infinity;
+    let firstTombstone: Offset | null;
+    try {
+      if (compaction !== null) end = await this.#index(compaction.dirty);
+      await this.#rewriteAll(groups.filter(([first]) => (first?.baseOffset ?? end) < end));
+    } finally {
+      firstTombstone = await compactor.call('end');
+    }
+    if (compaction === null) return;
+    const { progress } = this.#job;
+    const next = afterPass(progress ?? NOT_COMPACTED, offset(end), firstTombstone);
+    await noteCompaction(metadata, this.#job, progress, next);
+  }
+
+  /** Fills the key map. @returns the offset up to which it has every key. */
+  async #index({ from, to }: { readonly from: Offset; readonly to: Offset }): Promise<Offset> {
+    for (const segment of this.#job.plan.groups.flat()) {
+      let end = to;
+      await this.#read(segment, offset(Math.max(from, segment.baseOffset)), async (batches) => {
+        end = (await this.#services.compactor.call('index', batches, from)) ?? to;
+        return end === to;
+      });
+      if (end < to) return end;
+    }
+    return to;
+  }
+
+  /** On a full disk, a later group may free the space that an earlier one needs. */
+  async #rewriteAll(groups: readonly Group[]): Promise<void> {
+    let failure: WalrusError | null = null;
+    for (const group of groups) {
+      try {
+        if (await this.#isWorthRewriting(group)) await this.#rewrite(group);
+      } catch (error) {
+        if (!isWalrusError(error, 'DISK_FULL', 'REPLICA_UNKNOWN')) throw error;
+        failure ??= error;
+      }
+    }
+    if (failure !== null) throw failure;
+  }
+
+  async #isWorthRewriting([segment, ...others]: Group): Promise<boolean> {
+    if (segment === undefined || others.length > 0) return true;
+    let hasGarbage = false;
+    await this.#read(segment, segment.baseOffset, async (batches) => {
+      hasGarbage = await this.#services.compactor.call('hasGarbage', batches);
+      return !hasGarbage;
+    });
+    return hasGarbage;
+  }
+
+  async #rewrite(group: Group): Promise<void> {
+    const { compactor, producers, metrics } = this.#services;
+    const first = assertDefined(group[0], 'A group has a segment');
+    const snapshot = await producers.snapshotAfter(group.at(-1) ?? first);
+    const output = await StagedOutput.stage(this.#services, group, snapshot);
+    try {
+      await compactor.call('open', first.baseOffset);
+      for (const input of group) await this.#copy(input, output);
+      await output.write(await compactor.call('close', output.endOffset));
+      await output.commit(this.#job.plan.compaction !== null);
+    } catch (error) {
+      await output.abort();
+      throw error;
+    }
+    metrics.compacted('written', output.sizeBytes);
+  }
+
+  /** The inputs are deleted afterwards, so what was read must be what was sealed. */
+  async #copy(input: SegmentRecord, output: StagedOutput): Promise<void> {
+    const digest = emptyDigest();
+    await this.#read(input, input.baseOffset, async (batches) => {
+      const survivors = await this.#services.compactor.call('filter', batches);
+      chainBatches(digest, batches);
+      await output.write(survivors);
+      return true;
+    });
+    if (formatDigest(digest) === input.digest) return;
+    const message = `A replica of segment ${input.segmentId} differs from what was sealed`;
+    throw new WalrusError('REPLICA_UNKNOWN', message);
+  }
+
+  /** Reads a segment from an offset on, from this disk if it can. */
+  async #read(segment: SegmentRecord, from: Offset, visit: Visit): Promise<void> {
+    const { copier, self, rate, metrics } = this.#services;
+    const end = segment.endOffset ?? segment.baseOffset;
+    const isRemote = ({ diskId }: { diskId: string }): number => Number(diskId !== self.diskId);
+    const places = segment.ensemble.toSorted((a, b) => isRemote(a) - isRemote(b));
+    let at = from;
+    await copier.fill(
+      segment,
+      { places, end },
+      {
+        next: () => (at < end ? at : null),
+        take: async ({ batches, nextOffset }) => {
+          if (!this.#job.isWanted()) {
+            throw new WalrusError('NOT_LEADER', 'This node no longer compacts the partition');
+          }
+          at = (await visit(batches)) ? nextOffset : end;
+          metrics.compacted('read', batches.length);
+          await rate.copied({ bytes: batches.length, tookMs: 0, areClientsWriting: false });
+        },
+      },
+    );
+  }
+}
+
+/** Replaces a partition's progress. @throws {WalrusError} CONFLICT unless it still is `before`. */
+export async function noteCompaction(
+  metadata: MetadataService,
+  { topic: name, topicId, partition }: PartitionIdentity,
+  before: Compaction | undefined,
+  progress: CompactionProgress,
+): Promise<void> {
+  const result = await metadata.propose({
+    type: 'NoteCompaction',
+    topic: { name, topicId },
+    partition,
+    expectedAt: before?.changedAt ?? logIndex(0),
+    progress,
+  });
+  if (!result.ok) throw new WalrusError(result.code, result.message);
+}

@@ -1,0 +1,162 @@
+/** Decides when a partition is compacted or merged, and which segments go together. Pure. */
+import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';
+import type { CompactionConfigs } from '../../../base/cleanupPolicy.ts';
+import { UNLIMITED } from '../../../base/namedNumbers.ts';
+import { MIB, offset } from '../../../base/units.ts';
+import type { Offset } from '../../../base/units.ts';
+import { MAX_REWRITE_INPUTS } from '../../state/limits.ts';
+import { nextBaseOffset, segmentAt, settingsOf, sizeOf } from '../../state/queries.ts';
+import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
+import { segmentAgeMaxMs, segmentLimits } from '../lead/rollReason.ts';
+import { NOT_COMPACTED, purgeBelowOf } from './tombstones.ts';
+
+/** A pass that only merges waits for this many segments. */
+export const MERGE_COUNT_MIN = 8;
+/** It makes no larger segment: beside this much data, a segment's bookkeeping costs nothing. */
+const MERGED_BYTES_MAX = 64 * MIB;
+
+/** Adjacent sealed segments that become one. */
+export type Group = readonly SegmentRecord[];
+
+export interface PassPlan {
+  /** null: the pass only merges, and keeps every record. */
+  readonly compaction: {
+    /** The offsets whose keys supersede earlier records; `to` is exclusive. */
+    readonly dirty: { readonly from: Offset; readonly to: Offset };
+    readonly dirtyBytes: number;
+    readonly keepFrom: Offset;
+    readonly purgeBelow: Offset;
+  } | null;
+  /** Oldest first. */
+  readonly groups: readonly Group[];
+}
+
+export interface Situation {
+  /** By most nodes' clocks. */
+  readonly nowMs: number;
+  /** As for `segmentLimits`. No output is larger, so it fits into a full disk's reserve. */
+  readonly shareBytes: number;
+  readonly isShortOfSpace: boolean;
+}
+
+interface GroupLimits {
+  readonly sizeBytes: number;
+  readonly ageMs: number;
+  /** No group has offsets on both sides of it. */
+  readonly border: number;
+}
+
+/** What is due in a partition, or null. */
+export function planPass(
+  metadata: Metadata,
+  { topic, record }: { readonly topic: TopicRecord; readonly record: PartitionRecord },
+  situation: Situation,
+): PassPlan | null {
+  const settings = settingsOf(metadata, topic.name);
+  if (!isCompacted(settings)) return null;
+  const configs = compactionConfigsOf(settings);
+  const sealed = cleanable(
+    metadata,
+    record,
+    configs.lagMsMin === 0 ? Infinity : situation.nowMs - configs.lagMsMin,
+  );
+  const sizeBytes = segmentLimits(metadata, topic.name, situation.shareBytes).maxSegmentBytes;
+  // Retention goes by whole segments, so none may cover more time than an ordinary one.
+  const expires = settings.retentionMs !== undefined && settings.retentionMs < UNLIMITED;
+  const ageMs = expires ? segmentAgeMaxMs(settings, metadata.config) : Infinity;
+  const compaction = dueCompaction(record, sealed, configs, situation);
+  if (compaction !== null) {
+    return { compaction, groups: groupsOf(sealed, { sizeBytes, ageMs, border: 0 }) };
+  }
+  const border = record.compaction?.cleanOffset ?? 0;
+  const limits = { sizeBytes: Math.min(sizeBytes, MERGED_BYTES_MAX), ageMs, border };
+  const groups = groupsOf(sealed, limits).flatMap(worthMerging);
+  return groups.length === 0 ? null : { compaction, groups };
+}
+
+/** The sealed segments from the log start on, as far as they are old enough and have a size. */
+function cleanable(metadata: Metadata, record: PartitionRecord, sealedByMs: number): Group {
+  const { segments, logStartOffset } = record;
+  const found: SegmentRecord[] = [];
+  for (let at = 0; at < segments.length - 1; at += 1) {
+    const segment = segmentAt(metadata, segments, at);
+    if (nextBaseOffset(segment) <= logStartOffset) continue;
+    if (sizeOf(segment) === null || (segment.sealedAtMs ?? 0) > sealedByMs) break;
+    found.push(segment);
+  }
+  return found;
+}
+
+function dueCompaction(
+  { compaction: progress, logStartOffset }: PartitionRecord,
+  sealed: Group,
+  configs: CompactionConfigs,
+  { nowMs, isShortOfSpace }: Situation,
+): PassPlan['compaction'] {
+  const last = sealed.at(-1);
+  if (last === undefined) return null;
+  const { cleanOffset, firstTombstone } = progress ?? NOT_COMPACTED;
+  const from = offset(Math.max(cleanOffset, logStartOffset));
+  const dirty = sealed.filter((each) => (each.endOffset ?? 0) > Math.max(from, each.baseOffset));
+  const dirtyBytes = bytesOf(dirty);
+  // A tombstone that the pass does not reach would make it due for ever.
+  const to = nextBaseOffset(last);
+  const purgeBelow = offset(Math.min(to, purgeBelowOf(progress ?? NOT_COMPACTED, configs, nowMs)));
+  const isDirtyDue =
+    dirty[0] !== undefined &&
+    (isShortOfSpace ||
+      dirtyBytes >= configs.dirtyRatioMin * bytesOf(sealed) ||
+      nowMs - dirty[0].openedAtMs >= configs.lagMsMax);
+  if (!isDirtyDue && (firstTombstone ?? Infinity) >= purgeBelow) return null;
+  return { dirty: { from, to }, dirtyBytes, keepFrom: logStartOffset, purgeBelow };
+}
+
+/** Cuts segments into groups, each as large as the limits allow. It ends with one that has offsets. */
+function groupsOf(segments: Group, limits: GroupLimits): Group[] {
+  const groups: SegmentRecord[][] = [];
+  let sizeBytes = 0;
+  for (const segment of segments) {
+    const group = groups.at(-1);
+    sizeBytes += sizeOf(segment) ?? 0;
+    if (group !== undefined && sizeBytes <= limits.sizeBytes && mayJoin(group, segment, limits)) {
+      group.push(segment);
+    } else {
+      groups.push([segment]);
+      sizeBytes = sizeOf(segment) ?? 0;
+    }
+  }
+  return groups
+    .map((group) => group.slice(0, group.findLastIndex(hasOffsets) + 1))
+    .filter((group) => group.length > 0);
+}
+
+function hasOffsets({ baseOffset, endOffset }: SegmentRecord): boolean {
+  return endOffset !== baseOffset;
+}
+
+function mayJoin(group: Group, segment: SegmentRecord, { ageMs, border }: GroupLimits): boolean {
+  const first = group[0] ?? segment;
+  return (
+    group.length < MAX_REWRITE_INPUTS &&
+    group.at(-1)?.lossy === null &&
+    (segment.sealedAtMs ?? 0) - first.openedAtMs <= ageMs &&
+    first.baseOffset >= border === segment.baseOffset >= border
+  );
+}
+
+/**
+ * Leaves out the first segments while each is larger than all after it together. So a segment
+ * doubles whenever it is rewritten, and a byte is copied a few times in its life.
+ */
+function worthMerging(group: Group): Group[] {
+  let restBytes = bytesOf(group);
+  const from = group.findIndex((segment) => {
+    restBytes -= sizeOf(segment) ?? 0;
+    return (sizeOf(segment) ?? 0) <= restBytes;
+  });
+  return from >= 0 && group.length - from >= MERGE_COUNT_MIN ? [group.slice(from)] : [];
+}
+
+function bytesOf(segments: Group): number {
+  return segments.reduce((sum, segment) => sum + (sizeOf(segment) ?? 0), 0);
+}
