@@ -84,7 +84,7 @@ export class Controller {
       holdMs: options.timing.upgradeHoldMs,
     });
     this.#planner = new Planner(metadata, this, options.random);
-    this.#roller = new Roller(options);
+    this.#roller = new Roller({ ...options, planner: this.#planner });
     this.#stuckLeader = new StuckLeader({ ...options, disks: this.disks }, PASS_INTERVAL_MS);
     this.topics = new TopicPlacement({
       wallMs: () => this.#wallMs(),

@@ -16,7 +16,6 @@ import type { Random } from '../../base/random.ts';
 import { ResponseBuffers } from '../../base/responseBuffers.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { MESSAGE_KIND, messageKindOf } from '../../protocol/peer/envelope.ts';
-import { ANNOUNCE_PINS } from '../../protocol/peer/forwarding.ts';
 import { PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
 import { CLOSE_SEGMENT, HEARTBEAT } from '../../protocol/peer/requests.ts';
 import {
@@ -36,9 +35,7 @@ import type { CallOptions, Handler, PeerRpc } from './types.ts';
 export const OUTSTANDING_COUNT_MAX = 16_384;
 /** The requests that sessions and handovers wait for. */
 const URGENT: ReadonlySet<number> = new Set(
-  [HEARTBEAT, REQUEST_GRACE, CLOSE_SEGMENT, PRODUCER_SNAPSHOT, ANNOUNCE_PINS].map(
-    ({ apiKey }) => apiKey,
-  ),
+  [HEARTBEAT, REQUEST_GRACE, CLOSE_SEGMENT, PRODUCER_SNAPSHOT].map(({ apiKey }) => apiKey),
 );
 const CORRELATION_COUNT = 2 ** 32;
 

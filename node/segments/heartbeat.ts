@@ -64,6 +64,10 @@ interface ComingLease {
   untilMs: number;
 }
 
+function hasExactly(set: ReadonlySet<NodeId>, ids: readonly NodeId[]): boolean {
+  return set.size === ids.length && ids.every((id) => set.has(id));
+}
+
 export class Heartbeat implements Session {
   readonly #options: HeartbeatOptions;
   #freshUntilMs = Number.NEGATIVE_INFINITY;
@@ -71,6 +75,7 @@ export class Heartbeat implements Session {
   #alive: ReadonlySet<NodeId> = new Set();
   #staying: ReadonlySet<NodeId> = new Set();
   #damaged: readonly DamagedCopy[] = [];
+  readonly #livenessListeners: (() => void)[] = [];
   #refusal: WalrusError | null = null;
   #isStopped = false;
   /** The leader that the present heartbeat was sent to. */
@@ -93,6 +98,11 @@ export class Heartbeat implements Session {
 
   get stayingNodeIds(): ReadonlySet<NodeId> {
     return this.#staying;
+  }
+
+  /** Calls back whenever `aliveNodeIds` or `stayingNodeIds` has changed. */
+  onLiveness(listener: () => void): void {
+    this.#livenessListeners.push(listener);
   }
 
   damagedNodes(segmentId: SegmentId): readonly NodeId[] {
@@ -163,9 +173,7 @@ export class Heartbeat implements Session {
 
   #heard(untilMs: number, answer: HeartbeatResponse): void {
     if (this.#isStopped) return;
-    this.#alive = new Set(answer.aliveNodeIds);
-    const draining = new Set(answer.drainingNodeIds);
-    this.#staying = new Set(answer.aliveNodeIds.filter((id) => !draining.has(id)));
+    this.#noteLiveness(answer);
     this.#damaged = answer.damagedCopies;
     if (this.isFresh) this.#renew(untilMs);
     else if (this.#coming !== null && this.#options.clock.monotonicMs() < this.#coming.untilMs) {
@@ -174,6 +182,14 @@ export class Heartbeat implements Session {
       this.#coming = { appliedIndex: answer.appliedIndex, untilMs };
       void this.#renewOnceApplied(this.#coming);
     }
+  }
+
+  #noteLiveness({ aliveNodeIds, drainingNodeIds }: HeartbeatResponse): void {
+    const staying = aliveNodeIds.filter((id) => !drainingNodeIds.includes(id));
+    if (hasExactly(this.#alive, aliveNodeIds) && hasExactly(this.#staying, staying)) return;
+    this.#alive = new Set(aliveNodeIds);
+    this.#staying = new Set(staying);
+    for (const listener of this.#livenessListeners) listener();
   }
 
   #renew(untilMs: number): void {

@@ -12,7 +12,7 @@ import { OffsetCommitter } from '../coordinators/groups/offsetCommitter.ts';
 import { GroupLag } from '../coordinators/lag/groupLag.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
-import { LeaderPins } from '../log/append/leaderPins.ts';
+import { Handovers } from '../log/append/handovers.ts';
 import { serveLeaderProducers } from '../log/append/leaderProducers.ts';
 import { ProducerIds } from '../log/append/producerIds.ts';
 import { PutMerger } from '../log/append/putMerger.ts';
@@ -37,7 +37,7 @@ export class Backend {
   readonly router: Router;
   readonly appender: Appender;
   readonly merger: PutMerger;
-  readonly pins: LeaderPins;
+  readonly handovers: Handovers;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
   readonly offsets: OffsetLookup;
@@ -101,7 +101,7 @@ export class Backend {
     this.membership = new Membership(router, this.coordinator);
     this.watch = new TopicWatch(context);
     this.verification = new ReplicaVerification(context, router);
-    this.pins = new LeaderPins(context);
+    this.handovers = new Handovers(context);
   }
 
   /** Whether no append is pending. */
@@ -113,7 +113,6 @@ export class Backend {
   stop(): void {
     this.merger.stop();
     this.#queues.stop();
-    this.pins.stop();
     this.cursors.stop();
     this.coordinator.stop();
     this.#expiry.stop();

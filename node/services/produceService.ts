@@ -6,14 +6,14 @@ import type { ProduceRequest } from '../../protocol/client/produce.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
 import type { Produced } from '../log/append/appender.ts';
 import { PutHabit } from '../log/append/gathering.ts';
-import type { PinHolder } from '../log/append/leaderPins.ts';
+import type { Origin } from '../log/append/handovers.ts';
 import type { TopicPuts } from '../log/append/putMerger.ts';
 import type { PutOwner } from '../log/append/putProducer.ts';
 import { batchLimitOf, replicasBeyondQuorum } from '../log/append/topicPolicy.ts';
 import { onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { OVERLOADED_MESSAGE } from '../start/serverContext.ts';
-import type { PartitionRecord, SegmentRecord } from '../state/types.ts';
+import type { PartitionRecord } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 import { Service } from './service.ts';
 
@@ -68,6 +68,19 @@ export class TopicWriter {
     return this.#backend.appender.produce(request);
   }
 
+  /**
+   * Appends batches without a producer id, behind those that their client has sent to an earlier
+   * advertised leader (O7).
+   */
+  appendInTurn(request: ProduceRequest, origin: Origin): Promise<Produced> {
+    const { topic, partition, batches } = request;
+    assert(topic === this.#topic, 'A writer appends only to its own topic');
+    this.#reauthorize();
+    const append = (held: Uint8Array): Promise<Produced> =>
+      this.#backend.appender.produce({ ...request, batches: held });
+    return this.#backend.handovers.pass({ topic, partition, batches, append, ...origin });
+  }
+
   /** The allocation-free path for single values; null if this node does not know the topic. */
   values(): TopicPuts | null {
     this.#reauthorize();
@@ -107,20 +120,5 @@ export class TopicWriter {
 
   logStartOffset(partition: number): Offset | undefined {
     return this.#backend.router.knownTopic(this.#topic)?.partitions[partition]?.logStartOffset;
-  }
-
-  /** Makes all nodes name this one as the partition's leader while a connection writes (O5). */
-  pin(partition: number, holder: PinHolder): void {
-    const leadership = this.#backend.router.leadership({ topic: this.#topic, partition });
-    if (leadership !== undefined) this.#backend.pins.hold(leadership.segment, holder);
-  }
-
-  /** The open segment, if another node leads it and no pin would send a client back. */
-  remoteSegment(partition: number): SegmentRecord | null {
-    const { router, pins } = this.#backend;
-    const leadership = router.leadership({ topic: this.#topic, partition });
-    if (leadership?.type !== 'There') return null;
-    const { segment } = leadership;
-    return pins.nodeOf(segment.topicId, partition) === undefined ? segment : null;
   }
 }

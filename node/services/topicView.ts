@@ -1,6 +1,7 @@
 /** A read-only handle on one topic. */
 import type { NodeId } from '../../base/units.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
+import { advertisedLeaderOf } from '../log/advertisedLeader.ts';
 import type { SegmentRecord, TopicRecord } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 
@@ -20,8 +21,8 @@ export interface TopicView {
 export interface TopicLayout extends TopicInfo {
   readonly partitions: readonly (TopicInfo['partitions'][number] & {
     readonly replicaNodes: readonly NodeId[];
-    /** The node that non-idempotent producers must keep writing through (O5). */
-    readonly pinnedNode: NodeId | undefined;
+    /** The leader for Kafka clients (O5); null while the partition is offline. */
+    readonly advertisedLeader: NodeId | null;
   })[];
 }
 
@@ -30,7 +31,7 @@ export interface SegmentStatus extends SegmentRecord {
 }
 
 /** Opens a topic that the caller has authorized. */
-export function viewOf({ router, describe, pins, context }: Backend, name: string): TopicView {
+export function viewOf({ router, describe, context }: Backend, name: string): TopicView {
   return {
     name,
     isKnown: () => router.knownTopic(name) !== undefined,
@@ -39,12 +40,14 @@ export function viewOf({ router, describe, pins, context }: Backend, name: strin
       const topic = router.knownTopic(name);
       if (topic === undefined) return undefined;
       const info = describe.topicInfo(topic);
-      const partitions = info.partitions.map((each) => ({
-        ...each,
-        replicaNodes:
-          router.metadata.segments.get(each.segmentId)?.ensemble.map(({ nodeId }) => nodeId) ?? [],
-        pinnedNode: pins.nodeOf(topic.topicId, each.partition),
-      }));
+      const partitions = info.partitions.map((each) => {
+        const segment = router.metadata.segments.get(each.segmentId);
+        return {
+          ...each,
+          replicaNodes: segment?.ensemble.map(({ nodeId }) => nodeId) ?? [],
+          advertisedLeader: segment ? advertisedLeaderOf(segment, context.parts.session) : null,
+        };
+      });
       return { ...info, partitions };
     },
     segments: (partition, countMax) =>

@@ -6,8 +6,10 @@ import type { Stage } from './stage.ts';
 
 /** Longer than a close waits for its pending appends, so that seals cut batches off. */
 const SLOW_REPLICATION_MS = 1500;
+/** Long enough to be seen by whoever polls for it. */
+export const DRAIN_MS_MIN = 100;
 
-/** Segments roll over and a node drains, while replication is often slow. */
+/** Segments roll over and often a node drains, while replication is often slow. */
 export function plannedHandover(stage: Stage): number {
   const {
     cluster: { network, machines, scheduler },
@@ -22,8 +24,8 @@ export function plannedHandover(stage: Stage): number {
     };
     network.faults = { ...network.faults, ...slow };
   }
-  const drain = pick(random, machines).parts?.drain;
-  stage.later(between(random, 0, durationMs - 1), () => drain?.begin());
+  const drain = chance(random, 0.7) ? pick(random, machines).parts?.drain : undefined;
+  stage.later(between(random, 0, durationMs - DRAIN_MS_MIN), () => drain?.begin());
   scheduler.schedule(durationMs, () => drain?.end());
   return durationMs;
 }

@@ -1,6 +1,7 @@
 /**
  * A Kafka producer without idempotence that has many batches in flight, as librdkafka has by
- * default. It never retries, so the log shows exactly what the nodes did.
+ * default. It never retries, so the log shows exactly what the nodes did. It refreshes its metadata
+ * at any time, and changes leaders in the middle of a burst.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { encodeUtf8 } from '../../base/bytes.ts';
@@ -9,8 +10,9 @@ import { between, chance, pick } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
+import { DISAGREEMENT_MS_MAX } from '../log/append/handovers.ts';
 import { PIPELINED_TIMEOUT_MS } from './checkers/appendOrder.ts';
-import type { PipelinedBatch } from './checkers/appendOrder.ts';
+import type { NamedLeader, PipelinedBatch } from './checkers/appendOrder.ts';
 import { clientAddressOf } from './simClients.ts';
 import type { SimClients } from './simClients.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
@@ -26,16 +28,24 @@ export interface PipeliningProducerOptions {
   readonly clients: SimClients;
   readonly random: Random;
   readonly topic: string;
+  readonly name: string;
+  /** How long it stays idle after its first Metadata response. */
+  readonly idleMs: number;
   readonly acks: PipelinedBatch['acks'];
   readonly batchCount: number;
 }
 
 export class PipeliningProducer {
   readonly sent: PipelinedBatch[] = [];
+  /** What Metadata has said. */
+  readonly named: NamedLeader[] = [];
   readonly #options: PipeliningProducerOptions;
   readonly #connections = new Map<Machine, SimKafkaClient>();
   /** The leader according to Metadata. */
   #leader: Machine | undefined;
+  /** When it last left each leader. */
+  readonly #leftMs = new Map<Machine | undefined, number>();
+  #stint = 0;
   #pendingCount = 0;
 
   constructor(options: PipeliningProducerOptions) {
@@ -48,19 +58,14 @@ export class PipeliningProducer {
 
   /** Sends bursts of batches until all are sent. */
   start(): void {
-    const { cluster, random, batchCount } = this.#options;
-    const leader = this.#leader;
-    if (leader !== undefined) {
-      const count = Math.min(between(random, 1, BURST_COUNT_MAX), batchCount - this.sent.length);
-      for (let i = 0; i < count; i += 1) this.#send(this.#connectionTo(leader));
-    }
+    const { cluster, random, batchCount, idleMs } = this.#options;
     if (this.sent.length === batchCount) return;
-    cluster.scheduler.schedule(between(random, 20, PAUSE_MS_MAX), () => {
-      // O5 holds from the first batch on.
-      const isDue = this.sent.length > 0 && chance(random, REFRESH_PROBABILITY);
-      if (this.#leader === undefined || isDue) this.#await(this.#refresh());
-      this.start();
-    });
+    const isIdle = cluster.scheduler.nowMs < (this.named[0]?.atMs ?? Infinity) + idleMs;
+    const isDue = !isIdle && chance(random, REFRESH_PROBABILITY);
+    if (this.#leader === undefined || isDue) this.#await(this.#refresh());
+    for (let left = between(random, 1, BURST_COUNT_MAX); left > 0 && !isIdle; left -= 1)
+      this.#send();
+    cluster.scheduler.schedule(between(random, 20, PAUSE_MS_MAX), () => this.start());
   }
 
   #connectionTo(machine: Machine): SimKafkaClient {
@@ -75,14 +80,30 @@ export class PipeliningProducer {
     const { cluster, random, topic } = this.#options;
     const connection = this.#connectionTo(pick(random, cluster.machines));
     const { topics } = await connection.call(KAFKA_APIS.Metadata, 1, { topics: [{ name: topic }] });
-    this.#leader = machineOf(cluster, topics[0]?.partitions[0]?.leaderId ?? 0);
+    const leaderId = topics[0]?.partitions[0]?.leaderId;
+    if (leaderId !== undefined) this.named.push({ leaderId, atMs: cluster.scheduler.nowMs });
+    this.#follow(machineOf(cluster, leaderId ?? 0));
   }
 
-  #send(connection: SimKafkaClient): void {
-    const { cluster, topic, acks } = this.#options;
+  #follow(leader: Machine | undefined): void {
+    if (leader === this.#leader) return;
+    const { nowMs } = this.#options.cluster.scheduler;
+    const isBusy = this.#leader !== undefined;
+    this.#send();
+    if (nowMs - (this.#leftMs.get(leader) ?? -Infinity) < DISAGREEMENT_MS_MAX) this.#stint += 1;
+    this.#leftMs.set(this.#leader, nowMs);
+    this.#leader = leader;
+    if (isBusy) this.#send();
+  }
+
+  #send(): void {
+    if (this.#leader === undefined || this.sent.length === this.#options.batchCount) return;
+    const connection = this.#connectionTo(this.#leader);
+    const { cluster, topic, name, acks } = this.#options;
     const sentMs = cluster.scheduler.nowMs;
     const batch: PipelinedBatch = {
-      value: `${this.sent.length}`,
+      value: `${name}${this.sent.length}`,
+      stint: this.#stint,
       acks,
       connection,
       response: null,

@@ -1,7 +1,12 @@
-/** A pipelining producer on a topic of its own, and the check of its log. */
-import { SeededRandom, pick } from '../../base/random.ts';
+/** Two pipelining producers on a topic of their own, and the check of its log. */
+import { SeededRandom, between, pick } from '../../base/random.ts';
 import { unsealedSegment } from '../state/queries.ts';
-import { checkAppendOrder, checkHandoverUnnoticed } from './checkers/appendOrder.ts';
+import {
+  checkAppendOrder,
+  checkHandoverUnnoticed,
+  checkLeaderKept,
+} from './checkers/appendOrder.ts';
+import { DRAIN_MS_MIN } from './handoverScenarios.ts';
 import { History, Violation } from './history.ts';
 import { PipeliningProducer } from './pipeliningProducer.ts';
 import type { RunPlan } from './plan.ts';
@@ -12,6 +17,8 @@ import type { SimCluster } from './simCluster.ts';
 import { machineOf, metadataOf } from './stage.ts';
 
 const PARTITION = { topic: 'pipelined', partition: 0, log: 'pipelined-0' };
+/** The second producer knows its leader for up to this long before it sends. */
+const IDLE_MS_MAX = 3000;
 
 export interface PipeliningUserOptions {
   readonly cluster: SimCluster;
@@ -24,34 +31,51 @@ export interface PipeliningUserOptions {
 export class PipeliningUser {
   readonly #options: PipeliningUserOptions;
   readonly #random: SeededRandom;
-  readonly #producer: PipeliningProducer;
+  readonly #producers: readonly PipeliningProducer[];
+  /** No node has drained before this time. */
+  #undrainedMs = 0;
 
   constructor(options: PipeliningUserOptions) {
     const random = new SeededRandom(options.seed).fork();
     const acks = pick(random, [-1, 0, 1] as const);
-    const batchCount = options.plan.pipelinedCount;
+    const common = { ...options, ...PARTITION, random, acks };
+    const batchCount = Math.ceil(options.plan.pipelinedCount / 2);
     this.#options = options;
     this.#random = random;
-    this.#producer = new PipeliningProducer({ ...options, ...PARTITION, random, acks, batchCount });
+    this.#producers = [
+      { name: 'a', idleMs: 0 },
+      { name: 'b', idleMs: between(random, 0, IDLE_MS_MAX) },
+    ].map((own) => new PipeliningProducer({ ...common, ...own, batchCount }));
   }
 
   get isDone(): boolean {
-    return this.#producer.isDone;
+    return this.#producers.every(({ isDone }) => isDone);
   }
 
   start(): void {
     if (this.isDone) return;
     this.#options.createTopic(PARTITION.topic);
-    this.#producer.start();
+    for (const producer of this.#producers) producer.start();
+    this.#watchDrains();
+  }
+
+  #watchDrains(): void {
+    const { machines, scheduler } = this.#options.cluster;
+    if (this.isDone || machines.some(({ parts }) => parts?.drain.isDraining === true)) return;
+    this.#undrainedMs = scheduler.nowMs;
+    scheduler.schedule(DRAIN_MS_MIN / 2, () => this.#watchDrains());
   }
 
   /** Reads the log, once the cluster is calm, and checks it. */
   async check(): Promise<void> {
-    const { sent } = this.#producer;
+    const sent = this.#producers.flatMap((each) => each.sent);
     if (sent.length === 0) return;
     const log = await this.#read();
     checkAppendOrder(sent, log);
-    if (this.#options.plan.scenarios.includes('plannedHandover')) checkHandoverUnnoticed(sent, log);
+    if (!this.#options.plan.scenarios.includes('plannedHandover')) return;
+    const named = this.#producers.flatMap((each) => each.named);
+    checkLeaderKept(named, this.#undrainedMs);
+    for (const producer of this.#producers) checkHandoverUnnoticed(producer.sent, log);
   }
 
   async #read(): Promise<string[]> {

@@ -236,7 +236,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     paceMs: 100,
   },
   plannedHandover: {
-    pipelinedCount: 300,
+    pipelinedCount: 500,
     partitionsPerTopic: 1,
     recordsPerProducer: 20,
     config: { ...LONG_SEGMENTS, maxSegmentEntries: 15 },
@@ -244,7 +244,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     streams: CALM_STREAMS,
     endsWithPowerFailure: false,
   },
-  starvedLeader: { pipelinedCount: 400, partitionsPerTopic: 1, recordsPerProducer: 20 },
+  starvedLeader: { pipelinedCount: 600, partitionsPerTopic: 1, recordsPerProducer: 20 },
   replacedCoordinator: FOCUSED_ON_GROUP,
   lateCommits: { ...FOCUSED_ON_GROUP, recordsPerProducer: 300 },
 };

@@ -13,6 +13,7 @@ export const PROPERTIES = [
   'ProducerKnown',
   'AppendOrder',
   'HandoverUnnoticed',
+  'LeaderKept',
   'SharedCursor',
   'MetadataLinearizable',
   'StateMachineSafety',

@@ -1,6 +1,6 @@
 /** The requests with which nodes forward their clients' batches to a leader (docs/adr/0190). */
 import type { WalrusError } from '../../base/errors.ts';
-import { choice, field, list, struct, text, u32, u64 } from '../../base/fields.ts';
+import { choice, field, struct, text, u32, u64 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { INTERNAL_API_KEY_MIN } from '../client/apis.ts';
 import { LAST_BYTES, NOTHING, SEGMENT_ID, apiOf, readOffset } from '../client/codec.ts';
@@ -74,18 +74,21 @@ export const ORDERED_APPEND = apiOf({
   response: VERDICT,
 });
 
-const PIN = struct({
-  topicId: u64,
+const FLUSH_REQUEST = struct({
+  topic: text,
   partition: u32,
-  /** The open segment when the pin was set, which orders the pins of different nodes. */
-  since: SEGMENT_ID,
+  /** The advertised leader as the sender knows it: the sender itself, or the receiver. */
+  leader: u32,
 });
-export type Pin = ValueOf<typeof PIN>;
+export type FlushRequest = ValueOf<typeof FLUSH_REQUEST>;
 
-/** AnnouncePins: all partitions that non-idempotent Kafka producers write through the sender. */
-export const ANNOUNCE_PINS = apiOf({
-  apiKey: INTERNAL_API_KEY_MIN + 34,
-  name: 'AnnouncePins',
-  request: struct({ pins: list(PIN) }),
+/**
+ * FlushPartition: responds once the batches without a producer id that clients have sent to the
+ * receiver are decided. Key 34 was AnnouncePins, which release 0.3.0 still sends.
+ */
+export const FLUSH_PARTITION = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 36,
+  name: 'FlushPartition',
+  request: FLUSH_REQUEST,
   response: NOTHING,
 });

@@ -293,8 +293,14 @@ export class Sessions {
     return [...this.#sessions.keys()].filter((id) => this.isAlive(id)).sort((a, b) => a - b);
   }
 
-  /** Of the live nodes. A node that this leader has not heard from yet stays as it is known. */
+  /**
+   * The live nodes that clients should leave: those that drain, and those that cannot follow the
+   * metadata because their disk hangs or has failed.
+   */
   drainingNodeIds(): readonly NodeId[] {
-    return this.aliveNodeIds().filter((id) => this.beatOf(id)?.isDraining === true);
+    return this.aliveNodeIds().filter((id) => {
+      const beat = this.beatOf(id);
+      return beat !== null && (beat.isDraining || !beat.isDiskWritable || this.isStuck(id));
+    });
   }
 }

@@ -23,6 +23,7 @@ function candidates(ledCounts: readonly number[]): Candidate[] {
     isLeaving: false,
     copyCount: 0,
     ledCount,
+    preferredCount: 0,
   }));
 }
 

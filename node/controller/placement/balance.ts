@@ -7,7 +7,7 @@ import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { segmentsLedBy } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { replicationOf } from '../liveness/failureDetector.ts';
-import { bestEnsemble, choosePlacement } from './placement.ts';
+import { bestEnsemble, choosePlacement, predecessorOf } from './placement.ts';
 import type { Candidate } from './placement.ts';
 
 /**
@@ -29,11 +29,11 @@ export function segmentToMove(
   const [least, most] = [ranked[0], ranked.at(-1)];
   if (least === undefined || most === undefined) return null;
   if (most.ledCount - least.ledCount <= IMBALANCE_MAX) return null;
-  const previous = { leader: most.place.nodeId, isAvoided: true };
   const tried = new Set<string>();
   for (const segment of segmentsLedBy(metadata, most.place.nodeId)) {
     const replication = replicationOf(metadata, segment);
-    const kind = `${replication.replicas}/${replication.ackQuorum}`;
+    const previous = predecessorOf(segment);
+    const kind = `${replication.replicas} ${previous.order[0] ?? 0}`;
     if (segment.state !== 'OPEN' || tried.has(kind)) continue;
     tried.add(kind); // the next one of this kind would go to the same place
     if (bestEnsemble(candidates, replication) === null) continue;

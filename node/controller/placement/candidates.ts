@@ -7,7 +7,7 @@ import { registeredDisk } from '../../state/queries.ts';
 import type { Replication } from '../../state/types.ts';
 import { locationOf } from './failureDomains.ts';
 import { choosePlacement } from './placement.ts';
-import type { Candidate, PreviousLeader } from './placement.ts';
+import type { Candidate, Predecessor } from './placement.ts';
 import type { DiskRanks } from '../liveness/diskRanks.ts';
 import type { Sessions } from '../liveness/sessions.ts';
 
@@ -34,17 +34,22 @@ export function gatherCandidates(
       diskRank: disks.rankOf(node.nodeId, beat),
       isDraining: beat?.isDraining ?? false,
       isLeaving: metadata.leavingNodes.has(node.nodeId),
-      copyCount: metadata.segmentsByDisk.get(node.diskId)?.size ?? 0,
-      ledCount: metadata.unsealedByLeader.get(node.nodeId)?.size ?? 0,
+      copyCount: countAt(metadata.segmentsByDisk, node.diskId),
+      ledCount: countAt(metadata.unsealedByLeader, node.nodeId),
+      preferredCount: countAt(metadata.unsealedByPreferred, node.nodeId),
     });
   }
   return candidates.sort((a, b) => a.place.nodeId - b.place.nodeId);
 }
 
+function countAt<Key>(index: ReadonlyMap<Key, ReadonlySet<unknown>>, key: Key): number {
+  return index.get(key)?.size ?? 0;
+}
+
 /** Where the next segment of a partition goes. */
 export interface PlanRequest {
   readonly replication: Replication;
-  readonly previous: PreviousLeader | null;
+  readonly previous: Predecessor | null;
 }
 
 /**

@@ -37,7 +37,7 @@ function nodesIn(layout: string, differs: Record<number, Partial<Candidate>> = {
   return layout.split(' ').map((where, at) => ({
     ...{ place: place(at + 1), zone: where.charAt(0), host: where.charAt(1), bootEpoch: 1 },
     ...{ isHealthy: true, diskRank: 0, isDraining: false, isLeaving: false },
-    ...{ copyCount: 0, ledCount: 0, ...differs[at + 1] },
+    ...{ copyCount: 0, ledCount: 0, preferredCount: 0, ...differs[at + 1] },
   }));
 }
 

@@ -55,6 +55,7 @@ function viewOf(cluster: TestCluster, { zones, leaving, roomBytes = 1e12 }: Worl
       isLeaving: leaving.includes(index + 1),
       copyCount: 0,
       ledCount: 0,
+      preferredCount: 0,
     };
   });
   const spaceOf = (id: number): { usedBytes: number; freeBytes: number } => {

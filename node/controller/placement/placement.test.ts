@@ -9,7 +9,7 @@ import {
   withSegment,
   withoutLeaving,
 } from './placement.ts';
-import type { Candidate, DiskRank, PreviousLeader } from './placement.ts';
+import type { Candidate, DiskRank, Predecessor } from './placement.ts';
 
 function candidate(id: number, rest: Partial<Candidate> = {}): Candidate {
   return {
@@ -23,12 +23,13 @@ function candidate(id: number, rest: Partial<Candidate> = {}): Candidate {
     isLeaving: false,
     copyCount: 0,
     ledCount: 0,
+    preferredCount: 0,
     ...rest,
   };
 }
 
 const THREE = { replicas: 3, ackQuorum: 2 };
-const avoid = (id: number): PreviousLeader => ({ leader: nodeId(id), isAvoided: true });
+const avoid = (id: number): Predecessor => ({ leader: nodeId(id), isAvoided: true, order: [] });
 const ids = (places: readonly { nodeId: number }[]): number[] =>
   places.map((place) => place.nodeId).sort();
 
@@ -75,7 +76,8 @@ describe('choosePlacement()', () => {
   test('a leader that was not avoided leads again when it leads least, and the next one in order among equals', () => {
     const of = (...led: number[]): number => {
       const all = led.map((ledCount, index) => candidate(index + 1, { ledCount }));
-      return choosePlacement(all, THREE, { leader: nodeId(2), isAvoided: false }).leader.nodeId;
+      return choosePlacement(all, THREE, { leader: nodeId(2), isAvoided: false, order: [] }).leader
+        .nodeId;
     };
     expect([of(1, 0, 1), of(1, 1, 1), of(1, 1, 0), of(0, 2, 1)]).toEqual([2, 3, 3, 1]);
   });
@@ -150,7 +152,11 @@ describe('choosePlacement()', () => {
 test('withSegment() counts what is planned as load, and not where it comes from', () => {
   const all = [candidate(1, { ledCount: 1 }), candidate(2), candidate(3)];
   const ensemble = [all[1]!.place, all[2]!.place];
-  const after = withSegment(all, { leader: all[1]!.place, ensemble }, all[0]!.place);
+  const after = withSegment(
+    all,
+    { leader: all[1]!.place, ensemble },
+    { leader: all[0]!.place, ensemble: [] },
+  );
   expect(after.map(({ copyCount, ledCount }) => [copyCount, ledCount])).toEqual([
     [0, 0],
     [1, 1],

@@ -1,11 +1,11 @@
 /**
  * Where a new segment goes (W7): the best disks by the placement rule (failureDomains.ts), of those
- * the least loaded, the leader on another node than before. Pure: the caller gathers the
- * candidates.
+ * the partition's advertised leader (O5) and the least loaded, the leader on another node than
+ * before. Pure: the caller gathers the candidates.
  */
 import { WalrusError } from '../../../base/errors.ts';
 import type { NodeId } from '../../../base/units.ts';
-import type { ReplicaPlace, Replication } from '../../state/types.ts';
+import type { ReplicaPlace, Replication, SegmentRecord } from '../../state/types.ts';
 import { bestOf, penalty, total } from './failureDomains.ts';
 import type { Site } from './failureDomains.ts';
 
@@ -19,6 +19,8 @@ export interface Candidate extends Site {
   /** Segments with a replica on this disk, and unsealed segments that its node leads. */
   readonly copyCount: number;
   readonly ledCount: number;
+  /** Partitions whose ensemble begins with it. */
+  readonly preferredCount: number;
 }
 
 export interface Placement {
@@ -27,10 +29,24 @@ export interface Placement {
   readonly ensemble: readonly ReplicaPlace[];
 }
 
-export interface PreviousLeader {
+/** What a new segment inherits from its predecessor. */
+export interface Predecessor {
   readonly leader: NodeId;
   /** It leads again only if no other node can. */
   readonly isAvoided: boolean;
+  /** Nodes that stay members keep this order. The first available one is the advertised leader. */
+  readonly order: readonly NodeId[];
+}
+
+/** Describes an unsealed segment. A leader that closes it hands over to another node. */
+export function predecessorOf({ leader, state, ensemble }: SegmentRecord): Predecessor {
+  const order = ensemble.map(({ nodeId }) => nodeId);
+  return { leader: leader.nodeId, isAvoided: state === 'OPEN', order };
+}
+
+/** Whether it can be an advertised leader. */
+export function isAvailable({ isHealthy, isDraining }: Site): boolean {
+  return isHealthy && !isDraining;
 }
 
 /**
@@ -48,15 +64,15 @@ export function withoutLeaving(
 /**
  * Chooses an ensemble and its leader.
  * @param candidates - One for each registered disk that is not LOST, one disk per node.
- * @param previous - The leader of the partition so far; null for a new one.
+ * @param previous - null for a new partition.
  * @throws {WalrusError} NOT_ENOUGH_REPLICAS when fewer than W members would be healthy.
  */
 export function choosePlacement(
   all: readonly Candidate[],
   replication: Replication,
-  previous: PreviousLeader | null,
+  previous: Predecessor | null,
 ): Placement {
-  const chosen = bestEnsemble(all, replication);
+  const chosen = bestEnsemble(all, replication, previous?.order);
   if (chosen === null) {
     const { ackQuorum } = replication;
     const { length } = all.filter(({ isHealthy }) => isHealthy);
@@ -77,17 +93,50 @@ export function choosePlacement(
   };
 }
 
-/** The members of a segment that opens now; null if fewer than W of them would be healthy. */
+/**
+ * The members of a segment that opens now; null if fewer than W of them would be healthy.
+ * @param order - As in Predecessor.
+ */
 export function bestEnsemble(
   all: readonly Candidate[],
   { replicas, ackQuorum }: Replication,
+  order: readonly NodeId[] = [],
 ): readonly Candidate[] | null {
   const byLoad = withoutLeaving(all, ackQuorum).toSorted(
     (a, b) =>
       a.copyCount - b.copyCount || a.ledCount - b.ledCount || a.place.nodeId - b.place.nodeId,
   );
-  const chosen = bestOf<Candidate>(byLoad, replicas, penalty);
-  return chosen.filter(({ isHealthy }) => isHealthy).length < ackQuorum ? null : chosen;
+  const first = advertisedAmong(byLoad, order);
+  const pool = byLoad.toSorted((a, b) => Number(b === first) - Number(a === first));
+  const chosen = bestOf<Candidate>(pool, replicas, penalty);
+  if (chosen.filter(({ isHealthy }) => isHealthy).length < ackQuorum) return null;
+  return ordered(chosen, order);
+}
+
+/** The present advertised leader; without one, the best node that is preferred least often. */
+function advertisedAmong(
+  pool: readonly Candidate[],
+  order: readonly NodeId[],
+): Candidate | undefined {
+  const present = inOrder(pool, order).find(isAvailable);
+  if (present !== undefined) return present;
+  return pool.toSorted(
+    (a, b) => penalty(a, []) - penalty(b, []) || a.preferredCount - b.preferredCount,
+  )[0];
+}
+
+function inOrder(pool: readonly Candidate[], order: readonly NodeId[]): Candidate[] {
+  return order.flatMap((id) => pool.find(({ place }) => place.nodeId === id) ?? []);
+}
+
+/** New partitions take turns in their second member, which spreads a failed node's partitions. */
+function ordered(chosen: readonly Candidate[], order: readonly NodeId[]): readonly Candidate[] {
+  const [first, ...rest] = chosen;
+  if (order.length > 0 || first === undefined)
+    return [...new Set([...inOrder(chosen, order), ...chosen])];
+  rest.sort((a, b) => a.place.nodeId - b.place.nodeId);
+  const turn = first.preferredCount % Math.max(1, rest.length);
+  return [first, ...rest.slice(turn), ...rest.slice(0, turn)];
 }
 
 /** The candidates at these places. A lost disk has none. */
@@ -102,9 +151,9 @@ export function candidatesAt(
 
 /**
  * Of the members with the best disks, the one that leads the fewest segments. On a tie, the next
- * one in node order after the previous leader.
+ * one in node order after the previous leader, or the advertised leader of a new partition.
  */
-function chooseLeader(chosen: readonly Candidate[], previous: PreviousLeader | null): Candidate {
+function chooseLeader(chosen: readonly Candidate[], previous: Predecessor | null): Candidate {
   const able = chosen.filter((candidate) => candidate.isHealthy);
   const leader = previous?.leader ?? 0;
   const distance = ({ place: { nodeId } }: Candidate): number =>
@@ -117,28 +166,30 @@ function chooseLeader(chosen: readonly Candidate[], previous: PreviousLeader | n
       a.diskRank - b.diskRank ||
       Number(isAvoided(a)) - Number(isAvoided(b)) ||
       a.ledCount - b.ledCount ||
-      distance(a) - distance(b),
+      (previous === null ? 0 : distance(a) - distance(b)),
   );
   return ranked[0] as Candidate;
 }
 
 /**
  * The candidates after a planned segment has been added.
- * @param from - The leader of its predecessor, which is then sealed; null for a new partition.
+ * @param from - Its predecessor, which is then sealed; null for a new partition.
  */
 export function withSegment(
   candidates: readonly Candidate[],
   plan: Pick<Placement, 'leader' | 'ensemble'>,
-  from: ReplicaPlace | null,
+  from: Pick<Placement, 'leader' | 'ensemble'> | null,
 ): readonly Candidate[] {
   return candidates.map((candidate) => {
     const { nodeId, diskId } = candidate.place;
     const isMember = plan.ensemble.some((place) => place.diskId === diskId);
-    const gained = Number(plan.leader.nodeId === nodeId) - Number(from?.nodeId === nodeId);
+    const gain = (after?: ReplicaPlace, before?: ReplicaPlace): number =>
+      Number(after?.nodeId === nodeId) - Number(before?.nodeId === nodeId);
     return {
       ...candidate,
       copyCount: candidate.copyCount + Number(isMember),
-      ledCount: candidate.ledCount + gained,
+      ledCount: candidate.ledCount + gain(plan.leader, from?.leader),
+      preferredCount: candidate.preferredCount + gain(plan.ensemble[0], from?.ensemble[0]),
     };
   });
 }

@@ -4,7 +4,7 @@
  * metadata yet when the next one is planned.
  */
 import type { Random } from '../../../base/random.ts';
-import type { SegmentId } from '../../../base/units.ts';
+import type { NodeId, SegmentId } from '../../../base/units.ts';
 import type { CommandOf, OpenPlan } from '../../state/commands.ts';
 import { isUnsealed } from '../../state/queries.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
@@ -12,8 +12,9 @@ import type { Replication, ReplicaPlace, SegmentRecord } from '../../state/types
 import { gatherCandidates, planOpen } from './candidates.ts';
 import { replicationOf } from '../liveness/failureDetector.ts';
 import { crowding, penalty } from './failureDomains.ts';
-import { candidatesAt, withSegment } from './placement.ts';
+import { candidatesAt, predecessorOf, withSegment } from './placement.ts';
 import type { Candidate } from './placement.ts';
+import type { LeaderMove } from './preferredLeaders.ts';
 import type { DiskRanks } from '../liveness/diskRanks.ts';
 import { nextCopies } from './replicationPlan.ts';
 import { Sweep } from '../sweep.ts';
@@ -30,6 +31,8 @@ export class Planner {
    * applied.
    */
   readonly #plans = new Map<SegmentId, OpenPlan>();
+  /** The preferred leaders that the successors of these segments get. */
+  #heirs = new Map<SegmentId, NodeId>();
   readonly #underReplicated = new Sweep<SegmentId>();
 
   constructor(
@@ -46,6 +49,12 @@ export class Planner {
   /** Forgets all plans, because this node has just begun to lead the metadata. */
   begin(): void {
     this.#plans.clear();
+    this.#heirs.clear();
+  }
+
+  /** Replaces the moves that take effect at the next rollovers. */
+  moveLeaders(moves: readonly LeaderMove[]): void {
+    this.#heirs = new Map(moves.map(({ segment, to }) => [segment.segmentId, to]));
   }
 
   /** The disks, including the planned load. */
@@ -55,7 +64,7 @@ export class Planner {
     for (const [segmentId, plan] of this.#plans) {
       const segment = openSegment(metadata, segmentId);
       if (segment === null) this.#plans.delete(segmentId);
-      else candidates = withSegment(candidates, plan, segment.leader);
+      else candidates = withSegment(candidates, plan, segment);
     }
     return candidates;
   }
@@ -68,7 +77,9 @@ export class Planner {
   successor(segment: SegmentRecord): OpenPlan {
     this.#plans.delete(segment.segmentId);
     const replication = replicationOf(this.#metadata.metadata, segment);
-    const previous = { leader: segment.leader.nodeId, isAvoided: segment.state === 'OPEN' };
+    const kept = predecessorOf(segment);
+    const heir = this.#heirs.get(segment.segmentId);
+    const previous = heir === undefined ? kept : { ...kept, order: [heir, ...kept.order] };
     const plan = planOpen(this.candidates(), { replication, previous }, this.#random);
     this.#plans.set(segment.segmentId, plan);
     return plan;

@@ -1,7 +1,7 @@
 /**
  * Asks leaders to close their segments, so that the next ones get better places: a better ensemble
- * (W6), a leader that does not drain, or a node that leads less. Each leader decides independently,
- * and may be gone already.
+ * (W6), a leader that does not drain, or a node that leads less or is advertised less. Each leader
+ * decides independently, and may be gone already.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/log.ts';
@@ -13,6 +13,8 @@ import type { SegmentRecord } from '../../state/types.ts';
 import { segmentToMove } from './balance.ts';
 import { segmentsToRoll } from '../liveness/failureDetector.ts';
 import type { Candidate } from './placement.ts';
+import type { Planner } from './planner.ts';
+import { nextLeaderMoves } from './preferredLeaders.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 
@@ -24,7 +26,7 @@ const ROLL_TIMEOUT_MS = 1000;
  * leave again.
  */
 export const BALANCE_DELAY_MS = 5000;
-/** The pause between two moves. Each one delays producers for a moment. */
+/** The pause between two rounds of moves. Each one delays producers for a moment. */
 export const BALANCE_INTERVAL_MS = 1000;
 
 export interface RollerOptions {
@@ -32,6 +34,7 @@ export interface RollerOptions {
   readonly logger: Logger;
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
+  readonly planner: Pick<Planner, 'moveLeaders'>;
 }
 
 export class Roller {
@@ -63,16 +66,20 @@ export class Roller {
   }
 
   #balance(candidates: readonly Candidate[], nowMs: number): void {
-    const segment = segmentToMove(this.#options.metadata.metadata, candidates);
-    if (segment === null) {
-      this.#unevenSinceMs = null;
-      return;
-    }
-    this.#unevenSinceMs ??= nowMs;
-    const isSettled = nowMs - this.#unevenSinceMs >= BALANCE_DELAY_MS;
-    if (!isSettled || nowMs - this.#movedMs < BALANCE_INTERVAL_MS) return;
+    if (nowMs - this.#movedMs < BALANCE_INTERVAL_MS) return;
+    const { metadata } = this.#options.metadata;
+    const moves = nextLeaderMoves(metadata, candidates);
+    // Those rollovers also choose the segment leaders that lead least.
+    const segments =
+      moves.length > 0
+        ? moves.map(({ segment }) => segment)
+        : [segmentToMove(metadata, candidates)].filter((each) => each !== null);
+    this.#unevenSinceMs = segments.length === 0 ? null : (this.#unevenSinceMs ?? nowMs);
+    const isSettled = nowMs - (this.#unevenSinceMs ?? nowMs) >= BALANCE_DELAY_MS;
+    this.#options.planner.moveLeaders(isSettled ? moves : []);
+    if (!isSettled) return;
     this.#movedMs = nowMs;
-    this.ask(segment);
+    for (const segment of segments) this.ask(segment);
   }
 
   /** Asks the leader of a segment to close it, unless it was asked a moment ago. */

@@ -3,20 +3,17 @@ import { isWalrusError, messageOf } from '../../../base/errors.ts';
 import { kafkaErrorOf } from '../../../protocol/kafka/errors.ts';
 import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
-import type { PinHolder } from '../../log/append/leaderPins.ts';
+import type { ProducerConnection } from '../../log/append/handovers.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
-import type { Redirects } from './redirects.ts';
 
 /** A client may have sent the text that a message repeats. */
 const MESSAGE_LENGTH_MAX = 1000;
 
 /** What a connection remembers from one request to the next. */
-export interface KafkaSessionState {
+export interface KafkaSessionState extends ProducerConnection {
   /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
-  readonly connection: PinHolder;
-  readonly redirects: Redirects;
 }
 
 export interface KafkaCall {
@@ -27,6 +24,8 @@ export interface KafkaCall {
   readonly reservation: Reservation;
   readonly api: KafkaApiName;
   readonly version: number;
+  /** When the request was read. */
+  readonly readMs: number;
   /** For people. */
   readonly client: { readonly id: string; readonly address: string };
 }

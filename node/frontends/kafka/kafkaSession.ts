@@ -18,7 +18,6 @@ import type { ClientStream } from '../clientStream.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { KafkaSessionState } from './call.ts';
 import { DEFERRED_FETCH, RequestMeter, isConsuming } from './metering.ts';
-import { Redirects } from './redirects.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
@@ -34,6 +33,7 @@ const NOTHING = new Uint8Array(0);
 /** A request from its arrival until its response is written. */
 interface Entry {
   readonly sizeBytes: number;
+  readonly readMs: number;
   /** The request until it is begun. */
   frame: Uint8Array;
   /** What `frame` says, once it is decoded. */
@@ -42,6 +42,8 @@ interface Entry {
   response: readonly Uint8Array[] | null;
   /** The operating system has taken the response. */
   onSent: (() => void) | undefined;
+  /** It has been begun, or dropped. */
+  onBegun?: () => void;
 }
 
 export class KafkaSession implements StreamHandlers {
@@ -74,7 +76,7 @@ export class KafkaSession implements StreamHandlers {
     this.#stream = stream;
     this.#principal = principal;
     const { limits, buffers } = services.context;
-    this.#state = { mechanism: null, connection: stream, redirects: new Redirects() };
+    this.#state = { mechanism: null, whenBegun: () => this.#whenBegun() };
     const limitBytes = limits.maxConnectionInFlightBytes;
     this.#budget = new ResponseBudget({
       limitBytes,
@@ -197,7 +199,10 @@ export class KafkaSession implements StreamHandlers {
 
   /** The protocol has no response to a request that cannot be served. Later ones are dropped. */
   #reject(error: WalrusError): void {
-    for (const { sizeBytes } of this.#entries.splice(this.#servedCount)) this.#add(-sizeBytes);
+    for (const { sizeBytes, onBegun } of this.#entries.splice(this.#servedCount)) {
+      this.#add(-sizeBytes);
+      onBegun?.();
+    }
     this.#closeFor(error);
   }
 
@@ -217,6 +222,7 @@ export class KafkaSession implements StreamHandlers {
     const sizeBytes = frame.length + REQUEST_BYTES;
     const entry: Entry = {
       sizeBytes,
+      readMs: this.#services.context.clock.monotonicMs(),
       frame,
       received: null,
       response: null,
@@ -229,6 +235,18 @@ export class KafkaSession implements StreamHandlers {
     if (isNext && this.#begin(entry)) return;
     entry.frame = frame.slice(); // it is valid during this call only
     entry.received = null;
+  }
+
+  #whenBegun(): Promise<void> {
+    const last = this.#entries.slice(this.#servedCount).at(-1);
+    if (last === undefined) return Promise.resolve();
+    const earlier = last.onBegun;
+    return new Promise((resolve) => {
+      last.onBegun = () => {
+        earlier?.();
+        resolve();
+      };
+    });
   }
 
   /** Begins what waits and may be served now. */
@@ -252,6 +270,7 @@ export class KafkaSession implements StreamHandlers {
       entry.frame = NOTHING;
       entry.received = null;
       void this.#serve(entry, this.#orDeferred(received));
+      entry.onBegun?.();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.#reject(error);
@@ -298,6 +317,7 @@ export class KafkaSession implements StreamHandlers {
         reservation,
         api: served.name,
         version: header.version,
+        readMs: entry.readMs,
         client: { id: header.clientId, address: this.#stream.remoteAddress },
       });
       if (served.name === 'SaslHandshake') {

@@ -104,14 +104,18 @@ test('a node that is cut off claims neither an end nor a truncation', async () =
 });
 
 test('the backlog of an offline partition stays readable, short of its known end', async () => {
-  stage = await new KafkaCluster().start(6, 1);
-  const [holder, leader] = stage.segments().map((segment) => stage.node(segment.leader.nodeId));
-  stage.cluster.kill(leader!);
-  expect(await fetch(holder!, 0)).toEqual([K.NOT_LEADER_OR_FOLLOWER, -1, []]);
+  stage = await new KafkaCluster().start(4, 1);
+  const holder = stage.node(stage.segments()[0]!.leader.nodeId);
+  holder.parts!.drain.begin();
+  await stage.cluster.run(1000);
+  for (const timestampMs of [2000, 2010]) await stage.produce(timestampMs);
+  await stage.cluster.run(200);
+  stage.cluster.kill(stage.node(stage.segments().at(-1)!.leader.nodeId));
+  expect(await fetch(holder, 0)).toEqual([K.NOT_LEADER_OR_FOLLOWER, -1, []]);
   await stage.cluster.run(OFFLINE_AFTER_MS);
-  expect(await fetch(holder!, 0)).toEqual([0, 4, [0, 1, 2]]);
+  expect(await fetch(holder, 0)).toEqual([0, 4, [0, 1, 2]]);
   for (const at of [3, 4, 6])
-    expect(await fetch(holder!, at)).toEqual([K.NOT_LEADER_OR_FOLLOWER, -1, []]);
+    expect(await fetch(holder, at)).toEqual([K.NOT_LEADER_OR_FOLLOWER, -1, []]);
 });
 
 test('a search by time never finds a deleted record', async () => {

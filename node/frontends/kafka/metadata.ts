@@ -22,6 +22,8 @@ type Topic = NonNullable<Response['topics']>[number];
 /** From this version on, a topic in a response may have an id alone. */
 const FIRST_WITHOUT_NAMES = 12;
 
+const NO_LEADER = -1;
+
 /** The `endpointType` of brokers (KIP-919). */
 const BROKER_ENDPOINT = 1;
 const CONTROLLER_ENDPOINT = 2;
@@ -123,7 +125,7 @@ function brokerOf({ nodeId, clientAddress, zone }: MetadataResponse['nodes'][num
 }
 
 /** The nodes that clients can connect to. */
-export async function brokersOf({ services, principal }: KafkaCall): Promise<{
+async function brokersOf({ services, principal }: KafkaCall): Promise<{
   readonly brokers: readonly Broker[];
   readonly aliveIds: ReadonlySet<number>;
   readonly all: readonly Broker[];
@@ -174,26 +176,17 @@ function topicOf(
   aliveIds: ReadonlySet<number>,
   { services }: KafkaCall,
 ): Topic {
-  // Between two leaders, any node holds the requests of a partition back, so this one will do.
-  const self = services.node.nodeId;
   return {
     name,
     topicId: services.node.topicIds.idOf(topicId),
-    partitions: partitions.map(({ partition, leader, segmentId, pinnedNode, replicaNodes }) => {
-      const named = pinnedNode ?? leader;
-      const leaderId = named !== undefined && aliveIds.has(named) ? named : self;
-      // Tools take the first replica for the preferred leader.
-      const replicas = replicaNodes.toSorted(
-        (a, b) => Number(b === leaderId) - Number(a === leaderId),
-      );
-      return {
-        partitionIndex: partition,
-        leaderId,
-        leaderEpoch: leaderEpochOf(segmentId),
-        replicaNodes: replicas,
-        isrNodes: replicas.filter((id) => aliveIds.has(id)),
-        offlineReplicas: replicas.filter((id) => !aliveIds.has(id)),
-      };
-    }),
+    partitions: partitions.map(({ partition, segmentId, advertisedLeader, replicaNodes }) => ({
+      partitionIndex: partition,
+      ...(advertisedLeader === null && { errorCode: KAFKA_ERROR.LEADER_NOT_AVAILABLE }),
+      leaderId: advertisedLeader ?? NO_LEADER,
+      leaderEpoch: leaderEpochOf(segmentId),
+      replicaNodes,
+      isrNodes: replicaNodes.filter((id) => aliveIds.has(id)),
+      offlineReplicas: replicaNodes.filter((id) => !aliveIds.has(id)),
+    })),
   };
 }

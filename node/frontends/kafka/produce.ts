@@ -5,12 +5,11 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
-import { BATCH_HEADER_BYTES, leaderEpochOf, producerIdOf } from '../../../protocol/recordBatch.ts';
+import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
-import { brokersOf } from './metadata.ts';
 
 type Request = RequestOf<typeof api>;
 type Topic = NonNullable<ResponseOf<typeof api>['responses']>[number];
@@ -25,8 +24,6 @@ const ACKS: Readonly<Record<number, Acks>> = { 0: 'quorum', 1: 'leader', [-1]: '
  * Kafka applies a request's timeout only with `acks=all`. Other batches wait at least this long.
  */
 const TIMEOUT_MS_MIN = 30_000;
-/** From this version on, a response can name the leader and its address (KIP-951). */
-const FIRST_WITH_LEADER = 10;
 
 /** Whether the partitions are known here, so that the batches can be appended at once. */
 export function isReady({ topicData }: Request, { node }: Services): boolean {
@@ -51,19 +48,11 @@ export async function produce(
       ),
     })),
   );
-  if (responses.some((topic) => topic.partitionResponses.some(isRedirected))) {
-    const { brokers } = await brokersOf(call);
-    return { responses, nodeEndpoints: brokers };
-  }
   if (request.acks !== 0) return { responses };
   const failed = responses.flatMap((topic) => topic.partitionResponses).find(isFailed);
   // The only way to tell the producer is to close the connection, as Kafka does.
   if (failed !== undefined) throw new WalrusError('CONNECTION_FAILED', failed.errorMessage ?? '');
   return null;
-}
-
-function isRedirected({ currentLeader }: Partition): boolean {
-  return currentLeader !== undefined;
 }
 
 function isFailed({ errorCode = KAFKA_ERROR.NONE }: Partition): boolean {
@@ -92,7 +81,7 @@ async function append(
       acks: request.acks,
     };
     checkSize(sent);
-    return route(sent, call) ?? (await store(sent, acks, request.timeoutMs));
+    return await store(sent, { level: acks, timeoutMs: request.timeoutMs }, call);
   } catch (error) {
     // Without it, Kafka's client keeps retrying what an unknown producer has sent.
     const logStartOffset = writer?.logStartOffset(index) ?? -1;
@@ -107,41 +96,23 @@ interface Write extends Sent {
   readonly acks: number;
 }
 
-/**
- * Pins a producer without idempotence to this node, and sends a busy idempotent one to the leader.
- * @returns the response that redirects the producer, or null if this node takes the batch.
- */
-function route(
-  { writer, batches, partition: index, acks }: Write,
-  { session, version }: KafkaCall,
-): Partition | null {
-  if (batches.length < BATCH_HEADER_BYTES) return null;
-  if (producerIdOf(batches, 0) < 0) {
-    writer.pin(index, session.connection);
-    return null;
-  }
-  const segment = acks !== 0 && version >= FIRST_WITH_LEADER ? writer.remoteSegment(index) : null;
-  if (segment === null || !session.redirects.isDue(segment.segmentId, batches)) return null;
-  const currentLeader = {
-    leaderId: segment.leader.nodeId,
-    leaderEpoch: leaderEpochOf(segment.segmentId),
-  };
-  return { index, baseOffset: -1, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, currentLeader };
-}
-
 async function store(
   { writer, topic, partition, batches, acks }: Write,
-  level: Acks,
-  timeoutMs: number,
+  { level, timeoutMs }: { readonly level: Acks; readonly timeoutMs: number },
+  { session, readMs }: KafkaCall,
 ): Promise<Partition> {
-  const { batches: stored, logStartOffset } = await writer.append({
+  const request = {
     topic,
     partition,
     batches,
     // `min.insync.replicas` applies only to `acks=all`.
     acks: acks === 0 && writer.exceedsQuorum ? 'leader' : level,
     timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
-  });
+  };
+  const hasNoProducerId = batches.length >= BATCH_HEADER_BYTES && producerIdOf(batches, 0) < 0;
+  const { batches: stored, logStartOffset } = await (hasNoProducerId
+    ? writer.appendInTurn(request, { connection: session, readMs })
+    : writer.append(request));
   const { baseOffset, appendTimeMs } = assertDefined(stored[0], 'A request has a batch');
   return { index: partition, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
 }

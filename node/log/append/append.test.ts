@@ -16,10 +16,9 @@ import { CALM_NETWORK } from '../../sim/simNetwork.ts';
 import { cutBoth, metadataOf } from '../../sim/stage.ts';
 import { reachLevel } from '../../sim/versionScenarios.ts';
 import { unsealedSegment } from '../../state/queries.ts';
-import { REDIRECT_AFTER_BYTES } from '../../frontends/kafka/redirects.ts';
 import { STALL_MS_MAX } from './stall.ts';
 
-const { CreateTopics, DeleteTopics, InitProducerId, Metadata, Produce } = KAFKA_APIS;
+const { CreateTopics, DeleteTopics, InitProducerId, Produce } = KAFKA_APIS;
 /** Four of these fill a small segment. */
 const BATCH_BYTES = 20_000;
 const LARGE_SEGMENT_BYTES = 2 ** 30;
@@ -84,10 +83,7 @@ function send(client: SimKafkaClient, sending: Sending) {
     );
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
     const response = await client.call(Produce, version, { acks, timeoutMs: 30_000, topicData });
-    return {
-      ...response.responses[0]!.partitionResponses[0]!,
-      nodeEndpoints: response.nodeEndpoints,
-    };
+    return response.responses[0]!.partitionResponses[0]!;
   });
   return Promise.all(responses);
 }
@@ -245,41 +241,4 @@ test('waiting batches fail when their topic is deleted', async () => {
   await cluster.settled(connect(nonLeader()).call(DeleteTopics, 1, { topicNames: [topic] }));
   const errorCode = KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION;
   expect(await cluster.settled(sent, 1000)).toMatchObject([{ errorCode }]);
-});
-
-test('Metadata names the node of a non-idempotent producer until it disconnects', async () => {
-  const named = async () => {
-    const request = { topics: [{ name: topic }] };
-    const calls = cluster.machines.map((machine) => connect(machine).call(Metadata, 9, request));
-    const responses = await cluster.settled(Promise.all(calls));
-    return [...new Set(responses.map(({ topics }) => topics[0]!.partitions[0]!.leaderId))];
-  };
-  await newTopic();
-  const entry = nonLeader();
-  const client = connect(entry);
-  await expectStoredInOrder(send(client, { count: 1 }));
-  await cluster.run(5000);
-  expect(await named()).toEqual([entry.nodeId]);
-  client.stream.end();
-  await cluster.run(5000);
-  expect(await named()).toEqual([leader().nodeId]);
-});
-
-test('a busy idempotent producer is redirected only if its version can name the leader', async () => {
-  await newTopic(LARGE_SEGMENT_BYTES);
-  const client = connect(nonLeader());
-  const identity = await identityOf(client);
-  const from = (baseSequence: number) => ({ ...identity, baseSequence });
-  const sizeBytes = REDIRECT_AFTER_BYTES / 32;
-  await expectStoredInOrder(send(client, { count: 32, sizeBytes, producer: from(0) }));
-  await expectStoredInOrder(send(client, { count: 1, version: 9, producer: from(32) }), 32);
-  const { nodeId } = leader();
-  const redirect = {
-    errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
-    currentLeader: { leaderId: nodeId },
-    nodeEndpoints: expect.arrayContaining([expect.objectContaining({ nodeId, port: 9091 })]),
-  };
-  const retried = { count: 2, producer: from(33) };
-  expect(await cluster.settled(send(client, retried))).toMatchObject([redirect, redirect]);
-  await expectStoredInOrder(send(client, retried), 33); // a client that stays is served
 });

@@ -1,9 +1,10 @@
-/** Planted bugs in the order of appends (O1-O6). */
+/** Planted bugs in the order of appends (O1-O7). */
 import type { PlantedBug } from './types.ts';
 
 const RECEIVER = 'node/log/append/runReceiver.ts';
 const SENDER = 'node/log/append/runSender.ts';
 const QUEUE = 'node/log/append/partitionQueue.ts';
+const HANDOVERS = 'node/log/append/handovers.ts';
 
 export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
   {
@@ -77,16 +78,30 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
   {
     name: 'MetadataMovesProducer',
     rule: 'O5',
-    what: 'Metadata sends a producer without idempotence to the new leader while it has batches in flight',
-    knownSeed: 2,
+    what: 'Metadata names the leader of the open segment',
     changes: [
       {
-        file: 'node/log/append/leaderPins.ts',
-        find: 'return found[0]?.nodeId;',
-        replace: 'return undefined;',
+        file: 'node/services/topicView.ts',
+        find: 'advertisedLeaderOf(segment, context.parts.session)',
+        replace: 'segment.leader.nodeId',
       },
     ],
-    foundBy: ['HandoverUnnoticed'],
+    foundBy: ['LeaderKept'],
+    focus: 'plannedHandover',
+    seeds: 20,
+  },
+  {
+    name: 'RolloverReordersEnsemble',
+    rule: 'O5',
+    what: 'a new segment does not keep the order of the members',
+    changes: [
+      {
+        file: 'node/controller/placement/placement.ts',
+        find: 'bestEnsemble(all, replication, previous?.order)',
+        replace: 'bestEnsemble(all, replication)',
+      },
+    ],
+    foundBy: ['LeaderKept'],
     focus: 'plannedHandover',
     seeds: 20,
   },
@@ -101,6 +116,15 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
         replace: 'false &&',
       },
     ],
+    foundBy: ['HandoverUnnoticed'],
+    focus: 'plannedHandover',
+    seeds: 30,
+  },
+  {
+    name: 'HandoverNotFlushed',
+    rule: 'O7',
+    what: 'a new advertised leader appends at once, while the old one still has batches',
+    changes: [{ file: HANDOVERS, find: 'this.#history.formersOf(tenure)', replace: '[]' }],
     foundBy: ['HandoverUnnoticed'],
     focus: 'plannedHandover',
     seeds: 30,

@@ -1,4 +1,4 @@
-/** AppendOrder and HandoverUnnoticed: what a producer without idempotence can rely on (O1-O6). */
+/** AppendOrder and HandoverUnnoticed: what a producer without idempotence can rely on (O1-O7). */
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { Violation } from '../history.ts';
 
@@ -10,11 +10,19 @@ export interface PipelinedBatch {
   readonly value: string;
   readonly acks: -1 | 0 | 1;
   readonly connection: object;
+  /** Rises when nodes that disagree about the leader may have sent the producer back and forth. */
+  readonly stint: number;
   response: {
     readonly errorCode: number;
     readonly baseOffset: number;
     readonly afterMs: number;
   } | null;
+}
+
+/** The leader in one Metadata response. */
+export interface NamedLeader {
+  readonly leaderId: number;
+  readonly atMs: number;
 }
 
 /**
@@ -51,21 +59,28 @@ function responseProblem({ response, acks }: PipelinedBatch, offset: number): st
   return isEarly ? 'is rejected before its timeout, so a retry would reorder it' : null;
 }
 
-/** With planned handovers only: no error, and the log has exactly what was sent. */
+/** With planned handovers only: no error, and the log has all of a producer's batches in order. */
 export function checkHandoverUnnoticed(
   sent: readonly PipelinedBatch[],
   log: readonly string[],
 ): void {
-  for (const [offset, { value, acks, response }] of sent.entries()) {
-    const what = `batch ${value} with acks=${acks}`;
-    if (acks !== 0 && response?.errorCode !== KAFKA_ERROR.NONE) {
-      throw new Violation(
-        'HandoverUnnoticed',
-        `${what} got ${response?.errorCode ?? 'no response'}`,
-      );
-    }
-    if (log[offset] !== value) {
-      throw new Violation('HandoverUnnoticed', `${what} is at offset ${log.indexOf(value)}`);
-    }
+  let last = { offset: -1, stint: 0 };
+  for (const { value, acks, response, stint } of sent) {
+    const fail = (what: string): never => {
+      throw new Violation('HandoverUnnoticed', `batch ${value} with acks=${acks} ${what}`);
+    };
+    if (acks !== 0 && response?.errorCode !== KAFKA_ERROR.NONE)
+      fail(`got ${response?.errorCode ?? 'no response'}`);
+    const offset = log.indexOf(value);
+    if (offset < 0) fail('is lost');
+    if (stint === last.stint && offset < last.offset) fail('has overtaken an earlier one');
+    last = { offset, stint };
   }
+}
+
+/** O5: until a node drains or fails, all nodes name the same leader, whatever rolls over. */
+export function checkLeaderKept(named: readonly NamedLeader[], untilMs: number): void {
+  const ids = new Set(named.filter(({ atMs }) => atMs < untilMs).map(({ leaderId }) => leaderId));
+  if (ids.size <= 1) return;
+  throw new Violation('LeaderKept', `a healthy cluster has named nodes ${[...ids].join(' and ')}`);
 }

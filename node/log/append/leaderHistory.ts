@@ -1,0 +1,77 @@
+/** Remembers which nodes were a partition's advertised leader lately, for handovers (O7). */
+import { innerMap } from '../../../base/innerMap.ts';
+import type { NodeId } from '../../../base/units.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { MetadataChange } from '../../state/change.ts';
+import { isUnsealed } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import { advertisedLeaderOf } from '../advertisedLeader.ts';
+import type { PartitionName } from '../router.ts';
+
+/** Twice the clients' default `metadata.max.age.ms`: by then, all have seen a change. */
+const HANDOVER_MS_MAX = 600_000;
+
+/** The time of one advertised leader. It is replaced, never changed. */
+export interface Tenure {
+  readonly leader: NodeId | null;
+  readonly sinceMs: number;
+  /** The nodes that clients may have written through before. */
+  readonly formers: readonly NodeId[];
+}
+
+export class LeaderHistory {
+  readonly #context: ServerContext;
+  readonly #startMs: number;
+  /** By topic and partition, until the topic is deleted. */
+  readonly #tenures = new Map<string, Map<number, Tenure>>();
+
+  constructor(context: ServerContext) {
+    this.#context = context;
+    this.#startMs = context.clock.monotonicMs();
+    context.parts.metadata.onApplied((change) => this.#onApplied(change));
+    context.parts.session.onLiveness(() => this.#observeAll());
+    this.#observeAll();
+  }
+
+  /** undefined if this node does not know the partition. */
+  tenureOf({ topic, partition }: PartitionName): Tenure | undefined {
+    return this.#tenures.get(topic)?.get(partition);
+  }
+
+  /** The nodes that clients may still take for the leader. */
+  formersOf({ formers, sinceMs }: Tenure): readonly NodeId[] {
+    return this.#context.clock.monotonicMs() - sinceMs < HANDOVER_MS_MAX ? formers : [];
+  }
+
+  #onApplied({ isRestored, topics, segments }: MetadataChange): void {
+    const { metadata } = this.#context.parts.metadata;
+    for (const name of isRestored ? this.#tenures.keys() : topics) {
+      if (!metadata.topics.has(name)) this.#tenures.delete(name);
+    }
+    if (isRestored) this.#observeAll();
+    for (const id of segments) this.#observe(metadata.segments.get(id));
+  }
+
+  #observeAll(): void {
+    const { unsealedByLeader, segments } = this.#context.parts.metadata.metadata;
+    for (const ids of unsealedByLeader.values()) {
+      for (const id of ids) this.#observe(segments.get(id));
+    }
+  }
+
+  #observe(segment: SegmentRecord | undefined): void {
+    if (segment === undefined || !isUnsealed(segment)) return;
+    const tenures = innerMap(this.#tenures, segment.topic);
+    const last = tenures.get(segment.partition);
+    const leader = advertisedLeaderOf(segment, this.#context.parts.session);
+    if (last?.leader === leader) return;
+    // Any member may have stood in before this process started.
+    const members = segment.ensemble.map(({ nodeId }) => nodeId);
+    const earlier = last === undefined ? members : [last.leader, ...this.formersOf(last)];
+    tenures.set(segment.partition, {
+      leader,
+      sinceMs: last === undefined ? this.#startMs : this.#context.clock.monotonicMs(),
+      formers: [...new Set(earlier)].filter((id) => id !== null).filter((id) => id !== leader),
+    });
+  }
+}
