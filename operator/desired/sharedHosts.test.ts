@@ -8,14 +8,18 @@ const NODE_NAME = {
   name: 'K8S_NODE_NAME',
   valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } },
 };
+const REQUIRED = { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: HOST }] };
+const PREFERRED = {
+  preferredDuringSchedulingIgnoredDuringExecution: [{ podAffinityTerm: { topologyKey: HOST } }],
+};
 
 test.each([
-  [false, 'zone', ['zone'], []],
-  [true, 'zone', ['zone', HOST], [NODE_NAME]],
-  [true, HOST, [HOST], [NODE_NAME]], // the API server rejects a duplicate key
+  [false, 'zone', REQUIRED, []],
+  [true, 'zone', PREFERRED, [NODE_NAME]],
+  [true, HOST, PREFERRED, [NODE_NAME]],
 ])(
-  'allowSharedHosts %s with the key %s spreads pods over %j',
-  (allowSharedHosts, topologyKey, keys, variables) => {
+  'allowSharedHosts %s with the key %s spreads pods over hosts whatever their other labels',
+  (allowSharedHosts, topologyKey, podAntiAffinity, variables) => {
     const { cluster: model } = new ModelCluster(3).observe();
     const cluster = {
       ...model,
@@ -24,12 +28,9 @@ test.each([
     const { statefulSet } = desired(cluster, {
       defaults: { imageRepository: 'walrus', version: '0.2.0' },
     });
-    const topologySpreadConstraints = keys.map((key) => ({
-      topologyKey: key,
-      whenUnsatisfiable: 'ScheduleAnyway',
-    }));
+    const topologySpreadConstraints = [{ topologyKey, whenUnsatisfiable: 'ScheduleAnyway' }];
     expect(statefulSet).toMatchObject({
-      spec: { template: { spec: { topologySpreadConstraints } } },
+      spec: { template: { spec: { topologySpreadConstraints, affinity: { podAntiAffinity } } } },
     });
     expect(
       environmentOf(cluster).filter(({ name }) => /^(K8S_.*|WALRUS_HOST)$/.test(name)),

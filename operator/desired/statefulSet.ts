@@ -55,6 +55,8 @@ function probes({ http }: TlsModes): object {
 
 const HOST_KEY = 'kubernetes.io/hostname';
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
+const WEIGHT_MAX = 100;
 
 function port(name: string, containerPort: number): object {
   return { name, containerPort, protocol: 'TCP' };
@@ -92,38 +94,48 @@ function container(cluster: WalrusCluster, image: string, tls: PodTls): object {
  * A value of the wrong type stays as it was given. The API server refuses it, and the cluster's
  * condition says so.
  */
-function affinity({ spec, ...cluster }: WalrusCluster): object {
-  const { allowSharedHosts, affinity: given = {} } = spec.placement;
+function affinity(cluster: WalrusCluster): object {
+  const { allowSharedHosts, affinity: given = {} } = cluster.spec.placement;
   const pods = given['podAntiAffinity'] ?? {};
-  if (allowSharedHosts || typeof pods !== 'object' || Array.isArray(pods)) return given;
-  const required: unknown = Reflect.get(pods, REQUIRED) ?? [];
-  if (!Array.isArray(required)) return given;
-  const ownHost = {
+  if (typeof pods !== 'object' || Array.isArray(pods)) return given;
+  const [kind, term] = allowSharedHosts
+    ? [PREFERRED, freestHost(cluster)]
+    : [REQUIRED, ownHost(cluster)];
+  const terms: unknown = Reflect.get(pods, kind) ?? [];
+  if (!Array.isArray(terms)) return given;
+  return {
+    ...given,
+    podAntiAffinity: { ...pods, [kind]: [...(terms as readonly unknown[]), term] },
+  };
+}
+
+function ownHost(cluster: WalrusCluster): object {
+  return {
     topologyKey: HOST_KEY,
     // When Kubernetes places a new pod, it also respects the anti-affinity of running pods. So the
     // rule is only about pods that have it themselves. Otherwise, a new pod without the rule could
     // find no host beside old ones that wait for their restart, which may wait for this very pod.
-    labelSelector: {
-      matchLabels: { ...selectorOf({ spec, ...cluster }), [OWN_HOST_LABEL]: 'true' },
-    },
-  };
-  return {
-    ...given,
-    podAntiAffinity: { ...pods, [REQUIRED]: [...(required as readonly unknown[]), ownHost] },
+    labelSelector: { matchLabels: { ...selectorOf(cluster), [OWN_HOST_LABEL]: 'true' } },
   };
 }
 
-/** Spreads the pods over zones, and over hosts where no anti-affinity does. */
-function spreadConstraints(cluster: WalrusCluster): readonly object[] {
-  const { topologyKey: zoneKey, allowSharedHosts } = cluster.spec.placement;
-  const keys = new Set(allowSharedHosts ? [zoneKey, HOST_KEY] : [zoneKey]);
-  return [...keys].map((topologyKey) => ({
+/**
+ * Each pod on a host lowers its score. A spread constraint would not do: the scheduler scores a
+ * host by none of a pod's constraints if it lacks the label of one, such as the zone.
+ */
+function freestHost(cluster: WalrusCluster): object {
+  const labelSelector = { matchLabels: selectorOf(cluster) };
+  return { weight: WEIGHT_MAX, podAffinityTerm: { topologyKey: HOST_KEY, labelSelector } };
+}
+
+function zoneSpread(cluster: WalrusCluster): object {
+  return {
     maxSkew: 1,
-    topologyKey,
+    topologyKey: cluster.spec.placement.topologyKey,
     // A volume binds a pod to its zone. With a hard rule, some pods could never be scheduled.
     whenUnsatisfiable: 'ScheduleAnyway',
     labelSelector: { matchLabels: selectorOf(cluster) },
-  }));
+  };
 }
 
 function podSpec(cluster: WalrusCluster, image: string, tls: PodTls): object {
@@ -151,7 +163,7 @@ function podSpec(cluster: WalrusCluster, image: string, tls: PodTls): object {
     ...(nodeSelector === undefined ? {} : { nodeSelector }),
     ...(tolerations === undefined ? {} : { tolerations }),
     affinity: affinity(cluster),
-    topologySpreadConstraints: spreadConstraints(cluster),
+    topologySpreadConstraints: [zoneSpread(cluster)],
     containers: [container(cluster, image, tls)],
     ...(volumes.length === 0 ? {} : { volumes }),
   };
@@ -159,10 +171,10 @@ function podSpec(cluster: WalrusCluster, image: string, tls: PodTls): object {
 
 function template(cluster: WalrusCluster, image: string, tls: PodTls): object {
   const { placement, podTemplate: { labels, annotations } = {} } = cluster.spec;
-  const ownHost = placement.allowSharedHosts ? {} : { [OWN_HOST_LABEL]: 'true' };
+  const hostLabel = placement.allowSharedHosts ? {} : { [OWN_HOST_LABEL]: 'true' };
   return {
     metadata: {
-      labels: { ...labels, ...labelsOf(cluster), ...ownHost },
+      labels: { ...labels, ...labelsOf(cluster), ...hostLabel },
       annotations: {
         ...annotations,
         'prometheus.io/scrape': 'true',
