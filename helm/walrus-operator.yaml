@@ -149,7 +149,8 @@ spec:
                     - 5
                     - 7
                   description: "How many nodes vote on the metadata. Three voters tolerate the loss of one, five of two, and seven of
-                    three. Default: 3, or fewer while there are fewer nodes. A change restarts no pod."
+                    three. Default: the cluster keeps its number, but at least 3. That is 5 if it was created by 0.4.0
+                    or later. Fewer vote while there are fewer nodes. A change restarts no pod."
                 storage:
                   x-kubernetes-validations:
                     - rule: "!isQuantity(self.size) || !quantity(self.size).isLessThan(quantity('256Mi'))"

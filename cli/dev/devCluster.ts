@@ -35,7 +35,8 @@ const POLL_MS = 100;
 const FIRST_NOTE_MS = 5000;
 const NOTE_INTERVAL_MS = 10_000;
 const ATTEMPT_MS = 2000;
-const VOTERS_MAX = 3;
+/** The numbers of voters that a new cluster may have, the highest first. */
+const VOTER_COUNTS = [5, 3];
 
 export interface DevClusterOptions {
   /**
@@ -166,7 +167,7 @@ export class DevCluster {
    */
   async #isReady(): Promise<boolean> {
     const { signal } = this.#options;
-    const votersCount = this.#ports.length >= VOTERS_MAX ? VOTERS_MAX : 1;
+    const votersCount = VOTER_COUNTS.find((count) => count <= this.#ports.length) ?? 1;
     let nextNoteMs = performance.now() + FIRST_NOTE_MS;
     while (!signal.aborted && this.#refusal === null) {
       const missing = await this.#missing(votersCount);

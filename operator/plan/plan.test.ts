@@ -124,6 +124,7 @@ describe('a plan', () => {
 
   test('more nodes and more voters in one change: nodes first, then voters; and back to fewer voters', () => {
     const cluster = new ModelCluster(3);
+    cluster.change({ metadataVoters: 3 });
     settle(cluster);
     cluster.change({ replicas: 5, metadataVoters: 5 });
     const done: string[] = [];
@@ -152,9 +153,22 @@ describe('a plan', () => {
     const cluster = new ModelCluster(5);
     settle(cluster);
     const before = uids(cluster);
-    cluster.change({ metadataVoters: 5 });
+    cluster.change({ metadataVoters: 3 });
     settle(cluster);
     expect(uids(cluster)).toEqual(before);
+  });
+
+  test.each([
+    ['a new cluster', null, 5],
+    ['a cluster of an earlier release', 3, 3],
+    ['a cluster with one voter', 1, 3],
+  ])('without a number in the spec, %s ends up with its default', (_, stored, expected) => {
+    const cluster = new ModelCluster(3);
+    settle(cluster);
+    if (stored !== null) cluster.nodes.setVoters(stored, cluster.observe().admin.cluster!.epoch);
+    cluster.change({ replicas: 5 });
+    expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
+    expect(cluster.nodes.voterCount).toBe(expected);
   });
 
   test('the only voter of three is restarted without handing over: there is nobody to take it', () => {

@@ -250,10 +250,10 @@ test('nodes that do not know how to change their voters are told of, and asked a
   world.apply(NAME, { replicas: 5 });
   await world.settle(NAME, 10 * MINUTE_MS);
   admin.unknown.set('voters', 0);
-  world.apply(NAME, { metadataVoters: 5 });
+  world.apply(NAME, { metadataVoters: 3 });
   await world.run(10 * MINUTE_MS);
   expect(condition(world, 'Progressing')).toBe(
-    'True Waiting requesting 5 metadata voters: NotSupported: POST /admin/v1/voters is not known',
+    'True Waiting requesting 3 metadata voters: NotSupported: POST /admin/v1/voters is not known',
   );
   expect(admin.unknown.get('voters')).toBeLessThan(60);
   expect(warnings(world)).toEqual(['ActionRefused']);

@@ -14,10 +14,11 @@ const A: CriticalDomain = {
 function factsOf(
   count: number,
   critical: CriticalDomain[],
-  { down = 0, wantedVoters = 3 } = {},
+  { down = 0, wantedVoters = 3, ids = [1, 2, 3] } = {},
 ): Facts {
-  const nodes = [1, 2, 3].map((nodeId) => ({
+  const nodes = ids.map((nodeId) => ({
     nodeId,
+    isVoter: true,
     peerAddress: `n${nodeId}:6001`,
     isAlive: nodeId !== down,
   }));
@@ -54,4 +55,9 @@ test.each([
     `Survives the loss of any one zone: ${answer}; of any one host: yes.`,
   );
   expect(domainsCritical(facts)).toHaveLength(findings);
+});
+
+test('doctor suggests three voters when one zone has most of five', () => {
+  const facts = factsOf(3, [{ ...A, losesMetadataQuorum: true }], { ids: [1, 2, 3, 4, 5] });
+  expect(domainsCritical(facts)[0]?.command).toContain('set-voters 3');
 });

@@ -66,6 +66,13 @@ function causeOf(
       command: 'walrus cluster set-voters 3',
     };
   }
+  const isQuorumCritical = domains[kind].critical.some((each) => each.losesMetadataQuorum);
+  if (isQuorumCritical && nodes.filter(({ isVoter }) => isVoter).length > DOMAIN_COUNT_MIN) {
+    return {
+      why: `If this lasts, the other ${kind}s have too few nodes for a majority of the voters: add nodes there, or use three voters`,
+      command: 'walrus cluster set-voters 3   # on Kubernetes, spec.metadataVoters',
+    };
+  }
   const why =
     domains.misplacedSegments > 0
       ? `The spread of ${counted(domains.misplacedSegments, 'segment')} is restored automatically, as far as the other ${kind}s have free space`

@@ -12,10 +12,10 @@ export const CLUSTER = {
       'value on all nodes. `walrus dev` turns it on unless the environment variable is set.',
   }),
   metadataVoters: choice({
-    default: 3,
+    default: 5,
     values: [1, 3, 5, 7],
     description:
-      'The size of the metadata quorum, if the cluster has that many nodes. Applies only at ' +
+      'The most metadata voters: a cluster of three or four nodes has three. Applies only at ' +
       'cluster creation; change it later with `walrus cluster set-voters`.',
   }),
   maxSegmentEntries: integer({

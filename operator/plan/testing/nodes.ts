@@ -91,7 +91,7 @@ export class ModelNodes {
   /** The copies that leaving nodes still have. */
   readonly #leaving = new Map<number, number>();
   /** Wanted: at most so many nodes vote on the metadata. */
-  #metadataVoters = 3;
+  #metadataVoters = 5;
   /** Who votes; a tick brings it one nearer to what is wanted. */
   #voters: readonly number[] = [];
   readonly #disks = new Map<number, ModelDisk>();

@@ -180,7 +180,7 @@ function run(
   if (happenings.some(({ type }) => type === 'loseFirstDisk')) return;
   const ready = conditions.find(({ type }) => type === 'Ready');
   const { spec, nodes } = cluster;
-  const { metadataVoters: voters = 3 } = spec;
+  const { metadataVoters: voters = spec.replicas >= 5 ? 5 : 3 } = spec;
   const hasVoters = voters > spec.replicas || nodes.voterCount === voters;
   if (ready?.status === 'True' && operation === null && cluster.isDone && hasVoters) return;
   throw new Error(`Converges: ${JSON.stringify({ ready, operation })}`);
