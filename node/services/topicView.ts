@@ -2,6 +2,7 @@
 import type { NodeId } from '../../base/units.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
 import { advertisedLeaderOf } from '../log/advertisedLeader.ts';
+import { whyOffline } from '../log/outage.ts';
 import type { SegmentRecord, TopicRecord } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 
@@ -42,10 +43,11 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
       const info = describe.topicInfo(topic);
       const partitions = info.partitions.map((each) => {
         const segment = router.metadata.segments.get(each.segmentId);
+        const isLed = segment !== undefined && whyOffline(segment, context.parts) === null;
         return {
           ...each,
           replicaNodes: segment?.ensemble.map(({ nodeId }) => nodeId) ?? [],
-          advertisedLeader: segment ? advertisedLeaderOf(segment, context.parts.session) : null,
+          advertisedLeader: isLed ? advertisedLeaderOf(segment, context.parts.session) : null,
         };
       });
       return { ...info, partitions };

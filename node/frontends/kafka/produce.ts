@@ -1,11 +1,12 @@
 /** Produce: each partition's batches go into the log as they are. */
 import { assertDefined } from '../../../base/assert.ts';
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
 import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
+import { isOffline } from '../../log/append/stall.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
@@ -85,7 +86,11 @@ async function append(
   } catch (error) {
     // Without it, Kafka's client keeps retrying what an unknown producer has sent.
     const logStartOffset = writer?.logStartOffset(index) ?? -1;
-    return { index, baseOffset: -1, logStartOffset, ...failureOf(call, error) };
+    const failure = { index, baseOffset: -1, logStartOffset, ...failureOf(call, error) };
+    // Only this code makes all clients refresh their metadata, and send keyless records elsewhere.
+    return isWalrusError(error, 'NOT_ENOUGH_REPLICAS') && isOffline(error)
+      ? { ...failure, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }
+      : failure;
   }
 }
 

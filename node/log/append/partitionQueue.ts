@@ -5,18 +5,21 @@
  * Invariant (O4): a run begins only when the previous one is decided, and with the batches that it
  * cut off. So batches are stored in the order of their arrival.
  *
- * Connections stop reading while their batches wait, which bounds the queue.
+ * Connections stop reading while their batches wait, which bounds the queue. That also delays
+ * their other partitions, so nothing waits for a partition that lacks replicas (O8).
  */
 import { WalrusError } from '../../../base/errors.ts';
 import { isLasting, lastingFailure } from '../../../base/lastingFailure.ts';
 import type { Verdict } from '../../../protocol/peer/forwarding.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
+import { unsealedSegment } from '../../state/queries.ts';
+import { whyNoQuorum, whyOffline } from '../outage.ts';
 import type { Leadership, PartitionName, Router } from '../router.ts';
 import { RemoteLink } from './leaderLink.ts';
 import type { LeaderLink } from './leaderLink.ts';
 import type { QueuedBatch } from './queuedBatch.ts';
 import { RunSender } from './runSender.ts';
-import { STALL_MS_MAX, notServed } from './stall.ts';
+import { STALL_MS_MAX, isOffline, notServed, offlineError } from './stall.ts';
 
 /** How long the verdicts of a replaced leader are awaited if it is probably dead... */
 const LATE_VERDICT_MS = 100;
@@ -28,6 +31,10 @@ export interface QueueServices {
   readonly router: Router;
   readonly localLink: LeaderLink;
   readonly nextRun: () => number;
+}
+
+function needsQuorum({ acks }: QueuedBatch): boolean {
+  return acks !== 'leader';
 }
 
 export class PartitionQueue {
@@ -45,6 +52,8 @@ export class PartitionQueue {
   /** When a batch was last stored, and why batches have been cut off since. */
   #progressMs = 0;
   #failure: WalrusError | null = null;
+  /** Since when the open segment has been seen without a quorum. */
+  #noQuorumMs: number | null = null;
   #isAdvancing = false;
 
   constructor(services: QueueServices, { topic, partition }: PartitionName, topicId: number) {
@@ -59,7 +68,29 @@ export class PartitionQueue {
 
   add(batch: QueuedBatch): void {
     this.#waiting.push(batch);
+    this.#reject(this.#outage(batch.arrivedMs));
     this.advance();
+  }
+
+  /** Why no batch can be stored until replicas return; null if batches should wait. */
+  #outage(nowMs: number): WalrusError | null {
+    const { router, context } = this.#services;
+    const segment = unsealedSegment(router.metadata, this.#name.topic, this.#name.partition);
+    if (segment === undefined) return null;
+    const offline = whyOffline(segment, context.parts);
+    const noQuorum = whyNoQuorum(segment, context.parts);
+    this.#noQuorumMs = noQuorum === null ? null : (this.#noQuorumMs ?? nowMs);
+    if (offline !== null) return offlineError(this.#name, offline);
+    // A rollover to other nodes may be on its way.
+    return nowMs - (this.#noQuorumMs ?? nowMs) >= STALL_MS_MAX ? noQuorum : null;
+  }
+
+  #reject(error: WalrusError | null): void {
+    if (error === null) return;
+    const isRejected = (batch: QueuedBatch): boolean => isOffline(error) || needsQuorum(batch);
+    const rejected = this.#waiting.filter(isRejected);
+    this.#waiting = this.#waiting.filter((batch) => !isRejected(batch));
+    for (const batch of rejected) batch.fail(error);
   }
 
   /** Sends what may be sent now. Verdicts that arrive within the call do not nest. */
@@ -77,6 +108,8 @@ export class PartitionQueue {
     }
     const next = this.#waiting[0];
     if (next === undefined) return false;
+    // Once sent, it could not be rejected any more.
+    if (this.#noQuorumMs !== null && needsQuorum(next)) return false;
     const run = this.#currentRun();
     if (run?.accepts(next) !== true) return false;
     this.#waiting.shift();
@@ -131,6 +164,11 @@ export class PartitionQueue {
   tick(nowMs: number): void {
     this.#run?.tick(nowMs);
     if (this.#run?.isUndecided === true) this.#watchSeal(this.#run, nowMs);
+    const outage = this.#outage(nowMs);
+    // The old leader's verdicts would come too late: responses behind them are waiting.
+    if (outage !== null && isOffline(outage) && this.#run?.isUndecided === true)
+      this.#run.abandon();
+    this.#reject(outage);
     this.#expire(nowMs);
     this.#hasBackedOff = this.#run?.isCutOff === true;
     this.advance();
@@ -159,12 +197,14 @@ export class PartitionQueue {
   /** An idempotent producer's later batches expire with its first: they would leave a gap. */
   #expire(nowMs: number): void {
     const isStalled = this.#isStalled(nowMs);
+    const needsOperator = isStalled && isLasting(this.#whyWaiting());
     const producerIds = new Set<number>();
     const expired: QueuedBatch[] = [];
     this.#waiting = this.#waiting.filter((batch) => {
       batch.noteProgress(this.#progressMs);
       const { isIdempotent, producerId, deadlineMs, arrivedMs } = batch;
-      const mayRetry = isIdempotent && isStalled && nowMs - arrivedMs >= STALL_MS_MAX;
+      const mayRetry =
+        (isIdempotent ? isStalled : needsOperator) && nowMs - arrivedMs >= STALL_MS_MAX;
       if (nowMs < deadlineMs && !mayRetry && !producerIds.has(producerId)) return true;
       if (isIdempotent) producerIds.add(producerId);
       expired.push(batch);

@@ -5,8 +5,8 @@ import type { PartitionName } from '../router.ts';
 
 /**
  * How long a leader holds a batch that it cannot append yet, and how long an idempotent producer
- * waits before it may try another node. Other producers wait for their whole timeout, because their
- * retries can reorder records.
+ * waits before it may try another node. Other producers' retries can reorder records, so they wait
+ * for their whole timeout, unless replicas or disks are the problem.
  */
 export const STALL_MS_MAX = 3000;
 
@@ -26,4 +26,15 @@ export function notServed(
       cause,
     },
   );
+}
+
+/** Nothing was appended, and Kafka's Metadata names no leader. */
+export function offlineError(name: PartitionName, cause: WalrusError): WalrusError {
+  const { code, message, details } = notServed(name, cause);
+  return new WalrusError(code, message, { details: { ...details, problem: 'OFFLINE' }, cause });
+}
+
+/** Whether an error is from `offlineError`. */
+export function isOffline({ details }: WalrusError): boolean {
+  return details['problem'] === 'OFFLINE';
 }

@@ -4,6 +4,8 @@ import { Violation } from '../history.ts';
 
 /** The timeout of the producer's requests. */
 export const PIPELINED_TIMEOUT_MS = 30_000;
+/** O8: the message of a partition that fails its batches early. */
+const LACKS_REPLICAS = /it has no leader: .*replica/;
 
 /** A batch of one record, sent once. */
 export interface PipelinedBatch {
@@ -14,6 +16,7 @@ export interface PipelinedBatch {
   readonly stint: number;
   response: {
     readonly errorCode: number;
+    readonly errorMessage?: string | null;
     readonly baseOffset: number;
     readonly afterMs: number;
   } | null;
@@ -48,12 +51,13 @@ export function checkAppendOrder(sent: readonly PipelinedBatch[], log: readonly 
 
 function responseProblem({ response, acks }: PipelinedBatch, offset: number): string | null {
   if (response === null || response.errorCode === KAFKA_ERROR.REQUEST_TIMED_OUT) return null;
-  const { errorCode, baseOffset, afterMs } = response;
+  const { errorCode, errorMessage, baseOffset, afterMs } = response;
   if (errorCode === KAFKA_ERROR.NONE) {
     const mayBeLost = acks === 1 && offset < 0;
     return mayBeLost || offset === baseOffset ? null : `is not at its offset ${baseOffset}`;
   }
   if (offset >= 0) return `is stored, but got error ${errorCode}`;
+  if (LACKS_REPLICAS.test(errorMessage ?? '')) return null;
   const isEarly =
     errorCode === KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER && afterMs < PIPELINED_TIMEOUT_MS;
   return isEarly ? 'is rejected before its timeout, so a retry would reorder it' : null;
