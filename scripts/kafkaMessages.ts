@@ -57,6 +57,12 @@ const APIS = [
   'ElectLeaders',
   'OffsetForLeaderEpoch',
   'ListConfigResources',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'EndTxn',
+  'TxnOffsetCommit',
+  'DescribeTransactions',
+  'ListTransactions',
 ];
 
 /** A field as Kafka defines it. */

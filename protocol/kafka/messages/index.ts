@@ -42,6 +42,12 @@ import { alterPartitionReassignments } from './alterPartitionReassignments.ts';
 import { electLeaders } from './electLeaders.ts';
 import { offsetForLeaderEpoch } from './offsetForLeaderEpoch.ts';
 import { listConfigResources } from './listConfigResources.ts';
+import { addPartitionsToTxn } from './addPartitionsToTxn.ts';
+import { addOffsetsToTxn } from './addOffsetsToTxn.ts';
+import { endTxn } from './endTxn.ts';
+import { txnOffsetCommit } from './txnOffsetCommit.ts';
+import { describeTransactions } from './describeTransactions.ts';
+import { listTransactions } from './listTransactions.ts';
 
 export const KAFKA_APIS = {
   Produce: produce,
@@ -87,6 +93,12 @@ export const KAFKA_APIS = {
   ElectLeaders: electLeaders,
   OffsetForLeaderEpoch: offsetForLeaderEpoch,
   ListConfigResources: listConfigResources,
+  AddPartitionsToTxn: addPartitionsToTxn,
+  AddOffsetsToTxn: addOffsetsToTxn,
+  EndTxn: endTxn,
+  TxnOffsetCommit: txnOffsetCommit,
+  DescribeTransactions: describeTransactions,
+  ListTransactions: listTransactions,
 } as const;
 
 export type KafkaApiName = keyof typeof KAFKA_APIS;
