@@ -84,7 +84,6 @@ export function openSegment(
   const segmentId = state.takeSegmentId();
   state.putSegment({
     segmentId,
-    originId: segmentId,
     topic: topic.name,
     topicId: topic.topicId,
     partition: at.partition,
@@ -106,6 +105,7 @@ export function openSegment(
     lossy: null,
     sizeBytes: null,
     copyDroppedAt: logIndex(0),
+    originId: segmentId,
   });
   topic.partitions[at.partition]?.segments.push(segmentId);
   state.touchTopic(topic.name);
