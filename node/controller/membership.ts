@@ -9,12 +9,14 @@ import { nodeOfServer, serverId } from '../raft/types.ts';
 import type { Member, MembershipChange, RaftStatus, ServerId } from '../raft/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { registeredPlaces, votersWanted } from '../state/queries.ts';
-import { crowding, locationOf } from './placement/failureDomains.ts';
+import { crowding, locationOf, onFreestHosts } from './placement/failureDomains.ts';
 import type { Location } from './placement/failureDomains.ts';
 import type { Sessions } from './liveness/sessions.ts';
 
 /** How many entries a server may be behind to be promoted, or to be preferred over another one. */
 export const CAUGHT_UP_LAG_MAX = 100;
+/** A voter that is down for this long hands its vote to another node. A restart takes less. */
+export const VOTER_DOWN_MS_MAX = 60_000;
 
 /** The next membership change, or null when everything is as wanted. Called on the Raft leader. */
 export function nextMembershipChange(
@@ -61,13 +63,13 @@ function voterChange(
   if (gone !== undefined) return { type: 'RemoveServer', id: gone.id };
   const isLeaving = ({ id }: Member): boolean =>
     metadata.leavingNodes.has(nodeId(nodeOfServer(id)));
-  const nodes = { sessions, isLeaving, crowdingOf: crowdingIn(metadata) };
+  const nodes = { sessions, isLeaving, ...locationsIn(metadata) };
   // A voter that leaves keeps its vote until another one has taken it over.
   if (voters.filter((voter) => !isLeaving(voter)).length < count) {
     const promotion = promotable(status, nodes);
     if (promotion !== null) return promotion;
   }
-  if (voters.length <= count) return betterVoter(status, nodes);
+  if (voters.length <= count) return exchange(status, nodes, count);
   const self = voters.find(({ id }) => id === status.id);
   // The one too many is this leader, which goes once it has handed over.
   if (self !== undefined && isLeaving(self) && voters.length === count + 1) return null;
@@ -78,16 +80,17 @@ function voterChange(
 interface Nodes {
   readonly sessions: Sessions;
   readonly isLeaving: (member: Member) => boolean;
+  readonly locate: (member: Member) => Location;
   readonly crowdingOf: (member: Member, voters: readonly Member[]) => number;
 }
 
-function crowdingIn(metadata: IndexedMetadata): Nodes['crowdingOf'] {
+function locationsIn(metadata: IndexedMetadata): Pick<Nodes, 'locate' | 'crowdingOf'> {
   const known = new Map<ServerId, Location>();
   for (const node of metadata.nodes.values()) {
     known.set(serverId(node.nodeId, node.diskId), locationOf(metadata, node));
   }
   const locate = ({ id }: Member): Location => known.get(id) ?? { zone: '', host: id };
-  return (member, voters) => crowding(locate(member), voters.map(locate));
+  return { locate, crowdingOf: (member, voters) => crowding(locate(member), voters.map(locate)) };
 }
 
 /** The learners that are up and were heard from just now, the farthest from the voters first. */
@@ -107,6 +110,34 @@ function readyLearners(status: RaftStatus, { sessions, isLeaving, crowdingOf }: 
 function promotable(status: RaftStatus, nodes: Nodes): MembershipChange | null {
   const chosen = readyLearners(status, nodes)[0];
   return chosen === undefined ? null : { type: 'PromoteLearner', id: chosen.id };
+}
+
+/** Begins to exchange a voter that is down, or else one that is badly placed. */
+function exchange(status: RaftStatus, nodes: Nodes, count: number): MembershipChange | null {
+  const isComplete = status.configuration.voters.length === count;
+  const down = isComplete ? replaceableVoter(status, nodes) : undefined;
+  if (down !== undefined) return { type: 'DemoteVoter', id: down.id };
+  return betterVoter(status, nodes);
+}
+
+/**
+ * Finds a voter that stays down while a learner could take its place. It is demoted first: a
+ * promotion would enlarge the majority, so the quorum would depend on the learner as well. As with
+ * replicas (Z1), the vote may move to another zone, but not onto a host that has more of them.
+ */
+function replaceableVoter(status: RaftStatus, nodes: Nodes): Member | undefined {
+  const { sessions, locate } = nodes;
+  const { voters } = status.configuration;
+  const others = voters.filter(({ id }) => id !== status.id);
+  const upCount = 1 + others.filter(({ id }) => isUp(status, sessions, id)).length;
+  if (upCount < majority(voters.length)) return undefined;
+  return others.find((voter) => {
+    if (sessions.downForMs(nodeId(nodeOfServer(voter.id))) < VOTER_DOWN_MS_MAX) return false;
+    const own = locate(voter);
+    const rest = voters.filter((each) => each !== voter).map(locate);
+    const pool = [own, ...readyLearners(status, nodes).map(locate)];
+    return onFreestHosts(pool, rest).some((each) => each !== own);
+  });
 }
 
 /**

@@ -250,6 +250,13 @@ export class Sessions {
     return session.atMs - session.dueMs >= stuckMs;
   }
 
+  /** For how long a dead or stuck node has not kept up, as far as this leader knows; else 0. */
+  downForMs(id: NodeId): number {
+    const session = this.#sessions.get(id);
+    if (session === undefined || (this.isAlive(id) && !this.isStuck(id))) return 0;
+    return this.#clock.monotonicMs() - session.dueMs;
+  }
+
   /** The last heartbeat of a node that is alive; null before the first one. */
   beatOf(id: NodeId): HeartbeatRequest | null {
     return this.isAlive(id) ? (this.#sessions.get(id)?.beat ?? null) : null;
