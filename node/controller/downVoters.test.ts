@@ -44,7 +44,7 @@ test.each([1, 2, 3])('a zone outage leaves a spare voter, seed %d', async (seed)
   expect(cluster.machines.filter(({ isServing }) => !isServing)).toEqual([]);
 });
 
-test('two of five voters are replaced, and the quorum never depends on a learner', async () => {
+test('two of five voters are replaced, and there are never fewer than five', async () => {
   const { cluster, leader, voters } = await start('host', 'abcdefg', { metadataVoters: 5 });
   for (const machine of voters().slice(-2)) cluster.crash(machine);
   await cluster.run(VOTER_DOWN_MS_MAX - SETTLE_MS);
@@ -53,8 +53,26 @@ test('two of five voters are replaced, and the quorum never depends on a learner
     counts.add(voters().length);
     return voters().filter(({ isRunning }) => isRunning).length === 5;
   }, 2 * SETTLE_MS);
-  expect([...counts].sort()).toEqual([4, 5]);
+  expect([...counts].sort()).toEqual([5, 6]);
   expect(leader()).toBeDefined();
+});
+
+test('the loss of a disk just before the exchange does not end the cluster', async () => {
+  const { cluster, leader, voters } = await start('host', 'abcd');
+  const [down, lost] = voters().filter((machine) => machine !== leader());
+  cluster.crash(down!);
+  await cluster.run(VOTER_DOWN_MS_MAX - SETTLE_MS);
+  const { sessions } = leader()!.parts!.controller;
+  await cluster.runUntil(
+    () => sessions.downForMs(down!.nodeId) > VOTER_DOWN_MS_MAX - 150,
+    2 * SETTLE_MS,
+  );
+  cluster.crash(lost!);
+  await cluster.run(SETTLE_MS);
+  cluster.start(down!);
+  await cluster.run(SETTLE_MS);
+  expect(down!.isServing).toBe(true);
+  await cluster.settled(leader()!.parts!.metadata.barrier());
 });
 
 test('five voters spread 3, 1 and 1 survive any zone once three are wanted', async () => {

@@ -69,7 +69,7 @@ function voterChange(
     const promotion = promotable(status, nodes);
     if (promotion !== null) return promotion;
   }
-  if (voters.length <= count) return exchange(status, nodes, count);
+  if (voters.length <= count) return exchange(status, nodes);
   const self = voters.find(({ id }) => id === status.id);
   // The one too many is this leader, which goes once it has handed over.
   if (self !== undefined && isLeaving(self) && voters.length === count + 1) return null;
@@ -112,32 +112,40 @@ function promotable(status: RaftStatus, nodes: Nodes): MembershipChange | null {
   return chosen === undefined ? null : { type: 'PromoteLearner', id: chosen.id };
 }
 
-/** Begins to exchange a voter that is down, or else one that is badly placed. */
-function exchange(status: RaftStatus, nodes: Nodes, count: number): MembershipChange | null {
-  const isComplete = status.configuration.voters.length === count;
-  const down = isComplete ? replaceableVoter(status, nodes) : undefined;
-  if (down !== undefined) return { type: 'DemoteVoter', id: down.id };
+/**
+ * Begins to exchange a voter that stays down, or else one that is badly placed. The promotion comes
+ * first: with only two voters left, the loss of one disk would end the cluster.
+ */
+function exchange(status: RaftStatus, nodes: Nodes): MembershipChange | null {
+  const heir = replacement(status, nodes);
+  if (heir !== undefined) return { type: 'PromoteLearner', id: heir.id };
   return betterVoter(status, nodes);
 }
 
 /**
- * Finds a voter that stays down while a learner could take its place. It is demoted first: a
- * promotion would enlarge the majority, so the quorum would depend on the learner as well. As with
- * replicas (Z1), the vote may move to another zone, but not onto a host that has more of them.
+ * Finds a learner to take the place of a voter that stays down. As with replicas (Z1), the vote may
+ * move to another zone, but not onto a host that has more of them.
  */
-function replaceableVoter(status: RaftStatus, nodes: Nodes): Member | undefined {
-  const { sessions, locate } = nodes;
+function replacement(status: RaftStatus, nodes: Nodes): Member | undefined {
+  const { sessions, locate, crowdingOf } = nodes;
   const { voters } = status.configuration;
   const others = voters.filter(({ id }) => id !== status.id);
   const upCount = 1 + others.filter(({ id }) => isUp(status, sessions, id)).length;
   if (upCount < majority(voters.length)) return undefined;
-  return others.find((voter) => {
-    if (sessions.downForMs(nodeId(nodeOfServer(voter.id))) < VOTER_DOWN_MS_MAX) return false;
-    const own = locate(voter);
-    const rest = voters.filter((each) => each !== voter).map(locate);
-    const pool = [own, ...readyLearners(status, nodes).map(locate)];
-    return onFreestHosts(pool, rest).some((each) => each !== own);
-  });
+  const down = others.filter((voter) => downForMs(sessions, voter) >= VOTER_DOWN_MS_MAX);
+  return down.flatMap((voter) => {
+    const rest = voters.filter((each) => each !== voter);
+    const pool = [voter, ...readyLearners(status, nodes)];
+    const sites = pool.map((member) => ({ ...locate(member), member }));
+    return onFreestHosts(sites, rest.map(locate))
+      .map(({ member }) => member)
+      .filter((member) => member !== voter)
+      .sort((a, b) => crowdingOf(a, rest) - crowdingOf(b, rest));
+  })[0];
+}
+
+function downForMs(sessions: Sessions, { id }: Member): number {
+  return sessions.downForMs(nodeId(nodeOfServer(id)));
 }
 
 /**
@@ -174,6 +182,7 @@ function demotion(
   const others = voters.filter(({ id }) => id !== status.id);
   others.sort((a, b) => crowdingOf(a, voters) - crowdingOf(b, voters));
   const doubtful = others.filter(({ id }) => !isUp(status, sessions, id));
+  doubtful.sort((a, b) => downForMs(sessions, b) - downForMs(sessions, a));
   const chosen = doubtful[0] ?? others.find(isLeaving) ?? others.at(-1);
   if (chosen === undefined) return null;
   // Up among the voters that remain after the demotion: there are `others.length` of them.
