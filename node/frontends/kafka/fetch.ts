@@ -40,8 +40,8 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
       else wanted.set(requested, partitionOf(topic, requested));
     }
   }
-  // There is nothing to wait for if every topic is unknown.
-  const maxWaitMs = responses.size > 0 && wanted.size === 0 ? 0 : limits.maxWaitMs;
+  // There is nothing to wait for without a known topic.
+  const maxWaitMs = wanted.size === 0 ? 0 : limits.maxWaitMs;
   const results = await read({ ...limits, maxWaitMs, partitions: [...wanted.values()] }, call);
   for (const [index, requested] of [...wanted.keys()].entries()) {
     const result = assertDefined(results[index], 'Each partition has a result');

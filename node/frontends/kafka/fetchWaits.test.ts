@@ -2,6 +2,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { splitBatches } from '../../../protocol/recordBatch.ts';
+import { clientAddressOf } from '../../sim/simClients.ts';
+import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
 import { produceOf } from '../testing/ordersRequests.ts';
 
@@ -66,5 +68,21 @@ describe.each([1, 2, 3, 4, 5])('node %d', (id) => {
     const result = await fetch(TOPIC, { minBytes: 1000, fetchOffset: 8 });
     expect(result).toEqual({ hasWaited: true, batchCount: 3 });
     expect(await fetch(WIDE, { minBytes: 20_000 })).toEqual({ hasWaited: true, batchCount: 15 });
+  });
+
+  test('keeps waiting when only the metadata changes', async () => {
+    const configs = [{ name: 'retention.bytes', value: `${id}000000` }];
+    const resources = [{ resourceType: 2, resourceName: WIDE, configs }];
+    const client = new SimKafkaClient(stage.clients.streams, clientAddressOf(stage.node(id)));
+    stage.node(id).clock!.setTimer(MAX_WAIT_MS / 8, () => {
+      void client.call(KAFKA_APIS.IncrementalAlterConfigs, 1, { resources });
+    });
+    expect(await fetch(WIDE, { minBytes: 20_000 })).toEqual({ hasWaited: true, batchCount: 15 });
+  });
+
+  test('does not wait without partitions', async () => {
+    const startMs = stage.cluster.scheduler.nowMs;
+    await stage.call(Fetch, { maxWaitMs: MAX_WAIT_MS, minBytes: 1 }, { to: stage.node(id) });
+    expect(stage.cluster.scheduler.nowMs - startMs).toBeLessThan(MAX_WAIT_MS / 2);
   });
 });

@@ -98,8 +98,27 @@ export class FetchForwarder {
       const minBytes = bytesOf(group.flatMap(({ index }) => results[index] ?? [])) + shareBytes;
       return this.#fetchRemote(group, { ...limits, maxWaitMs: leftMs, minBytes }, results);
     });
-    const progress = waitForProgress(this.#services, request.partitions, { leftMs, reservation });
-    await Promise.race([...polls, progress]);
+    const response = Promise.race(polls).then(() => true);
+    // A topic also advances when its metadata changes, or a partition that is not wanted.
+    for (let waitMs = leftMs; waitMs > 0; waitMs = deadlineMs - clock.monotonicMs()) {
+      const progress = waitForProgress(this.#services, request.partitions, {
+        leftMs: waitMs,
+        reservation,
+      });
+      if ((await Promise.race([response, progress])) === true) return;
+      if (!mayWait(reservation) || this.#hasGrownHere(fetch)) return;
+    }
+  }
+
+  #hasGrownHere({ request, byNode, results }: SplitFetch): boolean {
+    const { watermarks } = this.#services.reader;
+    const remote = new Set(byNode.flat().map(({ index }) => index));
+    return results.some(
+      (result, index) =>
+        !remote.has(index) &&
+        'nextOffset' in result &&
+        watermarks.known(partitionAt(request, index)) > result.nextOffset,
+    );
   }
 
   /** Fetches partitions that have the same first holder, into `results`. */
