@@ -43,6 +43,7 @@ import { levelOf } from './featureLevel.ts';
 import { assertTouched } from './invariants.ts';
 import type { MutableMetadata } from './mutableMetadata.ts';
 import { refuse } from './result.ts';
+import { restoreReplicas, stopAwaiting } from './handlers/restoreReplicas.ts';
 
 /**
  * Applies the command at a Raft index.
@@ -117,6 +118,10 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return noteSizes(state, command);
     case 'SetHost':
       return setHost(state, command);
+    case 'RestoreReplicas':
+      return restoreReplicas(state, command);
+    case 'StopAwaiting':
+      return stopAwaiting(state, command);
     case 'SetLeaving':
       return setLeaving(state, command);
     case 'PlanMove':

@@ -238,6 +238,17 @@ export type Command =
   | { readonly type: 'CommitAsCoordinator'; readonly commits: readonly CoordinatorCommit[] }
   /** The host label of the node that runs this boot; '' removes it. */
   | ({ readonly type: 'SetHost'; readonly host: string } & DiskBoot)
+  /** F6: a disk that has joined a recovered cluster offers the records that it still holds. */
+  | {
+      readonly type: 'RestoreReplicas';
+      readonly place: ReplicaPlace;
+      readonly offers: readonly ReplicaOffer[];
+      /** Above every replica on the disk: another generation may have used the next ids. */
+      readonly firstFreeId: SegmentId;
+      readonly nowMs: number;
+    }
+  /** F7: these nodes have offered everything, or are no longer waited for. */
+  | { readonly type: 'StopAwaiting'; readonly nodeIds: readonly NodeId[] }
   /** Replaces all of them. The address of the default listener is in the node's record. */
   | {
       readonly type: 'SetListenerAddresses';
@@ -396,4 +407,25 @@ export interface RefusedCommit {
   /** The first of its positions that cannot be committed. */
   readonly position: number;
   readonly code: ErrorCode;
+}
+
+/** Consecutive intact batches on a returning disk. */
+export interface ReplicaOffer {
+  /** Identifies them: that of their segment, or a derived one if they must be copied. */
+  readonly token: string;
+  /** Their segment, if they begin at its base offset and the disk's metadata knew it. */
+  readonly origin: OfferOrigin | null;
+  readonly from: Offset;
+  readonly to: Offset;
+  readonly digest: string;
+}
+
+/** A segment, as an earlier generation of the cluster knew it. */
+export interface OfferOrigin {
+  readonly segmentId: SegmentId;
+  readonly topic: string;
+  readonly topicId: number;
+  readonly partition: number;
+  readonly openedAtMs: number;
+  readonly sealedAtMs: number | null;
 }

@@ -74,7 +74,7 @@ export function offsetsAfterHoles(
   group: string,
 ): GroupPositions | undefined {
   const topics = metadata.groups.get(group);
-  if (topics === undefined) return topics;
+  if (topics === undefined || metadata.awaitedNodes.size > 0) return topics;
   const result = new Map(topics);
   for (const [topic, positions] of topics) {
     let moved: Map<number, GroupPosition> | undefined;

@@ -133,6 +133,7 @@ export class MutableMetadata implements IndexedMetadata {
   leavingNodes = new Map<NodeId, LeavingNode>();
   listenerAddresses = new Map<NodeId, readonly ListenerAddress[]>();
   hosts = new Map<NodeId, string>();
+  awaitedNodes = new Set<NodeId>();
   disks = new Map<string, DiskRecord>();
   topics = new Map<string, MutableTopic>();
   segments = new Map<SegmentId, SegmentRecord>();
@@ -220,6 +221,7 @@ export class MutableMetadata implements IndexedMetadata {
   removeNode(id: NodeId): void {
     this.nodes.delete(id);
     this.hosts.delete(id);
+    this.awaitedNodes.delete(id);
     this.leavingNodes.delete(id);
     this.listenerAddresses.delete(id);
     for (const [group, { nodeId }] of this.coordinators) {

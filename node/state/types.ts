@@ -250,6 +250,8 @@ export interface Metadata {
   readonly listenerAddresses: ReadonlyMap<NodeId, readonly ListenerAddress[]>;
   /** The host labels of the nodes that have one. */
   readonly hosts: ReadonlyMap<NodeId, string>;
+  /** After a forced recovery: nodes whose disks may still bring records for the holes (F7). */
+  readonly awaitedNodes: ReadonlySet<NodeId>;
   readonly disks: ReadonlyMap<string, DiskRecord>;
   readonly topics: ReadonlyMap<string, TopicRecord>;
   /**

@@ -33,22 +33,30 @@ export function formatDisk(options: FormatDiskOptions): DiskIdentity {
       throw new WalrusError('WRONG_DATA_DIR', message);
     }
     disk.makeDirectory(STORAGE_DIRECTORY);
-    const superblock: Superblock = {
-      formatVersion: FORMAT_VERSION,
-      clusterId: options.clusterId,
-      nodeId: options.nodeId,
-      diskId: randomHex(options.random, 16),
-      bootEpoch: 0,
-      bootNonce: '0'.repeat(32),
-      writes: 1,
-      isRegistered: true, // so that the first boot counts up
-    };
     Catalog.create(disk);
-    createSuperblocks(disk, superblock);
-    return superblock;
+    return renewIdentity(options);
   } finally {
     lock.release();
   }
+}
+
+/**
+ * Gives a disk a new id, atomically, and keeps its replicas. The caller holds the lock.
+ * @throws {WalrusError} DISK_FAILED, DISK_FULL
+ */
+export function renewIdentity({ disk, random, clusterId, nodeId }: FormatDiskOptions): Superblock {
+  const superblock: Superblock = {
+    formatVersion: FORMAT_VERSION,
+    clusterId,
+    nodeId,
+    diskId: randomHex(random, 16),
+    bootEpoch: 0,
+    bootNonce: '0'.repeat(32),
+    writes: 1,
+    isRegistered: true, // so that the first boot counts up
+  };
+  createSuperblocks(disk, superblock);
+  return superblock;
 }
 
 /**

@@ -83,6 +83,8 @@ describe('encodeCommand() and decodeCommand()', () => {
       CommitRewrite: 52,
       AbortRewrite: 53,
       NoteCompaction: 54,
+      RestoreReplicas: 60,
+      StopAwaiting: 61,
     });
   });
 

@@ -67,6 +67,8 @@ export const COMMAND_NUMBERS = {
   CommitRewrite: 52,
   AbortRewrite: 53,
   NoteCompaction: 54,
+  RestoreReplicas: 60,
+  StopAwaiting: 61,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

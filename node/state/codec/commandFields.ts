@@ -56,6 +56,23 @@ const EXPECTATION = field<SealExpectation>(
   },
 );
 
+const REPLICA_OFFER = struct({
+  token: IDENTIFIER,
+  origin: nullable(
+    struct({
+      segmentId: SEGMENT_ID,
+      topic: text,
+      topicId: u64,
+      partition: u32,
+      openedAtMs: u64,
+      sealedAtMs: nullable(u64),
+    }),
+  ),
+  from: OFFSET,
+  to: OFFSET,
+  digest: DIGEST,
+});
+
 const PLAN = struct({
   token: IDENTIFIER,
   leader: PLACE,
@@ -135,6 +152,13 @@ export const COMMAND_FIELDS: {
   AddPartitions: struct({ topic: TOPIC, partitionCount: u32, plans: list(PLAN), nowMs: u64 }),
   NoteSizes: struct({ sizes: list(struct({ segmentId: SEGMENT_ID, sizeBytes: u64 })) }),
   SetHost: struct({ diskId: IDENTIFIER, bootEpoch: u64, host: text }),
+  RestoreReplicas: struct({
+    place: PLACE,
+    offers: list(REPLICA_OFFER),
+    firstFreeId: SEGMENT_ID,
+    nowMs: u64,
+  }),
+  StopAwaiting: struct({ nodeIds: list(NODE_ID) }),
   SetLeaving: struct({ nodeId: NODE_ID, isLeaving: bool, nowMs: u64 }),
   PlanMove: struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE }),
   OfferCopy: struct({ segmentId: SEGMENT_ID, place: PLACE, seenAt: LOG_INDEX }),

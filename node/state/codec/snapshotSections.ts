@@ -91,6 +91,7 @@ const TOPIC: Field<MutableTopic> = struct({
 
 const LISTENERS = struct({ nodeId: NODE_ID, addresses: LISTENER_ADDRESSES });
 const HOSTS = since(LEVEL_3_VERSION, list(struct({ nodeId: NODE_ID, host: text })), []);
+const AWAITED = since(LEVEL_4_VERSION, list(NODE_ID), []);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 const MOVE = struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE });
@@ -288,6 +289,7 @@ function writeCluster(writer: ByteWriter, state: MutableMetadata, version: numbe
   const hosts = [...state.hosts].map(([nodeId, host]) => ({ nodeId, host }));
   sortedBy(hosts, ({ nodeId }) => nodeId);
   HOSTS.write(writer, hosts, version);
+  AWAITED.write(writer, sortedBy([...state.awaitedNodes], Number), version);
 }
 
 function readCluster(reader: ByteReader, state: MutableMetadata, version: number): SegmentId {
@@ -306,6 +308,7 @@ function readCluster(reader: ByteReader, state: MutableMetadata, version: number
       state.setListenerAddresses(nodeId, addresses);
     state.accessRemovedAt = LOG_INDEX.read(reader);
     for (const { nodeId, host } of HOSTS.read(reader, version)) state.setHost(nodeId, host);
+    state.awaitedNodes = new Set(AWAITED.read(reader, version));
   }
   return nextSegmentId;
 }

@@ -37,6 +37,9 @@ export function advanceLogStart(
         `${partition.logStartOffset}..${max}, where the sealed segments end`,
     );
   }
+  if (state.awaitedNodes.size > 0) {
+    return refuse('CONFLICT', 'Cannot delete records yet: a forced recovery waits for other disks');
+  }
   if (state.featureLevel >= HOLES_LEVEL) {
     partition.gapStart = gapStartFor(state, partition, logStartOffset);
   }

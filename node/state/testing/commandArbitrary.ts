@@ -195,6 +195,26 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     sizes: fc.array(fc.record({ segmentId: aSegment, sizeBytes: u64 }), { maxLength: 5 }),
   }),
   SetHost: fc.record({ ...typed('SetHost'), diskId: id, bootEpoch: fc.nat(), host: text }),
+  RestoreReplicas: fc.record({
+    ...typed('RestoreReplicas'),
+    firstFreeId: aSegment,
+    place: aPlace,
+    offers: fc.array(
+      fc.record({
+        token: id,
+        origin: fc.option(
+          fc.record({
+            ...{ segmentId: aSegment, topic: text, topicId: u64, partition: u32 },
+            ...{ openedAtMs: u64, sealedAtMs: fc.option(u64) },
+          }),
+        ),
+        ...{ from: anOffset, to: anOffset, digest: hex(16) },
+      }),
+      { maxLength: 3 },
+    ),
+    nowMs: u64,
+  }),
+  StopAwaiting: fc.record({ ...typed('StopAwaiting'), nodeIds: fc.array(aNode, { maxLength: 3 }) }),
   SetLeaving: fc.record({
     ...typed('SetLeaving'),
     nodeId: aNode,

@@ -15,6 +15,7 @@ import type { IndexedMetadata } from '../mutableMetadata.ts';
 import type { ReplicaPlace, SegmentRecord } from '../types.ts';
 import { CONFIG, SESSION_TIMEOUT_MS, nodeRecord, userRecord } from './fixture.ts';
 import { REWRITE_MAKERS } from './rewriteCommands.ts';
+import { makeRestore } from './restoreGenerator.ts';
 
 const NODES = 6;
 const TOPICS = ['a', 'b', 'c'];
@@ -450,6 +451,8 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
   AddPartitions: [2, makePartitions],
   NoteSizes: [4, makeSizes],
   SetHost: [1, makeHost],
+  RestoreReplicas: [1, makeRestore],
+  StopAwaiting: [1, ({ state }) => ({ type: 'StopAwaiting', nodeIds: [...state.nodes.keys()] })],
   SetLeaving: [2, makeLeaving],
   PlanMove: [6, makeMove],
   OfferCopy: [8, makeOffer],
