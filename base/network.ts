@@ -132,6 +132,24 @@ export interface PeerIdentity {
 export interface PeerMembership {
   /** The cluster id with its generation; '' while a joining node does not know it. */
   clusterId(): string;
-  /** Called with the id of a peer whose handshake was rejected. */
-  onMismatch(clusterId: string): void;
+  /** What a peer is told when its handshake is rejected. */
+  standing(): Standing;
+  /** Called when a handshake was rejected, by either side. */
+  onMismatch(stranger: Stranger): void;
+}
+
+/** How well a node's generation of its cluster works (node/peers/rivalry.ts). */
+export interface Standing {
+  /** The node has a session with a metadata leader. */
+  readonly hasQuorum: boolean;
+  /** More than half of the cluster's nodes have a disk in this generation. */
+  readonly hasMostNodes: boolean;
+}
+
+/** A peer with another cluster id or generation. */
+export interface Stranger {
+  readonly clusterId: string;
+  readonly address: string;
+  /** null if it was the one that connected. */
+  readonly standing: Standing | null;
 }

@@ -50,6 +50,9 @@ import { WalrusNode } from './walrusNode.ts';
 import type { NodeParts } from './start/nodeParts.ts';
 import { registerGauges } from './io/nodeGauges.ts';
 import { nodeOptionsOf } from './start/nodeOptions.ts';
+import { isRestart } from './start/restart.ts';
+
+export { isRestart };
 
 /** How often a stopping node checks whether other nodes lead its segments. */
 const HANDOVER_CHECK_MS = 20;
@@ -363,10 +366,9 @@ class NodeProcess implements RunningNode, AdminNode {
       return;
     }
     this.#isStopping = true;
-    this.#logger.log('error', 'the node stops because of an error', {
-      code: reason.code,
-      reason: reason.message,
-    });
+    const fields = { code: reason.code, reason: reason.message };
+    if (isRestart(reason)) this.#logger.log('warn', 'the node starts again', fields);
+    else this.#logger.log('error', 'the node stops because of an error', fields);
     void this.#close().then(() => this.#end(reason));
   }
 

@@ -39,9 +39,9 @@ import type { Metrics } from './metrics/metrics.ts';
 import { RaftDriver } from './raft/driver/raftDriver.ts';
 import { serverId } from './raft/types.ts';
 import type { Configuration } from './raft/types.ts';
-import { laterGeneration } from './peers/generation.ts';
 import { RAFT_DIRECTORY } from './rescue/markers.ts';
 import { DiskGeneration } from './start/diskGeneration.ts';
+import { GenerationWatch } from './start/generationWatch.ts';
 import { watchQuorum } from './start/quorumWatch.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
@@ -82,6 +82,7 @@ export class WalrusNode {
   readonly #entry: ClusterEntry;
   readonly #preparation: DiskPreparation;
   readonly #generation: DiskGeneration;
+  readonly #generationWatch: GenerationWatch;
   readonly #stateMachine: MetadataStateMachine;
   #parts: NodeParts | null = null;
   #isStopped = false;
@@ -93,21 +94,35 @@ export class WalrusNode {
     world: World,
     stateMachine: MetadataStateMachine = new MetadataStateMachine(),
   ) {
-    this.#options = options;
+    const join = [...options.join];
+    this.#options = { ...options, join };
     this.#world = world;
     this.#stateMachine = stateMachine;
     const { clock, disk, random, logger, transport, buffers } = world;
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
     this.#rpc = new TransportPeerRpc({ clock, random, logger, transport, buffers, self });
     this.#starvation = new Starvation({ clock, logger, rpc: this.#rpc });
-    this.#entry = new ClusterEntry({ ...options, clock, logger, rpc: this.#rpc });
+    this.#entry = new ClusterEntry({ ...this.#options, clock, logger, rpc: this.#rpc });
     const { nodeId, clusterId, replaceDisk } = options;
     const joins = options.join.length > 0;
     const entry = this.#entry;
-    this.#generation = new DiskGeneration(world);
+    this.#generation = new DiskGeneration(world, (address) => {
+      if (!join.includes(address)) join.push(address);
+    });
+    this.#generationWatch = new GenerationWatch({
+      ...{ clock, logger, rpc: this.#rpc, generation: this.#generation },
+      sessionTimeoutMs: options.timing.sessionTimeoutMs,
+      node: () => ({
+        clusterId: this.clusterId,
+        parts: this.#parts,
+        isRegistered: this.#isRegistered,
+        isWaiting: this.#preparation.isWaiting,
+      }),
+    });
     transport.setMembership?.({
       clusterId: () => this.#peerId,
-      onMismatch: (theirs) => this.#onMismatch(theirs),
+      standing: () => this.#generationWatch.standing(),
+      onMismatch: (stranger) => this.#generationWatch.meet(stranger),
     });
     this.#preparation = new DiskPreparation({
       disk,
@@ -124,18 +139,6 @@ export class WalrusNode {
 
   get #peerId(): string {
     return this.clusterId + this.#generation.name;
-  }
-
-  /** A peer may reveal that the cluster was recovered without this disk (F4). */
-  #onMismatch(theirs: string): void {
-    const later = laterGeneration(this.#peerId, theirs);
-    if (later === null || this.#isStopped) return;
-    if (this.#preparation.isWaiting) this.#generation.supersede(later, 'Waiting');
-    if (this.#parts === null) return;
-    const { raft } = this.#parts;
-    const role = raft.status().lastIndex === 0 ? 'Joining' : 'Member';
-    raft.stop();
-    this.#generation.supersede(later, role);
   }
 
   /** The cluster's id; '' until it is known. */
@@ -195,6 +198,8 @@ export class WalrusNode {
       throw error;
     }
     this.#checkRuns();
+    this.#generationWatch.start();
+    this.#checkRuns();
     this.#isRegistered = true;
     parts.session.start();
     this.#starvation.start(() => parts.metadata.metadata.nodes.values());
@@ -221,6 +226,7 @@ export class WalrusNode {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#entry.stop();
+    this.#generationWatch.stop();
     const parts = this.#parts;
     if (parts === null) return;
     this.#starvation.stop();

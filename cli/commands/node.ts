@@ -46,8 +46,13 @@ export const node: CommandBody = {
       return undefined;
     }
     // Only a running node needs the other modules.
-    const { runNode } = await import('../../node/main.ts');
-    return await serve(await runNode(config.settings), context.signal);
+    const { runNode, isRestart } = await import('../../node/main.ts');
+    let reason: WalrusError | null;
+    do reason = await serve(await runNode(config.settings), context.signal);
+    while (reason !== null && isRestart(reason));
+    exitSoon();
+    if (reason === null) return EXIT.ok;
+    throw reason;
   },
 };
 
@@ -63,7 +68,8 @@ async function fileOf(
   }
 }
 
-async function serve(running: RunningNode, signal: AbortSignal): Promise<number> {
+/** @returns why the node has ended; null if it was told to. */
+async function serve(running: RunningNode, signal: AbortSignal): Promise<WalrusError | null> {
   const stop = (): void => void running.stop();
   if (signal.aborted) stop(); // the signal came while the ports were being opened
   signal.addEventListener('abort', stop);
@@ -72,10 +78,7 @@ async function serve(running: RunningNode, signal: AbortSignal): Promise<number>
   process.channel?.unref();
   // Not at the end, because a killed node would never write its compiled code for the next start.
   running.registered.then(flushCompileCache, () => undefined);
-  const reason = await running.ended;
-  exitSoon();
-  if (reason === null) return EXIT.ok;
-  throw reason;
+  return await running.ended;
 }
 
 /**

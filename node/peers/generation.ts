@@ -6,6 +6,8 @@
  * A generation is written as `.NUMBER.DISK`, with the first digits of the surviving disk's id. The
  * original one is the empty string.
  */
+import type { WalrusError } from '../../base/errors.ts';
+
 const GENERATION = /^\.([1-9]\d{0,5})\.[0-9a-f]{8}$/;
 const CLUSTER_ID_DIGITS = 32;
 const DISK_DIGITS = 8;
@@ -25,9 +27,8 @@ export function splitPeerId(id: string): { clusterId: string; generation: string
   return { clusterId: id.slice(0, CLUSTER_ID_DIGITS), generation: id.slice(CLUSTER_ID_DIGITS) };
 }
 
-/** Returns a peer's generation if it is a later one of our cluster; otherwise null. */
-export function laterGeneration(ourId: string, theirId: string): string | null {
-  const [ours, theirs] = [splitPeerId(ourId), splitPeerId(theirId)];
-  const isLater = generationNumber(theirs.generation) > generationNumber(ours.generation);
-  return ours.clusterId === theirs.clusterId && isLater ? theirs.generation : null;
+/** Whether an error is the rejected handshake of two generations of one cluster. */
+export function isOtherGeneration({ details: { clusterId, expected } }: WalrusError): boolean {
+  if (typeof clusterId !== 'string' || typeof expected !== 'string') return false;
+  return splitPeerId(clusterId).clusterId === splitPeerId(expected).clusterId;
 }

@@ -141,8 +141,10 @@ export class IncomingPeers {
     const local = this.#context.local();
     const mismatch = clusterMismatch(local.clusterId, hello.clusterId, hello.address);
     if (mismatch !== null) {
-      this.#context.onMismatch(hello.clusterId);
-      throw mismatch;
+      const details = { ...mismatch.details, ...this.#context.standing() };
+      const { clusterId, address } = hello;
+      this.#context.onMismatch({ clusterId, address, standing: null });
+      throw new WalrusError(mismatch.code, mismatch.message, { details });
     }
     connection.clusterId = hello.clusterId;
     const { nodeId, address } = hello;

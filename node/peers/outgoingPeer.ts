@@ -8,7 +8,7 @@
  */
 import type { Timer } from '../../base/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
-import type { ByteStream, StreamHandlers } from '../../base/network.ts';
+import type { ByteStream, Standing, StreamHandlers } from '../../base/network.ts';
 import { between } from '../../base/random.ts';
 import { hasRoomFor } from '../../base/room.ts';
 import { FrameDecoder } from '../../protocol/frame.ts';
@@ -21,6 +21,7 @@ import {
 } from '../../protocol/peer/envelope.ts';
 import { HELLO_TIMEOUT_MS, clusterMismatch } from './peerContext.ts';
 import type { PeerContext, TroubleLog } from './peerContext.ts';
+import { isOtherGeneration } from './generation.ts';
 
 /** The pause after a first failure. It doubles with each further one. */
 const MIN_REST_MS = 20;
@@ -202,17 +203,23 @@ export class OutgoingPeer {
       this.#fail(connectionFailed(this.#address, 'it sent data where only this side may'));
       return;
     }
+    let told: WalrusError['details'] = {};
     try {
       const answer = decodeHelloAnswer(frame);
-      if (answer instanceof WalrusError) throw seenFromHere(answer, this.#address);
+      if (answer instanceof WalrusError) {
+        told = answer.details;
+        throw seenFromHere(answer, this.#address);
+      }
       const ours = this.#context.local().clusterId;
       const mismatch = clusterMismatch(ours, answer.clusterId, this.#address);
       if (mismatch !== null) throw mismatch;
     } catch (error) {
       if (!(error instanceof WalrusError)) throw error;
       this.#fail(error);
-      if (error.code === 'WRONG_CLUSTER')
-        this.#context.onMismatch(String(error.details['clusterId']));
+      if (error.code === 'WRONG_CLUSTER') {
+        const clusterId = String(error.details['clusterId']);
+        this.#context.onMismatch({ clusterId, address: this.#address, standing: standingIn(told) });
+      }
       return;
     }
     this.#becomeReady();
@@ -255,8 +262,7 @@ export class OutgoingPeer {
     this.#failures += 1;
     this.#problem =
       error instanceof WalrusError ? error : connectionFailed(this.#address, error.message);
-    const isRefused = error instanceof WalrusError && error.code !== 'CONNECTION_FAILED';
-    const longest = isRefused ? MAX_REFUSED_REST_MS : MAX_REST_MS;
+    const longest = isLasting(error) ? MAX_REFUSED_REST_MS : MAX_REST_MS;
     const restMs = Math.min(longest, MIN_REST_MS * 2 ** Math.min(this.#failures - 1, 16));
     // At least half of the pause, so that nodes which lost a peer together do not return together.
     const jittered = between(this.#context.random, Math.ceil(restMs / 2), restMs);
@@ -295,6 +301,17 @@ function seenFromHere(refusal: WalrusError, address: string): WalrusError {
   const { clusterId: ours, expected: theirs } = refusal.details;
   if (refusal.code !== 'WRONG_CLUSTER') return refusal;
   return clusterMismatch(String(ours), String(theirs), address) ?? refusal;
+}
+
+/** Release 0.3.0 tells none. */
+function standingIn({ hasQuorum, hasMostNodes }: WalrusError['details']): Standing {
+  return { hasQuorum: hasQuorum === true, hasMostNodes: hasMostNodes === true };
+}
+
+/** Whether a failure is a refusal that stays. Nodes of two generations soon settle theirs. */
+function isLasting(error: Error): boolean {
+  if (!(error instanceof WalrusError)) return false;
+  return error.code !== 'CONNECTION_FAILED' && !isOtherGeneration(error);
 }
 
 function connectionFailed(address: string, reason: string): WalrusError {

@@ -44,7 +44,7 @@ export interface PeerTransportOptions {
 
 /** What both directions need to know. */
 export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped'>> &
-  Pick<PeerMembership, 'onMismatch'>;
+  Pick<PeerMembership, 'onMismatch' | 'standing'>;
 
 /** How long a hello or its answer may take. */
 export const HELLO_TIMEOUT_MS = 5_000;

@@ -56,7 +56,8 @@ export class StreamPeerTransport implements PeerTransport {
         const local = options.local();
         return { ...local, clusterId: this.#membership?.clusterId() ?? local.clusterId };
       },
-      onMismatch: (clusterId) => this.#membership?.onMismatch(clusterId),
+      standing: () => this.#membership?.standing() ?? { hasQuorum: false, hasMostNodes: false },
+      onMismatch: (stranger) => this.#membership?.onMismatch(stranger),
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {

@@ -6,7 +6,8 @@
  * |---|---|
  * | `generation.N.DISK` | the disk belongs to this generation; without one, to the original |
  * | `recovering.N.DISK` | a recovery was confirmed, and must finish before the node starts |
- * | `superseded.N.DISK` | the node has met this later generation, and must not start |
+ * | `superseded.N.DISK` | the node must move to this later generation before it starts |
+ * | `rejected.N.DISK` | a working quorum has rejected this generation, and the node must not start |
  */
 import type { Disk } from '../../base/disk.ts';
 import { generationNumber } from '../peers/generation.ts';
@@ -14,8 +15,13 @@ import { generationNumber } from '../peers/generation.ts';
 /** The directory of the metadata's log. */
 export const RAFT_DIRECTORY = 'raft';
 
-const KINDS = ['generation', 'recovering', 'superseded'] as const;
+const KINDS = ['generation', 'recovering', 'superseded', 'rejected'] as const;
 type MarkerKind = (typeof KINDS)[number];
+
+/** Whether a file in the directory is a marker. */
+export function isMarker(name: string): boolean {
+  return KINDS.some((kind) => name.startsWith(kind));
+}
 
 function all(disk: Disk, kind: MarkerKind): string[] {
   return disk
@@ -35,6 +41,11 @@ export function ownGeneration(disk: Disk): string {
 export function markerAhead(disk: Disk, kind: 'recovering' | 'superseded'): string | null {
   const generation = all(disk, kind).at(-1) ?? '';
   return generationNumber(generation) > generationNumber(ownGeneration(disk)) ? generation : null;
+}
+
+/** Whether a working quorum has rejected the disk's generation. */
+export function isRejected(disk: Disk): boolean {
+  return all(disk, 'rejected').length > 0;
 }
 
 /** Creates a marker durably. */

@@ -1,5 +1,5 @@
 /**
- * Forced recovery: makes one surviving disk the whole cluster (F1-F5, ADR 0201).
+ * Forced recovery: makes one surviving disk the whole cluster (F1-F7, ADR 0201).
  *
  *   marker `recovering`  ->  new replicas  ->  snapshot of the new metadata  ->  marker
  * `generation`
@@ -22,7 +22,14 @@ import type { DiskIdentity, Replica, StorageEngine } from '../storage/types.ts';
 import { intactSlices } from './intactRecords.ts';
 import { takeInventory } from './inventory.ts';
 import type { Stray } from './inventory.ts';
-import { RAFT_DIRECTORY, enterGeneration, mark, markerAhead, ownGeneration } from './markers.ts';
+import {
+  RAFT_DIRECTORY,
+  enterGeneration,
+  isRejected,
+  mark,
+  markerAhead,
+  ownGeneration,
+} from './markers.ts';
 import type { RecoveryPlan } from './plan.ts';
 import { Rewrite } from './rewrite.ts';
 import { readMetadata, replaceMetadata } from './storedMetadata.ts';
@@ -63,7 +70,7 @@ export async function recoverCluster(
   const storage = openStorage(world);
   try {
     const stored = readMetadata(disk);
-    if (!isAlone(stored, storage.identity))
+    if (!isAlone(stored, storage.identity) || isRejected(disk))
       return await recover(world, { storage, stored }, confirm);
     const begun = markerAhead(disk, 'recovering');
     if (begun === null) return 'Needless';

@@ -66,7 +66,7 @@ test('a requested recovery runs at the next start, once, and nodes with a cluste
   await cluster.runUntil(() => late.isServing, withinMs);
   request(1);
   expect([await ask('PUT t d'), await ask('GET t')]).toEqual(['OK', 'OK a']);
-  expect(ended).toEqual([survivor.nodeId, early.nodeId]);
+  expect(ended).toEqual([survivor.nodeId]);
 });
 
 test('a partition opens although the survivor has dropped its producer snapshots', async () => {

@@ -30,6 +30,7 @@ import { Scheduler } from './scheduler.ts';
 import { SimDisk } from './simDisk.ts';
 import { SimNetwork } from './simNetwork.ts';
 import { SimClock, SimProcess } from './simProcess.ts';
+import { isRestart } from '../start/restart.ts';
 
 /** The times of a real node with this session timeout. */
 export function timingWith(sessionTimeout: string): NodeTiming {
@@ -42,6 +43,9 @@ export const SIM_TIMING: NodeTiming = timingOf(resolveConfig({ argv: [], env: {}
 
 /** The machines whose addresses are given to every node, if all nodes get the same. */
 const JOIN_COUNT = 3;
+
+/** How long a process takes to close its node and start it again. */
+const RESTART_MS = 1;
 
 /** Often, since a run is short, and fast, since its segments are small. */
 export const SIM_SCRUB: ScrubSettings = { intervalMs: 1000, bytesPerSecond: 16 * MIB };
@@ -252,6 +256,13 @@ export class SimCluster {
     if (!process.isAlive) return;
     if (!isWalrusError(error)) {
       this.bugs.push(error);
+      return;
+    }
+    if (isRestart(error)) {
+      this.kill(machine);
+      this.scheduler.schedule(RESTART_MS, () => {
+        if (!machine.isRunning) this.start(machine);
+      });
       return;
     }
     machine.failure = error;

@@ -167,13 +167,14 @@ export class SimNetwork {
   }
 }
 
-/** As in the real handshake, nodes of different clusters learn only each other's id. */
+/** As in the real handshake, nodes of different clusters learn only each other's id and standing. */
 function shakeHands(sender: Endpoint, receiver: Endpoint): boolean {
   const [from, to] = [sender.membership, receiver.membership];
   if (from === undefined || to === undefined) return true;
   const [theirs, ours] = [from.clusterId(), to.clusterId()];
   if (clusterMismatch(ours, theirs, sender.identity.address) === null) return true;
-  to.onMismatch(theirs);
-  sender.process.enter(() => from.onMismatch(ours));
+  const refusal = { clusterId: ours, address: receiver.identity.address, standing: to.standing() };
+  to.onMismatch({ clusterId: theirs, address: sender.identity.address, standing: null });
+  sender.process.enter(() => from.onMismatch(refusal));
   return false;
 }

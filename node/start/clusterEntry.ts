@@ -10,7 +10,7 @@ import { CLUSTER_INFO, REGISTER_NODE } from '../../protocol/peer/requests.ts';
 import type { ClusterInfoResponse } from '../../protocol/peer/requests.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MetadataService } from '../metadata/types.ts';
-import { splitPeerId } from '../peers/generation.ts';
+import { isOtherGeneration } from '../peers/generation.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import { levelOf } from '../state/featureLevel.ts';
 import type { Metadata } from '../state/types.ts';
@@ -37,7 +37,7 @@ export interface ClusterEntryOptions {
   readonly logger: Logger;
   readonly rpc: PeerRpc;
   readonly addresses: NodeAddresses;
-  /** Peer addresses of members. */
+  /** Peer addresses of members. More may be added. */
   readonly join: readonly string[];
   readonly zone: string;
   readonly host?: string;
@@ -84,12 +84,6 @@ export function onceRegistered(rpc: PeerRpc, storage: StorageEngine): PeerRpc {
         throw new WalrusError('REPLICA_UNKNOWN', 'This start of the disk is not registered yet');
       }),
   };
-}
-
-/** A peer of another generation is no reason to give up: a new node joins the latest. */
-function isOtherGeneration({ details: { clusterId, expected } }: WalrusError): boolean {
-  if (typeof clusterId !== 'string' || typeof expected !== 'string') return false;
-  return splitPeerId(clusterId).clusterId === splitPeerId(expected).clusterId;
 }
 
 interface MembersAnswer {
@@ -190,6 +184,7 @@ export class ClusterEntry {
       const reason = isWalrusError(error.cause) ? error.cause : error;
       const { code, message: why } = reason;
       logger.log('info', 'a member does not respond yet', { address, code, why });
+      // Another generation is no reason to give up: a new node joins the latest.
       return code === 'WRONG_CLUSTER' && !isOtherGeneration(reason) ? reason : null;
     }
   }

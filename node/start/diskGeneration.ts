@@ -1,15 +1,23 @@
-/** Keeps a node in the generation of its disk, and stops it when there is a later one (F4, F5). */
+/** Keeps a node in the generation of its disk, or moves it to another one (F4-F6). */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
 import type { PeerTransport } from '../../base/network.ts';
 import { generationNumber } from '../peers/generation.ts';
-import { enterGeneration, mark, markerAhead, ownGeneration } from '../rescue/markers.ts';
+import { formerMetadata, retireIdentity } from '../rescue/formerDisk.ts';
+import {
+  enterGeneration,
+  isRejected,
+  mark,
+  markerAhead,
+  ownGeneration,
+} from '../rescue/markers.ts';
 import { OverlayDisk } from '../rescue/overlayDisk.ts';
 import { nextGeneration, recoverCluster, survivorIn } from '../rescue/recover.ts';
 import type { RescueWorld } from '../rescue/recover.ts';
 import { readMetadata } from '../rescue/storedMetadata.ts';
 import { LOCK_PATH } from '../storage/geometry.ts';
 import type { DiskIdentity } from '../storage/types.ts';
+import { restartError } from './restart.ts';
 
 interface GenerationWorld extends RescueWorld {
   readonly logger: Logger;
@@ -20,10 +28,13 @@ interface GenerationWorld extends RescueWorld {
 /** The generation of one process. */
 export class DiskGeneration {
   readonly #world: GenerationWorld;
+  readonly #onPeer: (address: string) => void;
   #name = '';
   #isEnding = false;
 
-  constructor(world: GenerationWorld) {
+  /** @param onPeer - Called with further addresses at which the cluster may be found. */
+  constructor(world: GenerationWorld, onPeer: (address: string) => void) {
+    this.#onPeer = onPeer;
     this.#world = world;
   }
 
@@ -44,24 +55,40 @@ export class DiskGeneration {
   }
 
   /**
-   * Reads the generation of a formatted disk.
-   * @returns whether a recovery must be finished first.
-   * @throws {WalrusError} DISK_REFUSED when the cluster was recovered without this disk.
+   * Reads the generation of a formatted disk, and says what must be done before it is opened.
+   * @param replaceDisk - A rejected disk may join the cluster that has rejected it.
+   * @throws {WalrusError} DISK_REFUSED for any other rejected disk.
    */
-  load(identity: DiskIdentity): boolean {
+  load(replaceDisk: boolean): 'Recover' | 'Leave' | null {
     const { disk } = this.#world;
     const begun = markerAhead(disk, 'recovering');
     this.#name = begun ?? ownGeneration(disk);
-    const later = markerAhead(disk, 'superseded') ?? '';
-    if (generationNumber(later) <= this.number) return begun !== null;
+    if (generationNumber(markerAhead(disk, 'superseded') ?? '') > this.number) return 'Leave';
+    if (begun !== null) return 'Recover';
+    if (!isRejected(disk)) return null;
+    if (replaceDisk) return 'Leave';
+    throw rejected('');
+  }
+
+  /** Makes this a new disk of the generation that has won, which keeps its replicas (F6). */
+  leave(identity: DiskIdentity): void {
+    const { disk, logger } = this.#world;
     const lock = disk.lock(LOCK_PATH);
     try {
-      if (identity.bootEpoch > 1 || readMetadata(disk).lastIndex > 0) throw fenced(later);
-      this.enter(later);
+      logger.log('warn', 'joining the cluster as a new disk, with the replicas of this one');
+      retireIdentity(this.#world, identity);
+      // A rejected disk learns the winner's generation like an empty one.
+      this.enter(markerAhead(disk, 'superseded') ?? '');
     } finally {
       lock.release();
     }
-    return false;
+  }
+
+  /** Reports the nodes that a returning disk knew, because its settings may name none. */
+  recallPeers(): void {
+    for (const { nodes } of formerMetadata(this.#world.disk)) {
+      for (const { peerAddress } of nodes.values()) this.#onPeer(peerAddress);
+    }
   }
 
   /** Finishes a recovery that was requested or interrupted. */
@@ -96,34 +123,51 @@ export class DiskGeneration {
   }
 
   /**
-   * Handles a peer of a later generation.
-   * @param role - `Waiting`: the node has not found its cluster. `Joining`: its log is empty.
+   * Moves to a later generation: at once if the disk is not open yet, otherwise by a restart.
+   * @param address - Of a node of that generation.
    */
-  supersede(later: string, role: 'Waiting' | 'Joining' | 'Member'): void {
-    if (this.#isEnding) return;
-    const rejoin = 'The cluster was recovered while this node was joining: start the node again';
-    let reason = role === 'Member' ? fenced(later) : new WalrusError('SHUTTING_DOWN', rejoin);
-    try {
-      if (role === 'Waiting') {
-        this.enter(later);
-        this.#world.transport.dropStrangers?.();
-        return;
+  supersede(later: string, { address, isOpen }: { address: string; isOpen: boolean }): void {
+    this.#change(() => {
+      if (isOpen) {
+        mark(this.#world.disk, 'superseded', later);
+        return restartError('The cluster was recovered from another disk');
       }
-      mark(this.#world.disk, 'superseded', later);
+      this.enter(later);
+      this.#onPeer(address);
+      this.#world.transport.dropStrangers?.();
+      return null;
+    });
+  }
+
+  /** Ends a recovered node that has met a working quorum, also for its next starts. */
+  reject(address: string): void {
+    this.#change(() => {
+      mark(this.#world.disk, 'rejected', this.#name);
+      return rejected(` (node at ${address})`);
+    });
+  }
+
+  /** @param change - Returns why the node must end, if it must. */
+  #change(change: () => WalrusError | null): void {
+    if (this.#isEnding) return;
+    let reason: WalrusError | null;
+    try {
+      reason = change();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       reason = error;
     }
+    if (reason === null) return;
     this.#isEnding = true;
     this.#world.onFatal(reason);
   }
 }
 
-function fenced(generation: string): WalrusError {
+function rejected(where: string): WalrusError {
   return new WalrusError(
     'DISK_REFUSED',
-    `This disk is fenced: its cluster was recovered without it (recovery ${generationNumber(generation)}). ` +
-      'It may hold records that the cluster has lost: export them with `walrus dump --data-dir DIR`. ' +
-      'Then start the node with an empty data directory and --join',
+    `This disk's forced recovery is rejected: the cluster works without it${where}. ` +
+      'To return to that cluster, start the node with --replace-disk; it brings its records along. ' +
+      'To use this disk instead, stop the other nodes and run `walrus cluster recover` again',
   );
 }

@@ -53,7 +53,7 @@ interface Surroundings {
 
 function generationOn(disk: Disk, random: SeededRandom): DiskGeneration {
   const world = { disk, random, clock: new ManualClock(), logger: SILENT, transport: {} };
-  return new DiskGeneration({ ...world, onFatal: () => undefined });
+  return new DiskGeneration({ ...world, onFatal: () => undefined }, () => undefined);
 }
 
 function preparationOn(disk: Disk, random: SeededRandom, { isThere }: Surroundings) {

@@ -86,7 +86,14 @@ export class DiskPreparation {
   async prepare(): Promise<boolean> {
     const { disk, generation } = this.#options;
     this.#identity = readDiskIdentity(disk) ?? (await this.#formatEmpty());
-    if (generation.load(this.#identity)) await generation.finishRecovery();
+    const due = generation.load(this.#options.replaceDisk);
+    if (due === 'Recover') await generation.finishRecovery();
+    if (due === 'Leave') {
+      this.#unmark(CREATOR_FILE); // without its log, it would begin a second Raft group
+      generation.leave(this.#identity);
+      this.#identity = readDiskIdentity(disk);
+    }
+    generation.recallPeers();
     if (disk.exists(CREATOR_FILE)) this.#decide('Begun');
     else if (disk.exists(AWAITED_FILE) && this.#isOurs()) await this.#wait();
     else this.#state = 'Joined';
