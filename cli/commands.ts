@@ -219,7 +219,7 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
     },
     {
       name: 'cluster recover',
-      summary: 'Recovers from a lost metadata quorum, using one surviving disk.',
+      summary: 'Recovers from a lost metadata quorum. The other surviving disks join this one.',
       load: async () => (await import('./commands/clusterRecover.ts')).clusterRecover,
     },
     {

@@ -39,9 +39,11 @@ import type { Metrics } from './metrics/metrics.ts';
 import { RaftDriver } from './raft/driver/raftDriver.ts';
 import { serverId } from './raft/types.ts';
 import type { Configuration } from './raft/types.ts';
+import { isReturning } from './rescue/formerDisk.ts';
 import { RAFT_DIRECTORY } from './rescue/markers.ts';
 import { DiskGeneration } from './start/diskGeneration.ts';
 import { GenerationWatch } from './start/generationWatch.ts';
+import { restoreReplicas } from './start/replicaRestore.ts';
 import { watchQuorum } from './start/quorumWatch.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
@@ -187,6 +189,7 @@ export class WalrusNode {
     this.#world.transport.dropStrangers?.();
     const parts = this.#open(isCreator);
     this.#parts = parts;
+    parts.repair.hold(isReturning(this.#world.disk));
     onOpened(parts);
     this.#rpc.open();
     parts.admission.start();
@@ -199,6 +202,8 @@ export class WalrusNode {
     }
     this.#checkRuns();
     this.#generationWatch.start();
+    // Before the first heartbeat, so that nothing is placed on this disk, or deleted from it.
+    await restoreReplicas(parts, { ...this.#world, pause: (ms) => this.#entry.pause(ms) });
     this.#checkRuns();
     this.#isRegistered = true;
     parts.session.start();

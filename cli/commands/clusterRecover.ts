@@ -26,7 +26,7 @@ export const clusterRecover: CommandBody = {
     DISK_FULL: 'free some space or copy the directory to a larger disk, then rerun the command',
   },
   notes: [
-    'Use it only when a majority of the metadata voters has permanently lost its disks. Records that this disk lacks are lost, and all other disks are fenced. It reads the whole disk, and is safe to interrupt and rerun. See docs/disaster-recovery.md.',
+    'Use it only when a majority of the metadata voters has permanently lost its disks. Run it on one disk only: the others join it with their records. It reads the whole disk, and is safe to interrupt and rerun. See docs/disaster-recovery.md.',
   ],
   async run(context) {
     const { output } = context;
@@ -113,7 +113,8 @@ function printPlan(output: Output, plan: RecoveryPlan): void {
       return `Offsets ${from}-${to - 1} of ${source} are kept in ${topic}/${partition}.`;
     }),
     ...fenced.map(
-      ({ nodeId, diskId }) => `Disk ${diskId} of node ${nodeId} will be fenced permanently.`,
+      ({ nodeId, diskId }) =>
+        `If disk ${diskId} of node ${nodeId} has survived, it adds the records that this one lacks.`,
     ),
     '',
   ]);
@@ -134,8 +135,9 @@ function rowOf({
 function nextSteps(plan: RecoveryPlan | null): string[] {
   const join = plan?.survivor.peerAddress ?? 'PEER_ADDRESS_OF_THIS_NODE';
   return [
-    '1. Start this node with its usual settings.',
-    `2. Start the other nodes with their node ids, empty data directories and --join ${join}`,
-    '3. Run `walrus doctor` until all replicas are restored. Topics with three replicas accept writes once two nodes are up.',
+    '1. Start every other node that still has its disk, with its usual settings. Do not empty its data directory.',
+    '2. Start this node with its usual settings. The others join it and bring their records along.',
+    `3. Start the nodes that have lost their disks with their node ids, empty data directories and --join ${join}`,
+    '4. Run `walrus doctor` until all replicas are restored. Topics with three replicas accept writes once two nodes are up.',
   ];
 }

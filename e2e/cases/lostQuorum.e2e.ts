@@ -41,3 +41,40 @@ describe('a WalrusCluster that loses two of three volumes', () => {
     expect(await sea.kubectl(['get', 'wc', 'sea', '-o', annotation])).toBe('');
   });
 });
+
+describe('a WalrusCluster of five that loses the volumes of three nodes', () => {
+  let bay: TestedCluster;
+
+  beforeAll(async () => {
+    bay = await TestedCluster.open('survivors-e2e', 'bay');
+    await bay.helmInstall();
+    await bay.apply({ replicas: 5, drainTimeout: '5s', placement: { allowSharedHosts: true } });
+    await bay.whole();
+  });
+
+  afterAll(() => bay.remove());
+
+  test('keeps the records of both surviving volumes', async () => {
+    const records = Array.from({ length: 200 }, (_, index) => `${index}:${index}\n`).join('');
+    await bay.walrus(['topic', 'create', 'orders', '--partitions', '20']);
+    await bay.walrus(['produce', 'orders', '--key-separator', ':', '--acks', 'all'], records);
+    const before = await bay.walrus(['segment', 'list', 'orders', '--json']);
+    const segments = JSON.parse(before) as { partition: number; ensemble: { nodeId: number }[] }[];
+    const kept = segments.filter(({ ensemble }) => ensemble.some(({ nodeId }) => nodeId > 3));
+    const read = async (): Promise<string[]> => {
+      const lines: string[] = [];
+      for (const partition of new Set(kept.map((each) => String(each.partition)))) {
+        lines.push(await bay.walrus(['consume', 'orders', '--partition', partition]));
+      }
+      return lines;
+    };
+    const held = await read();
+    await bay.kubectl(['delete', 'pvc', 'data-bay-1', 'data-bay-2', 'data-bay-3', '--wait=false']);
+    await bay.kubectl(['delete', 'pod', 'bay-1', 'bay-2', 'bay-3', '--force']);
+    const advice = await bay.says('Ready', /recover from bay-[45]/);
+    const [command = ''] = /annotate wc bay --overwrite \S+/.exec(advice) ?? [];
+    await bay.kubectl(command.split(' '));
+    await bay.whole();
+    expect(await read()).toEqual(held);
+  });
+});

@@ -89,7 +89,7 @@ async function recoverAndStart(): Promise<void> {
   expect((await recover('--yes')).out).toContain('Nothing to recover');
   cluster.startNode(survivor);
   await waitFor('the survivor serves', WAIT_MS_MAX, () => survivor.isReady());
-  expect(await ok(survivor, 'consume', 'orders')).toBe(RECORDS);
+  expect(await ok(survivor, 'consume', 'orders')).toBe(RECORDS); // once it waits for no disk
   const advice = /^critical: 1 partition accepts no records.*marked as lost.*an empty --data-dir/s;
   await until(survivor, ['doctor'], advice);
 }
@@ -110,13 +110,13 @@ async function replaceLost(): Promise<void> {
 }
 
 testInFull(
-  'a stale survivor becomes the cluster, and two old disks that return together are fenced',
+  'a stale survivor becomes the cluster, and another disk adds the records that it lacks',
   async () => {
     await begin();
     expect((await recover('--yes')).err).toContain('DATA_DIR_LOCKED');
     expect((await dump(survivor)).err).toContain('DATA_DIR_LOCKED');
     await survivor.kill();
-    const other = assertDefined(lost[0], 'There are three nodes');
+    const [other, gone] = lost as [NodeProcess, NodeProcess];
     const client = await connect({ addresses: cluster.addresses });
     const producer = await client.producer({ topic: 'orders' });
     await producer.deliver({ value: 'missed' });
@@ -125,17 +125,36 @@ testInFull(
     cluster.startNode(survivor);
     await until(survivor, ['doctor'], /^critical: .*walrus cluster recover --data-dir/s);
     await survivor.kill();
-    await recoverAndStart();
-    for (const node of lost) cluster.startNode(node, { mayEnd: true });
-    for (const node of lost) {
-      expect((await node.ended()).code).toBe(1);
-      expect(node.readLog()).toMatch(/This disk is fenced.*walrus dump/);
-    }
-    expect((await dump(other)).out).toBe(`${RECORDS}missed\n`);
-    await replaceLost();
+    expect((await recover('--yes')).out).toContain('Do not empty its data directory');
+    fs.rmSync(gone.dataDir, { recursive: true });
+    for (const node of [other, survivor, gone]) cluster.startNode(node);
+    await cluster.waitUntilReady();
     await producer.deliver({ value: 'resumed' });
     await client.close();
-    await expectRecords(survivor, `${RECORDS}new\nresumed\n`);
+    await expectRecords(gone, `${RECORDS}missed\nresumed\n`);
+  },
+  TEST_MS_MAX,
+);
+
+testInFull(
+  'a working quorum rejects a recovered node, which returns as its error advises',
+  async () => {
+    await begin();
+    await survivor.kill();
+    const other = assertDefined(lost[0], 'There are three nodes');
+    await ok(other, 'put', 'orders', 'missed');
+    // The command cannot see nodes that are down for the moment.
+    for (const node of lost) await node.kill();
+    expect((await recover('--yes')).code).toBe(0);
+    for (const node of lost) cluster.startNode(node);
+    await until(other, ['consume', 'orders'], /missed/);
+    cluster.startNode(survivor, { mayEnd: true });
+    expect((await survivor.ended()).code).toBe(1);
+    expect(survivor.readLog()).toMatch(/recovery is rejected.*--replace-disk/);
+    survivor.command = [...CURRENT, '--replace-disk'];
+    cluster.startNode(survivor);
+    await cluster.waitUntilReady();
+    await expectRecords(survivor, `${RECORDS}missed\n`);
   },
   TEST_MS_MAX,
 );

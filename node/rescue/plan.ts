@@ -34,7 +34,7 @@ export interface RecoveryPlan {
   readonly lastIndex: number;
   /** All other nodes. */
   readonly others: readonly NodeRecord[];
-  /** Those of them whose disks are retired. */
+  /** Those of them whose disks are retired, and may return as new ones (F6). */
   readonly fenced: readonly NodeRecord[];
   readonly partitions: readonly PartitionPlan[];
   readonly salvaged: readonly SalvagePlan[];

@@ -102,8 +102,11 @@ export class Rewrite {
     state.putDisk({ ...own, state: 'REGISTERED', bootEpoch: bootEpoch - 1 });
     state.putNode({ ...node, diskId });
     state.removeLeaving(nodeId);
+    state.awaitedNodes.delete(nodeId);
     for (const disk of [...state.disks.values()]) {
-      if (disk.diskId !== diskId && disk.state === 'REGISTERED') loseDisk(state, disk);
+      if (disk.diskId === diskId || disk.state !== 'REGISTERED') continue;
+      loseDisk(state, disk);
+      state.awaitedNodes.add(disk.nodeId);
     }
   }
 
@@ -127,15 +130,12 @@ export class Rewrite {
       segment,
       run: held.get(segment.segmentId) ?? noRun(segment),
     }));
-    const hasRecords = ({ run }: Kept): boolean => run.to > run.from;
-    const isAnyHere = found.some(hasRecords);
-    // The first one stays even without records, so that no committed offset is out of range.
-    const stays = (each: Kept): boolean => hasRecords(each) || (isAnyHere && each === found[0]);
-    for (const each of found) if (!stays(each)) this.#drop(each.segment);
-    const kept = found.filter(stays);
-    if (!isAnyHere) {
-      const segment = this.#open(at, offset(0));
-      kept.push({ segment, run: noRun(segment) });
+    const kept: Kept[] = [];
+    for (const each of found) {
+      // The first one stays even without records, so that no committed offset is out of range.
+      const before = each.run.to > each.run.from ? undefined : kept.pop();
+      if (before !== undefined) this.#drop(each.segment);
+      kept.push(before === undefined ? each : this.#standingFor(before, each.segment));
     }
     const unknownFrom = assertDefined(found.at(-1), 'A partition has a segment').run.to;
     const nextOffset = this.#chain(at, kept, unknownFrom);
@@ -146,6 +146,11 @@ export class Rewrite {
       unknownFrom,
       nextOffset,
     };
+  }
+
+  /** Retention must not pass a hole before it would have deleted the segments in it (F6). */
+  #standingFor({ segment, run }: Kept, { sealedAtMs }: SegmentRecord): Kept {
+    return { segment: { ...segment, sealedAtMs }, run };
   }
 
   /** Removes a segment without records here, and has its replica deleted if there is one. */
@@ -171,7 +176,7 @@ export class Rewrite {
         digest: run.digest,
         lossy: to > run.to ? { from: run.to, to } : null,
         sealedAtMs: segment.sealedAtMs ?? nowMs,
-        sizeBytes: run.to === segment.endOffset ? segment.sizeBytes : null,
+        sizeBytes: sizeOf({ segment, run }),
         isUnderReplicated: at.topic.replication.replicas > 1,
       });
       segments.push(segment.segmentId);
@@ -238,6 +243,12 @@ export class Rewrite {
   #onlyHere(): Pick<SegmentRecord, 'ensemble' | 'partialPlaces' | 'formerPlaces'> {
     return { ensemble: [this.#self], partialPlaces: [], formerPlaces: [] };
   }
+}
+
+/** An empty segment with a size holds a producer snapshot (ADR 0203), as the first one will. */
+function sizeOf({ segment, run }: Kept): number | null {
+  if (run.to === run.from) return 0;
+  return run.to === segment.endOffset ? segment.sizeBytes : null;
 }
 
 function noRun({ baseOffset }: SegmentRecord): Run {

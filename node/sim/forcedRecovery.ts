@@ -1,7 +1,8 @@
 /**
  * A run of its own (`--focus forcedRecovery`), because it loses acknowledged records on purpose.
- * All disks but one are lost under load, up to twice. The survivor may be stale or damaged, its
- * recovery is interrupted by power failures, and the lost disks return together (F1-F5).
+ * The cluster fails under load, up to twice, and is recovered from one disk. Of the others, some
+ * survive, some are replaced, and some return late. Disks may be stale or damaged, and the power
+ * fails during each step. Sometimes a node is first recovered beside a working quorum (F1-F7).
  */
 import { assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
@@ -13,7 +14,14 @@ import type { RecoveryOutcome } from '../rescue/recover.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { unsealedSegment, votersWanted } from '../state/queries.ts';
 import { checkCopiesWhole, firstNamedCopy } from './checkers/copiesWhole.ts';
-import { checkIdsUnused, checkKept, highestIds, recordsOn } from './checkers/survivor.ts';
+import {
+  checkIdsUnused,
+  checkKept,
+  checkNoneSkipped,
+  highestIds,
+  onlyAcknowledged,
+  recordsOn,
+} from './checkers/survivor.ts';
 import type { HeldRecord } from './checkers/survivor.ts';
 import type { ClientPort, SimPartition } from './clientPort.ts';
 import { batchSpots, rotBody } from './copyRot.ts';
@@ -28,8 +36,8 @@ import { metadataLeader } from './stage.ts';
 
 const WAIT_MS_MAX = 120_000;
 const RECORDS = 40;
-/** How long lost disks may try to return. */
-const RETURN_MS = 5000;
+/** Longer than a node waits for its own quorum, and well within the wait for its disk. */
+const MEETING_MS = 8000;
 const TOPICS = [
   { name: 'replicated', partitions: 2, replicas: 3, ackQuorum: 2 },
   { name: 'single', partitions: 2, replicas: 1, ackQuorum: 1 },
@@ -46,6 +54,7 @@ interface RecoveryWorld {
 export async function runForcedRecovery(world: RecoveryWorld): Promise<void> {
   const run = new RecoveryRun(world);
   for (const topic of TOPICS) await run.createTopic(topic);
+  if (chance(world.random, 0.3)) await run.mistake();
   for (let round = between(world.random, 1, 2); round > 0; round -= 1) await run.disaster();
 }
 
@@ -71,25 +80,61 @@ class RecoveryRun {
     await cluster.runUntil(() => isCreated, WAIT_MS_MAX);
   }
 
+  /** F4: the others keep serving, and the recovered node returns to them. Nothing is lost. */
+  async mistake(): Promise<void> {
+    const { cluster, random, history } = this.#world;
+    const recovered = pick(random, cluster.machines);
+    await this.#untilRestored();
+    await this.#write();
+    cluster.crash(recovered);
+    await cluster.run(MEETING_MS);
+    await this.#attempt(recovered, Infinity);
+    const working = cluster.machines.filter((machine) => machine !== recovered);
+    const { length: count } = working;
+    const nodes = new Set(working.map(({ node }) => node));
+    // Its second start reaches nobody, so only its disk can tell it to stop.
+    for (const isIsolated of [false, true]) {
+      if (isIsolated) cluster.network.isolate(recovered.address);
+      cluster.start(recovered);
+      await cluster.run(2 * MEETING_MS);
+      const left = working.filter(({ node, isServing }) => isServing && nodes.has(node));
+      if (left.length < count) throw new Violation('QuorumStays', 'a working node gave way');
+      if (recovered.isRunning) throw new Violation('OneCluster', 'a rejected node serves');
+    }
+    cluster.network.heal();
+    recovered.replaceDisk = true;
+    cluster.start(recovered);
+    await this.#untilRestored();
+    recovered.replaceDisk = false;
+    checkKept({ held: [], before: [], after: history.appends }, await this.#readAll(recovered));
+  }
+
   async disaster(): Promise<void> {
     const { cluster, random, history } = this.#world;
     const survivor = pick(random, cluster.machines);
-    const others = cluster.machines.filter((machine) => machine !== survivor);
     await this.#untilRestored();
     await this.#write();
     const earlier = survivor.disk.snapshotState();
     await this.#runUpToLoss(survivor);
     const ids = highestIds(cluster);
-    const held = this.#damage(survivor, recordsOn(survivor));
+    const { spared, late, wiped } = drawFates(cluster, survivor, random);
+    const held = [
+      ...this.#damage(survivor, recordsOn(survivor)),
+      // Of these, a seal may have cut off the rest.
+      ...[...spared, ...late].flatMap((machine) =>
+        onlyAcknowledged(this.#damage(machine, recordsOn(machine)), history),
+      ),
+    ];
     this.#disasterCount += 1;
     for (const machine of cluster.machines) cluster.crash(machine);
     cluster.network.heal();
     if (chance(random, 0.3)) putBackLog(survivor.disk, earlier);
     await this.#recover(survivor);
     checkIdsUnused(ids, metadataOn(survivor));
-    await this.#bringBack(others, survivor);
-    for (const machine of others) machine.disk.wipe();
-    for (const machine of cluster.machines) cluster.start(machine);
+    for (const machine of wiped) machine.disk.wipe();
+    await this.#gather(survivor, [...spared, ...wiped]);
+    for (const machine of late) cluster.start(machine);
+    await this.#untilInGeneration(late);
     await this.#untilRestored();
     const { length } = history.appends;
     await this.#write();
@@ -180,28 +225,30 @@ class RecoveryRun {
     }
   }
 
-  /** The lost disks must stop once they reach the survivor, and stay out when it is down. */
-  async #bringBack(others: readonly Machine[], survivor: Machine): Promise<void> {
+  /** F7: a reader that begins at once misses nothing that these disks bring. */
+  async #gather(survivor: Machine, machines: readonly Machine[]): Promise<void> {
     const { cluster, random } = this.#world;
-    const checkFenced = async (): Promise<void> => {
-      await cluster.run(RETURN_MS);
-      const serving = others.filter((machine) => machine.isRunning);
-      if (serving.some(({ parts }) => parts?.session.isFresh === true)) {
-        throw new Violation('OneCluster', 'lost disks work as a cluster after its recovery');
-      }
-      for (const machine of serving) cluster.kill(machine);
-    };
-    // Out of its reach, they elect a leader with a higher term first.
-    if (chance(random, 0.5)) cluster.network.isolate(survivor.address);
-    for (const machine of others) cluster.start(machine);
-    await cluster.run(RETURN_MS);
-    cluster.network.heal();
-    await cluster.run(RETURN_MS);
-    await checkFenced();
-    if (!survivor.isServing) throw new Violation('OneCluster', 'lost disks stopped the survivor');
-    cluster.crash(survivor);
-    for (const machine of others) cluster.start(machine);
-    await checkFenced();
+    for (const machine of machines) {
+      cluster.start(machine);
+      if (chance(random, 0.5)) continue;
+      machine.disk.failAfter(between(random, 1, 200));
+      cluster.scheduler.schedule(MEETING_MS, () => {
+        cluster.crash(machine);
+        machine.disk.heal();
+        cluster.start(machine);
+      });
+    }
+    const early = await this.#readAll(survivor);
+    await cluster.run(MEETING_MS);
+    await this.#untilInGeneration([survivor, ...machines]);
+    checkNoneSkipped(early, await this.#readAll(survivor));
+  }
+
+  async #untilInGeneration(machines: readonly Machine[]): Promise<void> {
+    const { cluster } = this.#world;
+    await cluster.runUntil(() => machines.every(({ isServing }) => isServing), WAIT_MS_MAX);
+    if (machines.every(({ parts }) => parts?.generation.number === this.#disasterCount)) return;
+    throw new Violation('OneCluster', 'a node serves in an earlier generation');
   }
 
   async #untilRestored(): Promise<void> {
@@ -263,11 +310,38 @@ class RecoveryRun {
           unsealedSegment(metadata, name, partition.partition)?.baseOffset ?? 0,
           ...ends,
         );
-        logs.push(await readAll({ ...this.#world, partition }, machine, { from, end }));
+        logs.push(
+          await readAll({ ...this.#world, partition }, machine, {
+            from,
+            end,
+            withinMs: WAIT_MS_MAX,
+          }),
+        );
       }
     }
     return logs;
   }
+}
+
+/**
+ * What becomes of the other disks. Those that are spared have no quorum among them. Those that
+ * return late may have one, but are fewer than half.
+ */
+function drawFates({ machines }: SimCluster, survivor: Machine, random: Random) {
+  const fates = { spared: [] as Machine[], late: [] as Machine[], wiped: [] as Machine[] };
+  const isQuorum = (some: readonly Machine[]): boolean =>
+    machines.some(({ parts }) => {
+      const { voters = [] } = parts?.raft.status().configuration ?? {};
+      const present = voters.filter(({ address }) => some.some((each) => each.address === address));
+      return 2 * present.length > voters.length;
+    });
+  for (const machine of machines.filter((each) => each !== survivor)) {
+    const mayBeLate = 2 * (fates.late.length + 1) < machines.length;
+    if (chance(random, 0.6) && !isQuorum([...fates.spared, machine])) fates.spared.push(machine);
+    else if (mayBeLate && chance(random, 0.6)) fates.late.push(machine);
+    else fates.wiped.push(machine);
+  }
+  return fates;
 }
 
 function metadataOn({ parts }: Machine): IndexedMetadata {

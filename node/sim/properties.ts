@@ -20,6 +20,8 @@ export const PROPERTIES = [
   'ElectionSafety',
   'OneCluster',
   'SurvivorKept',
+  'NoneSkipped',
+  'QuorumStays',
   'IdNeverReused',
   'KnownFormats',
   'RuinedDiskRefused',

@@ -65,12 +65,13 @@ export class SimReader {
 export async function readAll(
   options: ReaderOptions,
   machine: Machine,
-  { from: start = 0, end }: { readonly from?: number; readonly end: number },
+  range: { readonly from?: number; readonly end: number; readonly withinMs?: number },
 ): Promise<FinalLog> {
   const { partition, cluster, portOf } = options;
+  const { from: start = 0, end, withinMs = READ_ALL_MS_MAX } = range;
   const records: { offset: number; value: string }[] = [];
   let from = start;
-  const deadlineMs = cluster.scheduler.nowMs + READ_ALL_MS_MAX;
+  const deadlineMs = cluster.scheduler.nowMs + withinMs;
   while (from < end && cluster.scheduler.nowMs < deadlineMs) {
     const answer: { result: FetchedRecords | null; isThere: boolean } = {
       result: null,

@@ -149,7 +149,7 @@ export const SCENARIOS = {
    * that.
    */
   beginByOperator: () => null,
-  /** All disks but one are lost. It is a run of its own (forcedRecovery.ts). */
+  /** The cluster is recovered from one disk. It is a run of its own (forcedRecovery.ts). */
   forcedRecovery: () => null,
   /**
    * Connections of clients break, because of what `--focus` adds to the plan. There are no faults

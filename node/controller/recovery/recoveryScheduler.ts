@@ -17,6 +17,7 @@ import type { Recovery } from './recovery.ts';
 import type { UncleanEnd } from './recovery.ts';
 import type { Sessions } from '../liveness/sessions.ts';
 import type { MetadataService } from '../../metadata/types.ts';
+import { AwaitedNodes } from './awaitedNodes.ts';
 
 /** Recoveries under way at once. */
 export const RECOVERY_COUNT_MAX = 64;
@@ -45,10 +46,12 @@ export class RecoveryScheduler {
   readonly #retries = new Map<SegmentId, Retry>();
   /** The disk and boot of each node whose segments have been checked. */
   readonly #checkedBoots = new Map<number, string>();
+  readonly #awaited: AwaitedNodes;
   #isLeader = false;
 
   constructor(options: RecoverySchedulerOptions) {
     this.#options = options;
+    this.#awaited = new AwaitedNodes(options);
   }
 
   get isBusy(): boolean {
@@ -58,6 +61,7 @@ export class RecoveryScheduler {
   /** Starts afresh when this node becomes the metadata leader. */
   begin(): void {
     this.#isLeader = true;
+    this.#awaited.begin();
     this.#checkedBoots.clear();
     this.#retries.clear();
     this.#waiting.clear();
@@ -70,6 +74,7 @@ export class RecoveryScheduler {
   /** Starts the recoveries and retries that are due. */
   pass(nowMs: number): void {
     const { metadata } = this.#options.metadata;
+    this.#awaited.pass();
     // A replaced disk begins with boot 1 again, so the boot number alone is not enough.
     const bootOf = (node: NodeRecord): string =>
       `${node.diskId}/${metadata.disks.get(node.diskId)?.bootEpoch ?? 0}`;
@@ -95,6 +100,10 @@ export class RecoveryScheduler {
     const retry = this.#retries.get(segmentId);
     if (retry !== undefined && this.#options.clock.monotonicMs() < retry.notBeforeMs) return;
     if (this.#recovering.has(segmentId)) return;
+    if (this.#awaited.holdsBack(segment)) {
+      this.#retries.set(segmentId, { notBeforeMs: 0, delayMs: RETRY_MS_MIN });
+      return;
+    }
     if (this.#recovering.size >= RECOVERY_COUNT_MAX) {
       // Remembered, because segments of an earlier boot are looked for only once.
       if (isOfEarlierBoot(this.#options.metadata.metadata, segment)) this.#waiting.add(segmentId);

@@ -80,6 +80,8 @@ export class LogReader {
     const segment = segmentContaining(metadata, name, from);
     if (segment === undefined) return { type: 'Removed', logStartOffset };
     if (segment.endOffset !== null && from >= segment.endOffset) {
+      // F7: a disk that is about to return may have these records.
+      if (metadata.awaitedNodes.size > 0) return { type: 'Elsewhere', segment };
       return { type: 'Skip', to: offset(Math.max(from, nextBaseOffset(segment))) };
     }
     return this.#readSegment(segment, from, { maxBytes, buffers });

@@ -85,6 +85,7 @@ export class Repair {
   #lastSynced: Promise<void> = Promise.resolve();
   #isStarted = false;
   #isStopped = false;
+  #isHeld = false;
 
   constructor(options: RepairOptions) {
     this.#options = options;
@@ -139,6 +140,12 @@ export class Repair {
     this.#next();
   }
 
+  /** Begins no repair while held. A repair discards what a replica has beyond the sealed end. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.#next();
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#queue.clear();
@@ -190,6 +197,7 @@ export class Repair {
   }
 
   #next(): void {
+    if (this.#isHeld) return;
     for (const segmentId of this.#queue) {
       if (this.#isStopped || this.#running.size >= REPAIR_COUNT_MAX) return;
       // It is checked again when the present attempt ends.

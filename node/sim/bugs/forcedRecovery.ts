@@ -128,18 +128,50 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'FenceForgotten',
+    name: 'QuorumGivesWay',
     focus: 'forcedRecovery',
     rule: 'F4',
-    what: 'a disk does not record that it has met a later generation',
+    what: 'nodes with a working quorum join a recovered node',
+    foundBy: ['QuorumStays'],
+    seeds: 40,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/peers/rivalry.ts',
+        find: "if (own.hasQuorum) return peer.hasMostNodes ? 'Split' : 'Stay';",
+        replace: "if (own.hasQuorum) return 'Join';",
+      },
+    ],
+  },
+  {
+    name: 'RejectionForgotten',
+    focus: 'forcedRecovery',
+    rule: 'F4',
+    what: 'a disk does not record that a working quorum has rejected it',
     foundBy: ['OneCluster'],
     seeds: 40,
     knownSeed: 1,
     changes: [
       {
         file: 'node/start/diskGeneration.ts',
-        find: "mark(this.#world.disk, 'superseded', later);",
+        find: "mark(this.#world.disk, 'rejected', this.#name);",
         replace: '',
+      },
+    ],
+  },
+  {
+    name: 'LostDisksElect',
+    focus: 'forcedRecovery',
+    rule: 'F4',
+    what: 'lost disks that return together get the time to elect a leader',
+    foundBy: ['OneCluster'],
+    seeds: 40,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/peers/rivalry.ts',
+        find: 'isReplaced || own.hasWaited',
+        replace: 'own.hasWaited',
       },
     ],
   },
@@ -153,6 +185,54 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       { file: 'node/rescue/recover.ts', find: "mark(disk, 'recovering', next);", replace: '' },
+    ],
+  },
+  {
+    name: 'ReturningDiskOffersNothing',
+    focus: 'forcedRecovery',
+    rule: 'F6',
+    what: 'a surviving disk joins like an empty one',
+    foundBy: ['SurvivorKept', 'AcknowledgedNotLost'],
+    seeds: 40,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/start/replicaRestore.ts',
+        find: 'if (offers.length === 0) return;',
+        replace: 'if (offers.length >= 0) return;',
+      },
+    ],
+  },
+  {
+    name: 'ReturningDiskDropsStrays',
+    focus: 'forcedRecovery',
+    rule: 'F6',
+    what: 'a surviving disk deletes the records that fit no hole',
+    foundBy: ['SurvivorKept'],
+    seeds: 40,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/start/replicaRestore.ts',
+        find: 'if (this.#isMissing(each)) await',
+        replace: 'if (false) await',
+      },
+    ],
+  },
+  {
+    name: 'ReaderPassesOpenHole',
+    focus: 'forcedRecovery',
+    rule: 'F7',
+    what: 'readers skip a hole while disks are still awaited',
+    foundBy: ['NoneSkipped'],
+    seeds: 40,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/log/read/logReader.ts',
+        find: 'metadata.awaitedNodes.size > 0',
+        replace: 'false',
+      },
     ],
   },
 ];

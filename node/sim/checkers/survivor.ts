@@ -1,10 +1,10 @@
-/** F1, F2: a forced recovery keeps what the survivor held, and reuses no id and no offset. */
+/** F1, F2, F6, F7: a forced recovery keeps what the survivors held, and reuses no id and no offset. */
 import { assertDefined } from '../../../base/assert.ts';
 import { MIB, offset } from '../../../base/units.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { Metadata } from '../../state/types.ts';
 import { Violation } from '../history.ts';
-import type { AppendOperation, FinalLog } from '../history.ts';
+import type { AppendOperation, FinalLog, History } from '../history.ts';
 import { recordsFrom } from '../serverPort.ts';
 import type { Machine, SimCluster } from '../simCluster.ts';
 
@@ -33,6 +33,24 @@ export function recordsOn(machine: Machine): HeldRecord[] {
     }
   }
   return held;
+}
+
+/** Returns the records that their producers were told are stored. */
+export function onlyAcknowledged(held: readonly HeldRecord[], history: History): HeldRecord[] {
+  const known = new Set(history.acknowledged().map((each) => `${each.offset ?? ''} ${each.value}`));
+  return held.filter((each) => known.has(`${each.offset} ${each.value}`));
+}
+
+/** Compares two reads with no write in between. @throws {Violation} NoneSkipped */
+export function checkNoneSkipped(early: readonly FinalLog[], later: readonly FinalLog[]): void {
+  for (const { topic, records } of early) {
+    const read = new Set(records.map((record) => record.offset));
+    const all = later.find((log) => log.topic === topic)?.records ?? [];
+    const skipped = all.find((record) => !read.has(record.offset));
+    if (skipped !== undefined && !topic.startsWith('lost-and-found')) {
+      throw new Violation('NoneSkipped', `a reader passed ${skipped.value} before it was restored`);
+    }
+  }
 }
 
 /** Returns how far any node has counted. */
