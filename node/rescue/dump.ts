@@ -52,7 +52,10 @@ export function* dumpBatches(
     .map((replica) => sourceOf(state, replica))
     .filter(({ topic }) => topics.length === 0 || topics.includes(topic))
     .sort(
-      (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
+      (a, b) =>
+        Number(a.topic > b.topic) - Number(a.topic < b.topic) ||
+        a.partition - b.partition ||
+        a.from - b.from,
     );
   const missing = topics.find(
     (name) => !state.topics.has(name) && !sources.some(({ topic }) => topic === name),

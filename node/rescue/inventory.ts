@@ -1,6 +1,7 @@
 /** What a surviving disk holds, checked batch by batch and compared with its metadata. */
 import type { Clock } from '../../base/clock.ts';
 import type { SegmentId } from '../../base/units.ts';
+import { isListed } from '../state/mutableMetadata.ts';
 import type { Metadata, SegmentRecord } from '../state/types.ts';
 import type { Replica } from '../storage/types.ts';
 import { intactRuns } from './intactRecords.ts';
@@ -30,11 +31,12 @@ export function segmentOf(metadata: Metadata, replica: Replica): SegmentRecord |
   return segment?.token === replica.token ? segment : null;
 }
 
-/** Whether the metadata has ordered or completed the deletion of a replica's segment. */
+/** Whether a replica's segment is deleted, or is the unfinished output of a rewrite. */
 export function isDeleted(metadata: Metadata, replica: Replica): boolean {
   const { segmentId } = replica;
   if (!metadata.segments.has(segmentId)) return segmentId < metadata.nextSegmentId;
-  return segmentOf(metadata, replica)?.state === 'DELETED';
+  const segment = segmentOf(metadata, replica);
+  return segment !== null && !isListed(segment);
 }
 
 /** Reads all replicas. What lies beyond a sealed end was never acknowledged there (S1). */

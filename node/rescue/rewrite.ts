@@ -16,7 +16,7 @@ import { loseDisk } from '../state/handlers/markDiskLost.ts';
 import { openSegment } from '../state/handlers/openPlan.ts';
 import { MAX_PARTITIONS_PER_TOPIC } from '../state/limits.ts';
 import type { MutableMetadata, MutableTopic } from '../state/mutableMetadata.ts';
-import { defaultReplication, segmentAt } from '../state/queries.ts';
+import { defaultReplication, segmentAt, stagedSegments } from '../state/queries.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { emptyDigest, formatDigest } from '../storage/digest.ts';
 import type { DiskIdentity } from '../storage/types.ts';
@@ -66,6 +66,7 @@ export class Rewrite {
   run(): Pick<RecoveryPlan, 'partitions' | 'salvaged'> {
     this.#skipIds();
     this.#keepOnlySurvivor();
+    for (const staged of stagedSegments(this.#state)) tombstone(this.#state, staged);
     const topics = [...this.#state.topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
     const partitions = topics.flatMap((topic) =>
       topic.partitions.map((_, partition) => this.#rebuild({ topic, partition })),
@@ -220,7 +221,8 @@ export class Rewrite {
       return segment;
     }
     this.#state.removeSegment(segment.segmentId);
-    return { ...segment, segmentId: replica.segmentId, token: replica.token };
+    const { segmentId: id, token } = replica;
+    return { ...segment, segmentId: id, originId: id, token };
   }
 
   #open(at: Partition, baseOffset: Offset): SegmentRecord {

@@ -19,7 +19,7 @@ import type { Command, ReplicaOffer } from '../state/commands.ts';
 import { HOLES_LEVEL } from '../state/featureLevel.ts';
 import { isExpired } from '../state/handlers/restoreReplicas.ts';
 import { placesOf } from '../state/mutableMetadata.ts';
-import { segmentWithToken } from '../state/queries.ts';
+import { isUnsealed, segmentWithToken } from '../state/queries.ts';
 import type { Metadata, SegmentRecord } from '../state/types.ts';
 import type { Replica } from '../storage/types.ts';
 import type { NodeParts } from './nodeParts.ts';
@@ -151,7 +151,7 @@ class ReplicaRestore {
     const { host, self } = this.#parts;
     const segment = segmentOf(this.#metadata, replica);
     const isNamed = segment !== null && placesOf(segment).some((p) => p.diskId === self.diskId);
-    if (segment?.endOffset === null && !isNamed) return;
+    if (segment !== null && isUnsealed(segment) && !isNamed) return;
     if (!isNamed) host.delete(replica.segmentId);
     else if (replica.producerSnapshot.length === 0 && isOnlyReplica(segment, self.diskId)) {
       // The partition's next leader may have to start from it (ADR 0111).
@@ -194,8 +194,8 @@ function isOnlyReplica({ ensemble }: SegmentRecord, diskId: string): boolean {
 
 function offerInPlace({ replica, run, former }: Found): ReplicaOffer {
   if (former === null) return { ...run, token: replica.token, origin: null };
-  const { segmentId, topic, topicId, partition, openedAtMs, sealedAtMs } = former;
-  const origin = { segmentId, topic, topicId, partition, openedAtMs, sealedAtMs };
+  const { segmentId, originId, topic, topicId, partition, openedAtMs, sealedAtMs } = former;
+  const origin = { segmentId, originId, topic, topicId, partition, openedAtMs, sealedAtMs };
   return { ...run, token: replica.token, origin };
 }
 

@@ -423,6 +423,7 @@ export interface ReplicaOffer {
 /** A segment, as an earlier generation of the cluster knew it. */
 export interface OfferOrigin {
   readonly segmentId: SegmentId;
+  readonly originId: SegmentId;
   readonly topic: string;
   readonly topicId: number;
   readonly partition: number;

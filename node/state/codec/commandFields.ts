@@ -61,6 +61,7 @@ const REPLICA_OFFER = struct({
   origin: nullable(
     struct({
       segmentId: SEGMENT_ID,
+      originId: SEGMENT_ID,
       topic: text,
       topicId: u64,
       partition: u32,

@@ -13,12 +13,15 @@ import { placesOf } from '../mutableMetadata.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import {
   defaultReplication,
+  isRewritten,
   segmentContaining,
   segmentWithToken,
+  stagedSegments,
   successorOf,
 } from '../queries.ts';
 import { done, refuse } from '../result.ts';
 import type { LossyRange, Metadata, ReplicaPlace, SegmentRecord } from '../types.ts';
+import { tombstone } from './deletion.ts';
 import { isDigest, isIdentifier } from './names.ts';
 import { openSegment } from './openPlan.ts';
 import { checkRegistered, includesPlace, placesWithout } from './places.ts';
@@ -56,10 +59,12 @@ export function restoreReplicas(
   return done();
 }
 
-/** Whether retention or a user has deleted the offsets of an offer. */
-export function isExpired({ topics }: Metadata, { origin, to }: ReplicaOffer): boolean {
-  const topic = topics.get(origin?.topic ?? '');
+/** Whether the offsets of an offer have been deleted, or compacted into another segment. */
+export function isExpired(metadata: Metadata, { origin, from, to }: ReplicaOffer): boolean {
+  const topic = metadata.topics.get(origin?.topic ?? '');
   if (origin === null || topic?.topicId !== origin.topicId) return false;
+  const holder = segmentContaining(metadata, origin, from);
+  if (holder !== undefined && isRewritten(holder) && to <= (holder.endOffset ?? 0)) return true;
   return to <= (topic.partitions[origin.partition]?.logStartOffset ?? 0);
 }
 
@@ -67,7 +72,7 @@ export function isExpired({ topics }: Metadata, { origin, to }: ReplicaOffer): b
 function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore): void {
   const { offer, place } = restore;
   const { lossy, ensemble, partialPlaces } = segment;
-  if (offer.from !== segment.baseOffset) return;
+  if (offer.from !== segment.baseOffset || segment.state === 'STAGED') return;
   if (segment.state !== 'SEALED') {
     // Its only member was this very disk, under its former id.
     const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
@@ -81,6 +86,7 @@ function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore)
       partialPlaces: [],
     });
   } else if (lossy !== null && lossy.from < offer.to && offer.to <= lossy.to) {
+    abortRewrites(state, segment);
     // The others complete their replicas, as after a recovery (S2).
     const others = placesWithout([...ensemble, ...partialPlaces], [place]);
     replace(state, {
@@ -106,23 +112,25 @@ function holeAround(state: MutableMetadata, origin: OfferOrigin, { from, to }: R
 /** Whether a segment can have its old id again, behind `before`. */
 function mayKeepId(
   state: MutableMetadata,
-  { segmentId, token }: Pick<SegmentRecord, 'segmentId' | 'token'>,
+  { segmentId, originId, token }: Pick<SegmentRecord, 'segmentId' | 'originId' | 'token'>,
   before: SegmentRecord,
 ): boolean {
   // The recovery may have ordered the deletion of an empty replica of it.
   if (state.segments.get(segmentId) !== segmentWithToken(state, token)) return false;
-  return before.segmentId < segmentId && segmentId < (successorOf(state, before)?.segmentId ?? 0);
+  if (segmentId >= state.nextSegmentId) return false;
+  return before.originId < originId && originId < (successorOf(state, before)?.originId ?? 0);
 }
 
 /** Puts a segment into the hole that its offsets are in, if there is one. */
 function putBack(state: MutableMetadata, origin: OfferOrigin, restore: Restore): void {
   const { offer, place, nowMs } = restore;
-  const { segmentId } = origin;
+  const { segmentId, originId } = origin;
   const found = holeAround(state, origin, offer);
   if (found === null || isExpired(state, offer)) return;
   const { before, hole } = found;
-  if (!mayKeepId(state, { segmentId, token: offer.token }, before)) return;
+  if (!mayKeepId(state, { ...origin, token: offer.token }, before)) return;
   const deleted = state.segments.get(segmentId);
+  abortRewrites(state, before);
   const { segments } = state.partitionOf(before);
   segments.splice(segments.indexOf(before.segmentId) + 1, 0, segmentId);
   replace(state, { ...before, lossy: holeOf(hole.from, offer.from) });
@@ -130,6 +138,7 @@ function putBack(state: MutableMetadata, origin: OfferOrigin, restore: Restore):
     ...before,
     ...restored(state, before, { ...restore, holeEnd: hole.to }),
     segmentId,
+    originId,
     token: offer.token,
     baseOffset: offer.from,
     epoch: 1,
@@ -200,6 +209,13 @@ function lostAndFound(state: MutableMetadata, nowMs: number): MutableTopic {
     state.nextTopicId += 1;
     const replication = defaultReplication(state);
     return { name, topicId, replication, createdAtMs: nowMs, settings: {}, partitions: [] };
+  }
+}
+
+/** A rewrite in progress has read the partition without these records. */
+function abortRewrites(state: MutableMetadata, { topicId, partition }: SegmentRecord): void {
+  for (const staged of stagedSegments(state)) {
+    if (staged.topicId === topicId && staged.partition === partition) tombstone(state, staged);
   }
 }
 

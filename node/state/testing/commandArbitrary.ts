@@ -205,7 +205,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
         origin: fc.option(
           fc.record({
             ...{ segmentId: aSegment, topic: text, topicId: u64, partition: u32 },
-            ...{ openedAtMs: u64, sealedAtMs: fc.option(u64) },
+            ...{ originId: aSegment, openedAtMs: u64, sealedAtMs: fc.option(u64) },
           }),
         ),
         ...{ from: anOffset, to: anOffset, digest: hex(16) },
