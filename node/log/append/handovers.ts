@@ -44,6 +44,7 @@ interface Lane {
   readonly connection: ProducerConnection;
   /** As of its last batch. */
   tenure: Tenure | null;
+  readMs: number;
   pendingCount: number;
   /** What its batches wait for. */
   gate: Promise<void> | null;
@@ -100,6 +101,7 @@ export class Handovers {
     const lane = inflow.lanes.get(passage.connection) ?? newLane(inflow, passage.connection);
     // A client that sent its batch before the change has not followed it.
     if (passage.readMs >= tenure.sinceMs) this.#closeGate(lane, tenure, passage);
+    lane.readMs = passage.readMs;
     const append = (batches: Uint8Array): Promise<Result> => {
       const appended = passage.append(batches);
       inflow.queued = both(inflow.queued, appended.then(ignore, ignore));
@@ -125,11 +127,17 @@ export class Handovers {
   }
 
   /** Makes a lane wait if its client may have come from another node. */
-  #closeGate(lane: Lane, tenure: Tenure, { topic, partition }: PartitionName): void {
+  #closeGate(
+    lane: Lane,
+    tenure: Tenure,
+    { topic, partition, readMs }: PartitionName & Origin,
+  ): void {
     const { self, session } = this.#context.parts;
     const { leader } = tenure;
     const isHandover = leader === self.nodeId;
-    const isSettled = isHandover ? lane.tenure === tenure : lane.pendingCount > 0;
+    // A client that keeps writing here has not been away, whatever has changed meanwhile.
+    const isSettled =
+      readMs - lane.readMs < DISAGREEMENT_MS_MAX || (isHandover && lane.tenure === tenure);
     lane.tenure = tenure;
     if (isSettled || leader === null) return;
     const flushes = (isHandover ? this.#history.formersOf(tenure) : [leader])
@@ -216,7 +224,7 @@ function newInflow(): Inflow {
 }
 
 function newLane({ lanes }: Inflow, connection: ProducerConnection): Lane {
-  const lane = { connection, tenure: null, pendingCount: 0, gate: null };
+  const lane = { connection, tenure: null, readMs: -Infinity, pendingCount: 0, gate: null };
   lanes.set(connection, lane);
   return lane;
 }
