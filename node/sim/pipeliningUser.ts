@@ -5,6 +5,7 @@ import {
   checkAppendOrder,
   checkHandoverUnnoticed,
   checkLeaderKept,
+  checkNeverOffline,
 } from './checkers/appendOrder.ts';
 import { DRAIN_MS_MIN } from './handoverScenarios.ts';
 import { History, Violation } from './history.ts';
@@ -72,7 +73,9 @@ export class PipeliningUser {
     if (sent.length === 0) return;
     const log = await this.#read();
     checkAppendOrder(sent, log);
-    if (!this.#options.plan.scenarios.includes('plannedHandover')) return;
+    const { scenarios } = this.#options.plan;
+    if (scenarios.includes('starvedLeader')) checkNeverOffline(sent);
+    if (!scenarios.includes('plannedHandover')) return;
     const named = this.#producers.flatMap((each) => each.named);
     checkLeaderKept(named, this.#undrainedMs);
     for (const producer of this.#producers) checkHandoverUnnoticed(producer.sent, log);

@@ -1,4 +1,4 @@
-/** Planted bugs in the order of appends (O1-O7). */
+/** Planted bugs in the order of appends (O1-O8). */
 import type { PlantedBug } from './types.ts';
 
 const RECEIVER = 'node/log/append/runReceiver.ts';
@@ -48,7 +48,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     name: 'UnknownOutcomeResent',
     rule: 'O3',
     what: 'a batch without a producer id goes to the next leader although the last may have stored it',
-    knownSeed: 17,
+    knownSeed: 10,
     changes: [
       {
         file: SENDER,
@@ -128,5 +128,20 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     foundBy: ['HandoverUnnoticed'],
     focus: 'plannedHandover',
     seeds: 30,
+  },
+  {
+    name: 'FailoverIsOutage',
+    rule: 'O8',
+    what: 'a partition counts as offline while its segment is recovered without one replica',
+    changes: [
+      {
+        file: 'node/log/outage.ts',
+        find: 'evidenceNeeded(segment)',
+        replace: 'segment.ensemble.length',
+      },
+    ],
+    foundBy: ['AppendOrder'],
+    focus: 'starvedLeader',
+    seeds: 60,
   },
 ];

@@ -1,4 +1,4 @@
-/** AppendOrder and HandoverUnnoticed: what a producer without idempotence can rely on (O1-O7). */
+/** AppendOrder and HandoverUnnoticed: what a producer without idempotence can rely on (O1-O8). */
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { Violation } from '../history.ts';
 
@@ -57,10 +57,21 @@ function responseProblem({ response, acks }: PipelinedBatch, offset: number): st
     return mayBeLost || offset === baseOffset ? null : `is not at its offset ${baseOffset}`;
   }
   if (offset >= 0) return `is stored, but got error ${errorCode}`;
-  if (LACKS_REPLICAS.test(errorMessage ?? '')) return null;
+  if (lacksReplicas(errorMessage)) return null;
   const isEarly =
     errorCode === KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER && afterMs < PIPELINED_TIMEOUT_MS;
   return isEarly ? 'is rejected before its timeout, so a retry would reorder it' : null;
+}
+
+function lacksReplicas(errorMessage: string | null | undefined): boolean {
+  return LACKS_REPLICAS.test(errorMessage ?? '');
+}
+
+/** O8: while only one node at a time is away, no partition is reported as offline. */
+export function checkNeverOffline(sent: readonly PipelinedBatch[]): void {
+  const batch = sent.find(({ response }) => lacksReplicas(response?.errorMessage));
+  if (batch === undefined) return;
+  throw new Violation('AppendOrder', `batch ${batch.value} is rejected in an ordinary failover`);
 }
 
 /** With planned handovers only: no error, and the log has all of a producer's batches in order. */
