@@ -6,6 +6,7 @@ import type { Offset } from '../../base/units.ts';
 import { baseOffsetOf, nextOffsetOf, splitBatches } from '../../protocol/recordBatch.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import type { Replica, StorageEngine } from '../storage/types.ts';
+import { formerMetadata } from './formerDisk.ts';
 import { intactSlices } from './intactRecords.ts';
 import type { OffsetRange } from './intactRecords.ts';
 import { isDeleted, segmentOf } from './inventory.ts';
@@ -76,7 +77,8 @@ export function* dumpBatches(
 
 function metadataOrNone(disk: Disk, { onDamage }: DumpOptions): MutableMetadata {
   try {
-    return readMetadata(disk).state;
+    // A disk that is joining another generation has not offered its replicas to that one yet.
+    return formerMetadata(disk)[0] ?? readMetadata(disk).state;
   } catch (error) {
     if (!isWalrusError(error, 'CORRUPT_SEGMENT', 'MALFORMED', 'DISK_FAILED')) throw error;
     onDamage(`Topic names are unknown, because the metadata is unreadable: ${error.message}`);

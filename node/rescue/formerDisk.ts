@@ -7,7 +7,7 @@ import type { Disk } from '../../base/disk.ts';
 import type { Random } from '../../base/random.ts';
 import { generationNumber } from '../peers/generation.ts';
 import { decodeSnapshot, encodeSnapshot } from '../state/codec/snapshotCodec.ts';
-import type { Metadata } from '../state/types.ts';
+import type { MutableMetadata } from '../state/mutableMetadata.ts';
 import { renewIdentity } from '../storage/formatDisk.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 import { RAFT_DIRECTORY, isMarker, ownGeneration } from './markers.ts';
@@ -59,7 +59,7 @@ function paths(disk: Disk): string[] {
  * The metadata of the generations whose replicas are not restored yet, the latest first.
  * @throws {WalrusError} MALFORMED, DISK_FAILED
  */
-export function formerMetadata(disk: Disk): Metadata[] {
+export function formerMetadata(disk: Disk): MutableMetadata[] {
   return paths(disk).map((path) => {
     const file = disk.open(path);
     try {

@@ -5,6 +5,10 @@ import { baseOffsetOf, recordsCountOf, splitBatches } from '../../protocol/recor
 import { ARRIVAL_MS_MAX } from '../controller/recovery/awaitedNodes.ts';
 import { KafkaCluster, TOPIC } from '../frontends/testing/kafkaCluster.ts';
 import type { Machine } from '../sim/simCluster.ts';
+import { ManualClock } from '../../base/testing/manualClock.ts';
+import { openStorage } from '../storage/engine.ts';
+import { dumpBatches } from './dump.ts';
+import { OverlayDisk } from './overlayDisk.ts';
 
 jest.setTimeout(60_000);
 
@@ -84,6 +88,31 @@ test('survivors that start late still fill the holes', async () => {
   expect((await read(stage, survivor)).length).toBeLessThan(RECORDS);
   await stage.produce(2000, survivor);
   for (const machine of spared) cluster.start(machine);
+  await expectWhole(stage, survivor);
+});
+
+test('a disk that turns up after its node has got an empty one is exported, or replaces it', async () => {
+  const { stage, cluster, survivor, lost, spared, start, recover } = await disaster();
+  for (const machine of spared) cluster.crash(machine);
+  const found = spared.map(({ disk }) => disk.snapshotState());
+  for (const { disk } of spared) disk.wipe();
+  await recover();
+  await start([survivor]);
+  await start([...lost, ...spared]);
+  for (const [at, machine] of spared.entries()) {
+    await cluster.run(30_000);
+    cluster.crash(machine);
+    machine.disk.restoreState(found[at]!);
+    cluster.start(machine);
+    await cluster.runUntil(() => machine.failure !== null, WITHIN_MS);
+    expect(machine.failure?.message).toContain('--replace-disk');
+    const world = { disk: new OverlayDisk(machine.disk), clock: new ManualClock() };
+    const storage = openStorage({ ...world, random: cluster.random, sync: 'none' });
+    const batches = dumpBatches(world.disk, storage, { topics: [], onDamage: () => undefined });
+    expect(new Set([...batches].map(({ topic }) => topic))).toEqual(new Set([TOPIC]));
+    machine.replaceDisk = true;
+    await start([machine]);
+  }
   await expectWhole(stage, survivor);
 });
 

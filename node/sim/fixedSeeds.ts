@@ -85,6 +85,7 @@ export const FIXED_SEEDS: readonly FixedSeed[] = [
     reason: 'a commit that reached the metadata leader twice put a group back behind its newer one',
   },
   { seed: 1, focus: 'forcedRecovery', reason: 'a cluster is recovered from its last disk' },
+  { seed: 3, focus: 'forcedRecovery', reason: 'a quorum rejects a recovery; old disks return' },
   {
     seed: 1195169,
     reason: 'a node that did not know the topic yet rejected a batch, and stored the later ones',

@@ -8,6 +8,7 @@ import { assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { between, chance, pick } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
+import { ARRIVAL_MS_MAX } from '../controller/recovery/awaitedNodes.ts';
 import { RAFT_DIRECTORY } from '../rescue/markers.ts';
 import { recoverCluster } from '../rescue/recover.ts';
 import type { RecoveryOutcome } from '../rescue/recover.ts';
@@ -18,6 +19,7 @@ import {
   checkIdsUnused,
   checkKept,
   checkNoneSkipped,
+  checkOffsetsUnused,
   highestIds,
   onlyAcknowledged,
   recordsOn,
@@ -35,6 +37,8 @@ import { SimClock, SimProcess } from './simProcess.ts';
 import { metadataLeader } from './stage.ts';
 
 const WAIT_MS_MAX = 120_000;
+/** Longer than the wait for disks that do not return. */
+const READ_MS_MAX = 2 * ARRIVAL_MS_MAX;
 const RECORDS = 40;
 /** Longer than a node waits for its own quorum, and well within the wait for its disk. */
 const MEETING_MS = 8000;
@@ -131,6 +135,7 @@ class RecoveryRun {
     if (chance(random, 0.3)) putBackLog(survivor.disk, earlier);
     await this.#recover(survivor);
     checkIdsUnused(ids, metadataOn(survivor));
+    checkOffsetsUnused(history, metadataOn(survivor));
     for (const machine of wiped) machine.disk.wipe();
     await this.#gather(survivor, [...spared, ...wiped]);
     for (const machine of late) cluster.start(machine);
@@ -310,13 +315,12 @@ class RecoveryRun {
           unsealedSegment(metadata, name, partition.partition)?.baseOffset ?? 0,
           ...ends,
         );
-        logs.push(
-          await readAll({ ...this.#world, partition }, machine, {
-            from,
-            end,
-            withinMs: WAIT_MS_MAX,
-          }),
-        );
+        const { cluster } = this.#world;
+        const deadlineMs = cluster.scheduler.nowMs + READ_MS_MAX;
+        const range = { from, end, withinMs: READ_MS_MAX };
+        logs.push(await readAll({ ...this.#world, partition }, machine, range));
+        if (cluster.scheduler.nowMs < deadlineMs) continue;
+        throw new Violation('Progress', `${partition.log} cannot be read to its end`);
       }
     }
     return logs;
@@ -335,7 +339,12 @@ function drawFates({ machines }: SimCluster, survivor: Machine, random: Random) 
       const present = voters.filter(({ address }) => some.some((each) => each.address === address));
       return 2 * present.length > voters.length;
     });
-  for (const machine of machines.filter((each) => each !== survivor)) {
+  const others = machines.filter((each) => each !== survivor);
+  // Two of three voters are a quorum, but not half of five nodes.
+  const pairs = others.flatMap((a, at) => others.slice(at + 1).map((b) => [a, b]));
+  const quorum = machines.length > 4 && chance(random, 0.7) ? pairs.find(isQuorum) : undefined;
+  fates.late.push(...(quorum ?? []));
+  for (const machine of others.filter((each) => !fates.late.includes(each))) {
     const mayBeLate = 2 * (fates.late.length + 1) < machines.length;
     if (chance(random, 0.6) && !isQuorum([...fates.spared, machine])) fates.spared.push(machine);
     else if (mayBeLate && chance(random, 0.6)) fates.late.push(machine);

@@ -37,7 +37,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery skips no topic ids',
     foundBy: ['IdNeverReused'],
     seeds: 40,
-    knownSeed: 5,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/rescue/rewrite.ts',
@@ -53,7 +53,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery skips no producer ids',
     foundBy: ['IdNeverReused'],
     seeds: 40,
-    knownSeed: 3,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/rescue/rewrite.ts',
@@ -68,8 +68,8 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     rule: 'F2',
     what: 'a forced recovery ignores segments that are newer than its metadata',
     foundBy: ['SurvivorKept'],
-    seeds: 40,
-    knownSeed: 3,
+    seeds: 100,
+    knownSeed: 12,
     changes: [
       {
         file: 'node/rescue/inventory.ts',
@@ -85,7 +85,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery drops the intact records behind damage',
     foundBy: ['SurvivorKept'],
     seeds: 40,
-    knownSeed: 4,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/rescue/intactRecords.ts',
@@ -101,7 +101,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a recovered segment keeps an end that no replica reaches',
     foundBy: ['Progress'],
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/rescue/rewrite.ts',
@@ -118,7 +118,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'recovered nodes talk to those of the earlier generation',
     foundBy: ['OneCluster'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/walrusNode.ts',
@@ -134,8 +134,13 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'nodes with a working quorum join a recovered node',
     foundBy: ['QuorumStays'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 3,
     changes: [
+      {
+        file: 'node/start/generationWatch.ts',
+        find: "standing === null && own.phase !== 'Empty'",
+        replace: 'false',
+      },
       {
         file: 'node/peers/rivalry.ts',
         find: "if (own.hasQuorum) return peer.hasMostNodes ? 'Split' : 'Stay';",
@@ -150,7 +155,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a disk does not record that a working quorum has rejected it',
     foundBy: ['OneCluster'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/start/diskGeneration.ts',
@@ -166,7 +171,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'lost disks that return together get the time to elect a leader',
     foundBy: ['OneCluster'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/peers/rivalry.ts',
@@ -182,7 +187,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery does not record that it has begun',
     foundBy: ['OneCluster'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       { file: 'node/rescue/recover.ts', find: "mark(disk, 'recovering', next);", replace: '' },
     ],
@@ -210,7 +215,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a surviving disk deletes the records that fit no hole',
     foundBy: ['SurvivorKept'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/start/replicaRestore.ts',

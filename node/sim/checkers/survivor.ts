@@ -67,6 +67,19 @@ export function checkIdsUnused(used: Counters, recovered: Metadata): void {
   }
 }
 
+/** Each partition must continue above what was acknowledged. @throws {Violation} */
+export function checkOffsetsUnused(history: History, recovered: Metadata): void {
+  const next = new Map<string, number>();
+  for (const { topic, partition, baseOffset, state } of recovered.segments.values()) {
+    if (state === 'RECOVERING') next.set(`${topic}-${partition}`, baseOffset);
+  }
+  const reused = history
+    .acknowledged()
+    .find((each) => (each.offset ?? 0) >= (next.get(each.topic) ?? Infinity));
+  if (reused === undefined) return;
+  throw new Violation('OffsetNeverReused', `the offset of ${reused.value} will be used again`);
+}
+
 interface Expected {
   readonly held: readonly HeldRecord[];
   /** The appends before and after the recovery. */
