@@ -12,9 +12,12 @@ import { cacheRoot } from '../../scripts/tools/cache.ts';
 import { applicationsOf } from './acceptance/applications.ts';
 import { runAcceptance } from './acceptance/run.ts';
 import { ClientProcess } from './clientProcess.ts';
+import { ACL_MATRIX } from './differential/aclMatrix.ts';
+import { BROKER_DOWN } from './differential/brokerDown.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
 import { randomSequence } from './differential/randomSequence.ts';
 import { runDifferential } from './differential/run.ts';
+import { TIMING_SCENARIOS } from './differential/timingScenarios.ts';
 import { USER_SCENARIOS } from './differential/userScenarios.ts';
 import { wireScenarios } from './differential/wireScenarios.ts';
 import { runFailover } from './failover.ts';
@@ -50,7 +53,8 @@ Suites, by default all:
   failover            clients in groups while nodes are killed
 
   --short             the short form, as in CI
-  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, wire)
+  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, wire,
+                      timing, acl, down)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
   --cache DIR         where the clients are fetched to, default: ~/.cache/walrus/kafka
@@ -83,7 +87,10 @@ const SUITES: Readonly<Record<string, Suite>> = {
       ...USER_SCENARIOS,
       ...CLIENT_SCENARIOS,
       ...wireScenarios(extent),
+      ...TIMING_SCENARIOS,
       ...sequences,
+      ACL_MATRIX,
+      BROKER_DOWN,
     ];
     return withSelected(scenarios, (all) => runDifferential(run, all));
   },

@@ -12,8 +12,7 @@ import { javaCommand } from './install.ts';
 /** More nodes than replicas, so that some requests reach a node without the data. */
 const NODES = 5;
 const START_MS_MAX = 300_000;
-const SINGLE_BROKER = [
-  'offsets.topic.replication.factor=1',
+const KAFKA_SETTINGS = [
   'offsets.topic.num.partitions=1',
   'transaction.state.log.replication.factor=1',
   'transaction.state.log.min.isr=1',
@@ -30,18 +29,38 @@ const SINGLE_BROKER = [
   'offsets.retention.check.interval.ms=86400000',
 ];
 
-/** Starts five nodes whose segments roll over after this many records. */
-export async function startWalrus(directory: string, segmentRecords: number): Promise<Cluster> {
+/** How a cluster differs from the usual one. */
+export interface Variant {
+  readonly count?: number;
+  readonly settings?: readonly string[];
+}
+
+export interface KafkaBroker {
+  readonly address: string;
+  /** Accepts SCRAM-SHA-256 without TLS. */
+  readonly saslAddress: string;
+  readonly process: ClientProcess;
+}
+
+/** Starts nodes, by default five, whose segments roll over after this many records. */
+export async function startWalrus(
+  directory: string,
+  segmentRecords: number,
+  { count = NODES, settings = [] }: Variant = {},
+): Promise<Cluster> {
   const cluster = await Cluster.start({
-    nodesCount: NODES,
+    nodesCount: count,
     directory,
     command: [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'],
     settings: [
       ...['--max-segment-entries', String(segmentRecords), '--auto-create-topics'],
       // An overloaded host must not look like a node failure. Kafka's default is 9 seconds.
       ...['--session-timeout', '10s'],
+      ...settings,
     ],
   });
+  // The admin API would need a token. A new cluster also reaches its level unasked, a little later.
+  if (settings.includes('--access-control')) return cluster;
   await reachLevel(cluster).catch(async (error: unknown) => {
     await cluster.end();
     throw error;
@@ -49,31 +68,39 @@ export async function startWalrus(directory: string, segmentRecords: number): Pr
   return cluster;
 }
 
-/** Starts one Kafka broker, which runs until `ClientProcess.killAll`. */
+/** Starts Kafka brokers, by default one. They run until they are stopped or all are killed. */
 export async function startKafka(
   directory: string,
   javaFolder: string,
-): Promise<{ readonly address: string; readonly saslAddress: string }> {
-  const ports = await freePorts(3);
-  const [address = '', controller = '', saslAddress = ''] = ports.map((port) => `${HOST}:${port}`);
-  const listeners = `PLAINTEXT://${address},SASL_PLAINTEXT://${saslAddress}`;
-  // Of two lines with the same key, the later one counts.
-  const settings = [
-    settingsOf(0, ports.slice(0, 2), directory),
-    `listeners=${listeners},CONTROLLER://${controller}`,
-    `advertised.listeners=${listeners}`,
-    ...SINGLE_BROKER,
-  ];
-  const file = path.join(directory, 'kafka.properties');
-  const logFile = path.join(directory, 'kafka.log');
-  fs.writeFileSync(file, settings.join('\n'));
+  { count = 1, settings = [] }: Variant = {},
+): Promise<KafkaBroker[]> {
+  const ports = await freePorts(3 * count);
+  const clusterId = newClusterId();
   const java = javaCommand(javaFolder);
-  const format = ['format', '--cluster-id', newClusterId(), '--config', file];
-  await outputOf([...java, 'kafka.tools.StorageTool', ...format], logFile);
-  const broker = new ClientProcess([...java, 'kafka.Kafka', file], logFile, () => undefined);
-  await waitFor('Kafka starts', START_MS_MAX, () => {
-    if (broker.hasEnded) throw new Error(`Kafka exited, see ${logFile}`);
-    return fs.readFileSync(logFile, 'utf8').includes(STARTED);
-  });
-  return { address, saslAddress };
+  const start = async (index: number): Promise<KafkaBroker> => {
+    const at = (group: number): string => `${HOST}:${ports[group * count + index] ?? 0}`;
+    const [address, controller, saslAddress] = [at(0), at(1), at(2)];
+    const listeners = `PLAINTEXT://${address},SASL_PLAINTEXT://${saslAddress}`;
+    // Of two lines with the same key, the later one counts.
+    const lines = [
+      settingsOf(index, ports.slice(0, 2 * count), directory),
+      `listeners=${listeners},CONTROLLER://${controller}`,
+      `advertised.listeners=${listeners}`,
+      `offsets.topic.replication.factor=${count}`,
+      ...KAFKA_SETTINGS,
+      ...settings,
+    ];
+    const file = path.join(directory, `kafka-${index + 1}.properties`);
+    const logFile = path.join(directory, `kafka-${index + 1}.log`);
+    fs.writeFileSync(file, lines.join('\n'));
+    const format = ['format', '--cluster-id', clusterId, '--config', file];
+    await outputOf([...java, 'kafka.tools.StorageTool', ...format], logFile);
+    const process = new ClientProcess([...java, 'kafka.Kafka', file], logFile, () => undefined);
+    await waitFor('Kafka starts', START_MS_MAX, () => {
+      if (process.hasEnded) throw new Error(`Kafka exited, see ${logFile}`);
+      return fs.readFileSync(logFile, 'utf8').includes(STARTED);
+    });
+    return { address, saslAddress, process };
+  };
+  return await Promise.all(Array.from({ length: count }, (_, index) => start(index)));
 }

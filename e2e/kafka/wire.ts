@@ -1,9 +1,12 @@
 /** A minimal client of Kafka's protocol, for requests that no real client would send. */
+import * as crypto from 'node:crypto';
 import net from 'node:net';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { encodeRequest, readResponse } from '../../protocol/kafka/testing/clientFrames.ts';
 import type { AnswerOf, SentBy } from '../../protocol/kafka/testing/clientFrames.ts';
+import { provePassword, scramMathOf, startScram } from '../../protocol/scram.ts';
 
+const MECHANISM = 'SCRAM-SHA-256';
 const LENGTH_BYTES = 4;
 const RESPONSE_MS_MAX = 60_000;
 
@@ -11,9 +14,27 @@ export type ApiName = keyof typeof KAFKA_APIS;
 export type Request<Name extends ApiName> = SentBy<(typeof KAFKA_APIS)[Name]>;
 export type Response<Name extends ApiName> = AnswerOf<(typeof KAFKA_APIS)[Name]>;
 
+interface Login {
+  readonly user: string;
+  readonly password: string;
+}
+
 /** Sends each request on a connection that is otherwise idle, so none blocks another. */
 export class Wire {
   readonly #idle = new Map<net.Socket, string>();
+  readonly #login: Login | null;
+
+  /** @param login - Each connection authenticates with it. */
+  constructor(login: Login | null = null) {
+    this.#login = login;
+  }
+
+  /** Opens a connection for a later request, and sends nothing. */
+  open(address: string): net.Socket {
+    const socket = this.#connect(address);
+    this.#idle.set(socket, address);
+    return socket;
+  }
 
   /** @throws {Error} when the connection closes or the response is overdue. */
   async send<Name extends ApiName>(
@@ -22,27 +43,51 @@ export class Wire {
     version: number,
     request: Request<Name>,
   ): Promise<Response<Name>> {
-    const api = KAFKA_APIS[name];
-    const socket = this.#take(address);
-    socket.write(encodeRequest(api, { version, correlationId: 1 }, request));
-    const frame = await nextFrame(socket);
+    const socket = await this.#take(address);
+    const response = await call(socket, name, version, request);
     this.#idle.set(socket, address);
-    return readResponse(api, version, frame).response;
+    return response;
   }
 
   close(): void {
     for (const socket of this.#idle.keys()) socket.destroy();
   }
 
-  #take(address: string): net.Socket {
+  async #take(address: string): Promise<net.Socket> {
     for (const [socket, peer] of this.#idle) {
       if (peer === address && this.#idle.delete(socket)) return socket;
     }
+    const socket = this.#connect(address);
+    if (this.#login !== null) await authenticate(socket, this.#login);
+    return socket;
+  }
+
+  #connect(address: string): net.Socket {
     const [host = '', port] = address.split(':');
     const socket = net.connect({ host, port: Number(port), noDelay: true });
     socket.on('error', () => undefined); // 'close' follows
     return socket.on('close', () => this.#idle.delete(socket));
   }
+}
+
+async function call<Name extends ApiName>(
+  socket: net.Socket,
+  name: Name,
+  version: number,
+  request: Request<Name>,
+): Promise<Response<Name>> {
+  const api = KAFKA_APIS[name];
+  socket.write(encodeRequest(api, { version, correlationId: 1 }, request));
+  return readResponse(api, version, await nextFrame(socket)).response;
+}
+
+async function authenticate(socket: net.Socket, { user, password }: Login): Promise<void> {
+  await call(socket, 'SaslHandshake', 1, { mechanism: MECHANISM });
+  const start = startScram(user, crypto.randomUUID());
+  const { authBytes } = await call(socket, 'SaslAuthenticate', 2, { authBytes: start.message });
+  const proof = provePassword(scramMathOf(crypto), MECHANISM, { start, password }, authBytes);
+  const { errorCode } = await call(socket, 'SaslAuthenticate', 2, { authBytes: proof.message });
+  if (errorCode !== 0) throw new Error(`${user} cannot authenticate: error ${errorCode}`);
 }
 
 function nextFrame(socket: net.Socket): Promise<Uint8Array> {

@@ -54,4 +54,46 @@ export const DELIBERATE: readonly Deliberate[] = [
     kafka: /"FENCED_LEADER_EPOCH"/,
     walrus: /"highWatermark"/,
   },
+  {
+    reason: 'A fetch does not wait with an error to report, or with a partition that is full.',
+    action: /^Fetch of (an unknown and an empty partition|a minimum above the limit)$/,
+    kafka: /^"after its wait"$/,
+    walrus: /^"at once"$/,
+  },
+  {
+    reason: "Neither a broker's configs nor a producer id reveal data, and releases allowed both.",
+    action: /^(DescribeConfigs of a broker|InitProducerId) with /,
+    kafka: /^"denied: cluster"$/,
+    walrus: /^"allowed"$/,
+  },
+  {
+    reason: 'What allows Describe also allows DescribeConfigs, as in earlier releases.',
+    action:
+      /^(DescribeConfigs with .*allow (Read|Write|Delete|Alter|Describe) topic|(DescribeClientQuotas|ListConfigResources) with \[allow (Read|Write|Delete|Alter|Describe) cluster)\]$/,
+    kafka: /^"denied: /,
+    walrus: /^"allowed"$/,
+  },
+  {
+    reason: 'Alter also allows AlterConfigs, as in earlier releases.',
+    action:
+      /^((Incremental)?AlterConfigs with \[allow Alter topic|(AlterClientQuotas|IncrementalAlterConfigs of defaults) with \[allow Alter cluster)\]$/,
+    kafka: /^"denied: /,
+    walrus: /^"allowed"$/,
+  },
+  {
+    reason:
+      "No ACL on the cluster overrides a topic's: an upgrade must not let users delete more, and " +
+      'nodes do not replicate through the client port.',
+    action:
+      /^(DeleteTopics with \[allow (All|Delete)|OffsetForLeaderEpoch with \[allow (All|Operate)) cluster\]$/,
+    kafka: /^"allowed"$/,
+    walrus: /^"denied: topic"$/,
+  },
+  {
+    reason:
+      'Without a leader, ListOffsets gets the one retriable code that all clients retry there.',
+    action: /^ListOffsets v\d+ "during the outage"$/,
+    kafka: /^{"isQuick":true,"result":\[6\]}$/,
+    walrus: /^{"isQuick":true,"result":\[5\]}$/,
+  },
 ];

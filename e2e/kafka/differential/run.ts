@@ -1,14 +1,16 @@
 /** Runs scenarios against Kafka and Walrus, and reports where their results differ. */
 import fs from 'node:fs';
 import path from 'node:path';
+import { assertDefined } from '../../../base/assert.ts';
 import { messageOf } from '../../../base/errors.ts';
 import type { Outcome, Run } from '../outcome.ts';
 import { startKafka, startWalrus } from '../servers.ts';
+import type { Variant } from '../servers.ts';
 import { Wire } from '../wire.ts';
 import { compare, excuses } from './compare.ts';
 import type { Mismatch, Observation } from './compare.ts';
 import { DELIBERATE } from './deliberate.ts';
-import type { Scenario, Target, Versions } from './scenario.ts';
+import type { Scenario, Setup, Target, Versions } from './scenario.ts';
 
 /** Every second or third batch of a random sequence causes a rollover. */
 const SEGMENT_RECORDS = 5;
@@ -19,28 +21,56 @@ interface Side extends Omit<Target, 'logFile' | 'observe'> {
   readonly directory: string;
 }
 
+const SETUPS: Readonly<Record<Setup, { readonly kafka: Variant; readonly walrus: Variant }>> = {
+  usual: { kafka: {}, walrus: {} },
+  secured: {
+    kafka: {
+      settings: [
+        'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'super.users=User:ANONYMOUS',
+      ],
+    },
+    walrus: { count: 1, settings: ['--access-control', 'on', '--super-users', 'anonymous'] },
+  },
+  three: { kafka: { count: 3 }, walrus: { count: 3 } },
+};
+
 export async function runDifferential(run: Run, scenarios: readonly Scenario[]): Promise<void> {
-  const { directory, installed } = run;
-  const cluster = await startWalrus(directory, SEGMENT_RECORDS);
+  for (const [setup, own] of Map.groupBy(scenarios, (each) => each.setup ?? 'usual')) {
+    await runIn(setup, run, own);
+  }
+}
+
+async function runIn(setup: Setup, run: Run, scenarios: readonly Scenario[]): Promise<void> {
+  const { installed } = run;
+  const directory = path.join(run.directory, setup);
+  const cluster = await startWalrus(directory, SEGMENT_RECORDS, SETUPS[setup].walrus);
   run.onEnd(() => cluster.end());
+  const brokers = await startKafka(directory, installed.java, SETUPS[setup].kafka);
   const [node = ''] = cluster.addresses;
-  const { address, saslAddress } = await startKafka(directory, installed.java);
-  const versions = await commonVersions(address, node);
-  const kafka = {
-    name: 'Kafka',
-    addresses: [address],
-    saslAddress,
-    versions,
-    installed,
-    directory,
+  const { address, saslAddress } = assertDefined(brokers[0], 'There is a broker');
+  const shared = { versions: await commonVersions(address, node), installed, directory };
+  const kafka: Side = {
+    ...{ ...shared, name: 'Kafka', saslAddress },
+    addresses: brokers.map((broker) => broker.address),
+    kill: async (nodeId) => {
+      await brokers[nodeId - 1]?.process.stop('SIGKILL');
+    },
   };
-  const walrus = { ...kafka, name: 'Walrus', addresses: cluster.addresses, saslAddress: node };
+  const walrus: Side = {
+    ...{ ...shared, name: 'Walrus', saslAddress: node },
+    addresses: cluster.addresses,
+    kill: async (nodeId) => {
+      await cluster.nodes[nodeId - 1]?.kill();
+    },
+  };
   const queue = scenarios.values();
   const work = async (): Promise<void> => {
     for (const scenario of queue) run.report(await runOnBoth(scenario, kafka, walrus));
   };
   await Promise.all(Array.from({ length: CONCURRENT_SCENARIOS }, work));
-  run.report({ name: 'nodes', problems: cluster.failures });
+  run.report({ name: `nodes (${setup})`, problems: cluster.failures });
+  await Promise.all([cluster.end(), ...brokers.map(({ process }) => process.stop('SIGKILL'))]);
 }
 
 async function commonVersions(kafka: string, walrus: string): Promise<Versions> {

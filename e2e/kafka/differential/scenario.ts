@@ -13,11 +13,21 @@ export interface Target {
   readonly installed: Required<Installed>;
   /** For the standard error of client programs. */
   readonly logFile: string;
+  /** Kills the broker or node with this id. */
+  readonly kill: (nodeId: number) => Promise<void>;
   readonly observe: (observation: Observation) => void;
 }
+
+/**
+ * The clusters that a scenario runs on. `secured` enforces ACLs, except for clients that do not
+ * authenticate. `three` has three brokers, and is for one scenario, which may kill them.
+ */
+export type Setup = 'usual' | 'secured' | 'three';
 
 /** Scenarios share the clusters, so each uses its own names for topics and groups. */
 export interface Scenario {
   readonly name: string;
+  /** Default: `usual`. */
+  readonly setup?: Setup;
   run(target: Target): Promise<void>;
 }

@@ -1,9 +1,12 @@
 /** Scenarios in which a client authenticates, as a user with the scenario's name. */
 import { pbkdf2Sync } from 'node:crypto';
+import type { Request } from '../wire.ts';
 import { observeProgram } from './clientScenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { scripted } from './session.ts';
 import type { Session } from './session.ts';
+
+type Credential = NonNullable<Request<'AlterUserScramCredentials'>['upsertions']>[number];
 
 const SCRAM_SHA_256 = 1;
 const ITERATIONS = 4096;
@@ -15,13 +18,17 @@ export const USER_SCENARIOS: readonly Scenario[] = [
   scripted('confluent-recreated-user', recreatedUser),
 ];
 
+/** A user's credential, as AlterUserScramCredentials takes it. */
+export function credentialOf(name: string, password: string): Credential {
+  const salt = Buffer.from('sixteen bytes...');
+  const saltedPassword = pbkdf2Sync(password, salt, ITERATIONS, 32, 'sha256');
+  return { name, mechanism: SCRAM_SHA_256, iterations: ITERATIONS, salt, saltedPassword };
+}
+
 /** @param password - null deletes the user. */
 async function setPassword(session: Session, password: string | null): Promise<void> {
-  const user = { name: session.prefix, mechanism: SCRAM_SHA_256 };
-  const salt = Buffer.from('sixteen bytes...');
-  const saltedPassword = pbkdf2Sync(password ?? '', salt, ITERATIONS, 32, 'sha256');
-  const upsertions = [{ ...user, iterations: ITERATIONS, salt, saltedPassword }];
-  const request = password === null ? { deletions: [user] } : { upsertions };
+  const credentials = [credentialOf(session.prefix, password ?? '')];
+  const request = password === null ? { deletions: credentials } : { upsertions: credentials };
   await session.observe('AlterUserScramCredentials', request, { shown: { password } });
   await session.settle();
 }
