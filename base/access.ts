@@ -5,6 +5,7 @@
  */
 
 import { GROUP_ID_LENGTH_MAX, NAME_LENGTH_MAX } from './limits.ts';
+import { transactionalIdProblem } from './producerIds.ts';
 import { quoted } from './quoting.ts';
 
 /** What a server keeps of a password, for SCRAM (RFC 5802): enough to check it, not to learn it. */
@@ -68,14 +69,15 @@ export type RuleOperation = (typeof OPERATIONS)[number];
 /** What somebody does. */
 export type Operation = Exclude<RuleOperation, 'All'>;
 
-export const RESOURCES = ['topic', 'group', 'cluster'] as const;
+/** Transactional ids need feature level 4. */
+export const RESOURCES = ['topic', 'group', 'cluster', 'transactionalId'] as const;
 export type Resource = (typeof RESOURCES)[number];
 
 /** What a request does to one resource. */
 export interface Access {
   readonly operation: Operation;
   readonly resource: Resource;
-  /** Of the topic or group; '' for the cluster. */
+  /** Of the topic, group or transactional id; '' for the cluster. */
   readonly name: string;
 }
 
@@ -86,7 +88,7 @@ export interface AccessRule {
   readonly resource: Resource;
   /** A prefix matches every name that begins with it. */
   readonly pattern: 'literal' | 'prefix';
-  /** Of a topic or a group, or, as a literal, ANY. Of the cluster always ANY. */
+  /** Of a topic, group or transactional id, or, as a literal, ANY. Of the cluster always ANY. */
   readonly name: string;
   readonly operation: RuleOperation;
   readonly effect: 'allow' | 'deny';
@@ -118,6 +120,10 @@ export function ruleProblem(rule: AccessRule): string | null {
   if (operation === 'Operate') return 'Operate applies only to the cluster';
   if (hasPlainName(rule)) return null;
   if (resource === 'group') return groupPatternProblem(name);
+  if (resource === 'transactionalId') {
+    const why = transactionalIdProblem(name);
+    return why && `the transactional id is invalid: ${why}`;
+  }
   return `no topic has a name like ${JSON.stringify(name.slice(0, NAME_LENGTH_MAX))}`;
 }
 
@@ -134,9 +140,15 @@ export function hasPlainName({ pattern, name }: Pick<AccessRule, 'pattern' | 'na
   return name.length <= NAME_LENGTH_MAX && /^[A-Za-z0-9._-]+$/.test(name);
 }
 
-/** Whether releases before feature level 4 know a rule's operation. */
-export function hasBasicOperation({ operation }: Pick<AccessRule, 'operation'>): boolean {
-  return BASIC_OPERATIONS.some((each) => each === operation);
+/** Whether releases before feature level 4 know a rule's resource and operation. */
+export function isBasicRule({ resource, operation }: AccessRule): boolean {
+  return resource !== 'transactionalId' && BASIC_OPERATIONS.some((each) => each === operation);
+}
+
+/** Returns `topic orders`, `transactional id "my app"` or `the cluster`. */
+export function showResource({ resource, name }: Pick<Access, 'resource' | 'name'>): string {
+  if (resource === 'cluster') return 'the cluster';
+  return `${resource === 'transactionalId' ? 'transactional id' : resource} ${quoted(name)}`;
 }
 
 /** Returns the CLI's flag for an operation, without the hyphens before it: `alter-configs`. */

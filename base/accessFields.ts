@@ -22,7 +22,7 @@ export const USER: Field<UserRecord> = struct(USER_FIELDS);
 
 export const RULE: Field<AccessRule> = struct({
   principal: text,
-  resource: choice({ topic: 1, group: 2, cluster: 3 }, 'a resource'),
+  resource: choice({ topic: 1, group: 2, cluster: 3, transactionalId: 4 }, 'a resource'),
   pattern: choice({ literal: 1, prefix: 2 }, 'a pattern'),
   name: text,
   operation: choice(

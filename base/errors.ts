@@ -86,6 +86,10 @@ export const ERROR_CODES = {
   LIMIT_REACHED: { retriable: false },
   /** No group with this name has positions. */
   GROUP_NOT_FOUND: { retriable: false },
+  /** The transactional id is unknown, has expired, or belongs to another producer id. */
+  TRANSACTIONAL_ID_NOT_FOUND: { retriable: false },
+  /** The transaction is not in a state that allows the request. */
+  INVALID_TRANSACTION_STATE: { retriable: false },
   /** No user has this name. */
   USER_NOT_FOUND: { retriable: false },
   /** No node has this id. */

@@ -35,6 +35,7 @@ import { Repair } from './segments/repair/repair.ts';
 import { Scrub } from './segments/repair/scrub.ts';
 import { serveReplicas } from './segments/replicaService.ts';
 import { SegmentManager } from './segments/lead/segmentManager.ts';
+import { transactionParts } from './segments/transactions/transactionParts.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import { RaftDriver } from './raft/driver/raftDriver.ts';
 import { serverId } from './raft/types.ts';
@@ -236,6 +237,7 @@ export class WalrusNode {
     if (parts === null) return;
     this.#starvation.stop();
     parts.session.stop();
+    parts.markers.stop();
     parts.segments.stop();
     parts.host.stop();
     parts.controller.stop();
@@ -353,7 +355,11 @@ export class WalrusNode {
     const leads = { ...core, clock, logger, session, segments, controller };
     const drain = new Drain({ ...leads, leaderlessMs });
     const made = { rpc, host, starvation, space, session, segments, controller, drain };
-    const services = { ...core, ...made };
+    const services = {
+      ...core,
+      ...made,
+      ...transactionParts({ ...this.#world, ...core, ...made }),
+    };
     const parts = { ...services, ...this.#watchers(core), ...this.#upkeep(services) };
     routePeerMessages(rpc, parts);
     return parts;
@@ -361,7 +367,10 @@ export class WalrusNode {
 
   /** The background work on sealed segments. */
   #upkeep(
-    parts: Pick<NodeParts, 'self' | 'metadata' | 'host' | 'rpc' | 'space' | 'session' | 'segments'>,
+    parts: Pick<
+      NodeParts,
+      'self' | 'metadata' | 'host' | 'rpc' | 'space' | 'session' | 'segments' | 'outcomes'
+    >,
   ): Pick<NodeParts, 'repair' | 'scrub' | 'deletion' | 'cleaner'> {
     const { moves, scrub, compaction } = this.#options;
     const shared = { ...this.#world, ...parts, diskId: parts.self.diskId };

@@ -55,6 +55,8 @@ export const WIRE_ERROR_NUMBERS = {
   TLS_FAILED: 45,
   AUTHENTICATION_FAILED: 46,
   NOT_AUTHORIZED: 47,
+  TRANSACTIONAL_ID_NOT_FOUND: 48,
+  INVALID_TRANSACTION_STATE: 49,
 } as const satisfies Record<ErrorCode, number>;
 
 const CODES = new Map<number, ErrorCode>(

@@ -1,4 +1,4 @@
-/** Batches that a node makes itself, without a producer. */
+/** Batches that a node makes itself. They have no sequence. */
 import type { Offset } from '../base/units.ts';
 import { writeInt16, writeInt32, writeInt64 } from './bigEndian.ts';
 import {
@@ -21,6 +21,7 @@ export interface LogBatchHeader {
   readonly attributes: number;
   readonly baseTimestampMs: number;
   readonly maxTimestampMs: number;
+  readonly producer?: { readonly producerId: number; readonly producerEpoch: number };
 }
 
 /** Fills in the header and the checksum of a batch whose records are in place. */
@@ -33,7 +34,9 @@ export function writeLogBatchHeader(batch: Uint8Array, header: LogBatchHeader): 
   writeInt32(batch, BATCH_FIELD.LAST_OFFSET_DELTA, header.span - 1);
   writeInt64(batch, BATCH_FIELD.BASE_TIMESTAMP, header.baseTimestampMs);
   writeInt64(batch, BATCH_FIELD.MAX_TIMESTAMP, header.maxTimestampMs);
-  batch.fill(0xff, BATCH_FIELD.PRODUCER_ID, BATCH_FIELD.RECORDS_COUNT); // id, epoch, sequence: -1
+  writeInt64(batch, BATCH_FIELD.PRODUCER_ID, header.producer?.producerId ?? -1);
+  writeInt16(batch, BATCH_FIELD.PRODUCER_EPOCH, header.producer?.producerEpoch ?? -1);
+  writeInt32(batch, BATCH_FIELD.BASE_SEQUENCE, -1);
   writeInt32(batch, BATCH_FIELD.RECORDS_COUNT, header.recordsCount);
   writeInt32(batch, BATCH_FIELD.CRC, computeBatchCrc(batch, 0, batch.length));
   return batch;

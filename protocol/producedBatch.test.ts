@@ -154,7 +154,7 @@ describe('checkProducedBatch()', () => {
     [withRecords(plain, 4, zlib.zstdCompressSync(misCounted)), /offsetDelta 4 in record 1$/],
     [withRecords(plain, 0, Buffer.concat([records, records])), /\d+ bytes behind its 2 records$/],
     [patched(far, (b) => writeInt64(b, BATCH_FIELD.BASE_TIMESTAMP, 2 ** 51)), /beyond 2\^52 ms$/],
-    [withRecords(plain, 0x10, records), /^UNSUPPORTED_VERSION: .* transactional batch/],
+    [withRecords(plain, 0x10, records), /^TRANSACTIONAL_ID_NOT_FOUND: .* transactional batch/],
     [withRecords(plain, 0x20, records), /^MALFORMED: .* control batch/],
   ])('refuses what readers could not read, and names the fault: %#', (bytes, refusal) => {
     expect(validateBatch(bytes, 0, bytes.length)).toBe(null);

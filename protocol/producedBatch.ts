@@ -12,6 +12,7 @@ import {
   isControl,
   isSparse,
   lastOffsetDeltaOf,
+  producerIdOf,
   recordsCountOf,
   isTransactional,
   maxTimestampOf,
@@ -25,6 +26,8 @@ export interface Demands {
   readonly maxBytes?: number;
   /** The topic, if it is compacted, so that every record needs a key. */
   readonly compactedTopic?: string | undefined;
+  /** The producer whose transactional id the request has named. */
+  readonly transactionalProducerId?: number | undefined;
 }
 
 /** The error for a record without a key. */
@@ -39,7 +42,7 @@ export function keyMissing(topic: string): WalrusError {
  * it.
  * @returns the size of the largest record: its key, value and headers.
  * @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE, MALFORMED for control batches and missing keys,
- *   UNSUPPORTED_VERSION for transactional ones.
+ *   TRANSACTIONAL_ID_NOT_FOUND for another producer's transactional batch.
  */
 export function checkProducedBatch(bytes: Uint8Array, at: number, demands: Demands = {}): number {
   if (isSparse(bytes, at)) {
@@ -52,10 +55,12 @@ export function checkProducedBatch(bytes: Uint8Array, at: number, demands: Deman
       details: { problem: 'CONTROL' },
     });
   }
-  if (isTransactional(bytes, at)) {
-    const why =
-      'transactions are not supported, so consumers would see its records before a commit';
-    throw new WalrusError('UNSUPPORTED_VERSION', `Cannot append a transactional batch: ${why}`);
+  if (isTransactional(bytes, at) && producerIdOf(bytes, at) !== demands.transactionalProducerId) {
+    const why = "the request does not name its producer's transactional id";
+    throw new WalrusError(
+      'TRANSACTIONAL_ID_NOT_FOUND',
+      `Cannot append a transactional batch: ${why}`,
+    );
   }
   const { latestMs, largestBytes, lacksKey } = checkRecords(
     new CheckedRecords(bytes, at, undefined, demands.maxBytes),

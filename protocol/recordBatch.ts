@@ -317,7 +317,8 @@ function fieldProblem(bytes: Uint8Array, at: number): BatchProblem | null {
   const producerId = producerIdOf(bytes, at);
   if (producerId < -1 || producerId > Number.MAX_SAFE_INTEGER)
     return fail(`has the producer id ${producerId}`);
-  if (producerId >= 0 && (producerEpochOf(bytes, at) < 0 || baseSequenceOf(bytes, at) < 0))
+  const lacksSequence = baseSequenceOf(bytes, at) < 0 && !isControl(bytes, at);
+  if (producerId >= 0 && (producerEpochOf(bytes, at) < 0 || lacksSequence))
     return fail(`has a producer id without an epoch and a sequence`);
   return null;
 }
@@ -389,6 +390,15 @@ export function someBatch(
     if (isMet(bytes, at)) return true;
   }
   return false;
+}
+
+/** The batches of a checked concatenation that meet a condition: the same bytes, if all do. */
+export function filterBatches(
+  bytes: Uint8Array,
+  isKept: (bytes: Uint8Array, at: number) => boolean,
+): Uint8Array {
+  if (!someBatch(bytes, (_, at) => !isKept(bytes, at))) return bytes;
+  return concatBytes(splitBatches(bytes).filter((batch) => isKept(batch, 0)));
 }
 
 /** The offset after the last batch of a checked concatenation, which must not be empty. */

@@ -30,6 +30,7 @@ import { RetentionRounds } from './retention/retentionRounds.ts';
 import { Roller } from './placement/roller.ts';
 import { SegmentSizes } from './retention/segmentSizes.ts';
 import { Sessions } from './liveness/sessions.ts';
+import { TransactionTimeouts } from './transactionTimeouts.ts';
 import { StuckLeader } from './liveness/stuckLeader.ts';
 import { TopicPlacement } from './placement/topicPlacement.ts';
 import type { MetadataService } from '../metadata/types.ts';
@@ -66,6 +67,7 @@ export class Controller {
   readonly #roller: Roller;
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
+  readonly #timeouts: TransactionTimeouts;
   readonly #retention: RetentionRounds;
   readonly #recoveries: RecoveryScheduler;
   readonly #passes: PassTimer;
@@ -93,6 +95,7 @@ export class Controller {
       knowAll: () => this.#knowAll(),
     });
     this.#sizes = new SegmentSizes(options);
+    this.#timeouts = new TransactionTimeouts({ ...options, wallMs: () => this.facts.wallMs() });
     this.#retention = new RetentionRounds({
       ...options,
       roller: this.#roller,
@@ -194,6 +197,7 @@ export class Controller {
     if (raise !== null) this.#proposeQuietly(raise);
     this.#sizes.pass();
     this.#retention.pass();
+    this.#timeouts.pass();
     void this.#stuckLeader.pass(status);
   }
 

@@ -1,5 +1,6 @@
 /** The in-memory state of the replicas on this disk, loaded on first use. */
 import type { Offset, SegmentId } from '../../base/units.ts';
+import { isRewritten } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { AppendCredentials, Replica, StorageEngine } from '../storage/types.ts';
 import { ProducerStates, producerBatchOf } from './producerStates.ts';
@@ -36,7 +37,8 @@ export class HostedReplicas {
    */
   create(segment: SegmentRecord, producerSnapshot: Uint8Array, fenceEpoch: number): Hosted {
     const { segmentId, token, baseOffset } = segment;
-    const producers = producerSnapshot.length > 0 ? ProducerStates.decode(producerSnapshot) : null;
+    const isFolded = producerSnapshot.length > 0 && !isRewritten(segment);
+    const producers = isFolded ? ProducerStates.decode(producerSnapshot) : null;
     const options = { segmentId, token, baseOffset, producerSnapshot, fenceEpoch };
     return this.add(this.#storage.createReplica(options), producers);
   }

@@ -2,12 +2,11 @@
  * Tells Kafka's producers from Walrus's own by their batches alone. The two recover differently
  * after a partition has evicted them (ADR 0191).
  */
+import { KAFKA_PRODUCER_ID_MIN } from '../../base/producerIds.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
 
 /** The feature level of Kafka's id range, and of version 2 of the producer snapshot. */
 export const MANY_PRODUCERS_LEVEL = 3;
-/** A Kafka producer's id is this plus its serial number from the metadata. */
-export const KAFKA_PRODUCER_ID_MIN = 10 ** 15;
 
 /** Returns the number under which the metadata allocated an id. */
 export function serialOf(producerId: number): number {

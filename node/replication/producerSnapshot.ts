@@ -9,6 +9,14 @@
  * | checkpoints | u32 count, each: time u64, offset u64 |
  * | producers | entries up to the end, by id (producerEntry.ts) |
  *
+ * Version 3 is written only for a partition with transactions, so at feature level 4. Between the
+ * checkpoints and the producers, it has:
+ *
+ * | field | type |
+ * |---|---|
+ * | open transactions | u32 count, each: producer id u64, first offset u64 |
+ * | last markers | u32 count, each: producer id u64, transaction number u32 |
+ *
  * Version 1 is that of releases 0.1.0 and 0.2.0:
  *
  * | field | type |
@@ -21,8 +29,11 @@
 import { ByteReader, ByteWriter } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
+import { list, struct, u32, u64 } from '../../base/fields.ts';
 import { KIB, offset } from '../../base/units.ts';
 import { SEQUENCE_MODULUS } from '../../protocol/recordBatch.ts';
+import { NO_TRANSACTIONS } from './partitionTransactions.ts';
+import type { TransactionsSnapshot } from './partitionTransactions.ts';
 import { REPEATABLE_BATCH_COUNT_MAX, lastBatchOf, sequenceAfter } from './producerEntry.ts';
 import type { ProducerEntry } from './producerEntry.ts';
 import { ProducerTable } from './producerTable.ts';
@@ -31,6 +42,11 @@ const CHECKSUM_AT = 1;
 const CHECKED_FROM = 5;
 /** Two batches of an entry are less far apart than this, so that a varlong holds the distance. */
 const OFFSET_LIMIT = 2 ** 52;
+
+const TRANSACTIONS = struct({
+  open: list(struct({ producerId: u64, firstOffset: u64 })),
+  ended: list(struct({ producerId: u64, number: u32 })),
+});
 
 /** All batches below `offset` were written by `atMs`. */
 interface Checkpoint {
@@ -46,6 +62,7 @@ export interface ProducerSnapshot {
   readonly resumableBelow: number;
   /** Oldest first. Empty until a segment opens at feature level 3. */
   readonly checkpoints: readonly Checkpoint[];
+  readonly transactions: TransactionsSnapshot;
 }
 
 /** The state of a new partition. */
@@ -54,14 +71,21 @@ export const NO_PRODUCERS: ProducerSnapshot = {
   rejectedBelow: 0,
   resumableBelow: 0,
   checkpoints: [],
+  transactions: NO_TRANSACTIONS,
 };
 
-/** Encodes version 2. */
+/** Encodes version 2 or 3. */
 export function encodeSnapshot(snapshot: ProducerSnapshot): Uint8Array {
-  const { table, rejectedBelow, resumableBelow, checkpoints } = snapshot;
+  const { table, rejectedBelow, resumableBelow, checkpoints, transactions } = snapshot;
+  const hasTransactions = transactions.open.length + transactions.ended.length > 0;
   const writer = new ByteWriter(KIB + table.bytes.length);
-  writer.u8(2).u32(0).u64(rejectedBelow).u64(resumableBelow);
+  writer
+    .u8(hasTransactions ? 3 : 2)
+    .u32(0)
+    .u64(rejectedBelow)
+    .u64(resumableBelow);
   writer.list(checkpoints, (w, checkpoint) => w.u64(checkpoint.atMs).u64(checkpoint.offset));
+  if (hasTransactions) TRANSACTIONS.write(writer, transactions);
   writer.raw(table.bytes).patchU32(CHECKSUM_AT, crc32c(writer.view().subarray(CHECKED_FROM)));
   return writer.view();
 }
@@ -82,15 +106,15 @@ export function encodeReleasedSnapshot({ table, rejectedBelow }: ProducerSnapsho
 }
 
 /**
- * Decodes either version, and keeps no reference to the bytes.
+ * Decodes any version, and keeps no reference to the bytes.
  * @throws {WalrusError} MALFORMED, UNSUPPORTED_VERSION
  */
 export function decodeSnapshot(bytes: Uint8Array): ProducerSnapshot {
   const reader = new ByteReader(bytes, 'producer snapshot');
   const version = reader.u8();
   if (version === 1) return readReleased(reader);
-  if (version !== 2) {
-    const message = `Cannot read a producer snapshot of version ${version}: this build reads 1 and 2`;
+  if (version !== 2 && version !== 3) {
+    const message = `Cannot read a producer snapshot of version ${version}: this build reads 1 to 3`;
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   if (reader.u32() !== crc32c(bytes.subarray(CHECKED_FROM))) reader.fail('its checksum is wrong');
@@ -98,6 +122,7 @@ export function decodeSnapshot(bytes: Uint8Array): ProducerSnapshot {
     rejectedBelow: reader.u64(),
     resumableBelow: reader.u64(),
     checkpoints: reader.list((r) => ({ atMs: r.u64(), offset: r.u64() })),
+    transactions: version === 3 ? TRANSACTIONS.read(reader) : NO_TRANSACTIONS,
     table: new ProducerTable(new Uint8Array(reader.raw(reader.remaining))),
   };
 }
@@ -106,7 +131,7 @@ function readReleased(reader: ByteReader): ProducerSnapshot {
   const rejectedBelow = reader.u64();
   const table = ProducerTable.EMPTY.with(reader.list(readReleasedEntry));
   reader.end();
-  return { table, rejectedBelow, resumableBelow: rejectedBelow, checkpoints: [] };
+  return { ...NO_PRODUCERS, table, rejectedBelow, resumableBelow: rejectedBelow };
 }
 
 function readReleasedEntry(reader: ByteReader): ProducerEntry {

@@ -12,6 +12,8 @@ import { WalrusError } from '../../base/errors.ts';
 import type { ErrorDetails } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
+import { isOfTransaction, markerOf } from '../../protocol/marker.ts';
+import type { Marker } from '../../protocol/marker.ts';
 import {
   baseSequenceOf,
   latestTimestampOf,
@@ -21,6 +23,7 @@ import {
   spanOf,
   splitBatches,
 } from '../../protocol/recordBatch.ts';
+import { PartitionTransactions } from './partitionTransactions.ts';
 import { REPEATABLE_BATCH_COUNT_MAX, nextSequenceOf } from './producerEntry.ts';
 import type { ProducerEntry } from './producerEntry.ts';
 import { PRODUCER_COUNT_KEPT, atOpening, keepNewest, withinBudget } from './producerEviction.ts';
@@ -47,6 +50,9 @@ export interface ProducerBatch {
   readonly baseSequence: number;
   readonly recordsCount: number;
   readonly timestampMs?: number;
+  readonly isOfTransaction?: boolean;
+  /** A marker has no sequence. */
+  readonly marker?: Marker | null;
 }
 
 /** Reads these from the header of the batch at `at`. */
@@ -57,6 +63,8 @@ export function producerBatchOf(bytes: Uint8Array, at: number): ProducerBatch {
     baseSequence: baseSequenceOf(bytes, at),
     recordsCount: recordsCountOf(bytes, at),
     timestampMs: latestTimestampOf(bytes, at),
+    isOfTransaction: isOfTransaction(bytes, at),
+    marker: markerOf(bytes, at),
   };
 }
 
@@ -71,10 +79,16 @@ const ACCEPT: SequenceVerdict = { type: 'Accept' };
 const UNCONFIRMED: ErrorDetails = { problem: 'UNCONFIRMED_SEQUENCE' };
 
 export class ProducerStates {
-  #packed = NO_PRODUCERS;
+  readonly transactions: PartitionTransactions;
+  #packed: ProducerSnapshot;
   /** The producers that have written since the last packing. They override the table. */
   readonly #active = new Map<number, ProducerEntry>();
   #confirms: (batch: ProducerBatch) => boolean = () => false;
+
+  constructor(snapshot = NO_PRODUCERS) {
+    this.#packed = snapshot;
+    this.transactions = new PartitionTransactions(snapshot.transactions);
+  }
 
   /**
    * Prepares the state for the leader of a new segment.
@@ -87,7 +101,7 @@ export class ProducerStates {
 
   /** Says whether a batch may be appended next. */
   check(batch: ProducerBatch): SequenceVerdict {
-    if (batch.producerId < 0) return ACCEPT;
+    if (batch.producerId < 0 || batch.marker) return ACCEPT;
     const producer = this.#find(batch.producerId);
     if (producer === undefined) return this.#checkUnknown(batch);
     if (batch.producerEpoch < producer.epoch) {
@@ -127,6 +141,11 @@ export class ProducerStates {
   record(batch: ProducerBatch, baseOffset: Offset): void {
     const { producerId, producerEpoch: epoch, baseSequence, recordsCount } = batch;
     if (producerId < 0) return;
+    if (batch.marker) {
+      this.transactions.noteMarker(producerId, batch.marker.number, baseOffset);
+      return;
+    }
+    if (batch.isOfTransaction === true) this.transactions.noteRecords(producerId, baseOffset);
     let producer = this.#find(producerId);
     // The leader may have evicted and readmitted a producer that this replica still knows.
     if (producer?.epoch !== epoch || nextSequenceOf(producer) !== baseSequence) {
@@ -166,7 +185,7 @@ export class ProducerStates {
 
   /** Encodes the state in a version that all nodes of a cluster at this level can read. */
   encode(featureLevel = MANY_PRODUCERS_LEVEL): Uint8Array {
-    const snapshot = this.#pack();
+    const snapshot = { ...this.#pack(), transactions: this.transactions.snapshot() };
     // A checkpoint proves that the level has risen, even if this node's metadata lags.
     return featureLevel >= MANY_PRODUCERS_LEVEL || snapshot.checkpoints.length > 0
       ? encodeSnapshot(snapshot)
@@ -175,9 +194,7 @@ export class ProducerStates {
 
   /** @throws {WalrusError} MALFORMED, UNSUPPORTED_VERSION */
   static decode(bytes: Uint8Array): ProducerStates {
-    const states = new ProducerStates();
-    states.#packed = decodeSnapshot(bytes);
-    return states;
+    return new ProducerStates(decodeSnapshot(bytes));
   }
 }
 

@@ -15,6 +15,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
+import { isRewritten } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { ReadResult, Rebuild, Replica, ReplicaTail, StorageEngine } from '../storage/types.ts';
 import { ProducerFolds } from './producerFolds.ts';
@@ -250,7 +251,8 @@ export class ReplicaHost {
     if (!isKnown && replica.damage === null) {
       const producers = ProducerStates.decode(producerSnapshot);
       replica.learnProducers(producerSnapshot);
-      if (replica.tail === replica.baseOffset) hosted.producers = producers;
+      if (replica.tail === replica.baseOffset && !isRewritten(segment))
+        hosted.producers = producers;
     }
     return hosted;
   }
@@ -335,6 +337,7 @@ export class ReplicaHost {
     if (replica.producerSnapshot.length === 0 || replica.damage !== null) {
       throw askAnother(`does not know the producers of segment ${segment.segmentId}`);
     }
+    if (isRewritten(segment)) return replica.producerSnapshot; // it is that of the end (A1)
     const producers = ProducerStates.decode(await this.#folds.at(replica, end));
     if (replica.tail === end) hosted.producers ??= producers;
     return producers.encode(level);

@@ -48,6 +48,7 @@ const SEGMENT: SegmentRecord = {
   sizeBytes: null,
   copyDroppedAt: logIndex(0),
   originId: segmentId(1),
+  isCompacted: false,
   lossy: null,
   partialPlaces: [],
   formerPlaces: [],

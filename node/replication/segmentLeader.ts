@@ -128,6 +128,10 @@ export class SegmentLeader {
     return this.#pending.all.size > 0 ? 1 + this.followers.length : 0;
   }
 
+  get transactions(): ProducerStates['transactions'] {
+    return this.#options.producers.transactions;
+  }
+
   get tail(): Offset {
     return this.#replica.tail;
   }
@@ -168,7 +172,8 @@ export class SegmentLeader {
       );
       return;
     }
-    const noRoom = this.#options.room.refusal();
+    // A marker may use a full disk's reserve: without it, readers would wait for ever (T4).
+    const noRoom = facts.marker ? null : this.#options.room.refusal();
     if (noRoom !== null) {
       done(noRoom, null);
       return;

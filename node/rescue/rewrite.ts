@@ -67,6 +67,9 @@ export class Rewrite {
     this.#skipIds();
     this.#keepOnlySurvivor();
     for (const staged of stagedSegments(this.#state)) tombstone(this.#state, staged);
+    // Each partition ends with a hole, which aborts what has no marker here (T4).
+    for (const id of [...this.#state.transactions.byId.keys()])
+      this.#state.removeTransactionalId(id);
     const topics = [...this.#state.topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
     const partitions = topics.flatMap((topic) =>
       topic.partitions.map((_, partition) => this.#rebuild({ topic, partition })),

@@ -71,13 +71,15 @@ const KAFKA_REFUSALS: readonly unknown[] = [
   KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED,
   KAFKA_ERROR.GROUP_AUTHORIZATION_FAILED,
   KAFKA_ERROR.CLUSTER_AUTHORIZATION_FAILED,
+  KAFKA_ERROR.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 ];
 
 /** Whether a response has a rejection by the ACLs anywhere. */
 function isRefused(response: unknown): boolean {
   if (typeof response !== 'object' || response === null) return false;
   return Object.entries(response).some(
-    ([name, value]) => (name === 'errorCode' && KAFKA_REFUSALS.includes(value)) || isRefused(value),
+    ([name, value]) =>
+      (/errorCode$/i.test(name) && KAFKA_REFUSALS.includes(value)) || isRefused(value),
   );
 }
 

@@ -10,8 +10,8 @@ const PROCESS_MS_MAX = 120_000;
 const BUGS: Readonly<Record<string, SourceChange>> = {
   'a rule that denies is overlooked': {
     file: 'node/state/accessRules.ts',
-    find: '(found.deny & DENYING[operation]) === 0',
-    replace: 'true',
+    find: '(found.deny & DENYING[operation]) !== 0',
+    replace: 'false',
   },
   'a denial is not thrown': {
     file: 'node/security/guard.ts',

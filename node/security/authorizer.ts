@@ -2,11 +2,11 @@
  * Decides what a client may do, for all protocols. Requests are checked on the node to which the
  * client is connected; a node that they are forwarded to trusts it.
  */
-import { ANY, flagOf, hasPlainName, ruleProblem } from '../../base/access.ts';
+import { ANY, flagOf, hasPlainName, ruleProblem, showResource } from '../../base/access.ts';
 import type { Access } from '../../base/access.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream } from '../../base/network.ts';
-import { quoted, shellWord } from '../../base/quoting.ts';
+import { shellWord } from '../../base/quoting.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { isAllowed } from '../state/access.ts';
@@ -116,7 +116,7 @@ export class Authorizer {
 
 /** `Write on topic orders`. */
 export function showNeed({ operation, resource, name }: Access): string {
-  return `${operation} on ${resource === 'cluster' ? 'the cluster' : `${resource} ${quoted(name.slice(0, SHOWN_LENGTH_MAX))}`}`;
+  return `${operation} on ${showResource({ resource, name: name.slice(0, SHOWN_LENGTH_MAX) })}`;
 }
 
 function showNeeds(needs: Needs): string {
@@ -149,7 +149,8 @@ function flagsFor(need: Access): string | null {
   if (resource === 'cluster') return `${flag} --cluster`;
   const rule = { ...need, principal: ANY, pattern: 'literal', effect: 'allow' } as const;
   if (name === ANY || ruleProblem(rule) !== null) return null;
-  if (hasPlainName(rule)) return `${flag} --${resource} ${name}`;
+  const option = resource === 'transactionalId' ? 'transactional-id' : resource;
+  if (hasPlainName(rule)) return `${flag} --${option} ${name}`;
   const word = shellWord(name);
-  return word === null ? null : `${flag} --literal-group ${word}`;
+  return word === null ? null : `${flag} --literal-${option} ${word}`;
 }

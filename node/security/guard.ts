@@ -1,8 +1,8 @@
 /** Authorizes and audits the requests of principals. Only the services use it. */
+import { showResource } from '../../base/access.ts';
 import type { Access, Operation } from '../../base/access.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import { quoted } from '../../base/quoting.ts';
 import type { Authorizer, Needs } from './authorizer.ts';
 import type { Principal, RequestName } from './principal.ts';
 
@@ -23,6 +23,11 @@ export function onTopics(
 /** Permission for an operation on a group. */
 export function onGroup(operation: Operation, name: string): Access {
   return { operation, resource: 'group', name };
+}
+
+/** Permission for an operation on a transactional id. */
+export function onTransactionalId(operation: Operation, name: string): Access {
+  return { operation, resource: 'transactionalId', name };
 }
 
 /** Permission for an operation on the cluster. */
@@ -78,7 +83,7 @@ export class Guard {
     const { user, address } = principal.caller;
     const what = principal.requestNames[request] ?? request;
     const { audit, isOff } = this.#authorizer;
-    return async (change, on = subjectOf(access)) => {
+    return async (change, on = showResource(access)) => {
       const record = (outcome: string): void => {
         if (!isOff) audit.record({ event: 'change', user, address, outcome, what, on });
       };
@@ -120,8 +125,4 @@ function covers(grant: Grant | undefined, { operation, resource, name }: Access)
   return (
     grant.access.operation === operation && grant.access.resource === resource && grant.isValid()
   );
-}
-
-function subjectOf({ resource, name }: Access): string {
-  return resource === 'cluster' ? 'the cluster' : `${resource} ${quoted(name)}`;
 }

@@ -13,7 +13,17 @@ import type { QuotaOwner } from './quotas/connectionQuota.ts';
 import type { Security } from './security.ts';
 
 /** What the audit log calls a request. */
-export type RequestName = ApiName | 'AlterCluster';
+export type RequestName =
+  | ApiName
+  | 'AlterCluster'
+  | 'FindCoordinator'
+  | 'AddPartitionsToTxn'
+  | 'AddOffsetsToTxn'
+  | 'TxnOffsetCommit'
+  | 'EndTxn'
+  | 'AbortTransaction'
+  | 'DescribeTransactions'
+  | 'ListTransactions';
 
 export interface PrincipalOptions extends QuotaOwner {
   /** The listener that the client connected to; null for the default one. */

@@ -10,6 +10,7 @@ import { GroupExpiry } from '../coordinators/groups/groupExpiry.ts';
 import { Membership } from '../coordinators/groups/membership.ts';
 import { OffsetCommitter } from '../coordinators/groups/offsetCommitter.ts';
 import { GroupLag } from '../coordinators/lag/groupLag.ts';
+import { Transactions } from '../coordinators/transactions/transactions.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
 import { Handovers } from '../log/append/handovers.ts';
@@ -45,6 +46,7 @@ export class Backend {
   readonly committed: CommittedOffsets;
   readonly coordinator: GroupCoordinator;
   readonly membership: Membership;
+  readonly transactions: Transactions;
   readonly lag: GroupLag;
   readonly describe: DescribeService;
   readonly watch: TopicWatch;
@@ -76,6 +78,8 @@ export class Backend {
     }));
     this.committed = new CommittedOffsets(context, router, committer);
     this.coordinator = new GroupCoordinator(context, this.#expiry);
+    const { coordinator } = this;
+    this.transactions = new Transactions({ context, router, coordinator, expiry: this.#expiry });
     this.producerIds = new ProducerIds(parts.metadata, clock);
     serveLeaderProducers(context);
     this.#queues = new AppendQueues(context, router);

@@ -1,6 +1,7 @@
 /** Reading records and looking up offsets. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { FetchRequest, FetchResponse, FetchResult } from '../../protocol/client/fetch.ts';
+import { withoutMarkers } from '../../protocol/marker.ts';
 import { isSparse, someBatch } from '../../protocol/recordBatch.ts';
 import type { NextTaker } from '../coordinators/cursors/cursorRecord.ts';
 import { asWalrusError } from '../log/append/appender.ts';
@@ -24,9 +25,13 @@ export class FetchService extends Service {
     reservation: Reservation,
   ): Promise<FetchResponse> {
     this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
-    const response = await this.backend.fetcher.fetch(request, reservation);
-    if (request.needsDense !== true) return response;
-    return { results: response.results.map((each, at) => denseOnly(each, request.partitions[at])) };
+    const { results } = await this.backend.fetcher.fetch(
+      { ...request, isCommitted: true },
+      reservation,
+    );
+    const records = results.map(recordsOnly);
+    if (request.needsDense !== true) return { results: records };
+    return { results: records.map((each, at) => denseOnly(each, request.partitions[at])) };
   }
 
   /** Reads partitions. Denials and retriable failures are results of single partitions. */
@@ -87,6 +92,13 @@ export class FetchService extends Service {
     this.guard.authorize(principal, 'Fetch', [onTopic('Read', name.topic)]);
     return await leaderProducers(this.backend, name);
   }
+}
+
+/** Our own clients go by `nextOffset`, so they need no markers. */
+function recordsOnly(result: FetchResult): FetchResult {
+  if (result instanceof WalrusError) return result;
+  const batches = withoutMarkers(result.batches);
+  return batches === result.batches ? result : { ...result, batches };
 }
 
 /** Clients of release 0.3.0 and earlier would take a sparse batch for damage. */

@@ -49,9 +49,11 @@ export interface GroupView {
    * The committed offsets by topic and partition. Every node has them.
    * @param topics - Each one needs Describe. null for all that the principal may describe.
    */
-  offsets(
-    topics: readonly string[] | null,
-  ): Promise<ReadonlyMap<string, TopicOffsets | WalrusError>>;
+  offsets(topics: readonly string[] | null): Promise<{
+    readonly committed: ReadonlyMap<string, TopicOffsets | WalrusError>;
+    /** What open transactions would commit, as of the same moment. */
+    readonly staged: readonly PartitionName[];
+  }>;
 }
 
 export class GroupService extends Service {
@@ -153,12 +155,13 @@ export class GroupService extends Service {
     const mayDescribe = (topic: string): boolean =>
       this.guard.permits(principal, onTopic('Describe', topic));
     const topics = wanted ?? [...(committed?.keys() ?? [])].filter(mayDescribe);
-    return new Map(
+    const byTopic = new Map<string, TopicOffsets | WalrusError>(
       topics.map((topic) => {
         const denial = this.guard.denial(principal, 'FetchPositions', [onTopic('Describe', topic)]);
         return [topic, denial ?? committed?.get(topic) ?? new Map()];
       }),
     );
+    return { committed: byTopic, staged: router.metadata.transactions.stagedFor(group) };
   }
 
   /** Deletes a group. If it has members, only its committed offsets are deleted. */

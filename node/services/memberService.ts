@@ -14,7 +14,7 @@ import type {
 } from '../coordinators/groups/classic/messages.ts';
 import type { GenerationClaim, GroupProblem, MemberClaim } from '../coordinators/groups/group.ts';
 import { asWalrusError } from '../log/append/appender.ts';
-import type { PartitionName } from '../log/router.ts';
+import type { Router } from '../log/router.ts';
 import type { Needs } from '../security/authorizer.ts';
 import { onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
@@ -73,26 +73,38 @@ export class MemberService extends Service {
       sync: (request) => coordinator.sync(group, request),
       heartbeat: (claim) => coordinator.heartbeat(group, claim),
       leave: (claims) => coordinator.leave(group, claims),
-      commit: async (claim, offsets) => {
-        const unreadable = await Promise.all(
-          offsets.map((each) => this.#whyUnreadable(principal, each)),
+      commit: (claim, offsets) => {
+        const denialOf = (topic: string): WalrusError | null =>
+          this.guard.denial(principal, 'CommitPositions', [onTopic('Read', topic)]);
+        return commitValid({ router, denialOf }, offsets, (valid) =>
+          coordinator.commit(group, claim, valid),
         );
-        if (!unreadable.includes(null)) return unreadable;
-        const invalid = offsets.map((each) => whyInvalid(each, router.metadata.featureLevel));
-        const valid = offsets.filter((_, index) => (unreadable[index] ?? invalid[index]) === null);
-        const outcome = await coordinator.commit(group, claim, valid).catch(asWalrusError);
-        // As in Kafka, an error about the member takes precedence over one about a value.
-        return invalid.map((problem, index) => unreadable[index] ?? outcome ?? problem);
       },
     };
   }
+}
 
-  async #whyUnreadable(principal: Principal, name: PartitionName): Promise<WalrusError | null> {
-    const denial = this.guard.denial(principal, 'CommitPositions', [onTopic('Read', name.topic)]);
-    return (
-      denial ?? (await this.backend.router.findPartition(name).then(() => null, asWalrusError))
-    );
-  }
+/** Commits the offsets that are valid and in readable topics. @returns the outcome of each. */
+export async function commitValid<Offset extends CommittedOffset>(
+  {
+    router,
+    denialOf,
+  }: { readonly router: Router; readonly denialOf: (topic: string) => WalrusError | null },
+  offsets: readonly Offset[],
+  commit: (valid: readonly Offset[]) => Promise<GroupProblem | null>,
+): Promise<readonly OffsetFailure[]> {
+  const unreadable = await Promise.all(
+    offsets.map(
+      async (each) =>
+        denialOf(each.topic) ?? (await router.findPartition(each).then(() => null, asWalrusError)),
+    ),
+  );
+  if (!unreadable.includes(null)) return unreadable;
+  const invalid = offsets.map((each) => whyInvalid(each, router.metadata.featureLevel));
+  const valid = offsets.filter((_, index) => (unreadable[index] ?? invalid[index]) === null);
+  const outcome = await commit(valid).catch(asWalrusError);
+  // As in Kafka, an error about the member takes precedence over one about a value.
+  return invalid.map((problem, index) => unreadable[index] ?? outcome ?? problem);
 }
 
 function toConsume(group: string, partitions: readonly { readonly topic: string }[]): Needs {

@@ -50,6 +50,11 @@ export class NodeInfo {
     return this.#backend.router.knowsPartition(name);
   }
 
+  /** Whether a producer's open transaction is known to have these partitions. Not for responses. */
+  isEnlisted(...args: Parameters<Backend['transactions']['hasAll']>): boolean {
+    return this.#backend.transactions.hasAll(...args);
+  }
+
   /** Waits for all changes made through other nodes. @throws {WalrusError} METADATA_UNAVAILABLE */
   barrier(): Promise<void> {
     return this.#backend.router.barrier();

@@ -29,6 +29,11 @@ export class PartitionOffsets {
     return this.#backend.offsets.list({ ...this.#name, at });
   }
 
+  /** The last stable offset. */
+  async stable(): Promise<Offset> {
+    return (await this.#backend.offsets.end(this.#name)).stableOffset;
+  }
+
   /** The first record whose timestamp is at least this. */
   since(timestampMs: number): Promise<TimedOffset | null> {
     return this.#backend.offsets.since(this.#name, timestampMs);

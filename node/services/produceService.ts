@@ -10,7 +10,7 @@ import type { Origin } from '../log/append/handovers.ts';
 import type { TopicPuts } from '../log/append/putMerger.ts';
 import type { PutOwner } from '../log/append/putProducer.ts';
 import { batchLimitOf, replicasBeyondQuorum } from '../log/append/topicPolicy.ts';
-import { onTopic } from '../security/guard.ts';
+import { onTopic, onTransactionalId } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { OVERLOADED_MESSAGE } from '../start/serverContext.ts';
 import type { PartitionRecord } from '../state/types.ts';
@@ -18,9 +18,15 @@ import type { Backend } from './backend.ts';
 import { Service } from './service.ts';
 
 export class ProduceService extends Service {
-  /** Opens a topic for writing. It need not exist. */
-  writer(principal: Principal, topic: string): TopicWriter {
-    return new TopicWriter(this.backend, topic, () => {
+  /**
+   * Opens a topic for writing. It need not exist.
+   * @param transactionalId - Also allows transactional batches of this id's producer.
+   */
+  writer(principal: Principal, topic: string, transactionalId?: string): TopicWriter {
+    return new TopicWriter(this.backend, { topic, transactionalId }, () => {
+      if (transactionalId !== undefined) {
+        this.guard.authorize(principal, 'Produce', [onTransactionalId('Write', transactionalId)]);
+      }
       this.guard.authorize(principal, 'Produce', [onTopic('Write', topic)]);
       return this.guard.validity(principal);
     });
@@ -37,17 +43,28 @@ export class ProduceService extends Service {
   }
 }
 
+interface Target {
+  readonly topic: string;
+  readonly transactionalId: string | undefined;
+}
+
 /** What Write on one topic allows. It may be kept: it authorizes again when the ACLs change. */
 export class TopicWriter {
   readonly #backend: Backend;
   readonly #topic: string;
+  readonly #transactionalId: string | undefined;
   readonly #authorize: () => () => boolean;
   #isValid: () => boolean;
 
   /** @param authorize - Throws, or returns a test of whether its decision still holds. */
-  constructor(backend: Backend, topic: string, authorize: () => () => boolean) {
+  constructor(
+    backend: Backend,
+    { topic, transactionalId }: Target,
+    authorize: () => () => boolean,
+  ) {
     this.#backend = backend;
     this.#topic = topic;
+    this.#transactionalId = transactionalId;
     this.#authorize = authorize;
     this.#isValid = authorize();
   }
@@ -65,7 +82,9 @@ export class TopicWriter {
   append(request: ProduceRequest): Promise<Produced> {
     assert(request.topic === this.#topic, 'A writer appends only to its own topic');
     this.#reauthorize();
-    return this.#backend.appender.produce(request);
+    const { appender, transactions } = this.#backend;
+    const id = this.#transactionalId;
+    return appender.produce(request, id === undefined ? id : transactions.find(id)?.producerId);
   }
 
   /**

@@ -14,13 +14,21 @@ import { Service } from './service.ts';
 import { servicesOf } from './services.ts';
 
 const NAME = { topic: 'orders', partition: 0 };
-const REQUEST = { ...NAME, group: 'readers', topics: [], positions: [], partitions: [NAME] };
+const REQUEST = {
+  ...NAME,
+  group: 'readers',
+  topics: [],
+  positions: [],
+  partitions: [NAME],
+  transactionalId: 'payer',
+};
 /** Methods that are open to everyone, and show only what the principal may see. */
 const OPEN = [
   'produce.newProducer',
   'topics.list',
   'groups.list',
   'groups.listCoordinated',
+  'transactions.list',
   'access.operations',
 ];
 /** Methods that report a denial as a result, and have tests of their own in access.test.ts. */

@@ -15,6 +15,7 @@ import { MemberService } from './memberService.ts';
 import { NodeInfo } from './nodeInfo.ts';
 import { ProduceService } from './produceService.ts';
 import { TopicService } from './topicService.ts';
+import { TransactionService } from './transactionService.ts';
 
 export interface Services {
   readonly context: FrontendContext;
@@ -24,6 +25,7 @@ export interface Services {
   readonly topics: TopicService;
   readonly members: MemberService;
   readonly groups: GroupService;
+  readonly transactions: TransactionService;
   readonly cluster: ClusterService;
   readonly access: AccessService;
 }
@@ -39,6 +41,7 @@ export function servicesOf(backend: Backend, { authorizer, passwords }: Security
     topics: new TopicService(backend, guard),
     members: new MemberService(backend, guard),
     groups: new GroupService(backend, guard),
+    transactions: new TransactionService(backend, guard),
     cluster: new ClusterService(backend, guard),
     access: new AccessService(backend, guard),
   };

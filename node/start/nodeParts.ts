@@ -1,5 +1,6 @@
 /** What a node consists of once it has started. */
 import type { DiskIdentity } from '../storage/types.ts';
+import type { TransactionParts } from '../segments/transactions/transactionParts.ts';
 import type { ReplicaPlace } from '../state/types.ts';
 import type { TransportPeerRpc } from '../peers/peerRpc.ts';
 import type { StorageEngine } from '../storage/types.ts';
@@ -20,7 +21,7 @@ import type { Deletion } from '../segments/deletion.ts';
 import type { Drain } from '../segments/lead/drain.ts';
 
 /** The parts of a started node, for the code that serves clients. */
-export interface NodeParts {
+export interface NodeParts extends TransactionParts {
   readonly generation: DiskGeneration;
   readonly quorum: QuorumWatch;
   readonly identity: DiskIdentity;

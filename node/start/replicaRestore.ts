@@ -195,7 +195,16 @@ function isOnlyReplica({ ensemble }: SegmentRecord, diskId: string): boolean {
 function offerInPlace({ replica, run, former }: Found): ReplicaOffer {
   if (former === null) return { ...run, token: replica.token, origin: null };
   const { segmentId, originId, topic, topicId, partition, openedAtMs, sealedAtMs } = former;
-  const origin = { segmentId, originId, topic, topicId, partition, openedAtMs, sealedAtMs };
+  const origin = {
+    segmentId,
+    originId,
+    isCompacted: former.isCompacted,
+    topic,
+    topicId,
+    partition,
+    openedAtMs,
+    sealedAtMs,
+  };
   return { ...run, token: replica.token, origin };
 }
 

@@ -61,6 +61,7 @@ export class AccessRules {
     topic: new Map(),
     group: new Map(),
     cluster: new Map(),
+    transactionalId: new Map(),
   };
   #size = 0;
 

@@ -39,6 +39,7 @@ import { setHost } from './handlers/setHost.ts';
 import { setLeaving } from './handlers/setLeaving.ts';
 import { setListenerAddresses } from './handlers/setListenerAddresses.ts';
 import { storeMembers } from './handlers/storeMembers.ts';
+import { transact } from './handlers/transact.ts';
 import { levelOf } from './featureLevel.ts';
 import { assertTouched } from './invariants.ts';
 import type { MutableMetadata } from './mutableMetadata.ts';
@@ -157,6 +158,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return abortRewrite(state, command);
     case 'NoteCompaction':
       return noteCompaction(state, command);
+    case 'Transact':
+      return transact(state, command);
     default:
       return assertNever(command, 'apply() must know every command');
   }

@@ -14,6 +14,8 @@ export interface MetadataChange {
   readonly nodes: ReadonlySet<NodeId>;
   readonly disks: ReadonlySet<string>;
   readonly groups: ReadonlySet<string>;
+  /** Transactional ids. */
+  readonly transactions: ReadonlySet<string>;
 }
 
 /** Collects the changes of a command. */
@@ -24,6 +26,7 @@ export class ChangeRecorder {
   readonly nodes = new Set<NodeId>();
   readonly disks = new Set<string>();
   readonly groups = new Set<string>();
+  readonly transactions = new Set<string>();
 
   /** The changes so far, as a separate value. */
   finish(index: LogIndex, isRestored: boolean): MetadataChange {
@@ -36,6 +39,7 @@ export class ChangeRecorder {
       nodes: this.nodes,
       disks: this.disks,
       groups: this.groups,
+      transactions: this.transactions,
     };
   }
 }

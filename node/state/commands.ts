@@ -10,6 +10,7 @@ import type { ListenerAddress } from '../../base/listeners.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../base/topicSettings.ts';
 import type { UserLimitChanges } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
+import type { StepResult, TransactionStep } from './transactionSteps.ts';
 import type {
   ClusterConfig,
   CompactionProgress,
@@ -300,6 +301,11 @@ export type Command =
       /** Compare-and-set: `changedAt` of the present progress, or 0. */
       readonly expectedAt: LogIndex;
       readonly progress: CompactionProgress;
+    }
+  | {
+      readonly type: 'Transact';
+      readonly steps: readonly TransactionStep[];
+      readonly nowMs: number;
     };
 
 export interface DiskBoot {
@@ -396,6 +402,7 @@ export type ApplyValue =
       readonly index: LogIndex;
       readonly refused: readonly RefusedCommit[];
     }
+  | { readonly type: 'Steps'; readonly results: readonly StepResult[] }
   | { readonly type: 'Staged'; readonly segmentId: SegmentId }
   | { readonly type: 'Coordinator'; readonly epoch: LogIndex }
   | { readonly type: 'ProducerIds'; readonly first: number; readonly count: number }
@@ -424,6 +431,7 @@ export interface ReplicaOffer {
 export interface OfferOrigin {
   readonly segmentId: SegmentId;
   readonly originId: SegmentId;
+  readonly isCompacted: boolean;
   readonly topic: string;
   readonly topicId: number;
   readonly partition: number;

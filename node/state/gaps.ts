@@ -4,7 +4,7 @@
  */
 import { offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
-import { partitionKey } from './mutableMetadata.ts';
+import { partitionKey } from './partitionKey.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
 import { nextReadable, segmentAt } from './queries.ts';
 import type {

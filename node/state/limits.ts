@@ -41,6 +41,17 @@ export const MAX_SESSION_TIMEOUT_MS = 60_000;
 /** How many places outside the ensemble a segment may have at a time. */
 export const MAX_EXTRA_PLACES = 16;
 export const MAX_PRODUCER_IDS_PER_BLOCK = 100_000;
+/** Idle ones are evicted before this is reached. */
+export const MAX_TRANSACTIONAL_IDS = 100_000;
+/** Kafka's `transaction.max.timeout.ms`: the longest that a transaction holds readers back. */
+export const MAX_TRANSACTION_TIMEOUT_MS = 900_000;
+/** Partitions and staged offsets: of one transaction, and of all that are unfinished. */
+export const MAX_ENTRIES_PER_TRANSACTION = 20_000;
+export const MAX_TRANSACTION_ENTRIES = 500_000;
+/** With this many transactions that wait for their markers, an id opens no further one. */
+export const MAX_DECIDED_PER_ID = 32;
+/** As in Kafka, whose clients take the epoch after it for exhausted. */
+export const PRODUCER_EPOCH_MAX = 32_766;
 export const MAX_USERS = 10_000;
 export const MAX_RULES = 20_000;
 export const MAX_RULES_PER_COMMAND = 1000;

@@ -59,6 +59,7 @@ describe('MetadataStateMachine', () => {
       nodes: new Set(),
       disks: new Set(),
       groups: new Set(),
+      transactions: new Set(),
     };
     expect(changes).toEqual([
       { ...nothing, index: 10, topics: new Set(['t']), segments: new Set([1, 2]) },

@@ -22,6 +22,9 @@ import { GROUPS_LEVEL } from './featureLevel.ts';
 import { GroupOffsets } from './groupOffsets.ts';
 import type { OffsetKey, OffsetValue } from './groupOffsets.ts';
 import { groupRecordOf, hasGroup } from './groupQueries.ts';
+import { partitionKey } from './partitionKey.ts';
+import { TransactionTable } from './transactions.ts';
+import type { TransactionalId } from './transactions.ts';
 import type {
   ClusterConfig,
   Compaction,
@@ -70,6 +73,7 @@ export interface IndexedMetadata extends Metadata {
   /** Segments in partitions with fewer members on REGISTERED disks than their topic's R. */
   readonly underReplicated: ReadonlySet<SegmentId>;
   readonly rules: Omit<AccessRules, 'add' | 'remove'>;
+  readonly transactions: Omit<TransactionTable, 'set'>;
   /** What users may do is the same while this is. Each node counts for itself. */
   readonly accessVersion: number;
 }
@@ -88,11 +92,6 @@ export function placesOf(segment: SegmentRecord): readonly ReplicaPlace[] {
     return segment.ensemble;
   }
   return [...segment.ensemble, ...segment.partialPlaces, ...segment.formerPlaces];
-}
-
-/** Names a partition in an index. */
-export function partitionKey(at: Pick<SegmentRecord, 'topicId' | 'partition'>): string {
-  return `${at.topicId}/${at.partition}`;
 }
 
 /** Whether a segment is part of its partition's log. */
@@ -149,6 +148,7 @@ export class MutableMetadata implements IndexedMetadata {
   rules = new AccessRules();
   accessRemovedAt = logIndex(0);
   userLimits = new Map<string, UserLimits>();
+  transactions = new TransactionTable();
   nextSegmentId = segmentId(1);
   nextTopicId = 1;
   nextProducerId = 1;
@@ -359,6 +359,16 @@ export class MutableMetadata implements IndexedMetadata {
     else if (groupRecordOf(this, group).activeAt < this.lastApplied) {
       this.updateGroup(group, { activeAt: this.lastApplied, idleSinceMs: null });
     }
+  }
+
+  putTransactionalId(record: TransactionalId): void {
+    this.transactions.set(record.transactionalId, record);
+    this.#recorder.transactions.add(record.transactionalId);
+  }
+
+  removeTransactionalId(id: string): void {
+    this.transactions.set(id, null);
+    this.#recorder.transactions.add(id);
   }
 
   putUser(user: UserRecord): void {

@@ -139,7 +139,7 @@ export function positionOf(
   return firstPosition(ids.length, (at) => segmentAt(metadata, ids, at).originId >= originId);
 }
 
-/** Whether a rewrite has made a segment. Its batches then have no producer ids. */
+/** Whether a rewrite has made a segment. Its producer snapshot is then that of its end. */
 export function isRewritten({ segmentId, originId }: SegmentRecord): boolean {
   return originId !== segmentId;
 }

@@ -109,6 +109,8 @@ export interface SegmentRecord {
    * rise within a partition.
    */
   readonly originId: SegmentId;
+  /** Compaction has filtered it: it may lack records, and has no markers or transactional batches. */
+  readonly isCompacted: boolean;
   readonly topic: string;
   /** Tells a deleted topic's segments from those of a new topic with the same name. */
   readonly topicId: number;

@@ -37,6 +37,8 @@ export interface FetchRequest {
 
 export interface FetchedPartition {
   readonly committedOffset: Offset;
+  /** Within a node: the last stable offset, if it may be lower. */
+  readonly stableOffset?: Offset;
   readonly logStartOffset: Offset;
   /** The offset for the next request, after the last batch. */
   readonly nextOffset: Offset;

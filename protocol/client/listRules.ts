@@ -1,5 +1,5 @@
 /** ListRules: all ACLs, by principal, resource and name. */
-import { hasBasicOperation } from '../../base/access.ts';
+import { isBasicRule } from '../../base/access.ts';
 import type { AccessRule } from '../../base/access.ts';
 import { RULE } from '../../base/accessFields.ts';
 import { list, struct } from '../../base/fields.ts';
@@ -8,11 +8,11 @@ import { NO_FIELDS, apiOf } from './codec.ts';
 
 const ALL_RULES = list(RULE);
 
-/** Clients of version 0 reject a response with an operation that they do not know. */
+/** Clients of version 0 reject a response with a resource or operation that they do not know. */
 const RULES: Field<readonly AccessRule[]> = {
   ...ALL_RULES,
   write(writer, rules, version) {
-    ALL_RULES.write(writer, version === 0 ? rules.filter(hasBasicOperation) : rules);
+    ALL_RULES.write(writer, version === 0 ? rules.filter(isBasicRule) : rules);
   },
 };
 

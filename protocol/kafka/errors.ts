@@ -176,6 +176,8 @@ const NUMBERS: Readonly<Record<ErrorCode, number>> = {
   NOT_AUTHORIZED: K.CLUSTER_AUTHORIZATION_FAILED,
   CONFLICT: K.REQUEST_TIMED_OUT,
   INVALID_MEMBERSHIP: K.UNKNOWN_SERVER_ERROR,
+  TRANSACTIONAL_ID_NOT_FOUND: K.INVALID_PRODUCER_ID_MAPPING,
+  INVALID_TRANSACTION_STATE: K.INVALID_TXN_STATE,
 };
 
 /** For problems that Kafka has a number of its own for. */
@@ -188,11 +190,13 @@ const PROBLEMS: Readonly<Record<string, number>> = {
   CRC: K.CORRUPT_MESSAGE,
   PARTITIONS: K.INVALID_PARTITIONS,
   ASSIGNMENT: K.INVALID_REPLICA_ASSIGNMENT,
+  TRANSACTION_TIMEOUT: K.INVALID_TRANSACTION_TIMEOUT,
 };
 
 const NOT_AUTHORIZED_ON: Readonly<Record<string, number>> = {
   topic: K.TOPIC_AUTHORIZATION_FAILED,
   group: K.GROUP_AUTHORIZATION_FAILED,
+  transactionalId: K.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 };
 
 /** How an API reports a temporary failure. Clients retry different codes in each API. */
@@ -233,6 +237,12 @@ const RETRY_CODES: { readonly [Name in KafkaApiName]?: RetryCodes } = {
   LeaveGroup: FIND_COORDINATOR,
   OffsetCommit: FIND_COORDINATOR,
   OffsetFetch: FIND_COORDINATOR,
+  AddPartitionsToTxn: FIND_COORDINATOR,
+  AddOffsetsToTxn: FIND_COORDINATOR,
+  TxnOffsetCommit: FIND_COORDINATOR,
+  EndTxn: FIND_COORDINATOR,
+  DescribeTransactions: FIND_COORDINATOR,
+  ListTransactions: FIND_COORDINATOR,
   OffsetDelete: FIND_COORDINATOR,
   DescribeGroups: FIND_COORDINATOR,
   ListGroups: FIND_COORDINATOR,

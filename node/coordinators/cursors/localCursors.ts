@@ -16,6 +16,7 @@ import type { PositionsCommit } from '../../state/commands.ts';
 import { committedPosition } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { LogReader } from '../../log/read/logReader.ts';
+import { committedReads } from './committedReads.ts';
 import { PartitionCursor } from './partitionCursor.ts';
 import type { OffsetCommitter } from '../groups/offsetCommitter.ts';
 import type { Progress } from '../../log/read/progress.ts';
@@ -106,8 +107,7 @@ export class LocalCursors {
       cursor: new PartitionCursor({
         clock: context.clock,
         startOffset,
-        readHere: (from, maxBytes) => reader.readHere(name, from, maxBytes),
-        readElsewhere: (found, from, maxBytes) => reader.readElsewhere(found, from, maxBytes),
+        ...committedReads({ context, reader }, name),
         onDelivered: () => void this.#commit(owned),
         onDeleted: (from, to) => {
           const place = { ...name, from, to, count: to - from };

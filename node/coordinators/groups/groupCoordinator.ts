@@ -184,13 +184,33 @@ export class GroupCoordinator {
     offsets: readonly CommittedOffset[],
   ): Promise<GroupProblem | null> {
     checkGroupLevel(this.#metadata, name);
-    let problem = await this.#commitOnce(name, claim, offsets);
+    return await this.#untilConfirmed(name, () => this.#commitOnce(name, claim, offsets));
+  }
+
+  /**
+   * Checks a member that commits offsets in a transaction, which it may also during a rebalance.
+   * @returns why it may not, or an index of the metadata at which it still was a member.
+   */
+  async checkMember(name: string, claim: GenerationClaim): Promise<GroupProblem | LogIndex> {
+    let checkedAt = logIndex(0);
+    const problem = await this.#untilConfirmed(name, () => {
+      checkedAt = this.#metadata.lastApplied;
+      return Promise.resolve(this.#commitProblem(name, claim));
+    });
+    return problem === null || problem === 'REBALANCING' ? checkedAt : problem;
+  }
+
+  async #untilConfirmed(
+    name: string,
+    attempt: () => Promise<GroupProblem | null>,
+  ): Promise<GroupProblem | null> {
+    let problem = await attempt();
     for (let attempts = 1; problem !== null && problem !== 'REBALANCING'; attempts += 1) {
       // This node may not have loaded the group, or may have been replaced.
       const loaded = this.#groups.get(name);
       if (attempts >= COMMIT_ATTEMPTS_MAX || !(await this.load(name))) return 'NOT_COORDINATOR';
       if (EXCLUSIONS.has(problem) && loaded === this.#groups.get(name)) return problem;
-      problem = await this.#commitOnce(name, claim, offsets);
+      problem = await attempt();
     }
     return problem;
   }

@@ -9,6 +9,7 @@ const REPORTED: Readonly<Record<Resource, readonly Operation[]>> = {
   topic: ['Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', ...CONFIGS],
   group: ['Read', 'Delete', 'Describe', ...CONFIGS],
   cluster: ['Create', 'Alter', 'Describe', 'Operate', 'IdempotentWrite', ...CONFIGS],
+  transactionalId: ['Write', 'Describe'],
 };
 
 /**

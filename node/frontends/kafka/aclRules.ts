@@ -31,7 +31,7 @@ const USER = 'User:';
 const CLUSTER_NAME = 'kafka-cluster';
 const TEXT_LENGTH_MAX = 100;
 
-const RESOURCES = { topic: 2, group: 3, cluster: 4 } as const;
+const RESOURCES = { topic: 2, group: 3, cluster: 4, transactionalId: 5 } as const;
 const PATTERNS = { literal: 3, prefix: 4 } as const;
 const EFFECTS = { deny: 2, allow: 3 } as const;
 /** Kafka's code of each operation. */
@@ -52,14 +52,13 @@ export const OPERATION_CODES = {
 
 /** Why there are no ACLs for them here, by Kafka's number. */
 const MISSING_RESOURCES: Readonly<Record<number, string>> = {
-  5: 'there are no ACLs for transactional ids, because nodes have no transactions',
   6: 'there are no ACLs for delegation tokens, because nodes have none',
   7: 'there are no ACLs for users: managing them needs Alter on the cluster',
 };
 const MISSING_OPERATIONS: Readonly<Record<number, string>> = {
   13: 'there is no operation CreateTokens, because nodes have no delegation tokens',
   14: 'there is no operation DescribeTokens, because nodes have no delegation tokens',
-  15: 'there is no operation TwoPhaseCommit, because nodes have no transactions',
+  15: 'there is no operation TwoPhaseCommit, because nodes have no two-phase commits',
 };
 
 export function bindingOf(rule: AccessRule): AclBinding {

@@ -114,7 +114,7 @@ test('filters find what they find in Kafka', async () => {
 
 test.each([
   [{ host: '10.0.0.1' }, 'ACLs apply to all hosts, not to 10.0.0.1 alone'],
-  [{ resourceType: 5 }, 'nodes have no transactions'],
+  [{ resourceType: 6 }, 'no ACLs for delegation tokens'],
   [{ resourceType: 99 }, 'there is no resource type 99'],
   [{ operation: 13 }, 'CreateTokens'],
   [{ operation: 99 }, 'there is no operation 99'],

@@ -4,22 +4,28 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { apiVersions as versionsApi } from '../../../protocol/kafka/messages/apiVersions.ts';
 import type { updateFeatures as api } from '../../../protocol/kafka/messages/updateFeatures.ts';
 import type { UpgradeStatus } from '../../../protocol/admin/types.ts';
-import { FEATURE_LEVEL_MAX } from '../../state/featureLevel.ts';
+import { FEATURE_LEVEL_MAX, TRANSACTIONS_LEVEL } from '../../state/featureLevel.ts';
 import type { KafkaCall } from './call.ts';
 import { orFailure } from './call.ts';
 
 type Update = RequestOf<typeof api>['featureUpdates'][number];
 
 const FEATURE = 'walrus.version';
+/** Tells clients to use version 2 of KIP-890, in which a transaction takes fewer requests. */
+const TRANSACTIONS = { name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 };
 
 /** The features for an ApiVersions response. */
 export function featuresOf({ services }: KafkaCall): ResponseOf<typeof versionsApi> {
   const { featureLevel } = services.node.metadata;
   return {
-    supportedFeatures: [{ name: FEATURE, minVersion: 1, maxVersion: FEATURE_LEVEL_MAX }],
+    supportedFeatures: [
+      { name: FEATURE, minVersion: 1, maxVersion: FEATURE_LEVEL_MAX },
+      { name: TRANSACTIONS.name, minVersion: 2, maxVersion: 2 },
+    ],
     finalizedFeaturesEpoch: featureLevel, // it only ever rises
     finalizedFeatures: [
       { name: FEATURE, minVersionLevel: featureLevel, maxVersionLevel: featureLevel },
+      ...(featureLevel >= TRANSACTIONS_LEVEL ? [TRANSACTIONS] : []),
     ],
   };
 }
@@ -50,7 +56,7 @@ function problemOf(
   status: UpgradeStatus,
 ): string | null {
   const { featureLevel, featureLevelMax, nodesBehind } = status;
-  if (feature !== FEATURE) return `Kafka's features do not apply: Walrus has only ${FEATURE}`;
+  if (feature !== FEATURE) return `Kafka's features do not apply: only ${FEATURE} can be updated`;
   if (level === featureLevel) return null;
   if (level < featureLevel) return `Cannot downgrade ${FEATURE}: level ${featureLevel} is final`;
   if (level !== featureLevelMax) return `${FEATURE} can only be upgraded to ${featureLevelMax}`;

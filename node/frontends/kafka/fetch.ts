@@ -2,12 +2,12 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
+import type { FetchResult } from '../../../protocol/client/fetch.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
 import { emptyBatch } from '../../../protocol/logBatch.ts';
-import type { PartitionFetch } from '../../log/read/fetchState.ts';
+import type { FetchSpec, PartitionFetch } from '../../log/read/fetchState.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 
@@ -42,7 +42,15 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
   }
   // There is nothing to wait for without a known topic.
   const maxWaitMs = wanted.size === 0 ? 0 : limits.maxWaitMs;
-  const results = await read({ ...limits, maxWaitMs, partitions: [...wanted.values()] }, call);
+  const results = await read(
+    {
+      ...limits,
+      maxWaitMs,
+      partitions: [...wanted.values()],
+      isCommitted: request.isolationLevel !== 0,
+    },
+    call,
+  );
   for (const [index, requested] of [...wanted.keys()].entries()) {
     const result = assertDefined(results[index], 'Each partition has a result');
     responses.set(requested, responseOf(overGap(result, requested), request, call));
@@ -60,7 +68,7 @@ export async function fetch(request: Request, call: KafkaCall): Promise<Response
 }
 
 async function read(
-  request: FetchRequest,
+  request: FetchSpec,
   { services, principal, reservation }: KafkaCall,
 ): Promise<readonly FetchResult[]> {
   const results = await services.fetch.each(
@@ -105,12 +113,12 @@ function responseOf(result: FetchResult, { isolationLevel }: Request, call: Kafk
     const { errorCode } = failureOf(call, result);
     return { ...FAILED, errorCode };
   }
-  const { committedOffset, logStartOffset, batches } = result;
+  const { committedOffset, stableOffset = committedOffset, logStartOffset, batches } = result;
   return {
     highWatermark: committedOffset,
-    lastStableOffset: committedOffset,
+    lastStableOffset: stableOffset,
     logStartOffset,
-    // Only with read_committed, as Kafka does.
+    // Aborted batches have been removed. Kafka has no list without read_committed.
     abortedTransactions: isolationLevel === 0 ? null : [],
     records: batches,
   };

@@ -17,8 +17,9 @@ const K = KAFKA_ERROR;
 const NOBODY = { nodeId: -1, host: '', port: -1 };
 /** From this version on, a request may be about several groups. */
 const FIRST_WITH_KEYS = 4;
-/** What a key names: a group, not a transaction. */
+/** What a key names. */
 const GROUP = 0;
+const TRANSACTION = 1;
 const GROUP_TYPE = 'classic';
 
 type Found = NonNullable<ResponseOf<typeof findApi>['coordinators']>[number];
@@ -33,13 +34,17 @@ export function findCoordinator(
 }
 
 function coordinatorOf(name: string, keyType: number, call: KafkaCall): Found {
-  if (keyType !== GROUP) {
-    const errorMessage = 'Walrus does not support transactions';
+  if (keyType !== GROUP && keyType !== TRANSACTION) {
+    const errorMessage = 'Walrus does not support share groups';
     return { ...NOBODY, errorCode: K.UNSUPPORTED_VERSION, errorMessage };
   }
-  if (groupIdProblem(name) !== null) return { ...NOBODY, errorCode: K.INVALID_GROUP_ID };
+  const isGroup = keyType === GROUP;
+  if (isGroup && groupIdProblem(name) !== null) return { ...NOBODY, errorCode: K.INVALID_GROUP_ID };
+  const { services, principal } = call;
   try {
-    const found = call.services.groups.view(call.principal, name).coordinator();
+    const found = isGroup
+      ? services.groups.view(principal, name).coordinator()
+      : services.transactions.coordinator(principal, name);
     const address = parseAddress(found?.address ?? '');
     if (found === null || address === undefined)
       return { ...NOBODY, errorCode: K.COORDINATOR_NOT_AVAILABLE };

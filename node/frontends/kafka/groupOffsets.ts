@@ -6,6 +6,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { offsetCommit as commitApi } from '../../../protocol/kafka/messages/offsetCommit.ts';
 import type { offsetFetch as fetchApi } from '../../../protocol/kafka/messages/offsetFetch.ts';
 import type { OffsetFailure } from '../../services/memberService.ts';
+import type { CommittedOffset } from '../../state/commands.ts';
 import type { KafkaCall } from './call.ts';
 import { groupFailureOf, numberOf, inGroup, withCodes } from './groupCall.ts';
 
@@ -15,15 +16,7 @@ export async function offsetCommit(
 ): Promise<ResponseOf<typeof commitApi>> {
   const { groupId, topics, memberId, groupInstanceId: instanceId } = request;
   const claim = { memberId, instanceId, generation: request.generationIdOrMemberEpoch };
-  const offsets = topics.flatMap(({ name: topic, partitions }) =>
-    partitions.map((each) => ({
-      topic,
-      partition: each.partitionIndex,
-      offset: each.committedOffset,
-      leaderEpoch: each.committedLeaderEpoch,
-      text: each.committedMetadata ?? '',
-    })),
-  );
+  const offsets = offsetsIn(topics);
   const outcome = await inGroup(call, groupId, () =>
     call.services.members.classic(call.principal, groupId).commit(claim, offsets),
   );
@@ -34,7 +27,23 @@ export async function offsetCommit(
   return { topics: withCodes(topics, codes) };
 }
 
-function codeOf(failure: OffsetFailure, call: KafkaCall): number {
+/** The offsets of a commit, in order. */
+export function offsetsIn(
+  topics: readonly Pick<RequestOf<typeof commitApi>['topics'][number], 'name' | 'partitions'>[],
+): (CommittedOffset & { readonly offset: number })[] {
+  return topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map((each) => ({
+      topic,
+      partition: each.partitionIndex,
+      offset: each.committedOffset,
+      leaderEpoch: each.committedLeaderEpoch,
+      text: each.committedMetadata ?? '',
+    })),
+  );
+}
+
+/** The error code for one offset of a commit. */
+export function codeOf(failure: OffsetFailure, call: KafkaCall): number {
   if (failure === 'OFFSET_INVALID') return KAFKA_ERROR.OFFSET_OUT_OF_RANGE;
   if (failure === 'METADATA_TOO_LARGE') return KAFKA_ERROR.OFFSET_METADATA_TOO_LARGE;
   if (!isWalrusError(failure)) return numberOf(failure);
@@ -55,20 +64,25 @@ const FIRST_WITH_GROUPS = 8;
 
 /** Any node has the committed offsets. */
 export async function offsetFetch(
-  { groupId, topics, groups }: Fetch,
+  { groupId, topics, groups, requireStable }: Fetch,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof fetchApi>> {
-  if (call.version < FIRST_WITH_GROUPS) return await fetchGroup(groupId, topics, call);
-  const answers = groups.map((group) => fetchGroup(group.groupId, group.topics, call));
+  if (call.version < FIRST_WITH_GROUPS)
+    return await fetchGroup({ groupId, topics, requireStable }, call);
+  const answers = groups.map((group) => fetchGroup({ ...group, requireStable }, call));
   return { groups: await Promise.all(answers) };
 }
 
-async function fetchGroup(
-  groupId: string,
-  wanted: WantedTopics | null,
-  call: KafkaCall,
-): Promise<FetchedGroup> {
-  const topics = await inGroup(call, groupId, () => offsetsOf(groupId, wanted, call));
+interface WantedGroup {
+  readonly groupId: string;
+  readonly topics: WantedTopics | null;
+  /** An offset that a transaction is about to replace will not do (T5). */
+  readonly requireStable: boolean;
+}
+
+async function fetchGroup(request: WantedGroup, call: KafkaCall): Promise<FetchedGroup> {
+  const { groupId, topics: wanted } = request;
+  const topics = await inGroup(call, groupId, () => offsetsOf(request, call));
   return 'errorCode' in topics
     ? failedGroup(groupId, wanted, topics.errorCode)
     : { groupId, topics };
@@ -86,9 +100,15 @@ function failedGroup(
   return { groupId, topics, errorCode };
 }
 
-async function offsetsOf(group: string, wanted: WantedTopics | null, call: KafkaCall) {
+async function offsetsOf(
+  { groupId: group, topics: wanted, requireStable }: WantedGroup,
+  call: KafkaCall,
+) {
   const view = call.services.groups.view(call.principal, group);
-  const committed = await view.offsets(wanted?.map(({ name }) => name) ?? null);
+  const { committed, staged } = await view.offsets(wanted?.map(({ name }) => name) ?? null);
+  const unstable = new Set(
+    requireStable ? staged.map(({ topic, partition }) => `${topic}/${partition}`) : [],
+  );
   const topics = wanted ?? [...committed.keys()].map((name) => ({ name, partitionIndexes: null }));
   return topics.map(({ name, partitionIndexes }) => {
     const offsets = assertDefined(committed.get(name), 'Each topic has a result');
@@ -98,6 +118,13 @@ async function offsetsOf(group: string, wanted: WantedTopics | null, call: Kafka
       return failedTopic(name, partitionIndexes ?? [], groupFailureOf(call, offsets));
     }
     const partitions = (partitionIndexes ?? [...offsets.keys()]).map((partitionIndex) => {
+      if (unstable.has(`${name}/${partitionIndex}`)) {
+        return {
+          partitionIndex,
+          committedOffset: NO_OFFSET,
+          errorCode: KAFKA_ERROR.UNSTABLE_OFFSET_COMMIT,
+        };
+      }
       const found = offsets.get(partitionIndex);
       return {
         partitionIndex,

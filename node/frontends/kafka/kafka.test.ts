@@ -109,7 +109,7 @@ function valuesOf(batches: Uint8Array | null): string[] {
 test('a client learns what it may send, also if it asks with a newer version', async () => {
   const client = kafka();
   const { apiKeys } = await wait(client.call(ApiVersions, 3, {}));
-  expect(apiKeys).toContainEqual({ apiKey: Produce.key, minVersion: 0, maxVersion: 11 });
+  expect(apiKeys).toContainEqual({ apiKey: Produce.key, minVersion: 0, maxVersion: 12 });
   const read = (reader: KafkaReader) => {
     reader.encoding = { version: 0, isFlexible: false };
     return ApiVersions.response.read(reader);
@@ -270,13 +270,11 @@ describe('Produce and Fetch', () => {
     ]);
   });
 
-  test('transactions are refused', async () => {
+  test('a transactional batch needs a transactional id', async () => {
     const client = kafka();
-    const init = await wait(client.call(InitProducerId, 4, { transactionalId: 'payments' }));
-    expect(init.errorCode).toBe(KAFKA_ERROR.UNSUPPORTED_VERSION);
     const info = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true };
     const { errorCode } = await wait(send(client, await newTopic(), batchOf(['x'], info)));
-    expect(errorCode).toBe(KAFKA_ERROR.UNSUPPORTED_VERSION);
+    expect(errorCode).toBe(KAFKA_ERROR.INVALID_PRODUCER_ID_MAPPING);
   });
 
   test('Fetch names topics by id, and says what is wrong with a partition', async () => {

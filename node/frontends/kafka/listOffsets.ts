@@ -30,7 +30,10 @@ const FIRST_VERSIONS: Readonly<Record<number, number>> = {
   [EARLIEST_PENDING_UPLOAD]: 11,
 };
 
-export async function listOffsets({ topics }: Request, call: KafkaCall): Promise<Response> {
+export async function listOffsets(
+  { topics, isolationLevel }: Request,
+  call: KafkaCall,
+): Promise<Response> {
   return {
     topics: await Promise.all(
       topics.map(async ({ name, partitions }) => ({
@@ -38,7 +41,11 @@ export async function listOffsets({ topics }: Request, call: KafkaCall): Promise
         partitions: await Promise.all(
           partitions.map(async ({ partitionIndex, timestamp }) => ({
             partitionIndex,
-            ...(await list({ topic: name, partition: partitionIndex }, timestamp, call)),
+            ...(await list(
+              { topic: name, partition: partitionIndex },
+              { timestampMs: timestamp, isCommitted: isolationLevel !== 0 },
+              call,
+            )),
           })),
         ),
       })),
@@ -46,20 +53,31 @@ export async function listOffsets({ topics }: Request, call: KafkaCall): Promise
   };
 }
 
-async function list(name: PartitionName, timestampMs: number, call: KafkaCall): Promise<Partition> {
+async function list(
+  name: PartitionName,
+  { timestampMs, isCommitted }: { readonly timestampMs: number; readonly isCommitted: boolean },
+  call: KafkaCall,
+): Promise<Partition> {
   const { principal, services, version } = call;
   try {
     const offsets = services.fetch.offsets(principal, name);
     if (timestampMs < 0 && version < (FIRST_VERSIONS[timestampMs] ?? Infinity)) {
       return { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION };
     }
-    const found = await find(offsets, timestampMs);
+    const found = await (isCommitted ? findStable : find)(offsets, timestampMs);
     if (found === null) return {};
     const leaderEpoch = offsets.epochAt(found.offset);
     return { offset: found.offset, timestamp: found.timestampMs ?? -1, leaderEpoch };
   } catch (error) {
     return { errorCode: failureOf(call, error).errorCode };
   }
+}
+
+/** A `read_committed` consumer's log ends at the last stable offset. */
+async function findStable(offsets: PartitionOffsets, timestampMs: number): ReturnType<typeof find> {
+  if (timestampMs === LATEST) return { offset: await offsets.stable() };
+  const found = await find(offsets, timestampMs);
+  return found?.timestampMs === undefined || found.offset < (await offsets.stable()) ? found : null;
 }
 
 async function find(

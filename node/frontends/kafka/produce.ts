@@ -5,14 +5,23 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
-import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
+import {
+  BATCH_HEADER_BYTES,
+  isTransactional,
+  producerEpochOf,
+  producerIdOf,
+} from '../../../protocol/recordBatch.ts';
+import { asWalrusError } from '../../log/append/appender.ts';
 import { isOffline } from '../../log/append/stall.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { claimOf } from './transactions.ts';
 
-type Request = RequestOf<typeof api>;
+/** With an obstacle, its batches could not join their transaction. */
+type Request = RequestOf<typeof api> & { readonly obstacle?: WalrusError };
+type Response = ResponseOf<typeof api> | null;
 type Topic = NonNullable<ResponseOf<typeof api>['responses']>[number];
 type Partition = NonNullable<Topic['partitionResponses']>[number];
 
@@ -26,18 +35,52 @@ const ACKS: Readonly<Record<number, Acks>> = { 0: 'quorum', 1: 'leader', [-1]: '
  */
 const TIMEOUT_MS_MIN = 30_000;
 
-/** Whether the partitions are known here, so that the batches can be appended at once. */
-export function isReady({ topicData }: Request, { node }: Services): boolean {
-  return topicData.every(({ name, partitionData }) =>
+/** Whether the batches can be appended at once: their partitions and transaction are known here. */
+export function isReady(request: Request, { node }: Services): boolean {
+  const part = transactionalPart(request);
+  if (part !== null && !node.isEnlisted(part, part.names)) return false;
+  return request.topicData.every(({ name, partitionData }) =>
     partitionData.every(({ index }) => node.knowsPartition({ topic: name, partition: index })),
   );
 }
 
+/** The producer and the partitions of a request's transactional batches; null if it has none. */
+function transactionalPart({ transactionalId, topicData }: Request) {
+  if (transactionalId === null) return null;
+  const sent = topicData.flatMap(({ name: topic, partitionData }) =>
+    partitionData.flatMap(({ index: partition, records }) => {
+      const isWanted =
+        records !== null && records.length >= BATCH_HEADER_BYTES && isTransactional(records);
+      return isWanted ? [{ topic, partition, records }] : [];
+    }),
+  );
+  const first = sent[0]?.records;
+  if (first === undefined) return null;
+  const [producerId, producerEpoch] = [producerIdOf(first), producerEpochOf(first)];
+  return { transactionalId, producerId, producerEpoch, names: sent };
+}
+
 /** @returns null for `acks=0`, which has no response. */
-export async function produce(
-  request: Request,
-  call: KafkaCall,
-): Promise<ResponseOf<typeof api> | null> {
+export function produce(request: Request, call: KafkaCall): Promise<Response> {
+  const { node, transactions } = call.services;
+  const part = transactionalPart(request);
+  if (part === null) return appendAll({ ...request, transactionalId: null }, call);
+  if (node.isEnlisted(part, part.names)) return appendAll(request, call);
+  const topicData = request.topicData.map((topic) => ({
+    ...topic,
+    partitionData: topic.partitionData.map((each) => ({
+      ...each,
+      records: each.records && new Uint8Array(each.records),
+    })),
+  }));
+  const names = part.names.map(({ topic, partition }) => ({ topic, partition }));
+  return transactions.enlist(call.principal, claimOf(part, call), names).then(
+    () => appendAll({ ...request, topicData }, call),
+    (error: unknown) => appendAll({ ...request, obstacle: asWalrusError(error) }, call),
+  );
+}
+
+async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
   // All appends begin in this turn, in which the request's bytes are valid.
   const responses = await Promise.all(
     request.topicData.map(async ({ name, partitionData }) => ({
@@ -73,7 +116,12 @@ async function append(
   if (acks === undefined) return { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
   let writer: TopicWriter | undefined;
   try {
-    writer = call.services.produce.writer(call.principal, topic);
+    writer = call.services.produce.writer(
+      call.principal,
+      topic,
+      request.transactionalId ?? undefined,
+    );
+    if (request.obstacle !== undefined) throw request.obstacle;
     const sent = {
       topic,
       partition: index,

@@ -23,10 +23,15 @@ export class ConfiguredCluster extends SecuredNode {
     super('off', { nodeCount, config: { metadataVoters: 3 }, ...options });
   }
 
+  /** A new connection to a node. */
+  connect(index: number): SimKafkaClient {
+    const machine = assertDefined(this.cluster.machines[index], 'The node exists');
+    return new SimKafkaClient(this.clients.streams, clientAddressOf(machine));
+  }
+
   /** Sends a request over a new connection to a node. */
   via(index = 0): SimKafkaClient['call'] {
-    const machine = assertDefined(this.cluster.machines[index], 'The node exists');
-    const client = new SimKafkaClient(this.clients.streams, clientAddressOf(machine));
+    const client = this.connect(index);
     return (api, version, request) => this.wait(client.call(api, version, request));
   }
 

@@ -42,15 +42,17 @@ export class Appender {
   /**
    * Serves a request. Batches are stored in the order of the calls, as long as the partition is
    * known here.
+   * @param transactionalProducerId - As for `admitBatches`.
    * @throws {WalrusError} through the promise.
    */
-  async produce(request: ProduceRequest): Promise<Produced> {
+  async produce(request: ProduceRequest, transactionalProducerId?: number): Promise<Produced> {
     let { batches: bytes } = request;
     if (!this.#router.knowsPartition(request)) {
       bytes = bytes.slice(); // the request's buffer is only valid in this turn
       await this.#findPartition(request, bytes);
     }
-    const batches = await this.#append(request, admitBatches(this.#context, request.topic, bytes));
+    const admitted = admitBatches(this.#context, request.topic, bytes, transactionalProducerId);
+    const batches = await this.#append(request, admitted);
     const record = this.#router.knownTopic(request.topic)?.partitions[request.partition];
     return { batches, logStartOffset: record?.logStartOffset ?? offset(0) };
   }

@@ -4,9 +4,10 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { KAFKA_PRODUCER_ID_MIN } from '../../../base/producerIds.ts';
 import type { ProducerIdentity } from '../../../protocol/producerPipeline.ts';
 import type { MetadataService } from '../../metadata/types.ts';
-import { KAFKA_PRODUCER_ID_MIN, MANY_PRODUCERS_LEVEL } from '../../replication/producerKinds.ts';
+import { MANY_PRODUCERS_LEVEL } from '../../replication/producerKinds.ts';
 
 /** The number of ids in a block. A node that stops leaves the rest of its block unused. */
 const BLOCK_COUNT = 100;

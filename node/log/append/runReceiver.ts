@@ -6,11 +6,14 @@
  *   loses, duplicates or reorders them.
  * - Once a batch is cut off, so are all later ones. Otherwise they would overtake its retry.
  */
+import { assertDefined } from '../../../base/assert.ts';
 import type { Timer } from '../../../base/clock.ts';
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { isLasting, leavesDoubt, outcomeUnknown } from '../../../base/lastingFailure.ts';
+import { isOfTransaction } from '../../../protocol/marker.ts';
 import type { OrderedAppend, Verdict } from '../../../protocol/peer/forwarding.ts';
 import { recordsCountOf } from '../../../protocol/recordBatch.ts';
+import type { Admission } from '../../segments/transactions/markerWriter.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { ackLevelOf, stampBatch } from './topicPolicy.ts';
 import { STALL_MS_MAX, notServed } from './stall.ts';
@@ -25,6 +28,8 @@ interface Slot {
   /** The callbacks of the request and of its latest probe or duplicate. */
   readonly callbacks: OnVerdict[];
   timer: Timer | null;
+  /** A metadata barrier has begun and ended since the batch arrived. */
+  isFresh: boolean;
 }
 
 export class RunReceiver {
@@ -37,13 +42,14 @@ export class RunReceiver {
   #next = 0;
   /** The verdict for `#next` and all above it. */
   #cutOff: Verdict | null = null;
+  #isRefreshing = false;
 
   constructor(context: ServerContext, { sender, run, segmentId, topic, partition }: OrderedAppend) {
     this.#context = context;
     this.id = { sender, run, segmentId, topic, partition };
   }
 
-  /** Whether a batch waits for the segment to open. */
+  /** Whether a batch waits for the segment to open, or for its transaction. */
   get isHolding(): boolean {
     return this.#slots.has(this.#next);
   }
@@ -75,7 +81,13 @@ export class RunReceiver {
   }
 
   #accept(request: OrderedAppend, done: OnVerdict): void {
-    const slot: Slot = { held: request, verdict: null, callbacks: [done], timer: null };
+    const slot: Slot = {
+      held: request,
+      verdict: null,
+      callbacks: [done],
+      timer: null,
+      isFresh: false,
+    };
     this.#slots.set(request.index, slot);
     this.appendReady();
     if (slot.held === null) return;
@@ -95,9 +107,47 @@ export class RunReceiver {
       if (slot === undefined || request === null) return;
       const stage = this.#context.parts.segments.stageOf(segmentId);
       if (stage === 'Opening') return;
-      if (stage === 'Open') this.#append(slot, request);
-      else this.cutOff(new WalrusError('SEGMENT_SEALED', `Segment ${segmentId} is closed`));
+      const admission = stage === 'Open' ? this.#admit(slot, request.batch) : closed(segmentId);
+      if (admission === 'Refresh') {
+        if (!this.#isRefreshing) void this.#refresh();
+        return;
+      }
+      if (admission === 'Accept') this.#append(slot, request);
+      else this.#reject(slot, admission);
     }
+  }
+
+  /** T1 */
+  #admit({ isFresh }: Slot, batch: Uint8Array): Admission {
+    if (!isOfTransaction(batch)) return 'Accept';
+    const { segments, markers } = this.#context.parts;
+    const leader = assertDefined(
+      segments.leaderOf(this.id.segmentId),
+      'An open segment has a leader',
+    );
+    return markers.admit(leader, batch, isFresh);
+  }
+
+  /** One barrier serves all the batches that wait when it begins. */
+  async #refresh(): Promise<void> {
+    const waiting = [...this.#slots.values()].filter(({ held }) => held !== null);
+    this.#isRefreshing = true;
+    try {
+      await this.#context.parts.metadata.barrier();
+      for (const slot of waiting) slot.isFresh = true;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      this.cutOff(
+        new WalrusError('NOT_LEADER', 'The leader cannot check the transaction', { cause: error }),
+      );
+    }
+    this.#isRefreshing = false;
+    this.appendReady();
+  }
+
+  #reject(slot: Slot, error: WalrusError): void {
+    if (verdictOf(error).type === 'Failed') this.#next += 1;
+    this.#failed(slot, error);
   }
 
   #append(slot: Slot, { batch, acks, timeoutMs }: OrderedAppend): void {
@@ -110,7 +160,9 @@ export class RunReceiver {
     slot.timer?.cancel();
     slot.timer = clock.setTimer(timeoutMs, () => decide(slot, this.#timedOut(timeoutMs)));
     this.#next += 1;
-    const level = ackLevelOf(this.#context, this.id.segmentId, acks);
+    // A commit does not check its records, so each must be safe once it is acknowledged.
+    const wanted = acks === 'leader' && isOfTransaction(batch) ? 'quorum' : acks;
+    const level = ackLevelOf(this.#context, this.id.segmentId, wanted);
     if (level instanceof WalrusError) {
       decide(slot, { type: 'Failed', error: level });
       return;
@@ -162,6 +214,10 @@ export function verdictOf(error: WalrusError): Verdict {
 export function obsolete(): Verdict {
   const error = new WalrusError('TIMED_OUT', 'The outcome is unknown: the request is obsolete');
   return { type: 'Failed', error };
+}
+
+function closed(segmentId: number): WalrusError {
+  return new WalrusError('SEGMENT_SEALED', `Segment ${segmentId} is closed`);
 }
 
 function decide(slot: Slot, verdict: Verdict): void {

@@ -8,6 +8,7 @@ import type { Acks } from '../../../protocol/client/produce.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
 import { recompress } from '../../../protocol/compression/recompress.ts';
 import { checkProducedBatch, checkTimestamps } from '../../../protocol/producedBatch.ts';
+import type { Demands } from '../../../protocol/producedBatch.ts';
 import {
   BATCH_LOG_OVERHEAD_BYTES,
   batchError,
@@ -39,6 +40,7 @@ export function batchLimitOf(context: ServerContext, topic: string): number {
 
 /**
  * Validates a client's batches on the node that received them.
+ * @param transactionalProducerId - The producer whose transactional batches the client may send.
  * @returns each batch as it is to be stored: a view of `batches`, or new bytes.
  * @throws {WalrusError} if the topic rejects any of them.
  */
@@ -46,6 +48,7 @@ export function admitBatches(
   context: ServerContext,
   topic: string,
   batches: Uint8Array,
+  transactionalProducerId?: number,
 ): Uint8Array[] {
   const found: Uint8Array[] = [];
   const problem = walkBatches(batches, (at, size) => found.push(batches.subarray(at, at + size)));
@@ -58,7 +61,7 @@ export function admitBatches(
   return found.map((batch) => {
     checkRecordSize(context, topic, {
       batch,
-      recordBytes: checkWithinMemory(context, batch, compactedTopic),
+      recordBytes: checkWithinMemory(context, batch, { compactedTopic, transactionalProducerId }),
     });
     checkTimestampBounds(context, topic, batch);
     const stored = conformBatch(context, topic, batch);
@@ -70,17 +73,12 @@ export function admitBatches(
 }
 
 /** As `checkProducedBatch`, on a node whose memory limit may not allow the largest batches. */
-function checkWithinMemory(
-  { limits }: ServerContext,
-  batch: Uint8Array,
-  compactedTopic: string | undefined,
-): number {
+function checkWithinMemory({ limits }: ServerContext, batch: Uint8Array, demands: Demands): number {
   const { maxBatchBytes = FRAME_LIMIT_BYTES_MAX } = limits;
-  if (maxBatchBytes === FRAME_LIMIT_BYTES_MAX)
-    return checkProducedBatch(batch, 0, { compactedTopic });
+  if (maxBatchBytes === FRAME_LIMIT_BYTES_MAX) return checkProducedBatch(batch, 0, demands);
   try {
     if (batch.length <= maxBatchBytes)
-      return checkProducedBatch(batch, 0, { maxBytes: maxBatchBytes, compactedTopic });
+      return checkProducedBatch(batch, 0, { ...demands, maxBytes: maxBatchBytes });
   } catch (error) {
     if (!isWalrusError(error, 'TOO_LARGE')) throw error;
   }

@@ -21,6 +21,8 @@ export interface FetchSpec extends FetchRequest {
   readonly partitions: readonly PartitionFetch[];
   /** The client takes the high watermark for the end, so a lower bound will not do. */
   readonly needsConfirmedEnd?: boolean;
+  /** `read_committed`: no records of open or aborted transactions. */
+  readonly isCommitted?: boolean;
 }
 
 export interface FetchServices {

@@ -13,12 +13,14 @@ import type {
   FetchedPartition,
 } from '../../../protocol/client/fetch.ts';
 import { batchSizeOf, recordsCountOf, someBatch } from '../../../protocol/recordBatch.ts';
+import { fetchCommitted } from './committedFetch.ts';
+import type { FetchStages } from './committedFetch.ts';
 import { leaderWaitMs } from './highWatermarks.ts';
 import type { HighWatermarks } from './highWatermarks.ts';
 import { beforeKnownEnd } from './unconfirmedReads.ts';
 import type { Reservation } from './responseBudget.ts';
 import { bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
-import type { FetchServices, FetchSpec } from './fetchState.ts';
+import type { FetchServices, FetchSpec, PartitionFetch } from './fetchState.ts';
 import { FetchForwarder } from './fetchForwarder.ts';
 import { LocalFetcher } from './localFetcher.ts';
 import { mayWait, waitForProgress } from './longPoll.ts';
@@ -60,11 +62,11 @@ export class Fetcher {
    */
   async fetch(request: FetchSpec, reservation: Reservation): Promise<FetchResponse> {
     const maxBytes = Math.min(request.maxBytes, reservation.wantedBytesMax);
-    const prepared = await this.#prepare({ ...request, maxBytes }, false);
-    const results = (await this.#fetchPastGaps(prepared, reservation)).map((result, index) => {
-      const wanted = partitionAt(prepared, index);
-      return lacksEnd(prepared, wanted) ? beforeKnownEnd(wanted, result) : result;
-    });
+    const stages = this.#stages(reservation);
+    const limited = { ...request, maxBytes, maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX) };
+    const results = await (request.isCommitted === true
+      ? fetchCommitted(this.#services, limited, stages)
+      : stages.read(await stages.prepare(limited)));
     let bytes = 0;
     let records = 0;
     for (const result of results) {
@@ -75,6 +77,24 @@ export class Fetcher {
     reservation.noteSize(bytes);
     if (records > 0) this.#services.context.metrics.read(records, bytes);
     return { results };
+  }
+
+  #stages(reservation: Reservation): FetchStages {
+    return {
+      prepare: (request) => {
+        reservation.keep(0);
+        reservation.buffers.release();
+        return this.#prepare(request, false);
+      },
+      read: async (prepared) =>
+        (await this.#fetchPastGaps(prepared, reservation)).map((result, index) => {
+          const wanted = partitionAt(prepared, index);
+          return lacksEnd(prepared, wanted)
+            ? beforeKnownEnd(wanted, result)
+            : withStableOffset(wanted, result);
+        }),
+      mayWait: () => mayWait(reservation),
+    };
   }
 
   /**
@@ -154,6 +174,12 @@ export class Fetcher {
       partitions: partitions.map((wanted, index) => ({ ...wanted, end: ends[index] ?? null })),
     };
   }
+}
+
+function withStableOffset({ end }: PartitionFetch, result: FetchResult): FetchResult {
+  if (!end || end.stableOffset === end.highWatermark || result instanceof WalrusError)
+    return result;
+  return { ...result, stableOffset: end.stableOffset };
 }
 
 function isGap(result: FetchResult | undefined): result is FetchedPartition {

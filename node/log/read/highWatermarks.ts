@@ -9,8 +9,9 @@ import { isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { SEGMENT_ENDS } from '../../../protocol/peer/watermarks.ts';
+import { SEGMENT_ENDS, STABLE_ENDS } from '../../../protocol/peer/watermarks.ts';
 import type { SegmentEnd } from '../../../protocol/peer/watermarks.ts';
+import { TRANSACTIONS_LEVEL } from '../../state/featureLevel.ts';
 import { nextBaseOffset, partitionRecord, unsealedSegment } from '../../state/queries.ts';
 import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
@@ -35,6 +36,8 @@ export function leaderWaitMs({ parts }: ServerContext): number {
 
 export interface PartitionEnd {
   readonly highWatermark: Offset;
+  /** Where the first open transaction begins, or the high watermark. */
+  readonly stableOffset: Offset;
   /** null if the leader runs release 0.2.0 or earlier. */
   readonly logEndOffset: Offset | null;
 }
@@ -65,9 +68,11 @@ export class HighWatermarks {
   constructor(context: ServerContext, router: Router) {
     this.#context = context;
     this.#router = router;
-    context.parts.rpc.handle(SEGMENT_ENDS, ({ segmentIds }) => ({
+    const endsOf = ({ segmentIds }: { readonly segmentIds: readonly SegmentId[] }) => ({
       ends: segmentIds.map((id) => this.#endOf(router.metadata.segments.get(id))),
-    }));
+    });
+    context.parts.rpc.handle(SEGMENT_ENDS, endsOf);
+    context.parts.rpc.handle(STABLE_ENDS, endsOf);
   }
 
   /** The confirmed end, if this node can give it without waiting. */
@@ -178,7 +183,11 @@ export class HighWatermarks {
     const { rpc } = this.#context.parts;
     try {
       const segmentIds = segments.map(({ segmentId }) => segmentId);
-      return (await rpc.call(address, SEGMENT_ENDS, { segmentIds }, timeoutMs)).ends;
+      if (this.#router.metadata.featureLevel >= TRANSACTIONS_LEVEL) {
+        return (await rpc.call(address, STABLE_ENDS, { segmentIds }, timeoutMs)).ends;
+      }
+      const { ends } = await rpc.call(address, SEGMENT_ENDS, { segmentIds }, timeoutMs);
+      return ends.map((end) => end && { ...end, stableOffset: end.highWatermark });
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       if (error.code !== 'UNKNOWN_COMMAND') return [];
@@ -187,26 +196,56 @@ export class HighWatermarks {
     const ends = segments.map(async ({ topic, partition }) => {
       const request = { topic, partition, at: { type: 'latest' } } as const;
       const end = await rpc.call(address, APIS.ListOffsets, request, timeoutMs).catch(unavailable);
-      return end && { highWatermark: end.offset, logEndOffset: null, isLast: true };
+      return (
+        end && {
+          highWatermark: end.offset,
+          stableOffset: end.offset,
+          logEndOffset: null,
+          isLast: true,
+        }
+      );
     });
     return await Promise.all(ends);
   }
 
   #endOf(segment: SegmentRecord | undefined): SegmentEnd | undefined {
     if (segment === undefined) return undefined;
-    if (segment.state === 'SEALED' || isNeverLed(segment)) {
-      const end = segment.state === 'SEALED' ? nextBaseOffset(segment) : segment.baseOffset;
-      return { highWatermark: end, logEndOffset: end, isLast: false };
-    }
+    if (segment.state === 'SEALED' || isNeverLed(segment)) return this.#finalEndOf(segment);
     if (segment.state !== 'OPEN' || !this.#router.isMine(segment)) return undefined;
     const { host, segments } = this.#context.parts;
     const { segmentId, baseOffset } = segment;
+    const highWatermark = host.committedOffset(segment);
+    const stableOffset = this.#stableOffset(segment, highWatermark);
+    if (stableOffset === null) return undefined;
     return {
-      highWatermark: host.committedOffset(segment),
+      highWatermark,
+      stableOffset,
       logEndOffset: host.replica(segmentId)?.tail ?? baseOffset,
       // The successor may commit records before this node has applied its own seal.
       isLast: segments.namesEnd(segment) && segments.stageOf(segmentId) !== 'Closed',
     };
+  }
+
+  #finalEndOf(segment: SegmentRecord): SegmentEnd | undefined {
+    const end = segment.state === 'SEALED' ? nextBaseOffset(segment) : segment.baseOffset;
+    const stableOffset = isNeverLed(segment) ? end : this.#stableOffset(segment, end);
+    if (stableOffset === null) return undefined;
+    return { highWatermark: end, stableOffset, logEndOffset: end, isLast: false };
+  }
+
+  /** @returns null if only the segment's leader could tell, and it has not begun, or has ended. */
+  #stableOffset(segment: SegmentRecord, highWatermark: Offset): Offset | null {
+    const leader = this.#context.parts.segments.leaderOf(segment.segmentId);
+    if (leader === undefined || segment.state !== 'OPEN') {
+      return this.#router.metadata.transactions.inPartition(segment).length === 0
+        ? highWatermark
+        : null;
+    }
+    const stableOffset = leader.transactions.stableOffset(highWatermark);
+    if (stableOffset === highWatermark) return highWatermark;
+    // Retention does not wait for a transaction.
+    const startOffset = this.#recordOf(segment)?.logStartOffset ?? 0;
+    return offset(Math.min(highWatermark, Math.max(stableOffset, startOffset)));
   }
 
   #noteOutage(name: PartitionName): void {

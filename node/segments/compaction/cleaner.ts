@@ -11,7 +11,7 @@ import type { Logger } from '../../../base/log.ts';
 import { CLUSTER_TIME } from '../../../protocol/peer/rewrites.ts';
 import type { CompactionBacklog } from '../../metrics/metrics.ts';
 import { SegmentCopier } from '../../replication/segmentCopier.ts';
-import { partitionKey } from '../../state/mutableMetadata.ts';
+import { partitionKey } from '../../state/partitionKey.ts';
 import { settingsOf, stagedSegments } from '../../state/queries.ts';
 import type { PartitionRecord, TopicRecord } from '../../state/types.ts';
 import type { DiskSpace } from '../diskSpace.ts';

@@ -1,7 +1,7 @@
 /** The partitions that wait for a pass on this node, in the order in which they get one. */
 import type { Clock } from '../../../base/clock.ts';
 import type { CompactionBacklog } from '../../metrics/metrics.ts';
-import { partitionKey } from '../../state/mutableMetadata.ts';
+import { partitionKey } from '../../state/partitionKey.ts';
 import type { PartitionIdentity } from './pass.ts';
 
 /** The pause after a failed pass. It doubles up to the maximum. */

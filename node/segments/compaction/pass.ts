@@ -4,12 +4,17 @@
  *
  * Removing a superseded record is safe in any order and at any time. So a pass may end anywhere,
  * skip a group, or overlap with that of another node. Only its progress needs every group.
+ *
+ * The compactor sees only committed records, and its output has no markers. So a pass ends before an
+ * open transaction, and removes markers only once every segment before them has been filtered (A2).
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { logIndex, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { Random } from '../../../base/random.ts';
+import { isOfTransaction, withoutMarkers } from '../../../protocol/marker.ts';
+import { endOffsetOf, isControl, someBatch } from '../../../protocol/recordBatch.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { SegmentCopier } from '../../replication/segmentCopier.ts';
@@ -17,7 +22,9 @@ import type { Compaction, CompactionProgress, SegmentRecord } from '../../state/
 import { chainBatches, emptyDigest, formatDigest } from '../../storage/digest.ts';
 import type { ProducerLoader } from '../lead/producerLoader.ts';
 import type { CopyRate } from '../repair/copyRate.ts';
+import type { Outcomes } from '../transactions/outcomes.ts';
 import type { CompactorPort } from './compactor.ts';
+import { groupsBelow } from './passPlan.ts';
 import type { Group, PassPlan } from './passPlan.ts';
 import { StagedOutput } from './stagedOutput.ts';
 import type { OutputServices } from './stagedOutput.ts';
@@ -29,6 +36,7 @@ export interface PassServices extends OutputServices {
   readonly copier: SegmentCopier;
   readonly compactor: CompactorPort;
   readonly producers: Pick<ProducerLoader, 'snapshotAfter'>;
+  readonly outcomes: Pick<Outcomes, 'committedOf'>;
   readonly rate: CopyRate;
   /** The memory for the key map. */
   readonly mapBytes: number;
@@ -55,6 +63,8 @@ type Visit = (batches: Uint8Array) => Promise<boolean>;
 export class Pass {
   readonly #services: PassServices;
   readonly #job: PassJob;
+  /** Why a group has been skipped. */
+  #failure: WalrusError | null = null;
 
   constructor(services: PassServices, job: PassJob) {
     this.#services = services;
@@ -63,32 +73,45 @@ export class Pass {
 
   /** @throws {WalrusError} if any part has failed. What was rewritten before stays. */
   async run(): Promise<void> {
-    const { compactor, mapBytes, random, metadata } = this.#services;
     const { compaction, groups } = this.#job.plan;
-    const { keepFrom = 0, purgeBelow = 0, dirty = { from: 0, to: 0 } } = compaction ?? {};
+    await (compaction === null ? this.#rewriteAll(groups) : this.#compact(compaction));
+  }
+
+  async #compact({
+    keepFrom,
+    purgeBelow,
+    dirty,
+  }: NonNullable<PassPlan['compaction']>): Promise<void> {
+    const { compactor, mapBytes, random, metadata } = this.#services;
+    const { groups } = this.#job.plan;
     const keyCountMax = Math.max(0, dirty.to - dirty.from);
     const map = { sizeBytes: keyCountMax === 0 ? 0 : mapBytes, keyCountMax, seed: random.uint32() };
     await compactor.call('begin', { keepFrom, purgeBelow, map });
-    let end = Infinity;
+    let end: Offset;
     let firstTombstone: Offset | null;
     try {
-      if (compaction !== null) end = await this.#index(compaction.dirty);
-      await this.#rewriteAll(groups.filter(([first]) => (first?.baseOffset ?? end) < end));
+      end = await this.#index(dirty);
+      if (end <= dirty.from && keyCountMax > 0) throw undecided();
+      await this.#rewriteAll(groupsBelow(groups, end));
     } finally {
       firstTombstone = await compactor.call('end');
     }
-    if (compaction === null) return;
     const { progress } = this.#job;
-    const next = afterPass(progress ?? NOT_COMPACTED, offset(end), firstTombstone);
+    const next = afterPass(progress ?? NOT_COMPACTED, end, firstTombstone);
     await noteCompaction(metadata, this.#job, progress, next);
   }
 
   /** Fills the key map. @returns the offset up to which it has every key. */
   async #index({ from, to }: { readonly from: Offset; readonly to: Offset }): Promise<Offset> {
+    const { compactor } = this.#services;
     for (const segment of this.#job.plan.groups.flat()) {
       let end = to;
       await this.#read(segment, offset(Math.max(from, segment.baseOffset)), async (batches) => {
-        end = (await this.#services.compactor.call('index', batches, from)) ?? to;
+        const committed = await this.#committed(batches);
+        end =
+          committed === null
+            ? segment.baseOffset
+            : ((await compactor.call('index', committed, from)) ?? to);
         return end === to;
       });
       if (end < to) return end;
@@ -96,25 +119,34 @@ export class Pass {
     return to;
   }
 
+  /** The batches without markers and aborted ones; null if an outcome is not known yet. */
+  async #committed(bytes: Uint8Array): Promise<Uint8Array | null> {
+    if (!someBatch(bytes, isOfTransaction)) return bytes;
+    const nextOffset = endOffsetOf(bytes);
+    const kept = await this.#services.outcomes.committedOf(this.#job, { bytes, nextOffset });
+    return kept.nextOffset < nextOffset ? null : withoutMarkers(kept.bytes);
+  }
+
   /** On a full disk, a later group may free the space that an earlier one needs. */
   async #rewriteAll(groups: readonly Group[]): Promise<void> {
-    let failure: WalrusError | null = null;
     for (const group of groups) {
       try {
         if (await this.#isWorthRewriting(group)) await this.#rewrite(group);
       } catch (error) {
         if (!isWalrusError(error, 'DISK_FULL', 'REPLICA_UNKNOWN')) throw error;
-        failure ??= error;
+        this.#failure ??= error;
       }
     }
-    if (failure !== null) throw failure;
+    if (this.#failure !== null) throw this.#failure;
   }
 
   async #isWorthRewriting([segment, ...others]: Group): Promise<boolean> {
     if (segment === undefined || others.length > 0) return true;
     let hasGarbage = false;
     await this.#read(segment, segment.baseOffset, async (batches) => {
-      hasGarbage = await this.#services.compactor.call('hasGarbage', batches);
+      hasGarbage =
+        someBatch(batches, isOfTransaction) ||
+        (await this.#services.compactor.call('hasGarbage', batches));
       return !hasGarbage;
     });
     return hasGarbage;
@@ -123,13 +155,14 @@ export class Pass {
   async #rewrite(group: Group): Promise<void> {
     const { compactor, producers, metrics } = this.#services;
     const first = assertDefined(group[0], 'A group has a segment');
+    const isCompacting = this.#job.plan.compaction !== null;
     const snapshot = await producers.snapshotAfter(group.at(-1) ?? first);
     const output = await StagedOutput.stage(this.#services, group, snapshot);
     try {
-      await compactor.call('open', first.baseOffset);
+      if (isCompacting) await compactor.call('open', first.baseOffset);
       for (const input of group) await this.#copy(input, output);
-      await output.write(await compactor.call('close', output.endOffset));
-      await output.commit(this.#job.plan.compaction !== null);
+      if (isCompacting) await output.write(await compactor.call('close', output.endOffset));
+      await output.commit(isCompacting);
     } catch (error) {
       await output.abort();
       throw error;
@@ -141,14 +174,24 @@ export class Pass {
   async #copy(input: SegmentRecord, output: StagedOutput): Promise<void> {
     const digest = emptyDigest();
     await this.#read(input, input.baseOffset, async (batches) => {
-      const survivors = await this.#services.compactor.call('filter', batches);
       chainBatches(digest, batches);
-      await output.write(survivors);
+      await output.write(
+        this.#job.plan.compaction === null
+          ? new Uint8Array(batches)
+          : await this.#survivors(batches),
+      );
       return true;
     });
     if (formatDigest(digest) === input.digest) return;
     const message = `A replica of segment ${input.segmentId} differs from what was sealed`;
     throw new WalrusError('REPLICA_UNKNOWN', message);
+  }
+
+  async #survivors(batches: Uint8Array): Promise<Uint8Array> {
+    if (this.#failure !== null && someBatch(batches, isControl)) throw this.#failure;
+    const committed = await this.#committed(batches);
+    if (committed === null) throw undecided();
+    return await this.#services.compactor.call('filter', committed);
   }
 
   /** Reads a segment from an offset on, from this disk if it can. */
@@ -174,6 +217,10 @@ export class Pass {
       },
     );
   }
+}
+
+function undecided(): WalrusError {
+  return new WalrusError('CONFLICT', 'The next segment has records of an open transaction');
 }
 
 /** Replaces a partition's progress. @throws {WalrusError} CONFLICT unless it still is `before`. */

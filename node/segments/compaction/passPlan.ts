@@ -42,7 +42,7 @@ export interface Situation {
 interface GroupLimits {
   readonly sizeBytes: number;
   readonly ageMs: number;
-  /** No group has offsets on both sides of it. */
+  /** No group has offsets on both sides of it. Below it, no markers are left after the pass. */
   readonly border: number;
 }
 
@@ -66,7 +66,7 @@ export function planPass(
   const ageMs = expires ? segmentAgeMaxMs(settings, metadata.config) : Infinity;
   const compaction = dueCompaction(record, sealed, configs, situation);
   if (compaction !== null) {
-    return { compaction, groups: groupsOf(sealed, { sizeBytes, ageMs, border: 0 }) };
+    return { compaction, groups: groupsOf(sealed, { sizeBytes, ageMs, border: Infinity }) };
   }
   const border = record.compaction?.cleanOffset ?? 0;
   const limits = { sizeBytes: Math.min(sizeBytes, MERGED_BYTES_MAX), ageMs, border };
@@ -125,8 +125,15 @@ function groupsOf(segments: Group, limits: GroupLimits): Group[] {
       sizeBytes = sizeOf(segment) ?? 0;
     }
   }
+  return groupsBelow(groups, Infinity);
+}
+
+/** Cuts groups off at the first segment that begins at `end` or later. */
+export function groupsBelow(groups: readonly Group[], end: number): Group[] {
+  const isLast = (segment: SegmentRecord): boolean =>
+    segment.baseOffset < end && hasOffsets(segment);
   return groups
-    .map((group) => group.slice(0, group.findLastIndex(hasOffsets) + 1))
+    .map((group) => group.slice(0, group.findLastIndex(isLast) + 1))
     .filter((group) => group.length > 0);
 }
 
@@ -140,7 +147,8 @@ function mayJoin(group: Group, segment: SegmentRecord, { ageMs, border }: GroupL
     group.length < MAX_REWRITE_INPUTS &&
     group.at(-1)?.lossy === null &&
     (segment.sealedAtMs ?? 0) - first.openedAtMs <= ageMs &&
-    first.baseOffset >= border === segment.baseOffset >= border
+    (segment.baseOffset < border ||
+      (first.baseOffset >= border && first.isCompacted === segment.isCompacted))
   );
 }
 

@@ -7,7 +7,7 @@ import type { CompactionConfigs } from '../../../base/cleanupPolicy.ts';
 import { offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import { MAX_SETTLED_TIMES } from '../../state/limits.ts';
-import { partitionKey } from '../../state/mutableMetadata.ts';
+import { partitionKey } from '../../state/partitionKey.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import type { CompactionProgress } from '../../state/types.ts';
 

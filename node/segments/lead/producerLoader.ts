@@ -10,7 +10,7 @@ import { ProducerStates } from '../../replication/producerStates.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
-import { isRewritten, partitionRecord, successorOf } from '../../state/queries.ts';
+import { partitionRecord, successorOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { keepsSnapshot } from './producerCleanup.ts';
 
@@ -80,8 +80,8 @@ export class ProducerLoader {
         states = new ProducerStates();
       } else {
         states = await this.#request(previous);
-        // A rewritten segment's batches no longer say who has produced them.
-        if (states === null && isRewritten(previous)) throw unknownAt(segment);
+        // A compacted segment's batches no longer say who has produced them.
+        if (states === null && previous.isCompacted) throw unknownAt(segment);
         if (states === null) unfolded.push(previous);
         at = previous;
       }
@@ -94,7 +94,10 @@ export class ProducerLoader {
     { topicId, partition, baseOffset, openedAtMs }: SegmentRecord,
     states: ProducerStates,
   ): void {
-    const { featureLevel, nextProducerId } = this.#options.metadata.metadata;
+    const { featureLevel, nextProducerId, transactions } = this.#options.metadata.metadata;
+    states.transactions.lead(
+      (id) => transactions.ofProducer({ topicId, partition }, id) !== undefined,
+    );
     states.open({ baseOffset, openedAtMs, featureLevel, nextProducerId }, (batch) => {
       const key = `${topicId}/${partition}/${batch.producerId}/${batch.producerEpoch}`;
       return this.#resumptions.confirms(key, batch.baseSequence);

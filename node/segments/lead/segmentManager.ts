@@ -54,7 +54,7 @@ export class SegmentManager implements SegmentAppender {
   /** Why the leader of a segment could not begin, or cannot continue. */
   readonly #failures = new Map<SegmentId, WalrusError>();
   readonly #report: LeaderReport;
-  readonly #onLeading: (() => void)[] = [];
+  readonly #onLeading: ((leader: SegmentLeader) => void)[] = [];
   readonly #closer: SegmentCloser;
   readonly #disks: MemberDisks;
   #isStopped = false;
@@ -77,6 +77,11 @@ export class SegmentManager implements SegmentAppender {
   /** The leaders themselves, for status and metrics. */
   leaders(): readonly SegmentLeader[] {
     return [...this.#leaders.values()];
+  }
+
+  /** The leader of a segment in any state, from when it has begun until the seal. */
+  leaderOf(segmentId: SegmentId): SegmentLeader | undefined {
+    return this.#leaders.get(segmentId);
   }
 
   /** As LeaderReport. */
@@ -126,7 +131,7 @@ export class SegmentManager implements SegmentAppender {
     this.#closer.closeAll();
   }
 
-  onLeading(listener: () => void): void {
+  onLeading(listener: (leader: SegmentLeader) => void): void {
     this.#onLeading.push(listener);
   }
 
@@ -322,7 +327,7 @@ export class SegmentManager implements SegmentAppender {
     });
     this.#leaders.set(segmentId, leader);
     this.#failures.delete(segmentId);
-    for (const listener of this.#onLeading) listener();
+    for (const listener of this.#onLeading) listener(leader);
   }
 }
 

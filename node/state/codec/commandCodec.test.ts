@@ -83,6 +83,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       CommitRewrite: 52,
       AbortRewrite: 53,
       NoteCompaction: 54,
+      Transact: 55,
       RestoreReplicas: 60,
       StopAwaiting: 61,
     });

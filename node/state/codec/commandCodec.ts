@@ -67,6 +67,7 @@ export const COMMAND_NUMBERS = {
   CommitRewrite: 52,
   AbortRewrite: 53,
   NoteCompaction: 54,
+  Transact: 55,
   RestoreReplicas: 60,
   StopAwaiting: 61,
 } as const satisfies Record<CommandType, number>;

@@ -38,6 +38,7 @@ import {
   REPLICATION,
   SEGMENT_ID,
 } from './fields.ts';
+import { STEP } from './transactionFields.ts';
 
 const SEAL_FROM_OPEN = 1;
 const SEAL_FROM_RECOVERING = 2;
@@ -62,6 +63,7 @@ const REPLICA_OFFER = struct({
     struct({
       segmentId: SEGMENT_ID,
       originId: SEGMENT_ID,
+      isCompacted: bool,
       topic: text,
       topicId: u64,
       partition: u32,
@@ -198,4 +200,5 @@ export const COMMAND_FIELDS: {
     expectedAt: LOG_INDEX,
     progress: struct(COMPACTION_FIELDS),
   }),
+  Transact: struct({ steps: list(STEP), nowMs: u64 }),
 };

@@ -26,6 +26,7 @@ import { logIndex } from '../../../base/units.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import { sortedRules } from '../accessRules.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
+import type { TransactionalId } from '../transactions.ts';
 import type {
   CopyMove,
   DiskRecord,
@@ -53,6 +54,7 @@ import {
   REPLICATION,
   SEGMENT_ID,
 } from './fields.ts';
+import { TRANSACTIONAL_ID } from './transactionFields.ts';
 
 /** What release 0.1.0 reads, and what is written at feature levels 2 to 4. */
 export const RELEASED_VERSION = 3;
@@ -148,6 +150,7 @@ export function sectionSlices(state: MutableMetadata, version: number): Generato
       coordinators: [...state.coordinators],
       groupMembers: [...state.groupMembers],
       groupRecords: [...state.groupRecords],
+      transactionalIds: [...state.transactions.byId.values()],
     },
   );
 }
@@ -166,6 +169,8 @@ interface Lists {
   readonly coordinators: ByGroup<GroupCoordinator>;
   readonly groupMembers: ByGroup<Uint8Array>;
   readonly groupRecords: ByGroup<GroupRecord>;
+  /** Not sorted yet. */
+  readonly transactionalIds: TransactionalId[];
 }
 
 function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Uint8Array> {
@@ -185,6 +190,9 @@ function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Ui
   if (layout.version < LEVEL_3_VERSION) return;
   yield* groupSlices(lists.groupMembers, (writer, members) => void writer.bytes(members));
   yield* groupSlices(lists.groupRecords, (writer, record) => GROUP_RECORD.write(writer, record));
+  if (layout.version < LEVEL_4_VERSION) return;
+  const ids = sortedBy(lists.transactionalIds, (each) => each.transactionalId);
+  yield* listSlices(ids, (writer, record) => TRANSACTIONAL_ID.write(writer, record));
 }
 
 /** A list of group ids, each followed by its value. */
@@ -261,6 +269,8 @@ function readCoordination(reader: ByteReader, state: MutableMetadata, version: n
   if (version < LEVEL_3_VERSION) return;
   reader.list((r) => state.setMembers(r.text(), r.bytes()));
   reader.list((r) => state.groupRecords.set(r.text(), GROUP_RECORD.read(r)));
+  if (version < LEVEL_4_VERSION) return;
+  reader.list((r) => state.putTransactionalId(TRANSACTIONAL_ID.read(r)));
 }
 
 /** Orders by code unit or number, which is the same on every machine. */
@@ -368,7 +378,7 @@ function writeSegment(
   if (version < LEVEL_2_VERSION) return;
   writer.optional(segment.sizeBytes ?? undefined, (w, size) => w.u64(size));
   writer.u64(segment.copyDroppedAt);
-  if (version >= LEVEL_4_VERSION) writer.u64(segment.originId);
+  if (version >= LEVEL_4_VERSION) writer.u64(segment.originId).bool(segment.isCompacted);
 }
 
 function readSegment(
@@ -407,6 +417,7 @@ function readSegment(
     sizeBytes: version >= LEVEL_2_VERSION && reader.bool() ? reader.u64() : null,
     copyDroppedAt: version < LEVEL_2_VERSION ? logIndex(0) : LOG_INDEX.read(reader),
     originId: version < LEVEL_4_VERSION ? id : SEGMENT_ID.read(reader),
+    isCompacted: version >= LEVEL_4_VERSION && reader.bool(),
   };
 }
 

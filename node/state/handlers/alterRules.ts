@@ -1,5 +1,5 @@
 /** AlterRules: removes and adds ACLs in one step, so that nobody sees a part of it. */
-import { hasBasicOperation, hasPlainName, ruleProblem } from '../../../base/access.ts';
+import { isBasicRule, hasPlainName, ruleProblem } from '../../../base/access.ts';
 import type { AccessRule } from '../../../base/access.ts';
 import { ruleKey } from '../accessRules.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
@@ -10,7 +10,7 @@ import type { Refusal } from '../result.ts';
 
 /** From this feature level on, the group id in a rule may be any text. */
 const ANY_GROUP_ID_LEVEL = 3;
-/** From this feature level on, a rule may have any operation. */
+/** From this feature level on, a rule may have any resource and operation. */
 const ANY_OPERATION_LEVEL = 4;
 
 /** Also checked before a command is proposed, because earlier releases could not decode it. */
@@ -18,10 +18,11 @@ export function checkOperations(
   rules: readonly AccessRule[],
   featureLevel: number,
 ): Refusal | null {
-  const rule = rules.find((each) => !hasBasicOperation(each));
+  const rule = rules.find((each) => !isBasicRule(each));
   if (rule === undefined || featureLevel >= ANY_OPERATION_LEVEL) return null;
   const needs = `needs feature level ${ANY_OPERATION_LEVEL} (\`walrus cluster upgrade\`)`;
-  return refuse('FEATURE_UNAVAILABLE', `An ACL for ${rule.operation} ${needs}`);
+  const what = rule.resource === 'transactionalId' ? 'a transactional id' : rule.operation;
+  return refuse('FEATURE_UNAVAILABLE', `An ACL for ${what} ${needs}`);
 }
 
 /** Does nothing if the rules are so already. */

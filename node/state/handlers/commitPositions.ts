@@ -172,3 +172,12 @@ function roomFor(state: MutableMetadata, group: string): number {
   for (const positions of topics.values()) count += positions.size;
   return MAX_POSITIONS_PER_GROUP - count;
 }
+
+/** Why offsets could not be committed now, whatever the group has; null if they could. */
+export function whyNotCommitted(
+  state: MutableMetadata,
+  group: string,
+  positions: readonly AnyPosition[],
+): ErrorCode | null {
+  return refusalOf(state, { group, positions })?.code ?? null;
+}

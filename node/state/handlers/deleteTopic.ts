@@ -8,6 +8,7 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { stagedSegments } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
 import { tombstone } from './deletion.ts';
+import { forgetTopic } from './transactionEnds.ts';
 
 /**
  * Deletes a topic; the value is the topic. A leader of its open segments sees DELETED and stops.
@@ -29,6 +30,7 @@ export function deleteTopic(
     if (output.topicId === topic.topicId) tombstone(state, output);
   }
   state.removeTopic(topic.name);
+  forgetTopic(state, topic.topicId);
   for (const group of [...state.groups.keys()]) state.removePositions(group, topic.name);
   return accept({ type: 'Topic', name: topic.name, topicId: topic.topicId });
 }

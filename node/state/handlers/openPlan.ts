@@ -106,6 +106,7 @@ export function openSegment(
     sizeBytes: null,
     copyDroppedAt: logIndex(0),
     originId: segmentId,
+    isCompacted: false,
   });
   topic.partitions[at.partition]?.segments.push(segmentId);
   state.touchTopic(topic.name);

@@ -74,17 +74,16 @@ function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore)
   const { lossy, ensemble, partialPlaces } = segment;
   if (offer.from !== segment.baseOffset || segment.state === 'STAGED') return;
   if (segment.state !== 'SEALED') {
-    // Its only member was this very disk, under its former id.
-    const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
-    if (!isOwn || state.registeredCount(ensemble) > 0) return;
-    const epoch = segment.epoch + 1;
-    replace(state, {
-      ...segment,
-      state: 'RECOVERING',
-      epoch,
-      ensemble: [place],
-      partialPlaces: [],
-    });
+    if (wasOnlyOn(state, segment, place)) {
+      const epoch = segment.epoch + 1;
+      replace(state, {
+        ...segment,
+        state: 'RECOVERING',
+        epoch,
+        ensemble: [place],
+        partialPlaces: [],
+      });
+    }
   } else if (lossy !== null && lossy.from < offer.to && offer.to <= lossy.to) {
     abortRewrites(state, segment);
     // The others complete their replicas, as after a recovery (S2).
@@ -99,6 +98,16 @@ function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore)
     if (partialPlaces.length + segment.formerPlaces.length >= MAX_EXTRA_PLACES) return;
     state.putSegment({ ...segment, partialPlaces: [...partialPlaces, place] });
   }
+}
+
+/** Whether a segment's only member was this very disk, under its former id. */
+function wasOnlyOn(
+  state: MutableMetadata,
+  { ensemble }: SegmentRecord,
+  place: ReplicaPlace,
+): boolean {
+  const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
+  return isOwn && state.registeredCount(ensemble) === 0;
 }
 
 /** Finds the hole that an offer's offsets are in, and the segment before it. */
@@ -139,6 +148,7 @@ function putBack(state: MutableMetadata, origin: OfferOrigin, restore: Restore):
     ...restored(state, before, { ...restore, holeEnd: hole.to }),
     segmentId,
     originId,
+    isCompacted: origin.isCompacted,
     token: offer.token,
     baseOffset: offer.from,
     epoch: 1,
@@ -212,8 +222,11 @@ function lostAndFound(state: MutableMetadata, nowMs: number): MutableTopic {
   }
 }
 
-/** A rewrite in progress has read the partition without these records. */
-function abortRewrites(state: MutableMetadata, { topicId, partition }: SegmentRecord): void {
+/** Compaction has read the partition without these records, so it starts over. */
+function abortRewrites(state: MutableMetadata, segment: SegmentRecord): void {
+  const { topicId, partition } = segment;
+  const start = { cleanOffset: offset(0), firstTombstone: null, settled: [] };
+  state.partitionOf(segment).compaction = { ...start, changedAt: state.lastApplied };
   for (const staged of stagedSegments(state)) {
     if (staged.topicId === topicId && staged.partition === partition) tombstone(state, staged);
   }

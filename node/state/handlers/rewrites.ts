@@ -75,7 +75,9 @@ export function commitRewrite(state: MutableMetadata, command: CommitRewrite): A
   const { endOffset, lossy } = assertDefined(inputs.at(-1), 'A rewrite has an input');
   const sealedAtMs = Math.max(...inputs.map((input) => input.sealedAtMs ?? 0));
   const { digest, sizeBytes } = command;
-  state.putSegment({ ...output, state: 'SEALED', endOffset, lossy, sealedAtMs, digest, sizeBytes });
+  const sealed = { state: 'SEALED', endOffset, lossy, sealedAtMs, digest, sizeBytes } as const;
+  const isFiltered = command.isCompacted || inputs.some((input) => input.isCompacted);
+  state.putSegment({ ...output, ...sealed, isCompacted: isFiltered });
   segments.splice(at, inputs.length, output.segmentId);
   for (const input of inputs) tombstone(state, input);
   state.touchTopic(output.topic);

@@ -21,6 +21,7 @@ import { isDigest } from './names.ts';
 import { checkPlan, openSegment } from './openPlan.ts';
 import { areSamePlaces, checkDistinctNodes, checkRegistered, placesWithout } from './places.ts';
 import { dropBelowStart } from './retention.ts';
+import { abortOpenIn } from './transactionEnds.ts';
 
 type SealAndOpen = CommandOf<'SealAndOpen'>;
 
@@ -220,6 +221,7 @@ function seal(state: MutableMetadata, segment: SegmentRecord, command: SealAndOp
     `Segment ${segment.segmentId} must be its partition's last to be sealed`,
   );
   state.putSegment(sealed);
+  if (command.lossy !== null) abortOpenIn(state, segment);
   const nextSegmentId = openSegment(
     state,
     { topic, partition: segment.partition, baseOffset: nextBaseOffset(sealed), nowMs },

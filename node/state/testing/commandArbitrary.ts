@@ -70,6 +70,41 @@ function settingsOf(
   return fc.record(all, { requiredKeys: [] }) as fc.Arbitrary<never>;
 }
 
+const producer = { producerId: u64, producerEpoch: fc.nat(2 ** 16 - 1) };
+const claim = { transactionalId: text, ...producer, number: fc.option(u32) };
+const numbered = { transactionalId: text, producerId: u64, number: u32 };
+const where = { topic: text, topicId: u64, partition: u32 };
+const partitions = fc.array(fc.record(where), { maxLength: 3 });
+const staged = fc.record({
+  ...where,
+  offset: fc.maxSafeInteger(),
+  leaderEpoch: fc.integer(),
+  text,
+});
+const named = <T extends string>(type: T) => ({ type: fc.constant(type) });
+const aStep = fc.oneof(
+  fc.record({
+    ...named('Init'),
+    transactionalId: text,
+    expectedAt: anIndex,
+    producer: fc.option(fc.record(producer)),
+    timeoutMs: u32,
+  }),
+  fc.record({ ...named('Add'), ...claim, partitions }),
+  fc.record({
+    ...named('Stage'),
+    ...claim,
+    group: text,
+    offsets: fc.array(staged, { maxLength: 3 }),
+    unchangedSince: anIndex,
+    isByMember: fc.boolean(),
+  }),
+  fc.record({ ...named('End'), ...claim, isCommitted: fc.boolean() }),
+  fc.record({ ...named('Done'), ...numbered, partitions }),
+  fc.record({ ...named('Abort'), ...numbered }),
+  fc.record({ ...named('Expire'), transactionalId: text, usedAtMs: u64 }),
+);
+
 const aTopic = fc.record({ name: text, topicId: u64 });
 const manyPlans = fc.array(aPlan, { maxLength: 3 });
 
@@ -205,6 +240,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
         origin: fc.option(
           fc.record({
             ...{ segmentId: aSegment, topic: text, topicId: u64, partition: u32 },
+            isCompacted: fc.boolean(),
             ...{ originId: aSegment, openedAtMs: u64, sealedAtMs: fc.option(u64) },
           }),
         ),
@@ -305,6 +341,11 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     isCompacted: fc.boolean(),
   }),
   AbortRewrite: fc.record({ ...typed('AbortRewrite'), segmentId: aSegment }),
+  Transact: fc.record({
+    ...typed('Transact'),
+    steps: fc.array(aStep, { maxLength: 3 }),
+    nowMs: u64,
+  }),
   NoteCompaction: fc.record({
     ...typed('NoteCompaction'),
     topic: aTopic,

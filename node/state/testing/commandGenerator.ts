@@ -16,6 +16,7 @@ import type { ReplicaPlace, SegmentRecord } from '../types.ts';
 import { CONFIG, SESSION_TIMEOUT_MS, nodeRecord, userRecord } from './fixture.ts';
 import { REWRITE_MAKERS } from './rewriteCommands.ts';
 import { makeRestore } from './restoreGenerator.ts';
+import { makeSteps } from './transactionCommands.ts';
 
 const NODES = 6;
 const TOPICS = ['a', 'b', 'c'];
@@ -491,6 +492,7 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
     (source) => ({ type: 'ExpireGroups', groups: GROUPS, unchangedSince: earlierIndex(source) }),
   ],
   ...REWRITE_MAKERS,
+  Transact: [4, makeSteps],
 };
 
 const WEIGHTED: readonly Make[] = Object.values(MAKERS).flatMap(([weight, make]) =>

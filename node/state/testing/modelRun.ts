@@ -69,6 +69,8 @@ export function runModel(seed: number, steps: number): ModelRun {
       for (const size of ['offsetsBytes', 'membersBytes'] as const) {
         assert(second.metadata[size] === first.metadata[size], 'A size must follow from the state');
       }
+      const [one, two] = [first, second].map(({ metadata }) => metadata.transactions.entryCount);
+      assert(one === two, 'A size must follow from the state');
       assert(bytesEqual(snapshotOf(second), snapshot), 'A restored state must give the same bytes');
     }
   }

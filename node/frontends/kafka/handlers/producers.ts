@@ -2,10 +2,19 @@
 import { describeProducers } from '../describeProducers.ts';
 import { initProducerId } from '../initProducerId.ts';
 import { isReady, produce } from '../produce.ts';
+import { describeTransactions, listTransactions } from '../transactionAdmin.ts';
+import { addOffsetsToTxn, addPartitionsToTxn, endTxn, txnOffsetCommit } from '../transactions.ts';
 import type { Handlers } from './types.ts';
 
 export const PRODUCER_HANDLERS: Handlers = {
-  Produce: { versions: [3, 11], isConcurrent: isReady, serve: produce },
-  InitProducerId: { versions: [0, 4], serve: initProducerId },
+  Produce: { versions: [3, 12], isConcurrent: isReady, serve: produce },
+  InitProducerId: { versions: [0, 5], serve: initProducerId },
+  // Later versions are for requests between brokers.
+  AddPartitionsToTxn: { versions: [0, 3], serve: addPartitionsToTxn },
+  AddOffsetsToTxn: { versions: [0, 4], serve: addOffsetsToTxn },
+  TxnOffsetCommit: { versions: [0, 5], serve: txnOffsetCommit },
+  EndTxn: { versions: [0, 5], serve: endTxn },
+  DescribeTransactions: { versions: [0, 0], serve: describeTransactions },
+  ListTransactions: { versions: [0, 1], serve: listTransactions },
   DescribeProducers: { versions: [0, 0], serve: describeProducers },
 };

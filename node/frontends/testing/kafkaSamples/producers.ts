@@ -1,6 +1,13 @@
 /** A harmless sample of each Kafka request about producers. */
-import { onOrders } from './sample.ts';
+import type { Access } from '../../../../base/access.ts';
+import { onOrders, onReaders } from './sample.ts';
 import type { KafkaSamples } from './sample.ts';
+
+const PAYER = { transactionalId: 'payer', producerId: 1 };
+
+function onPayer(operation: Access['operation']): readonly Access[] {
+  return [{ operation, resource: 'transactionalId', name: 'payer' }];
+}
 
 export const PRODUCER_SAMPLES: KafkaSamples = {
   Produce: {
@@ -8,6 +15,24 @@ export const PRODUCER_SAMPLES: KafkaSamples = {
     needs: onOrders('Write'),
   },
   InitProducerId: { request: { transactionalId: null }, needs: [] },
+  AddPartitionsToTxn: {
+    request: {
+      v3AndBelowTransactionalId: 'payer',
+      v3AndBelowTopics: [{ name: 'orders', partitions: [0] }],
+    },
+    needs: [...onPayer('Write'), ...onOrders('Write')],
+  },
+  AddOffsetsToTxn: {
+    request: { ...PAYER, groupId: 'readers' },
+    needs: [...onPayer('Write'), ...onReaders('Read')],
+  },
+  TxnOffsetCommit: {
+    request: { ...PAYER, groupId: 'readers', topics: [{ name: 'orders', partitions: [{}] }] },
+    needs: [...onPayer('Write'), ...onReaders('Read'), ...onOrders('Read')],
+  },
+  EndTxn: { request: PAYER, needs: onPayer('Write') },
+  DescribeTransactions: { request: { transactionalIds: ['payer'] }, needs: onPayer('Describe') },
+  ListTransactions: { request: {}, needs: [] },
   DescribeProducers: {
     request: { topics: [{ name: 'orders', partitionIndexes: [0] }] },
     needs: onOrders('Read'),
