@@ -19,8 +19,14 @@ import type { Command, ReplicaOffer } from '../state/commands.ts';
 import { HOLES_LEVEL } from '../state/featureLevel.ts';
 import { isExpired } from '../state/handlers/restoreReplicas.ts';
 import { placesOf } from '../state/mutableMetadata.ts';
-import { isUnsealed, segmentWithToken } from '../state/queries.ts';
+import {
+  isUnsealed,
+  partitionRecord,
+  segmentWithToken,
+  unsealedSegmentsOn,
+} from '../state/queries.ts';
 import type { Metadata, SegmentRecord } from '../state/types.ts';
+import { emptyDigest, formatDigest } from '../storage/digest.ts';
 import type { Replica } from '../storage/types.ts';
 import type { NodeParts } from './nodeParts.ts';
 
@@ -86,6 +92,10 @@ class ReplicaRestore {
       for (let at = 0; at < replicas.length; at += OFFERS_PER_COMMAND) {
         await this.#restore(replicas.slice(at, at + OFFERS_PER_COMMAND), formers);
       }
+      const empty = formers.flatMap((former) => this.#emptyOffers(former));
+      for (let at = 0; at < empty.length; at += OFFERS_PER_COMMAND) {
+        await this.#offer(empty.slice(at, at + OFFERS_PER_COMMAND));
+      }
       forgetFormerMetadata(disk);
       repair.hold(false);
       logger.log('info', 'offered the replicas of the former disk', { count: replicas.length });
@@ -114,6 +124,23 @@ class ReplicaRestore {
     const range = { from: replica.baseOffset, to: offset(Math.min(replica.tail, ...ends)) };
     const runs = await intactRuns(replica, range, this.#world.clock);
     return runs.map((run) => ({ replica, run, former: former ?? current }));
+  }
+
+  /** Open segments that only this disk was a member of, and that have never had a record. */
+  #emptyOffers(former: Metadata): ReplicaOffer[] {
+    const { host, self } = this.#parts;
+    const formerDiskId = former.nodes.get(self.nodeId)?.diskId ?? '';
+    return unsealedSegmentsOn(this.#metadata, formerDiskId)
+      .filter(({ segmentId, topic, partition, baseOffset, ensemble }) => {
+        // Otherwise, the former generation may have deleted its records.
+        const start = partitionRecord(former, topic, partition)?.logStartOffset ?? Infinity;
+        const tail = host.replica(segmentId)?.tail ?? baseOffset;
+        return ensemble.length === 1 && start <= baseOffset && tail === baseOffset;
+      })
+      .map(({ token, baseOffset }) => {
+        const digest = formatDigest(emptyDigest());
+        return { token, origin: null, from: baseOffset, to: baseOffset, digest };
+      });
   }
 
   #canStay({ replica, run, former }: Found): boolean {

@@ -43,15 +43,17 @@ export function restoreReplicas(
   command: CommandOf<'RestoreReplicas'>,
 ): ApplyResult {
   const isValid = ({ token, digest, from, to }: ReplicaOffer): boolean =>
-    isIdentifier(token) && isDigest(digest) && from < to && to < Number.MAX_SAFE_INTEGER / 2;
+    isIdentifier(token) && isDigest(digest) && from <= to && to < Number.MAX_SAFE_INTEGER / 2;
   if (!command.offers.every(isValid)) {
-    return refuse('MALFORMED', 'Cannot restore a replica: it needs a token, a digest and records');
+    return refuse('MALFORMED', 'Cannot restore a replica: it needs a token, a digest and a range');
   }
   const refusal = checkRegistered(state, [command.place]);
   if (refusal !== null) return refusal;
   for (const offer of command.offers) {
     const known = segmentWithToken(state, offer.token);
     const restore = { ...command, offer };
+    // An empty offer only takes over a segment that is not sealed.
+    if (offer.from === offer.to && known?.endOffset !== null) continue;
     if (known !== undefined && known.state !== 'DELETED') addTo(state, known, restore);
     else if (offer.origin !== null) putBack(state, offer.origin, restore);
     else if (known === undefined) salvage(state, restore);
@@ -84,6 +86,7 @@ function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore)
         partialPlaces: [],
       });
     }
+    takeOver(state, segment, place);
   } else if (lossy !== null && lossy.from < offer.to && offer.to <= lossy.to) {
     abortRewrites(state, segment);
     // The others complete their replicas, as after a recovery (S2).
@@ -108,6 +111,13 @@ function wasOnlyOn(
 ): boolean {
   const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
   return isOwn && state.registeredCount(ensemble) === 0;
+/** An open segment whose only member was this very disk, under its former id, can be recovered. */
+function takeOver(state: MutableMetadata, segment: SegmentRecord, place: ReplicaPlace): void {
+  const { ensemble } = segment;
+  const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
+  if (!isOwn || state.registeredCount(ensemble) > 0) return;
+  const epoch = segment.epoch + 1;
+  replace(state, { ...segment, state: 'RECOVERING', epoch, ensemble: [place], partialPlaces: [] });
 }
 
 /** Finds the hole that an offer's offsets are in, and the segment before it. */
