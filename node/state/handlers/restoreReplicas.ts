@@ -86,7 +86,6 @@ function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore)
         partialPlaces: [],
       });
     }
-    takeOver(state, segment, place);
   } else if (lossy !== null && lossy.from < offer.to && offer.to <= lossy.to) {
     abortRewrites(state, segment);
     // The others complete their replicas, as after a recovery (S2).
@@ -111,13 +110,6 @@ function wasOnlyOn(
 ): boolean {
   const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
   return isOwn && state.registeredCount(ensemble) === 0;
-/** An open segment whose only member was this very disk, under its former id, can be recovered. */
-function takeOver(state: MutableMetadata, segment: SegmentRecord, place: ReplicaPlace): void {
-  const { ensemble } = segment;
-  const isOwn = ensemble.length === 1 && ensemble[0]?.nodeId === place.nodeId;
-  if (!isOwn || state.registeredCount(ensemble) > 0) return;
-  const epoch = segment.epoch + 1;
-  replace(state, { ...segment, state: 'RECOVERING', epoch, ensemble: [place], partialPlaces: [] });
 }
 
 /** Finds the hole that an offer's offsets are in, and the segment before it. */
