@@ -96,4 +96,12 @@ export const DELIBERATE: readonly Deliberate[] = [
     kafka: /^{"isQuick":true,"result":\[6\]}$/,
     walrus: /^{"isQuick":true,"result":\[5\]}$/,
   },
+  {
+    reason:
+      'The topic of this probe does not exist. Kafka tells that to a user who may describe it; ' +
+      'Walrus authorizes a change before it looks anything up.',
+    action: /^DeleteTopics with .*allow (Read|Write|Alter|Describe) topic\]$/,
+    kafka: /^"allowed"$/,
+    walrus: /^"denied: topic"$/,
+  },
 ];
