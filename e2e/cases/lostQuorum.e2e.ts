@@ -61,13 +61,9 @@ describe('a WalrusCluster of five that loses the volumes of three nodes', () => 
     const before = await bay.walrus(['segment', 'list', 'orders', '--json']);
     const segments = JSON.parse(before) as { partition: number; ensemble: { nodeId: number }[] }[];
     const kept = segments.filter(({ ensemble }) => ensemble.some(({ nodeId }) => nodeId > 3));
-    const read = async (): Promise<string[]> => {
-      const lines: string[] = [];
-      for (const partition of new Set(kept.map((each) => String(each.partition)))) {
-        lines.push(await bay.walrus(['consume', 'orders', '--partition', partition]));
-      }
-      return lines;
-    };
+    const partitions = [...new Set(kept.map(({ partition }) => partition))].join();
+    const read = async (): Promise<string[]> =>
+      (await bay.walrus(['consume', 'orders', '--partition', partitions])).split('\n').sort();
     const held = await read();
     await bay.kubectl(['delete', 'pvc', 'data-bay-1', 'data-bay-2', 'data-bay-3', '--wait=false']);
     await bay.kubectl(['delete', 'pod', 'bay-1', 'bay-2', 'bay-3', '--force']);
