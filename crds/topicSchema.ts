@@ -78,7 +78,7 @@ export const topicSpec = object(
     ),
     replicas: Type.Optional(
       described(
-        'The replication factor. Immutable. Default: 3 (1 in a smaller cluster), or that of an existing topic.',
+        'The replication factor. A change also applies to existing records. Default: 1, rising to 3 once the cluster has three nodes, or that of an existing topic.',
         oneOf(REPLICAS),
       ),
     ),

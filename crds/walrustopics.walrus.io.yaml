@@ -99,7 +99,8 @@ spec:
                     - 1
                     - 3
                     - 5
-                  description: "The replication factor. Immutable. Default: 3 (1 in a smaller cluster), or that of an existing topic."
+                  description: "The replication factor. A change also applies to existing records. Default: 1, rising to 3 once the
+                    cluster has three nodes, or that of an existing topic."
                 settings:
                   type: object
                   description: Topic configs. Removing one resets it to the cluster default. Configs never listed here are left unchanged.

@@ -3,6 +3,7 @@
  * stopping.
  */
 import * as crypto from 'node:crypto';
+import * as v8 from 'node:v8';
 import * as zlib from 'node:zlib';
 import { Registry } from 'prom-client';
 import { ClockScope } from '../base/clockScope.ts';
@@ -300,6 +301,7 @@ class NodeProcess implements RunningNode, AdminNode {
         metrics: this.#metrics,
         buffers: this.#buffers,
         compactor: this.#compactor,
+        heapBytes: v8.getHeapStatistics().heap_size_limit,
         onFatal: (error) => this.#fail(error),
       },
     );

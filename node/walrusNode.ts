@@ -17,7 +17,7 @@ import type { PeerTransport } from '../base/network.ts';
 import type { Random } from '../base/random.ts';
 import { encodeAppendAck, encodeAppendHeader, encodeOpen } from '../protocol/peer/append.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
-import { NODE_FACTS } from '../protocol/peer/nodeFacts.ts';
+import { NODE_FACTS, NODE_HEAP } from '../protocol/peer/nodeFacts.ts';
 import { CLUSTER_INFO } from '../protocol/peer/requests.ts';
 import { BootAdmission, serveBoots } from './start/bootAdmission.ts';
 import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterEntry.ts';
@@ -73,6 +73,8 @@ export interface World {
   readonly buffers: BufferPool;
   /** Where compaction decodes and filters records. */
   readonly compactor: CompactorPort;
+  /** The limit of the heap, if there is one. */
+  readonly heapBytes?: number | undefined;
   /** The node cannot continue: its disk failed, or the metadata refuses it. Called once. */
   onFatal(error: WalrusError): void;
 }
@@ -104,6 +106,7 @@ export class WalrusNode {
     const { clock, disk, random, logger, transport, buffers } = world;
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
     this.#rpc = new TransportPeerRpc({ clock, random, logger, transport, buffers, self });
+    this.#rpc.handle(NODE_HEAP, () => ({ heapBytes: world.heapBytes ?? 0 }));
     this.#starvation = new Starvation({ clock, logger, rpc: this.#rpc });
     this.#entry = new ClusterEntry({ ...this.#options, clock, logger, rpc: this.#rpc });
     const { nodeId, clusterId, replaceDisk } = options;

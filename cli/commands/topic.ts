@@ -33,7 +33,7 @@ export const topicCreate: CommandBody = {
       kind: 'integer',
       value: 'R',
       description: 'Number of replicas, on separate disks: 1, 3 or 5.',
-      default: '3, or 1 with fewer than three nodes',
+      default: '1, rising to 3 once the cluster has three nodes',
     },
     'ack-quorum': {
       kind: 'integer',
@@ -161,6 +161,11 @@ export const topicDescribe: CommandBody = {
     context.output.note(
       `${topic.name}: replication factor ${topic.replicas}, ack quorum ${topic.ackQuorum}`,
     );
+    const all = topic.partitions.flatMap(({ segments }) => segments);
+    const doneCount = all.filter(({ ensemble }) => ensemble.length === topic.replicas).length;
+    if (doneCount < all.length) {
+      context.output.note(`  ${doneCount} of ${all.length} segments have that many replicas`);
+    }
     for (const [setting, value, source] of settingRows(topic.settings)) {
       context.output.note(`  ${setting}: ${value} (${source})`);
     }

@@ -1,6 +1,7 @@
-/** `walrus topic alter`: settings and partitions of a topic that exists. */
+/** `walrus topic alter`: settings, partitions and replication factor of a topic that exists. */
+import type { TopicChanges } from '../../client/admin/topics.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
-import { integerOf, isGiven } from '../command.ts';
+import { integerOf, isGiven, textOf } from '../command.ts';
 import { SETTING_FLAGS, SETTING_VALUES, frameRemark, settingsOf } from '../topicSettings.ts';
 import { retentionRemarks } from '../retentionRemark.ts';
 import { UsageError } from '../parsing/usageError.ts';
@@ -13,6 +14,13 @@ export const topicAlter: CommandBody = {
       value: 'N',
       min: 1,
       description: 'The new number of partitions, up to 1000. It cannot be reduced.',
+    },
+    'replication-factor': {
+      alias: 'replicas',
+      kind: 'text',
+      value: 'R',
+      description:
+        '1, 3, 5, or `default` to follow the cluster. Existing records are copied in the background.',
     },
     ...SETTING_FLAGS,
     defaults: {
@@ -27,29 +35,51 @@ export const topicAlter: CommandBody = {
   async run(context) {
     const topic = topicOf(context, 'alter');
     const settings = settingsOf(context);
-    const partitions = integerOf(context, 'partitions');
-    if (partitions === undefined && Object.keys(settings).length === 0) {
-      const flags = Object.keys(SETTING_FLAGS).map((flag) => `--${flag}`);
-      throw new UsageError(`Nothing to change: give --partitions, ${flags.join(', ')}`);
+    const layout = layoutOf(context);
+    const hasLayout = Object.keys(layout).length > 0;
+    if (!hasLayout && Object.keys(settings).length === 0) {
+      const flags = ['partitions', 'replication-factor', ...Object.keys(SETTING_FLAGS)];
+      throw new UsageError(
+        `Nothing to change: give ${flags.map((flag) => `--${flag}`).join(', ')}`,
+      );
     }
-    if (topic === null && partitions !== undefined) {
-      throw new UsageError('--partitions needs a TOPIC: partitions have no default');
+    if (topic === null && hasLayout) {
+      throw new UsageError(
+        layout.partitions === undefined
+          ? '--replication-factor needs a TOPIC'
+          : '--partitions needs a TOPIC: partitions have no default',
+      );
     }
     const { admin } = await context.client();
     if (topic === null) await admin.alterDefaultConfigs(settings);
-    else
-      await admin.alterTopic(
-        topic,
-        partitions === undefined ? { settings } : { settings, partitions },
-      );
+    else await admin.alterTopic(topic, { settings, ...layout });
     const what = topic === null ? 'the defaults of all topics' : `topic ${topic}`;
-    context.output.result({ topic, settings, partitions }, `changed ${what}`);
+    context.output.result({ topic, settings, ...layout }, `changed ${what}`);
+    if (layout.replicationFactor !== undefined) {
+      context.output.note(
+        `Its segments follow in the background: \`walrus topic describe ${topic ?? ''}\` shows the progress.`,
+      );
+    }
     await remarkOnFrames(context, topic);
     for (const remark of await retentionRemarks(admin, topic, settings))
       context.output.warn(remark);
     return undefined;
   },
 };
+
+function layoutOf(context: CommandContext): Pick<TopicChanges, 'partitions' | 'replicationFactor'> {
+  const partitions = integerOf(context, 'partitions');
+  const factor = textOf(context, 'replication-factor');
+  if (factor !== undefined && !['1', '3', '5', 'default'].includes(factor)) {
+    throw new UsageError('--replication-factor must be 1, 3, 5 or default');
+  }
+  return {
+    ...(partitions !== undefined && { partitions }),
+    ...(factor !== undefined && {
+      replicationFactor: factor === 'default' ? null : Number(factor),
+    }),
+  };
+}
 
 /**
  * The topic, or null for the defaults of all topics.

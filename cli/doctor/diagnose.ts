@@ -11,7 +11,7 @@ import {
   waitingNodes,
 } from './findings/metadata.ts';
 import { disksFailed, disksFull, disksSlow, partitionsFull } from './findings/disks.ts';
-import { domainsCritical } from './findings/domains.ts';
+import { domainsCritical, topicsUnreplicated } from './findings/domains.ts';
 import { limitsNear } from './findings/limits.ts';
 import {
   clocksDiffer,
@@ -48,6 +48,7 @@ const CHECKS: readonly Check[] = [
   disksFull,
   disksSlow,
   domainsCritical,
+  topicsUnreplicated,
   unreachableAddresses,
   clocksDiffer,
   tooFewVoters,

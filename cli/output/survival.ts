@@ -1,5 +1,9 @@
 /** Says whether the cluster would survive the loss of a zone or host, for status and doctor. */
-import { DOMAIN_KINDS } from '../../protocol/admin/failureDomains.ts';
+import {
+  DOMAIN_KINDS,
+  replicateCommand,
+  unreplicatedNames,
+} from '../../protocol/admin/failureDomains.ts';
 import type { CriticalDomain, FailureDomains } from '../../protocol/admin/failureDomains.ts';
 import { listed } from '../doctor/finding.ts';
 
@@ -11,10 +15,13 @@ export function domainNames(critical: readonly CriticalDomain[]): string {
 /** One line: `Survives the loss of any one zone: no (depends on a, b); of any one host: yes.` */
 export function survivalText(domains: FailureDomains | undefined): string {
   if (domains === undefined) return 'Survives the loss of any one zone or host: unknown.';
+  const single = unreplicatedNames(domains);
   const answers = DOMAIN_KINDS.map((kind) => {
     const { count, critical } = domains[kind];
+    if (critical.length === 0 && single !== '') return `of any one ${kind}: no`;
     const why = count === 1 ? 'there is only one' : `depends on ${domainNames(critical)}`;
     return `of any one ${kind}: ${critical.length === 0 ? 'yes' : `no (${why})`}`;
   });
-  return `Survives the loss ${answers.join('; ')}.`;
+  const remedy = ` Topics with one replica: ${single}. With three nodes, run \`${replicateCommand(domains)}\`.`;
+  return `Survives the loss ${answers.join('; ')}.${single === '' || domains.host.count === 1 ? '' : remedy}`;
 }

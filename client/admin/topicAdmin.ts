@@ -62,10 +62,16 @@ export class TopicAdmin {
   }
 
   async #alter(request: AlterTopicRequest): Promise<void> {
-    if (request.partitions === undefined && Object.keys(request.changes).length === 0) {
+    if (
+      (request.partitions ?? request.replicationFactor) === undefined &&
+      Object.keys(request.changes).length === 0
+    ) {
       throw new WalrusError('INVALID_CONFIG', 'There is nothing to change: specify a config');
     }
-    await this.#requests.callNew(alterTopicWith(request.changes), request);
+    await this.#requests.callNew(
+      alterTopicWith(request.changes, request.replicationFactor),
+      request,
+    );
   }
 
   async describeDefaultConfigs(): Promise<DescribedConfigs> {

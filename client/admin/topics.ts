@@ -9,7 +9,7 @@ import {
   required,
   wholeNumber,
 } from '../../base/arguments.ts';
-import type { OptionsOf } from '../../base/arguments.ts';
+import type { Kind, OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { TOPIC_PARTITIONS_MAX } from '../../base/limits.ts';
 import type { AlterTopicRequest } from '../../protocol/client/alterTopic.ts';
@@ -23,7 +23,7 @@ export interface NewTopic {
   readonly name: string;
   /** Default 1. */
   readonly partitions?: number;
-  /** 1, 3 or 5. Default: 3, or 1 with fewer than three nodes. */
+  /** 1, 3 or 5. Default: 1, rising to 3 once the cluster has three nodes. */
   readonly replicationFactor?: number;
   /** Alias of `replicationFactor` that also requires `ackQuorum`. */
   readonly replicas?: number;
@@ -45,6 +45,8 @@ export interface TopicChanges {
   readonly settings?: TopicConfigUpdates;
   /** The new partition count, which cannot decrease. */
   readonly partitions?: number;
+  /** 1, 3 or 5; null follows the cluster's default. Existing records follow in the background. */
+  readonly replicationFactor?: number | null;
 }
 
 const REPLICAS_MAX = 5;
@@ -64,10 +66,20 @@ const NEW_TOPIC: OptionsOf<NewTopic> = {
   },
 };
 
+const FACTOR: Kind = {
+  wanted: '1, 3, 5 or null',
+  accepts: (value) => [1, 3, 5, null].includes(value as number | null),
+};
+
 const TOPIC_CHANGES: OptionsOf<TopicChanges> = {
   call: 'alterTopic()',
   main: 'configs',
-  kinds: { configs: OBJECT, settings: OBJECT, partitions: wholeNumber(1, TOPIC_PARTITIONS_MAX) },
+  kinds: {
+    configs: OBJECT,
+    settings: OBJECT,
+    partitions: wholeNumber(1, TOPIC_PARTITIONS_MAX),
+    replicationFactor: FACTOR,
+  },
 };
 
 /** @throws {WalrusError} INVALID_TOPIC_NAME, INVALID_REPLICATION, INVALID_CONFIG */
@@ -106,7 +118,13 @@ export function topicChangesToSend(name: string, topicChanges: TopicChanges): Al
     'the configs of alterTopic()',
     eitherOption(wanted, 'configs', 'settings'),
   );
-  return { name, partitions: wanted.partitions, changes };
+  const { partitions, replicationFactor: factor } = wanted;
+  return {
+    name,
+    partitions,
+    changes,
+    ...(factor !== undefined && { replicationFactor: factor ?? 0 }),
+  };
 }
 
 /** Refuses what no cluster would accept, before anything is sent. */

@@ -3,7 +3,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { offset, segmentId } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
-import { MAX_SEGMENTS } from '../state/limits.ts';
+import { maxSegmentsAt } from '../state/limits.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import type { UncleanEnd } from './recovery/recovery.ts';
@@ -101,7 +101,9 @@ describe('limits', () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     const first = scenario.segment();
     for (const { parts } of scenario.cluster.machines) {
-      Object.defineProperty(parts!.metadata.metadata.segments, 'size', { get: () => MAX_SEGMENTS });
+      Object.defineProperty(parts!.metadata.metadata.segments, 'size', {
+        get: () => maxSegmentsAt(parts!.metadata.metadata),
+      });
     }
     await scenario.write(12);
     await scenario.cluster.run(2000);

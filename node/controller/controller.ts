@@ -18,7 +18,9 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Command } from '../state/commands.ts';
 import { DiskRanks } from './liveness/diskRanks.ts';
 import { FactsPoll } from './liveness/factsPoll.ts';
+import { CapacityPoll } from './capacityPoll.ts';
 import { FeatureLevels } from './featureLevels.ts';
+import { FactorChanges } from './placement/factorChanges.ts';
 import { Mover } from './placement/mover.ts';
 import type { MoveSettings } from './placement/mover.ts';
 import { nextMembershipChange } from './membership.ts';
@@ -67,6 +69,8 @@ export class Controller {
   readonly #roller: Roller;
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
+  readonly #capacity: CapacityPoll;
+  readonly #factors: FactorChanges;
   readonly #timeouts: TransactionTimeouts;
   readonly #retention: RetentionRounds;
   readonly #recoveries: RecoveryScheduler;
@@ -95,20 +99,19 @@ export class Controller {
       knowAll: () => this.#knowAll(),
     });
     this.#sizes = new SegmentSizes(options);
+    this.#capacity = new CapacityPoll(options);
+    this.#factors = new FactorChanges({
+      ...options,
+      ...options.moves,
+      candidates: () => this.#planner.candidates(),
+    });
     this.#timeouts = new TransactionTimeouts({ ...options, wallMs: () => this.facts.wallMs() });
     this.#retention = new RetentionRounds({
       ...options,
       roller: this.#roller,
       wallMs: () => this.facts.wallMs(),
     });
-    this.mover = new Mover({
-      ...options,
-      sessions: this.sessions,
-      spaceOf: (id) => this.facts.of(id),
-      roller: this.#roller,
-      settings: options.moves,
-      propose: (command) => this.#proposeQuietly(command),
-    });
+    this.mover = this.#newMover();
     const leases = new Leases({ ...options, sessions: this.sessions });
     this.#recoveries = new RecoveryScheduler({
       ...options,
@@ -137,6 +140,18 @@ export class Controller {
     rpc.handle(CLOSE_SEGMENT, async (request) => ({
       nextSegmentId: await rollovers.close(request),
     }));
+  }
+
+  #newMover(): Mover {
+    const options = this.#options;
+    return new Mover({
+      ...options,
+      sessions: this.sessions,
+      spaceOf: (id) => this.facts.of(id),
+      roller: this.#roller,
+      settings: options.moves,
+      propose: (command) => this.#proposeQuietly(command),
+    });
   }
 
   #newRecovery(): Recovery {
@@ -190,11 +205,13 @@ export class Controller {
     this.#roller.pass(this.#planner.candidates(), this.sessions.damagedCopies());
     void this.#changeMembership();
     this.#planCopies();
+    this.#factors.pass();
     this.mover.pass(this.#planner.candidates());
     this.facts.pass(metadata);
     this.disks.pass(metadata);
     const raise = this.levels.next();
     if (raise !== null) this.#proposeQuietly(raise);
+    this.#capacity.pass();
     this.#sizes.pass();
     this.#retention.pass();
     this.#timeouts.pass();

@@ -4,7 +4,7 @@ import type {
   DescribeNodesResponse,
   NodeDescription,
 } from '../../protocol/client/describeNodes.ts';
-import { MAX_SEGMENTS, MAX_SEGMENTS_PER_PARTITION } from '../state/limits.ts';
+import { maxSegmentsAt, MAX_SEGMENTS_PER_PARTITION } from '../state/limits.ts';
 import { hasRoomForSegment, unsealedSegmentsOn } from '../state/queries.ts';
 import type { LeavingNode, Metadata, SegmentRecord } from '../state/types.ts';
 import type { ClusterView, MemberView } from './clusterView.ts';
@@ -64,8 +64,8 @@ function segmentLimitProblem(metadata: Metadata, open: readonly SegmentRecord[])
   const stuck = open.find(({ topic, partition }) => !hasRoomForSegment(metadata, topic, partition));
   if (stuck === undefined) return '';
   const why =
-    metadata.segments.size >= MAX_SEGMENTS
-      ? `the cluster is at its limit of ${MAX_SEGMENTS} segments: ${LIMITS.segments.remedy}`
+    metadata.segments.size >= maxSegmentsAt(metadata)
+      ? `the cluster is at its limit of ${maxSegmentsAt(metadata)} segments: ${LIMITS.segments.remedy}`
       : `the partition is at its limit of ${MAX_SEGMENTS_PER_PARTITION} segments: ${LIMITS.partition_segments.remedy}`;
   return `the open segment of ${stuck.topic}/${stuck.partition} cannot roll over, because ${why}`;
 }

@@ -49,6 +49,7 @@ const SEGMENT: SegmentRecord = {
   copyDroppedAt: logIndex(0),
   originId: segmentId(1),
   isCompacted: false,
+  parts: null,
   lossy: null,
   partialPlaces: [],
   formerPlaces: [],

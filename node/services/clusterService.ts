@@ -49,6 +49,7 @@ export interface ClusterView {
 export interface ClusterEditor {
   /** Includes all changes made through other nodes. */
   placements(topics: PartitionSelection): Promise<readonly Placement[]>;
+  setReplicationFactor(topic: string, factor: number): Promise<void>;
   upgradeStatus(): Promise<UpgradeStatus>;
   finishUpgrade(): Promise<UpgradeStatus>;
 }
@@ -83,6 +84,11 @@ export class ClusterService extends Service {
         await router.barrier();
         return placements(this.backend, topics);
       },
+      setReplicationFactor: (name, replicationFactor) =>
+        audited(
+          () => this.backend.topics.alter({ name, changes: {}, replicationFactor }),
+          `topic ${name}`,
+        ),
       upgradeStatus: () => nodes.upgrade(false),
       finishUpgrade: () => audited(() => nodes.upgrade(true), 'the feature level'),
     };

@@ -100,7 +100,7 @@ export async function commitValid<Offset extends CommittedOffset>(
     ),
   );
   if (!unreadable.includes(null)) return unreadable;
-  const invalid = offsets.map((each) => whyInvalid(each, router.metadata.featureLevel));
+  const invalid = offsets.map((each) => whyInvalid(each, maxOffsetMetadataAt(router.metadata)));
   const valid = offsets.filter((_, index) => (unreadable[index] ?? invalid[index]) === null);
   const outcome = await commit(valid).catch(asWalrusError);
   // As in Kafka, an error about the member takes precedence over one about a value.
@@ -111,7 +111,7 @@ function toConsume(group: string, partitions: readonly { readonly topic: string 
   return [onGroup('Read', group), ...onTopics('Read', partitions)];
 }
 
-function whyInvalid({ offset, text }: CommittedOffset, featureLevel: number): OffsetFailure {
+function whyInvalid({ offset, text }: CommittedOffset, lengthMax: number): OffsetFailure {
   if (!Number.isSafeInteger(offset)) return 'OFFSET_INVALID';
-  return text.length > maxOffsetMetadataAt(featureLevel) ? 'METADATA_TOO_LARGE' : null;
+  return text.length > lengthMax ? 'METADATA_TOO_LARGE' : null;
 }

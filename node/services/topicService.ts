@@ -18,6 +18,7 @@ import type { Reservation } from '../log/read/responseBudget.ts';
 import type { PartitionName } from '../log/router.ts';
 import { onCluster, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
+import { factorOf } from '../state/replicationFactor.ts';
 import type { Replication, TopicRecord } from '../state/types.ts';
 import { Service } from './service.ts';
 import type { TopicView } from './topicView.ts';
@@ -27,8 +28,8 @@ type TopicSpec = Omit<CreateTopicRequest, 'name'>;
 
 /** What Create on one topic allows. */
 export interface TopicCreator {
-  /** The topic's replication, if it exists as far as this node knows. */
-  existing(): Replication | undefined;
+  /** The topic's replication factor, if it exists as far as this node knows. */
+  existing(): number | undefined;
   /** Validates only. */
   check(spec: TopicSpec): Promise<Replication>;
   create(spec: TopicSpec): Promise<CreateTopicResponse>;
@@ -102,19 +103,23 @@ export class TopicService extends Service {
     const audited = this.guard.authorizeChange(principal, 'CreateTopic', onTopic('Create', name));
     const { router, topics } = this.backend;
     return {
-      existing: () => router.knownTopic(name)?.replication,
+      existing() {
+        const topic = router.knownTopic(name);
+        return topic && factorOf(topic);
+      },
       check: (spec) => topics.check({ ...spec, name }),
       create: (spec) => audited(() => topics.create({ ...spec, name })),
     };
   }
 
-  /** Changes configs, adds partitions, or both. */
+  /** Changes configs, partitions and the replication factor. */
   async alter(principal: Principal, request: AlterTopicRequest): Promise<void> {
-    const { name, changes, partitions } = request;
-    if (partitions !== undefined && Object.keys(changes).length > 0) {
+    const { name, changes, partitions, replicationFactor } = request;
+    const isLayout = (partitions ?? replicationFactor) !== undefined;
+    if (isLayout && Object.keys(changes).length > 0) {
       this.guard.authorize(principal, 'AlterTopic', [onTopicOrCluster('AlterConfigs', name)]);
     }
-    const operation = partitions === undefined ? 'AlterConfigs' : 'Alter';
+    const operation = isLayout ? 'Alter' : 'AlterConfigs';
     await this.#editor(principal, name, operation).alter(request);
   }
 

@@ -3,6 +3,7 @@ import type { NodeId } from '../../base/units.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
 import { advertisedLeaderOf } from '../log/advertisedLeader.ts';
 import { whyOffline } from '../log/outage.ts';
+import { factorOf } from '../state/replicationFactor.ts';
 import type { SegmentRecord, TopicRecord } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 
@@ -44,11 +45,14 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
       const partitions = info.partitions.map((each) => {
         const segment = router.metadata.segments.get(each.segmentId);
         const isLed = segment !== undefined && whyOffline(segment, context.parts) === null;
-        return {
-          ...each,
-          replicaNodes: segment?.ensemble.map(({ nodeId }) => nodeId) ?? [],
-          advertisedLeader: isLed ? advertisedLeaderOf(segment, context.parts.session) : null,
-        };
+        const advertisedLeader = isLed ? advertisedLeaderOf(segment, context.parts.session) : null;
+        const nodes = segment?.ensemble.map(({ nodeId }) => nodeId) ?? [];
+        // Declarative tools compare this list with the even factor that they have asked for.
+        const hidden =
+          nodes.length > factorOf(topic)
+            ? nodes.findLast((id) => id !== advertisedLeader)
+            : undefined;
+        return { ...each, replicaNodes: nodes.filter((id) => id !== hidden), advertisedLeader };
       });
       return { ...info, partitions };
     },

@@ -12,7 +12,7 @@ import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import { decodeRpcRequestHeader } from '../../protocol/peer/rpc.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { COMMAND_NUMBERS } from '../state/codec/commandCodec.ts';
-import { RELEASED_VERSION } from '../state/codec/snapshotSections.ts';
+import { RELEASED_VERSION } from '../state/codec/snapshotVersions.ts';
 import type { ApplyResult } from '../state/commands.ts';
 import { MetadataStateMachine } from '../state/metadataStateMachine.ts';
 

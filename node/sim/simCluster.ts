@@ -71,6 +71,8 @@ export interface SimClusterOptions {
   readonly seed: number;
   readonly nodeCount: number;
   readonly compaction?: CompactionSettings;
+  /** The heap limit of a node, by its id. */
+  readonly heapBytesOf?: (nodeId: number) => number;
   /** What differs from a cluster whose segments stay open for long. */
   readonly config?: Partial<ClusterConfig>;
   readonly timing?: NodeTiming;
@@ -207,6 +209,7 @@ export class SimCluster {
       metrics: NO_METRICS,
       buffers: new BufferPool({ maxFreeBytes: 8 * MIB, spoils: true }),
       compactor: inlineCompactor(),
+      heapBytes: this.#options.heapBytesOf?.(machine.nodeId),
       onFatal: (error: WalrusError) => this.#fail(machine, process, error),
     };
     const node = new WalrusNode(this.#nodeOptions(machine), world, stateMachineOf(isEarlier));

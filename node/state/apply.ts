@@ -38,12 +38,13 @@ import { setConfig } from './handlers/setConfig.ts';
 import { setHost } from './handlers/setHost.ts';
 import { setLeaving } from './handlers/setLeaving.ts';
 import { setListenerAddresses } from './handlers/setListenerAddresses.ts';
+import { setReplication } from './handlers/setReplication.ts';
 import { storeMembers } from './handlers/storeMembers.ts';
 import { transact } from './handlers/transact.ts';
 import { levelOf } from './featureLevel.ts';
 import { assertTouched } from './invariants.ts';
 import type { MutableMetadata } from './mutableMetadata.ts';
-import { refuse } from './result.ts';
+import { done, refuse } from './result.ts';
 import { restoreReplicas, stopAwaiting } from './handlers/restoreReplicas.ts';
 
 /**
@@ -110,6 +111,7 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'RaiseFeatureLevel':
       return raiseFeatureLevel(state, command);
     case 'CreateConfiguredTopic':
+    case 'CreateTopicWithFactor':
       return createConfiguredTopic(state, command);
     case 'AlterSettings':
       return alterSettings(state, command);
@@ -158,6 +160,11 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return abortRewrite(state, command);
     case 'NoteCompaction':
       return noteCompaction(state, command);
+    case 'SetReplication':
+      return setReplication(state, command);
+    case 'SetCapacity':
+      state.setCapacity(command.heapBytes);
+      return done();
     case 'Transact':
       return transact(state, command);
     default:

@@ -303,6 +303,24 @@ export type Command =
       readonly progress: CompactionProgress;
     }
   | {
+      readonly type: 'CreateTopicWithFactor';
+      readonly name: string;
+      readonly replication: Replication;
+      readonly plans: readonly OpenPlan[];
+      readonly nowMs: number;
+      readonly settings: TopicSettings;
+      readonly requestedFactor: number;
+    }
+  | {
+      readonly type: 'SetReplication';
+      readonly topic: TopicIdentity;
+      readonly factor: number;
+      /** It only raises the factor, and only of a topic that follows the default. */
+      readonly isAutomatic: boolean;
+    }
+  /** The smallest heap among the nodes, which the limits of the metadata follow. */
+  | { readonly type: 'SetCapacity'; readonly heapBytes: number }
+  | {
       readonly type: 'Transact';
       readonly steps: readonly TransactionStep[];
       readonly nowMs: number;

@@ -3,7 +3,7 @@ import { SHARED_GROUP } from '../../base/groupId.ts';
 import { logIndex } from '../../base/units.ts';
 import type { LogIndex } from '../../base/units.ts';
 import { GROUPS_LEVEL } from './featureLevel.ts';
-import { MAX_OFFSETS_BYTES, maxGroupsAt } from './limits.ts';
+import { maxOffsetsBytesAt, maxGroupsAt } from './limits.ts';
 import type { GroupRecord, Metadata } from './types.ts';
 
 const NO_RECORD: GroupRecord = {
@@ -34,6 +34,6 @@ export function isIdleSince(metadata: Metadata, group: string, index: LogIndex):
 export function isFullFor(metadata: Metadata, group: string): boolean {
   if (group === SHARED_GROUP && metadata.featureLevel >= GROUPS_LEVEL) return false;
   const { featureLevel, groups, offsetsBytes } = metadata;
-  if (featureLevel >= GROUPS_LEVEL && offsetsBytes >= MAX_OFFSETS_BYTES) return true;
-  return groups.size >= maxGroupsAt(featureLevel) && !groups.has(group);
+  if (featureLevel >= GROUPS_LEVEL && offsetsBytes >= maxOffsetsBytesAt(metadata)) return true;
+  return groups.size >= maxGroupsAt(metadata) && !groups.has(group);
 }

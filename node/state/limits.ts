@@ -2,7 +2,7 @@
  * Named bounds of the metadata: it lives in the memory of every node and in every Raft snapshot.
  */
 import { NAME_LENGTH_MAX, TOPIC_PARTITIONS_MAX } from '../../base/limits.ts';
-import { MIB } from '../../base/units.ts';
+import { KIB, MIB } from '../../base/units.ts';
 import { GROUPS_LEVEL } from './featureLevel.ts';
 
 export const MAX_NODES = 128;
@@ -13,12 +13,12 @@ export const MAX_DISKS = 10_000;
 export const MAX_TOPICS = 50_000;
 export const MAX_PARTITIONS_PER_TOPIC = TOPIC_PARTITIONS_MAX;
 /** All segments, including deleted ones that wait for confirmations. */
-export const MAX_SEGMENTS = 1_000_000;
+const MAX_SEGMENTS = 1_000_000;
 export const MAX_SEGMENTS_PER_PARTITION = 100_000;
 /** Groups with committed offsets, and likewise groups with a coordinator. */
 const MAX_GROUPS = 100_000;
 /** The committed offsets of all groups: about two million without metadata. */
-export const MAX_OFFSETS_BYTES = 64 * MIB;
+const MAX_OFFSETS_BYTES = 64 * MIB;
 /** Beyond that, only the metadata of existing offsets can grow, up to this size. */
 export const MAX_GROWN_OFFSETS_BYTES = 80 * MIB;
 /** The stored members of all groups. */
@@ -42,7 +42,7 @@ export const MAX_SESSION_TIMEOUT_MS = 60_000;
 export const MAX_EXTRA_PLACES = 16;
 export const MAX_PRODUCER_IDS_PER_BLOCK = 100_000;
 /** Idle ones are evicted before this is reached. */
-export const MAX_TRANSACTIONAL_IDS = 100_000;
+const MAX_TRANSACTIONAL_IDS = 100_000;
 /** Kafka's `transaction.max.timeout.ms`: the longest that a transaction holds readers back. */
 export const MAX_TRANSACTION_TIMEOUT_MS = 900_000;
 /** Partitions and staged offsets: of one transaction, and of all that are unfinished. */
@@ -62,12 +62,36 @@ export const MAX_NAME_LENGTH = NAME_LENGTH_MAX;
 /** Addresses, zones and versions, in characters. */
 export const MAX_LABEL_LENGTH = 300;
 
+/** What decides the limits that are not fixed. */
+interface Capacity {
+  readonly featureLevel: number;
+  readonly heapBytes: number;
+}
+
+/** A limit, lowered so that the smallest heap has `eachBytes` for each unit, with room for the rest. */
+function affordable(max: number, { heapBytes }: Capacity, eachBytes: number): number {
+  return heapBytes === 0 ? max : Math.min(max, Math.floor(heapBytes / eachBytes));
+}
+
+/** A segment with a local replica takes under 2 KiB, and twice its record while a snapshot loads. */
+export function maxSegmentsAt(capacity: Capacity): number {
+  return affordable(MAX_SEGMENTS, capacity, 4 * KIB);
+}
+
 /** Returns how many groups a cluster can have. */
-export function maxGroupsAt(featureLevel: number): number {
-  return featureLevel >= GROUPS_LEVEL ? MAX_GROUPS : 10_000;
+export function maxGroupsAt(capacity: Capacity): number {
+  return capacity.featureLevel >= GROUPS_LEVEL ? affordable(MAX_GROUPS, capacity, 8 * KIB) : 10_000;
+}
+
+export function maxOffsetsBytesAt(capacity: Capacity): number {
+  return affordable(MAX_OFFSETS_BYTES, capacity, 16);
+}
+
+export function maxTransactionalIdsAt(capacity: Capacity): number {
+  return affordable(MAX_TRANSACTIONAL_IDS, capacity, 8 * KIB);
 }
 
 /** Returns how many characters of metadata a client can commit with an offset. */
-export function maxOffsetMetadataAt(featureLevel: number): number {
+export function maxOffsetMetadataAt({ featureLevel }: Capacity): number {
   return featureLevel >= GROUPS_LEVEL ? 4096 : 1000;
 }

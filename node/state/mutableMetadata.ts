@@ -72,6 +72,8 @@ export interface IndexedMetadata extends Metadata {
   readonly unsized: ReadonlySet<SegmentId>;
   /** Segments in partitions with fewer members on REGISTERED disks than their topic's R. */
   readonly underReplicated: ReadonlySet<SegmentId>;
+  /** Segments in partitions with more members than that, since the factor was lowered. */
+  readonly overReplicated: ReadonlySet<SegmentId>;
   readonly rules: Omit<AccessRules, 'add' | 'remove'>;
   readonly transactions: Omit<TransactionTable, 'set'>;
   /** What users may do is the same while this is. Each node counts for itself. */
@@ -126,6 +128,7 @@ export class MutableMetadata implements IndexedMetadata {
   clusterId = '';
   config = UNSET_CONFIG;
   featureLevel = 1;
+  heapBytes = 0;
   topicDefaults: TopicSettings = {};
   lastApplied = logIndex(0);
   nodes = new Map<NodeId, NodeRecord>();
@@ -163,6 +166,7 @@ export class MutableMetadata implements IndexedMetadata {
   staged = new Set<SegmentId>();
   unsized = new Set<SegmentId>();
   underReplicated = new Set<SegmentId>();
+  overReplicated = new Set<SegmentId>();
   accessVersion = 0;
 
   /** One object per disk, shared by all segments. */
@@ -182,6 +186,10 @@ export class MutableMetadata implements IndexedMetadata {
   raiseFeatureLevel(level: number): void {
     this.featureLevel = level;
     this.#recorder.isConfigChanged = true;
+  }
+
+  setCapacity(heapBytes: number): void {
+    this.heapBytes = heapBytes;
   }
 
   setTopicDefaults(settings: TopicSettings): void {
@@ -450,7 +458,7 @@ export class MutableMetadata implements IndexedMetadata {
     if (segment.state === 'RECOVERING') this.recovering.add(id);
     if (segment.state === 'STAGED') this.staged.add(id);
     if (segment.state === 'SEALED' && segment.sizeBytes === null) this.unsized.add(id);
-    if (this.#isUnderReplicated(segment)) this.underReplicated.add(id);
+    if (isListed(segment)) this.#indexReplicas(segment);
   }
 
   #unindex(segment: SegmentRecord): void {
@@ -467,12 +475,13 @@ export class MutableMetadata implements IndexedMetadata {
     this.staged.delete(id);
     this.unsized.delete(id);
     this.underReplicated.delete(id);
+    this.overReplicated.delete(id);
   }
 
-  #isUnderReplicated(segment: SegmentRecord): boolean {
-    if (!isListed(segment)) return false;
-    const topic = this.topics.get(segment.topic);
-    assert(topic !== undefined, 'A segment that is not DELETED must have its topic');
-    return this.registeredCount(segment.ensemble) < topic.replication.replicas;
+  #indexReplicas({ segmentId: id, topic, ensemble }: SegmentRecord): void {
+    const wanted = this.topics.get(topic)?.replication.replicas;
+    assert(wanted !== undefined, 'A segment that is not DELETED must have its topic');
+    if (this.registeredCount(ensemble) < wanted) this.underReplicated.add(id);
+    if (ensemble.length > wanted) this.overReplicated.add(id);
   }
 }

@@ -5,7 +5,7 @@ import { AssertionError, assertDefined } from '../../base/assert.ts';
 import { effectiveSettings } from '../../base/effectiveSettings.ts';
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
-import { MAX_SEGMENTS, MAX_SEGMENTS_PER_PARTITION } from './limits.ts';
+import { maxSegmentsAt, MAX_SEGMENTS_PER_PARTITION } from './limits.ts';
 import { isListed } from './mutableMetadata.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
 import type {
@@ -127,7 +127,7 @@ export function nextReadable(
 /** Whether a partition may get another segment. If not, its open one keeps growing. */
 export function hasRoomForSegment(metadata: Metadata, topic: string, partition: number): boolean {
   const count = partitionRecord(metadata, topic, partition)?.segments.length ?? 0;
-  return metadata.segments.size < MAX_SEGMENTS && count < MAX_SEGMENTS_PER_PARTITION;
+  return metadata.segments.size < maxSegmentsAt(metadata) && count < MAX_SEGMENTS_PER_PARTITION;
 }
 
 /** The position of a segment, or of the first later one, in its partition's list. */

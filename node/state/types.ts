@@ -57,6 +57,8 @@ export interface TopicRecord {
   /** Only what was set for this topic. `settingsOf` in queries.ts adds the defaults. */
   readonly settings: TopicSettings;
   readonly partitions: readonly PartitionRecord[];
+  /** As a user has named it (replicationFactor.ts). Absent: the number of replicas. */
+  readonly requestedFactor?: number | undefined;
 }
 
 export interface PartitionRecord {
@@ -111,6 +113,8 @@ export interface SegmentRecord {
   readonly originId: SegmentId;
   /** Compaction has filtered it: it may lack records, and has no markers or transactional batches. */
   readonly isCompacted: boolean;
+  /** Of a merged segment: where and when its inputs ended, for retention (segmentParts.ts). */
+  readonly parts: Uint8Array | null;
   readonly topic: string;
   /** Tells a deleted topic's segments from those of a new topic with the same name. */
   readonly topicId: number;
@@ -243,6 +247,8 @@ export interface Metadata {
   readonly config: ClusterConfig;
   /** The feature level that all nodes support (featureLevel.ts). */
   readonly featureLevel: number;
+  /** The smallest heap limit among the nodes; 0 while it is not known. */
+  readonly heapBytes: number;
   /** Settings of topics that have none of their own. */
   readonly topicDefaults: TopicSettings;
   readonly lastApplied: LogIndex;

@@ -1,6 +1,7 @@
 const SURVIVAL_REASONS = {
-  Redundant:
-    'Reads and writes would continue after the loss of any one such failure domain. Topics with one replica are not counted.',
+  Redundant: 'Reads and writes would continue after the loss of any one such failure domain.',
+  UnreplicatedTopics:
+    'The topics in the message have one replica. Set `spec.replicas` of their WalrusTopic to 3, or run `walrus topic alter TOPIC --replication-factor 3`.',
   SingleDomain: 'All nodes share one failure domain. Hosts without a zone label count as one zone.',
   CriticalDomains:
     'Some domain is indispensable: nodes are down, there are too few domains, or replicas are still moving. Once set during a rolling restart, it stays until the restart ends or stops.',

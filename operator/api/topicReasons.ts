@@ -15,7 +15,7 @@ export const TOPIC_REASONS = {
   FewerPartitions:
     'The partition count cannot be reduced, so the topic is unchanged. Set `spec.partitions` to the number in the message.',
   OtherReplicas:
-    'The replication factor is immutable, so the topic is unchanged. Set `spec.replicas` to the number in the message.',
+    'The topic still has another replication factor. The operator changes it in its next pass.',
   Refused: 'The cluster rejected the change. The operator retries within a minute.',
 } as const satisfies Readonly<Record<string, string>>;
 

@@ -1,8 +1,9 @@
 /**
  * The conditions SurvivesZoneLoss and SurvivesHostLoss, from the metadata leader's verdict.
- * Messages hold no counts or names: those change with each rollover, and would cause status writes.
+ * Messages hold no counts or names of domains: those change with each rollover, and would cause status writes.
  */
-import type { DomainKind, DomainStatus } from '../../protocol/admin/failureDomains.ts';
+import { replicateCommand, unreplicatedNames } from '../../protocol/admin/failureDomains.ts';
+import type { DomainKind, FailureDomains } from '../../protocol/admin/failureDomains.ts';
 import type { Judgement } from '../api/conditions.ts';
 import type { Situation } from './situation.ts';
 import type { Finding } from './step.ts';
@@ -34,12 +35,18 @@ export function survival(situation: Situation, kind: DomainKind, isCycling: bool
   if (situation.leader === null || domains === undefined)
     return isVerdictImminent(situation) ? previous : NO_VERDICT;
   const [, reason] = previous;
-  return isCycling && reason === 'CriticalDomains' ? previous : judge(kind, domains[kind]);
+  return isCycling && reason === 'CriticalDomains' ? previous : judge(kind, domains);
 }
 
-function judge(kind: DomainKind, { count, critical }: DomainStatus): Survival {
+function judge(kind: DomainKind, domains: FailureDomains): Survival {
+  const { count, critical } = domains[kind];
   if (count === 1) return ['False', 'SingleDomain', `All nodes share one ${kind}`];
-  if (critical.length === 0) return ['True', 'Redundant', ''];
+  if (critical.length === 0) {
+    const single = unreplicatedNames(domains);
+    if (single === '') return ['True', 'Redundant', ''];
+    const remedy = `Set spec.replicas of their WalrusTopic, or run: ${replicateCommand(domains)}`;
+    return ['False', 'UnreplicatedTopics', `Topics with one replica: ${single}. ${remedy}`];
+  }
   const message = `Losing one ${kind} could stop writes or reads; walrus cluster status says which`;
   return ['False', 'CriticalDomains', message];
 }

@@ -114,7 +114,7 @@ test.each([
   ],
   [
     { replicas: 1 as const },
-    'False OtherReplicas The replication factor is 3 and cannot be changed. Set spec.replicas to 3',
+    'False OtherReplicas The replication factor is 3, and has not been changed to 1 yet',
   ],
 ])('with the spec %j it is %s', (spec, judgement) => {
   expect(judge(topic(spec), FOUND).join(' ')).toBe(judgement);

@@ -34,6 +34,7 @@ export interface NewTopic {
 
 export interface TopicChange {
   readonly partitions?: number;
+  readonly replicationFactor?: number;
   /** null: back to the default. */
   readonly settings: SettingValues<null>;
 }
@@ -60,17 +61,23 @@ export function changeOf({ spec, status }: WalrusTopic, found: FoundTopic): Topi
     return [name, isOwn && applied.includes(fieldOf(name)) ? null : undefined];
   });
   const settings = changes.filter(([, value]) => value !== undefined);
-  const { partitions = found.partitions } = spec;
-  const isMore = partitions > found.partitions;
-  if (settings.length === 0 && !isMore) return null;
+  const { partitions = found.partitions, replicas = found.replicas } = spec;
+  const layout = {
+    ...(partitions > found.partitions && { partitions }),
+    ...(replicas !== found.replicas && { replicationFactor: replicas }),
+  };
+  if (settings.length + Object.keys(layout).length === 0) return null;
   return {
-    ...(isMore ? { partitions } : {}),
+    ...layout,
     settings: Object.fromEntries(settings) as TopicChange['settings'],
   };
 }
 
 /** A change in words: `partitions 6 (was 3), retention 7d (was 1d)`. */
-export function wordsOf({ partitions, settings }: TopicChange, found: FoundTopic): string {
+export function wordsOf(
+  { partitions, replicationFactor, settings }: TopicChange,
+  found: FoundTopic,
+): string {
   const changes = SETTING_NAMES.flatMap((name) => {
     const value = settings[name];
     if (value === undefined) return [];
@@ -78,6 +85,9 @@ export function wordsOf({ partitions, settings }: TopicChange, found: FoundTopic
     const was = before === undefined ? '' : ` (was ${textOf(name, before)})`;
     return [`${fieldOf(name)} ${value === null ? 'default' : textOf(name, value)}${was}`];
   });
+  if (replicationFactor !== undefined) {
+    changes.unshift(`replicas ${replicationFactor} (was ${found.replicas})`);
+  }
   if (partitions !== undefined) {
     changes.unshift(`partitions ${partitions} (was ${found.partitions})`);
   }
@@ -92,7 +102,7 @@ export function judge({ spec }: WalrusTopic, found: FoundTopic): TopicJudgement 
     return ['False', 'FewerPartitions', message];
   }
   if (replicas !== found.replicas) {
-    const message = `The replication factor is ${found.replicas} and cannot be changed. Set spec.replicas to ${found.replicas}`;
+    const message = `The replication factor is ${found.replicas}, and has not been changed to ${replicas} yet`;
     return ['False', 'OtherReplicas', message];
   }
   return ['True', 'AsDeclared', ''];

@@ -3,7 +3,7 @@
 export const DOMAIN_KINDS = ['zone', 'host'] as const;
 export type DomainKind = (typeof DOMAIN_KINDS)[number];
 
-/** A zone or host that the cluster cannot lose now. Topics with one replica do not count. */
+/** A zone or host that the cluster cannot lose now. Topics with one replica are listed separately. */
 export interface CriticalDomain {
   /** A zone ('' for nodes without one), or a host, as `zone/host` if it has a zone. */
   readonly name: string;
@@ -25,4 +25,18 @@ export interface DomainStatus {
 export interface FailureDomains extends Readonly<Record<DomainKind, DomainStatus>> {
   /** Segments whose replicas share a zone or host needlessly. They are moved automatically. */
   readonly misplacedSegments: number;
+  /** Topics with one replica, which depend on a single node. Absent before release 0.4.0. */
+  readonly unreplicatedTopics?: { readonly count: number; readonly firstNames: readonly string[] };
+}
+
+/** `orders, audit and 3 more`; '' if every topic is replicated. */
+export function unreplicatedNames({ unreplicatedTopics }: FailureDomains): string {
+  const { count = 0, firstNames = [] } = unreplicatedTopics ?? {};
+  const moreCount = count - firstNames.length;
+  return firstNames.join(', ') + (moreCount > 0 ? ` and ${moreCount} more` : '');
+}
+
+/** The command that replicates the first of them. */
+export function replicateCommand({ unreplicatedTopics }: FailureDomains): string {
+  return `walrus topic alter ${unreplicatedTopics?.firstNames[0] ?? 'TOPIC'} --replication-factor 3`;
 }

@@ -5,11 +5,12 @@ export const LIMIT_WARNING_RATIO = 0.8;
 
 const FREE_SEGMENTS =
   'delete old records (`walrus topic delete-records`) or shorten the retention (`walrus topic alter`)';
+const MORE_MEMORY = 'give the smallest node more memory';
 const NO_ROLLOVER = 'segments stop rolling over, and decommissions wait';
 const EVICTION = {
   effect:
     'groups idle for over seven days lose their offsets; without such groups, new groups cannot commit',
-  remedy: 'delete unused groups (`walrus group delete`), or set `groupRetention` on the nodes',
+  remedy: `delete unused groups (\`walrus group delete\`), set \`groupRetention\` on the nodes, or ${MORE_MEMORY}`,
   command: 'walrus group list',
 };
 
@@ -37,7 +38,7 @@ export const LIMITS = {
   segments: {
     unit: 'segments',
     effect: `no topic or partition can be created, ${NO_ROLLOVER}`,
-    remedy: `${FREE_SEGMENTS}, or delete topics; a deleted segment counts while a node with a replica is down`,
+    remedy: `${FREE_SEGMENTS}, delete topics, or ${MORE_MEMORY}; a deleted segment counts while a node with a replica is down`,
     command: 'walrus topic list',
   },
   partition_segments: {
@@ -66,6 +67,12 @@ export const LIMITS = {
     effect: 'further groups rebalance when their coordinator changes',
     remedy: 'stop consumers that you do not need',
     command: 'walrus group list',
+  },
+  transactional_ids: {
+    unit: 'transactional ids',
+    effect: 'producers with a new id cannot start',
+    remedy: `let each producer keep its id, or ${MORE_MEMORY}`,
+    command: 'walrus transaction list',
   },
   users: {
     unit: 'users',

@@ -1,8 +1,8 @@
 /**
- * AlterTopic: other settings for a topic, or for all topics that have none of their own, and more
- * partitions. What is not named stays; a repeat changes nothing.
+ * AlterTopic: other settings for a topic, or for all topics that have none of their own, more
+ * partitions, and another replication factor. What is not named stays; a repeat changes nothing.
  */
-import { omissible, struct, u32 } from '../../base/fields.ts';
+import { omissible, optional, since, struct, u32, u8 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { SETTING_CHANGES } from '../../base/topicSettingFields.ts';
 import { hasConfigs } from '../../base/topicSettings.ts';
@@ -16,18 +16,24 @@ const REQUEST = struct({
   changes: SETTING_CHANGES,
   /** How many there are to be; never fewer than now. */
   partitions: omissible(u32),
+  /** 1 to 5; 0 follows the cluster's default. */
+  replicationFactor: { ...omissible(u8), ...since(2, optional(u8), undefined) },
 });
 export type AlterTopicRequest = ValueOf<typeof REQUEST>;
 
 export const alterTopic = apiOf({
   apiKey: 20,
   name: 'AlterTopic',
-  versions: { min: 0, max: 1 },
+  versions: { min: 0, max: 2 },
   request: REQUEST,
   response: NO_FIELDS,
 });
 
-/** The oldest version for these changes: version 1 adds the names of configs. */
-export function alterTopicWith(changes: TopicSettingChanges): typeof alterTopic {
+/** The oldest version for these changes: version 1 adds the names of configs, 2 the factor. */
+export function alterTopicWith(
+  changes: TopicSettingChanges,
+  replicationFactor?: number,
+): typeof alterTopic {
+  if (replicationFactor !== undefined) return alterTopic;
   return inVersion(alterTopic, hasConfigs(changes) ? 1 : 0);
 }

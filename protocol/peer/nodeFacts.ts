@@ -34,3 +34,11 @@ export const NODE_FACTS = apiOf({
   request: NOTHING,
   response: NODE_FACTS_RESPONSE,
 });
+
+/** NodeHeap, from feature level 4: the limit of a node's heap; 0 if it has none. */
+export const NODE_HEAP = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 64,
+  name: 'NodeHeap',
+  request: NOTHING,
+  response: struct({ heapBytes: u64 }),
+});

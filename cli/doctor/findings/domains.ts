@@ -1,5 +1,9 @@
 /** Zones and hosts that the cluster cannot afford to lose. */
-import { DOMAIN_KINDS } from '../../../protocol/admin/failureDomains.ts';
+import {
+  DOMAIN_KINDS,
+  replicateCommand,
+  unreplicatedNames,
+} from '../../../protocol/admin/failureDomains.ts';
 import type {
   CriticalDomain,
   DomainKind,
@@ -33,6 +37,20 @@ export const domainsCritical: Check = (facts) => {
       },
     ];
   });
+};
+
+/** With fewer than three nodes, a topic cannot have more replicas. */
+export const topicsUnreplicated: Check = ({ failureDomains: domains, nodes }) => {
+  if (domains?.unreplicatedTopics === undefined || nodes.length < DOMAIN_COUNT_MIN) return [];
+  const { count } = domains.unreplicatedTopics;
+  return [
+    {
+      severity: 'warning',
+      what: `${counted(count, 'topic')} ${count === 1 ? 'has' : 'have'} only one replica: ${unreplicatedNames(domains)}`,
+      why: 'Their records are unavailable while their node is down, and are lost with its disk',
+      command: replicateCommand(domains),
+    },
+  ];
 };
 
 function effectOf(domain: CriticalDomain): string {

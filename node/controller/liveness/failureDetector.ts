@@ -147,7 +147,7 @@ export function segmentsToRoll(
 ): SegmentRecord[] {
   const damaged = new Set(damagedCopies.map(({ segmentId }) => segmentId));
   const suspects = new Map<number, SegmentRecord>();
-  for (const segment of unsealedUnderReplicated(metadata)) suspects.set(segment.segmentId, segment);
+  for (const segment of unsealedMisreplicated(metadata)) suspects.set(segment.segmentId, segment);
   for (const candidate of candidates) {
     if (candidate.isHealthy && candidate.diskRank === 0) continue;
     for (const segment of unsealedSegmentsOn(metadata, candidate.place.diskId)) {
@@ -166,17 +166,18 @@ export function segmentsToRoll(
       (segment) =>
         damaged.has(segment.segmentId) ||
         leaving.has(segment) ||
+        metadata.overReplicated.has(segment.segmentId) ||
         isBetterPlacePossible(candidates, segment, replicationOf(metadata, segment)),
     )
     .sort((a, b) => a.segmentId - b.segmentId);
 }
 
 /** Without a look at the sealed ones, of which a lost disk may leave very many. */
-function unsealedUnderReplicated(metadata: IndexedMetadata): readonly SegmentRecord[] {
-  const { underReplicated, unsealedByLeader, segments } = metadata;
-  if (underReplicated.size === 0) return [];
+function unsealedMisreplicated(metadata: IndexedMetadata): readonly SegmentRecord[] {
+  const { underReplicated, overReplicated, unsealedByLeader, segments } = metadata;
+  if (underReplicated.size + overReplicated.size === 0) return [];
   return [...unsealedByLeader.values()]
-    .flatMap((ids) => [...ids].filter((id) => underReplicated.has(id)))
+    .flatMap((ids) => [...ids].filter((id) => underReplicated.has(id) || overReplicated.has(id)))
     .flatMap((id) => segments.get(id) ?? []);
 }
 

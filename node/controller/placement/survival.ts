@@ -1,23 +1,29 @@
 /** Whether the cluster would survive the loss of any one zone or host. Pure. */
+import type { SegmentId } from '../../../base/units.ts';
 import type {
   DomainKind,
   DomainStatus,
   FailureDomains,
 } from '../../../protocol/admin/failureDomains.ts';
 import { majority } from '../../raft/configuration.ts';
-import { registeredDisk, segmentsLedBy } from '../../state/queries.ts';
+import { isEmpty, registeredDisk, segmentsLedBy } from '../../state/queries.ts';
 import type { ReplicaPlace } from '../../state/types.ts';
 import type { ClusterView } from '../clusterView.ts';
+import { Sweep } from '../sweep.ts';
 import { Dependencies, domainName } from './dependencies.ts';
 import { replicationOf } from '../liveness/failureDetector.ts';
 import { locationOf } from './failureDomains.ts';
 import type { Location } from './failureDomains.ts';
 import type { SpreadFindings } from './spreadSurvey.ts';
 
-/** Judges voters and unsealed segments as they are now, and sealed ones by the last survey. */
+const NAMED_COUNT_MAX = 5;
+/** Under-replicated segments that are judged as they are now. Those that wait longest come first. */
+const JUDGED_COUNT_MAX = 1000;
+
+/** Judges voters and unsealed segments as they are now, and most sealed ones by the last survey. */
 export function survivalOf(view: ClusterView, spread: SpreadFindings): FailureDomains {
   const { metadata, members } = view;
-  const { voters, partitions } = quorumsOf(view);
+  const { voters, partitions, sealed } = quorumsOf(view);
   const locations = [...members.values()]
     .filter(({ record }) => registeredDisk(metadata, record) !== undefined)
     .map(({ record }) => locationOf(metadata, record));
@@ -28,21 +34,29 @@ export function survivalOf(view: ClusterView, spread: SpreadFindings): FailureDo
         name,
         losesMetadataQuorum: voters.on(kind, name) > 0,
         unwritablePartitions: partitions.on(kind, name),
-        unreadableSegments: spread.sealed.on(kind, name),
+        unreadableSegments: Math.max(spread.sealed.on(kind, name), sealed.on(kind, name)),
       }))
       .filter(
         (one) => one.losesMetadataQuorum || one.unwritablePartitions + one.unreadableSegments > 0,
       );
     return { count: names.length, critical };
   };
+  const single = [...metadata.topics.values()].filter(
+    ({ replication }) => replication.replicas === 1,
+  );
+  const firstNames = single
+    .map(({ name }) => name)
+    .sort()
+    .slice(0, NAMED_COUNT_MAX);
   return {
     zone: statusOf('zone'),
     host: statusOf('host'),
     misplacedSegments: spread.misplacedCount,
+    ...(single.length > 0 && { unreplicatedTopics: { count: single.length, firstNames } }),
   };
 }
 
-function quorumsOf(view: ClusterView): Record<'voters' | 'partitions', Dependencies> {
+function quorumsOf(view: ClusterView): Record<'voters' | 'partitions' | 'sealed', Dependencies> {
   const { metadata } = view;
   const members = [...view.members.values()];
   const up = new Map(
@@ -61,5 +75,12 @@ function quorumsOf(view: ClusterView): Record<'voters' | 'partitions', Dependenc
       partitions.add(upAt(segment.ensemble), segment.ackQuorum);
     }
   }
-  return { voters, partitions };
+  // The last survey may be from before a topic's replication factor was raised.
+  const sealed = new Dependencies();
+  for (const id of new Sweep<SegmentId>().next(metadata.underReplicated, JUDGED_COUNT_MAX)) {
+    const segment = metadata.segments.get(id);
+    if (segment?.state !== 'SEALED' || isEmpty(segment)) continue;
+    if (replicationOf(metadata, segment).replicas > 1) sealed.add(upAt(segment.ensemble), 1);
+  }
+  return { voters, partitions, sealed };
 }

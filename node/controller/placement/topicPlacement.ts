@@ -2,10 +2,13 @@
 import { WalrusError } from '../../../base/errors.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import type { MetadataService } from '../../metadata/types.ts';
+import type { ApplyValue } from '../../state/commands.ts';
+import { levelOf } from '../../state/featureLevel.ts';
 import { whyNotCreated } from '../../state/handlers/createTopic.ts';
 import { MAX_PARTITIONS_PER_TOPIC } from '../../state/limits.ts';
 import { defaultReplication } from '../../state/queries.ts';
-import type { Replication } from '../../state/types.ts';
+import { DEFAULT_FACTOR, replicationFor } from '../../state/replicationFactor.ts';
+import type { Metadata, Replication, TopicRecord } from '../../state/types.ts';
 import type { Planner } from './planner.ts';
 
 export interface TopicPlacementOptions {
@@ -43,18 +46,22 @@ export class TopicPlacement {
     const propose = service.asLeader();
     await knowAll();
     const { metadata } = service;
-    const replication = topic.replication ?? defaultReplication(metadata);
+    const { replication, requestedFactor } = storedReplication(metadata, topic.replication);
     // Reject what can never work before looking for places: there is no point in retrying it.
     const refusal = whyNotCreated(metadata, { ...topic, replication });
     if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
     const plans = planner.topic(topic.partitions, replication);
     const created = { name: topic.name, replication, plans, nowMs: wallMs() };
+    if (requestedFactor !== undefined) {
+      const command = { ...created, settings: settings ?? {}, requestedFactor };
+      return topicIdOf(await propose({ type: 'CreateTopicWithFactor', ...command }));
+    }
     const value = await propose(
       settings === undefined // what every feature level understands
         ? { type: 'CreateTopic', ...created }
         : { type: 'CreateConfiguredTopic', ...created, settings },
     );
-    return value.type === 'Topic' ? value.topicId : 0;
+    return topicIdOf(value);
   }
 
   /**
@@ -80,6 +87,32 @@ export class TopicPlacement {
     const nowMs = wallMs();
     await propose({ type: 'AddPartitions', topic: identity, partitionCount, plans, nowMs });
   }
+}
+
+/** What a new topic gets for a request. Only feature level 4 remembers a factor that differs. */
+export function storedReplication(
+  metadata: Metadata,
+  wanted: Replication | null,
+): Pick<TopicRecord, 'replication' | 'requestedFactor'> {
+  const isRemembered = metadata.featureLevel >= levelOf('CreateTopicWithFactor');
+  if (wanted === null) {
+    return {
+      replication: defaultReplication(metadata),
+      requestedFactor: isRemembered ? DEFAULT_FACTOR : undefined,
+    };
+  }
+  const replication = replicationFor(wanted.replicas);
+  const isEven =
+    wanted.replicas > 0 &&
+    wanted.replicas < replication.replicas &&
+    wanted.ackQuorum === replication.ackQuorum;
+  return isEven && isRemembered
+    ? { replication, requestedFactor: wanted.replicas }
+    : { replication: wanted };
+}
+
+function topicIdOf(value: ApplyValue): number {
+  return value.type === 'Topic' ? value.topicId : 0;
 }
 
 function checkCount(name: string, before: number, wanted: number): void {

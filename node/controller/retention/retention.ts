@@ -8,12 +8,21 @@
  *   that is not known yet counts as 0.
  *
  * Segments go from the oldest on, so a partition never gets a gap. The open one never goes.
+ * In a merged segment, the log start passes each part when it would have passed that input.
  */
 import { assert } from '../../../base/assert.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
+import { offset } from '../../../base/units.ts';
 import type { CommandOf } from '../../state/commands.ts';
 import { SPACE_LEVEL } from '../../state/featureLevel.ts';
-import { newestSnapshotAt, nextBaseOffset, segmentAt } from '../../state/queries.ts';
+import {
+  newestSnapshotAt,
+  nextBaseOffset,
+  segmentAt,
+  segmentContaining,
+} from '../../state/queries.ts';
+import { partsOf } from '../../state/segmentParts.ts';
+import type { Part } from '../../state/segmentParts.ts';
 import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
 
 /**
@@ -35,6 +44,13 @@ export interface Expiry {
   readonly segmentCount: number;
   /** Of one replica, as far as sizes are known. */
   readonly sizeBytes: number;
+}
+
+interface Subject {
+  readonly topic: TopicRecord;
+  readonly partition: number;
+  readonly settings: TopicSettings;
+  readonly openBytes?: number;
 }
 
 /** When a segment was sealed; the open one is none of retention's. */
@@ -86,16 +102,7 @@ function countBySize(
  * @param settings - Those that hold for the topic (`settingsOf`).
  * @param nowMs - By the clocks of most nodes; null when they are not known: then nothing is old.
  */
-export function nextExpiry(
-  metadata: Metadata,
-  at: {
-    readonly topic: TopicRecord;
-    readonly partition: number;
-    readonly settings: TopicSettings;
-    readonly openBytes?: number;
-  },
-  nowMs: number | null,
-): Expiry | null {
+export function nextExpiry(metadata: Metadata, at: Subject, nowMs: number | null): Expiry | null {
   const { retentionMs, retentionBytes } = at.settings;
   const record = at.topic.partitions[at.partition];
   if (record === undefined) return null;
@@ -107,7 +114,48 @@ export function nextExpiry(
     retentionBytes === undefined
       ? 0
       : countBySize(metadata, record, { retentionBytes, openBytes: at.openBytes ?? 0 });
-  return expiryOf(metadata, at, 'age', old) ?? expiryOf(metadata, at, 'bytes', tooMany);
+  return (
+    expiryOf(metadata, at, 'age', old) ??
+    expiryOf(metadata, at, 'bytes', tooMany) ??
+    partExpiry(metadata, at, nowMs)
+  );
+}
+
+/** What is due within the first segment, if that is a merged one. */
+function partExpiry(
+  metadata: Metadata,
+  { topic, partition, settings, openBytes = 0 }: Subject,
+  nowMs: number | null,
+): Expiry | null {
+  const { segments = [], logStartOffset = offset(0) } = topic.partitions[partition] ?? {};
+  const first = segmentContaining(metadata, { topic: topic.name, partition }, logStartOffset);
+  if (first === undefined || first.parts === null) return null;
+  const { retentionMs = Infinity, retentionBytes } = settings;
+  const sealed =
+    retentionBytes === undefined ? [] : segments.slice(segments.indexOf(first.segmentId), -1);
+  const totalBytes = sealed.reduce(
+    (sum, id) => sum + (metadata.segments.get(id)?.sizeBytes ?? 0),
+    openBytes,
+  );
+  const isOld = ({ sealedAtMs: atMs }: Part): boolean =>
+    nowMs !== null && nowMs - atMs >= retentionMs;
+  const last = [...partsOf(first)].findLast(
+    (part) => isOld(part) || totalBytes - part.sizeBytes >= (retentionBytes ?? Infinity),
+  );
+  if (last === undefined || last.endOffset <= logStartOffset) return null;
+  const { name, topicId } = topic;
+  return {
+    command: {
+      type: 'AdvanceLogStart',
+      topic: name,
+      topicId,
+      partition,
+      logStartOffset: last.endOffset,
+    },
+    reason: isOld(last) ? 'age' : 'bytes',
+    segmentCount: 0,
+    sizeBytes: 0,
+  };
 }
 
 /** @returns null when the log begins behind all of these segments already. */

@@ -1,7 +1,8 @@
 /**
  * Kafka's requests about replicas and leaders. Walrus places both automatically, segment by
- * segment, so these report what it does and accept only what is already so.
+ * segment, so these report what it does. A reassignment can only change the number of replicas.
  */
+import { WalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { alterPartitionReassignments as alterApi } from '../../../protocol/kafka/messages/alterPartitionReassignments.ts';
@@ -10,6 +11,7 @@ import type { listPartitionReassignments as listApi } from '../../../protocol/ka
 import type { Placement } from '../../services/admin/placements.ts';
 import type { KafkaCall } from './call.ts';
 import { failureOf, orFailure } from './call.ts';
+import { checkAssignments, invalidAssignment } from './replicaAssignments.ts';
 
 const K = KAFKA_ERROR;
 const PREFERRED_ELECTION = 0;
@@ -38,9 +40,9 @@ export async function listPartitionReassignments(
       return {
         topic: name.topic,
         partitionIndex: name.partition,
-        replicas: [...move.replicas, move.to],
-        addingReplicas: [move.to],
-        removingReplicas: [move.from],
+        replicas: [...move.replicas, ...move.adding],
+        addingReplicas: move.adding,
+        removingReplicas: move.removing,
       };
     });
     const byTopic = Map.groupBy(moving, ({ topic }) => topic);
@@ -58,17 +60,72 @@ export async function alterPartitionReassignments(
       topic: name,
       partitions: partitions.map(({ partitionIndex }) => partitionIndex),
     }));
-    const found = await call.services.cluster.editor(call.principal).placements(selection);
+    const editor = call.services.cluster.editor(call.principal);
+    const found = await editor.placements(selection);
     const byName = new Map(found.map((each) => [`${each.topic}/${each.partition}`, each]));
-    const responses = topics.map(({ name, partitions }) => ({
-      name,
-      partitions: partitions.map(({ partitionIndex, replicas }) => ({
+    const responses = [];
+    for (const { name, partitions } of topics) {
+      const wanted = partitions.map(({ partitionIndex, replicas }) => ({
         partitionIndex,
-        ...reassign(byName.get(`${name}/${partitionIndex}`), replicas),
-      })),
-    }));
+        replicas,
+        placement: byName.get(`${name}/${partitionIndex}`),
+      }));
+      const changes = wanted.some(
+        ({ replicas, placement }) =>
+          replicas !== null &&
+          placement?.replicas !== undefined &&
+          replicas.length !== placement.factor,
+      );
+      const outcome = changes
+        ? await orFailure(call, async () => {
+            await editor.setReplicationFactor(
+              name,
+              newFactor(wanted, allowReplicationFactorChange, call),
+            );
+            return { errorCode: K.NONE };
+          })
+        : null;
+      responses.push({
+        name,
+        partitions: wanted.map(({ partitionIndex, placement, replicas }) => ({
+          partitionIndex,
+          ...(outcome ?? reassign(placement, replicas)),
+        })),
+      });
+    }
     return { allowReplicationFactorChange, responses };
   });
+}
+
+interface Wanted {
+  readonly replicas: readonly number[] | null;
+  readonly placement: Placement | undefined;
+}
+
+/**
+ * A topic has one factor. Some partitions may raise it, but only all together may lower it.
+ * @throws {WalrusError} INVALID_REPLICATION, PARTITION_NOT_FOUND
+ */
+function newFactor(wanted: readonly Wanted[], isAllowed: boolean, { services }: KafkaCall): number {
+  const factor = wanted[0]?.replicas?.length ?? 0;
+  const named = new Set(wanted.map(({ placement }) => placement));
+  const [first] = named;
+  if (first === undefined || wanted.some(({ placement }) => placement?.replicas === undefined)) {
+    throw new WalrusError('PARTITION_NOT_FOUND', 'The reassignment names an unknown partition');
+  }
+  if (!isAllowed) {
+    throw new WalrusError(
+      'INVALID_REPLICATION',
+      'The request does not allow another replication factor',
+    );
+  }
+  checkAssignments(
+    services.node.metadata,
+    wanted.map(({ replicas }) => ({ brokerIds: replicas ?? [] })),
+    factor,
+  );
+  if (factor > first.factor || named.size === first.partitionCount) return factor;
+  throw invalidAssignment('to lower the replication factor, name all partitions of the topic');
 }
 
 /** @param replicas - null cancels a reassignment. */
@@ -76,9 +133,13 @@ function reassign(placement: Placement | undefined, replicas: readonly number[] 
   const { replicas: ensemble, move } = placement ?? {};
   if (ensemble === undefined) return { errorCode: K.UNKNOWN_TOPIC_OR_PARTITION };
   if (replicas === null && move === undefined) return { errorCode: K.NO_REASSIGNMENT_IN_PROGRESS };
+  // A tool that raises the factor in batches finds that the first one has done it.
+  const isUnderWay = replicas !== null && move?.removing.length === 0;
   if (
-    replicas?.length === ensemble.length &&
-    ensemble.every((nodeId) => replicas.includes(nodeId))
+    isUnderWay ||
+    (replicas !== null &&
+      new Set(replicas).size === replicas.length &&
+      replicas.every((id) => ensemble.some((each) => each === id)))
   ) {
     return { errorCode: K.NONE };
   }

@@ -5,22 +5,27 @@
 import { WalrusError } from '../../../base/errors.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { PublicMetadata } from '../../services/nodeInfo.ts';
-import { isSupportedReplication } from '../../state/handlers/replication.ts';
+import { levelOf } from '../../state/featureLevel.ts';
+import { FACTOR_MAX, replicationFor } from '../../state/replicationFactor.ts';
 import type { Replication } from '../../state/types.ts';
 
-/** Majority quorums need an odd number, and one more replica never guarantees less. */
-function roundedUp(factor: number): number {
-  return factor % 2 === 0 ? factor + 1 : factor;
-}
-
 /**
- * Maps a replication factor to replicas and their quorum. @throws {WalrusError} INVALID_REPLICATION
+ * What to ask for, given a replication factor. An even one is rounded up, from feature level 4 on
+ * only when the topic is stored.
+ * @throws {WalrusError} INVALID_REPLICATION
  */
-export function replicationOf({ nodes }: PublicMetadata, factor: number): Replication {
-  const replicas = roundedUp(factor);
-  const replication = { replicas, ackQuorum: (replicas + 1) / 2 };
-  const isSupported = factor > 0 && isSupportedReplication(replication);
-  if (isSupported && replicas <= nodes.size) return replication;
+export function replicationOf(
+  { nodes, featureLevel }: PublicMetadata,
+  factor: number,
+): Replication {
+  const { replicas, ackQuorum } = replicationFor(factor);
+  const isSupported = factor > 0 && factor <= FACTOR_MAX;
+  if (isSupported && replicas <= nodes.size) {
+    return {
+      replicas: featureLevel >= levelOf('CreateTopicWithFactor') ? factor : replicas,
+      ackQuorum,
+    };
+  }
   const why = isSupported
     ? `it needs ${replicas} nodes, and the cluster has ${nodes.size}`
     : 'it must be 1 to 5';
@@ -39,7 +44,10 @@ export function checkAssignments(
   for (const { brokerIds } of assignments) {
     const { length } = brokerIds;
     if (length === 0) throw invalidAssignment('a partition has no replicas');
-    if (length !== assignments[0]?.brokerIds.length || roundedUp(length) !== roundedUp(factor)) {
+    if (
+      length !== assignments[0]?.brokerIds.length ||
+      replicationFor(length).replicas !== replicationFor(factor).replicas
+    ) {
       throw invalidAssignment(`every partition must have ${factor} replicas`);
     }
     if (new Set(brokerIds).size < length)

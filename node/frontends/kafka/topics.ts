@@ -57,7 +57,7 @@ async function create(
   if (isOnlyChecked)
     return { ...created, replicationFactor: (await creator.check(request)).replicas };
   const { topicId } = await creator.create(request);
-  const replicationFactor = creator.existing()?.replicas ?? DEFAULT;
+  const replicationFactor = creator.existing() ?? DEFAULT;
   return { ...created, topicId: node.topicIds.idOf(topicId), replicationFactor };
 }
 

@@ -11,6 +11,7 @@ import type { WalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/log.ts';
 import { between } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
+import { MIB } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import type { RaftEvent, SnapshotChunk } from '../events.ts';
 import type { RaftLog } from '../log/raftLog.ts';
@@ -26,6 +27,8 @@ import type { RaftDriverSettings } from './options.ts';
  * many steps.
  */
 const PART_COUNT = 1024;
+/** A larger snapshot also waits until the log has about as many bytes, so it costs at most that. */
+const CHEAP_BYTES = MIB;
 
 export interface SnapshotKeeperOptions {
   readonly raft: Raft;
@@ -60,6 +63,7 @@ export class SnapshotKeeper {
   #taking: Taking | null = null;
   #isStopped = false;
   #bytesSinceLast = 0;
+  #lastSizeBytes = 0;
   /**
    * When the next snapshot is due. Other servers take theirs at other times, so that not all are
    * slowed down at once.
@@ -80,7 +84,9 @@ export class SnapshotKeeper {
   /** Begins a snapshot at the last applied index when one is due and none is being taken. */
   takeIfDue(index: LogIndex): void {
     if (this.#taking !== null) return;
-    if (index < this.#dueIndex && this.#bytesSinceLast < this.#dueBytes) return;
+    const hasOutgrownLast = this.#bytesSinceLast >= this.#lastSizeBytes - CHEAP_BYTES;
+    if ((index < this.#dueIndex || !hasOutgrownLast) && this.#bytesSinceLast < this.#dueBytes)
+      return;
     this.#startAgain(index);
     this.#orDrop(() => this.#begin(index));
   }
@@ -134,6 +140,7 @@ export class SnapshotKeeper {
   #keep({ writer }: Taking, snapshot: SnapshotInfo, error: WalrusError | null): void {
     if (error !== null) throw error;
     this.#taking = null;
+    this.#lastSizeBytes = snapshot.sizeBytes;
     this.#options.log.keepSnapshot(writer, snapshot);
     this.#options.onTaken(snapshot);
   }

@@ -1,5 +1,5 @@
 /**
- * Compacts this node's share of the partitions (ADR 0220). A round finds those that are due, starts
+ * Compacts and merges this node's share of the partitions (ADR 0220). A round finds those that are due, starts
  * the time of tombstones, and aborts abandoned rewrites. Passes run beside the rounds, one at a
  * time, for the partition that has waited longest.
  */
@@ -11,6 +11,7 @@ import type { Logger } from '../../../base/log.ts';
 import { CLUSTER_TIME } from '../../../protocol/peer/rewrites.ts';
 import type { CompactionBacklog } from '../../metrics/metrics.ts';
 import { SegmentCopier } from '../../replication/segmentCopier.ts';
+import { REWRITE_LEVEL } from '../../state/featureLevel.ts';
 import { partitionKey } from '../../state/partitionKey.ts';
 import { settingsOf, stagedSegments } from '../../state/queries.ts';
 import type { PartitionRecord, TopicRecord } from '../../state/types.ts';
@@ -22,7 +23,7 @@ import { cleanerOf } from './cleanerChoice.ts';
 import { DuePartitions } from './duePartitions.ts';
 import { Pass, noteCompaction } from './pass.ts';
 import type { PartitionIdentity, PassServices } from './pass.ts';
-import { planPass } from './passPlan.ts';
+import { MERGE_COUNT_MIN, planPass } from './passPlan.ts';
 import type { PassPlan } from './passPlan.ts';
 import { leaderAddressOf } from './stagedOutput.ts';
 import { withPendingDeletions, withSettled } from './tombstones.ts';
@@ -105,12 +106,13 @@ export class Cleaner {
   /** Topics may come and go meanwhile. */
   async *#ownPartitions(): AsyncGenerator<PartitionIdentity> {
     const { clock, metadata } = this.#options;
+    if (metadata.metadata.featureLevel < REWRITE_LEVEL) return;
     let count = 0;
     for (const { name: topic, topicId, partitions } of metadata.metadata.topics.values()) {
-      const own = isCompacted(settingsOf(metadata.metadata, topic)) ? partitions : [];
-      for (const [partition, { segments }] of own.entries()) {
+      const sealedMin = isCompacted(settingsOf(metadata.metadata, topic)) ? 1 : MERGE_COUNT_MIN;
+      for (const [partition, { segments }] of partitions.entries()) {
         const at = { topic, topicId, partition };
-        if (segments.length > 1 && this.#isMine(at)) yield at;
+        if (segments.length > sealedMin && this.#isMine(at)) yield at;
         count += segments.length;
         if (count < SLICE_COUNT_MAX) continue;
         count = 0;

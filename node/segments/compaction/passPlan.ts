@@ -15,6 +15,8 @@ export const MERGE_COUNT_MIN = 8;
 /** It makes no larger segment: beside this much data, a segment's bookkeeping costs nothing. */
 const MERGED_BYTES_MAX = 64 * MIB;
 
+const RETAINED_SHARE = 1 / 8;
+
 /** Adjacent sealed segments that become one. */
 export type Group = readonly SegmentRecord[];
 
@@ -42,6 +44,7 @@ export interface Situation {
 interface GroupLimits {
   readonly sizeBytes: number;
   readonly ageMs: number;
+  readonly offsetCount?: number;
   /** No group has offsets on both sides of it. Below it, no markers are left after the pass. */
   readonly border: number;
 }
@@ -53,7 +56,7 @@ export function planPass(
   situation: Situation,
 ): PassPlan | null {
   const settings = settingsOf(metadata, topic.name);
-  if (!isCompacted(settings)) return null;
+  if (!isCompacted(settings)) return planMerges(metadata, { topic, record }, situation);
   const configs = compactionConfigsOf(settings);
   const sealed = cleanable(
     metadata,
@@ -72,6 +75,23 @@ export function planPass(
   const limits = { sizeBytes: Math.min(sizeBytes, MERGED_BYTES_MAX), ageMs, border };
   const groups = groupsOf(sealed, limits).flatMap(worthMerging);
   return groups.length === 0 ? null : { compaction, groups };
+}
+
+/** A merged segment stays on disk until its last part has expired, so it is kept to a share. */
+function planMerges(
+  metadata: Metadata,
+  { topic, record }: { readonly topic: TopicRecord; readonly record: PartitionRecord },
+  { shareBytes, isShortOfSpace }: Situation,
+): PassPlan | null {
+  const { retentionMs = Infinity, retentionBytes = Infinity } = settingsOf(metadata, topic.name);
+  const { maxSegmentBytes, maxSegmentEntries } = segmentLimits(metadata, topic.name, shareBytes);
+  const groups = groupsOf(cleanable(metadata, record, Infinity), {
+    sizeBytes: Math.min(maxSegmentBytes, MERGED_BYTES_MAX, RETAINED_SHARE * retentionBytes),
+    ageMs: RETAINED_SHARE * retentionMs,
+    offsetCount: maxSegmentEntries,
+    border: 0,
+  }).flatMap(worthMerging);
+  return groups.length === 0 || isShortOfSpace ? null : { compaction: null, groups };
 }
 
 /** The sealed segments from the log start on, as far as they are old enough and have a size. */
@@ -141,11 +161,16 @@ function hasOffsets({ baseOffset, endOffset }: SegmentRecord): boolean {
   return endOffset !== baseOffset;
 }
 
-function mayJoin(group: Group, segment: SegmentRecord, { ageMs, border }: GroupLimits): boolean {
+function mayJoin(
+  group: Group,
+  segment: SegmentRecord,
+  { ageMs, border, offsetCount = Infinity }: GroupLimits,
+): boolean {
   const first = group[0] ?? segment;
   return (
     group.length < MAX_REWRITE_INPUTS &&
     group.at(-1)?.lossy === null &&
+    (segment.endOffset ?? 0) - first.baseOffset <= offsetCount &&
     (segment.sealedAtMs ?? 0) - first.openedAtMs <= ageMs &&
     (segment.baseOffset < border ||
       (first.baseOffset >= border && first.isCompacted === segment.isCompacted))

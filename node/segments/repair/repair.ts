@@ -20,6 +20,7 @@ import type { Metrics } from '../../metrics/metrics.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { isMember, partitionRecord, segmentsOnDisk } from '../../state/queries.ts';
+import { lacksOnlyNewReplicas } from '../../state/replicationFactor.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadSegmentResponse } from '../../../protocol/peer/replicas.ts';
 import { splitBatches } from '../../../protocol/recordBatch.ts';
@@ -216,11 +217,16 @@ export class Repair {
     }
   }
 
-  /** Whether a replica moves here, and not because the segment lacks one. */
+  /** Whether a copy is throttled: it moves here, or the replication factor has been raised. */
   #isMove(segmentId: SegmentId): boolean {
-    const { moves, underReplicated } = this.#options.metadata.metadata;
-    const isTarget = moves.get(segmentId)?.to.diskId === this.#options.self.diskId;
-    return isTarget && !underReplicated.has(segmentId);
+    const { metadata } = this.#options.metadata;
+    const { diskId } = this.#options.self;
+    if (!metadata.underReplicated.has(segmentId))
+      return metadata.moves.get(segmentId)?.to.diskId === diskId;
+    const segment = metadata.segments.get(segmentId);
+    return (
+      segment !== undefined && !isMember(segment, diskId) && lacksOnlyNewReplicas(metadata, segment)
+    );
   }
 
   #isLaterMove(segmentId: SegmentId): boolean {

@@ -1,5 +1,6 @@
 /** Metadata and the Describe requests: the metadata as this node has applied it. */
 import { assert } from '../../../base/assert.ts';
+import { sleep } from '../../../base/clock.ts';
 import { nodeId } from '../../../base/units.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { DescribeClusterResponse } from '../../../protocol/client/describeCluster.ts';
@@ -27,6 +28,9 @@ import type { Metadata, NodeRecord, SegmentRecord, TopicRecord } from '../../sta
 import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { describeSettings } from './settingsDescription.ts';
+
+/** How many segments are described without yielding to other work. */
+const SLICE_COUNT = 5000;
 
 export class DescribeService {
   readonly #context: ServerContext;
@@ -86,21 +90,21 @@ export class DescribeService {
   async topic(name: string): Promise<DescribeTopicResponse> {
     const topic = await this.#router.findTopic(name);
     const { metadata } = this.#router;
-    const { session } = this.#context.parts;
-    return {
-      name,
-      topicId: topic.topicId,
-      ...topic.replication,
-      createdAtMs: topic.createdAtMs,
-      partitions: topic.partitions.map(({ logStartOffset, segments }, partition) => ({
-        partition,
-        logStartOffset,
-        segments: segments
-          .map((id) => metadata.segments.get(id))
-          .filter((segment): segment is SegmentRecord => segment !== undefined)
-          .map((segment) => describeSegment(segment, session.damagedNodes(segment.segmentId))),
-      })),
-    };
+    const { clock, parts } = this.#context;
+    const partitions = [];
+    let count = 0;
+    for (const [partition, { logStartOffset, segments: ids }] of topic.partitions.entries()) {
+      const segments = ids
+        .flatMap((id) => metadata.segments.get(id) ?? [])
+        .map((segment) => describeSegment(segment, parts.session.damagedNodes(segment.segmentId)));
+      partitions.push({ partition, logStartOffset, segments });
+      count += ids.length;
+      if (count < SLICE_COUNT) continue;
+      count = 0;
+      await sleep(clock, 0);
+    }
+    const { topicId, replication, createdAtMs } = topic;
+    return { name, topicId, ...replication, createdAtMs, partitions };
   }
 
   /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */

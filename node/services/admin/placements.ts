@@ -1,7 +1,9 @@
 /** Describes where partitions are, and where they are moving. */
 import type { NodeId } from '../../../base/units.ts';
 import type { PartitionName } from '../../log/router.ts';
-import type { Metadata, PartitionRecord } from '../../state/types.ts';
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import { factorOf, lacksOnlyNewReplicas } from '../../state/replicationFactor.ts';
+import type { PartitionRecord, ReplicaPlace } from '../../state/types.ts';
 import type { Backend } from '../backend.ts';
 import type { PartitionSelection } from '../partitionSelection.ts';
 import { selectPartitions } from '../partitionSelection.ts';
@@ -10,10 +12,11 @@ export interface Placement extends PartitionName {
   /** The nodes of the open segment; undefined if the partition does not exist. */
   readonly replicas: readonly NodeId[] | undefined;
   readonly hasLiveLeader: boolean;
-  /** The oldest segment with a replica that is being moved. */
-  readonly move:
-    | { readonly replicas: readonly NodeId[]; readonly from: NodeId; readonly to: NodeId }
-    | undefined;
+  /** The topic's replication factor, and its number of partitions. */
+  readonly factor: number;
+  readonly partitionCount: number;
+  /** The oldest segment that is being moved, or has yet to get the topic's new factor. */
+  readonly move: Record<'replicas' | 'adding' | 'removing', readonly NodeId[]> | undefined;
 }
 
 /** Describes each selected partition once. */
@@ -22,9 +25,12 @@ export function placements({ router, context }: Backend, topics: PartitionSelect
   const { aliveNodeIds } = context.parts.session;
   return selectPartitions(metadata, topics).map(({ record, ...name }) => {
     const { type, segment } = router.leadership(name) ?? {};
+    const topic = metadata.topics.get(name.topic);
     return {
       ...name,
-      replicas: segment?.ensemble.map(({ nodeId }) => nodeId),
+      factor: topic === undefined ? 0 : factorOf(topic),
+      partitionCount: topic?.partitions.length ?? 0,
+      replicas: segment && nodesOf(segment.ensemble),
       hasLiveLeader:
         segment !== undefined && type !== 'Nobody' && aliveNodeIds.has(segment.leader.nodeId),
       move: record && moveOf(metadata, record),
@@ -32,10 +38,25 @@ export function placements({ router, context }: Backend, topics: PartitionSelect
   });
 }
 
-function moveOf({ moves, segments }: Metadata, record: PartitionRecord): Placement['move'] {
-  const id = record.segments.find((each) => moves.has(each));
-  const move = id === undefined ? undefined : moves.get(id);
-  if (move === undefined) return undefined;
-  const replicas = segments.get(move.segmentId)?.ensemble.map(({ nodeId }) => nodeId) ?? [];
-  return { replicas, from: move.from.nodeId, to: move.to.nodeId };
+function moveOf(metadata: IndexedMetadata, record: PartitionRecord): Placement['move'] {
+  const { moves, segments, underReplicated, overReplicated } = metadata;
+  for (const id of record.segments) {
+    const move = moves.get(id);
+    const segment =
+      move !== undefined || underReplicated.has(id) || overReplicated.has(id)
+        ? segments.get(id)
+        : undefined;
+    if (segment === undefined) continue;
+    const replicas = nodesOf(segment.ensemble);
+    if (move !== undefined)
+      return { replicas, adding: [move.to.nodeId], removing: [move.from.nodeId] };
+    if (overReplicated.has(id) || lacksOnlyNewReplicas(metadata, segment)) {
+      return { replicas, adding: nodesOf(segment.partialPlaces), removing: [] };
+    }
+  }
+  return undefined;
+}
+
+function nodesOf(places: readonly ReplicaPlace[]): NodeId[] {
+  return places.map(({ nodeId }) => nodeId);
 }

@@ -15,10 +15,11 @@ import type {
   CreateTopicResponse,
 } from '../../../protocol/client/createTopic.ts';
 import { createTopicWith } from '../../../protocol/client/createTopic.ts';
+import { storedReplication } from '../../controller/placement/topicPlacement.ts';
 import type { Command, CommandType } from '../../state/commands.ts';
 import { checkLevel, levelOf } from '../../state/featureLevel.ts';
 import { whyNotCreated } from '../../state/handlers/createTopic.ts';
-import { defaultReplication } from '../../state/queries.ts';
+import { checkFactor } from '../../state/handlers/setReplication.ts';
 import type { Refusal } from '../../state/result.ts';
 import type { Replication } from '../../state/types.ts';
 import { callLeader } from './leaderRequests.ts';
@@ -61,16 +62,16 @@ export class TopicAdmin {
 
   /**
    * Finds out whether a topic could be created, but for the places of its replicas.
-   * @returns how many copies it would have.
+   * @returns its replication factor.
    * @throws {WalrusError} As `create`.
    */
   async check(request: CreateTopicRequest): Promise<Replication> {
     await this.#router.barrier();
     const { metadata } = this.#router;
-    const replication = replicationOf(request) ?? defaultReplication(metadata);
+    const { replication } = storedReplication(metadata, replicationOf(request));
     await this.#initialSettings(request);
     throwRejection(whyNotCreated(metadata, { ...request, replication }));
-    return replication;
+    return replicationOf(request) ?? replication;
   }
 
   /** undefined for none, which every feature level understands. */
@@ -119,18 +120,19 @@ export class TopicAdmin {
   }
 
   /**
-   * Changes what is named: first the partitions, which need healthy disks, then the settings.
+   * Changes what is named: the replication factor, the partitions, and then the settings.
    * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, FEATURE_UNAVAILABLE, LIMIT_REACHED,
    *   NOT_ENOUGH_REPLICAS, METADATA_UNAVAILABLE, TIMED_OUT
    */
   async alter(
-    { name, changes: wanted, partitions }: AlterTopicRequest,
+    { name, changes: wanted, partitions, replicationFactor: factor }: AlterTopicRequest,
     { isOnlyChecked = false }: { readonly isOnlyChecked?: boolean } = {},
   ): Promise<void> {
     await this.#require('AlterSettings');
     if (name === undefined) {
-      if (partitions !== undefined) {
-        const message = 'Partitions have no default: name the topic that is to get more';
+      if ((partitions ?? factor) !== undefined) {
+        const message =
+          'Name the topic that is to get more partitions or another replication factor';
         throw new WalrusError('INVALID_CONFIG', message);
       }
       const changes = await this.#storable(wanted, this.#router.metadata.topicDefaults);
@@ -139,10 +141,25 @@ export class TopicAdmin {
     }
     const { topicId, settings } = await this.#router.findTopic(name);
     const changes = await this.#storable(wanted, settings);
+    if (factor !== undefined) await this.#checkFactor(name, factor);
     if (isOnlyChecked) return;
+    if (factor !== undefined) {
+      await this.#propose({
+        type: 'SetReplication',
+        topic: { name, topicId },
+        factor,
+        isAutomatic: false,
+      });
+    }
     if (partitions !== undefined) await this.#addPartitions(name, partitions);
     if (Object.keys(changes).length === 0) return;
     await this.#propose({ type: 'AlterSettings', topic: { name, topicId }, changes });
+  }
+
+  async #checkFactor(name: string, factor: number): Promise<void> {
+    await this.#router.barrier();
+    checkLevel('SetReplication', this.#router.metadata.featureLevel);
+    throwRejection(checkFactor(this.#router.metadata, name, factor));
   }
 
   async #addPartitions(name: string, partitions: number): Promise<void> {

@@ -84,6 +84,9 @@ describe('encodeCommand() and decodeCommand()', () => {
       AbortRewrite: 53,
       NoteCompaction: 54,
       Transact: 55,
+      CreateTopicWithFactor: 56,
+      SetReplication: 57,
+      SetCapacity: 58,
       RestoreReplicas: 60,
       StopAwaiting: 61,
     });

@@ -68,6 +68,9 @@ export const COMMAND_NUMBERS = {
   AbortRewrite: 53,
   NoteCompaction: 54,
   Transact: 55,
+  CreateTopicWithFactor: 56,
+  SetReplication: 57,
+  SetCapacity: 58,
   RestoreReplicas: 60,
   StopAwaiting: 61,
 } as const satisfies Record<CommandType, number>;

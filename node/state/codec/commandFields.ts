@@ -15,6 +15,7 @@ import {
   text,
   u32,
   u64,
+  u8,
 } from '../../../base/fields.ts';
 import type { Field } from '../../../base/fields.ts';
 import { SETTINGS, SETTING_CHANGES } from '../../../base/topicSettingFields.ts';
@@ -200,5 +201,15 @@ export const COMMAND_FIELDS: {
     expectedAt: LOG_INDEX,
     progress: struct(COMPACTION_FIELDS),
   }),
+  CreateTopicWithFactor: struct({
+    name: text,
+    replication: REPLICATION,
+    plans: list(PLAN),
+    nowMs: u64,
+    settings: SETTINGS,
+    requestedFactor: u8,
+  }),
+  SetReplication: struct({ topic: TOPIC, factor: u8, isAutomatic: bool }),
+  SetCapacity: struct({ heapBytes: u64 }),
   Transact: struct({ steps: list(STEP), nowMs: u64 }),
 };

@@ -18,14 +18,13 @@ import { crc32c } from '../../../base/crc32c.ts';
 import { WalrusError, messageOf } from '../../../base/errors.ts';
 import { checkRecords } from '../invariants.ts';
 import { MutableMetadata } from '../mutableMetadata.ts';
+import { readSections, sectionSlices } from './snapshotSections.ts';
 import {
   LEVEL_2_VERSION,
   LEVEL_3_VERSION,
   LEVEL_4_VERSION,
   RELEASED_VERSION,
-  readSections,
-  sectionSlices,
-} from './snapshotSections.ts';
+} from './snapshotVersions.ts';
 
 /** "WRMS", little-endian. */
 export const SNAPSHOT_MAGIC = 0x534d5257;

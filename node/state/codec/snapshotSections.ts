@@ -3,7 +3,6 @@
  * docs/metadata-format.md.
  */
 import { RULE, USER_FIELDS } from '../../../base/accessFields.ts';
-import { assertDefined } from '../../../base/assert.ts';
 import { ByteWriter } from '../../../base/bytes.ts';
 import type { ByteReader } from '../../../base/bytes.ts';
 import {
@@ -17,6 +16,7 @@ import {
   text,
   u32,
   u64,
+  u8,
 } from '../../../base/fields.ts';
 import type { Field, ValueOf } from '../../../base/fields.ts';
 import { SETTINGS } from '../../../base/topicSettingFields.ts';
@@ -40,13 +40,11 @@ import type {
 import {
   COMPACTION_FIELDS,
   CONFIG,
-  DIGEST,
   I32,
   I64,
   IDENTIFIER,
   LISTENER_ADDRESSES,
   LOG_INDEX,
-  LOSSY,
   NODE,
   NODE_ID,
   OFFSET,
@@ -54,13 +52,10 @@ import {
   REPLICATION,
   SEGMENT_ID,
 } from './fields.ts';
+import { readKnownPlace, readSegment, writeSegment } from './segmentCodec.ts';
+import type { Layout } from './segmentCodec.ts';
+import { LEVEL_2_VERSION, LEVEL_3_VERSION, LEVEL_4_VERSION } from './snapshotVersions.ts';
 import { TRANSACTIONAL_ID } from './transactionFields.ts';
-
-/** What release 0.1.0 reads, and what is written at feature levels 2 to 4. */
-export const RELEASED_VERSION = 3;
-export const LEVEL_2_VERSION = 4;
-export const LEVEL_3_VERSION = 5;
-export const LEVEL_4_VERSION = 6;
 
 const DISK: Field<DiskRecord> = struct({
   diskId: IDENTIFIER,
@@ -89,11 +84,13 @@ const TOPIC: Field<MutableTopic> = struct({
       ),
     }),
   ),
+  requestedFactor: { ...omissible(u8), ...since(LEVEL_4_VERSION, optional(u8), undefined) },
 });
 
 const LISTENERS = struct({ nodeId: NODE_ID, addresses: LISTENER_ADDRESSES });
 const HOSTS = since(LEVEL_3_VERSION, list(struct({ nodeId: NODE_ID, host: text })), []);
 const AWAITED = since(LEVEL_4_VERSION, list(NODE_ID), []);
+const HEAP_BYTES = since(LEVEL_4_VERSION, u64, 0);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 const MOVE = struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE });
@@ -113,10 +110,6 @@ const GROUP_RECORD: Field<GroupRecord> = struct({
   idleSinceMs: nullable(u64),
 });
 const STORED_RULE = struct({ rule: RULE, changedAt: LOG_INDEX });
-const STATE = choice(
-  { OPEN: 1, RECOVERING: 2, SEALED: 3, DELETED: 4, STAGED: 5 },
-  'a segment state',
-);
 
 /** The size of a slice, unless a single record is larger: one or two milliseconds of work. */
 export const SLICE_BYTES = 32 * 1024;
@@ -300,6 +293,7 @@ function writeCluster(writer: ByteWriter, state: MutableMetadata, version: numbe
   sortedBy(hosts, ({ nodeId }) => nodeId);
   HOSTS.write(writer, hosts, version);
   AWAITED.write(writer, sortedBy([...state.awaitedNodes], Number), version);
+  HEAP_BYTES.write(writer, state.heapBytes, version);
 }
 
 function readCluster(reader: ByteReader, state: MutableMetadata, version: number): SegmentId {
@@ -319,106 +313,9 @@ function readCluster(reader: ByteReader, state: MutableMetadata, version: number
     state.accessRemovedAt = LOG_INDEX.read(reader);
     for (const { nodeId, host } of HOSTS.read(reader, version)) state.setHost(nodeId, host);
     state.awaitedNodes = new Set(AWAITED.read(reader, version));
+    state.setCapacity(HEAP_BYTES.read(reader, version));
   }
   return nextSegmentId;
-}
-
-type Positions = ReadonlyMap<string, number>;
-
-interface Layout {
-  readonly positions: Positions;
-  readonly version: number;
-}
-
-function writeKnownPlace(writer: ByteWriter, place: ReplicaPlace, positions: Positions): void {
-  writer.u16(assertDefined(positions.get(place.diskId), `Disk ${place.diskId} must be known`));
-}
-
-function readKnownPlace(reader: ByteReader, places: readonly ReplicaPlace[]): ReplicaPlace {
-  const position = reader.u16();
-  return places[position] ?? reader.fail(`a place names disk ${position} of ${places.length}`);
-}
-
-/** Shared by all segments that have none of a kind: that is nearly all of them. */
-const NO_PLACES: readonly ReplicaPlace[] = [];
-
-function readPlaces(
-  reader: ByteReader,
-  readPlace: (reader: ByteReader) => ReplicaPlace,
-): readonly ReplicaPlace[] {
-  const read = reader.list(readPlace);
-  return read.length === 0 ? NO_PLACES : read.slice(); // a list that grew has room for many more
-}
-
-/**
- * Written by hand, because there are many segments, and an object that is built field by field
- * takes more memory.
- */
-function writeSegment(
-  writer: ByteWriter,
-  segment: SegmentRecord,
-  { positions, version }: Layout,
-): void {
-  const writePlace = (w: ByteWriter, place: ReplicaPlace): void => {
-    writeKnownPlace(w, place, positions);
-  };
-  writer.u64(segment.segmentId).text(segment.topic).u64(segment.topicId).u32(segment.partition);
-  STATE.write(writer, segment.state);
-  writer.u64(segment.baseOffset);
-  writer.optional(segment.endOffset ?? undefined, (w, end) => w.u64(end));
-  writer.optional(segment.digest ?? undefined, (w, digest) => DIGEST.write(w, digest));
-  writer.u64(segment.epoch);
-  IDENTIFIER.write(writer, segment.token);
-  writePlace(writer, segment.leader);
-  writer.u64(segment.leaderBootEpoch).list(segment.ensemble, writePlace);
-  writer.list(segment.partialPlaces, writePlace).list(segment.formerPlaces, writePlace);
-  writer.u8(segment.ackQuorum).bool(segment.isUnderReplicated).u64(segment.openedAtMs);
-  writer.optional(segment.sealedAtMs ?? undefined, (w, ms) => w.u64(ms));
-  LOSSY.write(writer, segment.lossy);
-  if (version < LEVEL_2_VERSION) return;
-  writer.optional(segment.sizeBytes ?? undefined, (w, size) => w.u64(size));
-  writer.u64(segment.copyDroppedAt);
-  if (version >= LEVEL_4_VERSION) writer.u64(segment.originId).bool(segment.isCompacted);
-}
-
-function readSegment(
-  reader: ByteReader,
-  {
-    readPlace,
-    version,
-  }: { readonly readPlace: (reader: ByteReader) => ReplicaPlace; readonly version: number },
-  state: MutableMetadata,
-): SegmentRecord {
-  const id = SEGMENT_ID.read(reader);
-  if (state.segments.has(id)) reader.fail(`segment ${id} is listed twice`);
-  const name = reader.text();
-  return {
-    segmentId: id,
-    // Uses the string of the topic if there is one, so that ten thousand segments share it.
-    topic: state.topics.get(name)?.name ?? name,
-    topicId: reader.u64(),
-    partition: reader.u32(),
-    state: STATE.read(reader),
-    baseOffset: OFFSET.read(reader),
-    endOffset: reader.bool() ? OFFSET.read(reader) : null,
-    digest: reader.bool() ? DIGEST.read(reader) : null,
-    epoch: reader.u64(),
-    token: IDENTIFIER.read(reader),
-    leader: readPlace(reader),
-    leaderBootEpoch: reader.u64(),
-    ensemble: readPlaces(reader, readPlace),
-    partialPlaces: readPlaces(reader, readPlace),
-    formerPlaces: readPlaces(reader, readPlace),
-    ackQuorum: reader.u8(),
-    isUnderReplicated: reader.bool(),
-    openedAtMs: reader.u64(),
-    sealedAtMs: reader.bool() ? reader.u64() : null,
-    lossy: LOSSY.read(reader),
-    sizeBytes: version >= LEVEL_2_VERSION && reader.bool() ? reader.u64() : null,
-    copyDroppedAt: version < LEVEL_2_VERSION ? logIndex(0) : LOG_INDEX.read(reader),
-    originId: version < LEVEL_4_VERSION ? id : SEGMENT_ID.read(reader),
-    isCompacted: version >= LEVEL_4_VERSION && reader.bool(),
-  };
 }
 
 function writeGroup(writer: ByteWriter, topics: GroupPositions, version: number): void {

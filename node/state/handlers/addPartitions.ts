@@ -1,7 +1,7 @@
 /** AddPartitions: more partitions for a topic, each with its first segment open. */
 import { offset } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { MAX_PARTITIONS_PER_TOPIC, MAX_SEGMENTS } from '../limits.ts';
+import { MAX_PARTITIONS_PER_TOPIC, maxSegmentsAt } from '../limits.ts';
 import type { MutableMetadata, MutablePartition } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
@@ -47,9 +47,9 @@ function checkCount(
       `Cannot add partitions to topic ${name}: it would have ${wanted}`,
     );
   }
-  if (state.segments.size + plans.length <= MAX_SEGMENTS) return null;
+  if (state.segments.size + plans.length <= maxSegmentsAt(state)) return null;
   return refuse(
     'LIMIT_REACHED',
-    `Cannot add partitions: a cluster has up to ${MAX_SEGMENTS} segments`,
+    `Cannot add partitions: a cluster has up to ${maxSegmentsAt(state)} segments`,
   );
 }

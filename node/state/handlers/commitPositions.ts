@@ -143,7 +143,7 @@ function positionIn(
 
 function problemOf(state: MutableMetadata, position: AnyPosition): ErrorCode | null {
   if (position.offset === null) return null; // it may be deleted in any case
-  if (textOf(position).length > maxOffsetMetadataAt(state.featureLevel)) return 'TOO_LARGE';
+  if (textOf(position).length > maxOffsetMetadataAt(state)) return 'TOO_LARGE';
   const topic = state.topics.get(position.topic);
   if (topic === undefined) return 'TOPIC_NOT_FOUND';
   if (position.topicId !== undefined && position.topicId !== topic.topicId) {

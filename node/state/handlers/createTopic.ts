@@ -2,7 +2,7 @@
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { offset } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf, OpenPlan } from '../commands.ts';
-import { MAX_PARTITIONS_PER_TOPIC, MAX_SEGMENTS, MAX_TOPICS } from '../limits.ts';
+import { MAX_PARTITIONS_PER_TOPIC, maxSegmentsAt, MAX_TOPICS } from '../limits.ts';
 import type { IndexedMetadata, MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
@@ -12,12 +12,12 @@ import { checkPlan, openSegment } from './openPlan.ts';
 import { isSupportedReplication } from './replication.ts';
 import { checkSettings } from './alterSettings.ts';
 
-type CreateTopic = Omit<CommandOf<'CreateTopic'>, 'type'>;
+type CreateTopic = Omit<CommandOf<'CreateTopic'>, 'type'> & { readonly requestedFactor?: number };
 
 /** The same, with settings. */
 export function createConfiguredTopic(
   state: MutableMetadata,
-  command: CommandOf<'CreateConfiguredTopic'>,
+  command: CommandOf<'CreateConfiguredTopic' | 'CreateTopicWithFactor'>,
 ): ApplyResult {
   return (
     checkSettings(command.settings, state.featureLevel) ??
@@ -43,6 +43,7 @@ export function createTopic(
     createdAtMs: command.nowMs,
     settings: { ...settings },
     partitions: command.plans.map(() => ({ logStartOffset: offset(0), segments: [] })),
+    requestedFactor: command.requestedFactor,
   };
   state.nextTopicId += 1;
   state.putTopic(topic);
@@ -114,10 +115,10 @@ function checkRoom(state: IndexedMetadata, partitions: number): Refusal | null {
   if (state.topics.size >= MAX_TOPICS) {
     return refuse('LIMIT_REACHED', `Cannot create a topic: a cluster has up to ${MAX_TOPICS}`);
   }
-  if (state.segments.size + partitions > MAX_SEGMENTS) {
+  if (state.segments.size + partitions > maxSegmentsAt(state)) {
     return refuse(
       'LIMIT_REACHED',
-      `Cannot create a topic: a cluster has up to ${MAX_SEGMENTS} segments`,
+      `Cannot create a topic: a cluster has up to ${maxSegmentsAt(state)} segments`,
     );
   }
   return null;

@@ -21,7 +21,7 @@ export function nameCoordinator(
   if (nodeId !== null && !state.nodes.has(nodeId)) {
     return refuse('NODE_NOT_FOUND', `${what}: there is no node ${nodeId}`);
   }
-  const maxGroups = maxGroupsAt(state.featureLevel);
+  const maxGroups = maxGroupsAt(state);
   if (present === undefined && nodeId !== null && state.coordinators.size >= maxGroups) {
     return refuse('LIMIT_REACHED', `${what}: ${maxGroups} groups have members`);
   }

@@ -107,6 +107,7 @@ export function openSegment(
     copyDroppedAt: logIndex(0),
     originId: segmentId,
     isCompacted: false,
+    parts: null,
   });
   topic.partitions[at.partition]?.segments.push(segmentId);
   state.touchTopic(topic.name);

@@ -87,7 +87,7 @@ function checkNotFormer(segment: SegmentRecord, command: ReplaceReplicas): Refus
   );
 }
 
-/** At most R copies. Fewer than W are only allowed if there were even fewer before. */
+/** At most R copies. Fewer than W only if there were even fewer before, or R has been lowered. */
 function checkCount(
   state: MutableMetadata,
   segment: SegmentRecord,
@@ -95,7 +95,8 @@ function checkCount(
   wanted: number,
 ): Refusal | null {
   const count = command.replicas.length;
-  const isEnough = count >= segment.ackQuorum || count > state.registeredCount(segment.ensemble);
+  const isEnough =
+    count >= Math.min(segment.ackQuorum, wanted) || count > state.registeredCount(segment.ensemble);
   if (count <= wanted && isEnough) return null;
   return refuse(
     'NOT_ENOUGH_REPLICAS',

@@ -151,6 +151,7 @@ function putBack(state: MutableMetadata, origin: OfferOrigin, restore: Restore):
     segmentId,
     originId,
     isCompacted: origin.isCompacted,
+    parts: null,
     token: offer.token,
     baseOffset: offer.from,
     epoch: 1,

@@ -11,6 +11,7 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { positionOf, segmentAt, settingsOf, stagedSegments } from '../queries.ts';
 import { accept, done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
+import { mergedParts } from '../segmentParts.ts';
 import type { SegmentRecord } from '../types.ts';
 import { tombstone } from './deletion.ts';
 import { isDigest } from './names.ts';
@@ -77,7 +78,12 @@ export function commitRewrite(state: MutableMetadata, command: CommitRewrite): A
   const { digest, sizeBytes } = command;
   const sealed = { state: 'SEALED', endOffset, lossy, sealedAtMs, digest, sizeBytes } as const;
   const isFiltered = command.isCompacted || inputs.some((input) => input.isCompacted);
-  state.putSegment({ ...output, ...sealed, isCompacted: isFiltered });
+  state.putSegment({
+    ...output,
+    ...sealed,
+    isCompacted: isFiltered,
+    parts: isFiltered ? null : mergedParts(inputs),
+  });
   segments.splice(at, inputs.length, output.segmentId);
   for (const input of inputs) tombstone(state, input);
   state.touchTopic(output.topic);

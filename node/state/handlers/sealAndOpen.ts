@@ -11,7 +11,7 @@
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { isCount } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { MAX_SEGMENTS, MAX_SEGMENTS_PER_PARTITION } from '../limits.ts';
+import { maxSegmentsAt, MAX_SEGMENTS_PER_PARTITION } from '../limits.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { nextBaseOffset, successorOf } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
@@ -152,7 +152,7 @@ function checkRecovered(
   segment: SegmentRecord,
   replicas: readonly ReplicaPlace[],
 ): Refusal | null {
-  const wanted = topicOf(state, segment).replication.replicas;
+  const wanted = Math.max(topicOf(state, segment).replication.replicas, segment.ensemble.length);
   if (replicas.length > wanted) {
     return refuse(
       'MALFORMED',
@@ -187,8 +187,11 @@ function checkRoom(
   command: SealAndOpen,
 ): Refusal | null {
   if (command.expected.state === 'RECOVERING') return null;
-  if (state.segments.size >= MAX_SEGMENTS) {
-    return refuse('LIMIT_REACHED', `Cannot open a segment: a cluster has up to ${MAX_SEGMENTS}`);
+  if (state.segments.size >= maxSegmentsAt(state)) {
+    return refuse(
+      'LIMIT_REACHED',
+      `Cannot open a segment: a cluster has up to ${maxSegmentsAt(state)}`,
+    );
   }
   if (state.partitionOf(segment).segments.length >= MAX_SEGMENTS_PER_PARTITION) {
     return refuse(

@@ -5,7 +5,7 @@
 import { assertNever } from '../../../base/assert.ts';
 import { transactionalIdProblem } from '../../../base/producerIds.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { MAX_TRANSACTIONAL_IDS, MAX_TRANSACTION_TIMEOUT_MS } from '../limits.ts';
+import { maxTransactionalIdsAt, MAX_TRANSACTION_TIMEOUT_MS } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
@@ -87,8 +87,8 @@ function create(
 ): TransactionalId | Refusal {
   const problem = transactionalIdProblem(transactionalId);
   if (problem !== null) return refuse('MALFORMED', problem);
-  if (state.transactions.byId.size >= MAX_TRANSACTIONAL_IDS) {
-    const why = `the cluster has ${MAX_TRANSACTIONAL_IDS} that were used within the last hour`;
+  if (state.transactions.byId.size >= maxTransactionalIdsAt(state)) {
+    const why = `the cluster has ${maxTransactionalIdsAt(state)} that were used within the last hour`;
     return refuse('LIMIT_REACHED', `${why}; let each producer keep its id`);
   }
   return {

@@ -341,6 +341,22 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     isCompacted: fc.boolean(),
   }),
   AbortRewrite: fc.record({ ...typed('AbortRewrite'), segmentId: aSegment }),
+  CreateTopicWithFactor: fc.record({
+    ...typed('CreateTopicWithFactor'),
+    name: text,
+    replication: fc.record({ replicas: fc.nat(255), ackQuorum: fc.nat(255) }),
+    plans: manyPlans,
+    nowMs: u64,
+    settings: settingsOf(u64),
+    requestedFactor: fc.nat(255),
+  }),
+  SetReplication: fc.record({
+    ...typed('SetReplication'),
+    topic: aTopic,
+    factor: fc.nat(255),
+    isAutomatic: fc.boolean(),
+  }),
+  SetCapacity: fc.record({ ...typed('SetCapacity'), heapBytes: u64 }),
   Transact: fc.record({
     ...typed('Transact'),
     steps: fc.array(aStep, { maxLength: 3 }),

@@ -493,6 +493,28 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
   ],
   ...REWRITE_MAKERS,
   Transact: [4, makeSteps],
+  CreateTopicWithFactor: [
+    1,
+    (source) => {
+      const topic = makeTopic(source);
+      return topic?.type === 'CreateTopic'
+        ? { ...topic, type: 'CreateTopicWithFactor', settings: {}, requestedFactor: 0 }
+        : null;
+    },
+  ],
+  SetReplication: [
+    1,
+    (source) => ({
+      type: 'SetReplication',
+      topic: topicOf(source).identity,
+      factor: between(source.random, 0, 6),
+      isAutomatic: chance(source.random, 0.2),
+    }),
+  ],
+  SetCapacity: [
+    1,
+    ({ random }) => ({ type: 'SetCapacity', heapBytes: 2 ** between(random, 28, 33) }),
+  ],
 };
 
 const WEIGHTED: readonly Make[] = Object.values(MAKERS).flatMap(([weight, make]) =>
