@@ -1,9 +1,11 @@
 /**
  * `npm run fuzz [-- COUNT]`: gives each decoder a million (or COUNT) damaged inputs: the tests that
  * say "survive damage", which `npm test` runs with a few thousand. Prints a line for each series;
- * exits with 1 on any other failure than a refusal with a documented code.
+ * exits with 1 on any other failure than a refusal with a documented code. Each run has new
+ * inputs, unless FUZZ_SEED is set.
  */
 import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 import { SOURCES } from './checkSteps.ts';
 
@@ -19,6 +21,8 @@ if (!Number.isSafeInteger(count) || count < 1) {
 const files = globSync(SOURCES.map((folder) => `${folder}/**/*.test.ts`)).filter((file) =>
   TEST_NAME.test(readFileSync(file, 'utf8')),
 );
+const seed = process.env['FUZZ_SEED'] ?? String(randomInt(2 ** 30));
+process.stdout.write(`FUZZ_SEED=${seed}\n`);
 const jest = 'node_modules/jest/bin/jest.js';
 const { status } = spawnSync(
   process.execPath,
@@ -33,6 +37,6 @@ const { status } = spawnSync(
     '--runTestsByPath',
     ...files,
   ],
-  { stdio: 'inherit', env: { ...process.env, FUZZ_COUNT: String(count) } },
+  { stdio: 'inherit', env: { ...process.env, FUZZ_COUNT: String(count), FUZZ_SEED: seed } },
 );
 process.exit(status ?? 1);

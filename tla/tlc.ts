@@ -75,9 +75,13 @@ function narrow(job: Job, config: string): string {
   return listed.includes(claim) ? config : checkOnly(config, claim);
 }
 
+/** TLC keeps on disk what does not fit. Without a limit, each run may take a quarter of the memory. */
+const HEAP_MIB = 2048;
+
 function tlcArguments(setup: TlcSetup, folder: string, module: string): string[] {
   return [
     '-XX:+UseParallelGC',
+    `-Xmx${HEAP_MIB}m`,
     // TLC unpacks the standard modules into the temporary folder under fixed names: two runs at
     // once would read each other's half-written files.
     `-Djava.io.tmpdir=${join(folder, 'java')}`,

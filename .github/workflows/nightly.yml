@@ -10,6 +10,10 @@ permissions:
 
 jobs:
   full:
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [check test package release, chaos, kafka, k8s, sim, fuzz, tla]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
@@ -25,4 +29,4 @@ jobs:
           go-version-file: e2e/kube/go/go.mod
           cache: false
       # The Kubernetes suites need root.
-      - run: sudo env "PATH=$PATH" .ci/run --full
+      - run: sudo env "PATH=$PATH" .ci/run --full --only ${{ matrix.steps }}

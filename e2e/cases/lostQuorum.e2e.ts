@@ -49,7 +49,7 @@ describe('a WalrusCluster of five that loses the volumes of three nodes', () => 
     bay = await TestedCluster.open('survivors-e2e', 'bay');
     await bay.helmInstall();
     await bay.apply({ replicas: 5, drainTimeout: '5s', placement: { allowSharedHosts: true } });
-    await bay.whole();
+    await bay.whole(5);
   });
 
   afterAll(() => bay.remove());
@@ -70,7 +70,7 @@ describe('a WalrusCluster of five that loses the volumes of three nodes', () => 
     const advice = await bay.says('Ready', /recover from bay-[45]/);
     const [command = ''] = /annotate wc bay --overwrite \S+/.exec(advice) ?? [];
     await bay.kubectl(command.split(' '));
-    await bay.whole();
+    await bay.whole(5);
     expect(await read()).toEqual(held);
   });
 });

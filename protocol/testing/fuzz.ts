@@ -2,7 +2,7 @@
  * Fuzzing of decoders: valid inputs are damaged by a seeded random, so that a failure can be
  * repeated. A decoder must succeed or throw a WalrusError with a documented code; nothing else, and
  * without large allocations. FUZZ_COUNT sets the number of damaged inputs for each decoder (`npm
- * run fuzz`: a million); each series then prints a line.
+ * run fuzz`: a million); each series then prints a line. FUZZ_SEED shifts every seed.
  */
 import { expect } from '@jest/globals';
 import { ERROR_CODES, WalrusError, messageOf } from '../../base/errors.ts';
@@ -82,12 +82,14 @@ export function fuzz(
   const stackTraceLimit = Error.stackTraceLimit;
   Error.stackTraceLimit = 0; // stacks of refusals take most of the time
   const startMs = performance.now();
+  const shift = Number(process.env['FUZZ_SEED'] ?? 0);
   try {
-    const result = run(new SeededRandom(seed), inputs, decode);
+    const result = run(new SeededRandom(seed + shift), inputs, decode);
     if (fuzzCount() !== DEFAULT_COUNT) report(result, performance.now() - startMs);
     return result;
   } catch (error) {
-    throw new Error(`fuzz with seed ${seed}: ${messageOf(error)}`, { cause: error });
+    const repeat = `FUZZ_SEED=${shift} npm run fuzz repeats it`;
+    throw new Error(`fuzz with seed ${seed}: ${messageOf(error)}; ${repeat}`, { cause: error });
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
   }

@@ -12,6 +12,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'cases/core': 7,
   'cases/hosts': 12,
   'cases/killed': 10,
+  'cases/lostQuorum': 7,
   'cases/volumes': 10,
   'cases/failures': 6,
   'cases/growing': 6,
@@ -29,9 +30,11 @@ const MINUTES: Readonly<Record<string, number>> = {
 export const NAMED_SUITES = [...EVERY_COMMIT, ...QUIET, ...Object.keys(MINUTES)];
 
 const UP = 'npm run e2e:up -- --monitoring';
+/** This suite starts a cluster of its own, and needs no other. */
+const OWN_CLUSTER = { suite: 'cases/hosts', name: 'hosts' };
 const ON_KUBERNETES = { needs: 'kubernetes' as const, cleanup: 'npm run e2e:down' };
 
-/** Builds Kubernetes and the image once, so that concurrent suites do not race to do it. */
+/** Builds Kubernetes and the image once, so that no suite's time limit has to cover it. */
 export const KUBERNETES_BUILD: Step = {
   ...ON_KUBERNETES,
   name: 'k8s-build',
@@ -42,13 +45,21 @@ export const KUBERNETES_BUILD: Step = {
 
 /** Returns a step for each suite, longest first. `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
 export function suiteSteps(suites: readonly string[]): Step[] {
-  return longestFirst(suites).map((suite) => ({
-    ...ON_KUBERNETES,
-    name: `k8s/${suite}`,
-    lane: QUIET.includes(suite) ? 'quietCluster' : 'cluster',
-    command: `${UP} && npm run e2e -- ${JEST_REPORT} --runTestsByPath e2e/${suite}.e2e.ts`,
-    minutes: minutesOf(suite),
-  }));
+  return longestFirst(suites).map((suite) => {
+    const tests = `npm run e2e -- ${JEST_REPORT} --runTestsByPath e2e/${suite}.e2e.ts`;
+    const own = {
+      command: tests,
+      cleanup: `E2E_CLUSTER=${OWN_CLUSTER.name} ${ON_KUBERNETES.cleanup}`,
+    };
+    return {
+      ...ON_KUBERNETES,
+      name: `k8s/${suite}`,
+      lane: QUIET.includes(suite) ? 'quietCluster' : 'cluster',
+      command: `${UP} && ${tests}`,
+      minutes: minutesOf(suite),
+      ...(suite === OWN_CLUSTER.suite && own),
+    };
+  });
 }
 
 /** Picks the suites of one commit: the fixed ones, and a share of the rest by duration. */

@@ -14,7 +14,7 @@ import type { Step } from './step.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const RUN_MINUTES_MAX = 80;
-const FULL_RUN_MINUTES_MAX = 300;
+const FULL_RUN_MINUTES_MAX = 340;
 
 const USAGE = `Usage: .ci/run [options]
   (no option)      the checks of every commit, and this commit's share of the long suites
@@ -64,8 +64,8 @@ async function runAll({ steps, full: isFull, resume, only }: Request): Promise<b
   };
   print(`${steps.length} steps on tree ${run.treeId()}; logs are in ${run.logDir}`);
   const results: Result[] = [];
-  await schedule(steps, isFull, async (step, slot) => {
-    results[steps.indexOf(step)] = await runStep(step, slot, run);
+  await schedule(steps, async (step) => {
+    results[steps.indexOf(step)] = await runStep(step, run);
   });
   const minutes = (process.uptime() / 60).toFixed(1);
   print(`\nSummary${only ? ' of the selected steps' : ''}, after ${minutes} minutes:`);

@@ -42,7 +42,7 @@ describe('plan()', () => {
 
   test('every commit is tested, linted and type-checked', () => {
     for (const steps of ROTATION) {
-      expect(commandsOf(steps)).toMatch(/npm test .*--only lint\n.*--only types\n/s);
+      expect(commandsOf(steps)).toMatch(/--only lint\n.*--only types\n.*npm test /s);
     }
   });
 
@@ -73,24 +73,35 @@ describe('planOnly()', () => {
   });
 });
 
-test.each([
-  [false, ['background1+cluster1']],
-  [true, ['background1+local1', 'background1+cluster1', 'background1+cluster1+cluster2']],
-])(
-  'schedule() runs each step once, and overlaps only what may (full: %s)',
-  async (isFull, wanted) => {
-    const running = new Map<Step, string>();
-    const started: Step[] = [];
-    const overlaps = new Set<string>();
-    await schedule(FULL, isFull, async (step, slot) => {
-      started.push(step);
-      running.set(step, `${step.lane}${slot}`);
-      if (running.size > 1) overlaps.add([...running.values()].sort().join('+'));
-      // A background step outlasts all others.
-      await (step.lane === 'background' ? new Promise(setImmediate) : Promise.resolve());
-      running.delete(step);
-    });
-    expect(namesOf(started).sort()).toEqual(namesOf(FULL).sort());
-    expect([...overlaps]).toEqual([...wanted, 'background1+quietCluster1']);
-  },
-);
+test('schedule() runs each step once, static checks first, and overlaps only what may', async () => {
+  const running = new Set<Step>();
+  const started: Step[] = [];
+  const overlaps = new Set<string>();
+  await schedule(FULL, async (step) => {
+    started.push(step);
+    running.add(step);
+    if (running.size > 1)
+      overlaps.add(
+        [...running]
+          .map(({ lane }) => lane)
+          .sort()
+          .join('+'),
+      );
+    // A background step outlasts all others.
+    await (step.lane === 'background' ? new Promise(setImmediate) : Promise.resolve());
+    running.delete(step);
+  });
+  expect(namesOf(started).sort()).toEqual(namesOf(FULL).sort());
+  expect([...new Set(started.map(({ lane }) => lane))].slice(0, 3)).toEqual([
+    'install',
+    'static',
+    'local',
+  ]);
+  expect([...overlaps]).toEqual(['static+static', 'background+cluster']);
+});
+
+test('the nightly jobs together have every step', () => {
+  const workflow = fs.readFileSync('.github/workflows/nightly.yml', 'utf8');
+  const names = /steps: \[(.*)\]/.exec(workflow)![1]!.split(/,? /);
+  expect(namesOf(planOnly({ ...INPUT, isFull: true }, names))).toEqual(namesOf(FULL));
+});

@@ -24,6 +24,10 @@ export function plan(input: PlanInput): Step[] {
   const effort = isFull ? 'full' : share(turn, 4);
   return [
     INSTALL,
+    ...CHECKS.filter((check) => !isTest(check)).map(({ name }) =>
+      staticCheck(name, `npm run check -- --only ${name}`),
+    ),
+    { ...staticCheck('workflows', 'npm run lint:workflows'), needs: 'go' },
     local('test', isFull ? 10 : 6, `TEST_EFFORT=${effort} npm test -- ${JEST_REPORT}`),
     local('chaos', 2, `npm run chaos -- --seed ${turn}${isFull ? '' : ' --short'}`),
     local('package', 2, 'npm run e2e:package'),
@@ -31,10 +35,6 @@ export function plan(input: PlanInput): Step[] {
     ...kafkaSteps(input),
     KUBERNETES_BUILD,
     ...suiteSteps(isFull ? kubernetesSuites : suitesOfTurn(kubernetesSuites, turn)),
-    ...CHECKS.filter((check) => !isTest(check)).map(({ name }) =>
-      background(`check/${name}`, 1, `npm run check -- --only ${name}`),
-    ),
-    { ...background('check/workflows', 1, 'npm run lint:workflows'), needs: 'go' },
     background(
       'sim/seeds',
       3,
@@ -92,6 +92,10 @@ export function planOnly(input: PlanInput, names: readonly string[]): Step[] {
 
 function share(turn: number, count: number): string {
   return `${(turn % count) + 1}/${count}`;
+}
+
+function staticCheck(name: string, command: string): Step {
+  return { name: `check/${name}`, lane: 'static', minutes: 1, command };
 }
 
 function local(name: string, minutes: number, command: string): Step {

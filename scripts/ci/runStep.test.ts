@@ -28,17 +28,20 @@ function run(
   step: Partial<Step> = {},
 ): Promise<Result> {
   const root = path.join(dir, 'tree');
-  return runStep({ name: 'a/b', lane: 'local', minutes: 1, command, ...step }, 2, {
-    root,
-    logDir: path.join(dir, 'logs'),
-    isFull: false,
-    isResumed: false,
-    lacking: () => null,
-    signal: new AbortController().signal,
-    treeId: () => treeIdOf(root),
-    print: (line) => (printed += `${line}\n`),
-    ...options,
-  });
+  return runStep(
+    { name: 'a/b', lane: 'local', minutes: 1, command, ...step },
+    {
+      root,
+      logDir: path.join(dir, 'logs'),
+      isFull: false,
+      isResumed: false,
+      lacking: () => null,
+      signal: new AbortController().signal,
+      treeId: () => treeIdOf(root),
+      print: (line) => (printed += `${line}\n`),
+      ...options,
+    },
+  );
 }
 
 function fakeJest(counts: Partial<JestReport>, exitCode = 0): string {
@@ -85,7 +88,7 @@ describe('runStep()', () => {
       ...FAILED,
       note: 'exit code 3',
     });
-    expect(printed).toMatch(/\| oops\n.*\| removed ci2\nFAILED +a\/b/s);
+    expect(printed).toMatch(/\| oops\n.*\| removed ci\nFAILED +a\/b/s);
   });
 
   test('skips fail only a full run, and appear in the last line', async () => {

@@ -10,6 +10,8 @@ import type { Requirement, Step } from './step.ts';
 /** A step may take this multiple of its estimate, plus the time to fill empty caches. */
 const TIMEOUT_FACTOR = 3;
 const TIMEOUT_EXTRA_MINUTES = 15;
+/** A background step gets only spare CPU time. */
+const STARVED_MINUTES_MAX = 20;
 const CLEANUP_MINUTES_MAX = 2;
 const LOG_LINES_SHOWN = 200;
 
@@ -36,8 +38,8 @@ interface Pass {
 }
 
 /** Runs a step, unless it cannot run or `--resume` finds that it has passed. */
-export async function runStep(step: Step, slot: number, run: Run): Promise<Result> {
-  const result = withoutRunning(step, run) ?? (await runAndRecord(step, slot, run));
+export async function runStep(step: Step, run: Run): Promise<Result> {
+  const result = withoutRunning(step, run) ?? (await runAndRecord(step, run));
   run.print(resultLine(result, run.isFull));
   return result;
 }
@@ -57,14 +59,14 @@ function withoutRunning(step: Step, run: Run): Result | undefined {
   return { ...notRun, ...FAILED, note: `not started: ${String(run.signal.reason)}` };
 }
 
-async function runAndRecord(step: Step, slot: number, run: Run): Promise<Result> {
+async function runAndRecord(step: Step, run: Run): Promise<Result> {
   fs.mkdirSync(run.logDir, { recursive: true });
   for (const ending of ['log', 'jest.json', 'pass.json']) {
     fs.rmSync(fileOf(step, run, ending), { force: true });
   }
   run.print(`start    ${step.name}: ${step.command}`);
   const tree = run.treeId();
-  const result = await execute(step, slot, run);
+  const result = await execute(step, run);
   if (verdictOf(result, run.isFull) === 'FAILED') {
     const log = fileOf(step, run, 'log');
     const tail = fs.readFileSync(log, 'utf8').trimEnd().split('\n').slice(-LOG_LINES_SHOWN);
@@ -76,16 +78,16 @@ async function runAndRecord(step: Step, slot: number, run: Run): Promise<Result>
   return result;
 }
 
-async function execute(step: Step, slot: number, run: Run): Promise<Result> {
+async function execute(step: Step, run: Run): Promise<Result> {
   const startMs = performance.now();
   const report = fileOf(step, run, 'jest.json');
-  const cluster = step.needs === 'kubernetes' ? { E2E_CLUSTER: `ci${slot}` } : {};
+  const cluster = step.needs === 'kubernetes' ? { E2E_CLUSTER: 'ci' } : {};
   const env = { ...process.env, ...cluster, REPORT: report };
   const options = { cwd: run.root, env, log: fileOf(step, run, 'log') };
   const isBackground = step.lane === 'background';
-  const limit = deadline(step.minutes * TIMEOUT_FACTOR + TIMEOUT_EXTRA_MINUTES, 'the step');
-  // A background step gets only spare CPU time, so its estimate is no bound.
-  const signal = isBackground ? run.signal : AbortSignal.any([run.signal, limit]);
+  const extraMinutes = TIMEOUT_EXTRA_MINUTES + (isBackground ? STARVED_MINUTES_MAX : 0);
+  const limit = deadline(step.minutes * TIMEOUT_FACTOR + extraMinutes, 'the step');
+  const signal = AbortSignal.any([run.signal, limit]);
 
   let problem = await shell(step.command, { ...options, signal, isBackground });
   if (step.cleanup !== undefined) {

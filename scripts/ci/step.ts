@@ -3,12 +3,13 @@
 /**
  * When a step runs (schedule.ts).
  * - `install`: before everything else.
- * - `local`: one at a time, because real processes are sensitive to timing.
- * - `cluster`: on a fresh Kubernetes cluster, possibly beside another one.
- * - `quietCluster`: the same, but never beside another cluster, because it measures pauses.
- * - `background`: deterministic and CPU-bound, so it runs at the lowest priority.
+ * - `static`: next, because a failure there is the cheapest to find.
+ * - `local`: alone, because real processes are sensitive to timing.
+ * - `cluster`: on a fresh Kubernetes cluster, one at a time.
+ * - `quietCluster`: the same, but alone, because it measures pauses.
+ * - `background`: deterministic and CPU-bound, so it runs beside a cluster, at the lowest priority.
  */
-export type Lane = 'install' | 'local' | 'cluster' | 'quietCluster' | 'background';
+export type Lane = 'install' | 'static' | 'local' | 'cluster' | 'quietCluster' | 'background';
 
 /** What CI cannot install. A step is skipped on a machine that lacks it. */
 export type Requirement = 'kubernetes' | 'go';
