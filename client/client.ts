@@ -11,13 +11,18 @@ import { Consumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumerOptions.ts';
 import { MetadataCache } from './net/metadataCache.ts';
 import { EXPIRY_CHECK_MS } from './producer/partitionSender.ts';
-import type { SenderContext } from './producer/partitionSender.ts';
+import type { SenderContext, SenderTransaction } from './producer/partitionSender.ts';
 import { ConnectionPool, closed } from './net/pool.ts';
 import { Producer } from './producer/producer.ts';
 import { checkProducerOptions } from './producer/producerOptions.ts';
 import type { ProducerOptions } from './producer/producerOptions.ts';
 import { Subscription } from './consumer/subscription.ts';
 import type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
+import { Table } from './consumer/table.ts';
+import type { TableOptions } from './consumer/table.ts';
+import type { Transaction } from './transaction/transaction.ts';
+import { Transactions } from './transaction/transactions.ts';
+import type { TransactionOptions } from './transaction/transactions.ts';
 import type { ClientWorld } from './world.ts';
 
 /**
@@ -25,13 +30,25 @@ import type { ClientWorld } from './world.ts';
  * time to time.
  */
 const LATE_MS = 2 * EXPIRY_CHECK_MS;
+/** How long transactions reuse what was looked up about a topic. */
+const TOPIC_FACTS_MS = 5000;
+
+interface TopicFacts {
+  readonly partitionCount: number;
+  readonly topicFrameBytes: number;
+}
 
 export class Client {
   readonly admin: Admin;
   readonly #context: SenderContext;
   readonly #pool: ConnectionPool;
   readonly #producers = new Set<Producer>();
-  readonly #consumers = new Set<Consumer | Subscription>();
+  /** Their transactions flush and end them. */
+  readonly #transactional = new Set<Producer>();
+  readonly #consumers = new Set<Consumer | Subscription | Table>();
+  readonly #transactions: Transactions;
+  readonly #topicFacts = new Map<string, TopicFacts>();
+  #topicFactsSinceMs = -Infinity;
   /** No new work may begin. */
   #isClosed = false;
   #isOver = false;
@@ -46,6 +63,7 @@ export class Client {
     const metadata = new MetadataCache(world, this.#pool, requestTimeoutMs);
     this.#context = { world, pool: this.#pool, metadata };
     this.admin = new Admin(world, this.#pool, requestTimeoutMs);
+    this.#transactions = new Transactions(this.#context, (...args) => this.#producerIn(...args));
   }
 
   /**
@@ -54,17 +72,63 @@ export class Client {
    */
   async producer(options: ProducerOptions): Promise<Producer> {
     const checked = checkProducerOptions(options);
-    const { partitions } = await this.#context.metadata.refresh(checked.topic);
-    const topicFrameBytes = await this.#frameBytesOf(checked.topic);
+    const facts = await this.#lookUp(checked.topic);
     if (this.#isClosed) throw closed();
-    this.#pool.topicFrameBytes = Math.max(this.#pool.topicFrameBytes, topicFrameBytes);
     const producer: Producer = new Producer(
       this.#context,
-      { ...checked, partitionCount: partitions.length, topicFrameBytes },
+      { ...checked, ...facts },
       () => this.#producers.delete(producer),
     );
     this.#producers.add(producer);
     return producer;
+  }
+
+  /**
+   * Runs a callback in a transaction: commits when it returns, and aborts when it throws.
+   * @throws The callback's error, or a {@link WalrusError} whose `details.outcome` is `aborted`
+   *   or, if no node confirmed the commit in time, `unknown`.
+   */
+  async transaction<Result>(
+    work: (transaction: Transaction) => Result | Promise<Result>,
+    options: TransactionOptions = {},
+  ): Promise<Result> {
+    if (this.#isClosed) throw closed();
+    return await this.#transactions.run(work, options);
+  }
+
+  async #producerIn(topic: string, transaction: SenderTransaction): Promise<Producer> {
+    const checked = checkProducerOptions({ topic });
+    const nowMs = this.#context.world.clock.monotonicMs();
+    if (nowMs - this.#topicFactsSinceMs > TOPIC_FACTS_MS) {
+      this.#topicFacts.clear();
+      this.#topicFactsSinceMs = nowMs;
+    }
+    const facts = this.#topicFacts.get(topic) ?? (await this.#lookUp(topic));
+    this.#topicFacts.set(topic, facts);
+    if (this.#isOver) throw closed();
+    const producer: Producer = new Producer(
+      { ...this.#context, transaction },
+      { ...checked, ...facts },
+      () => this.#transactional.delete(producer),
+    );
+    this.#transactional.add(producer);
+    return producer;
+  }
+
+  async #lookUp(topic: string): Promise<TopicFacts> {
+    const { partitions } = await this.#context.metadata.refresh(topic);
+    const topicFrameBytes = await this.#frameBytesOf(topic);
+    this.#pool.topicFrameBytes = Math.max(this.#pool.topicFrameBytes, topicFrameBytes);
+    return { partitionCount: partitions.length, topicFrameBytes };
+  }
+
+  /**
+   * Loads the latest value of each key of a topic, and keeps it up to date.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED, TIMED_OUT.
+   */
+  async table(topic: string, options: TableOptions = {}): Promise<Table> {
+    const table: Table = new Table(this.#context, topic, options, () => this.#consumers.delete(table));
+    return await Table.load(this.#opened(table));
   }
 
   /** The largest request for a topic with a record limit of its own; 0 for other topics. */
@@ -79,9 +143,8 @@ export class Client {
    * @throws {WalrusError} TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED.
    */
   async consumer(options: ConsumerOptions): Promise<Consumer> {
-    const consumer: Consumer = await Consumer.start(this.#context, options, () =>
-      this.#consumers.delete(consumer),
-    );
+    const consumer: Consumer = await Consumer.start(this.#context, options, {
+ onClose: () => this.#consumers.delete(consumer) });
     return this.#opened(consumer);
   }
 
@@ -97,7 +160,7 @@ export class Client {
     return this.#opened(subscription);
   }
 
-  #opened<Opened extends Consumer | Subscription>(consumer: Opened): Opened {
+  #opened<Opened extends Consumer | Subscription | Table>(consumer: Opened): Opened {
     if (this.#isClosed) {
       consumer.abort();
       throw closed();
@@ -107,7 +170,7 @@ export class Client {
   }
 
   /**
-   * Flushes the producers, commits offsets and closes the connections. If any record failed, no
+   * Waits for running transactions, flushes the producers, commits offsets and closes the connections. If any record failed, no
    * offsets are committed.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
    *   offsets not committed.
@@ -133,6 +196,8 @@ export class Client {
 
   async #close(): Promise<void> {
     try {
+      const ending = this.#transactions.ending();
+      if (ending !== null) await ending;
       await untilClosed([...this.#producers].map((producer) => producer.close()));
       await untilClosed([...this.#consumers].map((consumer) => consumer.close()));
     } catch (cause) {
@@ -148,7 +213,7 @@ export class Client {
   abort(): void {
     this.#isClosed = true;
     this.#isOver = true;
-    for (const producer of [...this.#producers]) producer.abort(closed());
+    for (const producer of [...this.#producers, ...this.#transactional]) producer.abort(closed());
     for (const consumer of [...this.#consumers]) consumer.abort();
     this.#pool.close();
   }

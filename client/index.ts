@@ -47,6 +47,10 @@ export type { ProducerOptions } from './producer/producerOptions.ts';
 export type { StartAt, StartPosition } from './consumer/startPosition.ts';
 export type { TopicOffsetCommit, Subscription, TopicPosition } from './consumer/subscription.ts';
 export type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
+export type { Table, TableChange, TableOptions } from './consumer/table.ts';
+export type { Transaction } from './transaction/transaction.ts';
+export type { TransactionOptions } from './transaction/transactions.ts';
+export type { TransactionDescription } from '../protocol/client/transactions.ts';
 export type { TextClient, TextReply, TextRequest } from './textClient.ts';
 export type { TlsOptions } from './net/tlsOptions.ts';
 export type {

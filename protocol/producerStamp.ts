@@ -3,8 +3,10 @@ import { COMBINED_BYTES_MIN, combineCrc32c, crc32cOfPart } from '../base/crc32c.
 import { writeInt16, writeInt32, writeInt64 } from './bigEndian.ts';
 import type { ProducerIdentity } from './producerPipeline.ts';
 import {
+  BATCH_ATTRIBUTE,
   BATCH_FIELD,
   BATCH_HEADER_BYTES,
+  attributesOf,
   batchSizeOf,
   computeBatchCrc,
   crcOf,
@@ -15,10 +17,14 @@ export function stampProducer(
   batch: Uint8Array,
   identity: ProducerIdentity,
   baseSequence: number,
+  isTransactional = false,
 ): void {
   const recordsBytes = batchSizeOf(batch) - BATCH_HEADER_BYTES;
   const isLarge = recordsBytes >= COMBINED_BYTES_MIN;
   const before = isLarge ? headerCrcOf(batch) : 0;
+  if (isTransactional) {
+ writeInt16(batch, BATCH_FIELD.ATTRIBUTES, attributesOf(batch, 0) | BATCH_ATTRIBUTE.TRANSACTIONAL);
+}
   writeInt64(batch, BATCH_FIELD.PRODUCER_ID, identity.producerId);
   writeInt16(batch, BATCH_FIELD.PRODUCER_EPOCH, identity.producerEpoch);
   writeInt32(batch, BATCH_FIELD.BASE_SEQUENCE, baseSequence);

@@ -9,6 +9,9 @@ import type { MetadataResponse, TopicInfo } from '../../protocol/client/metadata
 import type { MarkDiskLostResponse } from '../../protocol/client/markDiskLost.ts';
 import type { SealUncleanResponse } from '../../protocol/client/sealUnclean.ts';
 import type { VerifySegmentResponse } from '../../protocol/client/verifySegment.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { TransactionDescription } from '../../protocol/client/transactions.ts';
+import { NON_EMPTY_STRING, checkArgument } from '../../base/arguments.ts';
 import type { OffsetReset } from './offsetReset.ts';
 import type { AclChanges, NewUser } from './access.ts';
 import type { ConnectionPool } from '../net/pool.ts';
@@ -31,9 +34,11 @@ export class Admin {
   readonly #groups: GroupAdmin;
   readonly #security: SecurityAdmin;
   readonly #cluster: ClusterAdmin;
+  readonly #requests: AdminRequests;
 
   constructor(world: ClientWorld, pool: ConnectionPool, timeoutMs: number) {
     const requests = new AdminRequests(world, pool, timeoutMs);
+    this.#requests = requests;
     this.#topics = new TopicAdmin(requests);
     this.#groups = new GroupAdmin(requests);
     this.#security = new SecurityAdmin(requests);
@@ -301,6 +306,27 @@ export class Admin {
    */
   verifySegment(segmentId: number, diskId: string, from: number): Promise<VerifySegmentResponse> {
     return this.#cluster.verifySegment(segmentId, diskId, from);
+  }
+
+  /** Lists the unfinished transactions; with `all`, also the idle transactional ids. */
+  async listTransactions({ all = false } = {}): Promise<readonly TransactionDescription[]> {
+    return (await this.#requests.callNew(APIS.ListTransactions, { includesIdle: all })).transactions;
+  }
+
+  /** @throws {WalrusError} TRANSACTIONAL_ID_NOT_FOUND */
+  async describeTransaction(transactionalId: string): Promise<TransactionDescription> {
+    checkArgument('The argument of describeTransaction()', transactionalId, NON_EMPTY_STRING);
+    return await this.#requests.callNew(APIS.DescribeTransaction, { transactionalId });
+  }
+
+  /**
+   * Aborts the open transaction of an id, as its timeout would.
+   * @returns whether there was one.
+   * @throws {WalrusError} TRANSACTIONAL_ID_NOT_FOUND
+   */
+  async abortTransaction(transactionalId: string): Promise<boolean> {
+    checkArgument('The argument of abortTransaction()', transactionalId, NON_EMPTY_STRING);
+    return (await this.#requests.callNew(APIS.AbortTransaction, { transactionalId })).wasOpen;
   }
 
   /** Alias of {@link listAcls}. */

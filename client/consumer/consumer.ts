@@ -14,6 +14,9 @@ import { settingsOf } from './consumerOptions.ts';
 import type { ConsumerOptions, ConsumerSettings } from './consumerOptions.ts';
 import { GroupPositions } from './groupOffsets.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
+import { SOURCE, progressOf, transactionalGroupOf } from '../transaction/source.ts';
+import type { Source } from '../transaction/source.ts';
+import { endsOf, startOf } from './lookups.ts';
 import { Reading } from './reading.ts';
 import type { ReadPartition } from './readPartition.ts';
 import type { StartPosition } from './startPosition.ts';
@@ -44,6 +47,12 @@ function isPosition(value: unknown): boolean {
  */
 const END_WAIT_MS = 1000;
 
+interface Hooks {
+  readonly onClose: () => void;
+  /** A position has moved without a record. */
+  readonly onPassed?: () => void;
+}
+
 export class Consumer {
   readonly #context: SenderContext;
   readonly #options: ConsumerSettings;
@@ -56,10 +65,10 @@ export class Consumer {
   #isAdding = false;
   #isClosed = false;
 
-  private constructor(context: SenderContext, options: ConsumerSettings, onClose: () => void) {
+  private constructor(context: SenderContext, options: ConsumerSettings, { onClose, onPassed }: Hooks) {
     this.#context = context;
     this.#options = options;
-    this.#reading = new Reading(context, options);
+    this.#reading = new Reading(context, { ...options, onPassed });
     this.#onClose = onClose;
     const { group, topic, requestTimeoutMs: timeoutMs } = options;
     this.#group =
@@ -72,11 +81,11 @@ export class Consumer {
   static async start(
     context: SenderContext,
     options: ConsumerOptions,
-    onClose: () => void,
+    hooks: Hooks,
   ): Promise<Consumer> {
     const settings = settingsOf(options);
     if (settings.group !== undefined) checkGroupName(settings.group);
-    const consumer = new Consumer(context, settings, onClose);
+    const consumer = new Consumer(context, settings, hooks);
     await consumer.#findPositions();
     return consumer;
   }
@@ -118,6 +127,26 @@ export class Consumer {
     await this.#group.commit(
       positions.map(({ partition, offset }) => ({ partition, offset: toOffset(offset) })),
     );
+    for (const cursor of this.#reading.cursors) {
+      const given = positions.find(({ partition }) => partition === cursor.read.partition);
+      if (given !== undefined) cursor.settled = toOffset(given.offset);
+    }
+  }
+
+  /** For `Client.transaction`. */
+  [SOURCE](): Source {
+    const group = transactionalGroupOf(this.#options);
+    const reading = this.#reading;
+    const timeoutMs = this.#options.requestTimeoutMs;
+    return {
+      reading,
+      stage: async (claim) => {
+        const progress = progressOf(reading, reading.cursors);
+        const request = { claim, group, member: null, positions: progress.map((each) => each.position) };
+        if (progress.length > 0) await this.#context.pool.call(APIS.StageOffsets, request, { timeoutMs });
+        return progress;
+      },
+    };
   }
 
   /**
@@ -128,7 +157,7 @@ export class Consumer {
     for (const { partition, offset } of positions) {
       const read = this.#reading.partitions.find((each) => each.partition === partition);
       if (read !== undefined && offset <= read.fetchOffset) continue;
-      const end = await this.#offsetAt(partition, { type: 'latest' });
+      const { highWatermark: end } = await this.#endsOf(partition);
       if (offset > end) throw this.#beyondEnd(toOffset(offset), end);
     }
   }
@@ -137,7 +166,7 @@ export class Consumer {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.abort();
-    if (this.#group !== null) await this.commit();
+    if (this.#group !== null && this.#options.autoCommit !== false) await this.commit();
   }
 
   /** Ends without committing. */
@@ -160,7 +189,7 @@ export class Consumer {
       const message = `There is no partition ${missing} of ${topic}: it has ${infos.length}`;
       throw new WalrusError('PARTITION_NOT_FOUND', message);
     }
-    const committed = await this.#group?.fetch(wanted);
+    const committed = await this.#group?.fetch(wanted, this.#context.world.clock);
     for (const partition of wanted) {
       const known = committed?.get(partition); // it takes precedence over the option `from`
       const start = known ?? (await this.#offsetAt(partition, from));
@@ -186,7 +215,7 @@ export class Consumer {
     this.#isAdding = true;
     try {
       const added = Array.from({ length: count - first }, (_, i) => first + i);
-      const committed = await this.#group?.fetch(added);
+      const committed = await this.#group?.fetch(added, this.#context.world.clock);
       for (const partition of added) {
         const known = committed?.get(partition);
         const start = known ?? (await this.#offsetAt(partition, { type: 'earliest' }));
@@ -216,8 +245,8 @@ export class Consumer {
   async #findEnd(partition: ReadPartition): Promise<void> {
     const { fetchOffset: start, isNamed } = partition;
     try {
-      const end = await this.#offsetAt(partition.partition, { type: 'latest' });
-      if (start > end) throw isNamed ? this.#beyondEnd(start, end) : this.#stray(partition, end);
+      const { end, highWatermark: last } = await this.#endsOf(partition.partition);
+      if (start > last) throw isNamed ? this.#beyondEnd(start, last) : this.#stray(partition, last);
       partition.end = end;
       this.#reading.ahead.changed();
     } catch (error) {
@@ -248,9 +277,11 @@ export class Consumer {
 
   async #offsetAt(partition: number, at: StartPosition): Promise<Offset> {
     if (at.type === 'offset') return toOffset(at.offset);
-    const { topic, requestTimeoutMs: timeoutMs } = this.#options;
-    const request = { topic, partition, at };
-    const answer = await this.#context.pool.call(APIS.ListOffsets, request, { timeoutMs });
-    return answer.offset;
+    const { topic } = this.#options;
+    return await startOf(this.#context.pool, { topic, partition, at }, this.#options);
+  }
+
+  #endsOf(partition: number): ReturnType<typeof endsOf> {
+    return endsOf(this.#context.pool, { topic: this.#options.topic, partition }, this.#options);
   }
 }

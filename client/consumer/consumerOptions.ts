@@ -56,6 +56,13 @@ export interface ReadingOptions {
   /** How long a node waits for new records before it responds. Default 5 s. */
   readonly maxWaitMs?: number;
   readonly requestTimeoutMs?: number;
+  /**
+   * `read_committed` (default) skips aborted records, and waits at an open transaction.
+   * `read_uncommitted` returns the records of both.
+   */
+  readonly isolationLevel?: 'read_committed' | 'read_uncommitted';
+  /** With false, only `commit` and transactions commit the group's offsets. Default true. */
+  readonly autoCommit?: boolean;
 }
 
 /** The options of a consumer. */
@@ -64,7 +71,7 @@ export interface ConsumerOptions extends ReadingOptions {
   /** Default: all. */
   readonly partitions?: readonly number[];
   /**
-   * Where to stop: never (default), or at the high watermark as of the consumer's creation. If that
+   * Where to stop: never (default), or at the last stable offset as of the consumer's creation. If that
    * is unavailable, the consumer returns what it can read and then throws.
    */
   readonly until?: 'never' | 'latest';
@@ -88,7 +95,7 @@ export type ConsumerSettings = Omit<ConsumerOptions, 'from'> &
 /** What reading ahead needs to know. */
 export type FetchSettings = Pick<
   ConsumerSettings,
-  'partitions' | 'failIfDeleted' | keyof typeof DEFAULTS
+  'partitions' | 'isolationLevel' | 'autoCommit' | keyof typeof DEFAULTS
 >;
 
 /** Infinity means no limit. */
@@ -105,6 +112,8 @@ export const READING_KINDS: OptionsOf<ReadingOptions>['kinds'] = {
   fetchBytes: wholeNumber(1, 2 ** 32 - 1),
   maxWaitMs: wholeNumber(0, 2 ** 32 - 1),
   requestTimeoutMs: number(1),
+  isolationLevel: oneOf('read_committed', 'read_uncommitted'),
+  autoCommit: BOOLEAN,
 };
 
 const OPTIONS: OptionsOf<ConsumerOptions> = {

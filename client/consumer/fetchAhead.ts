@@ -27,8 +27,16 @@ import type { ReadPartition } from './readPartition.ts';
 import { deletedRecords, stuckError } from './readPartition.ts';
 import { backOffMs } from '../world.ts';
 
+/** Offsets without records for this reader: markers, and aborted or compacted records. */
+interface Gap {
+  readonly topic: string;
+  readonly partition: number;
+  readonly gapStart: Offset;
+  readonly to: Offset;
+}
+
 /** What comes next in a partition: records, or the information that some are missing. */
-export type Fetched = FetchedBatch | SkippedRecords;
+export type Fetched = FetchedBatch | SkippedRecords | Gap;
 
 /**
  * A batch's CRC is checked when its turn comes. So the next fetch leaves before that, and the node
@@ -87,6 +95,12 @@ export class FetchAhead {
         this.#wake = resolve;
       });
     }
+  }
+
+  /** The end of the gap that starts at an offset, or else that offset. */
+  afterGap({ topic, partition }: ReadPartition, offset: Offset): Offset {
+    const next = this.#ready.find((each) => each.topic === topic && each.partition === partition);
+    return next !== undefined && 'gapStart' in next && next.gapStart === offset ? next.to : offset;
   }
 
   /** Puts back the rest of the last returned batch. */
@@ -258,6 +272,7 @@ export class FetchAhead {
     partition.progressMs = this.#context.world.clock.monotonicMs();
     if (this.#isStopped || partition.isOver) return;
     partition.isAtEnd = result.nextOffset <= partition.fetchOffset;
+    const [start, readyCount] = [partition.fetchOffset, this.#ready.length];
     const problem = this.#takeBatches(partition, result.batches);
     if (problem !== null) {
       this.#error ??= problem;
@@ -265,6 +280,19 @@ export class FetchAhead {
     }
     // Skip what has no records for readers: control batches, and records that were given up.
     if (result.nextOffset > partition.fetchOffset) partition.fetchOffset = result.nextOffset;
+    const last = this.#ready.length > readyCount ? this.#ready.at(-1) : undefined;
+    this.#noteGap(partition, last !== undefined && 'bytes' in last ? last.nextOffset : start);
+  }
+
+  /** Lets the position pass trailing markers, so that a reader at the end has no lag. */
+  #noteGap({ topic, partition, fetchOffset, end }: ReadPartition, gapStart: Offset): void {
+    const to = Math.min(fetchOffset, end) as Offset;
+    if (to <= gapStart) return;
+    // Consecutive gaps merge, or they would pile up while the program does not read.
+    const at = this.#ready.findLastIndex((each) => each.topic === topic && each.partition === partition);
+    const before = this.#ready[at];
+    if (before !== undefined && 'gapStart' in before) this.#ready[at] = { ...before, to };
+    else this.#ready.push({ topic, partition, gapStart, to });
   }
 
   #takeBatches(partition: ReadPartition, bytes: Uint8Array): WalrusError | null {

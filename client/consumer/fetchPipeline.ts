@@ -87,7 +87,8 @@ export class FetchPipeline {
       partition,
       offset,
     }));
-    const request = { maxWaitMs, minBytes: 1, maxBytes, partitions };
+    const readsUncommitted = this.#options.isolationLevel === 'read_uncommitted';
+    const request = { maxWaitMs, minBytes: 1, maxBytes, partitions, readsUncommitted };
     const timeoutMs = maxWaitMs + requestTimeoutMs + ANSWER_EXTRA_MS;
     const answer = this.#pool.to(route).request(APIS.Fetch, request, timeoutMs, {
       sizeBytes: fetchHeadBytes(wanted.length),

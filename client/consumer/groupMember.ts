@@ -9,6 +9,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import type { Api } from '../../protocol/client/codec.ts';
 import type { NewPosition } from '../../protocol/client/commitPositions.ts';
 import type { JoinGroupRequest, Share } from '../../protocol/client/joinGroup.ts';
+import type { Claim } from '../../protocol/client/transactions.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 
 /** Members hear by their heartbeats that they have to join again. */
@@ -71,6 +72,15 @@ export class GroupMember {
    */
   async save(positions: readonly NewPosition[]): Promise<boolean> {
     return await this.#show(positions, this.#options.requestTimeoutMs);
+  }
+
+  /** The same in a transaction. */
+  async stage(claim: Claim, positions: readonly NewPosition[]): Promise<boolean> {
+    const { group, requestTimeoutMs } = this.#options;
+    if (this.#generation === null) return false;
+    const member = { memberId: this.#memberId, generation: this.#generation };
+    const request = { claim, group, member, positions };
+    return (await this.#ask(APIS.StageOffsets, request, requestTimeoutMs)).isStaged;
   }
 
   /** Shows that the member is there. */

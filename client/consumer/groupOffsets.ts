@@ -6,11 +6,17 @@
  * Commits are sent one after the other, so an older one of the same consumer can never follow a
  * newer one.
  */
+import { sleep } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { NewPosition } from '../../protocol/client/commitPositions.ts';
 import type { ConnectionPool } from '../net/pool.ts';
+import { committedOffsets, isStaged } from './lookups.ts';
+
+/** How often to ask for offsets that are part of an open transaction. */
+const STAGED_CHECK_MS = 100;
 
 export interface GroupPositionsOptions {
   readonly pool: ConnectionPool;
@@ -30,12 +36,21 @@ export class GroupPositions {
     this.#options = options;
   }
 
-  /** The committed positions of partitions. Those without a position are left out. */
-  async fetch(wanted: readonly number[]): Promise<Map<number, Offset>> {
+  /** The committed positions of partitions. Waits for open transactions that have any. */
+  async fetch(wanted: readonly number[], clock: Clock): Promise<Map<number, Offset>> {
     const { pool, group, topic, timeoutMs } = this.#options;
     const partitions = wanted.map((partition) => ({ topic, partition }));
     const request = { group, partitions };
-    const answer = await pool.call(APIS.FetchPositions, request, { timeoutMs });
+    let answer;
+    // The transaction's timeout bounds the wait.
+    while (answer === undefined) {
+      try {
+        answer = await committedOffsets(pool, request, timeoutMs);
+      } catch (error) {
+        if (!isStaged(error)) throw error;
+        await sleep(clock, STAGED_CHECK_MS);
+      }
+    }
     this.#knownAt = answer.metadataEpoch;
     const found = new Map<number, Offset>();
     for (const { partition, offset } of answer.positions) {

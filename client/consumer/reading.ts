@@ -3,6 +3,7 @@
  * what the program has got, and what it has finished.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
+import type { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { ConsumedBatch } from './consumedBatch.ts';
 import type { ConsumedRecord, FetchedBatch } from './consumedBatch.ts';
@@ -30,11 +31,17 @@ export interface Cursor {
   position: Offset;
   /** The first record that the program may not have finished: it has not asked for more since. */
   done: Offset;
+  /** The first record that no commit covers. An aborted transaction returns here. */
+  settled: Offset;
   readonly sinceMs: number;
 }
 
 export interface ReadingSettings extends FetchSettings {
   readonly onSkipped?: (skipped: SkippedRecords) => unknown;
+  /** Called when a position has moved without a record. */
+  readonly onPassed?: (() => void) | undefined;
+  /** Called after `rewind`. */
+  readonly onRewound?: () => void;
 }
 
 export class Reading {
@@ -69,7 +76,7 @@ export class Reading {
   add({ start, sinceMs, ...place }: NewCursor): Cursor {
     const nowMs = this.#context.world.clock.monotonicMs();
     const read = readPartition({ ...place, start, nowMs });
-    const cursor = { read, position: start, done: start, sinceMs };
+    const cursor = { read, position: start, done: start, settled: start, sinceMs };
     this.#cursors.set(keyOf(place), cursor);
     this.#partitions.push(read);
     return cursor;
@@ -80,6 +87,25 @@ export class Reading {
     this.#cursors.delete(keyOf(read));
     this.#partitions.splice(this.#partitions.indexOf(read), 1);
     this.ahead.drop(read);
+  }
+
+  /** Returns the records again that no commit covers. */
+  rewind(): void {
+    for (const cursor of this.cursors.filter(({ position, settled }) => position !== settled)) {
+      const { topic, partition, end } = cursor.read;
+      const { settled: start, sinceMs } = cursor;
+      this.remove(cursor);
+      this.add({ topic, partition, start, sinceMs, isNamed: false }).read.end = end;
+    }
+    this.#options.onRewound?.();
+    this.ahead.changed();
+  }
+
+  /** Returns nothing more: the loop throws this error. */
+  fail(error: WalrusError): void {
+    for (const { read } of this.cursors) read.isOver = true;
+    this.ahead.stop();
+    this.ahead.fail(error);
   }
 
   /** Whether the program is busy with records of a partition. */
@@ -163,8 +189,10 @@ export class Reading {
           return batch;
         }
       } else {
-        await this.#options.onSkipped?.(next);
+        if ('count' in next) await this.#options.onSkipped?.(next);
+        if (cursor.settled === cursor.position) cursor.settled = next.to;
         cursor.position = next.to;
+        this.#options.onPassed?.();
       }
       cursor.done = cursor.position;
     }

@@ -14,15 +14,18 @@ import type { Timer } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { offset as toOffset } from '../../base/units.ts';
-import { APIS } from '../../protocol/client/apis.ts';
 import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { Share } from '../../protocol/client/joinGroup.ts';
+import type { Claim } from '../../protocol/client/transactions.ts';
 import { checkGroupName } from '../../protocol/topicName.ts';
 import { explainVersion } from '../admin/adminRequests.ts';
 import type { ConsumedBatch, ConsumedRecord } from './consumedBatch.ts';
 import { GroupMember } from './groupMember.ts';
 import { LEADERLESS_BACK_OFF_MAX_MS } from '../producer/partitionSender.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
+import { SOURCE, progressOf, transactionalGroupOf } from '../transaction/source.ts';
+import type { Progress, Source } from '../transaction/source.ts';
+import { committedOffsets, isStaged, startOf } from './lookups.ts';
 import { Reading, keyOf } from './reading.ts';
 import type { Cursor } from './reading.ts';
 import { settingsOf } from './subscriptionOptions.ts';
@@ -76,6 +79,8 @@ export class Subscription {
   readonly #saved = new WeakMap<Cursor, Offset>();
   /** From before the group forgot this member. Others may read these by now. */
   readonly #doubtful = new WeakSet<Cursor>();
+  /** Without `autoCommit`: partitions that are gone with records that no commit covered. */
+  readonly #lost = new Map<string, Cursor>();
   /** Resolves when the last save has ended: an older one must not follow a newer one. */
   #saves: Promise<unknown> = Promise.resolve();
   #saveTimer: Timer | null = null;
@@ -90,7 +95,7 @@ export class Subscription {
     this.#context = context;
     this.#options = options;
     this.#onClose = onClose;
-    this.#reading = new Reading(context, options);
+    this.#reading = new Reading(context, { ...options, onRewound: () => this.#rewound() });
     this.#member = new GroupMember({ context, ...options, onMustJoin: () => this.#joinSoon() });
   }
 
@@ -127,7 +132,11 @@ export class Subscription {
     );
     this.#isJoining = false;
     if (this.#mustJoin) this.#joinSoon();
-    this.#saveLater();
+    if (this.#isAutomatic) this.#saveLater();
+  }
+
+  get #isAutomatic(): boolean {
+    return this.#options.autoCommit !== false;
   }
 
   /** The current assignment, with the next offset to read in each partition. */
@@ -171,7 +180,38 @@ export class Subscription {
       }
       cursor.done = toOffset(offset);
     }
-    await this.#saveSurely(cursors, this.#options.requestTimeoutMs);
+    await this.#surely(() => this.#save(cursors));
+  }
+
+  /** For `Client.transaction`. */
+  [SOURCE](): Source {
+    transactionalGroupOf(this.#options);
+    return { reading: this.#reading, stage: (claim) => this.#stage(claim) };
+  }
+
+  async #stage(claim: Claim): Promise<readonly Progress[]> {
+    const last = { progress: [] as readonly Progress[], isLost: false };
+    await this.#surely(async () => {
+      last.isLost = progressOf(this.#reading, [...this.#lost.values()]).length > 0;
+      last.progress = progressOf(this.#reading, [...this.#reading.cursors, ...this.#leaving]);
+      if (last.isLost || last.progress.length === 0) return true;
+      return await this.#member.stage(claim, last.progress.map(({ position }) => position));
+    });
+    if (!last.isLost) return last.progress;
+    const message = `Group ${this.#options.group} has reassigned a partition whose records were being processed`;
+    throw new WalrusError('CONFLICT', message);
+  }
+
+  /** The next owners of the partitions that are going or gone read those records again. */
+  #rewound(): void {
+    this.#lost.clear();
+    for (const cursor of this.#leaving) cursor.position = cursor.done = cursor.settled;
+  }
+
+  #lose(cursor: Cursor): void {
+    if (this.#isAutomatic || cursor.position === cursor.settled) return;
+    const before = this.#lost.get(keyOf(cursor.read));
+    if (before === undefined || before.position === before.settled) this.#lost.set(keyOf(cursor.read), cursor);
   }
 
   /** Ends the loop after the current record. Then call `close`. */
@@ -187,7 +227,7 @@ export class Subscription {
     this.stop();
     try {
       const cursors = [...this.#reading.cursors, ...this.#leaving];
-      await this.#saveSurely(cursors, this.#options.requestTimeoutMs);
+      if (this.#isAutomatic) await this.#surely(() => this.#save(cursors));
       // If that fails, the others notice it by the missing heartbeats.
       await this.#member.leave().catch(unlessBug);
     } finally {
@@ -250,6 +290,11 @@ export class Subscription {
         }
         this.#isForgotten = !this.#member.isKnown;
       } catch (error) {
+        // The wait for a transaction (T5) continues in the background.
+        if (isStaged(error) && untilMs < Infinity) {
+          this.#mustJoin = true;
+          return;
+        }
         const isPassing = isWalrusError(error) && error.retriable && !pool.isClosed;
         if (!isPassing || world.clock.monotonicMs() >= untilMs) throw error;
         // The coordinator may be a node that is not known yet.
@@ -276,6 +321,12 @@ export class Subscription {
    * further meanwhile is not read on here.
    */
   async #dropOvertaken(): Promise<void> {
+    if (!this.#isAutomatic) {
+      // A transaction must not commit what another member may have processed meanwhile.
+      for (const cursor of [...this.#reading.cursors, ...this.#leaving]) this.#lose(cursor);
+      for (const cursor of this.#reading.cursors) this.#reading.remove(cursor);
+      this.#leaving.clear();
+    }
     const { cursors } = this.#reading;
     for (const cursor of [...cursors, ...this.#leaving]) this.#doubtful.add(cursor);
     const positions = await this.#positionsOf(cursors.map(({ read }) => read));
@@ -290,7 +341,7 @@ export class Subscription {
     const { group, requestTimeoutMs: timeoutMs } = this.#options;
     const wanted = partitions.map(({ topic, partition }) => ({ topic, partition }));
     const request = { group, partitions: wanted };
-    return (await this.#context.pool.call(APIS.FetchPositions, request, { timeoutMs })).positions;
+    return (await committedOffsets(this.#context.pool, request, timeoutMs)).positions;
   }
 
   /** Stops reading what others are to get, and begins with what is new. */
@@ -315,8 +366,8 @@ export class Subscription {
       await this.#reading.untilTurn(HAND_OVER_MS_MAX);
     }
     // If that fails, the other member begins at the position before.
-    await this.#saveSurely(cursors, this.#options.requestTimeoutMs).catch(unlessBug);
-    for (const cursor of cursors) this.#leaving.delete(cursor);
+    if (this.#isAutomatic) await this.#surely(() => this.#save(cursors)).catch(unlessBug);
+    for (const cursor of cursors) if (this.#leaving.delete(cursor)) this.#lose(cursor);
     this.#joinSoon();
   }
 
@@ -340,12 +391,10 @@ export class Subscription {
     topic,
     partition,
   }: Share[number]): Promise<{ from: SubscriptionSettings['from']; start: Offset }> {
-    const { requestTimeoutMs: timeoutMs } = this.#options;
     const isNew = partition >= (this.#counts.get(topic)?.first ?? 0);
     const from = isNew ? ({ type: 'earliest' } as const) : this.#options.from;
     const request = { topic, partition, at: from };
-    const { offset } = await this.#context.pool.call(APIS.ListOffsets, request, { timeoutMs });
-    return { from, start: offset };
+    return { from, start: await startOf(this.#context.pool, request, this.#options) };
   }
 
   #saveLater(): void {
@@ -363,17 +412,17 @@ export class Subscription {
   }
 
   /**
-   * Saves positions, after a change of the group also with its new generation.
+   * Repeats a save until it is accepted, after a change of the group also with its new generation.
    * @throws {WalrusError} if that does not succeed in time.
    */
-  async #saveSurely(cursors: readonly Cursor[], withinMs: number): Promise<void> {
+  async #surely(save: () => Promise<boolean>): Promise<void> {
     const { world } = this.#context;
-    const untilMs = world.clock.monotonicMs() + withinMs;
+    const untilMs = world.clock.monotonicMs() + this.#options.requestTimeoutMs;
     const message = `Cannot commit offsets of group ${this.#options.group}: it is rebalancing`;
     let failure = new WalrusError('CONFLICT', message);
     for (let attempts = 1; !this.#isOver; attempts += 1) {
       try {
-        if (await this.#save(cursors)) return;
+        if (await save()) return;
       } catch (error) {
         if (!isWalrusError(error) || !error.retriable) throw error;
         failure = error;
@@ -402,7 +451,10 @@ export class Subscription {
       ...{ topic: read.topic, partition: read.partition, offset },
     }));
     if (!(await this.#member.save(positions))) return false;
-    for (const { cursor, offset } of saving) this.#saved.set(cursor, offset);
+    for (const { cursor, offset } of saving) {
+ this.#saved.set(cursor, offset);
+ cursor.settled = offset;
+}
     return saving.length === changed.length;
   }
 }

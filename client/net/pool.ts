@@ -24,7 +24,7 @@ const SECOND_NODE_MS = 500;
 /** How long a node that has refused the password is not asked again. */
 const REFUSED_MS = 5000;
 const READ_NAMES = [
-  ...(['Metadata', 'ListOffsets', 'FetchPositions'] as const),
+  ...(['Metadata', 'ListOffsets', 'StableOffset', 'FetchPositions'] as const),
   ...(['ListGroups', 'DescribeTopic', 'DescribeGroup', 'DescribeSettings'] as const),
 ] as const;
 /** Requests that change nothing. */

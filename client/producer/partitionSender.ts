@@ -14,6 +14,7 @@ import type { ErrorCode } from '../../base/errors.ts';
 import { MIB } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { Acks, ProducedBatch } from '../../protocol/client/produce.ts';
+import type { Claim } from '../../protocol/client/transactions.ts';
 import { PIPELINE_WINDOW_MAX, ProducerPipeline } from '../../protocol/producerPipeline.ts';
 import type { ProducerIdentity, Sending } from '../../protocol/producerPipeline.ts';
 import { stampProducer } from '../../protocol/producerStamp.ts';
@@ -66,7 +67,15 @@ export interface OutgoingBatch {
 
 const LEADERLESS = 'the cluster reports no metadata leader: too few nodes may be up for a quorum';
 
+/** The transaction that a producer writes in. */
+export interface SenderTransaction {
+  readonly claim: Claim;
+  /** A batch cannot be stored, so the transaction must abort. */
+  fail(error: WalrusError): void;
+}
+
 export interface SenderContext {
+  readonly transaction?: SenderTransaction;
   readonly world: ClientWorld;
   readonly pool: ConnectionPool;
   readonly metadata: MetadataCache;
@@ -99,6 +108,7 @@ export class PartitionSender {
   #failures = 0;
   #expiryTimer: Timer | null = null;
   #isStopped = false;
+  #hasClaimed = false;
 
   constructor(context: SenderContext, options: PartitionSenderOptions) {
     this.#context = context;
@@ -182,13 +192,17 @@ export class PartitionSender {
 
   #sendTo(address: string, sending: Sending<OutgoingBatch>): void {
     const { topic, partition, acks, requestTimeoutMs: timeoutMs } = this.#options;
-    const batches = stamped(sending);
+    const claim = this.#context.transaction?.claim;
+    const batches = stamped(sending, claim !== undefined);
     const request = { topic, partition, acks, timeoutMs, batches };
     this.#underWay.add(sending.attempt);
     sending.batch.sendingsCount += 1;
-    this.#context.pool
-      .to(address)
-      .request(APIS.Produce, request, timeoutMs + ANSWER_EXTRA_MS)
+    const connection = this.#context.pool.to(address);
+    const waitMs = timeoutMs + ANSWER_EXTRA_MS;
+    const answer = claim === undefined
+      ? connection.request(APIS.Produce, request, waitMs)
+      : connection.request(APIS.ProduceInTransaction, { claim, ...request }, waitMs);
+    answer
       .then(
         ({ batches: [outcome] }) => {
           if (outcome === undefined) {
@@ -236,7 +250,11 @@ export class PartitionSender {
   }
 
   #needIdentity(): void {
-    const { pool } = this.#context;
+    const { pool, transaction } = this.#context;
+    if (transaction !== undefined) {
+      this.#claim(transaction);
+      return;
+    }
     const { requestTimeoutMs: timeoutMs } = this.#options;
     pool.call(APIS.InitProducer, {}, { timeoutMs }).then(
       (identity) => this.#pipeline.setIdentity(identity),
@@ -247,6 +265,17 @@ export class PartitionSender {
         this.#tellRoom();
       },
     );
+  }
+
+  /** A transaction has one identity. The pipeline asks for another after it gave a batch up. */
+  #claim(transaction: SenderTransaction): void {
+    if (this.#hasClaimed) {
+      const lost = new WalrusError('INVALID_TRANSACTION_STATE', 'An earlier record has failed');
+      transaction.fail(this.#pipeline.failure ?? lost);
+      return;
+    }
+    this.#hasClaimed = true;
+    this.#pipeline.setIdentity(transaction.claim);
   }
 
   #onPaused(error: WalrusError): void {
@@ -330,7 +359,7 @@ function notSent(): WalrusError {
  * Writes the identity and sequence of this attempt into the batch. Bytes that may be in flight are
  * copied instead of changed.
  */
-function stamped({ batch, identity, baseSequence, isRepeat }: Sending<OutgoingBatch>): Uint8Array {
+function stamped({ batch, identity, baseSequence, isRepeat }: Sending<OutgoingBatch>, isTransactional: boolean): Uint8Array {
   const { stamp } = batch;
   const isSame =
     stamp?.baseSequence === baseSequence &&
@@ -338,7 +367,7 @@ function stamped({ batch, identity, baseSequence, isRepeat }: Sending<OutgoingBa
     stamp.identity.producerEpoch === identity.producerEpoch;
   if (isSame) return batch.bytes;
   if (isRepeat) batch.bytes = batch.bytes.slice();
-  stampProducer(batch.bytes, identity, baseSequence);
+  stampProducer(batch.bytes, identity, baseSequence, isTransactional);
   batch.stamp = { identity, baseSequence };
   return batch.bytes;
 }

@@ -222,6 +222,10 @@ export class FakeCluster {
         if (at.type === 'time') return { offset: log.offsetAt(at.timestampMs) };
         return { offset: at.type === 'earliest' ? log.startOffset : log.endOffset };
       }
+      case 'StableOffset': {
+        const { endOffset } = this.log(call.request.topic, call.request.partition);
+        return { stableOffset: endOffset, highWatermark: endOffset };
+      }
       case 'CreateTopic':
         return this.#createTopic(call.request.name, call.request.ifNotExists);
       default:

@@ -16,6 +16,7 @@ import { ANN, MECHANISM, SecuredNode } from '../frontends/testing/securedNode.ts
 import { needsOf } from '../frontends/testing/requiredAcls.ts';
 import { FAILURE_COUNT_MAX, FAILURE_PAUSE_MS } from './authenticator.ts';
 
+const CLAIM = { transactionalId: 'app', producerId: 1, producerEpoch: 0 };
 const TOPIC = { topic: 'orders', partition: 0 };
 const DISK = 'ab'.repeat(16);
 /** One of each, harmless. */
@@ -39,6 +40,14 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   },
   Heartbeat: { group: 'readers', memberId: '', generation: 0, positions: [] },
   LeaveGroup: { group: 'readers', memberId: '' },
+  StableOffset: { topic: 'orders', partition: 0 },
+  InitTransactions: { transactionalId: 'app', timeoutMs: 1000, producer: null },
+  ProduceInTransaction: { claim: CLAIM, topic: 'orders', partition: 0, acks: 'quorum', timeoutMs: 1000, batches: new Uint8Array(0) },
+  StageOffsets: { claim: CLAIM, group: 'readers', member: null, positions: [{ topic: 'orders', partition: 0, offset: offset(0) }] },
+  CommitTransaction: CLAIM,
+  ListTransactions: { includesIdle: true },
+  DescribeTransaction: { transactionalId: 'app' },
+  AbortTransaction: { transactionalId: 'app' },
   FetchPositions: { group: 'readers' },
   DeleteGroup: { group: 'readers' },
   ListGroups: {},

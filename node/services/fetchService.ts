@@ -26,7 +26,7 @@ export class FetchService extends Service {
   ): Promise<FetchResponse> {
     this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
     const { results } = await this.backend.fetcher.fetch(
-      { ...request, isCommitted: true },
+      { ...request, isCommitted: request.readsUncommitted !== true },
       reservation,
     );
     const records = results.map(recordsOnly);

@@ -1,14 +1,21 @@
 /** Offset lookups in one partition. Each segment is one leader epoch (KIP-320). */
+import { sleep } from '../../base/clock.ts';
+import { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../protocol/client/listOffsets.ts';
+import type { StableOffsetResponse } from '../../protocol/client/transactions.ts';
 import { leaderEpochOf } from '../../protocol/recordBatch.ts';
 import type { TimedOffset } from '../log/read/recordScan.ts';
 import type { PartitionName } from '../log/router.ts';
 import { partitionRecord, segmentAt, segmentContaining } from '../state/queries.ts';
+import { hasPartition } from '../state/transactions.ts';
 import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 
 const NO_EPOCH = -1;
+/** How long a lookup waits for markers, and how often it checks. */
+const MARKER_WAIT_MS = 2000;
+const MARKER_CHECK_MS = 5;
 
 interface EpochEnd {
   readonly leaderEpoch: number;
@@ -32,6 +39,40 @@ export class PartitionOffsets {
   /** The last stable offset. */
   async stable(): Promise<Offset> {
     return (await this.#backend.offsets.end(this.#name)).stableOffset;
+  }
+
+  /**
+   * The last stable offset once the transactions decided so far have their markers, so that a
+   * producer can read what it has just committed.
+   */
+  async settled(): Promise<StableOffsetResponse> {
+    const { offsets, router, context } = this.#backend;
+    const first = await offsets.end(this.#name);
+    if (first.stableOffset >= first.highWatermark) return first;
+    await router.barrier();
+    const owed = new Set(this.#owedMarkers());
+    const untilMs = context.clock.monotonicMs() + MARKER_WAIT_MS;
+    for (;;) {
+      const isSettled = !this.#owedMarkers().some((each) => owed.has(each));
+      const end = await offsets.end(this.#name);
+      if (isSettled || end.stableOffset >= first.highWatermark) return end;
+      if (context.clock.monotonicMs() >= untilMs) {
+        const { topic, partition } = this.#name;
+        const message = `Cannot get the last stable offset of ${topic}/${partition}: markers are pending`;
+        throw new WalrusError('NOT_LEADER', message);
+      }
+      await sleep(context.clock, MARKER_CHECK_MS);
+    }
+  }
+
+  #owedMarkers(): string[] {
+    const { router } = this.#backend;
+    const { topic, partition } = this.#name;
+    const at = { topicId: router.knownTopic(topic)?.topicId ?? 0, partition };
+    return router.metadata.transactions
+      .inPartition(at)
+      .flatMap(({ decided }) => decided.filter((each) => hasPartition(each, at)))
+      .map(({ producerId, number }) => `${producerId}/${number}`);
   }
 
   /** The first record whose timestamp is at least this. */

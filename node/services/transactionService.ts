@@ -3,11 +3,12 @@ import { sleep } from '../../base/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { quoted } from '../../base/quoting.ts';
 import type { NodeId } from '../../base/units.ts';
+import type { StageOffsetsRequest } from '../../protocol/client/transactions.ts';
 import type { GenerationClaim } from '../coordinators/groups/group.ts';
 import type { TransactionClaim } from '../coordinators/transactions/transactions.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import type { PartitionName } from '../log/router.ts';
-import { onGroup, onTopic, onTransactionalId } from '../security/guard.ts';
+import { onGroup, onTopic, onTopics, onTransactionalId } from '../security/guard.ts';
 import type { Principal, RequestName } from '../security/principal.ts';
 import type { CommittedOffset } from '../state/commands.ts';
 import { checkLevel } from '../state/featureLevel.ts';
@@ -148,6 +149,28 @@ export class TransactionService extends Service {
     return await commitValid({ router, denialOf }, offsets, (valid) =>
       transactions.stage(claim, consumer, valid),
     );
+  }
+
+  /** Stages all offsets or none. @returns false if the member has to rejoin first. */
+  async stageAll(
+    principal: Principal,
+    claim: TransactionClaim,
+    { group, member, positions }: Omit<StageOffsetsRequest, 'claim'>,
+  ): Promise<boolean> {
+    const { transactions, router, membership } = this.backend;
+    this.guard.authorize(principal, 'StageOffsets', [
+      onTransactionalId('Write', claim.transactionalId),
+      onGroup('Read', group),
+      ...onTopics('Read', positions),
+    ]);
+    await Promise.all(positions.map((each) => router.findPartition(each)));
+    const problem = await transactions.stage(
+      claim,
+      { group, member: member && { ...member, instanceId: null } },
+      positions.map((each) => ({ ...each, text: '', leaderEpoch: -1 })),
+    );
+    if (problem === 'NOT_COORDINATOR') throw membership.notCoordinator(group);
+    return problem === null;
   }
 
   /** As `Transactions.end`. */

@@ -124,6 +124,18 @@ const rule = fc.record({
   effect: fc.constantFrom('allow', 'deny'),
 });
 
+const producerFields = { producerId: count, producerEpoch: u8 };
+const producer = fc.record(producerFields);
+const claim = fc.record({ transactionalId: text, ...producerFields });
+const transaction = fc.record({
+  transactionalId: text,
+  ...producerFields,
+  state: fc.constantFrom('Empty', 'Ongoing', 'PrepareAbort', 'CompleteCommit'),
+  timeoutMs: u32,
+  startedAtMs: fc.option(count),
+  partitions: share,
+});
+
 /** A generator of requests and one of responses for each api. */
 const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<object>]> = {
   Authenticate: [
@@ -248,6 +260,20 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     }),
     fc.record({ isSaved: fc.boolean(), mustJoin: fc.boolean() }),
   ],
+  InitTransactions: [fc.record({ transactionalId: text, timeoutMs: u32, producer: fc.option(producer) }), producer],
+  ProduceInTransaction: [
+    fc.record({ claim, ...topicPartition, acks: fc.constant('all'), timeoutMs: u32, batches: bytes }),
+    fc.record({ batches: list(fc.record({ baseOffset: anOffset, isDuplicate: fc.boolean() })), logStartOffset: anOffset }),
+  ],
+  StageOffsets: [
+    fc.record({ claim, group: name, member: fc.option(fc.record({ memberId: text, generation: u32 })), positions: list(fc.record({ ...topicPartition, offset: anOffset })) }),
+    fc.record({ isStaged: fc.boolean() }),
+  ],
+  CommitTransaction: [claim, producer],
+  StableOffset: [fc.record(topicPartition), fc.record({ stableOffset: anOffset, highWatermark: anOffset })],
+  ListTransactions: [fc.record({ includesIdle: fc.boolean() }), fc.record({ transactions: list(transaction) })],
+  DescribeTransaction: [fc.record({ transactionalId: text }), transaction],
+  AbortTransaction: [fc.record({ transactionalId: text }), fc.record({ wasOpen: fc.boolean() })],
   LeaveGroup: [fc.record({ group: name, memberId: text }), empty],
   FetchPositions: [
     fc.record({ group: name, partitions: maybe(list(fc.record(topicPartition))) }),

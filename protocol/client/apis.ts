@@ -37,6 +37,7 @@ import { metadata } from './metadata.ts';
 import { produce } from './produce.ts';
 import { putUser } from './putUser.ts';
 import { sealUnclean } from './sealUnclean.ts';
+import * as transactions from './transactions.ts';
 import { transferLeadership } from './transferLeadership.ts';
 import { verifySegment } from './verifySegment.ts';
 
@@ -79,6 +80,14 @@ export const APIS = {
   JoinGroup: joinGroup,
   Heartbeat: heartbeat,
   LeaveGroup: leaveGroup,
+  InitTransactions: transactions.initTransactions,
+  ProduceInTransaction: transactions.produceInTransaction,
+  StageOffsets: transactions.stageOffsets,
+  CommitTransaction: transactions.commitTransaction,
+  StableOffset: transactions.stableOffset,
+  ListTransactions: transactions.listTransactions,
+  DescribeTransaction: transactions.describeTransaction,
+  AbortTransaction: transactions.abortTransaction,
 } as const;
 
 export type ApiName = keyof typeof APIS;

@@ -7,7 +7,8 @@
  *   batchesBytes; else a failure (failure.ts); then, after the list, the batches of all results,
  *   one after the other.
  *
- * Version 1 has the same fields, and says that the client can read sparse batches.
+ * Version 1 appends bool readsUncommitted to the request, and says that the client can read sparse
+ * batches.
  */
 import { ByteReader } from '../../base/bytes.ts';
 import { WalrusError } from '../../base/errors.ts';
@@ -31,6 +32,8 @@ export interface FetchRequest {
   /** About how many bytes to return. If there is a batch, at least one is returned. */
   readonly maxBytes: number;
   readonly partitions: readonly FetchPartition[];
+  /** Also returns the records of open and aborted transactions. */
+  readonly readsUncommitted?: boolean;
   /** Set by a node that has read version 0. */
   readonly needsDense?: boolean;
 }
@@ -121,16 +124,18 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
   downgrades: true,
   layout: {
     request:
-      'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset)',
+      'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset), ' +
+ 'bool readsUncommitted (since version 1)',
     response:
       'list results (u16 errorNumber; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, ' +
       'u32 batchesBytes; else a failure), then the batches of all results',
   },
-  writeRequest(writer, request) {
+  writeRequest(writer, request, version) {
     writer.u32(request.maxWaitMs).u32(request.minBytes).u32(request.maxBytes);
     writer.list(request.partitions, (w, item) =>
       w.text(item.topic).u32(item.partition).u64(item.offset),
     );
+    if (version >= 1) writer.bool(request.readsUncommitted === true);
   },
   readRequest(reader, version) {
     return {
@@ -143,6 +148,7 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
         partition: r.u32(),
         offset: readOffset(r),
       })),
+      ...(version >= 1 && reader.bool() && { readsUncommitted: true }),
     };
   },
   writeResponse(writer, response) {

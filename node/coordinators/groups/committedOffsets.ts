@@ -11,6 +11,7 @@ import type {
   FetchPositionsRequest,
   FetchPositionsResponse,
   Position,
+  TopicPartition,
 } from '../../../protocol/client/fetchPositions.ts';
 import type { ListGroupsResponse } from '../../../protocol/client/listGroups.ts';
 import { SHARED_GROUP } from '../../../protocol/topicName.ts';
@@ -66,6 +67,7 @@ export class CommittedOffsets {
     const { groups, lastApplied: metadataEpoch } = this.#router.metadata;
     const known = groups.get(group);
     if (partitions !== undefined) {
+      this.#checkStable(group, partitions);
       return {
         metadataEpoch,
         positions: partitions.map(({ topic, partition }) => ({
@@ -81,6 +83,16 @@ export class CommittedOffsets {
       for (const [partition, { offset }] of offsets) positions.push({ topic, partition, offset });
     }
     return { metadataEpoch, positions };
+  }
+
+  /** A reader must not start from an offset that an open transaction may replace (T5). */
+  #checkStable(group: string, wanted: readonly TopicPartition[]): void {
+    const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`;
+    const staged = new Set(this.#router.metadata.transactions.stagedFor(group).map(keyOf));
+    const found = wanted.map(keyOf).find((key) => staged.has(key));
+    if (found === undefined) return;
+    const message = `The offset of group ${quoted(group)} in ${found} is part of an open transaction`;
+    throw new WalrusError('CONFLICT', message, { details: { isStaged: true } });
   }
 
   /** @throws {WalrusError} GROUP_NOT_FOUND; CONFLICT when the group commits at the same time. */

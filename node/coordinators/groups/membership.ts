@@ -85,7 +85,7 @@ export class Membership {
   #rejoinOrThrow(group: string, problem: GroupProblem, memberId: string): JoinGroupResponse {
     switch (problem) {
       case 'NOT_COORDINATOR':
-        throw this.#notCoordinator(group);
+        throw this.notCoordinator(group);
       case 'INCONSISTENT_PROTOCOL':
         throw new WalrusError(
           'INVALID_CONFIG',
@@ -122,17 +122,17 @@ export class Membership {
     const rejection =
       positions.length === 0 ? null : await this.#coordinator.commit(group, claim, positions);
     const problem = rejection ?? (await this.#coordinator.heartbeat(group, claim));
-    if (problem === 'NOT_COORDINATOR') throw this.#notCoordinator(group);
+    if (problem === 'NOT_COORDINATOR') throw this.notCoordinator(group);
     return { isSaved: rejection === null, mustJoin: problem !== null };
   }
 
   /** @throws {WalrusError} NOT_LEADER */
   async leave(group: string, memberId: string): Promise<void> {
     const [problem] = await this.#coordinator.leave(group, [{ memberId, instanceId: null }]);
-    if (problem === 'NOT_COORDINATOR') throw this.#notCoordinator(group);
+    if (problem === 'NOT_COORDINATOR') throw this.notCoordinator(group);
   }
 
-  #notCoordinator(group: string): WalrusError {
+  notCoordinator(group: string): WalrusError {
     const leader = this.#coordinator.nodeOf(group);
     const message = `This node does not coordinate group ${quoted(group)}: node ${leader} does, or will soon`;
     return new WalrusError('NOT_LEADER', message, { details: { leader } });

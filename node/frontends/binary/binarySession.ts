@@ -28,7 +28,8 @@ import type { Services } from '../../services/services.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
-import { dispatch, handshake } from './dispatch.ts';
+import type { Claim } from '../../../protocol/client/transactions.ts';
+import { claimOf, dispatch, handshake } from './dispatch.ts';
 import type { Dispatched, ServedRequest } from './dispatch.ts';
 
 /** The correlation id of a response to no request. */
@@ -48,6 +49,8 @@ const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['nam
   'ListGroups',
   'DescribeGroup',
   'FetchPositions',
+  'ListTransactions',
+  'DescribeTransaction',
   'ListUsers',
   'ListRules',
   'ListUserLimits',
@@ -181,7 +184,7 @@ export class BinarySession implements StreamHandlers {
     this.#began(sizeBytes);
     try {
       const call = decodeRequest(frame, header);
-      if (call.name === 'Produce' && isExhausted) {
+      if ((call.name === 'Produce' || call.name === 'ProduceInTransaction') && isExhausted) {
         throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
       }
       void this.#serve(header, call, sizeBytes);
@@ -225,6 +228,7 @@ export class BinarySession implements StreamHandlers {
   /** Begins at once, in this turn, unless it is a Produce and others are waiting to begin. */
   #inOrder(call: AnyRequest, reservation: Reservation): Promise<Dispatched> {
     if (call.name === 'Produce') return this.#produce(call.request);
+    if (call.name === 'ProduceInTransaction') return this.#produceIn(call.request, reservation);
     if (call.name === 'JoinGroup') return this.#join(call, reservation);
     if (LARGE_RESPONSES.has(call.name)) return this.#withReservation(call, reservation);
     return this.#dispatch(call, reservation);
@@ -237,6 +241,21 @@ export class BinarySession implements StreamHandlers {
       ? writer.append(request)
       : this.#queue(writer, { ...request, batches: request.batches.slice() });
     return { response: await appended, handed: null };
+  }
+
+  /** Partitions join their transactions concurrently, and the batches still keep their order. */
+  async #produceIn(
+    { claim, ...request }: ProduceRequest & { readonly claim: Claim },
+    reservation: Reservation,
+  ): Promise<Dispatched> {
+    const { produce, node, transactions } = this.#services;
+    const writer = produce.writer(this.#principal, request.topic, claim.transactionalId);
+    const names = [{ topic: request.topic, partition: request.partition }];
+    const enlisted = node.isEnlisted(claim, names)
+      ? undefined
+      : transactions.enlist(this.#principal, claimOf(claim, reservation), names);
+    const held = { ...request, batches: new Uint8Array(request.batches) };
+    return { response: await this.#queue(writer, held, enlisted), handed: null };
   }
 
   /** A rebalance waits for throttled members, which can take longer than this client would. */
@@ -273,10 +292,10 @@ export class BinarySession implements StreamHandlers {
   }
 
   /** Looks up the partition, behind the requests that already wait, and then begins in order. */
-  async #queue(writer: TopicWriter, request: ProduceRequest): Promise<ProduceResponse> {
+  async #queue(writer: TopicWriter, request: ProduceRequest, ready?: Promise<void>): Promise<ProduceResponse> {
     const before = this.#produceQueue ?? Promise.resolve();
-    const found = before.then(() => writer.findPartition(request.partition));
-    const turn = found.catch(() => undefined); // the request for that partition gets the error
+    const found = Promise.all([before, ready]).then(() => writer.findPartition(request.partition));
+    const turn = found.catch(() => before); // the request for that partition gets the error
     this.#produceQueue = turn;
     try {
       await found;

@@ -5,6 +5,8 @@ import type { HandshakeResponse } from '../../../protocol/client/handshake.ts';
 import { batchRoom } from '../../../protocol/client/recordRoom.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
+import type { Claim } from '../../../protocol/client/transactions.ts';
+import type { TransactionClaim } from '../../coordinators/transactions/transactions.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import type { Principal } from '../../security/principal.ts';
@@ -28,7 +30,7 @@ interface Call {
 }
 
 /** The session appends batches itself, to keep them in order. */
-export type ServedRequest = Exclude<AnyRequest, { readonly name: 'Produce' }>;
+export type ServedRequest = Exclude<AnyRequest, { readonly name: 'Produce' | 'ProduceInTransaction' }>;
 
 type Handler<Request> = (request: Request, call: Call) => unknown;
 type Handlers = {
@@ -45,6 +47,25 @@ const HANDLERS: Handlers = {
     services.fetch.all(principal, request, reservation),
   ListOffsets: (request, { services, principal }) =>
     services.fetch.offsets(principal, request).at(request.at),
+  StableOffset: (request, { services, principal }) =>
+    services.fetch.offsets(principal, request).settled(),
+
+  InitTransactions: (request, { services, principal }) =>
+    services.transactions.init(principal, request, request.producer),
+  StageOffsets: async (request, { services, principal, reservation }) => ({
+    isStaged: await services.transactions.stageAll(principal, claimOf(request.claim, reservation), request),
+  }),
+  CommitTransaction: (claim, { services, principal, reservation }) =>
+    services.transactions.end(principal, claimOf(claim, reservation), true),
+  ListTransactions: async ({ includesIdle }, { services, principal }) => {
+    const all = await services.transactions.list(principal, 'all');
+    return { transactions: all.filter(({ startedAtMs }) => includesIdle || startedAtMs !== null) };
+  },
+  DescribeTransaction: ({ transactionalId }, { services, principal }) =>
+    services.transactions.describe(principal, transactionalId),
+  AbortTransaction: async ({ transactionalId }, { services, principal }) => ({
+    wasOpen: await services.transactions.abort(principal, transactionalId),
+  }),
 
   Metadata: (request, { services, principal }) => services.topics.metadata(principal, request),
   AwaitTopic: (request, { services, principal, reservation }) =>
@@ -104,6 +125,11 @@ export async function dispatch({ name, request }: ServedRequest, call: Call): Pr
   if (name === 'GetNext') return await getNext(request.topic, call);
   const response = await (HANDLERS[name] as Handler<unknown>)(request, call);
   return { response: response ?? EMPTY, handed: null };
+}
+
+/** In this protocol, every transaction has an epoch of its own. */
+export function claimOf(claim: Claim, reservation: Reservation): TransactionClaim {
+  return { ...claim, ownsEpoch: true, isWanted: () => reservation.isOpen };
 }
 
 /** Describes the node to a new client. */

@@ -69,6 +69,22 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   DescribeGroup: ({ group }) => [on('group', 'Describe', group)],
   DeleteGroup: ({ group }) => [on('group', 'Delete', group)],
 
+  StableOffset: ({ topic }) => [on('topic', 'Describe', topic)],
+  InitTransactions: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
+  ProduceInTransaction: ({ claim, topic }) => [
+    on('transactionalId', 'Write', claim.transactionalId),
+    on('topic', 'Write', topic),
+  ],
+  StageOffsets: ({ claim, group, positions }) => [
+    on('transactionalId', 'Write', claim.transactionalId),
+    on('group', 'Read', group),
+    ...topics('Read', positions),
+  ],
+  CommitTransaction: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
+  AbortTransaction: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
+  DescribeTransaction: ({ transactionalId }) => [on('transactionalId', 'Describe', transactionalId)],
+  ListTransactions: () => NOTHING,
+
   DescribeCluster: () => DESCRIBE_CLUSTER,
   DescribeNodes: () => DESCRIBE_CLUSTER,
   VerifySegment: () => DESCRIBE_CLUSTER,

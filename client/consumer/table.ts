@@ -1,0 +1,212 @@
+/** A live view of a topic: the latest committed value of each key, in memory. */
+import {
+  FUNCTION,
+  NON_EMPTY_STRING,
+  checkArgument,
+  checkOptions,
+  oneOf,
+} from '../../base/arguments.ts';
+import type { OptionsOf } from '../../base/arguments.ts';
+import { WalrusError } from '../../base/errors.ts';
+import type { SenderContext } from '../producer/partitionSender.ts';
+import type { ConsumedRecord } from './consumedBatch.ts';
+import { Consumer } from './consumer.ts';
+import { DEFAULTS } from './consumerOptions.ts';
+import { endsOf } from './lookups.ts';
+
+/** Catching up fails after this long without progress. */
+const STALL_MS = 30_000;
+
+/** The options of a table. */
+export interface TableOptions {
+  /** How keys become strings. Default `utf8`; binary keys need one of the others. */
+  readonly keyEncoding?: 'utf8' | 'hex' | 'base64';
+}
+
+/** A change of one key. undefined means that the key has no value. */
+export interface TableChange {
+  readonly key: string;
+  readonly value: Buffer | undefined;
+  readonly previous: Buffer | undefined;
+}
+
+const OPTIONS: OptionsOf<TableOptions> = {
+  call: 'table()',
+  main: 'keyEncoding',
+  kinds: { keyEncoding: oneOf('utf8', 'hex', 'base64') },
+};
+
+type Version = Pick<ConsumedRecord, 'partition' | 'timestampMs'>;
+
+export class Table {
+  readonly #context: SenderContext;
+  readonly #topic: string;
+  readonly #keyEncoding: TableOptions['keyEncoding'];
+  readonly #onClose: () => void;
+  readonly #rows = new Map<string, Version & { readonly value: Buffer }>();
+  /** The deleted keys, until the table has loaded. Another partition may have an older value. */
+  #tombstones: Map<string, Version> | null = new Map();
+  readonly #listeners = new Set<(change: TableChange) => void>();
+  /** Called after all progress. */
+  readonly #waiters = new Set<() => void>();
+  #consumer: Consumer | null = null;
+  /** By partition. The consumer's own positions run ahead while a batch is on its way here. */
+  #applied: Consumer['positions'] = [];
+  #failure: Error | null = null;
+  #isClosed = false;
+
+  /** Created by `Client.table`. */
+  constructor(context: SenderContext, topic: string, options: TableOptions, onClose: () => void) {
+    checkArgument('The topic of table()', topic, NON_EMPTY_STRING);
+    this.#keyEncoding = checkOptions(OPTIONS, options).keyEncoding;
+    this.#context = context;
+    this.#topic = topic;
+    this.#onClose = onClose;
+  }
+
+  /** Reads the topic up to its end, and then follows it. */
+  static async load(table: Table): Promise<Table> {
+    try {
+      const hooks = { onClose: () => undefined, onPassed: () => table.#wake() };
+      table.#consumer = await Consumer.start(table.#context, { topic: table.#topic }, hooks);
+      table.#wake();
+      void table.#follow(table.#consumer);
+      await table.sync();
+    } catch (error) {
+      table.abort();
+      throw error;
+    }
+    table.#tombstones = null;
+    return table;
+  }
+
+  get size(): number {
+    return this.#current.size;
+  }
+
+  get(key: string): Buffer | undefined {
+    return this.#current.get(key)?.value;
+  }
+
+  has(key: string): boolean {
+    return this.#current.has(key);
+  }
+
+  keys(): IterableIterator<string> {
+    return this.#current.keys();
+  }
+
+  *entries(): IterableIterator<[key: string, value: Buffer]> {
+    for (const [key, { value }] of this.#current) yield [key, value];
+  }
+
+  [Symbol.iterator](): IterableIterator<[key: string, value: Buffer]> {
+    return this.entries();
+  }
+
+  /**
+   * Calls a listener after each change. If it throws, the table fails with that error.
+   * @returns a function that removes the listener.
+   */
+  onChange(listener: (change: TableChange) => void): () => void {
+    checkArgument('The argument of onChange()', listener, FUNCTION);
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /**
+   * Resolves once the table has all that a consumer could read at the time of the call.
+   * @throws {WalrusError} TIMED_OUT after 30 s without progress.
+   */
+  async sync(): Promise<void> {
+    const { pool, metadata } = this.#context;
+    const topic = this.#topic;
+    const { partitions } = await metadata.refresh(topic);
+    const ends = await Promise.all(
+      partitions.map(({ partition }) => endsOf(pool, { topic, partition }, DEFAULTS)),
+    );
+    for (;;) {
+      this.#check();
+      if (ends.every(({ end }, at) => (this.#applied[at]?.offset ?? 0) >= end)) return;
+      await this.#progress();
+    }
+  }
+
+  /** Stops following the topic. The table can no longer be read. */
+  close(): Promise<void> {
+    this.abort();
+    return Promise.resolve();
+  }
+
+  /** The same as `close`. */
+  abort(): void {
+    this.#consumer?.abort();
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#failure ??= new WalrusError('SHUTTING_DOWN', 'The table is closed');
+    this.#rows.clear();
+    this.#wake();
+    this.#onClose();
+  }
+
+  /** A table that no longer follows its topic throws the reason instead of serving stale values. */
+  get #current(): ReadonlyMap<string, { readonly value: Buffer }> {
+    this.#check();
+    return this.#rows;
+  }
+
+  #check(): void {
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  #progress(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#context.world.clock.setTimer(STALL_MS, () => {
+        const message = `Cannot read ${this.#topic} to its end: no progress for ${STALL_MS} ms`;
+        reject(new WalrusError('TIMED_OUT', message));
+      });
+      this.#waiters.add(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
+  #wake(): void {
+    this.#applied = this.#consumer?.positions ?? [];
+    for (const wake of this.#waiters) wake();
+    this.#waiters.clear();
+  }
+
+  async #follow(consumer: Consumer): Promise<void> {
+    try {
+      for await (const batch of consumer.batches()) {
+        for (const record of batch.toRecords()) this.#apply(record);
+        this.#wake();
+      }
+    } catch (error) {
+      this.#failure ??= error instanceof Error ? error : new Error(String(error));
+      this.abort();
+    }
+  }
+
+  #apply({ key: bytes, value: view, partition, timestampMs }: ConsumedRecord): void {
+    if (bytes === null) return;
+    const key = bytes.toString(this.#keyEncoding);
+    const row = this.#rows.get(key);
+    if (isOutdated({ partition, timestampMs }, row ?? this.#tombstones?.get(key))) return;
+    // A view would keep the whole response in memory.
+    const value = view === null ? undefined : (Uint8Array.prototype.slice.call(view) as Buffer);
+    if (value === undefined) {
+      this.#tombstones?.set(key, { partition, timestampMs });
+      if (!this.#rows.delete(key)) return;
+    } else this.#rows.set(key, { value, partition, timestampMs });
+    for (const listener of this.#listeners) listener({ key, value, previous: row?.value });
+  }
+}
+
+/** Added partitions move keys. Between partitions, only timestamps give an order. */
+function isOutdated(record: Version, known: Version | undefined): boolean {
+  if (known === undefined || known.partition === record.partition) return false;
+  return record.timestampMs < known.timestampMs;
+}

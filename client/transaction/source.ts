@@ -1,0 +1,42 @@
+/** The reader whose offsets a transaction commits. */
+import { WalrusError } from '../../base/errors.ts';
+import type { NewPosition } from '../../protocol/client/commitPositions.ts';
+import type { Claim } from '../../protocol/client/transactions.ts';
+import type { Cursor, Reading } from '../consumer/reading.ts';
+
+/** Names the method by which consumers and subscriptions provide their `Source`. */
+export const SOURCE = Symbol('source');
+
+export interface Source {
+  readonly reading: Reading;
+  /** Adds the offsets of all returned records to a transaction. @returns what it has added. */
+  stage(claim: Claim): Promise<readonly Progress[]>;
+}
+
+/** An offset to commit, and how far the program had read then. */
+export interface Progress {
+  readonly cursor: Cursor;
+  readonly position: NewPosition;
+  readonly readTo: Cursor['position'];
+}
+
+/** The cursors with records that the program has got and no transaction has committed. */
+export function progressOf(reading: Reading, cursors: readonly Cursor[]): Progress[] {
+  return cursors
+    .filter(({ position, settled }) => position !== settled)
+    .map((cursor) => {
+      const { read, position: readTo } = cursor;
+      const offset = reading.ahead.afterGap(read, readTo);
+      return { cursor, readTo, position: { topic: read.topic, partition: read.partition, offset } };
+    });
+}
+
+/** @throws {WalrusError} INVALID_CONFIG unless only transactions commit the reader's offsets. */
+export function transactionalGroupOf(options: {
+  readonly group?: string;
+  readonly autoCommit?: boolean;
+}): string {
+  if (options.group !== undefined && options.autoCommit === false) return options.group;
+  const message = 'The consumer of a transaction needs a group and the option autoCommit: false';
+  throw new WalrusError('INVALID_CONFIG', message);
+}

@@ -1,0 +1,94 @@
+/** The records of one transaction. */
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { OutgoingRecord } from '../../protocol/outgoingRecord.ts';
+import type { Claim } from '../../protocol/client/transactions.ts';
+import type { SenderTransaction } from '../producer/partitionSender.ts';
+import type { Producer } from '../producer/producer.ts';
+
+/** What the callback of `Client.transaction` gets. */
+export interface Transaction {
+  readonly transactionalId: string;
+  /**
+   * Adds a record, and resolves when there is room for more. The commit waits until it is stored.
+   * If it fails, the transaction aborts, even if the program catches the error.
+   */
+  send(topic: string, record: OutgoingRecord): Promise<void>;
+}
+
+/** Creates a producer that writes in a transaction. */
+export type OpenProducer = (topic: string, transaction: SenderTransaction) => Promise<Producer>;
+
+export class TransactionWrites implements SenderTransaction {
+  readonly claim: Claim;
+  readonly #open: OpenProducer;
+  readonly #producers = new Map<string, Promise<Producer>>();
+  readonly #sending = new Set<Promise<void>>();
+  #failure: WalrusError | null = null;
+  #isOver = false;
+
+  constructor(claim: Claim, open: OpenProducer) {
+    this.claim = claim;
+    this.#open = open;
+  }
+
+  get isEmpty(): boolean {
+    return this.#producers.size === 0;
+  }
+
+  send(topic: string, record: OutgoingRecord): Promise<void> {
+    if (this.#isOver) return Promise.reject(ended());
+    const sent = this.#send(topic, record);
+    // The commit reports the failure of a call that nobody awaits.
+    const watched: Promise<void> = sent
+      .catch((error: unknown) => {
+        if (!isWalrusError(error)) throw error;
+        this.fail(error);
+      })
+      .finally(() => this.#sending.delete(watched));
+    this.#sending.add(watched);
+    return sent;
+  }
+
+  async #send(topic: string, record: OutgoingRecord): Promise<void> {
+    this.#check();
+    const opening = this.#producers.get(topic) ?? this.#open(topic, this);
+    this.#producers.set(topic, opening);
+    const producer = await opening;
+    this.#check();
+    await producer.send(record);
+  }
+
+  /** Accepts no more records, and resolves when all are stored. */
+  async flush(): Promise<void> {
+    this.#isOver = true;
+    await Promise.all(this.#sending);
+    this.#check();
+    await Promise.all([...this.#producers.values()].map(async (each) => (await each).flush()));
+    this.#check();
+  }
+
+  fail(error: WalrusError): void {
+    const failure = (this.#failure ??= error);
+    for (const opening of this.#producers.values()) {
+      opening.then(
+        (producer) => producer.abort(failure),
+        () => undefined, // `send` has reported it
+      );
+    }
+  }
+
+  /** Sends nothing more. */
+  end(): void {
+    this.#isOver = true;
+    this.fail(ended());
+  }
+
+  #check(): void {
+    if (this.#failure !== null) throw this.#failure;
+  }
+}
+
+function ended(): WalrusError {
+  const message = 'Cannot send: the transaction has ended; send before its callback returns';
+  return new WalrusError('INVALID_TRANSACTION_STATE', message);
+}
