@@ -90,6 +90,23 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
       load: async () => (await import('./commands/group.ts')).groupDelete,
     },
   ],
+  Transactions: [
+    {
+      name: 'transaction list',
+      summary: 'Lists the unfinished transactions, oldest first.',
+      load: async () => (await import('./commands/transaction.ts')).transactionList,
+    },
+    {
+      name: 'transaction describe',
+      summary: 'Shows a transactional id and its latest transaction.',
+      load: async () => (await import('./commands/transaction.ts')).transactionDescribe,
+    },
+    {
+      name: 'transaction abort',
+      summary: 'Aborts the open transaction of a transactional id.',
+      load: async () => (await import('./commands/transaction.ts')).transactionAbort,
+    },
+  ],
   'Users, ACLs and quotas': [
     {
       name: 'user create',

@@ -74,10 +74,8 @@ export class Client {
     const checked = checkProducerOptions(options);
     const facts = await this.#lookUp(checked.topic);
     if (this.#isClosed) throw closed();
-    const producer: Producer = new Producer(
-      this.#context,
-      { ...checked, ...facts },
-      () => this.#producers.delete(producer),
+    const producer: Producer = new Producer(this.#context, { ...checked, ...facts }, () =>
+      this.#producers.delete(producer),
     );
     this.#producers.add(producer);
     return producer;
@@ -127,7 +125,9 @@ export class Client {
    * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED, TIMED_OUT.
    */
   async table(topic: string, options: TableOptions = {}): Promise<Table> {
-    const table: Table = new Table(this.#context, topic, options, () => this.#consumers.delete(table));
+    const table: Table = new Table(this.#context, topic, options, () =>
+      this.#consumers.delete(table),
+    );
     return await Table.load(this.#opened(table));
   }
 
@@ -144,7 +144,8 @@ export class Client {
    */
   async consumer(options: ConsumerOptions): Promise<Consumer> {
     const consumer: Consumer = await Consumer.start(this.#context, options, {
- onClose: () => this.#consumers.delete(consumer) });
+      onClose: () => this.#consumers.delete(consumer),
+    });
     return this.#opened(consumer);
   }
 

@@ -27,10 +27,10 @@ const RULES_MAX = 64;
 
 const rule = object(
   {
-    resource: described('The resource type of the ACL.', oneOf(['Topic', 'Group', 'Cluster'])),
+    resource: described('The resource type of the ACL.', oneOf(['Topic', 'Group', 'TransactionalId', 'Cluster'])),
     name: Type.Optional(
       described(
-        'The topic or group: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster.',
+        'The topic, group or transactional id: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster.',
         ruleName(),
       ),
     ),
@@ -43,7 +43,7 @@ const rule = object(
   [
     {
       rule: "has(self.name) == (self.resource != 'Cluster')",
-      message: 'name is required for Topic and Group, and not allowed for Cluster',
+      message: 'name is required for Topic, Group and TransactionalId, and not allowed for Cluster',
     },
     {
       rule: "self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')",

@@ -23,8 +23,12 @@ export function stampProducer(
   const isLarge = recordsBytes >= COMBINED_BYTES_MIN;
   const before = isLarge ? headerCrcOf(batch) : 0;
   if (isTransactional) {
- writeInt16(batch, BATCH_FIELD.ATTRIBUTES, attributesOf(batch, 0) | BATCH_ATTRIBUTE.TRANSACTIONAL);
-}
+    writeInt16(
+      batch,
+      BATCH_FIELD.ATTRIBUTES,
+      attributesOf(batch, 0) | BATCH_ATTRIBUTE.TRANSACTIONAL,
+    );
+  }
   writeInt64(batch, BATCH_FIELD.PRODUCER_ID, identity.producerId);
   writeInt16(batch, BATCH_FIELD.PRODUCER_EPOCH, identity.producerEpoch);
   writeInt32(batch, BATCH_FIELD.BASE_SEQUENCE, baseSequence);

@@ -13,7 +13,7 @@ const USER = { name: 'USER', description: "a user name, or '*' for all users" };
 
 const OPERATIONS: Readonly<Record<string, readonly [AccessRule['operation'], string]>> = {
   read: ['Read', 'Read records; on a group, commit offsets.'],
-  write: ['Write', 'Append records.'],
+  write: ['Write', 'Append records; on a transactional id, run or abort transactions.'],
   create: ['Create', 'Create topics with this name; with --cluster, any topic.'],
   delete: ['Delete', 'Delete the topic, its records or the group.'],
   alter: ['Alter', 'Alter configs; with --cluster, also users and ACLs.'],
@@ -45,6 +45,8 @@ const RESOURCE_FLAGS: Readonly<Record<string, FlagSpec>> = {
     value: 'TEXT',
     description: 'All group ids with this literal prefix.',
   },
+  'transactional-id': { kind: 'list', value: 'ID', description: 'A transactional id, a prefix or all ids.' },
+  'literal-transactional-id': { kind: 'text', value: 'ID', description: 'One literal transactional id, which may contain commas, spaces and asterisks.' },
   cluster: { kind: 'switch', description: 'The cluster itself.' },
 };
 
@@ -79,7 +81,7 @@ function adding(effect: AccessRule['effect'], notes: readonly string[]): Command
         throw new UsageError(`Specify an operation to ${effect}, such as --read or --write`);
       }
       if (resources.length === 0) {
-        throw new UsageError(`Specify the resource to ${effect}: --topic, --group or --cluster`);
+        throw new UsageError(`Specify the resource to ${effect}: --topic, --group, --transactional-id or --cluster`);
       }
       const rules = resources.flatMap((resource) =>
         operations.map((operation) => ({ principal, ...resource, operation, effect })),
@@ -157,15 +159,17 @@ function operationsOf(given: Given): AccessRule['operation'][] {
 type ResourceName = Pick<AccessRule, 'resource' | 'pattern' | 'name'>;
 
 function resourcesOf(given: Given): ResourceName[] {
-  const named = (['topic', 'group'] as const).flatMap((resource) =>
-    (given.flags.get(resource) ?? []).map((text) => ({ resource, ...patternOf(text.trim()) })),
-  );
-  const exact = (flag: string, pattern: AccessRule['pattern']): ResourceName[] =>
-    (given.flags.get(flag) ?? []).map((name) => ({ resource: 'group', pattern, name }));
+  const named = (flag: string, resource: AccessRule['resource']): ResourceName[] =>
+    (given.flags.get(flag) ?? []).map((text) => ({ resource, ...patternOf(text.trim()) }));
+  const exact = (flag: string, kind: Omit<ResourceName, 'name'>): ResourceName[] =>
+    (given.flags.get(flag) ?? []).map((name) => ({ ...kind, name }));
   const all = [
-    ...named,
-    ...exact('literal-group', 'literal'),
-    ...exact('prefixed-group', 'prefix'),
+    ...named('topic', 'topic'),
+    ...named('group', 'group'),
+    ...exact('literal-group', { resource: 'group', pattern: 'literal' }),
+    ...exact('prefixed-group', { resource: 'group', pattern: 'prefix' }),
+    ...named('transactional-id', 'transactionalId'),
+    ...exact('literal-transactional-id', { resource: 'transactionalId', pattern: 'literal' }),
   ];
   const cluster = { resource: 'cluster', pattern: 'literal', name: ANY } as const;
   return isGiven(given, 'cluster') ? [...all, cluster] : all;

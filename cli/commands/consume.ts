@@ -69,6 +69,8 @@ export const consume: CommandBody = {
       description:
         'Fails if the next records were deleted, instead of skipping to the log start offset.',
     },
+    'read-uncommitted': { kind: 'switch', description: 'Also reads the records of open and aborted transactions.' },
+    'null-marker': { kind: 'text', value: 'TEXT', description: 'Written for the value of a tombstone. Default: nothing; null in JSON.' },
     partition: { kind: 'list', value: 'N[,N]', description: 'Reads only these partitions.' },
     format: {
       kind: 'text',
@@ -137,7 +139,8 @@ async function open(
     from: startPosition(textOf(context, 'from') ?? 'earliest', Date.now()),
     failIfDeleted: isGiven(context, 'fail-if-deleted'),
     onSkipped,
-  };
+    isolationLevel: isGiven(context, 'read-uncommitted') ? 'read_uncommitted' : 'read_committed',
+  } as const;
   if (isGiven(context, 'subscribe') && group !== undefined) {
     return await client.subscribe({ ...options, group, topics: [topic] });
   }
@@ -177,6 +180,7 @@ function checkFormat(context: CommandContext): void {
   const isKeyShown = format === 'key-value';
   const unused = (format === 'raw' ? ['delimiter', 'no-final-delimiter'] : []).concat(
     isKeyShown ? [] : ['key-separator'],
+    format === 'json' ? ['null-marker'] : [],
   );
   const given = unused.find((flag) => isGiven(context, flag));
   if (given === undefined) return;
@@ -203,6 +207,7 @@ class Consumption {
   readonly #format: Formatter;
   readonly #output: Output;
   readonly #hasGroup: boolean;
+  readonly #topic: string;
   readonly #progress: ProgressLine;
   readonly #written = new Map<number, TopicPosition>();
   /** Whether it is waiting until the output accepts more. */
@@ -216,6 +221,7 @@ class Consumption {
     this.#consumer = consumer;
     this.#format = formatterOf(context);
     this.#output = context.output;
+    this.#topic = argumentOf(context, 0);
     this.#hasGroup = isGiven(context, 'group');
     this.#left = integerOf(context, 'max-messages') ?? Infinity;
     const isQuiet = context.output.isJson || process.stdout.isTTY;
@@ -251,6 +257,7 @@ class Consumption {
   }
 
   async #writeAll(): Promise<void> {
+    const starts = new Map(this.#consumer.positions.map((each) => [each.partition, each.offset]));
     for await (const batch of this.#consumer.batches()) {
       const { bytes, count, nextOffset } = this.#format(batch, this.#left);
       this.#records += count;
@@ -263,6 +270,11 @@ class Consumption {
       this.#note(batch, nextOffset);
       await this.#commit(COMMIT_INTERVAL_MS);
       if (this.#left <= 0) return;
+    }
+    // The positions have also passed the markers after the last record.
+    for (const { partition, offset } of this.#consumer.positions) {
+      const place = { topic: this.#topic, partition, offset };
+      if (offset > (starts.get(partition) ?? 0)) this.#written.set(partition, place);
     }
   }
 

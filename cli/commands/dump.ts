@@ -4,6 +4,7 @@ import { ConsumedBatch } from '../../client/consumer/consumedBatch.ts';
 import type { BatchReader } from '../../client/consumer/consumedBatch.ts';
 import { dumpDirectory } from '../../node/io/stoppedNode.ts';
 import type { CommandBody } from '../command.ts';
+import { isGiven } from '../command.ts';
 import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
 import { EXIT } from '../output/output.ts';
 import { formatterOf } from '../output/recordFormat.ts';
@@ -28,6 +29,7 @@ export const dump: CommandBody = {
       choices: ['value', 'key-value', 'json', 'raw'],
       default: 'json',
     },
+    'read-uncommitted': { kind: 'switch', description: 'Also prints the records of aborted and undecided transactions.' },
   },
   hints: { TOPIC_NOT_FOUND: 'give no topic to export all of them' },
   notes: [
@@ -42,7 +44,12 @@ export const dump: CommandBody = {
       output.warn(message);
       exitCode = EXIT.failure;
     };
-    await dumpDirectory(dataDirOf(context), { topics, onDamage }, async (batch) => {
+    const onUndecided = (skipped: { topic: string; partition: number; count: number }): void =>
+      output.warn(
+        `${skipped.topic}/${skipped.partition}: skipped ${skipped.count} records of transactions whose outcome is not on this disk; --read-uncommitted prints them`,
+      );
+    const isUncommitted = isGiven(context, 'read-uncommitted');
+    await dumpDirectory(dataDirOf(context), { topics, onDamage, onUndecided, isUncommitted }, async (batch) => {
       try {
         await output.bytes(format(new ConsumedBatch(batch, READER), Infinity).bytes);
       } catch (error) {

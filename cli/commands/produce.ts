@@ -46,6 +46,7 @@ export const produce: CommandBody = {
       value: 'TEXT',
       description: 'Separates key and value. A record without it has no key.',
     },
+    'null-marker': { kind: 'text', value: 'TEXT', description: 'With `--key-separator`: a value equal to this is sent as a tombstone.' },
     'keep-delimiter': {
       kind: 'switch',
       description: 'Keeps the delimiter in the records (see below).',
@@ -178,6 +179,7 @@ function checkInput(context: CommandContext): void {
     throw new UsageError(`There is no file ${partition}${partitionHint(produce, partition)}`);
   }
   checkFiles(files);
+  checkNullMarker(context);
   if (context.isAtPrompt && (files.length === 0 || files.includes(STDIN_FILE))) {
     throw new UsageError(
       'produce needs a FILE here, because the prompt reads commands; to append one record, use put',
@@ -188,6 +190,11 @@ function checkInput(context: CommandContext): void {
   const unused = CUTTING_FLAGS.find((flag) => isGiven(context, flag));
   if (unused === undefined) return;
   throw new UsageError(`--${unused} has no meaning with --whole-files: leave one of them out`);
+}
+
+function checkNullMarker(given: Given): void {
+  if (!isGiven(given, 'null-marker') || isGiven(given, 'key-separator')) return;
+  throw new UsageError('--null-marker needs --key-separator: a tombstone deletes a key');
 }
 
 async function sendAll(context: CommandContext, producer: Producer): Promise<void> {
@@ -235,13 +242,16 @@ function senderOf(given: Given, producer: Producer): SendRange {
     return (bytes, start, length) => producer.sendRange(bytes, start, length);
   }
   const separator = delimiterBytes(separatorText);
+  const markerText = textOf(given, 'null-marker');
+  const nullMarker = markerText === undefined ? null : Buffer.from(markerText);
   return (bytes, start, length) => {
     const record = bytes.subarray(start, start + length);
     const at = record.indexOf(separator);
     if (at < 0) return producer.sendValue(record);
+    const value = record.subarray(at + separator.length);
     return producer.send({
       key: record.subarray(0, at),
-      value: record.subarray(at + separator.length),
+      value: nullMarker?.equals(value) === true ? null : value,
     });
   };
 }

@@ -30,6 +30,7 @@ import {
   segmentsUnavailable,
   segmentsUnderReplicated,
 } from './findings/records.ts';
+import { transactionsOld } from './findings/transactions.ts';
 
 /** Of equally severe findings, the first one is told first: fix it, and others may go with it. */
 const CHECKS: readonly Check[] = [
@@ -54,6 +55,7 @@ const CHECKS: readonly Check[] = [
   tooFewVoters,
   limitsNear,
   groupsBelowStart,
+  transactionsOld,
   groupsStuck,
   nodesLeaving,
   nodesBehind,

@@ -3,6 +3,7 @@
  * because a port does not answer or a version does not know it.
  */
 import type { ClusterStatus, MemberStatus, UpgradeStatus } from '../../protocol/admin/types.ts';
+import type { TransactionDescription } from '../../client/index.ts';
 
 export interface NodeFacts {
   readonly nodeId: number;
@@ -71,4 +72,6 @@ export interface Facts {
   readonly upgrade: UpgradeStatus | null;
   readonly limits?: ClusterStatus['limits'];
   readonly groups: readonly GroupFacts[] | null;
+  /** The unfinished ones. */
+  readonly transactions?: readonly (TransactionDescription & { readonly ageMs: number })[];
 }

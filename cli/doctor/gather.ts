@@ -61,7 +61,18 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     segments: status?.segments ?? null,
     limits: status?.limits,
     ...records,
+    transactions: await transactionsOf(admin, leaderId),
   };
+}
+
+async function transactionsOf(
+  admin: Admin | null,
+  leaderId: number | null,
+): Promise<NonNullable<Facts['transactions']>> {
+  if (admin === null || leaderId === null) return [];
+  const { value } = await attempt(() => admin.listTransactions());
+  const nowMs = Date.now();
+  return (value ?? []).map((each) => ({ ...each, ageMs: nowMs - (each.startedAtMs ?? nowMs) }));
 }
 
 function redundancyOf(

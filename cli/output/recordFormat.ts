@@ -44,7 +44,7 @@ export function formatterOf(context: CommandContext, defaultFormat = 'value'): F
   const delimiter = delimiterBytes(textOf(context, 'delimiter') ?? '\\n');
   const separator = delimiterBytes(textOf(context, 'key-separator') ?? '\\t');
   const isBetween = isGiven(context, 'no-final-delimiter');
-  const write = writerOf(format, separator);
+  const write = writerOf(format, separator, Buffer.from(textOf(context, 'null-marker') ?? ''));
   let isFirst = true;
   const sink = new Sink();
   return (batch, max) => {
@@ -67,8 +67,12 @@ export function formatterOf(context: CommandContext, defaultFormat = 'value'): F
 
 type WriteRecord = (sink: Sink, record: RecordIterator, batch: ConsumedBatch) => void;
 
-function writerOf(format: string, separator: Uint8Array): WriteRecord {
+function writerOf(format: string, separator: Uint8Array, nullMarker: Uint8Array): WriteRecord {
   if (format === 'json') return writeJson;
+  const writeValue = (sink: Sink, record: RecordIterator): void => {
+    if (record.valueLength > 0) sink.add(record.bytes, record.valueStart, record.valueLength);
+    else if (record.valueLength < 0) sink.add(nullMarker, 0, nullMarker.length);
+  };
   if (format === 'key-value') {
     return (sink, record) => {
       if (record.keyLength >= 0) {
@@ -79,10 +83,6 @@ function writerOf(format: string, separator: Uint8Array): WriteRecord {
     };
   }
   return writeValue;
-}
-
-function writeValue(sink: Sink, record: RecordIterator): void {
-  if (record.valueLength > 0) sink.add(record.bytes, record.valueStart, record.valueLength);
 }
 
 function writeJson(sink: Sink, record: RecordIterator, batch: ConsumedBatch): void {

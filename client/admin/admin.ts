@@ -310,7 +310,8 @@ export class Admin {
 
   /** Lists the unfinished transactions; with `all`, also the idle transactional ids. */
   async listTransactions({ all = false } = {}): Promise<readonly TransactionDescription[]> {
-    return (await this.#requests.callNew(APIS.ListTransactions, { includesIdle: all })).transactions;
+    return (await this.#requests.callNew(APIS.ListTransactions, { includesIdle: all }))
+      .transactions;
   }
 
   /** @throws {WalrusError} TRANSACTIONAL_ID_NOT_FOUND */

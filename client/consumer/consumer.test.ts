@@ -497,7 +497,7 @@ describe('what cannot be read', () => {
 describe('when nobody can say where the log ends', () => {
   const UNKNOWN = new WalrusError('METADATA_UNAVAILABLE', 'Scripted: no quorum');
   const noEnd: FakeCluster['onRequest'] = ({ call }) =>
-    call.name === 'ListOffsets' && call.request.at.type === 'latest' ? UNKNOWN : undefined;
+    call.name === 'StableOffset' ? UNKNOWN : undefined;
 
   /** The values that come before the error. */
   async function readAll(consumer: Consumer): Promise<{ values: string[]; error: unknown }> {

@@ -65,7 +65,11 @@ export class Consumer {
   #isAdding = false;
   #isClosed = false;
 
-  private constructor(context: SenderContext, options: ConsumerSettings, { onClose, onPassed }: Hooks) {
+  private constructor(
+    context: SenderContext,
+    options: ConsumerSettings,
+    { onClose, onPassed }: Hooks,
+  ) {
     this.#context = context;
     this.#options = options;
     this.#reading = new Reading(context, { ...options, onPassed });
@@ -142,8 +146,14 @@ export class Consumer {
       reading,
       stage: async (claim) => {
         const progress = progressOf(reading, reading.cursors);
-        const request = { claim, group, member: null, positions: progress.map((each) => each.position) };
-        if (progress.length > 0) await this.#context.pool.call(APIS.StageOffsets, request, { timeoutMs });
+        const request = {
+          claim,
+          group,
+          member: null,
+          positions: progress.map((each) => each.position),
+        };
+        if (progress.length > 0)
+          await this.#context.pool.call(APIS.StageOffsets, request, { timeoutMs });
         return progress;
       },
     };

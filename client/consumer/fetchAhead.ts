@@ -289,7 +289,9 @@ export class FetchAhead {
     const to = Math.min(fetchOffset, end) as Offset;
     if (to <= gapStart) return;
     // Consecutive gaps merge, or they would pile up while the program does not read.
-    const at = this.#ready.findLastIndex((each) => each.topic === topic && each.partition === partition);
+    const at = this.#ready.findLastIndex(
+      (each) => each.topic === topic && each.partition === partition,
+    );
     const before = this.#ready[at];
     if (before !== undefined && 'gapStart' in before) this.#ready[at] = { ...before, to };
     else this.#ready.push({ topic, partition, gapStart, to });

@@ -36,8 +36,8 @@ export class GroupPositions {
     this.#options = options;
   }
 
-  /** The committed positions of partitions. Waits for open transactions that have any. */
-  async fetch(wanted: readonly number[], clock: Clock): Promise<Map<number, Offset>> {
+  /** The committed positions of partitions. With a clock, waits for open transactions that have any. */
+  async fetch(wanted: readonly number[], clock?: Clock): Promise<Map<number, Offset>> {
     const { pool, group, topic, timeoutMs } = this.#options;
     const partitions = wanted.map((partition) => ({ topic, partition }));
     const request = { group, partitions };
@@ -47,7 +47,7 @@ export class GroupPositions {
       try {
         answer = await committedOffsets(pool, request, timeoutMs);
       } catch (error) {
-        if (!isStaged(error)) throw error;
+        if (!isStaged(error) || clock === undefined) throw error;
         await sleep(clock, STAGED_CHECK_MS);
       }
     }

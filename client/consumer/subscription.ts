@@ -195,7 +195,10 @@ export class Subscription {
       last.isLost = progressOf(this.#reading, [...this.#lost.values()]).length > 0;
       last.progress = progressOf(this.#reading, [...this.#reading.cursors, ...this.#leaving]);
       if (last.isLost || last.progress.length === 0) return true;
-      return await this.#member.stage(claim, last.progress.map(({ position }) => position));
+      return await this.#member.stage(
+        claim,
+        last.progress.map(({ position }) => position),
+      );
     });
     if (!last.isLost) return last.progress;
     const message = `Group ${this.#options.group} has reassigned a partition whose records were being processed`;
@@ -211,7 +214,8 @@ export class Subscription {
   #lose(cursor: Cursor): void {
     if (this.#isAutomatic || cursor.position === cursor.settled) return;
     const before = this.#lost.get(keyOf(cursor.read));
-    if (before === undefined || before.position === before.settled) this.#lost.set(keyOf(cursor.read), cursor);
+    if (before === undefined || before.position === before.settled)
+      this.#lost.set(keyOf(cursor.read), cursor);
   }
 
   /** Ends the loop after the current record. Then call `close`. */
@@ -452,9 +456,9 @@ export class Subscription {
     }));
     if (!(await this.#member.save(positions))) return false;
     for (const { cursor, offset } of saving) {
- this.#saved.set(cursor, offset);
- cursor.settled = offset;
-}
+      this.#saved.set(cursor, offset);
+      cursor.settled = offset;
+    }
     return saving.length === changed.length;
   }
 }

@@ -199,24 +199,24 @@ export class PartitionSender {
     sending.batch.sendingsCount += 1;
     const connection = this.#context.pool.to(address);
     const waitMs = timeoutMs + ANSWER_EXTRA_MS;
-    const answer = claim === undefined
-      ? connection.request(APIS.Produce, request, waitMs)
-      : connection.request(APIS.ProduceInTransaction, { claim, ...request }, waitMs);
-    answer
-      .then(
-        ({ batches: [outcome] }) => {
-          if (outcome === undefined) {
-            const message = `The outcome is unknown: ${address} sent an empty Produce response`;
-            this.#failed(sending.attempt, new WalrusError('TIMED_OUT', message));
-          } else {
-            this.#acknowledged(sending, outcome);
-          }
-        },
-        (error: unknown) => {
-          if (!isWalrusError(error)) throw error;
-          this.#failed(sending.attempt, error);
-        },
-      );
+    const answer =
+      claim === undefined
+        ? connection.request(APIS.Produce, request, waitMs)
+        : connection.request(APIS.ProduceInTransaction, { claim, ...request }, waitMs);
+    answer.then(
+      ({ batches: [outcome] }) => {
+        if (outcome === undefined) {
+          const message = `The outcome is unknown: ${address} sent an empty Produce response`;
+          this.#failed(sending.attempt, new WalrusError('TIMED_OUT', message));
+        } else {
+          this.#acknowledged(sending, outcome);
+        }
+      },
+      (error: unknown) => {
+        if (!isWalrusError(error)) throw error;
+        this.#failed(sending.attempt, error);
+      },
+    );
   }
 
   #acknowledged({ attempt }: Sending<OutgoingBatch>, outcome: ProducedBatch): void {
@@ -359,7 +359,10 @@ function notSent(): WalrusError {
  * Writes the identity and sequence of this attempt into the batch. Bytes that may be in flight are
  * copied instead of changed.
  */
-function stamped({ batch, identity, baseSequence, isRepeat }: Sending<OutgoingBatch>, isTransactional: boolean): Uint8Array {
+function stamped(
+  { batch, identity, baseSequence, isRepeat }: Sending<OutgoingBatch>,
+  isTransactional: boolean,
+): Uint8Array {
   const { stamp } = batch;
   const isSame =
     stamp?.baseSequence === baseSequence &&

@@ -222,10 +222,6 @@ export class FakeCluster {
         if (at.type === 'time') return { offset: log.offsetAt(at.timestampMs) };
         return { offset: at.type === 'earliest' ? log.startOffset : log.endOffset };
       }
-      case 'StableOffset': {
-        const { endOffset } = this.log(call.request.topic, call.request.partition);
-        return { stableOffset: endOffset, highWatermark: endOffset };
-      }
       case 'CreateTopic':
         return this.#createTopic(call.request.name, call.request.ifNotExists);
       default:
@@ -236,6 +232,10 @@ export class FakeCluster {
   #serveOthers(call: AnyRequest): Answer {
     if (call.name === 'DescribeSettings')
       return { settings: [], configs: [], sizes: [], frameRecordBytes: LIMIT_BYTES };
+    if (call.name === 'StableOffset') {
+      const { endOffset } = this.log(call.request.topic, call.request.partition);
+      return { stableOffset: endOffset, highWatermark: endOffset };
+    }
     if (call.name === 'CommitPositions') return this.#commit(call.request);
     if (call.name !== 'FetchPositions') {
       return new WalrusError('UNKNOWN_COMMAND', `The fake does not serve ${call.name}`);

@@ -1,7 +1,7 @@
 /** What the API server takes as a WalrusUser, and what it refuses, rule by rule. */
 import type { Change, Creation, Fields } from './cases.ts';
 
-const NAME = 'name is required for Topic and Group, and not allowed for Cluster';
+const NAME = 'name is required for Topic, Group and TransactionalId, and not allowed for Cluster';
 const RULE = { resource: 'Topic', name: 'orders', operations: ['Read'] };
 
 function user(spec: Fields, refusal?: string): Creation {

@@ -8,6 +8,7 @@ import { clusterStatusOf } from './clusterStatus.ts';
 import type { ClientServer } from '../frontends/clientServer.ts';
 import type { StreamPeerTransport } from '../peers/peerTransport.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
+import { transactionsOf } from '../state/transactions.ts';
 
 export interface SnapshotSources {
   readonly parts: NodeParts | null;
@@ -67,10 +68,19 @@ function clusterCounts(parts: NodeParts): ClusterCounts {
       Object.entries(limits).map(([name, { used, max }]) => [name, used / max]),
     ),
     domains: failureDomains === undefined ? null : domainCounts(failureDomains),
+    oldestTransactionMs: oldestTransactionMs(parts),
     movingCopies,
     leavingCopies: leaving.reduce((sum, { copies }) => sum + copies, 0),
     leavingBytes: leaving.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0),
   };
+}
+
+function oldestTransactionMs({ metadata, clock }: NodeParts): number {
+  const { unfinished, byId } = metadata.metadata.transactions;
+  const nowMs = clock.wallMs();
+  return [...unfinished]
+    .flatMap((id) => transactionsOf(byId.get(id)))
+    .reduce((ageMs, { startedAtMs }) => Math.max(ageMs, nowMs - startedAtMs), 0);
 }
 
 function domainCounts({ zone, host, misplacedSegments }: FailureDomains): ClusterCounts['domains'] {

@@ -26,6 +26,11 @@ export const CLUSTER_GAUGES: readonly GaugeSpec[] = [
     read: ({ cluster }) => cluster?.limitUsage ?? null,
   },
   {
+    name: 'walrus_transaction_oldest_seconds',
+    help: 'Age of the oldest transaction that is open or lacks a marker, reported by the metadata leader only',
+    read: ({ cluster }) => (cluster === null ? null : (cluster.oldestTransactionMs ?? 0) / 1000),
+  },
+  {
     name: 'walrus_cluster_disks',
     help: 'Unhealthy disks by state, reported by the metadata leader only',
     label: 'state',

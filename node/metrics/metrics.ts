@@ -79,6 +79,8 @@ export interface ClusterCounts {
     readonly critical: Readonly<Record<'zone' | 'host', number>>;
     readonly misplacedSegments: number;
   } | null;
+  /** The age of the oldest transaction that is open or lacks a marker; 0 without one. */
+  readonly oldestTransactionMs?: number;
   /** How much of each metadata limit is used; 1 is all. */
   readonly limitUsage?: Readonly<Record<string, number>> | undefined;
 }

@@ -3,9 +3,11 @@ import type { Disk } from '../../base/disk.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
-import { baseOffsetOf, nextOffsetOf, splitBatches } from '../../protocol/recordBatch.ts';
+import { isOfTransaction } from '../../protocol/marker.ts';
+import { baseOffsetOf, isControl, nextOffsetOf, recordsCountOf, splitBatches } from '../../protocol/recordBatch.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import type { Replica, StorageEngine } from '../storage/types.ts';
+import { outcomesOf } from './dumpOutcomes.ts';
 import { formerMetadata } from './formerDisk.ts';
 import { intactSlices } from './intactRecords.ts';
 import type { OffsetRange } from './intactRecords.ts';
@@ -27,6 +29,10 @@ export interface DumpOptions {
   readonly topics: readonly string[];
   /** Called for everything that is skipped because it cannot be read. */
   readonly onDamage: (message: string) => void;
+  /** Also yields the records of transactions that are not known to be committed. */
+  readonly isUncommitted?: boolean;
+  /** Called with the number of records that were skipped because the disk lacks their marker. */
+  readonly onUndecided?: (skipped: { topic: string; partition: number; count: number }) => void;
 }
 
 interface Source extends OffsetRange {
@@ -45,7 +51,7 @@ export function* dumpBatches(
   storage: StorageEngine,
   options: DumpOptions,
 ): Generator<DumpedBatch> {
-  const { topics, onDamage } = options;
+  const { topics } = options;
   const state = metadataOrNone(disk, options);
   const sources = storage
     .replicas()
@@ -63,15 +69,34 @@ export function* dumpBatches(
   );
   if (missing !== undefined)
     throw new WalrusError('TOPIC_NOT_FOUND', `This disk has no topic ${missing}`);
+  const byPartition = Map.groupBy(sources, ({ topic, partition }) => `${topic}/${partition}`);
+  for (const each of byPartition.values()) yield* dumpPartition(each, options);
+}
+
+function* dumpPartition(sources: readonly Source[], options: DumpOptions): Generator<DumpedBatch> {
+  let outcomeOf: ReturnType<typeof outcomesOf> | undefined;
+  let count = 0;
   for (const source of sources) {
     const { topic, partition, replica } = source;
-    for (const slice of intactSlices(replica, source)) {
-      for (const bytes of splitBatches(slice.bytes)) {
-        const firstOffset = offset(Math.max(source.from, baseOffsetOf(bytes)));
-        yield { topic, partition, bytes, firstOffset, nextOffset: nextOffsetOf(bytes) };
+    for (const bytes of batchesOf([source])) {
+      if (isControl(bytes)) continue;
+      if (isOfTransaction(bytes) && options.isUncommitted !== true) {
+        outcomeOf ??= outcomesOf(batchesOf(sources));
+        const outcome = outcomeOf(bytes);
+        if (outcome === 'unknown') count += recordsCountOf(bytes);
+        if (outcome !== 'committed') continue;
       }
+      const firstOffset = offset(Math.max(source.from, baseOffsetOf(bytes)));
+      yield { topic, partition, bytes, firstOffset, nextOffset: nextOffsetOf(bytes) };
     }
-    if (replica.damage !== null) onDamage(`${topic}/${partition}: ${replica.damage.message}`);
+    if (replica.damage !== null) options.onDamage(`${topic}/${partition}: ${replica.damage.message}`);
+    if (source === sources.at(-1) && count > 0) options.onUndecided?.({ topic, partition, count });
+  }
+}
+
+function* batchesOf(sources: readonly Source[]): Generator<Uint8Array> {
+  for (const source of sources) {
+    for (const slice of intactSlices(source.replica, source)) yield* splitBatches(slice.bytes);
   }
 }
 

@@ -205,6 +205,22 @@ export const CLUSTER_RULES: readonly Rule[] = [
     description: `${OF} uses {{ $value | humanizePercentage }} of the limit {{ $labels.limit }}. Run walrus doctor for the remedy.`,
   },
   {
+    alert: 'WalrusTransactionOld',
+    severity: 'warning',
+    for: '5m',
+    expr: (select) => `max by (${CLUSTER}) (${select('walrus_transaction_oldest_seconds')}) > 300`,
+    summary: 'A transaction holds Walrus consumers back.',
+    description: `A transaction in ${OF} has been unfinished for {{ $value | humanizeDuration }}. Consumers of committed records wait at its first record. Run walrus doctor to find it.`,
+  },
+  {
+    alert: 'WalrusCompactionBehind',
+    severity: 'warning',
+    for: '15m',
+    expr: (select) => `${select('walrus_compaction_delay_seconds')} > 3600`,
+    summary: 'Log compaction on a Walrus node is behind.',
+    description: `A partition has been due for compaction on {{ $labels.pod }} (${OF}) for {{ $value | humanizeDuration }}. Compacted topics grow, and take longer to load.`,
+  },
+  {
     alert: 'WalrusCertificateExpires',
     severity: 'warning',
     for: '5m',

@@ -95,6 +95,15 @@ test('a user gets a password in a Secret, rules and limits, and follows its obje
   expect(world.breaches).toEqual([]);
 });
 
+test('a user gets ACLs on transactional ids', async () => {
+  const world = await UserWorld.open();
+  world.declare('shop', { rules: [{ ...WRITE, resource: 'TransactionalId', name: 'shop-*' }] });
+  await world.run(5000);
+  expect(world.inCluster.rules).toMatchObject([
+    { resource: 'transactionalId', pattern: 'prefix', name: 'shop-', operation: 'Write' },
+  ]);
+});
+
 test('a password comes from a Secret that is there, and changes with it', async () => {
   const world = await UserWorld.open();
   world.declare('shop', { password: { secretName: 'mine', key: 'password' } });

@@ -260,18 +260,41 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     }),
     fc.record({ isSaved: fc.boolean(), mustJoin: fc.boolean() }),
   ],
-  InitTransactions: [fc.record({ transactionalId: text, timeoutMs: u32, producer: fc.option(producer) }), producer],
+  InitTransactions: [
+    fc.record({ transactionalId: text, timeoutMs: u32, producer: fc.option(producer) }),
+    producer,
+  ],
   ProduceInTransaction: [
-    fc.record({ claim, ...topicPartition, acks: fc.constant('all'), timeoutMs: u32, batches: bytes }),
-    fc.record({ batches: list(fc.record({ baseOffset: anOffset, isDuplicate: fc.boolean() })), logStartOffset: anOffset }),
+    fc.record({
+      claim,
+      ...topicPartition,
+      acks: fc.constant('all'),
+      timeoutMs: u32,
+      batches: bytes,
+    }),
+    fc.record({
+      batches: list(fc.record({ baseOffset: anOffset, isDuplicate: fc.boolean() })),
+      logStartOffset: anOffset,
+    }),
   ],
   StageOffsets: [
-    fc.record({ claim, group: name, member: fc.option(fc.record({ memberId: text, generation: u32 })), positions: list(fc.record({ ...topicPartition, offset: anOffset })) }),
+    fc.record({
+      claim,
+      group: name,
+      member: fc.option(fc.record({ memberId: text, generation: u32 })),
+      positions: list(fc.record({ ...topicPartition, offset: anOffset })),
+    }),
     fc.record({ isStaged: fc.boolean() }),
   ],
   CommitTransaction: [claim, producer],
-  StableOffset: [fc.record(topicPartition), fc.record({ stableOffset: anOffset, highWatermark: anOffset })],
-  ListTransactions: [fc.record({ includesIdle: fc.boolean() }), fc.record({ transactions: list(transaction) })],
+  StableOffset: [
+    fc.record(topicPartition),
+    fc.record({ stableOffset: anOffset, highWatermark: anOffset }),
+  ],
+  ListTransactions: [
+    fc.record({ includesIdle: fc.boolean() }),
+    fc.record({ transactions: list(transaction) }),
+  ],
   DescribeTransaction: [fc.record({ transactionalId: text }), transaction],
   AbortTransaction: [fc.record({ transactionalId: text }), fc.record({ wasOpen: fc.boolean() })],
   LeaveGroup: [fc.record({ group: name, memberId: text }), empty],

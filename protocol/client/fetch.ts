@@ -125,7 +125,7 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
   layout: {
     request:
       'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset), ' +
- 'bool readsUncommitted (since version 1)',
+      'bool readsUncommitted (since version 1)',
     response:
       'list results (u16 errorNumber; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, ' +
       'u32 batchesBytes; else a failure), then the batches of all results',

@@ -26,7 +26,10 @@ export const initTransactions = apiOf({
 });
 
 /** A Produce that also adds its partition to the transaction, and opens that if necessary. */
-export const produceInTransaction: Api<ProduceRequest & { readonly claim: Claim }, ProduceResponse> = {
+export const produceInTransaction: Api<
+  ProduceRequest & { readonly claim: Claim },
+  ProduceResponse
+> = {
   ...produce,
   apiKey: 41,
   name: 'ProduceInTransaction',
@@ -81,7 +84,14 @@ const DESCRIPTION = struct({
   transactionalId: text,
   ...PRODUCER,
   state: choice(
-    { Empty: 0, Ongoing: 1, PrepareCommit: 2, PrepareAbort: 3, CompleteCommit: 4, CompleteAbort: 5 },
+    {
+      Empty: 0,
+      Ongoing: 1,
+      PrepareCommit: 2,
+      PrepareAbort: 3,
+      CompleteCommit: 4,
+      CompleteAbort: 5,
+    },
     'a state',
   ),
   timeoutMs: u32,

@@ -292,7 +292,11 @@ export class BinarySession implements StreamHandlers {
   }
 
   /** Looks up the partition, behind the requests that already wait, and then begins in order. */
-  async #queue(writer: TopicWriter, request: ProduceRequest, ready?: Promise<void>): Promise<ProduceResponse> {
+  async #queue(
+    writer: TopicWriter,
+    request: ProduceRequest,
+    ready?: Promise<void>,
+  ): Promise<ProduceResponse> {
     const before = this.#produceQueue ?? Promise.resolve();
     const found = Promise.all([before, ready]).then(() => writer.findPartition(request.partition));
     const turn = found.catch(() => before); // the request for that partition gets the error

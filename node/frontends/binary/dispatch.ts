@@ -30,7 +30,10 @@ interface Call {
 }
 
 /** The session appends batches itself, to keep them in order. */
-export type ServedRequest = Exclude<AnyRequest, { readonly name: 'Produce' | 'ProduceInTransaction' }>;
+export type ServedRequest = Exclude<
+  AnyRequest,
+  { readonly name: 'Produce' | 'ProduceInTransaction' }
+>;
 
 type Handler<Request> = (request: Request, call: Call) => unknown;
 type Handlers = {
@@ -53,7 +56,11 @@ const HANDLERS: Handlers = {
   InitTransactions: (request, { services, principal }) =>
     services.transactions.init(principal, request, request.producer),
   StageOffsets: async (request, { services, principal, reservation }) => ({
-    isStaged: await services.transactions.stageAll(principal, claimOf(request.claim, reservation), request),
+    isStaged: await services.transactions.stageAll(
+      principal,
+      claimOf(request.claim, reservation),
+      request,
+    ),
   }),
   CommitTransaction: (claim, { services, principal, reservation }) =>
     services.transactions.end(principal, claimOf(claim, reservation), true),

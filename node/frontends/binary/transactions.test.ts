@@ -51,16 +51,19 @@ function write(client: Client, topic: string, keys: string[], options: Transacti
 
 /** Leaves a transaction open until `end` is called. */
 async function hold(client: Client, topic: string, options: TransactionOptions = {}) {
-  const { promise, resolve } = Promise.withResolvers<void>();
+  const { promise, resolve } = Promise.withResolvers<null>();
   const outcome = client
     .transaction(async (tx) => {
       await tx.send(topic, { value: 'held' });
       await promise;
     }, options)
-    .then(() => 'committed', (error: unknown) => error);
+    .then(
+      () => 'committed',
+      (error: unknown) => error,
+    );
   await world.run(500);
   return () => {
-    resolve();
+    resolve(null);
     return world.wait(outcome);
   };
 }
@@ -82,7 +85,11 @@ test('commits to several topics, aborts on a throw, and reads its own commit', a
 });
 
 test('a failed record aborts the transaction, even if nobody awaits it', async () => {
-  const [client, a, compacted] = [connect(), await create(), await create({ 'cleanup.policy': 'compact' })];
+  const [client, a, compacted] = [
+    connect(),
+    await create(),
+    await create({ 'cleanup.policy': 'compact' }),
+  ];
   const run = client.transaction((tx) => {
     void tx.send(a, { value: 'x' });
     void tx.send(compacted, { value: 'keyless' });
@@ -99,7 +106,10 @@ test('readers neither hang on an open transaction nor miss it', async () => {
   await world.wait(write(client, topic, ['first']));
   const end = await hold(client, topic);
   expect(await world.wait(read(topic))).toEqual(['first']);
-  expect(await world.wait(read(topic, { isolationLevel: 'read_uncommitted' }))).toEqual(['first', 'held']);
+  expect(await world.wait(read(topic, { isolationLevel: 'read_uncommitted' }))).toEqual([
+    'first',
+    'held',
+  ]);
   const late = await world.wait(client.consumer({ topic, from: 'latest' }));
   expect(await end()).toBe('committed');
   expect(String((await world.wait(late[Symbol.asyncIterator]().next())).value?.value)).toBe('held');
@@ -120,24 +130,39 @@ test('a timeout and an administrator abort one transaction; a successor fences f
   const zombie = await hold(client, topic, options);
   await world.wait(write(connect(), topic, ['new'], options));
   expect(await zombie()).toMatchObject(aborted);
-  await expect(world.wait(write(client, topic, ['old'], options))).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+  await expect(world.wait(write(client, topic, ['old'], options))).rejects.toMatchObject({
+    code: 'PRODUCER_FENCED',
+  });
   expect(await world.wait(read(topic))).toEqual(['new']);
 });
 
 test('a member waits for offsets that an open transaction has staged', async () => {
   const [client, topic] = [connect(), await create()];
   await world.wait(write(client, topic, ['a', 'b']));
-  const raw = new SimBinaryClient(world.clients.streams, clientAddressOf(world.cluster.machines[0]!));
+  const raw = new SimBinaryClient(
+    world.clients.streams,
+    clientAddressOf(world.cluster.machines[0]!),
+  );
   const id = { transactionalId: 'stager' };
-  const producer = await world.wait(raw.call(APIS.InitTransactions, { ...id, timeoutMs: 60_000, producer: null }));
+  const producer = await world.wait(
+    raw.call(APIS.InitTransactions, { ...id, timeoutMs: 60_000, producer: null }),
+  );
   const claim = { ...id, ...producer };
   const positions = [{ topic, partition: 0, offset: offset(1) }];
   await world.wait(raw.call(APIS.StageOffsets, { claim, group: 'late', member: null, positions }));
-  const member = await world.wait(client.subscribe({ group: 'late', topics: [topic], autoCommit: false }));
-  const [first, all] = [member[Symbol.asyncIterator]().next(), read(topic, { group: 'late', autoCommit: false })];
+  const member = await world.wait(
+    client.subscribe({ group: 'late', topics: [topic], autoCommit: false }),
+  );
+  const [first, all] = [
+    member[Symbol.asyncIterator]().next(),
+    read(topic, { group: 'late', autoCommit: false }),
+  ];
   await world.run(15_000);
   await world.wait(raw.call(APIS.CommitTransaction, claim));
-  expect([String((await world.wait(first)).value?.value), await world.wait(all)]).toEqual(['b', ['b']]);
+  expect([String((await world.wait(first)).value?.value), await world.wait(all)]).toEqual([
+    'b',
+    ['b'],
+  ]);
 });
 
 test('consume-transform-produce is exact through aborts, a rebalance and a failover', async () => {

@@ -82,7 +82,9 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   ],
   CommitTransaction: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
   AbortTransaction: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
-  DescribeTransaction: ({ transactionalId }) => [on('transactionalId', 'Describe', transactionalId)],
+  DescribeTransaction: ({ transactionalId }) => [
+    on('transactionalId', 'Describe', transactionalId),
+  ],
   ListTransactions: () => NOTHING,
 
   DescribeCluster: () => DESCRIBE_CLUSTER,

@@ -63,6 +63,8 @@ function limitOf(value: string | number): LimitValue {
   return typeof value === 'number' ? value : (readQuantity(value, ALL_BYTE_UNITS) ?? UNLIMITED);
 }
 
+const RESOURCES = { Topic: 'topic', Group: 'group', TransactionalId: 'transactionalId', Cluster: 'cluster' } as const;
+
 /** Expands the spec to one ACL per operation. */
 function wantedRules(user: WalrusUser): readonly AccessRule[] {
   const principal = userNameOf(user);
@@ -70,7 +72,7 @@ function wantedRules(user: WalrusUser): readonly AccessRule[] {
     const isPrefix = name !== ANY && name.endsWith(ANY);
     return operations.map((operation) => ({
       principal,
-      resource: ({ Topic: 'topic', Group: 'group', Cluster: 'cluster' } as const)[resource],
+      resource: RESOURCES[resource],
       pattern: isPrefix ? ('prefix' as const) : ('literal' as const),
       name: isPrefix ? name.slice(0, -ANY.length) : name,
       operation,

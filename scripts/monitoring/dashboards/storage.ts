@@ -309,11 +309,45 @@ const memoryAndPeers: Row = {
   ],
 };
 
+const compactionAndTransactions: Row = {
+  title: 'Compaction and transactions',
+  panels: [
+    graph({
+      title: 'Compaction backlog',
+      description: 'Uncompacted bytes of the partitions that are due.',
+      unit: 'bytes',
+      width: 6,
+      queries: [{ expr: byPod(ofPods('walrus_compaction_backlog_bytes')), legend: '{{pod}}' }],
+    }),
+    graph({
+      title: 'Compaction delay',
+      description: 'The longest time that a partition has been due.',
+      unit: 's',
+      width: 6,
+      queries: [{ expr: byPod(ofPods('walrus_compaction_delay_seconds')), legend: '{{pod}}' }],
+    }),
+    graph({
+      title: 'Compaction throughput',
+      description: 'Bytes that compaction processes.',
+      unit: 'Bps',
+      width: 6,
+      queries: [{ expr: byPod(rate(ofPods('walrus_compaction_bytes_total'))), legend: '{{pod}}' }],
+    }),
+    graph({
+      title: 'Oldest transaction',
+      description: 'The age of the oldest unfinished transaction. Consumers of committed records wait for it.',
+      unit: 's',
+      width: 6,
+      queries: [{ expr: `max(${ofCluster('walrus_transaction_oldest_seconds')})`, legend: 'age' }],
+    }),
+  ],
+};
+
 export const STORAGE: Dashboard = {
   uid: 'walrus-storage',
   title: 'Walrus / Storage and replication',
   description:
     'The metadata of a Walrus cluster, its segments and replicas, its disks, and the traffic between its nodes.',
   variables: [...clusterVariables('walrus_raft_term'), POD_VARIABLE],
-  rows: [metadata, segments, disks, roomAndMoves, memoryAndPeers],
+  rows: [metadata, segments, disks, roomAndMoves, compactionAndTransactions, memoryAndPeers],
 };

@@ -1,0 +1,103 @@
+/** Transactions and compacted topics through the CLI, and through the clients of each release. */
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { execFile } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { connect } from '../../client/index.ts';
+import type { Client } from '../../client/index.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { Cluster } from '../chaos/cluster.ts';
+import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
+import { walrus } from './walrus.ts';
+
+const LIMIT_MS = 120_000;
+jest.setTimeout(LIMIT_MS);
+
+let directory: string;
+let cluster: Cluster;
+let client: Client;
+
+/** @returns the output of a command that succeeds. */
+async function run(line: string): Promise<string> {
+  const { code, out, err } = await walrus(cluster.addresses.join(), line.split(' '));
+  expect(code === 0 ? '' : err).toBe('');
+  return out;
+}
+
+function fileWith(text: string): string {
+  const file = path.join(directory, 'input');
+  fs.writeFileSync(file, text);
+  return file;
+}
+
+beforeAll(async () => {
+  directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-transactions-'));
+  const command = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
+  cluster = await Cluster.start({ nodesCount: 1, directory, command, settings: [] });
+  client = await connect({ addresses: cluster.addresses });
+});
+afterAll(async () => {
+  client.abort();
+  await cluster.end();
+  fs.rmSync(directory, { recursive: true, force: true });
+});
+
+test('an open transaction is listed, holds consume back, and is aborted', async () => {
+  await run('topic create orders');
+  await client.transaction((tx) => tx.send('orders', { value: 'one' }));
+  const stuck = client.transaction(
+    async (tx) => {
+      await tx.send('orders', { value: 'open' });
+      await waitFor('the record is stored', LIMIT_MS, async () =>
+        (await run('consume orders --read-uncommitted')).includes('open'),
+      );
+      expect(await run('consume orders')).toBe('one\n');
+      expect(await run('transaction list')).toMatch(/^stuck +Ongoing +\d+s +1$/m);
+      expect(await run('transaction describe stuck')).toContain('orders/0');
+      expect(await run('transaction abort stuck')).toContain('Aborted');
+    },
+    { transactionalId: 'stuck' },
+  );
+  await expect(stuck).rejects.toMatchObject({ details: { outcome: 'aborted' } });
+  await client.transaction((tx) => tx.send('orders', { value: 'two' }));
+  expect(await run('consume orders --group g')).toBe('one\ntwo\n');
+  expect(await client.admin.listGroupOffsets('g')).toMatchObject([{ lag: 0 }]);
+});
+
+test('keys and tombstones are written, compacted and shown', async () => {
+  const configs = ['cleanup.policy=compact', 'min.cleanable.dirty.ratio=0', 'segment.entries=1'];
+  await run(`topic create prices --config ${configs.join(' --config ')}`);
+  expect(await run('topic describe prices')).toMatch(/cleanup\.policy +compact/);
+  const flags = '--key-separator = --null-marker NULL';
+  await run(`produce prices ${fileWith('a=1\nb=2\nc=3\nb=NULL\n')} ${flags}`);
+  const keyless = await walrus(cluster.addresses.join(), ['produce', 'prices', fileWith('x\n')]);
+  expect(keyless).toMatchObject({ err: expect.stringMatching(/compact.*key|key.*compact/) });
+  const read = (): Promise<string> => run(`consume prices --format key-value ${flags}`);
+  await waitFor('it is compacted', LIMIT_MS, async () => !(await read()).includes('b=2'));
+  expect(await read()).toBe('a=1\nc=3\nb=NULL\n');
+  await run('verify');
+});
+
+test('ACLs name transactional ids', async () => {
+  await run('acl allow ann --write --transactional-id app-* --literal-transactional-id a,b');
+  expect(await client.admin.listAcls()).toMatchObject([
+    { resource: 'transactionalId', pattern: 'literal', name: 'a,b' },
+    { resource: 'transactionalId', pattern: 'prefix', name: 'app-' },
+  ]);
+  await run('acl remove ann');
+});
+
+for (const [version, commit] of Object.entries(RELEASES)) {
+  const testOfHistory = isKnown(commit) ? test : test.skip;
+  testOfHistory(`a client of ${version} reads committed records, and refuses gaps`, async () => {
+    const [main = ''] = checkOut(commit, path.join(directory, version));
+    const consume = (topic: string): Promise<string> =>
+      new Promise((resolve) => {
+        const args = [main, 'consume', topic, '--addr', cluster.addresses.join()];
+        execFile(process.execPath, args, (_, out, err) => resolve(out + err));
+      });
+    expect(await consume('orders')).toBe('one\ntwo\n');
+    expect(await consume('prices')).toContain('needs a client of version 0.4.0');
+  });
+}
