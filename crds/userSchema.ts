@@ -27,7 +27,10 @@ const RULES_MAX = 64;
 
 const rule = object(
   {
-    resource: described('The resource type of the ACL.', oneOf(['Topic', 'Group', 'TransactionalId', 'Cluster'])),
+    resource: described(
+      'The resource type of the ACL.',
+      oneOf(['Topic', 'Group', 'TransactionalId', 'Cluster']),
+    ),
     name: Type.Optional(
       described(
         'The topic, group or transactional id: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster.',

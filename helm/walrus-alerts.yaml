@@ -162,6 +162,22 @@ groups:
         annotations:
           summary: A Walrus cluster approaches a limit of its metadata.
           description: "{{ $labels.namespace }}/{{ $labels.walrus_cluster }} uses {{ $value | humanizePercentage }} of the limit {{ $labels.limit }}. Run walrus doctor for the remedy."
+      - alert: WalrusTransactionOld
+        expr: max by (namespace, walrus_cluster) (walrus_transaction_oldest_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A transaction holds Walrus consumers back.
+          description: A transaction in {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has been unfinished for {{ $value | humanizeDuration }}. Consumers of committed records wait at its first record. Run walrus doctor to find it.
+      - alert: WalrusCompactionBehind
+        expr: walrus_compaction_delay_seconds > 3600
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Log compaction on a Walrus node is behind.
+          description: A partition has been due for compaction on {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) for {{ $value | humanizeDuration }}. Compacted topics grow, and take longer to load.
       - alert: WalrusCertificateExpires
         expr: walrus_tls_certificate_expires_in_seconds < 1209600 and walrus_tls_certificate_expires_in_seconds < 0.2 * walrus_tls_certificate_lifetime_seconds
         for: 5m

@@ -256,6 +256,7 @@ class NodeProcess implements RunningNode, AdminNode {
           parts: this.#node?.isOpen === true ? this.#node.parts : null,
           server: this.#server,
           transport: this.#transport,
+          nowMs: this.#clock.wallMs(),
         }),
       );
       this.#http = await startHttpServer({

@@ -45,8 +45,16 @@ const RESOURCE_FLAGS: Readonly<Record<string, FlagSpec>> = {
     value: 'TEXT',
     description: 'All group ids with this literal prefix.',
   },
-  'transactional-id': { kind: 'list', value: 'ID', description: 'A transactional id, a prefix or all ids.' },
-  'literal-transactional-id': { kind: 'text', value: 'ID', description: 'One literal transactional id, which may contain commas, spaces and asterisks.' },
+  'transactional-id': {
+    kind: 'list',
+    value: 'ID',
+    description: 'A transactional id, a prefix or all ids.',
+  },
+  'literal-transactional-id': {
+    kind: 'text',
+    value: 'ID',
+    description: 'One literal transactional id, which may contain commas, spaces and asterisks.',
+  },
   cluster: { kind: 'switch', description: 'The cluster itself.' },
 };
 
@@ -81,7 +89,9 @@ function adding(effect: AccessRule['effect'], notes: readonly string[]): Command
         throw new UsageError(`Specify an operation to ${effect}, such as --read or --write`);
       }
       if (resources.length === 0) {
-        throw new UsageError(`Specify the resource to ${effect}: --topic, --group, --transactional-id or --cluster`);
+        throw new UsageError(
+          `Specify the resource to ${effect}: --topic, --group, --transactional-id or --cluster`,
+        );
       }
       const rules = resources.flatMap((resource) =>
         operations.map((operation) => ({ principal, ...resource, operation, effect })),

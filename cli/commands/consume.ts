@@ -69,8 +69,15 @@ export const consume: CommandBody = {
       description:
         'Fails if the next records were deleted, instead of skipping to the log start offset.',
     },
-    'read-uncommitted': { kind: 'switch', description: 'Also reads the records of open and aborted transactions.' },
-    'null-marker': { kind: 'text', value: 'TEXT', description: 'Written for the value of a tombstone. Default: nothing; null in JSON.' },
+    'read-uncommitted': {
+      kind: 'switch',
+      description: 'Also reads the records of open and aborted transactions.',
+    },
+    'null-marker': {
+      kind: 'text',
+      value: 'TEXT',
+      description: 'Written for the value of a tombstone. Default: nothing; null in JSON.',
+    },
     partition: { kind: 'list', value: 'N[,N]', description: 'Reads only these partitions.' },
     format: {
       kind: 'text',

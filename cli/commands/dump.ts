@@ -29,7 +29,10 @@ export const dump: CommandBody = {
       choices: ['value', 'key-value', 'json', 'raw'],
       default: 'json',
     },
-    'read-uncommitted': { kind: 'switch', description: 'Also prints the records of aborted and undecided transactions.' },
+    'read-uncommitted': {
+      kind: 'switch',
+      description: 'Also prints the records of aborted and undecided transactions.',
+    },
   },
   hints: { TOPIC_NOT_FOUND: 'give no topic to export all of them' },
   notes: [
@@ -49,14 +52,18 @@ export const dump: CommandBody = {
         `${skipped.topic}/${skipped.partition}: skipped ${skipped.count} records of transactions whose outcome is not on this disk; --read-uncommitted prints them`,
       );
     const isUncommitted = isGiven(context, 'read-uncommitted');
-    await dumpDirectory(dataDirOf(context), { topics, onDamage, onUndecided, isUncommitted }, async (batch) => {
-      try {
-        await output.bytes(format(new ConsumedBatch(batch, READER), Infinity).bytes);
-      } catch (error) {
-        if (!isWalrusError(error)) throw error;
-        onDamage(`${batch.topic}/${batch.partition} at ${batch.firstOffset}: ${error.message}`);
-      }
-    });
+    await dumpDirectory(
+      dataDirOf(context),
+      { topics, onDamage, onUndecided, isUncommitted },
+      async (batch) => {
+        try {
+          await output.bytes(format(new ConsumedBatch(batch, READER), Infinity).bytes);
+        } catch (error) {
+          if (!isWalrusError(error)) throw error;
+          onDamage(`${batch.topic}/${batch.partition} at ${batch.firstOffset}: ${error.message}`);
+        }
+      },
+    );
     return exitCode;
   },
 };

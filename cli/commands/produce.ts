@@ -46,7 +46,11 @@ export const produce: CommandBody = {
       value: 'TEXT',
       description: 'Separates key and value. A record without it has no key.',
     },
-    'null-marker': { kind: 'text', value: 'TEXT', description: 'With `--key-separator`: a value equal to this is sent as a tombstone.' },
+    'null-marker': {
+      kind: 'text',
+      value: 'TEXT',
+      description: 'With `--key-separator`: a value equal to this is sent as a tombstone.',
+    },
     'keep-delimiter': {
       kind: 'switch',
       description: 'Keeps the delimiter in the records (see below).',

@@ -10,7 +10,9 @@ const HINTS = { TRANSACTIONAL_ID_NOT_FOUND: 'see `walrus transaction list --all`
 
 export const transactionList: CommandBody = {
   args: [],
-  flags: { all: { kind: 'switch', description: 'Also lists ids without an unfinished transaction.' } },
+  flags: {
+    all: { kind: 'switch', description: 'Also lists ids without an unfinished transaction.' },
+  },
   async run(context) {
     const { admin } = await context.client();
     const listed = await admin.listTransactions({ all: isGiven(context, 'all') });

@@ -68,7 +68,7 @@ test('an open transaction is listed, holds consume back, and is aborted', async 
 test('keys and tombstones are written, compacted and shown', async () => {
   const configs = ['cleanup.policy=compact', 'min.cleanable.dirty.ratio=0', 'segment.entries=1'];
   await run(`topic create prices --config ${configs.join(' --config ')}`);
-  expect(await run('topic describe prices')).toMatch(/cleanup\.policy +compact/);
+  expect(await run('topic describe prices --json')).toMatch(/cleanup\.policy[^}]*compact/);
   const flags = '--key-separator = --null-marker NULL';
   await run(`produce prices ${fileWith('a=1\nb=2\nc=3\nb=NULL\n')} ${flags}`);
   const keyless = await walrus(cluster.addresses.join(), ['produce', 'prices', fileWith('x\n')]);

@@ -307,12 +307,20 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
   },
   {
     alert: 'WalrusTransactionOld',
-    fires: { series: { [of(1, 'walrus_transaction_oldest_seconds')]: '0+60x30' }, at: '12m', labels: CLUSTER },
+    fires: {
+      series: { [of(1, 'walrus_transaction_oldest_seconds')]: '0+60x30' },
+      at: '12m',
+      labels: CLUSTER,
+    },
     silent: { series: { [of(1, 'walrus_transaction_oldest_seconds')]: '290x30' }, at: '20m' },
   },
   {
     alert: 'WalrusCompactionBehind',
-    fires: { series: { [of(2, 'walrus_compaction_delay_seconds')]: '3700+60x30' }, at: '20m', labels: POD },
+    fires: {
+      series: { [of(2, 'walrus_compaction_delay_seconds')]: '3700+60x30' },
+      at: '20m',
+      labels: POD,
+    },
     silent: { series: { [of(2, 'walrus_compaction_delay_seconds')]: '0+60x30' }, at: '20m' },
   },
   {

@@ -14,10 +14,17 @@ export interface SnapshotSources {
   readonly parts: NodeParts | null;
   readonly server: ClientServer | null;
   readonly transport: StreamPeerTransport;
+  /** In ms since 1970. */
+  readonly nowMs: number;
 }
 
 /** Reads them; null while the node is not up. */
-export function snapshotOf({ parts, server, transport }: SnapshotSources): MetricsSnapshot | null {
+export function snapshotOf({
+  parts,
+  server,
+  transport,
+  nowMs,
+}: SnapshotSources): MetricsSnapshot | null {
   if (parts === null) return null;
   const { raft, storage, segments, metadata, space } = parts;
   const status = raft.status();
@@ -45,12 +52,12 @@ export function snapshotOf({ parts, server, transport }: SnapshotSources): Metri
     connections: { ...counts, peer: transport.connectionCount(), http: 0 },
     peerQueueBytes: transport.queuedBytes(),
     inFlightBytes: server?.inFlightBytes ?? 0,
-    cluster: metadata.isLeader ? clusterCounts(parts) : null,
+    cluster: metadata.isLeader ? clusterCounts(parts, nowMs) : null,
     groups: server?.groupLag.report ?? null,
   };
 }
 
-function clusterCounts(parts: NodeParts): ClusterCounts {
+function clusterCounts(parts: NodeParts, nowMs: number): ClusterCounts {
   const view = clusterView(parts, 'Heartbeats');
   const { nodes, segments, limits = {}, failureDomains } = clusterStatusOf(view);
   const { nodes: described, movingCopies } = describeNodes(view, parts.controller);
@@ -68,16 +75,15 @@ function clusterCounts(parts: NodeParts): ClusterCounts {
       Object.entries(limits).map(([name, { used, max }]) => [name, used / max]),
     ),
     domains: failureDomains === undefined ? null : domainCounts(failureDomains),
-    oldestTransactionMs: oldestTransactionMs(parts),
+    oldestTransactionMs: oldestTransactionMs(parts, nowMs),
     movingCopies,
     leavingCopies: leaving.reduce((sum, { copies }) => sum + copies, 0),
     leavingBytes: leaving.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0),
   };
 }
 
-function oldestTransactionMs({ metadata, clock }: NodeParts): number {
+function oldestTransactionMs({ metadata }: NodeParts, nowMs: number): number {
   const { unfinished, byId } = metadata.metadata.transactions;
-  const nowMs = clock.wallMs();
   return [...unfinished]
     .flatMap((id) => transactionsOf(byId.get(id)))
     .reduce((ageMs, { startedAtMs }) => Math.max(ageMs, nowMs - startedAtMs), 0);

@@ -4,7 +4,13 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
 import { isOfTransaction } from '../../protocol/marker.ts';
-import { baseOffsetOf, isControl, nextOffsetOf, recordsCountOf, splitBatches } from '../../protocol/recordBatch.ts';
+import {
+  baseOffsetOf,
+  isControl,
+  nextOffsetOf,
+  recordsCountOf,
+  splitBatches,
+} from '../../protocol/recordBatch.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import type { Replica, StorageEngine } from '../storage/types.ts';
 import { outcomesOf } from './dumpOutcomes.ts';
@@ -76,20 +82,23 @@ export function* dumpBatches(
 function* dumpPartition(sources: readonly Source[], options: DumpOptions): Generator<DumpedBatch> {
   let outcomeOf: ReturnType<typeof outcomesOf> | undefined;
   let count = 0;
+  const isShown = (bytes: Uint8Array): boolean => {
+    if (isControl(bytes)) return false;
+    if (!isOfTransaction(bytes) || options.isUncommitted === true) return true;
+    outcomeOf ??= outcomesOf(batchesOf(sources));
+    const outcome = outcomeOf(bytes);
+    if (outcome === 'unknown') count += recordsCountOf(bytes);
+    return outcome === 'committed';
+  };
   for (const source of sources) {
     const { topic, partition, replica } = source;
     for (const bytes of batchesOf([source])) {
-      if (isControl(bytes)) continue;
-      if (isOfTransaction(bytes) && options.isUncommitted !== true) {
-        outcomeOf ??= outcomesOf(batchesOf(sources));
-        const outcome = outcomeOf(bytes);
-        if (outcome === 'unknown') count += recordsCountOf(bytes);
-        if (outcome !== 'committed') continue;
-      }
+      if (!isShown(bytes)) continue;
       const firstOffset = offset(Math.max(source.from, baseOffsetOf(bytes)));
       yield { topic, partition, bytes, firstOffset, nextOffset: nextOffsetOf(bytes) };
     }
-    if (replica.damage !== null) options.onDamage(`${topic}/${partition}: ${replica.damage.message}`);
+    if (replica.damage !== null)
+      options.onDamage(`${topic}/${partition}: ${replica.damage.message}`);
     if (source === sources.at(-1) && count > 0) options.onUndecided?.({ topic, partition, count });
   }
 }

@@ -30,7 +30,8 @@ export function outcomesOf(batches: Iterable<Uint8Array>): (batch: Uint8Array) =
   }
   const current = new Map<number, Outcome>();
   return (batch) => {
-    const outcome = outcomes.get(baseOffsetOf(batch)) ?? current.get(producerIdOf(batch)) ?? 'unknown';
+    const outcome =
+      outcomes.get(baseOffsetOf(batch)) ?? current.get(producerIdOf(batch)) ?? 'unknown';
     current.set(producerIdOf(batch), outcome);
     return outcome;
   };

@@ -5,6 +5,7 @@ import { ManualClock } from '../../base/testing/manualClock.ts';
 import type { Client } from '../../client/client.ts';
 import { ConfiguredCluster } from '../frontends/testing/configuredCluster.ts';
 import { recordsIn } from '../segments/compaction/testing/keyedBatches.ts';
+import { batchSpots, rotBody } from '../sim/copyRot.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { openStorage } from '../storage/engine.ts';
@@ -80,6 +81,21 @@ test('an open transaction does not hold up a decommission, and the moved replica
       }
     }
   }
+});
+
+test('a damaged replica is repaired', async () => {
+  const machine = cluster.machines[0]!;
+  const { diskId } = machine.parts!.self;
+  for (const topic of topics) {
+    const [partition] = (await world.wait(client.admin.describeTopic(topic))).partitions;
+    const { segmentId, baseOffset } = partition!.segments[0]!;
+    const verify = () => world.wait(client.admin.verifySegment(segmentId, diskId, baseOffset));
+    rotBody(machine, batchSpots(machine, segmentId)[0]!);
+    expect(await verify()).toMatchObject({ state: 'DAMAGED' });
+    await world.run(20_000);
+    expect(await verify()).toMatchObject({ state: 'SOUND' });
+  }
+  expect(await readAll()).toEqual(COMMITTED);
 });
 
 test('a dump has only committed records, unless it is asked for all', () => {

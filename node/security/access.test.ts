@@ -86,7 +86,7 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   AwaitTopic: { topic: 'orders', metadataEpoch: 0, maxWaitMs: 0 },
 };
 const CALLS = Object.entries(SAMPLES).map(([name, request]) => ({ name, request }) as AnyRequest);
-const OPEN = ['Handshake', 'Authenticate', 'InitProducer', 'ListGroups'];
+const OPEN = ['Handshake', 'Authenticate', 'InitProducer', 'ListGroups', 'ListTransactions'];
 
 const KAFKA_REFUSALS: readonly unknown[] = [
   KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED,
@@ -300,7 +300,17 @@ test('with access control in mode log, everything is served, and refusals are lo
   const refused = stage.audit.filter(({ event }) => event === 'refusal');
   expect(new Set(refused.map(({ outcome }) => outcome))).toEqual(new Set(['only logged']));
   const names = CALLS.map(({ name }) => name).filter((name) => !OPEN.includes(name));
-  expect(refused.map(({ what }) => what)).toEqual([...names, 'PUT']);
+  // Operations that Kafka's protocol shares have one name in the log.
+  const shared: Record<string, string> = {
+    InitTransactions: 'InitProducer',
+    ProduceInTransaction: 'Produce',
+    CommitTransaction: 'EndTxn',
+    DescribeTransaction: 'DescribeTransactions',
+  };
+  expect(refused.map(({ what }) => what)).toEqual([
+    ...names.map((name) => shared[name] ?? name),
+    'PUT',
+  ]);
 });
 
 test('with access control off, everything is served, and a password still signs in', async () => {

@@ -11,7 +11,7 @@ import type { Reservation } from '../log/read/responseBudget.ts';
 import type { PartitionName } from '../log/router.ts';
 import type { ProducerEntry } from '../replication/producerEntry.ts';
 import { onTopic, onTopics } from '../security/guard.ts';
-import type { Principal } from '../security/principal.ts';
+import type { Principal, RequestName } from '../security/principal.ts';
 import { PartitionOffsets } from './partitionOffsets.ts';
 import { Service } from './service.ts';
 
@@ -82,8 +82,12 @@ export class FetchService extends Service {
     }
   }
 
-  offsets(principal: Principal, name: PartitionName): PartitionOffsets {
-    this.guard.authorize(principal, 'ListOffsets', [onTopic('Describe', name.topic)]);
+  offsets(
+    principal: Principal,
+    name: PartitionName,
+    request: RequestName = 'ListOffsets',
+  ): PartitionOffsets {
+    this.guard.authorize(principal, request, [onTopic('Describe', name.topic)]);
     return new PartitionOffsets(this.backend, name);
   }
 

@@ -113,7 +113,7 @@ spec:
                   items:
                     x-kubernetes-validations:
                       - rule: has(self.name) == (self.resource != 'Cluster')
-                        message: name is required for Topic and Group, and not allowed for Cluster
+                        message: name is required for Topic, Group and TransactionalId, and not allowed for Cluster
                       - rule: self.resource == 'Cluster' || !self.operations.exists(each, each == 'Operate')
                         message: Operate applies only to the Cluster resource
                       - rule: self.resource != 'Topic' || !has(self.name) || self.name.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
@@ -128,13 +128,14 @@ spec:
                         enum:
                           - Topic
                           - Group
+                          - TransactionalId
                           - Cluster
                         description: The resource type of the ACL.
                       name:
                         type: string
                         minLength: 1
                         maxLength: 249
-                        description: "The topic or group: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster."
+                        description: "The topic, group or transactional id: a literal (orders), a prefix (orders-*) or *. Omit it for Cluster."
                       operations:
                         type: array
                         maxItems: 11

@@ -51,7 +51,7 @@ const HANDLERS: Handlers = {
   ListOffsets: (request, { services, principal }) =>
     services.fetch.offsets(principal, request).at(request.at),
   StableOffset: (request, { services, principal }) =>
-    services.fetch.offsets(principal, request).settled(),
+    services.fetch.offsets(principal, request, 'StableOffset').settled(),
 
   InitTransactions: (request, { services, principal }) =>
     services.transactions.init(principal, request, request.producer),

@@ -63,7 +63,12 @@ function limitOf(value: string | number): LimitValue {
   return typeof value === 'number' ? value : (readQuantity(value, ALL_BYTE_UNITS) ?? UNLIMITED);
 }
 
-const RESOURCES = { Topic: 'topic', Group: 'group', TransactionalId: 'transactionalId', Cluster: 'cluster' } as const;
+const RESOURCES = {
+  Topic: 'topic',
+  Group: 'group',
+  TransactionalId: 'transactionalId',
+  Cluster: 'cluster',
+} as const;
 
 /** Expands the spec to one ACL per operation. */
 function wantedRules(user: WalrusUser): readonly AccessRule[] {

@@ -335,7 +335,8 @@ const compactionAndTransactions: Row = {
     }),
     graph({
       title: 'Oldest transaction',
-      description: 'The age of the oldest unfinished transaction. Consumers of committed records wait for it.',
+      description:
+        'The age of the oldest unfinished transaction. Consumers of committed records wait for it.',
       unit: 's',
       width: 6,
       queries: [{ expr: `max(${ofCluster('walrus_transaction_oldest_seconds')})`, legend: 'age' }],
