@@ -152,6 +152,12 @@ const config = object(
         Type.Boolean(),
       ),
     ),
+    defaultPartitions: Type.Optional(
+      described(
+        "The partitions of a topic that a Kafka client creates without a count, as Kafka's num.partitions. Default: 1.",
+        Type.Integer({ minimum: 1, maximum: 1000 }),
+      ),
+    ),
     directWrites: Type.Optional(
       described('Whether a node may bypass a slow page cache for large appends.', Type.Boolean()),
     ),

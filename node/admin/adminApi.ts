@@ -14,6 +14,7 @@ import type {
   NodeListeners,
   NodePhase,
   NodeStatus,
+  NodeZone,
   UpgradeStatus,
   UserResult,
   Verdict,
@@ -38,6 +39,7 @@ import type { GroupLag } from '../coordinators/lag/groupLag.ts';
 import { AccessAdmin } from '../services/admin/accessAdmin.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
+import type { CommandOf } from '../state/commands.ts';
 import { clusterStatusOf } from './clusterStatus.ts';
 import { recoveryStatusOf, requestRecovery } from './forcedRecovery.ts';
 import { groupNameOf, groupStatusOf } from './groupStatus.ts';
@@ -52,6 +54,7 @@ import {
   recoveryRequestOf,
   userOf,
   votersRequestOf,
+  zoneOf,
 } from './requests.ts';
 
 /** How long the metadata leader may take: a barrier, and an answer from memory. */
@@ -257,8 +260,20 @@ export class AdminApi {
   async setListeners(node: string, body: unknown): Promise<NodeListeners> {
     const addresses = listenerAddressesOf(body);
     const command = { type: 'SetListenerAddresses', nodeId: nodeIdOf(node), addresses } as const;
+    await this.#proposeForNode(command);
+    return body as NodeListeners;
+  }
+
+  /** Gives a zone to a node that has none of its own. @throws {WalrusError} As `setListeners`. */
+  async setZone(node: string, body: unknown): Promise<NodeZone> {
+    const id = nodeIdOf(node);
+    await this.#proposeForNode({ type: 'SetZone', nodeId: id, zone: zoneOf(body) });
+    return { zone: this.#opened().metadata.metadata.nodes.get(id)?.zone ?? '' };
+  }
+
+  async #proposeForNode(command: CommandOf<'SetListenerAddresses' | 'SetZone'>): Promise<void> {
     const result = await this.#opened().metadata.propose(command);
-    if (result.ok) return body as NodeListeners;
+    if (result.ok) return;
     if (result.code === 'NODE_NOT_FOUND') throw refusal('UnknownNode', result.message);
     throw new WalrusError(result.code, result.message);
   }

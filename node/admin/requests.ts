@@ -132,3 +132,11 @@ export function votersRequestOf(body: unknown): VotersRequest {
     throw malformed(`"metadataVoters" is missing or invalid: send ${wanted}`);
   return { metadataVoters: count, epoch };
 }
+
+/** @throws {WalrusError} MALFORMED */
+export function zoneOf(body: unknown): string {
+  const wanted = '{"zone": "NAME"}';
+  const { zone } = fieldsOf(body, wanted);
+  if (typeof zone !== 'string') throw malformed(`"zone" is missing or invalid: send ${wanted}`);
+  return zone;
+}

@@ -89,6 +89,10 @@ function addNodeRoutes(router: Router, api: AdminApi): void {
     answer(({ params }) => api.decommission(String(params['node']), false)),
   );
   router.put(
+    '/nodes/:node/zone',
+    answer(({ params, body }) => api.setZone(String(params['node']), body)),
+  );
+  router.put(
     '/nodes/:node/listeners',
     answer(({ params, body }) => api.setListeners(String(params['node']), body)),
   );

@@ -15,5 +15,6 @@ export function limitsOf(settings: NodeSettings): ServerLimits {
     requestTimeoutMs: settings.requestTimeout,
     groupRetentionMs: settings.groupRetention,
     autoCreateTopics: settings.autoCreateTopics,
+    defaultPartitions: settings.defaultPartitions,
   };
 }

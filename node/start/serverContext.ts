@@ -22,6 +22,8 @@ export interface ServerLimits {
   readonly groupRetentionMs?: number;
   /** Whether Kafka clients may create topics by requesting their metadata. Default: false. */
   readonly autoCreateTopics?: boolean;
+  /** Of a Kafka client's topic that names no count. Default: 1. */
+  readonly defaultPartitions?: number;
 }
 
 export interface ServerOptions {

@@ -39,6 +39,7 @@ import { setHost } from './handlers/setHost.ts';
 import { setLeaving } from './handlers/setLeaving.ts';
 import { setListenerAddresses } from './handlers/setListenerAddresses.ts';
 import { setReplication } from './handlers/setReplication.ts';
+import { setZone } from './handlers/setZone.ts';
 import { storeMembers } from './handlers/storeMembers.ts';
 import { transact } from './handlers/transact.ts';
 import { levelOf } from './featureLevel.ts';
@@ -162,6 +163,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return noteCompaction(state, command);
     case 'SetReplication':
       return setReplication(state, command);
+    case 'SetZone':
+      return setZone(state, command);
     case 'SetCapacity':
       state.setCapacity(command.heapBytes);
       return done();

@@ -318,6 +318,7 @@ export type Command =
       /** It only raises the factor, and only of a topic that follows the default. */
       readonly isAutomatic: boolean;
     }
+  | { readonly type: 'SetZone'; readonly nodeId: NodeId; readonly zone: string }
   /** The smallest heap among the nodes, which the limits of the metadata follow. */
   | { readonly type: 'SetCapacity'; readonly heapBytes: number }
   | {

@@ -136,6 +136,8 @@ export class MutableMetadata implements IndexedMetadata {
   listenerAddresses = new Map<NodeId, readonly ListenerAddress[]>();
   hosts = new Map<NodeId, string>();
   awaitedNodes = new Set<NodeId>();
+  /** The nodes whose zone comes from SetZone. */
+  assignedZones = new Set<NodeId>();
   disks = new Map<string, DiskRecord>();
   topics = new Map<string, MutableTopic>();
   segments = new Map<SegmentId, SegmentRecord>();
@@ -230,6 +232,7 @@ export class MutableMetadata implements IndexedMetadata {
     this.nodes.delete(id);
     this.hosts.delete(id);
     this.awaitedNodes.delete(id);
+    this.assignedZones.delete(id);
     this.leavingNodes.delete(id);
     this.listenerAddresses.delete(id);
     for (const [group, { nodeId }] of this.coordinators) {

@@ -43,6 +43,7 @@ export const FIELDS: readonly string[] = [
   'spec.config.maxPeerQueueBytes',
   'spec.config.maxFetchBytes',
   'spec.config.autoCreateTopics',
+  'spec.config.defaultPartitions',
   'spec.config.directWrites',
   'spec.config.scrubInterval',
   'spec.config.scrubBytesPerSecond',

@@ -12,11 +12,13 @@ export type TlsModes = Readonly<Record<TlsPort, TlsMode>>;
 export interface PodTls extends TlsModes {
   /** The Secret with its certificate; '' without TLS. */
   readonly secretName: string;
+  /** While the Secret is exchanged: the one with the CAs of both, which the pod trusts instead. */
+  readonly bundleName?: string;
 }
 
 /** What new pods get. */
 export interface TlsStage extends PodTls {
-  /** Whether every pod answers HTTPS, with a certificate of that Secret. */
+  /** Whether every pod answers HTTPS, with a certificate of that Secret or of the bundle. */
   readonly isHttps: boolean;
 }
 
@@ -39,7 +41,7 @@ export function wantedTls({ metadata, spec }: WalrusCluster): PodTls {
   return { clients, nodes, http, secretName };
 }
 
-/** Another issuer has another Secret: the operator exchanges it while TLS is optional. */
+/** Another issuer has another Secret: the operator exchanges it while pods trust both CAs. */
 function ofIssuer(issuer: TlsSpec['issuerRef']): string {
   if (issuer === undefined) return '';
   const kind = issuer.kind === 'Issuer' ? '' : `-${issuer.kind.toLowerCase()}`;

@@ -335,6 +335,13 @@ export class Applier {
   }
 
   /** @throws {AdminRefusal}, {Deposed} */
+  async tellZone(observed: Observed, ordinal: number, zone: string): Promise<void> {
+    assertHeld(this.#options.term);
+    await this.#options.admin.setZone(leaderOf(observed), ordinal, zone);
+    this.#log(observed.cluster, "the cluster is told the zone of a node's host", { ordinal, zone });
+  }
+
+  /** @throws {AdminRefusal}, {Deposed} */
   async tellListeners(observed: Observed, { ordinal, addresses }: ListenerOrder): Promise<void> {
     assertHeld(this.#options.term);
     await this.#options.admin.setListeners(leaderOf(observed), ordinal, addresses);

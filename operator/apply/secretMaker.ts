@@ -6,6 +6,7 @@ import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
 import { child, retained } from '../desired/object.ts';
 import { PASSWORD_KEY, TOKEN_KEY } from '../desired/security.ts';
+import { bundleOf } from '../observe/security.ts';
 import type { SecretOrder } from '../plan/security/certificates.ts';
 import { makeAuthority, makeNodeCertificate } from './certificates.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
@@ -46,6 +47,14 @@ export class SecretMaker {
       case 'Retention': {
         const present = await this.#secrets.read(cluster, authority);
         if (present !== null) await this.#writeAuthority(cluster, present.texts);
+        break;
+      }
+      case 'Bundle': {
+        const found = await Promise.all(
+          [...new Set(order.secretNames)].map((name) => this.#read(cluster, name)),
+        );
+        const texts = { 'ca.crt': bundleOf(found.map((each) => each['ca.crt'] ?? '')) };
+        await this.#secrets.writeOwn(cluster, { name: namesOf(cluster).bundle }, texts);
         break;
       }
       case 'Trust': {

@@ -33,6 +33,7 @@ import { clientAddresses } from '../observe/views.ts';
 import type { RiskyAction } from '../plan/types.ts';
 import { DEFINITION_MISSING, DefinitionCheck } from './definition.ts';
 import { Reconciler } from './reconciler.ts';
+import { ZoneKeeper } from './zoneKeeper.ts';
 import { SecurityKeeper } from './securityKeeper.ts';
 import type { MakeVerifiers } from './securityKeeper.ts';
 import type { DeclaredOptions } from './declaredObjects.ts';
@@ -273,6 +274,7 @@ export class Operator {
     const security = new SecurityKeeper({ ...this.#options, applier });
     return new Reconciler({
       security,
+      zones: new ZoneKeeper({ ...this.#options, applier }),
       ...{ clock, random, logger, defaults, onAction, resyncMs, lease: this.lease },
       onChangedAnswer: (change) =>
         logger.log(

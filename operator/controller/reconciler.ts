@@ -39,6 +39,7 @@ import { Departures } from './departures.ts';
 import { keepListeners } from './listenerKeeper.ts';
 import { OptionalWrites } from './optionalWrites.ts';
 import type { SecurityKeeper } from './securityKeeper.ts';
+import type { ZoneKeeper } from './zoneKeeper.ts';
 
 const CLUSTER_ID_BYTES = 16;
 /** The shortest pause between two passes, as a share of the longest one. */
@@ -85,6 +86,7 @@ export interface ReconcilerOptions {
   readonly applier: Applier;
   readonly events: EventRecorder;
   readonly security: SecurityKeeper;
+  readonly zones: ZoneKeeper;
   readonly logger: Logger;
   /** Called for each risky action that was taken, for the metrics. */
   readonly onAction: (action: RiskyAction) => void;
@@ -200,6 +202,7 @@ export class Reconciler {
     if (failure !== undefined) throw failure.error;
     const isToldOutside = await keepListeners(this.#options, observed);
     const isRefused = await this.#act(observed, next);
+    if (next.risky === null) await this.#options.zones.keep(observed);
     // Clusters whose passes began at the same moment, for example after a change of the leader,
     // must not stay in step for ever.
     const idleMs = between(random, Math.ceil(resyncMs * RESYNC_SHARE_MIN), resyncMs);

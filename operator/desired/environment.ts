@@ -1,5 +1,5 @@
 /** A node's settings, as the environment of its container (docs/configuration.md). */
-import type { TlsModes } from '../api/security.ts';
+import type { PodTls } from '../api/security.ts';
 import { CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { CLIENT_PORT, FIRST_ORDINAL, HTTP_PORT, PEER_PORT, nodeHost, podName } from './names.ts';
@@ -43,7 +43,7 @@ function joinAddresses(cluster: WalrusCluster): string {
  */
 export function environmentOf(
   cluster: WalrusCluster,
-  tls: TlsModes = firstStage(cluster),
+  tls: PodTls = firstStage(cluster),
 ): readonly Variable[] {
   const { spec, metadata } = cluster;
   const host = nodeHost(cluster, '$(POD_NAME)');

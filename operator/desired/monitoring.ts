@@ -49,9 +49,12 @@ function metadataOf({ spec }: WalrusCluster, name: string): Parameters<typeof ch
 }
 
 /** All nodes show a certificate with the name of the Service for clients. */
-function schemeOf(cluster: WalrusCluster, { isHttps, secretName }: TlsStage): object {
+function schemeOf(
+  cluster: WalrusCluster,
+  { isHttps, secretName, bundleName = secretName }: TlsStage,
+): object {
   if (!isHttps) return {};
-  const ca = { secret: { name: secretName, key: 'ca.crt' } };
+  const ca = { secret: { name: bundleName, key: 'ca.crt' } };
   return { scheme: 'https', tlsConfig: { ca, serverName: serverNameOf(cluster) } };
 }
 

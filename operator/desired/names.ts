@@ -26,6 +26,8 @@ export interface Names {
   readonly prometheusRule: string;
   /** The Secret with the authority that signs the certificates of the nodes. */
   readonly authority: string;
+  /** The Secret with both authorities while the issuer changes. */
+  readonly bundle: string;
   /** The Secret with what the operator, and commands in a pod, show to the nodes. */
   readonly access: string;
   /** The Secret with the names of the users that are deleted with their WalrusUsers. */
@@ -44,6 +46,7 @@ export function namesOf({ metadata: { name } }: WalrusCluster): Names {
     podMonitor: name,
     prometheusRule: name,
     authority: `${name}-ca`,
+    bundle: `${name}-ca-bundle`,
     access: `${name}-access`,
     users: `${name}-users`,
   };

@@ -10,7 +10,9 @@ import { namesOf } from './names.ts';
 
 const TLS_DIR = '/etc/walrus/tls';
 const ACCESS_DIR = '/etc/walrus/access';
+const BUNDLE_DIR = '/etc/walrus/bundle';
 const TLS = 'tls';
+const BUNDLE = 'bundle';
 const ACCESS = 'access';
 /** Only the user and the group of the node may read the files. */
 const FILE_MODE = 0o440;
@@ -50,11 +52,11 @@ export function certificateNames(cluster: WalrusCluster): readonly string[] {
   return [...own, ...listenerNames(cluster), ...(cluster.spec.security?.tls?.dnsNames ?? [])];
 }
 
-export function securityVariables(cluster: WalrusCluster, tls: TlsModes): Variables {
+export function securityVariables(cluster: WalrusCluster, tls: PodTls): Variables {
   return { ...tlsVariables(cluster, tls), ...accessVariables(cluster) };
 }
 
-function tlsVariables(cluster: WalrusCluster, tls: TlsModes): Variables {
+function tlsVariables(cluster: WalrusCluster, tls: PodTls): Variables {
   if (!hasTls(tls)) return {};
   return {
     [VARIABLES.clients]: MODES[tls.clients],
@@ -62,7 +64,7 @@ function tlsVariables(cluster: WalrusCluster, tls: TlsModes): Variables {
     [VARIABLES.http]: MODES[tls.http],
     WALRUS_TLS_CERT_FILE: `${TLS_DIR}/tls.crt`,
     WALRUS_TLS_KEY_FILE: `${TLS_DIR}/tls.key`,
-    WALRUS_TLS_CA_FILE: `${TLS_DIR}/ca.crt`,
+    WALRUS_TLS_CA_FILE: `${tls.bundleName === undefined ? TLS_DIR : BUNDLE_DIR}/ca.crt`,
     ...(tls.clients === 'Disabled' ? {} : { WALRUS_TLS: 'true' }),
     WALRUS_TLS_SERVER_NAME: serverNameOf(cluster),
   };
@@ -91,9 +93,13 @@ interface Mounted {
 }
 
 /** The kubelet renews the files when the Secrets change, and nodes read them again. */
-export function securityVolumes(cluster: WalrusCluster, { secretName }: PodTls): Mounted {
+export function securityVolumes(
+  cluster: WalrusCluster,
+  { secretName, bundleName }: PodTls,
+): Mounted {
   const parts = [
     ...(secretName === '' ? [] : [mounted(TLS, secretName, TLS_DIR)]),
+    ...(bundleName === undefined ? [] : [mounted(BUNDLE, bundleName, BUNDLE_DIR)]),
     ...(hasAccessControl(cluster) ? [mounted(ACCESS, namesOf(cluster).access, ACCESS_DIR)] : []),
   ];
   return {
@@ -131,12 +137,15 @@ export function tlsOfPod(spec: object): PodTls {
     const value = env.find(({ name }) => name === variable)?.value;
     return value === 'required' ? 'Required' : value === 'optional' ? 'Optional' : 'Disabled';
   };
-  const secretName = volumes.find(({ name }) => name === TLS)?.secret?.secretName;
+  const [secretName, bundleName] = [TLS, BUNDLE].map(
+    (wanted) => volumes.find(({ name }) => name === wanted)?.secret?.secretName,
+  );
   if (secretName === undefined) return NO_TLS;
   return {
     clients: modeOf(VARIABLES.clients),
     nodes: modeOf(VARIABLES.nodes),
     http: modeOf(VARIABLES.http),
     secretName,
+    ...(bundleName !== undefined && { bundleName }),
   };
 }

@@ -58,6 +58,8 @@ export interface AdminClient {
   recover(host: string, request: RecoveryRequest): Promise<void>;
   /** @throws {AdminRefusal} */
   setVoters(host: string, request: VotersRequest): Promise<void>;
+  /** @throws {AdminRefusal} */
+  setZone(host: string, nodeId: number, zone: string): Promise<void>;
   /**
    * Creates a user, or gives it another password.
    * @param verifiers - What checks the password.
@@ -146,6 +148,10 @@ export class HttpAdminClient implements AdminClient {
 
   async setVoters(host: string, request: VotersRequest): Promise<void> {
     await this.#send(host, { method: 'POST', path: 'voters', body: request });
+  }
+
+  async setZone(host: string, nodeId: number, zone: string): Promise<void> {
+    await this.#send(host, { method: 'PUT', path: `nodes/${nodeId}/zone`, body: { zone } });
   }
 
   async putUser(host: string, name: string, verifiers: unknown): Promise<void> {

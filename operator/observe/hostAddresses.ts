@@ -42,11 +42,18 @@ export async function hostAddresses(
 }
 
 /** By a list, because the operator lists hosts anyway, and needs no further permission for it. */
-async function addressOf(api: Pick<KubeApi, 'request'>, name: string): Promise<string | undefined> {
+export async function readHost(
+  api: Pick<KubeApi, 'request'>,
+  name: string,
+): Promise<Stored | undefined> {
   const path = collectionPath(kindOf('Node'), null);
   const query = { fieldSelector: `metadata.name=${name}`, limit: '1' };
   const { items } = await api.request({ method: 'GET', path, query });
-  const host = (items as readonly Stored[]).find(({ metadata }) => metadata.name === name);
+  return (items as readonly Stored[]).find(({ metadata }) => metadata.name === name);
+}
+
+async function addressOf(api: Pick<KubeApi, 'request'>, name: string): Promise<string | undefined> {
+  const host = await readHost(api, name);
   const { addresses = [] } = (host?.['status'] ?? {}) as HostStatus;
   const byType = TYPES.flatMap((type) => addresses.filter((each) => each.type === type));
   return byType[0]?.address;

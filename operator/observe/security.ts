@@ -81,13 +81,9 @@ export async function readSecrets(
   present: readonly PodTls[],
 ): Promise<Secrets> {
   const wanted = wantedTls(cluster).secretName;
-  const isOwn = certificateSource(cluster) === 'operator';
-  const { access, authority } = namesOf(cluster);
+  const { access, authority, bundle } = namesOf(cluster);
   const ofTls = [wanted, ...present.map(({ secretName }) => secretName)];
-  const own = [
-    ...(wanted !== '' && isOwn ? [authority, wanted] : []),
-    ...(hasAccessControl(cluster) ? [access] : []),
-  ];
+  const own = ownSecrets(cluster, present);
   const names = new Set([...ofTls, ...own].filter((name) => name !== ''));
   const found = new Map<string, SecretTexts>();
   try {
@@ -101,9 +97,8 @@ export async function readSecrets(
     return { keys: NO_KEYS, security: { ...NO_SECURITY, problem } };
   }
   const textOf = (name: string, key: string): string => found.get(name)?.texts[key] ?? '';
-  const authorities = new Set(ofTls.map((name) => textOf(name, 'ca.crt')));
   const keys = {
-    ca: [...authorities].join('\n').trim(),
+    ca: bundleOf(ofTls.map((name) => textOf(name, 'ca.crt'))),
     ...{ token: textOf(access, TOKEN_KEY), password: textOf(access, PASSWORD_KEY) },
   };
   const signer = own.includes(authority) ? textOf(authority, 'tls.crt') : '';
@@ -113,9 +108,27 @@ export async function readSecrets(
     certificate: certificate === undefined ? null : certificateView(wanted, certificate.texts, use),
     authority: authorityView(signer),
     isAuthorityRetained: found.get(authority)?.ownerUid === '',
+    isBundleDue: own.includes(bundle) && textOf(bundle, 'ca.crt') !== keys.ca,
     hasAccess: keys.token !== '' && keys.password !== '',
     foreign: own.filter((name) => found.get(name)?.isOwn === false),
     problem: null,
   };
   return { keys, security };
+}
+
+/** The Secrets that the operator must make. */
+function ownSecrets(cluster: WalrusCluster, present: readonly PodTls[]): string[] {
+  const wanted = wantedTls(cluster).secretName;
+  const { access, authority, bundle } = namesOf(cluster);
+  const isExchanged = present.some(({ secretName }) => secretName !== '' && secretName !== wanted);
+  const ofTls = [
+    ...(isExchanged ? [bundle] : []),
+    ...(certificateSource(cluster) === 'operator' ? [authority, wanted] : []),
+  ];
+  return [...(wanted === '' ? [] : ofTls), ...(hasAccessControl(cluster) ? [access] : [])];
+}
+
+/** Joins the CAs of several Secrets, in the same way whatever their order. */
+export function bundleOf(authorities: readonly string[]): string {
+  return [...new Set(authorities)].sort().join('\n').trim();
 }

@@ -206,6 +206,8 @@ export interface SecurityView {
   readonly authority: Pick<CertificateView, 'fromMs' | 'untilMs'> | null;
   /** Whether the Secret of that CA has no owner, so that it outlives the WalrusCluster. */
   readonly isAuthorityRetained: boolean;
+  /** Whether pods have another certificate than the spec's, and the bundle lacks a CA of either. */
+  readonly isBundleDue: boolean;
   /** Whether the operator has a token and a password for the cluster. */
   readonly hasAccess: boolean;
   /** Secrets with names that the operator needs, and that are not its own. */
@@ -243,6 +245,7 @@ export interface Observed {
 export const NO_SECURITY: SecurityView = {
   ...{ certificate: null, authority: null, hasAccess: false, foreign: [], problem: null },
   isAuthorityRetained: false,
+  isBundleDue: false,
 };
 
 /**

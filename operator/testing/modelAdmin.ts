@@ -103,6 +103,13 @@ export class ModelAdmin implements AdminClient {
     });
   }
 
+  async setZone(host: string, nodeId: number, zone: string): Promise<void> {
+    await this.#act('zone', host, ({ nodes }) => {
+      nodes.zones.set(nodeId, zone);
+      return null;
+    });
+  }
+
   async setListeners(
     host: string,
     nodeId: number,

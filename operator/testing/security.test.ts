@@ -6,7 +6,7 @@ import { TLS_PORTS, wantedTls } from '../api/security.ts';
 import type { PodTls, TlsMode } from '../api/security.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
 import { certificates } from '../desired/certificate.ts';
-import { tlsOfPod } from '../desired/security.ts';
+import { certificateNames, tlsOfPod } from '../desired/security.ts';
 import { NAMESPACE, World } from './world.ts';
 import type { OperatorProcess } from './world.ts';
 
@@ -41,6 +41,7 @@ function withoutRoot(): Readonly<Record<string, string>> {
 
 class SecureWorld extends World {
   operator: OperatorProcess | null = null;
+  staysRequired = false;
 
   static async with(spec: Partial<WalrusClusterSpec>): Promise<SecureWorld> {
     const world = new SecureWorld();
@@ -88,8 +89,14 @@ class SecureWorld extends World {
       if (modes.has('Disabled') && modes.has('Required')) this.breach('Understand', port);
     }
     const secrets = new Set(all.flatMap(({ secretName }) => (secretName === '' ? [] : secretName)));
-    if (secrets.size > 1 && all.some(({ nodes }) => nodes === 'Required'))
-      this.breach('Trust', [...secrets].join(' '));
+    for (const { nodes, secretName, bundleName = secretName } of all) {
+      const trusted = this.textOf(bundleName, 'ca.crt');
+      const trustsAll = [...secrets].every((each) =>
+        trusted.includes(this.textOf(each, 'ca.crt').trim()),
+      );
+      if (nodes === 'Required' && !trustsAll) this.breach('Trust', [...secrets].join(' '));
+      if (this.staysRequired && nodes !== 'Required') this.breach('Plaintext', secretName);
+    }
     this.scheduler.schedule(500, () => this.#watchPods());
   }
 }
@@ -101,12 +108,20 @@ describe('TLS', () => {
       const world = await SecureWorld.with({});
       const before = JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME)?.['spec']);
       await world.change(allPorts('Required'));
-      world.server.put({
-        kind: 'Secret',
-        metadata: { namespace: NAMESPACE, name: 'mine' },
-        data: world.server.find('Secret', NAMESPACE, `${NAME}-tls`)?.['data'],
+      const issuer = makeCertificate({ name: 'another authority' });
+      const hosts = certificateNames(world.clusterOf(NAME));
+      const own = makeCertificate({ name: NAME, issuer, hosts, validDays: 3650 });
+      world.putSecret('mine', {
+        'tls.crt': own.certificate,
+        'tls.key': own.key,
+        'ca.crt': issuer.certificate,
       });
+      world.staysRequired = true;
       await world.change(allPorts('Required', { secretName: 'mine' }));
+      world.apply(NAME, allPorts('Required'));
+      while (!world.tlsOfPods.some(({ secretName }) => secretName !== 'mine')) await world.run(500);
+      await world.change(allPorts('Required', { secretName: 'mine' }));
+      world.staysRequired = false;
       await world.change(allPorts('Disabled'));
       expect(JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME)?.['spec'])).toBe(
         before,

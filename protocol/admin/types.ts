@@ -331,3 +331,8 @@ export interface GroupStatus {
 export interface UserResult {
   readonly name: string;
 }
+
+/** The body of `PUT nodes/N/zone`. The response has the zone that holds. */
+export interface NodeZone {
+  readonly zone: string;
+}

@@ -456,6 +456,12 @@ spec:
                     autoCreateTopics:
                       type: boolean
                       description: "Whether a Kafka client that requests a missing topic creates it. Default: false."
+                    defaultPartitions:
+                      minimum: 1
+                      maximum: 1000
+                      type: integer
+                      description: "The partitions of a topic that a Kafka client creates without a count, as Kafka's num.partitions. Default:
+                        1."
                     directWrites:
                       type: boolean
                       description: Whether a node may bypass a slow page cache for large appends.

@@ -1,4 +1,5 @@
 /** Settings for the cluster as a whole. */
+import { TOPIC_PARTITIONS_MAX } from '../../../base/limits.ts';
 import { GIB, KIB } from '../../../base/units.ts';
 import { bytes, choice, duration, integer, toggle } from '../kinds.ts';
 import { DAY, SECOND } from './durations.ts';
@@ -7,9 +8,16 @@ export const CLUSTER = {
   autoCreateTopics: toggle({
     default: false,
     description:
-      'Whether a Kafka client that requests a missing topic creates it, with one partition and the ' +
+      'Whether a Kafka client that requests a missing topic creates it, with `defaultPartitions` and the ' +
       "cluster's defaults. The client must allow this, as producers do, and needs the Create ACL. Use the same " +
       'value on all nodes. `walrus dev` turns it on unless the environment variable is set.',
+  }),
+  defaultPartitions: integer({
+    default: 1,
+    min: 1,
+    max: TOPIC_PARTITIONS_MAX,
+    description:
+      "The partitions of a topic that a Kafka client creates automatically, or without a count: Kafka's `num.partitions`. Use the same value on all nodes.",
   }),
   metadataVoters: choice({
     default: 5,

@@ -12,7 +12,7 @@ export const AUTO_CREATED_TOPICS_MAX = 100;
 const KAFKA_INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state', '__share_group_state'];
 
 /**
- * Creates missing topics with one partition and the cluster's defaults, if the node's settings and
+ * Creates missing topics with the cluster's defaults, if the node's settings and
  * the ACLs allow it. When it resolves, this node knows the new topics.
  * @returns Kafka's error code for each name that could not be created.
  */
@@ -20,6 +20,7 @@ export async function autoCreateTopics(
   names: readonly string[],
   call: KafkaCall,
 ): Promise<Map<string, number>> {
+  const { defaultPartitions: partitions = 1 } = call.services.context.limits;
   const failures = new Map<string, number>();
   const creations: Promise<unknown>[] = [];
   for (const name of new Set(names)) {
@@ -28,7 +29,7 @@ export async function autoCreateTopics(
     else if (creations.length >= AUTO_CREATED_TOPICS_MAX) {
       failures.set(name, KAFKA_ERROR.LEADER_NOT_AVAILABLE);
     } else {
-      const created = creator.create({ partitions: 1, ifNotExists: true });
+      const created = creator.create({ partitions, ifNotExists: true });
       creations.push(created.catch((error: unknown) => failures.set(name, codeOf(error, call))));
     }
   }

@@ -51,7 +51,12 @@ function nodeConfigs(
 ): KafkaConfig[] {
   const node = [...metadata.nodes.values()].find(({ nodeId }) => String(nodeId) === id);
   if (node === undefined) throw new WalrusError('MALFORMED', `There is no broker ${id}`);
-  const { autoCreateTopics = false, maxFetchBytes, maxConnections } = context.limits;
+  const {
+    autoCreateTopics = false,
+    defaultPartitions = 1,
+    maxFetchBytes,
+    maxConnections,
+  } = context.limits;
   const rows = [
     ['auto.create.topics.enable', autoCreateTopics, TYPE.boolean, SOURCE.NODE],
     ['broker.id', id, TYPE.int, SOURCE.NODE],
@@ -61,7 +66,12 @@ function nodeConfigs(
     ['fetch.max.bytes', maxFetchBytes, TYPE.int, SOURCE.NODE],
     ['max.connections', maxConnections, TYPE.int, SOURCE.NODE],
     ['node.id', id, TYPE.int, SOURCE.NODE],
-    ['num.partitions', 1, TYPE.int, SOURCE.BUILT_IN],
+    [
+      'num.partitions',
+      defaultPartitions,
+      TYPE.int,
+      defaultPartitions === 1 ? SOURCE.BUILT_IN : SOURCE.NODE,
+    ],
   ] as const;
   return rows.map(([name, given, configType, source]) => {
     const value = given === null ? null : String(given);

@@ -48,7 +48,7 @@ async function create(
   checkTopicName(name);
   if (creator.existing() !== undefined)
     throw new WalrusError('TOPIC_EXISTS', `Topic '${name}' already exists.`);
-  const request = requestOf(wanted, node.metadata);
+  const request = requestOf(wanted, node.metadata, services.context.limits.defaultPartitions);
   const created = {
     name,
     numPartitions: request.partitions,
@@ -61,7 +61,11 @@ async function create(
   return { ...created, topicId: node.topicIds.idOf(topicId), replicationFactor };
 }
 
-function requestOf(wanted: Wanted, metadata: PublicMetadata): CreateTopicRequest {
+function requestOf(
+  wanted: Wanted,
+  metadata: PublicMetadata,
+  defaultPartitions = 1,
+): CreateTopicRequest {
   const { name, configs, assignments } = wanted;
   const settings = Object.fromEntries(
     configs.map((config) => [config.name, canonicalValue(config.name, config.value)]),
@@ -70,7 +74,7 @@ function requestOf(wanted: Wanted, metadata: PublicMetadata): CreateTopicRequest
     assignments.length === 0 ? wanted : assignedCounts(wanted, metadata);
   const replication =
     replicationFactor === DEFAULT ? {} : replicationOf(metadata, replicationFactor);
-  const partitions = numPartitions === DEFAULT ? 1 : numPartitions;
+  const partitions = numPartitions === DEFAULT ? defaultPartitions : numPartitions;
   checkPartitions(name, partitions, 0);
   return { name, partitions, ifNotExists: false, settings, ...replication };
 }

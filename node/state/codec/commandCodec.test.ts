@@ -87,6 +87,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       CreateTopicWithFactor: 56,
       SetReplication: 57,
       SetCapacity: 58,
+      SetZone: 59,
       RestoreReplicas: 60,
       StopAwaiting: 61,
     });

@@ -71,6 +71,7 @@ export const COMMAND_NUMBERS = {
   CreateTopicWithFactor: 56,
   SetReplication: 57,
   SetCapacity: 58,
+  SetZone: 59,
   RestoreReplicas: 60,
   StopAwaiting: 61,
 } as const satisfies Record<CommandType, number>;

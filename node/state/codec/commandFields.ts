@@ -210,6 +210,7 @@ export const COMMAND_FIELDS: {
     requestedFactor: u8,
   }),
   SetReplication: struct({ topic: TOPIC, factor: u8, isAutomatic: bool }),
+  SetZone: struct({ nodeId: NODE_ID, zone: text }),
   SetCapacity: struct({ heapBytes: u64 }),
   Transact: struct({ steps: list(STEP), nowMs: u64 }),
 };

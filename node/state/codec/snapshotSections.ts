@@ -89,7 +89,7 @@ const TOPIC: Field<MutableTopic> = struct({
 
 const LISTENERS = struct({ nodeId: NODE_ID, addresses: LISTENER_ADDRESSES });
 const HOSTS = since(LEVEL_3_VERSION, list(struct({ nodeId: NODE_ID, host: text })), []);
-const AWAITED = since(LEVEL_4_VERSION, list(NODE_ID), []);
+const NODE_IDS = since(LEVEL_4_VERSION, list(NODE_ID), []);
 const HEAP_BYTES = since(LEVEL_4_VERSION, u64, 0);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
@@ -292,8 +292,9 @@ function writeCluster(writer: ByteWriter, state: MutableMetadata, version: numbe
   const hosts = [...state.hosts].map(([nodeId, host]) => ({ nodeId, host }));
   sortedBy(hosts, ({ nodeId }) => nodeId);
   HOSTS.write(writer, hosts, version);
-  AWAITED.write(writer, sortedBy([...state.awaitedNodes], Number), version);
+  NODE_IDS.write(writer, sortedBy([...state.awaitedNodes], Number), version);
   HEAP_BYTES.write(writer, state.heapBytes, version);
+  NODE_IDS.write(writer, sortedBy([...state.assignedZones], Number), version);
 }
 
 function readCluster(reader: ByteReader, state: MutableMetadata, version: number): SegmentId {
@@ -312,8 +313,9 @@ function readCluster(reader: ByteReader, state: MutableMetadata, version: number
       state.setListenerAddresses(nodeId, addresses);
     state.accessRemovedAt = LOG_INDEX.read(reader);
     for (const { nodeId, host } of HOSTS.read(reader, version)) state.setHost(nodeId, host);
-    state.awaitedNodes = new Set(AWAITED.read(reader, version));
+    state.awaitedNodes = new Set(NODE_IDS.read(reader, version));
     state.setCapacity(HEAP_BYTES.read(reader, version));
+    state.assignedZones = new Set(NODE_IDS.read(reader, version));
   }
   return nextSegmentId;
 }

@@ -29,7 +29,9 @@ export function registerNode(state: MutableMetadata, command: Registration): App
   const { diskId, nodeId } = node;
   const boot = { bootEpoch, bootNonce, sessionTimeoutMs };
   state.putDisk({ diskId, nodeId, ...boot, state: 'REGISTERED' });
-  state.putNode({ ...node });
+  if (node.zone !== '') state.assignedZones.delete(nodeId);
+  const assigned = state.assignedZones.has(nodeId) ? state.nodes.get(nodeId)?.zone : undefined;
+  state.putNode({ ...node, zone: assigned ?? node.zone });
   return accept({ type: 'Node', nodeId: node.nodeId });
 }
 

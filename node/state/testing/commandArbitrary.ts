@@ -356,6 +356,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     factor: fc.nat(255),
     isAutomatic: fc.boolean(),
   }),
+  SetZone: fc.record({ ...typed('SetZone'), nodeId: aNode, zone: text }),
   SetCapacity: fc.record({ ...typed('SetCapacity'), heapBytes: u64 }),
   Transact: fc.record({
     ...typed('Transact'),

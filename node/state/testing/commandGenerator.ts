@@ -511,6 +511,10 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
       isAutomatic: chance(source.random, 0.2),
     }),
   ],
+  SetZone: [
+    1,
+    ({ random }) => ({ type: 'SetZone', nodeId: nodeId(between(random, 1, NODES)), zone: 'z' }),
+  ],
   SetCapacity: [
     1,
     ({ random }) => ({ type: 'SetCapacity', heapBytes: 2 ** between(random, 28, 33) }),

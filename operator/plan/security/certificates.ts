@@ -40,6 +40,8 @@ export type SecretOrder =
   | ({ readonly type: 'Authority' } & Validity)
   /** Give the CA the retention of the volumes. */
   | { readonly type: 'Retention' }
+  /** Put the CAs of these Secrets into one, for a change of the issuer. */
+  | { readonly type: 'Bundle'; readonly secretNames: readonly string[] }
   /** Add the CA to the trust bundle. */
   | { readonly type: 'Trust' }
   | ({
@@ -60,6 +62,19 @@ export function secretOrders(seen: Observed): readonly SecretOrder[] {
     ...(needsAccess ? [{ type: 'Access' } as const] : []),
     ...retentionOrders(cluster, security),
     ...(isOwn ? certificateOrders(seen) : []),
+    ...bundleOrders(seen),
+  ];
+}
+
+/** A CA that cannot be read must not get into the file that the nodes depend on. */
+function bundleOrders(seen: Observed): readonly SecretOrder[] {
+  if (!seen.security.isBundleDue || !isUsable(seen)) return [];
+  const all = [wantedTls(seen.cluster), ...seen.pods.map(({ tls }) => tls)];
+  return [
+    {
+      type: 'Bundle',
+      secretNames: all.map(({ secretName }) => secretName).filter((name) => name !== ''),
+    },
   ];
 }
 

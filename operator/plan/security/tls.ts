@@ -1,11 +1,12 @@
 /**
  * Stages TLS changes so that old and new pods stay connected during a rolling restart. Pure.
- * `Disabled` is incompatible with `Required`, and so are different CAs unless mTLS is `Optional`.
- * Pods therefore get `Optional` until every pod that runs or may be re-created is compatible with
- * the spec.
+ * `Disabled` is incompatible with `Required`, so pods get `Optional` until every pod that runs or
+ * may be re-created is compatible with the spec. Likewise, they get another certificate only once
+ * all of them trust a bundle of both CAs, and keep the bundle until all have that certificate.
  */
 import { NO_TLS, TLS_PORTS, hasTls, wantedTls } from '../../api/security.ts';
 import type { PodTls, TlsMode, TlsModes, TlsPort, TlsStage } from '../../api/security.ts';
+import { namesOf } from '../../desired/names.ts';
 import { firstStage, tlsOfPod } from '../../desired/security.ts';
 import type { Observed, PodView, StatefulSetView } from '../../observe/types.ts';
 import { isUsable } from './certificates.ts';
@@ -15,7 +16,7 @@ import type { Step } from '../step.ts';
 
 const RANKS = { Disabled: 0, Optional: 1, Required: 2 } as const;
 
-type Seen = Pick<Observed, 'cluster' | 'statefulSet' | 'pods'>;
+type Seen = Pick<Observed, 'cluster' | 'statefulSet' | 'pods' | 'security'>;
 
 /** What pods have, or may get when they are created again. */
 interface InPlay {
@@ -35,9 +36,11 @@ export function tlsStage(seen: Seen, isUsable: boolean): TlsStage {
   const inPlay = inPlayOf(seen);
   const present = statefulSet === null ? inPlay.tls[0] : templateTls(statefulSet);
   if (present === undefined) return firstStage(cluster);
-  const next = nextTls({ wanted, present, inPlay, isUsable });
+  const bundle = seen.security.isBundleDue ? null : namesOf(cluster).bundle;
+  const next = nextTls({ wanted, present, inPlay, isUsable, bundle });
   const isHttps = [next, ...pods.map(({ tls }) => tls)].every(
-    ({ http, secretName }) => http !== 'Disabled' && secretName === next.secretName,
+    ({ http, secretName }) =>
+      http !== 'Disabled' && (secretName === next.secretName || next.bundleName !== undefined),
   );
   return { ...next, isHttps };
 }
@@ -64,32 +67,43 @@ interface Change {
   readonly present: PodTls;
   readonly inPlay: InPlay;
   readonly isUsable: boolean;
+  /** The name of the bundle; null while it lacks a CA. */
+  readonly bundle: string | null;
 }
 
 function nextTls(change: Change): PodTls {
-  const { wanted, present, inPlay, isUsable } = change;
-  const secretName = nextSecret(change);
-  const isShared = inPlay.tls.every((each) => !hasTls(each) || each.secretName === secretName);
-  // A CA change relaxes TLS, so it waits for a usable certificate.
-  const isExchanged = (isUsable && secretName !== wanted.secretName) || !isShared;
+  const { wanted, present } = change;
   const modes = Object.fromEntries(
-    TLS_PORTS.map((port) => {
-      // Clients have their own trust stores.
-      const isHeld = isExchanged && port !== 'clients' && wanted[port] === 'Required';
-      return [port, nextMode(port, isHeld ? 'Optional' : wanted[port], change)];
-    }),
+    TLS_PORTS.map((port) => [port, nextMode(port, wanted[port], change)]),
   ) as Record<TlsPort, TlsMode>;
-  return hasTls(modes) ? { ...modes, secretName } : present === NO_TLS ? present : NO_TLS;
+  if (!hasTls(modes)) return NO_TLS;
+  const secretName = nextSecret(change);
+  const bundleName = needsBundle(secretName, change) ? (present.bundleName ?? change.bundle) : null;
+  return { ...modes, secretName, ...(bundleName !== null && { bundleName }) };
 }
 
-/** Switches Secrets only while no node requires the previous CA. */
-function nextSecret({ wanted, present, inPlay, isUsable }: Change): string {
-  const isWanted = wanted.secretName !== '' && isUsable;
+/** Clients have trust stores of their own, so their port does not count. */
+function verifiesNodes({ nodes, http }: TlsModes): boolean {
+  return nodes !== 'Disabled' || http !== 'Disabled';
+}
+
+/** Switches Secrets only while every node trusts the next CA. */
+function nextSecret({ wanted, present, inPlay, isUsable, bundle }: Change): string {
   if (!hasTls(present)) return wanted.secretName;
-  const insists = ({ nodes, http }: TlsModes): boolean =>
-    nodes === 'Required' || http === 'Required';
-  const mayChange = inPlay.isComplete && !inPlay.tls.some(insists);
-  return isWanted && mayChange ? wanted.secretName : present.secretName;
+  const trusts = (each: PodTls): boolean =>
+    !verifiesNodes(each) || each.secretName === wanted.secretName || each.bundleName === bundle;
+  const mayChange =
+    wanted.secretName !== '' && isUsable && inPlay.isComplete && inPlay.tls.every(trusts);
+  return mayChange ? wanted.secretName : present.secretName;
+}
+
+function needsBundle(secretName: string, { wanted, present, inPlay, isUsable }: Change): boolean {
+  if (!inPlay.isComplete) return present.bundleName !== undefined;
+  const coming = isUsable && wanted.secretName !== '' ? [wanted] : [];
+  const isShared = [...inPlay.tls, ...coming].every(
+    (each) => !hasTls(each) || each.secretName === secretName,
+  );
+  return !isShared && [wanted, ...inPlay.tls].some(verifiesNodes);
 }
 
 function nextMode(port: TlsPort, wanted: TlsMode, { present, inPlay, isUsable }: Change): TlsMode {
@@ -107,6 +121,7 @@ export function followTls({ observed, statefulSet }: Situation): Step | null {
   const present = templateTls(statefulSet);
   if (
     wanted.secretName === present.secretName &&
+    present.bundleName === undefined &&
     TLS_PORTS.every((port) => wanted[port] === present[port])
   )
     return null;

@@ -76,6 +76,7 @@ export class ModelNodes {
   readonly diskTroubles = new Map<number, 'Low' | 'Full' | 'Slow'>();
   /** What clients outside are told for each node, by the listener's name. */
   readonly listeners = new Map<number, Readonly<Record<string, string>>>();
+  readonly zones = new Map<number, string>();
   /** Nobody catches up. */
   isSlow = false;
   /** What the nodes tell is from memory, in which every member is alive. */
