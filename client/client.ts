@@ -52,6 +52,8 @@ export class Client {
   /** No new work may begin. */
   #isClosed = false;
   #isOver = false;
+  /** Those of the present turn, by topic. */
+  readonly #lookUps = new Map<string, Promise<TopicFacts>>();
   #closing: Promise<void> | null = null;
   /** The time limit that closing has exceeded. Producers end in time, so it was a consumer. */
   #overdueMs: number | null = null;
@@ -113,7 +115,15 @@ export class Client {
     return producer;
   }
 
-  async #lookUp(topic: string): Promise<TopicFacts> {
+  /** Producers that are created together, such as one for each partition, share the requests. */
+  #lookUp(topic: string): Promise<TopicFacts> {
+    if (this.#lookUps.size === 0) void Promise.resolve().then(() => this.#lookUps.clear());
+    const facts = this.#lookUps.get(topic) ?? this.#requestFacts(topic);
+    this.#lookUps.set(topic, facts);
+    return facts;
+  }
+
+  async #requestFacts(topic: string): Promise<TopicFacts> {
     const { partitions } = await this.#context.metadata.refresh(topic);
     const topicFrameBytes = await this.#frameBytesOf(topic);
     this.#pool.topicFrameBytes = Math.max(this.#pool.topicFrameBytes, topicFrameBytes);
