@@ -30,7 +30,7 @@ export class Transactor {
   readonly #transactionalId: string;
   readonly #open: OpenProducer;
   #producer: ProducerIdentity | null = null;
-  /** Set while nothing has been sent in the producer's epoch. */
+  /** Set while the next transaction can use the producer's epoch. */
   #unused: { readonly timeoutMs: number; readonly sinceMs: number } | null = null;
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -52,15 +52,19 @@ export class Transactor {
       return asAborted(error);
     });
     const writes = new TransactionWrites(claim, this.#open);
+    let hasReturned = false;
     try {
       const { transactionalId } = claim;
       const result = await work({ transactionalId, send: (...args) => writes.send(...args) });
+      hasReturned = true;
       await this.#finish(writes, { timeoutMs, source }).catch(asAborted);
       writes.end();
       return result;
     } catch (error) {
       writes.end();
-      if (isInDoubt(error)) source?.reading.fail(error);
+      this.#unused = null;
+      // The callback may throw the error of another transaction.
+      if (hasReturned && isInDoubt(error)) source?.reading.fail(error);
       else {
         source?.reading.rewind();
         // If this fails, the next transaction or the timeout aborts.
@@ -74,7 +78,6 @@ export class Transactor {
     const idleMs = this.#nowMs - (this.#unused?.sinceMs ?? -Infinity);
     const isReady = this.#unused?.timeoutMs === timeoutMs && idleMs < IDLE_MS_MAX;
     const producer = (isReady ? this.#producer : null) ?? (await this.#init(timeoutMs));
-    this.#unused = null;
     return { transactionalId: this.#transactionalId, ...producer };
   }
 

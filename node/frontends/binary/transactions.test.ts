@@ -196,6 +196,42 @@ test('consume-transform-produce is exact through aborts, a rebalance and a failo
   await world.run(5000);
 });
 
+test('a member that has lost a partition cannot commit what it read there', async () => {
+  const [client, input, output] = [connect(), await create({}, 2), await create()];
+  for (const partition of [0, 1]) {
+    const producer = await world.wait(client.producer({ topic: input, partition }));
+    await world.wait(producer.deliver({ value: 'x' }));
+  }
+  const options = { group: 'slow', topics: [input], autoCommit: false };
+  const consumer = await world.wait(client.subscribe(options));
+  const records = consumer[Symbol.asyncIterator]();
+  await world.wait(records.next().then(() => records.next()));
+  const end = await hold(client, output, { consumer });
+  await world.wait(connect().subscribe(options));
+  await world.run(35_000);
+  expect(await end()).toMatchObject({ code: 'CONFLICT', details: { outcome: 'aborted' } });
+  expect(await world.wait(read(output))).toEqual([]);
+  // It reads the partition that it has kept again, and can commit that.
+  await world.wait(records.next().then(() => write(client, output, ['again'], { consumer })));
+  expect(await world.wait(client.admin.listGroupOffsets('slow'))).toMatchObject([{ offset: 1 }]);
+});
+
+test('a commit that no node confirms has an unknown outcome; client and table outlive the outage', async () => {
+  const [client, topic, keyed] = [
+    connect(),
+    await create(),
+    await create({ 'cleanup.policy': 'compact' }),
+  ];
+  const table = await world.wait(client.table(keyed));
+  const end = await hold(client, topic, { timeoutMs: 20_000 });
+  for (const machine of world.cluster.machines) world.cluster.kill(machine);
+  expect(await end()).toMatchObject({ code: 'TIMED_OUT', details: { outcome: 'unknown' } });
+  for (const machine of world.cluster.machines) world.cluster.start(machine);
+  await world.run(10_000);
+  await world.wait(write(client, keyed, ['k']).then(() => table.sync()));
+  expect([[...table.keys()], await world.wait(read(topic))]).toEqual([['k'], []]);
+});
+
 test('a table follows updates, tombstones and added partitions', async () => {
   const [client, topic] = [connect(), await create({ 'cleanup.policy': 'compact' })];
   await world.wait(write(client, topic, ['a', 'b', 'c', 'd']));
