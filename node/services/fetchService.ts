@@ -30,7 +30,8 @@ export class FetchService extends Service {
       reservation,
     );
     const records = results.map(recordsOnly);
-    if (request.needsDense !== true) return { results: records };
+    const isVersion0 = request.readsUncommitted === undefined;
+    if (!isVersion0) return { results: records };
     return { results: records.map((each, at) => denseOnly(each, request.partitions[at])) };
   }
 

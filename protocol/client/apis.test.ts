@@ -211,6 +211,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
       minBytes: u32,
       maxBytes: u32,
       partitions: list(fc.record({ ...topicPartition, offset: anOffset })),
+      readsUncommitted: fc.boolean(),
     }),
     fc.record({
       results: list(

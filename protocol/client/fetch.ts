@@ -32,10 +32,8 @@ export interface FetchRequest {
   /** About how many bytes to return. If there is a batch, at least one is returned. */
   readonly maxBytes: number;
   readonly partitions: readonly FetchPartition[];
-  /** Also returns the records of open and aborted transactions. */
+  /** Also returns the records of open and aborted transactions. Version 0 lacks it. */
   readonly readsUncommitted?: boolean;
-  /** Set by a node that has read version 0. */
-  readonly needsDense?: boolean;
 }
 
 export interface FetchedPartition {
@@ -139,7 +137,6 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
   },
   readRequest(reader, version) {
     return {
-      ...(version === 0 && { needsDense: true }),
       maxWaitMs: reader.u32(),
       minBytes: reader.u32(),
       maxBytes: reader.u32(),
@@ -148,7 +145,7 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
         partition: r.u32(),
         offset: readOffset(r),
       })),
-      ...(version >= 1 && reader.bool() && { readsUncommitted: true }),
+      ...(version >= 1 && { readsUncommitted: reader.bool() }),
     };
   },
   writeResponse(writer, response) {
