@@ -13,7 +13,7 @@ import type { RaftNode, RaftStatus, ServerId, StateMachine } from '../raft/types
 import type { MetadataChange } from '../state/change.ts';
 import { encodeCommand } from '../state/codec/commandCodec.ts';
 import type { ApplyResult, Command } from '../state/commands.ts';
-import { checkLevel } from '../state/featureLevel.ts';
+import { checkLevel, levelOf } from '../state/featureLevel.ts';
 import type { MetadataStateMachine } from '../state/metadataStateMachine.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import type { MetadataService, Propose } from './types.ts';
@@ -140,6 +140,8 @@ export class RaftMetadata implements MetadataService {
   }
 
   async propose(command: Command): Promise<ApplyResult> {
+    // A node that has just started may not have replayed the log up to the cluster's level.
+    if (levelOf(command.type) > this.metadata.featureLevel) await this.barrier();
     const deadlineMs = this.#options.clock.monotonicMs() + PROPOSE_TIMEOUT_MS;
     const bytes = this.#encode(command);
     for (;;) {

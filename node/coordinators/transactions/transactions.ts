@@ -9,7 +9,6 @@ import { logIndex } from '../../../base/units.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { CommittedOffset } from '../../state/commands.ts';
-import { checkLevel } from '../../state/featureLevel.ts';
 import { MAX_TRANSACTION_TIMEOUT_MS } from '../../state/limits.ts';
 import { currentNumberOf, hasPartition } from '../../state/transactions.ts';
 import type { Producer, TransactionPartition, TransactionalId } from '../../state/transactions.ts';
@@ -68,13 +67,13 @@ export class Transactions {
         details: { problem: 'TRANSACTION_TIMEOUT' },
       });
     }
-    return await this.#run({ transactionalId, ...producer, isWanted: () => true }, (record) => ({
-      type: 'Init',
-      transactionalId,
-      expectedAt: record?.initializedAt ?? logIndex(0),
-      producer,
-      timeoutMs,
-    }));
+    const sender = { transactionalId, ...producer };
+    const expectedAt = this.find(transactionalId)?.initializedAt ?? logIndex(0);
+    const step = { type: 'Init', transactionalId, expectedAt, producer, timeoutMs } as const;
+    const result = await this.#submit(sender, step);
+    if (result.ok) return { producerId: result.producerId, producerEpoch: result.producerEpoch };
+    // Only the client may retry. If it has done so elsewhere, another attempt would fence it (T3).
+    throw errorOf(sender, result.code === 'CONFLICT' ? { ...result, code: 'OVERLOADED' } : result);
   }
 
   /** Whether the open transaction has these partitions, as far as this node knows. */
@@ -159,7 +158,7 @@ export class Transactions {
 
   /** After a step that was out of date, this node has applied what it lacked. */
   async #run(
-    claim: Sender & Pick<TransactionClaim, 'isWanted'>,
+    claim: TransactionClaim,
     stepOf: (record: TransactionalId | undefined) => TransactionStep,
   ): Promise<Producer> {
     for (let attempts = 1; ; attempts += 1) {
@@ -172,9 +171,8 @@ export class Transactions {
 
   /** A step must have values that the metadata can store. */
   async #submit(sender: Sender, step: TransactionStep): Promise<StepResult> {
-    const { context, router } = this.#services;
+    const { context } = this.#services;
     const { transactionalId, producerId = 0, producerEpoch = 0 } = sender;
-    checkLevel('Transact', router.metadata.featureLevel);
     const problem = transactionalIdProblem(transactionalId);
     if (problem !== null)
       throw new WalrusError('MALFORMED', `The transactional id is invalid: ${problem}`);
