@@ -63,6 +63,7 @@ const APIS = [
   'TxnOffsetCommit',
   'DescribeTransactions',
   'ListTransactions',
+  'WriteTxnMarkers',
 ];
 
 /** A field as Kafka defines it. */

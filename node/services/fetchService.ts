@@ -6,10 +6,10 @@ import { isSparse, someBatch } from '../../protocol/recordBatch.ts';
 import type { NextTaker } from '../coordinators/cursors/cursorRecord.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import { leaderProducers } from '../log/append/leaderProducers.ts';
+import type { ActiveProducer } from '../log/append/leaderProducers.ts';
 import type { Fetcher } from '../log/read/fetcher.ts';
 import type { Reservation } from '../log/read/responseBudget.ts';
 import type { PartitionName } from '../log/router.ts';
-import type { ProducerEntry } from '../replication/producerEntry.ts';
 import { onTopic, onTopics } from '../security/guard.ts';
 import type { Principal, RequestName } from '../security/principal.ts';
 import { PartitionOffsets } from './partitionOffsets.ts';
@@ -93,7 +93,7 @@ export class FetchService extends Service {
   }
 
   /** Lists a partition's idempotent producers. As on Kafka, this needs the same ACL as a fetch. */
-  async producers(principal: Principal, name: PartitionName): Promise<ProducerEntry[]> {
+  async producers(principal: Principal, name: PartitionName): Promise<ActiveProducer[]> {
     this.guard.authorize(principal, 'Fetch', [onTopic('Read', name.topic)]);
     return await leaderProducers(this.backend, name);
   }

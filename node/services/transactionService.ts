@@ -8,19 +8,19 @@ import type { GenerationClaim } from '../coordinators/groups/group.ts';
 import type { TransactionClaim } from '../coordinators/transactions/transactions.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import type { PartitionName } from '../log/router.ts';
-import { onGroup, onTopic, onTopics, onTransactionalId } from '../security/guard.ts';
+import { onCluster, onGroup, onTopic, onTopics, onTransactionalId } from '../security/guard.ts';
 import type { Principal, RequestName } from '../security/principal.ts';
 import type { CommittedOffset } from '../state/commands.ts';
 import { checkLevel } from '../state/featureLevel.ts';
-import { checkProducer } from '../state/handlers/transactionContent.ts';
-import { transactionsOf } from '../state/transactions.ts';
+import { checkProducer, isSame } from '../state/handlers/transactionContent.ts';
+import { hasPartition, transactionsOf } from '../state/transactions.ts';
 import type { Producer, TransactionPartition, TransactionalId } from '../state/transactions.ts';
 import { commitValid } from './memberService.ts';
 import type { OffsetFailure } from './memberService.ts';
 import { Service } from './service.ts';
 
-/** How many ids are listed without yielding to other work. */
-const SLICE_COUNT = 5000;
+/** How long ids are listed without yielding to other work. */
+const SLICE_MS = 10;
 
 /** The states of a transactional id, under Kafka's names. */
 export const TRANSACTION_STATES = [
@@ -193,6 +193,32 @@ export class TransactionService extends Service {
     return await audited(() => this.backend.transactions.abort(transactionalId));
   }
 
+  /**
+   * Aborts the transaction that a producer has open in a partition, if there is one.
+   * @throws {WalrusError} PRODUCER_FENCED if it has another epoch.
+   */
+  async abortIn(principal: Principal, producer: Producer, name: PartitionName): Promise<void> {
+    const audited = this.guard.authorizeChange(principal, 'AbortTransaction', onCluster('Alter'));
+    const { router, transactions } = this.backend;
+    await audited(async () => {
+      await router.barrier();
+      await router.findPartition(name);
+      const at = {
+        topicId: router.knownTopic(name.topic)?.topicId ?? 0,
+        partition: name.partition,
+      };
+      const record = router.metadata.transactions.ofProducer(at, producer.producerId);
+      if (!record?.open || !hasPartition(record.open, at)) return;
+      if (!isSame(record.open, producer)) {
+        throw new WalrusError(
+          'PRODUCER_FENCED',
+          'Cannot abort the transaction: it has another epoch',
+        );
+      }
+      await transactions.abortOpen(record);
+    });
+  }
+
   /** Shows the partitions of the topics that the principal may describe. */
   async describe(principal: Principal, transactionalId: string): Promise<TransactionDescription> {
     this.guard.authorize(principal, 'DescribeTransactions', [
@@ -216,16 +242,22 @@ export class TransactionService extends Service {
   async list(
     principal: Principal,
     scope: 'all' | 'coordinated',
+    matches: (transactionalId: string) => boolean = () => true,
   ): Promise<TransactionDescription[]> {
     this.guard.authorize(principal, 'ListTransactions', []);
     const { context, router } = this.backend;
     await router.barrier();
     if (scope === 'coordinated' && !context.parts.metadata.isLeader) return [];
     const listed: TransactionDescription[] = [];
-    for (const [at, record] of [...router.metadata.transactions.byId.values()].entries()) {
-      if (at > 0 && at % SLICE_COUNT === 0) await sleep(context.clock, 0);
+    let sliceStartMs = context.clock.monotonicMs();
+    for (const record of [...router.metadata.transactions.byId.values()]) {
+      if (context.clock.monotonicMs() - sliceStartMs >= SLICE_MS) {
+        await sleep(context.clock, 0);
+        sliceStartMs = context.clock.monotonicMs();
+      }
       const access = onTransactionalId('Describe', record.transactionalId);
-      if (this.guard.permits(principal, access)) listed.push(this.#described(principal, record));
+      if (this.guard.permits(principal, access) && matches(record.transactionalId))
+        listed.push(this.#described(principal, record));
     }
     return listed;
   }

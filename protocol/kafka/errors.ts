@@ -124,6 +124,7 @@ export const KAFKA_ERROR = {
   STALE_MEMBER_EPOCH: 113,
   MISMATCHED_ENDPOINT_TYPE: 114,
   UNSUPPORTED_ENDPOINT_TYPE: 115,
+  INVALID_REGULAR_EXPRESSION: 128,
 } as const;
 
 const K = KAFKA_ERROR;
@@ -225,6 +226,7 @@ const RETRY_CODES: { readonly [Name in KafkaApiName]?: RetryCodes } = {
   Fetch: FIND_LEADER,
   OffsetForLeaderEpoch: FIND_LEADER,
   DescribeProducers: FIND_LEADER,
+  WriteTxnMarkers: FIND_LEADER,
   DeleteRecords: { ...FIND_LEADER, inDoubt: K.REQUEST_TIMED_OUT },
   ListOffsets: AWAIT_LEADER,
   Metadata: AWAIT_LEADER,

@@ -146,8 +146,13 @@ export class Transactions {
         `There is no transactional id ${quoted(transactionalId)}`,
       );
     }
-    if (record.open === null) return false;
-    const { producerId, number } = record.open;
+    return await this.abortOpen(record);
+  }
+
+  /** As `abort`, but never a later transaction than that of this record. */
+  async abortOpen({ transactionalId, open }: TransactionalId): Promise<boolean> {
+    if (open === null) return false;
+    const { producerId, number } = open;
     await this.#submit({ transactionalId }, { type: 'Abort', transactionalId, producerId, number });
     return true;
   }

@@ -50,6 +50,7 @@ async function describe(name: PartitionName, call: KafkaCall): Promise<Partition
       lastSequence: sequenceAfter(nextSequenceOf(entry), -1),
       lastTimestamp: entry.lastTimestampMs,
       coordinatorEpoch: -1,
+      currentTxnStartOffset: entry.openSince ?? -1,
     }));
     return { activeProducers };
   } catch (error) {

@@ -1,5 +1,6 @@
 /** DescribeTransactions and ListTransactions. */
 import { isWalrusError } from '../../../base/errors.ts';
+import { linearRegex } from '../../../base/linearRegex.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { describeTransactions as describeApi } from '../../../protocol/kafka/messages/describeTransactions.ts';
@@ -48,11 +49,18 @@ async function describe(transactionalId: string, call: KafkaCall): Promise<Descr
 
 /** Clients query all nodes, and add up their lists. */
 export async function listTransactions(
-  { stateFilters, producerIdFilters, durationFilter }: RequestOf<typeof listApi>,
+  request: RequestOf<typeof listApi>,
   call: KafkaCall,
 ): Promise<ResponseOf<typeof listApi>> {
+  const {
+    stateFilters,
+    producerIdFilters,
+    durationFilter,
+    transactionalIdPattern: pattern,
+  } = request;
   try {
-    const all = await call.services.transactions.list(call.principal, 'coordinated');
+    const matches = pattern === null || pattern === '' ? undefined : linearRegex(pattern);
+    const all = await call.services.transactions.list(call.principal, 'coordinated', matches);
     const nowMs = call.services.context.clock.wallMs();
     const [states, producerIds] = [new Set(stateFilters), new Set(producerIdFilters)];
     const transactionStates = all
@@ -72,6 +80,7 @@ export async function listTransactions(
       unknownStateFilters: [...states].filter((each) => !STATES.has(each)),
     };
   } catch (error) {
+    if (error instanceof SyntaxError) return { errorCode: KAFKA_ERROR.INVALID_REGULAR_EXPRESSION };
     // The only code on which the admin client asks this node again.
     const isTemporary = isWalrusError(error) && error.retriable;
     return {

@@ -304,4 +304,40 @@ describe.each([1, 2])('version %d', (version) => {
     await world.run(500);
     expect(await described()).toMatchObject({ transactionState: 'CompleteCommit', topics: [] });
   });
+
+  test('ListTransactions filters by a pattern', async () => {
+    for (const id of ['east-1', 'east-22', 'west-1']) await begin(undefined, `${id}.v${version}`);
+    const list = (transactionalIdPattern: string) =>
+      Promise.all(
+        NODES.map((node) => world.via(node)(ListTransactions, 2, { transactionalIdPattern })),
+      );
+    const listed = (await list(`east-\\d\\.v${version}`)).flatMap((each) => each.transactionStates);
+    expect(listed).toMatchObject([{ transactionalId: `east-1.v${version}` }]);
+    expect((await list('(east'))[0]?.errorCode).toBe(K.INVALID_REGULAR_EXPRESSION);
+  });
+
+  test('an administrator finds a transaction by its first offset, and aborts all of it', async () => {
+    const [name, other, producer] = [await create(), await create(), await begin()];
+    const topics = [{ name, partitionIndexes: [0] }];
+    const starts = async () =>
+      (
+        await world.via(1)(KAFKA_APIS.DescribeProducers, 0, { topics })
+      ).topics[0]!.partitions[0]!.activeProducers.map((each) => each.currentTxnStartOffset);
+    const mark = async (changes = {}) => {
+      const markers = [{ ...producer.producer, topics, ...changes }];
+      const response = await world.via(2)(KAFKA_APIS.WriteTxnMarkers, 1, { markers });
+      return response.markers[0]!.topics[0]!.partitions[0]!.errorCode;
+    };
+    await write(name, 'before');
+    for (const topic of [name, name, other]) expect(await producer.send(topic, 'a')).toBe(0);
+    expect(await mark({ transactionResult: true })).toBe(K.INVALID_REQUEST);
+    expect(await mark({ producerEpoch: 9 })).toBe(K.INVALID_PRODUCER_EPOCH);
+    expect(await starts()).toEqual([1]);
+    expect([await mark(), await mark()]).toEqual([0, 0]);
+    expect(await producer.end('commit')).not.toBe(0);
+    await write(other, 'after');
+    await world.run(500);
+    expect(await starts()).toEqual([-1]);
+    expect([await read(name), await read(other)]).toEqual(['before', 'after']);
+  });
 });

@@ -9,6 +9,11 @@ import type { PartitionName, Router } from '../router.ts';
 
 const REQUEST_TIMEOUT_MS = 2000;
 
+export interface ActiveProducer extends ProducerEntry {
+  /** The first offset of its transaction that has no marker yet. */
+  readonly openSince: number | null;
+}
+
 /** Registers the handler for other nodes. */
 export function serveLeaderProducers(context: ServerContext): void {
   context.parts.rpc.handle(LEADER_PRODUCERS, ({ segmentId }) => snapshotHere(context, segmentId));
@@ -21,7 +26,7 @@ export function serveLeaderProducers(context: ServerContext): void {
 export async function leaderProducers(
   { context, router }: { readonly context: ServerContext; readonly router: Router },
   name: PartitionName,
-): Promise<ProducerEntry[]> {
+): Promise<ActiveProducer[]> {
   await router.findPartition(name);
   const leadership = router.leadership(name);
   if (leadership === undefined) throw leaderChanging();
@@ -34,7 +39,11 @@ export async function leaderProducers(
         REQUEST_TIMEOUT_MS,
       )
     : snapshotHere(context, segmentId));
-  return decodeSnapshot(snapshot).table.entries();
+  const { table, transactions } = decodeSnapshot(snapshot);
+  const starts = new Map(transactions.open.map((each) => [each.producerId, each.firstOffset]));
+  return table
+    .entries()
+    .map((each) => ({ ...each, openSince: starts.get(each.producerId) ?? null }));
 }
 
 async function snapshotHere(

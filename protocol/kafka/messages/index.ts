@@ -48,6 +48,7 @@ import { endTxn } from './endTxn.ts';
 import { txnOffsetCommit } from './txnOffsetCommit.ts';
 import { describeTransactions } from './describeTransactions.ts';
 import { listTransactions } from './listTransactions.ts';
+import { writeTxnMarkers } from './writeTxnMarkers.ts';
 
 export const KAFKA_APIS = {
   Produce: produce,
@@ -99,6 +100,7 @@ export const KAFKA_APIS = {
   TxnOffsetCommit: txnOffsetCommit,
   DescribeTransactions: describeTransactions,
   ListTransactions: listTransactions,
+  WriteTxnMarkers: writeTxnMarkers,
 } as const;
 
 export type KafkaApiName = keyof typeof KAFKA_APIS;

@@ -4,6 +4,7 @@ import { initProducerId } from '../initProducerId.ts';
 import { isReady, produce } from '../produce.ts';
 import { describeTransactions, listTransactions } from '../transactionAdmin.ts';
 import { addOffsetsToTxn, addPartitionsToTxn, endTxn, txnOffsetCommit } from '../transactions.ts';
+import { writeTxnMarkers } from '../writeTxnMarkers.ts';
 import type { Handlers } from './types.ts';
 
 export const PRODUCER_HANDLERS: Handlers = {
@@ -15,6 +16,7 @@ export const PRODUCER_HANDLERS: Handlers = {
   TxnOffsetCommit: { versions: [0, 5], serve: txnOffsetCommit },
   EndTxn: { versions: [0, 5], serve: endTxn },
   DescribeTransactions: { versions: [0, 0], serve: describeTransactions },
-  ListTransactions: { versions: [0, 1], serve: listTransactions },
+  ListTransactions: { versions: [0, 2], serve: listTransactions },
+  WriteTxnMarkers: { versions: [1, 2], serve: writeTxnMarkers },
   DescribeProducers: { versions: [0, 0], serve: describeProducers },
 };

@@ -1,5 +1,6 @@
 /** A harmless sample of each Kafka request about producers. */
 import type { Access } from '../../../../base/access.ts';
+import { onCluster } from '../../../security/guard.ts';
 import { onOrders, onReaders } from './sample.ts';
 import type { KafkaSamples } from './sample.ts';
 
@@ -33,6 +34,10 @@ export const PRODUCER_SAMPLES: KafkaSamples = {
   EndTxn: { request: PAYER, needs: onPayer('Write') },
   DescribeTransactions: { request: { transactionalIds: ['payer'] }, needs: onPayer('Describe') },
   ListTransactions: { request: {}, needs: [] },
+  WriteTxnMarkers: {
+    request: { markers: [{ topics: [{ name: 'orders', partitionIndexes: [0] }] }] },
+    needs: [onCluster('Alter')],
+  },
   DescribeProducers: {
     request: { topics: [{ name: 'orders', partitionIndexes: [0] }] },
     needs: onOrders('Read'),

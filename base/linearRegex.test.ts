@@ -1,0 +1,33 @@
+import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { linearRegex } from './linearRegex.ts';
+
+const ATOMS = ['a', 'b', '.', '[ab]', '[^a]', '\\d', '\\.', '(a|b1)', '(?:a*|)', '(^a|b$)'];
+const QUANTIFIERS = ['', '', '*', '+', '?', '*?', '{2}', '{1,2}', '{2,}', '|'];
+
+test('linearRegex() agrees with RegExp', () => {
+  const part = fc.tuple(fc.constantFrom(...ATOMS), fc.constantFrom(...QUANTIFIERS));
+  const patterns = fc.array(part, { maxLength: 3 }).map((parts) => parts.flat().join(''));
+  const texts = fc.string({ unit: fc.constantFrom('a', 'b', '1', '.'), maxLength: 4 });
+  fc.assert(
+    fc.property(patterns, texts, (pattern, text) => {
+      expect(linearRegex(pattern)(text)).toBe(new RegExp(`^(?:${pattern})$`).test(text));
+    }),
+    { numRuns: 1000 },
+  );
+});
+
+test('linearRegex() takes escaped punctuation and bare braces, as RE2 does', () => {
+  expect(linearRegex('a\\-[\\_\\]]{x}')('a-]{x}')).toBe(true);
+});
+
+test('linearRegex() does not backtrack', () => {
+  expect(linearRegex('(a+)+b')('a'.repeat(1000))).toBe(false);
+});
+
+test.each(['(a', 'a)', '*', 'a**', '[a', '\\', '\\1', '(?=a)', '\\b', 'a{2,1}', '((){99}){99}'])(
+  'linearRegex() rejects %s',
+  (pattern) => {
+    expect(() => linearRegex(pattern)).toThrow(SyntaxError);
+  },
+);
