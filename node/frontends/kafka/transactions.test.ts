@@ -305,6 +305,20 @@ describe.each([1, 2])('version %d', (version) => {
     expect(await described()).toMatchObject({ transactionState: 'CompleteCommit', topics: [] });
   });
 
+  test('a recovered Flink job commits in version 1, whether or not it has committed before', async () => {
+    const [topic, producer] = [await create(), await begin()];
+    const resumed = new KafkaTransactor(world, producer.transactionalId, 1);
+    expect(await producer.send(topic, 'a')).toBe(0);
+    resumed.producer = producer.producer;
+    expect([await resumed.end('commit'), await resumed.end('commit')]).toEqual([0, 0]);
+    const next = await begin(undefined, producer.transactionalId);
+    expect(await next.send(topic, 'b')).toBe(0);
+    expect(await resumed.end('commit')).toBe(K.PRODUCER_FENCED);
+    resumed.producer = next.producer;
+    expect([await next.end('commit'), await resumed.end('commit')]).toEqual([0, 0]);
+    await expectEverywhere(topic, 'a b');
+  });
+
   test('ListTransactions filters by a pattern', async () => {
     for (const id of ['east-1', 'east-22', 'west-1']) await begin(undefined, `${id}.v${version}`);
     const list = (transactionalIdPattern: string) =>

@@ -115,20 +115,36 @@ function end(
   step: StepOf<'End'>,
 ): TransactionalId | Refusal {
   const raisesEpoch = step.number === null;
-  if (raisesEpoch && record.open === null && isPrevious(record, step))
-    return repeated(record, step);
+  const mayRepeat = raisesEpoch || (step.isCommitted && record.wasCommitted === true);
+  if (mayRepeat && record.open === null && isPrevious(record, step)) return repeated(record, step);
   const refusal = checkProducer(record, step);
   if (refusal !== null) return refusal;
-  if (raisesEpoch) {
-    if (record.open === null && step.isCommitted) return noneOpen();
-    // Also without a transaction, an abort raises the epoch: a late batch must not open one.
-    const decided = withDecision(state, record, step.isCommitted);
-    return withNextEpoch(state, { ...decided, wasCommitted: step.isCommitted });
-  }
+  // Flink begins a transaction in version 2 of KIP-890, and after a failure commits it in version 1.
+  return raisesEpoch || record.open?.ownsEpoch === true
+    ? endWithEpoch(state, record, step)
+    : endByNumber(state, record, step);
+}
+
+function endWithEpoch(
+  state: MutableMetadata,
+  record: TransactionalId,
+  { isCommitted }: StepOf<'End'>,
+): TransactionalId | Refusal {
+  if (record.open === null && isCommitted) return noneOpen();
+  // Also without a transaction, an abort raises the epoch: a late batch must not open one.
+  const decided = withDecision(state, record, isCommitted);
+  return withNextEpoch(state, { ...decided, wasCommitted: isCommitted });
+}
+
+function endByNumber(
+  state: MutableMetadata,
+  record: TransactionalId,
+  step: StepOf<'End'>,
+): TransactionalId | Refusal {
   if (step.number !== record.number) return stale();
   if (record.open === null) return repeated(record, step);
-  if (!record.open.ownsEpoch) return withDecision(state, record, step.isCommitted);
-  return refuse('INVALID_TRANSACTION_STATE', 'its transaction began in a newer protocol version');
+  // From now on, the last outcome is not that of the previous epoch.
+  return { ...withDecision(state, record, step.isCommitted), previous: null };
 }
 
 function repeated(
