@@ -19,6 +19,9 @@ import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { claimOf } from './transactions.ts';
 
+/** The version from which a producer can recover from a batch outside its transaction. */
+const FIRST_WITH_ABORTABLE = 11;
+
 /** With an obstacle, its batches could not join their transaction. */
 type Request = RequestOf<typeof api> & { readonly obstacle?: WalrusError };
 type Response = ResponseOf<typeof api> | null;
@@ -135,6 +138,9 @@ async function append(
     // Without it, Kafka's client keeps retrying what an unknown producer has sent.
     const logStartOffset = writer?.logStartOffset(index) ?? -1;
     const failure = { index, baseOffset: -1, logStartOffset, ...failureOf(call, error) };
+    if (isWalrusError(error, 'INVALID_TRANSACTION_STATE') && call.version >= FIRST_WITH_ABORTABLE) {
+      return { ...failure, errorCode: KAFKA_ERROR.TRANSACTION_ABORTABLE };
+    }
     // Only this code makes all clients refresh their metadata, and send keyless records elsewhere.
     return isWalrusError(error, 'NOT_ENOUGH_REPLICAS') && isOffline(error)
       ? { ...failure, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }

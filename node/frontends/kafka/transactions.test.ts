@@ -191,7 +191,7 @@ describe.each([1, 2])('version %d', (version) => {
     const late = producer.batch(topic, 'y');
     await producer.end('abort');
     expect(await producer.produce(topic, late)).toBe(
-      version === 1 ? K.INVALID_TXN_STATE : K.INVALID_PRODUCER_EPOCH,
+      version === 1 ? K.TRANSACTION_ABORTABLE : K.INVALID_PRODUCER_EPOCH,
     );
     await write(topic, 'a');
     await expectEverywhere(topic, 'a');
