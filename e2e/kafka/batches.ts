@@ -72,6 +72,13 @@ export function batchOf(records: readonly TextRecord[], producer?: ProducerInfo)
   return builder.finish(producer);
 }
 
+export function transactionalBatchOf(
+  records: readonly TextRecord[],
+  producer: ProducerInfo,
+): Uint8Array {
+  return withAttributes(batchOf(records, producer), BATCH_ATTRIBUTE.TRANSACTIONAL);
+}
+
 /** Reads the records of a fetch response, whose last batch may be cut off. */
 export function recordsIn(bytes: Uint8Array): FetchedRecord[] {
   const decode = (text: Uint8Array | null): string | null => text && Buffer.from(text).toString();

@@ -8,6 +8,12 @@ import path from 'node:path';
 
 /** Of the Java client, its tools and the broker. */
 export const KAFKA = '4.4.0';
+/** Of Streams, Connect and MirrorMaker. */
+const FRAMEWORKS = '4.3.1';
+const DEBEZIUM = '3.7.1.Final';
+const FLINK = '2.2.1';
+const FLINK_KAFKA = '5.0.0-2.2';
+const FRANZ_GO = 'v1.22.4';
 const FETCH_MS_MAX = 600_000;
 /** Is there when everything else is. */
 const MARK = 'complete';
@@ -24,22 +30,6 @@ interface Package {
   readonly check?: Command;
 }
 
-const POM = `<project xmlns="http://maven.apache.org/POM/4.0.0">
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>walrus</groupId><artifactId>kafka-clients</artifactId><version>1</version>
-  <dependencies>
-    ${dependency('org.apache.kafka', 'kafka-clients', KAFKA)}
-    ${dependency('org.apache.kafka', 'kafka-tools', KAFKA)}
-    ${dependency('org.apache.kafka', 'kafka_2.13', KAFKA)}
-    ${dependency('org.slf4j', 'slf4j-reload4j', '1.7.36')}
-  </dependencies>
-</project>`;
-
-function dependency(group: string, artifact: string, version: string): string {
-  const name = `<groupId>${group}</groupId><artifactId>${artifact}</artifactId>`;
-  return `<dependency>${name}<version>${version}</version></dependency>`;
-}
-
 /** Without it, Kafka's tools are silent about errors, and a broker about its start. */
 const LOGGING = `log4j.rootLogger=WARN, stderr
 log4j.logger.kafka.server.KafkaRaftServer=INFO
@@ -49,15 +39,43 @@ log4j.appender.stderr.layout=org.apache.log4j.PatternLayout
 log4j.appender.stderr.layout.ConversionPattern=%d{HH:mm:ss.SSS} %p %c{1}: %m%n
 `;
 
-type Name = 'kcat' | 'java' | 'python' | 'node';
+const SLF4J = 'org.slf4j:slf4j-reload4j:1.7.36';
+const CLIENTS = ['kcat', 'java', 'python', 'node'] as const;
 
-const PACKAGES: Readonly<Record<Name, Package>> = {
+export type PackageName = (typeof CLIENTS)[number] | 'frameworks' | 'debezium' | 'flink' | 'franz';
+
+const PACKAGES: Readonly<Record<PackageName, Package>> = {
   kcat: { folder: 'kcat', commands: [], check: ['kcat', '-V'] },
-  java: {
-    folder: `kafka-${KAFKA}`,
-    files: { 'pom.xml': POM, 'log4j.properties': LOGGING },
-    commands: [['mvn', '-q', 'dependency:copy-dependencies', '-DoutputDirectory=lib']],
-    check: ['javac', '-version'],
+  java: jars(`kafka-${KAFKA}`, [
+    ...ofKafka(KAFKA, 'kafka-clients', 'kafka-tools', 'kafka_2.13'),
+    SLF4J,
+  ]),
+  frameworks: jars(`frameworks-${FRAMEWORKS}`, [
+    ...ofKafka(
+      FRAMEWORKS,
+      'kafka-streams',
+      'kafka-streams-examples',
+      'connect-runtime',
+      'connect-file',
+      'connect-mirror',
+    ),
+    SLF4J,
+  ]),
+  debezium: jars(`debezium-${DEBEZIUM}`, [`io.debezium:debezium-connector-postgres:${DEBEZIUM}`]),
+  flink: jars(`flink-${FLINK}-${FLINK_KAFKA}`, [
+    `org.apache.flink:flink-clients:${FLINK}`,
+    `org.apache.flink:flink-connector-base:${FLINK}`,
+    `org.apache.flink:flink-connector-datagen:${FLINK}`,
+    `org.apache.flink:flink-connector-kafka:${FLINK_KAFKA}`,
+    SLF4J,
+  ]),
+  franz: {
+    folder: `franz-go-${FRANZ_GO}`,
+    commands: [
+      ['go', 'mod', 'init', 'tests'],
+      ['go', 'get', `github.com/twmb/franz-go@${FRANZ_GO}`],
+      ['go', 'test', '-c', '-mod=mod', 'github.com/twmb/franz-go/pkg/kgo'],
+    ],
   },
   python: {
     folder: 'python-2.16.2',
@@ -75,8 +93,32 @@ const PACKAGES: Readonly<Record<Name, Package>> = {
   },
 };
 
-/** The folder of each package that is there. */
-export type Installed = { readonly [Each in Name]?: string };
+function ofKafka(version: string, ...artifacts: string[]): string[] {
+  return artifacts.map((artifact) => `org.apache.kafka:${artifact}:${version}`);
+}
+
+/** @param coordinates - Maven's `group:artifact:version`. */
+function jars(folder: string, coordinates: readonly string[]): Package {
+  const dependencies = coordinates.map((each) => {
+    const [group = '', artifact = '', version = ''] = each.split(':');
+    const name = `<groupId>${group}</groupId><artifactId>${artifact}</artifactId>`;
+    return `<dependency>${name}<version>${version}</version></dependency>`;
+  });
+  const pom = `<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>walrus</groupId><artifactId>jars</artifactId><version>1</version>
+  <dependencies>${dependencies.join('\n')}</dependencies>
+</project>`;
+  return {
+    folder,
+    files: { 'pom.xml': pom, 'log4j.properties': LOGGING },
+    commands: [['mvn', '-B', '-q', 'dependency:copy-dependencies', '-DoutputDirectory=lib']],
+    check: ['javac', '-version'],
+  };
+}
+
+/** The folder of each client that is there. */
+export type Installed = { readonly [Each in (typeof CLIENTS)[number]]?: string };
 
 /**
  * @param skipped - Is told what is left out, and why.
@@ -85,7 +127,7 @@ export type Installed = { readonly [Each in Name]?: string };
 export function install(
   cache: string,
   skipped: (name: string, why: string) => void,
-  names: readonly Name[] = Object.keys(PACKAGES) as Name[],
+  names: readonly PackageName[] = CLIENTS,
 ): Installed {
   const found = names.flatMap((name) => {
     const wanted = PACKAGES[name];
@@ -103,6 +145,15 @@ export function installAll(cache: string): Required<Installed> {
   return install(cache, (name, why) => {
     throw new Error(`cannot install ${name}: ${why}`);
   }) as Required<Installed>;
+}
+
+/** Installs one package. @returns its folder. @throws {Error} when it is unavailable. */
+export function installOne(cache: string, name: PackageName): string {
+  const fail = (_: string, why: string): never => {
+    throw new Error(`cannot install ${name}: ${why}`);
+  };
+  install(cache, fail, [name]);
+  return path.join(cache, PACKAGES[name].folder);
 }
 
 /** Starts a JVM with Kafka on its class path, tuned for a short life on few cores. */

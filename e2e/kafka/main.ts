@@ -15,12 +15,15 @@ import { ClientProcess } from './clientProcess.ts';
 import { ACL_MATRIX } from './differential/aclMatrix.ts';
 import { BROKER_DOWN } from './differential/brokerDown.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
+import { COMPACTION_SCENARIOS } from './differential/compactionScenarios.ts';
 import { randomSequence } from './differential/randomSequence.ts';
 import { runDifferential } from './differential/run.ts';
 import { TIMING_SCENARIOS } from './differential/timingScenarios.ts';
+import { TRANSACTION_SCENARIOS } from './differential/transactionScenarios.ts';
 import { USER_SCENARIOS } from './differential/userScenarios.ts';
 import { wireScenarios } from './differential/wireScenarios.ts';
 import { runFailover } from './failover.ts';
+import { TRIALS, runFrameworks } from './frameworks/run.ts';
 import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
@@ -51,10 +54,12 @@ Suites, by default all:
   acceptance          default clients through rollovers and a rolling restart
   tools               Kafka's cluster tools work, or print why they do not apply
   failover            clients in groups while nodes are killed
+  frameworks          Streams, Connect, Debezium, Flink and MirrorMaker while nodes are killed
 
   --short             the short form, as in CI
   --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, wire,
-                      timing, acl, down)
+                      timing, acl, down, compaction, transactions) or frameworks (streams, quick,
+                      debezium, flink, mirror, franz)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
   --cache DIR         where the clients are fetched to, default: ~/.cache/walrus/kafka
@@ -87,6 +92,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
       ...USER_SCENARIOS,
       ...CLIENT_SCENARIOS,
       ...wireScenarios(extent),
+      ...COMPACTION_SCENARIOS,
+      ...TRANSACTION_SCENARIOS,
       ...TIMING_SCENARIOS,
       ...sequences,
       ACL_MATRIX,
@@ -98,6 +105,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     withSelected(applicationsOf(run.installed), (all) => runAcceptance(run, all, extent)),
   tools: (run) => withSelected([{ name: 'tools' }], () => runStockTools(run)),
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
+  frameworks: (run) => withSelected(TRIALS, (all) => runFrameworks(run, all)),
 } satisfies Record<KafkaSuite, Suite>;
 
 const cleanups: (() => Promise<void> | void)[] = [];
@@ -138,7 +146,13 @@ async function runSuite(suite: string, installed: Run['installed']): Promise<Out
     for (const each of problems.slice(0, PROBLEMS_SHOWN_MAX)) say(each.replace(/^/gm, '       '));
   };
   try {
-    await SUITES[suite]?.({ directory, installed, report, onEnd: (each) => cleanups.push(each) });
+    await SUITES[suite]?.({
+      directory,
+      installed,
+      cache: values.cache,
+      report,
+      onEnd: (each) => cleanups.push(each),
+    });
   } catch (error) {
     report({ name: 'run', problems: [messageOf(error)] });
   }

@@ -13,6 +13,8 @@ export interface Run {
   /** For data and logs. It is kept after a failure. */
   readonly directory: string;
   readonly installed: Required<Installed>;
+  /** Where further packages are installed. */
+  readonly cache: string;
   report(outcome: Outcome): void;
   /** Registers cleanup, which also runs after a failure or a signal. */
   onEnd(cleanup: () => Promise<void> | void): void;

@@ -7,6 +7,7 @@ import { ClientProcess } from './clientProcess.ts';
 import { javaCommand } from './install.ts';
 import type { Run } from './outcome.ts';
 import { startWalrus } from './servers.ts';
+import { runTransactionTool } from './transactionTool.ts';
 
 const TOOL_MS_MAX = 120_000;
 const SEGMENT_RECORDS = 200;
@@ -49,6 +50,7 @@ const CASES: readonly (readonly [string, RegExp])[] = [
 export async function runStockTools(run: Run): Promise<void> {
   const cluster = await startWalrus(run.directory, SEGMENT_RECORDS);
   run.onEnd(() => cluster.end());
+  await runTransactionTool(run, cluster.addresses);
   const plan = path.join(run.directory, 'plan.json');
   const partitions = [{ topic: 't', partition: 0, replicas: [1] }];
   fs.writeFileSync(plan, JSON.stringify({ version: 1, partitions }));

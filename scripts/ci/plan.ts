@@ -1,5 +1,5 @@
 /** The steps of a CI run. Pure: a commit always gets the same steps and seeds. */
-import { KAFKA_SUITES } from './kafkaSuites.ts';
+import { KAFKA_NIGHTLY, KAFKA_SUITES } from './kafkaSuites.ts';
 import type { KafkaSuite } from './kafkaSuites.ts';
 import { STEPS as CHECKS, isTest } from '../checkSteps.ts';
 import { KUBERNETES_BUILD, suiteSteps, suitesOfTurn } from './kubernetes.ts';
@@ -45,13 +45,17 @@ export function plan(input: PlanInput): Step[] {
 }
 
 function kafkaSteps({ isFull, turn }: PlanInput): Step[] {
-  const rotating = KAFKA_SUITES.filter((suite) => !KAFKA_EVERY_COMMIT.includes(suite));
+  const rotating = KAFKA_SUITES.filter(
+    (suite) => !KAFKA_EVERY_COMMIT.includes(suite) && suite !== KAFKA_NIGHTLY,
+  );
   const isDue = (suite: KafkaSuite): boolean =>
     isFull || KAFKA_EVERY_COMMIT.includes(suite) || suite === rotating[turn % rotating.length];
   // Each commit takes the next 12 of the full run's random sequences.
   const extent = isFull ? '' : ` --short --seed ${(turn % 16) * 12 + 1}`;
   return KAFKA_SUITES.filter(isDue).map((suite) =>
-    local(`kafka/${suite}`, isFull ? 6 : 2, `npm run e2e:kafka -- ${suite}${extent}`),
+    suite === KAFKA_NIGHTLY
+      ? { ...local(`kafka/${suite}`, 12, `npm run e2e:kafka -- ${suite}`), needs: 'go' }
+      : local(`kafka/${suite}`, isFull ? 6 : 2, `npm run e2e:kafka -- ${suite}${extent}`),
   );
 }
 

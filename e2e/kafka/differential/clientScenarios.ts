@@ -71,6 +71,8 @@ export const CLIENT_SCENARIOS: readonly Scenario[] = [
   program('confluent', 'compression'),
   program('confluent', 'group-ids'),
   program('confluent', 'auto-creation'),
+  program('confluent', 'transactions'),
+  program('kafkajs', 'transactions'),
   kcatOrder('all'),
   kcatOrder('0'),
 ];

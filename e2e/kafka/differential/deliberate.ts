@@ -24,12 +24,6 @@ export const DELIBERATE: readonly Deliberate[] = [
     walrus: /^"-1"$/,
   },
   {
-    reason: 'Walrus has no transactions, and says so.',
-    action: /^InitProducerId .*"transactionalId":"/,
-    kafka: /"NONE"/,
-    walrus: /"UNSUPPORTED_VERSION"/,
-  },
-  {
     reason: 'A group ends with its last member and offset. Kafka keeps it until its next cleanup.',
     action: /^DescribeGroups .*without its topic/,
     field: 'groupState',

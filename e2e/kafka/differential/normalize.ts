@@ -20,7 +20,7 @@ const ERROR_NAMES = new Map<unknown, string>(
 export function errorsIn(value: unknown): number[] {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return [];
   return Object.entries(value).flatMap(([key, each]) =>
-    key === 'errorCode' && each !== 0 ? [each as number] : errorsIn(each),
+    /^(partitionE|e)rrorCode$/.test(key) && each !== 0 ? [each as number] : errorsIn(each),
   );
 }
 

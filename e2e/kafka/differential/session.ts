@@ -20,6 +20,8 @@ const TRANSIENT = new Set<number>([
   KAFKA_ERROR.COORDINATOR_LOAD_IN_PROGRESS,
   KAFKA_ERROR.COORDINATOR_NOT_AVAILABLE,
   KAFKA_ERROR.NOT_COORDINATOR,
+  // Kafka returns it until a transaction's markers are written. Walrus does not wait for them.
+  KAFKA_ERROR.CONCURRENT_TRANSACTIONS,
 ]);
 
 interface Call<Name extends ApiName> {

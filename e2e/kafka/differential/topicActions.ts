@@ -4,7 +4,7 @@ import { TIMEOUT_MS, TOPIC_RESOURCE } from './session.ts';
 import type { Actions, World } from './world.ts';
 
 const LONG_MAX = '9223372036854775807';
-/** Valid and invalid values. None lets retention delete records during a sequence. */
+/** Valid and invalid values. None lets retention or compaction delete records during a sequence. */
 const CONFIGS: Readonly<Record<string, readonly string[]>> = {
   'retention.ms': ['-1', '604800000', LONG_MAX, '-2', ' 86400000 ', '1e9'],
   'retention.bytes': ['-1', '1073741824', LONG_MAX],
@@ -18,6 +18,7 @@ const CONFIGS: Readonly<Record<string, readonly string[]>> = {
   'message.timestamp.before.max.ms': [LONG_MAX, '3600000', '-1'],
   'unclean.leader.election.enable': ['false', 'FALSE'],
   'min.cleanable.dirty.ratio': ['0.5', '1.5'],
+  'delete.retention.ms': ['0', '86400000', '-1'],
   'flush.messages': ['1', LONG_MAX, '0'],
   'no.such.config': ['1'],
 };

@@ -87,15 +87,6 @@ async function defaultConfigs(session: Session): Promise<void> {
 
 /** Shows the entries of deliberate.ts that the random sequences avoid. */
 async function limits(session: Session): Promise<void> {
-  const configs = [{ name: 'cleanup.policy', value: 'compact' }];
-  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: session.prefix, configs }];
-  await session.observe('IncrementalAlterConfigs', { resources, validateOnly: true });
-  const transactional = { key: session.prefix, keyType: 1 };
-  await session.send('FindCoordinator', transactional, { version: 3 });
-  const producer = { transactionalId: session.prefix, transactionTimeoutMs: TIMEOUT_MS };
-  await session.observe('InitProducerId', producer, {
-    view: ({ errorCode }) => ({ errorCode }),
-  });
   const name = session.prefix;
   const commits = [
     ['$text', 0],

@@ -121,6 +121,31 @@ def auto_creation():
     observe("read", [each.value() for each in read(topic)])
 
 
+def transactions():
+    config = {**BASE, "transactional.id": NAME}
+    producer = Producer(config)
+    producer.init_transactions(TIMEOUT)
+    consumer = consumer_of(NAME, {"enable.auto.commit": False})
+    group = consumer.consumer_group_metadata()
+    for offset, outcome in enumerate(("commit", "abort", "commit", "abort")):
+        producer.begin_transaction()
+        observe("produce", send(producer, NAME, [outcome] * 3))
+        producer.send_offsets_to_transaction([TopicPartition(NAME, 0, offset)], group, TIMEOUT)
+        getattr(producer, f"{outcome}_transaction")(TIMEOUT)
+        observe(outcome, consumer.committed([TopicPartition(NAME, 0)], TIMEOUT)[0].offset)
+    producer.begin_transaction()
+    send(producer, NAME, ["fenced"])
+    Producer(config).init_transactions(TIMEOUT)
+    try:
+        producer.commit_transaction(TIMEOUT)
+    except KafkaException as error:
+        observe("the commit of a fenced producer", error.args[0].name())
+    for level in ("read_committed", "read_uncommitted"):
+        messages = read(NAME, {"isolation.level": level})
+        observe(level, [(each.offset(), each.value()) for each in messages])
+    consumer.close()
+
+
 def recreated_user():
     results = []
 

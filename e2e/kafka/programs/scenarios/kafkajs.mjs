@@ -1,5 +1,6 @@
 // Scenarios for kafkajs; differential/clientScenarios.ts says how it is called.
 import { createRequire } from 'node:module';
+import { setTimeout } from 'node:timers/promises';
 
 const [modules, servers, scenario] = process.argv.slice(2);
 const { Kafka } = createRequire(`${modules}/`)('kafkajs');
@@ -25,7 +26,7 @@ async function committed() {
 }
 
 /** Reads in the group up to the last record. */
-async function consume() {
+async function consume(last = RECORDS - 1) {
   const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100 });
   const { promise, resolve, reject } = Promise.withResolvers();
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || reject(payload.error));
@@ -34,7 +35,7 @@ async function consume() {
   await consumer.run({
     eachMessage: async ({ message }) => {
       values.push(Number(message.value));
-      if (values.at(-1) === RECORDS - 1) resolve();
+      if (values.at(-1) === last) resolve();
     },
   });
   await promise;
@@ -48,6 +49,21 @@ const SCENARIOS = {
     await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '6' }] });
     observe('consume', await consume());
     observe('committed', await committed());
+  },
+  async transactions() {
+    const writer = kafka.producer({ transactionalId: topic, maxInFlightRequests: 1 });
+    await writer.connect();
+    for (const [index, outcome] of ['commit', 'abort', 'abort', 'commit'].entries()) {
+      const transaction = await writer.transaction();
+      await transaction.send({ topic, messages: [{ value: String(RECORDS + index) }] });
+      const topics = [{ topic, partitions: [{ partition: 0, offset: String(index + 1) }] }];
+      await transaction.sendOffsets({ consumerGroupId: groupId, topics });
+      await transaction[outcome]();
+    }
+    // Kafka publishes the offset only with its marker.
+    while ((await committed())[0].offset !== '4') await setTimeout(100);
+    await writer.disconnect();
+    observe('consume', await consume(RECORDS + 3));
   },
   async 'reset-offsets'() {
     observe('consume', await consume());

@@ -1,0 +1,39 @@
+/** Kafka's frameworks, unchanged, against real nodes (docs/testing.md). Each gets its own cluster. */
+import { messageOf } from '../../../base/errors.ts';
+import { ClientProcess } from '../clientProcess.ts';
+import type { Run } from '../outcome.ts';
+import { DEBEZIUM } from './debezium.ts';
+import { FLINK } from './flink.ts';
+import { FRANZ_GO } from './franzGo.ts';
+import { MIRROR_MAKER } from './mirrorMaker.ts';
+import { QUICK_STARTS } from './quickStarts.ts';
+import { Site } from './site.ts';
+import type { Trial } from './site.ts';
+import { STREAMS } from './streams.ts';
+
+export const TRIALS: readonly Trial[] = [
+  ...STREAMS,
+  QUICK_STARTS,
+  DEBEZIUM,
+  FLINK,
+  MIRROR_MAKER,
+  FRANZ_GO,
+];
+
+export async function runFrameworks(run: Run, trials: readonly Trial[]): Promise<void> {
+  for (const trial of trials) {
+    const site = new Site(run, trial.name);
+    const problems: string[] = [];
+    const note = await trial.run(site).catch((error: unknown) => {
+      problems.push(messageOf(error));
+      return `see ${site.directory}`;
+    });
+    await ClientProcess.killAll();
+    await site.cluster?.end();
+    run.report({
+      name: trial.name,
+      note,
+      problems: [...problems, ...(site.cluster?.failures ?? [])],
+    });
+  }
+}

@@ -1,0 +1,141 @@
+/** Where a framework is tried: three nodes with small segments, and the means to use and kill them. */
+import fs from 'node:fs';
+import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { assertDefined } from '../../../base/assert.ts';
+import { pause } from '../../../scripts/tools/wait.ts';
+import type { Cluster } from '../../chaos/cluster.ts';
+import { ClientProcess, outputOf } from '../clientProcess.ts';
+import { installOne, javaCommand } from '../install.ts';
+import type { PackageName } from '../install.ts';
+import type { Run } from '../outcome.ts';
+import { startWalrus } from '../servers.ts';
+
+const SEGMENT_RECORDS = 300;
+const SETTLE_MS_MAX = 180_000;
+const POLL_MS = 2000;
+const SHOWN_CHARACTERS_MAX = 600;
+
+/** A proof. It resolves with what it has checked, and throws when it fails. */
+export interface Trial {
+  readonly name: string;
+  run(site: Site): Promise<string>;
+}
+
+/** A record as kcat shows it. A null key or value is `NULL`. */
+export type Pair = readonly [key: string, value: string];
+
+export class Site {
+  readonly run: Run;
+  readonly directory: string;
+  cluster: Cluster | null = null;
+
+  constructor(run: Run, name: string) {
+    this.run = run;
+    this.directory = path.join(run.directory, name);
+    fs.mkdirSync(this.directory);
+  }
+
+  /** Starts the nodes. @returns the bootstrap servers. */
+  async startCluster(): Promise<string> {
+    const cluster = await startWalrus(this.directory, SEGMENT_RECORDS, { count: 3 });
+    this.cluster = cluster;
+    this.run.onEnd(() => cluster.end());
+    return cluster.addresses.join();
+  }
+
+  file(name: string): string {
+    return path.join(this.directory, name);
+  }
+
+  /** Writes a properties file. @returns its path. */
+  properties(name: string, values: Readonly<Record<string, string | number | boolean>>): string {
+    const file = this.file(`${name}.properties`);
+    const lines = Object.entries(values).map(([key, value]) => `${key}=${String(value)}\n`);
+    fs.writeFileSync(file, lines.join(''));
+    return file;
+  }
+
+  /** Installs a package unless it is there. @returns its folder. */
+  folder(name: PackageName): string {
+    return installOne(this.run.cache, name);
+  }
+
+  /** Starts a class of Kafka Streams or Connect, named from below `org.apache.kafka`. */
+  startJava(main: string, ...args: string[]): ClientProcess {
+    const command = [...javaCommand(this.folder('frameworks')), `org.apache.kafka.${main}`];
+    return new ClientProcess([...command, ...args], this.file(`${main}.log`), () => undefined);
+  }
+
+  /** Runs one of Kafka's tools. @returns its lines. */
+  tool(name: string, args: string, input?: string): Promise<string[]> {
+    const command = [...javaCommand(this.run.installed.java), `org.apache.kafka.tools.${name}`];
+    return outputOf([...command, ...args.split(' ')], this.file('tools.log'), input);
+  }
+
+  /** Starts an idempotent producer of lines. A line with a tab has a key before it. */
+  producer(servers: string, topic: string): ClientProcess {
+    const command = ['kcat', '-P', '-b', servers, '-t', topic, '-K', '\t'];
+    const configs = ['-X', 'enable.idempotence=true', '-X', 'batch.num.messages=100'];
+    return new ClientProcess([...command, ...configs], this.file('kcat.log'), () => undefined);
+  }
+
+  async write(servers: string, topic: string, lines: readonly string[]): Promise<void> {
+    const producer = this.producer(servers, topic);
+    for (const line of lines) producer.write(line);
+    await producer.finish();
+  }
+
+  /** Reads a topic's committed records. */
+  async read(servers: string, topic: string, ...options: string[]): Promise<Pair[]> {
+    const command = ['kcat', '-C', '-e', '-q', '-Z', '-b', servers, '-t', topic, ...options];
+    const lines = await outputOf([...command, '-f', '%k\t%s\n'], this.file('kcat.log'));
+    return lines.map((line) => {
+      const [key = '', value = ''] = line.split('\t');
+      return [key, value];
+    });
+  }
+
+  /** Kills a node, by default the metadata leader, and starts it again after the action. */
+  async withoutNode(action: () => Promise<unknown>, nodeId?: number): Promise<void> {
+    const cluster = assertDefined(this.cluster ?? undefined, 'The cluster has started');
+    const chosen =
+      nodeId === undefined ? await cluster.metadataLeader() : cluster.nodes[nodeId - 1];
+    const node = assertDefined(chosen ?? cluster.nodes[0], 'There is a node');
+    await node.kill();
+    await action();
+    cluster.startNode(node);
+    await cluster.waitUntilReady();
+  }
+}
+
+/** Polls until the result is the expected one. @throws {Error} with the last result or error. */
+export async function eventually<T>(
+  what: string,
+  look: () => Promise<T>,
+  expected: T,
+): Promise<void> {
+  const endMs = performance.now() + SETTLE_MS_MAX;
+  for (;;) {
+    const found: unknown = await look().catch(String);
+    if (isDeepStrictEqual(found, expected)) return;
+    if (performance.now() > endMs) expectEqual(what, found, expected);
+    await pause(POLL_MS);
+  }
+}
+
+/** @throws {Error} with both values, from where they differ. */
+export function expectEqual(what: string, found: unknown, expected: unknown): void {
+  if (isDeepStrictEqual(found, expected)) return;
+  const [ours, theirs] = [JSON.stringify(found), JSON.stringify(expected)];
+  let same = 0;
+  while (same < ours.length && ours[same] === theirs[same]) same += 1;
+  const from = Math.max(0, same - SHOWN_CHARACTERS_MAX / 10);
+  const shown = (text: string): string => text.slice(from, from + SHOWN_CHARACTERS_MAX);
+  throw new Error(`${what}\n  expected: ${shown(theirs)}\n  found:    ${shown(ours)}`);
+}
+
+/** The latest value of each key that has no tombstone. */
+export function tableOf(records: readonly Pair[]): Record<string, string> {
+  return Object.fromEntries([...new Map(records)].filter(([, value]) => value !== 'NULL'));
+}

@@ -1,0 +1,133 @@
+/** Kafka's WordCountDemo, which has a repartition topic, a state store and its changelog. */
+import fs from 'node:fs';
+import { pause } from '../../../scripts/tools/wait.ts';
+import type { ClientProcess } from '../clientProcess.ts';
+import { stableMembersOf } from '../coordinator.ts';
+import { Wire } from '../wire.ts';
+import { eventually, expectEqual, tableOf } from './site.ts';
+import type { Pair, Site, Trial } from './site.ts';
+
+export const WORD_COUNT = 'streams.examples.wordcount.WordCountDemo';
+export const INPUT = 'streams-plaintext-input';
+export const OUTPUT = 'streams-wordcount-output';
+const GROUP = 'streams-wordcount';
+const CHANGELOG = `${GROUP}-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog`;
+const WORDS = Array.from({ length: 50 }, (_, index) => `word${index}`);
+const ROUNDS = 100;
+const ROUND_MS = 500;
+
+class WordCount {
+  readonly #site: Site;
+  readonly #servers: string;
+  readonly #properties: string;
+  #process: ClientProcess;
+
+  private constructor(site: Site, servers: string, configs: Record<string, string>) {
+    this.#site = site;
+    this.#servers = servers;
+    const place = { 'bootstrap.servers': servers, 'state.dir': site.file('state') };
+    this.#properties = site.properties('streams', { ...place, ...configs });
+    this.#process = site.startJava(WORD_COUNT, this.#properties);
+  }
+
+  static async start(site: Site, servers: string, configs = {}): Promise<WordCount> {
+    for (const name of [INPUT, OUTPUT]) {
+      await site.cluster?.insist('create a topic', (admin) =>
+        admin.createTopic({ name, partitions: 3, ifNotExists: true }),
+      );
+    }
+    return new WordCount(site, servers, configs);
+  }
+
+  /** Stops the application, and deletes its local state. */
+  async wipe(signal: NodeJS.Signals): Promise<void> {
+    await this.#process.stop(signal);
+    fs.rmSync(this.#site.file('state'), { recursive: true });
+    // Streams does not leave its group. This spares the test the session timeout.
+    const [address = ''] = this.#servers.split(',');
+    const wire = new Wire();
+    const { host, port } = await wire.send(address, 'FindCoordinator', 2, { key: GROUP });
+    for (const memberId of await stableMembersOf(address, GROUP)) {
+      await wire.send(`${host}:${port}`, 'LeaveGroup', 0, { groupId: GROUP, memberId });
+    }
+    wire.close();
+  }
+
+  restart(): void {
+    this.#process = this.#site.startJava(WORD_COUNT, this.#properties);
+  }
+
+  updates(): Promise<Pair[]> {
+    return this.#site.read(this.#servers, OUTPUT, '-s', 'value=>q');
+  }
+
+  /** Waits for more output than there is now. */
+  async progress(): Promise<void> {
+    const { length } = await this.updates();
+    await eventually('Streams continues', async () => (await this.updates()).length > length, true);
+  }
+
+  async reaches(count: number): Promise<void> {
+    const expected = Object.fromEntries(WORDS.map((word) => [word, String(count)]));
+    await eventually('the counts', async () => tableOf(await this.updates()), expected);
+  }
+}
+
+async function restores(site: Site): Promise<string> {
+  const servers = await site.startCluster();
+  const app = await WordCount.start(site, servers);
+  const lines = new Array<string>(ROUNDS).fill(WORDS.join(' '));
+  await site.write(servers, INPUT, lines);
+  await app.reaches(ROUNDS);
+  await app.wipe('SIGTERM');
+  const written = ROUNDS * WORDS.length;
+  const kept = async (): Promise<number> =>
+    (await site.read(servers, CHANGELOG, '-s', 'value=>q')).length;
+  await eventually('the changelog is compacted', async () => (await kept()) < written / 2, true);
+  const restored = await kept();
+  await site.withoutNode(async () => {
+    app.restart();
+    await site.write(servers, INPUT, lines);
+    await app.reaches(2 * ROUNDS);
+  });
+  return `restored from ${restored} of ${written} changelog records`;
+}
+
+async function countsExactly(site: Site): Promise<string> {
+  const servers = await site.startCluster();
+  const app = await WordCount.start(site, servers, { 'processing.guarantee': 'exactly_once_v2' });
+  const producer = site.producer(servers, INPUT);
+  let rounds = 0;
+  const feeding = setInterval(() => {
+    producer.write(WORDS.join(' '));
+    rounds += 1;
+  }, ROUND_MS);
+  try {
+    await app.progress();
+    await site.withoutNode(() => app.progress());
+    await app.wipe('SIGKILL');
+    app.restart();
+    for (const nodeId of [1, 2, 3]) {
+      await app.progress();
+      await site.withoutNode(() => pause(ROUND_MS), nodeId);
+    }
+  } finally {
+    clearInterval(feeding);
+  }
+  await producer.finish();
+  await app.reaches(rounds);
+  const counts = Array.from({ length: rounds }, (_, index) => String(index + 1));
+  for (const [word, updates] of Map.groupBy(await app.updates(), ([key]) => key)) {
+    expectEqual(
+      `the updates of ${word}`,
+      updates.map(([, count]) => count),
+      counts,
+    );
+  }
+  return `${rounds * WORDS.length} updates, each once, through four node kills and a crash`;
+}
+
+export const STREAMS: readonly Trial[] = [
+  { name: 'streams-restore', run: restores },
+  { name: 'streams-exactly-once', run: countsExactly },
+];
