@@ -4,7 +4,6 @@
  */
 import { innerMap } from '../../base/innerMap.ts';
 import type { LogIndex } from '../../base/units.ts';
-import type { CommittedOffset } from './commands.ts';
 import { partitionKey } from './partitionKey.ts';
 import type { PartitionId } from './partitionKey.ts';
 
@@ -28,7 +27,8 @@ export interface TransactionPartition {
 export interface StagedOffset extends TransactionPartition {
   readonly group: string;
   readonly offset: number;
-  readonly leaderEpoch: CommittedOffset['leaderEpoch'];
+  /** -1 for none. */
+  readonly leaderEpoch: number;
   readonly text: string;
   /** The index of the command that staged it. */
   readonly stagedAt: LogIndex;

@@ -10,7 +10,6 @@ const NEXT_MARKERS_REQUEST = struct({
   from: OFFSET,
   producerIds: list(u64),
 });
-export type NextMarkersRequest = ValueOf<typeof NEXT_MARKERS_REQUEST>;
 
 /** `None`: the segment is sealed, and has no such marker. `Unknown`: this replica cannot tell yet. */
 const FINDING = choice({ Commit: 1, Abort: 2, None: 3, Unknown: 4 }, 'a finding');

@@ -10,7 +10,7 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import { SEGMENT_SIZES } from '../../../protocol/peer/replicas.ts';
 import type { MetadataService, Propose } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
-import { CopyRate } from '../../segments/repair/copyRate.ts';
+import { CopyRate } from '../../replication/copyRate.ts';
 import { defaultReplication, registeredAddress } from '../../state/queries.ts';
 import { DEFAULT_FACTOR } from '../../state/replicationFactor.ts';
 import type { ReplicaPlace, SegmentRecord, TopicRecord } from '../../state/types.ts';

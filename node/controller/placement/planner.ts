@@ -14,6 +14,7 @@ import { replicationOf } from '../liveness/failureDetector.ts';
 import { crowding, penalty } from './failureDomains.ts';
 import { candidatesAt, predecessorOf, withSegment } from './placement.ts';
 import type { Candidate } from './placement.ts';
+import { PlannedLoad } from './plannedLoad.ts';
 import type { LeaderMove } from './preferredLeaders.ts';
 import type { DiskRanks } from '../liveness/diskRanks.ts';
 import { nextCopies } from './replicationPlan.ts';
@@ -30,7 +31,7 @@ export class Planner {
    * The plans for the successors of segments that are not sealed yet, as far as this node has
    * applied.
    */
-  readonly #plans = new Map<SegmentId, OpenPlan>();
+  readonly #plans = new PlannedLoad();
   /** The preferred leaders that the successors of these segments get. */
   #heirs = new Map<SegmentId, NodeId>();
   readonly #underReplicated = new Sweep<SegmentId>();
@@ -44,6 +45,11 @@ export class Planner {
     this.#sessions = known.sessions;
     this.#disks = known.disks;
     this.#random = random;
+    metadata.onApplied(({ segments, isRestored }) => {
+      for (const id of isRestored ? this.#plans.segmentIds : segments) {
+        if (openSegment(metadata.metadata, id) === null) this.#plans.delete(id);
+      }
+    });
   }
 
   /** Forgets all plans, because this node has just begun to lead the metadata. */
@@ -60,13 +66,7 @@ export class Planner {
   /** The disks, including the planned load. */
   candidates(): readonly Candidate[] {
     const { metadata } = this.#metadata;
-    let candidates: readonly Candidate[] = gatherCandidates(metadata, this.#sessions, this.#disks);
-    for (const [segmentId, plan] of this.#plans) {
-      const segment = openSegment(metadata, segmentId);
-      if (segment === null) this.#plans.delete(segmentId);
-      else candidates = withSegment(candidates, plan, segment);
-    }
-    return candidates;
+    return gatherCandidates(metadata, this.#sessions, this.#disks).map((each) => this.#plans.addedTo(each));
   }
 
   /**
@@ -81,7 +81,7 @@ export class Planner {
     const heir = this.#heirs.get(segment.segmentId);
     const previous = heir === undefined ? kept : { ...kept, order: [heir, ...kept.order] };
     const plan = planOpen(this.candidates(), { replication, previous }, this.#random);
-    this.#plans.set(segment.segmentId, plan);
+    if (openSegment(this.#metadata.metadata, segment.segmentId) !== null) this.#plans.add(segment, plan);
     return plan;
   }
 

@@ -178,10 +178,10 @@ export class LocalCursors {
     await this.#services.committer.commit(1, () => this.#commitOf(owned));
   }
 
-  /** Forgets the cursors of segments that this node no longer leads. */
-  dropStale(): void {
+  /** Forgets the cursors of segments that this node no longer leads. @param changed - null: any. */
+  dropStale(changed: Iterable<SegmentId> | null): void {
     const { metadata } = this.#services.router;
-    for (const segmentId of this.#closing) {
+    for (const segmentId of changed ?? this.#closing) {
       if (metadata.segments.get(segmentId)?.state !== 'OPEN') this.#closing.delete(segmentId);
     }
     for (const [key, owned] of this.#owned) {

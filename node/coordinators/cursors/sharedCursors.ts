@@ -51,7 +51,7 @@ export class SharedCursors {
     metadata.onApplied(({ segments, isRestored }) => {
       if (segments.size === 0 && !isRestored) return;
       this.#dropDeletedTopics();
-      this.#local.dropStale();
+      this.#local.dropStale(isRestored ? null : segments);
     });
     rpc.handle(TAKE_NEXT, (request, from) => this.#servePeer(request, from));
   }

@@ -80,16 +80,19 @@ export class AppendQueues {
     });
   }
 
-  #onApplied(change: MetadataChange): void {
-    for (const name of change.isRestored ? [...this.#topics.keys()] : change.topics) {
-      const topicId = this.#services.router.knownTopic(name)?.topicId;
-      const queues = [...(this.#topics.get(name)?.values() ?? [])];
-      const isDeleted = queues.some((queue) => queue.topicId !== topicId);
-      if (isDeleted) this.#topics.delete(name);
-      for (const queue of queues) {
-        if (isDeleted) queue.stop(topicNotFound(name));
-        else queue.advance();
-      }
+  #onApplied({ isRestored, topics, segments }: MetadataChange): void {
+    const { router } = this.#services;
+    for (const name of isRestored ? [...this.#topics.keys()] : topics) {
+      const queues = this.#topics.get(name);
+      const [first] = queues?.values() ?? [];
+      if (first === undefined || first.topicId === router.knownTopic(name)?.topicId) continue;
+      this.#topics.delete(name);
+      for (const queue of queues?.values() ?? []) queue.stop(topicNotFound(name));
+    }
+    if (isRestored) for (const queue of [...this.#busy]) queue.advance();
+    for (const id of segments) {
+      const segment = router.metadata.segments.get(id);
+      if (segment?.state === 'OPEN') this.#topics.get(segment.topic)?.get(segment.partition)?.advance();
     }
   }
 }

@@ -4,6 +4,7 @@
  */
 import { WalrusError } from '../../../base/errors.ts';
 import { innerMap } from '../../../base/innerMap.ts';
+import type { SegmentId } from '../../../base/units.ts';
 import { ORDERED_APPEND } from '../../../protocol/peer/forwarding.ts';
 import type { OrderedAppend, Verdict } from '../../../protocol/peer/forwarding.ts';
 import { batchError, validateBatch } from '../../../protocol/recordBatch.ts';
@@ -19,15 +20,15 @@ export class IncomingRuns {
   readonly #context: ServerContext;
   /** By topic name: runs are numbered across topics, so a recreated topic needs no new entry. */
   readonly #topics = new Map<string, TopicRuns>();
-  /** Runs that wait for their segment to open. */
-  readonly #holding = new Set<RunReceiver>();
+  /** Runs that wait for their segment to open, or for a transaction. */
+  readonly #holding = new Map<SegmentId, Set<RunReceiver>>();
 
   constructor(context: ServerContext) {
     this.#context = context;
     const { rpc, metadata, segments } = context.parts;
     rpc.handle(ORDERED_APPEND, (request) => this.#fromPeer(request));
     metadata.onApplied((change) => this.#onApplied(change));
-    segments.onLeading(() => this.#wake());
+    segments.onLeading(({ segment }) => this.#wake([segment.segmentId]));
   }
 
   #fromPeer(request: OrderedAppend): Promise<Verdict> {
@@ -50,7 +51,9 @@ export class IncomingRuns {
       return;
     }
     receiver.receive(request, done);
-    if (receiver.isHolding) this.#holding.add(receiver);
+    if (!receiver.isHolding) return;
+    const { segmentId } = request;
+    this.#holding.set(segmentId, (this.#holding.get(segmentId) ?? new Set()).add(receiver));
   }
 
   /** @returns null if the sender has begun a later run. */
@@ -69,15 +72,20 @@ export class IncomingRuns {
     return receiver;
   }
 
-  #wake(): void {
-    for (const receiver of this.#holding) {
-      receiver.appendReady();
-      if (!receiver.isHolding) this.#holding.delete(receiver);
+  #wake(segmentIds: Iterable<SegmentId>): void {
+    for (const id of segmentIds) {
+      const receivers = this.#holding.get(id);
+      for (const receiver of receivers ?? []) {
+        receiver.appendReady();
+        if (!receiver.isHolding) receivers?.delete(receiver);
+      }
+      if (this.#holding.get(id)?.size === 0) this.#holding.delete(id);
     }
   }
 
   #onApplied(change: MetadataChange): void {
-    this.#wake();
+    const concernsAll = change.isRestored || change.disks.size + change.transactions.size > 0;
+    this.#wake(concernsAll ? this.#holding.keys() : change.segments);
     const { topics, nextSegmentId } = this.#context.parts.metadata.metadata;
     for (const name of change.isRestored ? this.#topics.keys() : change.topics) {
       const senders = this.#topics.get(name);

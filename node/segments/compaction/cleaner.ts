@@ -1,7 +1,7 @@
 /**
  * Compacts and merges this node's share of the partitions (ADR 0220). A round finds those that are due, starts
- * the time of tombstones, and aborts abandoned rewrites. Passes run beside the rounds, one at a
- * time, for the partition that has waited longest.
+ * the time of tombstones, and aborts abandoned rewrites. Passes run beside the rounds, for the
+ * partitions that have waited longest: one of a compacted topic at a time, and several merges.
  */
 import type { BufferPool } from '../../../base/bufferPool.ts';
 import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';
@@ -17,7 +17,7 @@ import { settingsOf, stagedSegments } from '../../state/queries.ts';
 import type { PartitionRecord, TopicRecord } from '../../state/types.ts';
 import type { DiskSpace } from '../diskSpace.ts';
 import { volumeShareBytes } from '../lead/rollReason.ts';
-import { CopyRate } from '../repair/copyRate.ts';
+import { CopyRate } from '../../replication/copyRate.ts';
 import type { Session } from '../types.ts';
 import { cleanerOf } from './cleanerChoice.ts';
 import { DuePartitions } from './duePartitions.ts';
@@ -31,6 +31,8 @@ import { withPendingDeletions, withSettled } from './tombstones.ts';
 /** Topics and segments that a round looks at in one turn, and the pause after them. */
 const SLICE_COUNT_MAX = 2000;
 const SLICE_PAUSE_MS = 10;
+/** A merge of small segments mostly waits, for Raft and for syncs. */
+const MERGES_AT_ONCE = 16;
 const TIME_TIMEOUT_MS = 2000;
 
 export interface CompactionSettings {
@@ -54,19 +56,29 @@ interface Found {
   readonly record: PartitionRecord;
 }
 
+/** The partitions that wait for one kind of pass. */
+interface Lane {
+  readonly due: DuePartitions;
+  readonly isCompacting: boolean;
+  /** How many more passes may begin. */
+  freeCount: number;
+}
+
 export class Cleaner {
   readonly #options: CleanerOptions;
   readonly #services: PassServices;
-  readonly #due: DuePartitions;
-  /** The `partitionKey` of the pass that runs. */
-  #running: string | null = null;
+  readonly #compactions: Lane;
+  readonly #merges: Lane;
+  /** The `partitionKey` of each pass that runs. */
+  readonly #running = new Set<string>();
   #timer: Timer | null = null;
   #isStopped = false;
 
   constructor(options: CleanerOptions) {
     const { clock, settings } = options;
     this.#options = options;
-    this.#due = new DuePartitions(clock);
+    this.#compactions = { due: new DuePartitions(clock), isCompacting: true, freeCount: 1 };
+    this.#merges = { due: new DuePartitions(clock), isCompacting: false, freeCount: MERGES_AT_ONCE };
     const rate = new CopyRate(clock, settings.bytesPerSecond);
     const copier = new SegmentCopier(options);
     this.#services = { ...options, copier, rate, mapBytes: settings.mapBytes };
@@ -86,7 +98,7 @@ export class Cleaner {
   }
 
   get backlog(): CompactionBacklog {
-    return this.#due.backlog();
+    return this.#compactions.due.backlog();
   }
 
   async #round(): Promise<void> {
@@ -99,8 +111,10 @@ export class Cleaner {
       if (plan !== null) found.set(at, plan.compaction?.dirtyBytes ?? 0);
       await this.#settle(at, look);
     }
-    this.#due.replace(found);
-    if (this.#running === null) void this.#work();
+    for (const lane of [this.#compactions, this.#merges]) {
+      lane.due.replace(new Map([...found].filter(([at]) => this.#isCompacted(at) === lane.isCompacting)));
+      this.#work(lane);
+    }
   }
 
   /** Topics may come and go meanwhile. */
@@ -109,7 +123,7 @@ export class Cleaner {
     if (metadata.metadata.featureLevel < REWRITE_LEVEL) return;
     let count = 0;
     for (const { name: topic, topicId, partitions } of metadata.metadata.topics.values()) {
-      const sealedMin = isCompacted(settingsOf(metadata.metadata, topic)) ? 1 : MERGE_COUNT_MIN;
+      const sealedMin = this.#isCompacted({ topic }) ? 1 : MERGE_COUNT_MIN;
       for (const [partition, { segments }] of partitions.entries()) {
         const at = { topic, topicId, partition };
         if (segments.length > sealedMin && this.#isMine(at)) yield at;
@@ -141,6 +155,10 @@ export class Cleaner {
     throw new WalrusError('METADATA_UNAVAILABLE', "The metadata leader lacks the nodes' clocks");
   }
 
+  #isCompacted({ topic }: { readonly topic: string }): boolean {
+    return isCompacted(settingsOf(this.#options.metadata.metadata, topic));
+  }
+
   #isMine(at: PartitionIdentity): boolean {
     const { session, self } = this.#options;
     return !this.#isStopped && cleanerOf(at, session.stayingNodeIds) === self.nodeId;
@@ -168,7 +186,7 @@ export class Cleaner {
     const progress = this.#find(at)?.record.compaction;
     const key = partitionKey(at);
     if (progress === undefined || progress.changedAt > lastApplied) return;
-    if (deleting.has(key) || key === this.#running) return;
+    if (deleting.has(key) || this.#running.has(key)) return;
     const configs = compactionConfigsOf(settingsOf(metadata.metadata, at.topic));
     const next = withSettled(progress, configs, nowMs);
     if (next !== null) await noteCompaction(metadata, at, progress, next);
@@ -181,26 +199,32 @@ export class Cleaner {
       const { segmentId, leader: writer } = output;
       const isAbandoned =
         writer.nodeId === self.nodeId
-          ? partitionKey(output) !== this.#running
+          ? !this.#running.has(partitionKey(output))
           : !session.aliveNodeIds.has(writer.nodeId) && this.#isMine(output);
       if (isAbandoned) await metadata.propose({ type: 'AbortRewrite', segmentId });
     }
   }
 
-  async #work(): Promise<void> {
-    for (let at = this.#due.next(); at !== null && !this.#isStopped; at = this.#due.next()) {
-      const job = at;
-      const { topic, partition } = job;
-      this.#running = partitionKey(job);
-      const isDone = await this.#attempt('compaction', { topic, partition }, () => this.#pass(job));
-      this.#running = null;
-      this.#due.ended(job, isDone);
+  #work(lane: Lane): void {
+    while (lane.freeCount > 0 && !this.#isStopped) {
+      const at = lane.due.next(this.#running);
+      if (at === null) return;
+      const { topic, partition } = at;
+      lane.freeCount -= 1;
+      this.#running.add(partitionKey(at));
+      void this.#attempt('compaction', { topic, partition }, () => this.#pass(at, lane)).then((isDone) => {
+        lane.freeCount += 1;
+        this.#running.delete(partitionKey(at));
+        lane.due.ended(at, isDone);
+        this.#work(lane);
+      });
     }
   }
 
-  async #pass(at: PartitionIdentity): Promise<void> {
+  async #pass(at: PartitionIdentity, { isCompacting }: Lane): Promise<void> {
     const plan = this.#plan(at, await this.#clusterTime());
-    if (plan === null) return;
+    // There is only one compactor, and the topic's policy may have changed since the round.
+    if (plan === null || (plan.compaction !== null && !isCompacting)) return;
     const progress = this.#find(at)?.record.compaction;
     const isWanted = (): boolean => this.#isMine(at);
     await new Pass(this.#services, { ...at, plan, progress, isWanted }).run();

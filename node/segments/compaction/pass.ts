@@ -21,7 +21,7 @@ import type { SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { Compaction, CompactionProgress, SegmentRecord } from '../../state/types.ts';
 import { chainBatches, emptyDigest, formatDigest } from '../../storage/digest.ts';
 import type { ProducerLoader } from '../lead/producerLoader.ts';
-import type { CopyRate } from '../repair/copyRate.ts';
+import type { CopyRate } from '../../replication/copyRate.ts';
 import type { Outcomes } from '../transactions/outcomes.ts';
 import type { CompactorPort } from './compactor.ts';
 import { groupsBelow } from './passPlan.ts';

@@ -1,7 +1,8 @@
 /** Writes the output of one rewrite to its replicas, and swaps it in (A4). */
 import { assert, assertDefined } from '../../../base/assert.ts';
+import { concatBytes } from '../../../base/bytes.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import { logIndex } from '../../../base/units.ts';
+import { KIB, logIndex } from '../../../base/units.ts';
 import type { NodeId, Offset } from '../../../base/units.ts';
 import { COPY_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import { STAGE_SEGMENT } from '../../../protocol/peer/rewrites.ts';
@@ -16,6 +17,8 @@ import { frameBytes } from '../../storage/frame.ts';
 import type { Group } from './passPlan.ts';
 
 const STAGE_TIMEOUT_MS = 10_000;
+/** Each piece takes a sync, so small inputs share one. */
+const PIECE_BYTES_MIN = 256 * KIB;
 /** Replicas are created fenced, because no leader ever appends to them. */
 const FENCE_EPOCH = 1;
 const NO_SNAPSHOT = new Uint8Array(0);
@@ -39,6 +42,8 @@ export class StagedOutput {
   readonly #targets: readonly ReplicaPlace[];
   readonly #digest = emptyDigest();
   #sizeBytes = 0;
+  readonly #pending: Uint8Array[] = [];
+  #pendingBytes = 0;
   /** Goes with the first piece. */
   #producerSnapshot: Uint8Array = NO_SNAPSHOT;
   /** The piece in flight: the digests that the targets report, or the first failure. */
@@ -96,11 +101,21 @@ export class StagedOutput {
   }
 
   /**
-   * Sends the next batches, once the ones before are durable on every target.
+   * Takes over the next batches. They are sent once the ones before are durable on every target.
    * @throws {WalrusError} The failure of those.
    */
   async write(batches: Uint8Array): Promise<void> {
     if (batches.length === 0) return;
+    this.#pending.push(batches);
+    this.#pendingBytes += batches.length;
+    if (this.#pendingBytes >= PIECE_BYTES_MIN) await this.#flush();
+  }
+
+  async #flush(): Promise<void> {
+    const [first, ...more] = this.#pending.splice(0);
+    if (first === undefined) return;
+    const batches = more.length === 0 ? first : concatBytes([first, ...more]);
+    this.#pendingBytes = 0;
     await this.#sent();
     chainBatches(this.#digest, batches);
     for (const batch of splitBatches(batches)) this.#sizeBytes += frameBytes(batch.length);
@@ -135,6 +150,7 @@ export class StagedOutput {
    */
   async commit(isCompacted: boolean): Promise<void> {
     const { segmentId } = this.#segment;
+    await this.#flush();
     const digest = formatDigest(this.#digest);
     const stored = await this.#sent();
     if (stored.length < this.#targets.length || stored.some((each) => each !== digest)) {

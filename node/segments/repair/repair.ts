@@ -29,7 +29,7 @@ import type { CopySources, CopyTarget } from '../../replication/segmentCopier.ts
 import type { Rebuild, ReplicaTail } from '../../storage/types.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { offerCopy } from './copyOffer.ts';
-import { CopyRate } from './copyRate.ts';
+import { CopyRate } from '../../replication/copyRate.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 
 /** How many copies a node makes at once: repairs must not slow down producers. */

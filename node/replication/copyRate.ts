@@ -3,8 +3,8 @@
  * may go below zero: a piece is copied first, then the next one waits until its bytes are paid for.
  * While clients write, a busy disk also gets a rest after each piece, so that they notice little.
  */
-import type { Clock } from '../../../base/clock.ts';
-import { MIB } from '../../../base/units.ts';
+import type { Clock } from '../../base/clock.ts';
+import { MIB } from '../../base/units.ts';
 
 /** How much of the limit is saved up while nothing moves. */
 const BURST_MS = 100;

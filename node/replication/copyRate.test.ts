@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { MIB } from '../../../base/units.ts';
-import { Scheduler } from '../../sim/scheduler.ts';
-import { SimClock, SimProcess } from '../../sim/simProcess.ts';
+import { MIB } from '../../base/units.ts';
+import { Scheduler } from '../sim/scheduler.ts';
+import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import { CopyRate } from './copyRate.ts';
 
 test('CopyRate lets bytes pass at its rate, after a short burst, and saves up no more than that', async () => {
