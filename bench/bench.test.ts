@@ -11,6 +11,7 @@ const context: BenchContext = {
   seconds: 1,
   rounds: 3,
   kills: 1,
+  days: 1,
   logMegabytes: 1,
   partitions: 1,
   cluster: () => Promise.reject(new Error('there is none')),

@@ -22,6 +22,8 @@ import { STORAGE_DIRECTORY } from '../node/storage/geometry.ts';
 import { makeBatch } from '../node/storage/testing/batches.ts';
 
 const RECORDS_PER_SEGMENT = 2;
+/** The settings of a node that leaves such segments unmerged while it is measured. */
+export const UNMERGED = ['--compaction-interval', '1h'];
 /** What a leader begins with that knows of no producers. */
 const PRODUCERS = new ProducerStates().encode();
 /** How many new replicas are synced together. */

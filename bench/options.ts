@@ -11,6 +11,7 @@ export interface BenchOptions {
   readonly seconds: number;
   readonly rounds: number;
   readonly kills: number;
+  readonly days: number;
   readonly logMegabytes: number;
   readonly partitions: number;
   readonly json: boolean;
@@ -27,6 +28,7 @@ export function usage(items: readonly string[]): string {
   --seconds N          about how long one leg lasts, default 3
   --rounds N           legs of each side, default 5; 3 for the items peers-*
   --kills N            of the item failover, default 20
+  --days N             of the item years, default 100; ten years take hours
   --log-megabytes N    how much log the item restart has, default 1024
   --partitions N       of each topic of the items kafka-* and the batched peers-*, default 1
   --data-dir DIR       a directory on the disk to be measured, default: the temporary one
@@ -48,6 +50,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | string {
         peers: { type: 'boolean', default: false },
         'no-write': { type: 'boolean', default: false },
         kills: { type: 'string', default: '20' },
+        days: { type: 'string', default: '100' },
         'log-megabytes': { type: 'string', default: '1024' },
         partitions: { type: 'string', default: '1' },
         'data-dir': { type: 'string' },
@@ -76,6 +79,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | string {
     seconds: number('seconds', values.seconds, 0.1, 600),
     rounds: Math.round(number('rounds', values.rounds ?? (isOfPeers ? '3' : '5'), 1, 1000)),
     kills: Math.round(number('kills', values.kills, 1, 1000)),
+    days: Math.round(number('days', values.days, 1, 36_500)),
     logMegabytes: Math.round(number('log-megabytes', values['log-megabytes'], 1, 10_000)),
     partitions: Math.round(number('partitions', values.partitions, 1, 1000)),
     json: values.json,

@@ -25,6 +25,8 @@ export interface BenchContext {
   readonly seconds: number;
   readonly rounds: number;
   readonly kills: number;
+  /** Of the item years. */
+  readonly days: number;
   /** How much log the node has that is killed and started again. */
   readonly logMegabytes: number;
   /** Of each topic, where Walrus is beside Kafka. */

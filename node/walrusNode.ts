@@ -217,6 +217,7 @@ export class WalrusNode {
     parts.scrub.start();
     parts.deletion.start();
     parts.cleaner.start();
+    if (this.#world.heapBytes !== undefined) parts.host.limitProducers(this.#world.heapBytes);
   }
 
   /** The members or the metadata refuse this disk. */

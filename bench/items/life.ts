@@ -5,7 +5,7 @@ import path from 'node:path';
 import { connectText } from '../../client/index.ts';
 import { Cluster } from '../cluster.ts';
 import { idleFloor } from '../floor/floor.ts';
-import { addSegments } from '../manySegments.ts';
+import { UNMERGED, addSegments } from '../manySegments.ts';
 import {
   closed,
   occupiedMebibytes,
@@ -15,6 +15,7 @@ import {
   runQuietly,
   startProgram,
 } from '../processes.ts';
+import { years } from './years.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
 /** A cluster that has just started compiles code and fills its disks' reserve. */
@@ -36,8 +37,9 @@ async function withCluster<T>(
   context: BenchContext,
   nodesCount: number,
   body: (cluster: Cluster) => Promise<T>,
+  settings: readonly string[] = [],
 ): Promise<T> {
-  const cluster = await Cluster.start(path.join(context.directory, 'own-cluster'), nodesCount);
+  const cluster = await Cluster.start(path.join(context.directory, 'own-cluster'), nodesCount, settings);
   try {
     return await body(cluster);
   } finally {
@@ -271,7 +273,7 @@ const segments: Measurement = {
         { label: 'heap for them', unit: 'MiB', values: heap, limit: 200 },
         { label: 'resident memory for them', unit: 'MiB', values: memory },
       ];
-    }),
+    }, UNMERGED),
 };
 
 interface FailoverTimes {
@@ -313,4 +315,5 @@ export const LIFE_ITEMS: readonly Measurement[] = [
   restart,
   segments,
   failover,
+  years,
 ];

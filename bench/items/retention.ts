@@ -3,7 +3,7 @@ import path from 'node:path';
 import { PUT_TOPIC, besideFigures, putBeside } from '../beside.ts';
 import type { Latency } from '../beside.ts';
 import { Cluster } from '../cluster.ts';
-import { addSegments } from '../manySegments.ts';
+import { UNMERGED, addSegments } from '../manySegments.ts';
 import { waitFor } from '../processes.ts';
 import type { Measurement } from '../types.ts';
 
@@ -29,7 +29,7 @@ const retention: Measurement = {
     const during: Latency[] = [];
     for (let round = 0; round < context.rounds; round += 1) {
       context.say(`retention: round ${round + 1} of ${context.rounds}`);
-      const cluster = await Cluster.start(path.join(context.directory, 'retention'), 1);
+      const cluster = await Cluster.start(path.join(context.directory, 'retention'), 1, UNMERGED);
       try {
         // With topics, it would take an hour after the restart.
         await cluster.whenAvailable((admin) => admin.alterDefaults({ retentionMs: null }));

@@ -65,6 +65,11 @@ export class HostedReplicas {
     return hosted;
   }
 
+  /** The producer states that are in memory. */
+  producerStates(): ProducerStates[] {
+    return [...this.#hosted.values()].flatMap(({ producers }) => producers ?? []);
+  }
+
   /** As `find`, but loads nothing. */
   loaded(segmentId: SegmentId): Hosted | undefined {
     return this.#hosted.get(segmentId);

@@ -41,10 +41,10 @@ export function keepNewest(snapshot: ProducerSnapshot, count: number): ProducerS
   return evictBelow(snapshot, snapshot.table.offsetOfNewest(count));
 }
 
-/** Evicts producers until the rest fits PRODUCER_BYTES_MAX. */
-export function withinBudget(snapshot: ProducerSnapshot): ProducerSnapshot {
+/** Evicts producers until the rest fits, or only PRODUCER_COUNT_KEPT are left. */
+export function withinBudget(snapshot: ProducerSnapshot, bytesMax = PRODUCER_BYTES_MAX): ProducerSnapshot {
   let kept = snapshot;
-  while (kept.table.bytes.length > PRODUCER_BYTES_MAX) {
+  while (kept.table.bytes.length > bytesMax && kept.table.size * SHARE_KEPT >= PRODUCER_COUNT_KEPT) {
     kept = keepNewest(kept, Math.floor(kept.table.size * SHARE_KEPT));
   }
   return kept;

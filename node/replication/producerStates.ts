@@ -39,6 +39,8 @@ import type { ProducerSnapshot } from './producerSnapshot.ts';
 
 /** How many producers are held as objects before they are packed into the table. */
 const ACTIVE_COUNT_MAX = 4096;
+/** About what such an object takes on the heap. */
+const ACTIVE_BYTES = 400;
 
 /**
  * What idempotence needs from a batch's header. `producerId` is -1 for a producer without
@@ -170,6 +172,16 @@ export class ProducerStates {
       this.record(batch, at);
       at = offset(at + spanOf(bytes));
     }
+  }
+
+  /** The memory that the producers take. */
+  get sizeBytes(): number {
+    return this.#packed.table.bytes.length + ACTIVE_BYTES * this.#active.size;
+  }
+
+  /** Packs all producers, and evicts those that have been idle longest if that is not enough. */
+  shrinkTo(sizeBytes: number): void {
+    this.#packed = withinBudget(this.#pack(), sizeBytes);
   }
 
   #find(producerId: number): ProducerEntry | undefined {

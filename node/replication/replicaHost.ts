@@ -11,6 +11,7 @@
  *   is UNKNOWN, never 0.
  */
 import type { BufferSource } from '../../base/bufferPool.ts';
+import type { Timer } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
@@ -24,6 +25,7 @@ import { askAnother, asUnknown } from './replicaErrors.ts';
 import { readSound } from './soundCopy.ts';
 import { AppendReceiver } from './appendReceiver.ts';
 import { HostedReplicas, appendBatch } from './hostedReplicas.ts';
+import { PRODUCER_MEMORY_SHARE, keepWithin } from './producerBudget.ts';
 import type { Hosted } from './hostedReplicas.ts';
 import type { ReplicaHostOptions } from './appendReceiver.ts';
 
@@ -38,10 +40,13 @@ export interface Copy {
 
 type CommittedListener = (segmentId: SegmentId, committedOffset: Offset) => void;
 
+const BUDGET_INTERVAL_MS = 10_000;
+
 export class ReplicaHost {
   readonly receiver: AppendReceiver;
   readonly #options: ReplicaHostOptions;
   readonly #replicas: HostedReplicas;
+  #budgetTimer: Timer | null = null;
   readonly #folds: ProducerFolds;
   #commitCount = 0;
   #onCommitted: CommittedListener = () => undefined;
@@ -58,7 +63,16 @@ export class ReplicaHost {
   }
 
   /** Stops background work. */
+  /** From now on, keeps the producers of all replicas within their share of this heap. */
+  limitProducers(heapBytes: number): void {
+    this.#budgetTimer = this.#options.clock.setTimer(BUDGET_INTERVAL_MS, () => {
+      keepWithin(PRODUCER_MEMORY_SHARE * heapBytes, this.#replicas.producerStates());
+      this.limitProducers(heapBytes);
+    });
+  }
+
   stop(): void {
+    this.#budgetTimer?.cancel();
     this.receiver.stop();
   }
 
