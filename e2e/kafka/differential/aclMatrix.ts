@@ -23,6 +23,7 @@ const DENIALS = new Map<number, string>([
   [KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED, 'topic'],
   [KAFKA_ERROR.GROUP_AUTHORIZATION_FAILED, 'group'],
   [KAFKA_ERROR.CLUSTER_AUTHORIZATION_FAILED, 'cluster'],
+  [KAFKA_ERROR.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 'transactionalId'],
 ]);
 
 type Grant = Pick<AccessRule, 'resource' | 'operation' | 'effect'>;
@@ -44,6 +45,8 @@ const USERS: readonly (readonly Grant[])[] = [
   ...(['Describe', 'Read', 'Delete'] as const).flatMap((onGroup) =>
     (['Describe', 'Read'] as const).map((each) => [allow('group', onGroup), allow('topic', each)]),
   ),
+  [allow('transactionalId', 'Write'), allow('topic', 'Write')],
+  [allow('transactionalId', 'Write'), allow('group', 'Read')],
   ...(['Read', 'DescribeConfigs', 'AlterConfigs'] as const).map((operation): Grant[] => [
     allow('topic', 'All'),
     { resource: 'topic', operation, effect: 'deny' },
@@ -85,6 +88,8 @@ const PROBES: readonly Probe[] = [
   // Without a timeout, Kafka gives up before it authorizes.
   probe('DeleteTopics', ['DeleteTopics', 4], { topicNames: ['none'], timeoutMs: TIMEOUT_MS }),
   probe('OffsetDelete', ['OffsetDelete', 0], { groupId: GROUP, topics: PARTITIONS }),
+  probe('FindCoordinator of an id', ['FindCoordinator', 3], { key: 'payer', keyType: 1 }),
+  probe('InitProducerId of an id', ['InitProducerId', 4], { transactionalId: 'payer' }),
   probe('Metadata of all', ['Metadata', 9], { topics: null }, ({ topics }) =>
     topics.some(({ name }) => name === TOPIC),
   ),

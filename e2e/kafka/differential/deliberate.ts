@@ -84,6 +84,12 @@ export const DELIBERATE: readonly Deliberate[] = [
     walrus: /^"denied: topic"$/,
   },
   {
+    reason: "Nodes do not send each other markers, so only an administrator's Alter allows it.",
+    action: /^WriteTxnMarkers with \[allow Operate cluster\]$/,
+    kafka: /^"allowed"$/,
+    walrus: /^"denied: cluster"$/,
+  },
+  {
     reason:
       'Without a leader, ListOffsets gets the one retriable code that all clients retry there.',
     action: /^ListOffsets v\d+ "during the outage"$/,

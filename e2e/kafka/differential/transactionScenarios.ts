@@ -12,7 +12,7 @@ const TRANSACTIONAL_KEY = 1;
 /** Its transactional id, its topic and its group are all `session.prefix`. */
 class Transactor {
   readonly #session: Session;
-  readonly #isVersion2: boolean;
+  #isVersion2: boolean;
   #producer = { producerId: -1, producerEpoch: -1 };
   #sequence = 0;
 
@@ -75,6 +75,11 @@ class Transactor {
     const response = await this.#session.observe('EndTxn', request, call);
     if (!isLost) this.#adopt(response);
     await reaches(this.#session, /^(?!Prepare)/);
+  }
+
+  /** Continues as the producer that Flink makes from a checkpoint, which never learns of version 2. */
+  resume(): void {
+    this.#isVersion2 = false;
   }
 
   #adopt(response: { errorCode: number; producerId: number; producerEpoch: number }): void {
@@ -163,6 +168,14 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
     await producer.end('commit');
     // Only in version 2 does a batch open a transaction.
     await producer.produce('unannounced');
+    await look(session, 'at the end');
+  },
+  async resumed(session, begin) {
+    const producer = await begin();
+    await producer.send('once');
+    producer.resume();
+    await producer.end('commit');
+    await producer.end('commit');
     await look(session, 'at the end');
   },
   async timeout(session, begin) {

@@ -75,7 +75,7 @@ async function run(site: Site): Promise<string> {
     [process.execPath, walrus, 'dev', ...options],
     site.file('dev.log'),
     (line) => {
-      address ??= /127\.0\.0\.1:\d+/.exec(line)?.[0];
+      address ??= /cluster ready: ([^,]+)/.exec(line)?.[1];
     },
   );
   try {
