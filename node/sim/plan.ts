@@ -63,6 +63,8 @@ export interface RunPlan {
   readonly libraryCount: number;
   /** Batches of the Kafka producer without idempotence; 0 for none. */
   readonly pipelinedCount: number;
+  /** Of each teller of the bank, which uses transactions and compaction; 0 for no bank. */
+  readonly transferCount: number;
   /** Members of a group share the partitions of the first topic. */
   readonly hasGroup: boolean;
   readonly streams: StreamFaults;
@@ -94,6 +96,7 @@ const FOCUSED: Partial<RunPlan> = {
   putCount: 0,
   libraryCount: 0,
   pipelinedCount: 0,
+  transferCount: 0,
   hasGroup: false,
   retentionMs: 0,
   topicCount: 1,
@@ -148,6 +151,14 @@ const FOCUSED_ON_GROUP: Partial<RunPlan> = {
   paceMs: 200,
   endsWithPowerFailure: false,
   config: LONG_SEGMENTS,
+};
+const FOCUSED_ON_BANK: Partial<RunPlan> = {
+  transferCount: 40,
+  isFiveFold: false,
+  partitionsPerTopic: 1,
+  producersPerTopic: 1,
+  recordsPerProducer: 20,
+  paceMs: 200,
 };
 const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>> = {
   fenceLeader: { ...WITH_FIVE_VOTERS, windowMax: 1 },
@@ -247,6 +258,22 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
   starvedLeader: { pipelinedCount: 600, partitionsPerTopic: 1, recordsPerProducer: 20 },
   replacedCoordinator: FOCUSED_ON_GROUP,
   lateCommits: { ...FOCUSED_ON_GROUP, recordsPerProducer: 300 },
+  laggingLeader: {
+    ...FOCUSED_ON_BANK,
+    nodeCount: 3,
+    transferCount: 30,
+    config: { ...LONG_SEGMENTS, maxSegmentEntries: 10 },
+    network: CALM_NETWORK,
+    streams: CALM_STREAMS,
+    endsWithPowerFailure: false,
+  },
+  troubledBank: {
+    ...FOCUSED_ON_BANK,
+    nodeCount: 4,
+    faults: ['kill', 'powerFailure', 'pause', 'isolate', 'slowDisk'],
+    faultIntervalMs: { min: 200, max: 1500 },
+    faultDurationMs: { min: 50, max: 2000 },
+  },
 };
 
 /** Scenarios that a random run does not draw like the others. */
@@ -265,10 +292,15 @@ const SPECIAL: readonly ScenarioKind[] = [
   'duplicateProposals',
   'lostSnapshots',
   'replacedWitness',
+  'laggingLeader',
+  'troubledBank',
 ];
 
 /** How likely a run loses zones or hosts, among its single faults. */
 const DOMAINS_PROBABILITY = 0.08;
+
+/** How likely a run has transactions and compaction. */
+const BANK_PROBABILITY = 0.25;
 
 /** How likely a run has a group with members. */
 const GROUP_PROBABILITY = 0.2;
@@ -326,6 +358,7 @@ function drawAny(random: SeededRandom): RunPlan {
     libraryCount: sometimes(random, { min: 30, max: 200 }),
     hasGroup: false,
     pipelinedCount: 0,
+    transferCount: 0,
     config: drawConfig(random, nodeCount),
     raft: chance(random, 0.5)
       ? { segmentBytes: 64 * 1024, snapshotThresholdEntries: between(random, 10, 60) }
@@ -346,7 +379,9 @@ function drawAny(random: SeededRandom): RunPlan {
     faultDurationMs: { min: 50, max: between(random, 500, 4000) },
   };
   const special = withSpecial(plan, ofScenarios);
-  return { ...special, pipelinedCount: sometimes(ofScenarios, { min: 100, max: 300 }) };
+  const pipelinedCount = sometimes(ofScenarios, { min: 100, max: 300 });
+  const transferCount = chance(ofScenarios, BANK_PROBABILITY) ? between(ofScenarios, 15, 40) : 0;
+  return { ...special, pipelinedCount, transferCount };
 }
 
 function withSpecial(plan: RunPlan, ofScenarios: Random): RunPlan {

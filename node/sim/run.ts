@@ -7,6 +7,7 @@ import { assertDefined } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { SeededRandom, pick } from '../../base/random.ts';
 import { CONFIRM_MS_MAX } from '../coordinators/cursors/partitionCursor.ts';
+import { BankUser } from './bank/bankUser.ts';
 import { HISTORY_CHECKERS } from './checkers/index.ts';
 import { checkCopiesWhole, firstNamedCopy } from './checkers/copiesWhole.ts';
 import { checkEmptySegments } from './checkers/emptySegments.ts';
@@ -179,8 +180,9 @@ class SimRun {
     for (const client of [...producers, ...readers, watermarks]) client.start();
     this.#nemesis.start();
     const [textUser, library] = [this.#textUser(), this.#libraryUser()];
-    const pipelining = this.#pipeliningUser();
-    const users = { textUser, library, pipelining, retention: this.#retention, group: this.#group };
+    const [pipelining, bank] = [this.#pipeliningUser(), this.#bankUser()];
+    const [retention, group] = [this.#retention, this.#group];
+    const users = { textUser, library, pipelining, bank, retention, group };
     for (const user of Object.values(users)) user?.start();
     const unfinished = (): string[] => [
       ...producers.filter((producer) => !producer.isDone).map(({ name }) => name),
@@ -194,7 +196,7 @@ class SimRun {
     for (const reader of [...readers, watermarks]) reader.stop();
     if (this.#plan.endsWithPowerFailure) await this.#failPower();
     await this.#checkLogs([...partitions, ...(library === null ? [] : this.#ofLibrary)]);
-    await pipelining.check();
+    for (const user of [pipelining, bank]) await user?.check();
     // This comes last, because a loss is often the reason why a producer cannot continue.
     await this.#finishText(textUser);
     if (!isDone()) {
@@ -236,8 +238,9 @@ class SimRun {
 
   /** Whether it uses what a cluster can do only from a higher feature level on. */
   get #needsLevel(): boolean {
-    const { scenarios, hasGroup } = this.#plan;
-    return hasGroup || this.#retention !== null || LEAVING.some((kind) => scenarios.includes(kind));
+    const { scenarios, hasGroup, transferCount } = this.#plan;
+    const hasUser = hasGroup || transferCount > 0 || this.#retention !== null;
+    return hasUser || LEAVING.some((kind) => scenarios.includes(kind));
   }
 
   async #begin(): Promise<void> {
@@ -291,6 +294,12 @@ class SimRun {
     const world = { cluster: this.#cluster, clients: this.#clients, plan: this.#plan };
     const createTopic = (topic: string): void => this.#createTopic(topic);
     return new PipeliningUser({ ...world, seed: this.#seed, createTopic });
+  }
+
+  #bankUser(): BankUser | null {
+    if (this.#plan.transferCount === 0) return null;
+    const random = new SeededRandom(this.#seed);
+    return new BankUser({ cluster: this.#cluster, clients: this.#clients, random }, this.#plan);
   }
 
   #watermarkReader(partitions: readonly SimPartition[]): WatermarkReader {

@@ -4,6 +4,7 @@
  * disks are only lost through `tryLoseDisk` and `tryRuinDisk`, which respect what the cluster must
  * survive.
  */
+import { laggingLeader, troubledBank } from './bankScenarios.ts';
 import { electionStorm, pauseMetadataLeader, restartStorm, swizzle } from './churnScenarios.ts';
 import {
   duplicateProposals,
@@ -202,6 +203,10 @@ export const SCENARIOS = {
   lostSnapshots,
   /** Forwarded proposals are applied again after later ones. */
   duplicateProposals,
+  /** Under transactions, a leader applies the metadata late. */
+  laggingLeader,
+  /** Transactions and compaction meet failovers, drains, full disks and duplicate proposals. */
+  troubledBank,
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 export type ScenarioKind = keyof typeof SCENARIOS;

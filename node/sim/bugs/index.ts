@@ -8,6 +8,7 @@ import { ADMISSION_BUGS } from './admission.ts';
 import { APPEND_ORDER_BUGS } from './appendOrder.ts';
 import { BEGINNING_BUGS } from './beginning.ts';
 import { CLOSING_BUGS } from './closing.ts';
+import { COMPACTION_BUGS } from './compaction.ts';
 import { DAMAGE_BUGS } from './damage.ts';
 import { FORCED_RECOVERY_BUGS } from './forcedRecovery.ts';
 import { GROUP_BUGS } from './groups.ts';
@@ -16,6 +17,7 @@ import { MOVING_BUGS } from './moving.ts';
 import { PLACEMENT_BUGS } from './placement.ts';
 import { READING_BUGS } from './reading.ts';
 import { RETENTION_BUGS } from './retention.ts';
+import { TRANSACTION_BUGS } from './transactions.ts';
 import { VERSION_BUGS } from './versions.ts';
 import { WRITE_PATH_BUGS } from './writePath.ts';
 import type { PlantedBug } from './types.ts';
@@ -35,6 +37,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...VERSION_BUGS,
   ...FORCED_RECOVERY_BUGS,
   ...GROUP_BUGS,
+  ...TRANSACTION_BUGS,
+  ...COMPACTION_BUGS,
 ];
 
 /** Whether the broken property shows that the planted bug was found. */
