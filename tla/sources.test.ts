@@ -82,6 +82,8 @@ describe('the table of actions', () => {
     ['Segment', ['Segment.tla', 'DiskIdentity.tla']],
     ['Chain', ['Chain.tla']],
     ['Metadata', ['Metadata.tla']],
+    ['Rewrite', ['Rewrite.tla']],
+    ['Markers', ['Markers.tla']],
   ])(
     '%s names every action of its specification, and nothing that it has not',
     (section, files) => {
