@@ -1,19 +1,24 @@
 /** Scenarios for transactions and compaction. */
 import { between, pick } from '../../base/random.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
+import { DEBITS } from './bank/books.ts';
 import { duplicateProposals } from './clientScenarios.ts';
 import { fullDisks } from './diskScenarios.ts';
 import { lagAndLose, powerFailureAtAcknowledgement } from './durabilityScenarios.ts';
 import { zombie } from './fencingScenarios.ts';
 import { plannedHandover } from './handoverScenarios.ts';
 import { replaceNode } from './leavingScenarios.ts';
-import { drawSegment } from './stage.ts';
+import { drawSegment, metadataLeader } from './stage.ts';
 import type { Stage } from './stage.ts';
 
 /** A leader applies the metadata late, but not so late that its lease lapses. */
 export function laggingLeader(stage: Stage): number | null {
   const { network } = stage.cluster;
-  const slowTo = drawSegment(stage)?.leader.address;
+  const slowTo = drawSegment(
+    stage,
+    ({ segment, leader }) =>
+      segment.topic === DEBITS.topic && leader !== metadataLeader(stage.cluster),
+  )?.leader.address;
   if (slowTo === undefined) return null;
   const slow = { slowKind: MESSAGE_KIND.RAFT, slowProbability: 1, slowMs: 200, slowTo };
   network.faults = { ...network.faults, ...slow };

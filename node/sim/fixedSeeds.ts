@@ -87,6 +87,8 @@ export const FIXED_SEEDS: readonly FixedSeed[] = [
   { seed: 1, focus: 'forcedRecovery', reason: 'a cluster is recovered from its last disk' },
   { seed: 3, focus: 'forcedRecovery', reason: 'a quorum rejects a recovery; old disks return' },
   { seed: 17, focus: 'forcedRecovery', reason: 'a rejected disk was alone in an empty segment' },
+  { seed: 6, focus: 'troubledBank', reason: 'a restarted node called transactions unsupported' },
+  { seed: 8, focus: 'troubledBank', reason: 'an abandoned InitProducerId fenced its own retry' },
   {
     seed: 1195169,
     reason: 'a node that did not know the topic yet rejected a batch, and stored the later ones',

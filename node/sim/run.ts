@@ -41,7 +41,13 @@ import { SIM_TIMING, SimCluster } from './simCluster.ts';
 import { beginByOperator } from './simOperator.ts';
 import { CALM_NETWORK } from './simNetwork.ts';
 import { CALM_STREAMS } from './simStreams.ts';
-import { UPGRADE_TIMING, beginEarlier, finishUpgrade, reachLevel } from './versionScenarios.ts';
+import {
+  UPGRADE_TIMING,
+  beginEarlier,
+  finishUpgrade,
+  needsLevel,
+  reachLevel,
+} from './versionScenarios.ts';
 import { WatermarkReader } from './watermarkReader.ts';
 
 /** The longest virtual time with faults. */
@@ -52,7 +58,6 @@ const START_MS_MAX = 30_000;
 const SETTLE_MS = 3_000;
 const RETENTION_RECORDS = 150;
 const LIBRARY_TOPIC = 'library';
-const LEAVING: readonly ScenarioKind[] = ['replaceNode', 'calmDeparture'];
 /** The id of clusters that the operator creates. */
 const CLUSTER_ID = 'c'.repeat(32);
 
@@ -196,7 +201,8 @@ class SimRun {
     for (const reader of [...readers, watermarks]) reader.stop();
     if (this.#plan.endsWithPowerFailure) await this.#failPower();
     await this.#checkLogs([...partitions, ...(library === null ? [] : this.#ofLibrary)]);
-    for (const user of [pipelining, bank]) await user?.check();
+    await pipelining.check();
+    await bank.check();
     // This comes last, because a loss is often the reason why a producer cannot continue.
     await this.#finishText(textUser);
     if (!isDone()) {
@@ -236,13 +242,6 @@ class SimRun {
     return this.#plan.scenarios.includes('rollingVersion');
   }
 
-  /** Whether it uses what a cluster can do only from a higher feature level on. */
-  get #needsLevel(): boolean {
-    const { scenarios, hasGroup, transferCount } = this.#plan;
-    const hasUser = hasGroup || transferCount > 0 || this.#retention !== null;
-    return hasUser || LEAVING.some((kind) => scenarios.includes(kind));
-  }
-
   async #begin(): Promise<void> {
     const withinMs = START_MS_MAX;
     if (this.#beginsEarlier) beginEarlier(this.#cluster);
@@ -252,7 +251,7 @@ class SimRun {
     } else {
       await this.#cluster.startAll(withinMs);
     }
-    if (this.#needsLevel) await reachLevel(this.#cluster);
+    if (needsLevel(this.#plan)) await reachLevel(this.#cluster);
   }
 
   get #ofLibrary(): SimPartition[] {
@@ -296,8 +295,7 @@ class SimRun {
     return new PipeliningUser({ ...world, seed: this.#seed, createTopic });
   }
 
-  #bankUser(): BankUser | null {
-    if (this.#plan.transferCount === 0) return null;
+  #bankUser(): BankUser {
     const random = new SeededRandom(this.#seed);
     return new BankUser({ cluster: this.#cluster, clients: this.#clients, random }, this.#plan);
   }

@@ -18,6 +18,7 @@ import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
 import type { CompactionSettings } from '../segments/compaction/cleaner.ts';
 import { inlineCompactor } from '../segments/compaction/compactor.ts';
+import type { SpaceMarks } from '../segments/diskSpace.ts';
 import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
@@ -71,6 +72,7 @@ export interface SimClusterOptions {
   readonly seed: number;
   readonly nodeCount: number;
   readonly compaction?: CompactionSettings;
+  readonly space?: SpaceMarks;
   /** The heap limit of a node, by its id. */
   readonly heapBytesOf?: (nodeId: number) => number;
   /** What differs from a cluster whose segments stay open for long. */
@@ -250,7 +252,7 @@ export class SimCluster {
       scrub: SIM_SCRUB,
       moves: SIM_MOVES,
       compaction: this.#options.compaction ?? SIM_COMPACTION,
-      space: { lowBytes: 0, fullBytes: 0 },
+      space: this.#options.space ?? { lowBytes: 0, fullBytes: 0 },
       raft: this.#options.raft ?? {},
     };
   }

@@ -13,8 +13,17 @@ import { Violation } from '../history.ts';
 import type { RunPlan } from '../plan.ts';
 import { metadataOf } from '../stage.ts';
 import { unsealedSegment } from '../../state/queries.ts';
-import { ACCOUNTS, Books, DEBITS, DELETE_RETENTION_MS, CREDITS, LEDGER, RECEIPTS } from './books.ts';
+import {
+  ACCOUNTS,
+  Books,
+  DEBITS,
+  DELETE_RETENTION_MS,
+  CREDITS,
+  LEDGER,
+  RECEIPTS,
+} from './books.ts';
 import type { Attempt, Replay, Write } from './books.ts';
+import { USUAL_FACTOR, changeFactors } from './factorChanger.ts';
 import { KafkaCaller, RETRIABLE } from './kafkaCaller.ts';
 import type { BankWorld } from './kafkaCaller.ts';
 import { TRANSACTION_TIMEOUT_MS, Teller } from './teller.ts';
@@ -25,7 +34,7 @@ const CALM_MS_MAX = 60_000;
 const ACCOUNTS_IN_USE = 8;
 const WRITES_PER_ACCOUNT = 3;
 /** So long that a pass often fills its key map. */
-const KEY_BYTES = 80;
+const KEY_BYTES = 128;
 /** One batch, a few, or all. */
 const FETCH_BYTES = [1, 500, 100_000];
 const COMPACTED = {
@@ -41,11 +50,12 @@ export class BankUser {
   /** The producers that have not finished. */
   #busyCount = 0;
   #accountWrites = 0;
-  #isDone = false;
+  #isDone: boolean;
 
   constructor(world: BankWorld, plan: RunPlan) {
     this.#world = world;
     this.#plan = plan;
+    this.#isDone = plan.transferCount === 0;
   }
 
   get isDone(): boolean {
@@ -53,7 +63,7 @@ export class BankUser {
   }
 
   start(): void {
-    this.#spawn(this.#run());
+    if (!this.#isDone) this.#spawn(this.#run());
   }
 
   #spawn(work: Promise<unknown>): void {
@@ -69,14 +79,17 @@ export class BankUser {
     for (const each of producers) this.#spawn(each.then(() => (this.#busyCount -= 1)));
     this.#spawn(this.#follow(CREDITS));
     this.#spawn(this.#replayAccounts());
-    await this.#issueReceipts();
+    await Promise.all([
+      this.#issueReceipts(),
+      changeFactors(this.#world, () => this.#busyCount > 0),
+    ]);
     this.#isDone = true;
   }
 
   async #create(name: string, numPartitions: number, given: Record<string, string>): Promise<void> {
     const caller = new KafkaCaller(this.#world);
     const configs = Object.entries(given).map(([key, value]) => ({ name: key, value }));
-    const topics = [{ name, numPartitions, replicationFactor: 3, configs }];
+    const topics = [{ name, numPartitions, replicationFactor: USUAL_FACTOR, configs }];
     const code = await caller.persist(
       async () => (await caller.call(KAFKA_APIS.CreateTopics, 7, { topics }))?.topics[0]?.errorCode,
       [...RETRIABLE, K.NOT_CONTROLLER],
@@ -213,6 +226,7 @@ export class BankUser {
 
   /** Once the cluster is calm: reads everything through every node, and checks the books. */
   async check(): Promise<void> {
+    if (this.#plan.transferCount === 0) return;
     const { cluster } = this.#world;
     const unfinished = (): string[] =>
       cluster.machines.flatMap(({ parts }) => [
@@ -241,7 +255,7 @@ export class BankUser {
   async #awaitCompaction(mustPurge: boolean): Promise<void> {
     const { cluster } = this.#world;
     const caller = new KafkaCaller(this.#world);
-    for (const deadlineMs = caller.nowMs + CALM_MS_MAX; ; await caller.pause(2000)) {
+    for (const deadlineMs = caller.nowMs + CALM_MS_MAX; ;) {
       const metadata = metadataOf(cluster);
       const open = metadata && unsealedSegment(metadata, ACCOUNTS.topic, 0);
       const clean = metadata?.topics.get(ACCOUNTS.topic)?.partitions[0]?.compaction?.cleanOffset;
@@ -250,6 +264,7 @@ export class BankUser {
       const garbage = garbageIn(entries, bounds);
       if (garbage === null) return;
       if (caller.nowMs > deadlineMs) throw new Violation('GarbageRemoved', garbage);
+      await caller.pause(2000);
     }
   }
 

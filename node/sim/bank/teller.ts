@@ -127,7 +127,12 @@ export class Teller {
   #produce(write: Write, records: Uint8Array): Promise<number> {
     const { topic: name, partition: index, log } = write.to;
     const topicData = [{ name, partitionData: [{ index, records }] }];
-    const request = { transactionalId: this.#transactionalId, acks: -1, timeoutMs: 2000, topicData };
+    const request = {
+      transactionalId: this.#transactionalId,
+      acks: -1,
+      timeoutMs: 2000,
+      topicData,
+    };
     return this.caller.persist(async () => {
       const response = await this.caller.call(Produce, this.#isVersion2 ? 12 : 11, request);
       const result = response?.responses[0]?.partitionResponses[0];

@@ -2,19 +2,84 @@
 import type { PlantedBug } from './types.ts';
 
 export const COMPACTION_BUGS: readonly PlantedBug[] = [
-{
-name: 'AbortedSupersedes', focus: 'laggingLeader', rule: 'A2', what: "an aborted record supersedes a committed one", foundBy: ["LatestKept"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/compaction/pass.ts', find: "compactor.call('index', committed, from)", replace: "compactor.call('index', withoutMarkers(batches), from)" }] },
-{
-name: 'AbortForgotten', focus: 'laggingLeader', rule: 'T6', what: "a rewrite keeps aborted records, without their markers", foundBy: ["NoAbortedRead"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/compaction/pass.ts', find: "compactor.call('filter', committed)", replace: "compactor.call('filter', withoutMarkers(batches))" }] },
-{
-name: 'FullMapIgnored', focus: 'laggingLeader', rule: 'A3', what: "a pass counts records as clean that its key map had no space for", foundBy: ["StaysDeleted", "GarbageRemoved"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/compaction/compactor.ts', find: "if (!map.put(record, record.offset)) return record.offset;", replace: "map.put(record, record.offset);" }] },
-{
-name: 'TombstoneBeforeValue', focus: 'laggingLeader', rule: 'A3', what: "a tombstone goes in the same pass as the values before it", foundBy: ["StaysDeleted"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/compaction/compactor.ts', find: "if (offset < rules.purgeBelow) return false;", replace: "if (map.get(record) === offset) return false;" }] },
-{
-name: 'TombstoneNeverRemoved', focus: 'laggingLeader', rule: 'A3', what: "a pass does not remove the tombstones that have had their time", foundBy: ["GarbageRemoved"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/compaction/compactor.ts', find: "    if (offset < rules.purgeBelow) return false;\n", replace: "" }] },
+  {
+    name: 'AbortedSupersedes',
+    focus: 'laggingLeader',
+    rule: 'A2',
+    what: 'an aborted record supersedes a committed one',
+    foundBy: ['LatestKept'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/compaction/pass.ts',
+        find: "compactor.call('index', committed, from)",
+        replace: "compactor.call('index', withoutMarkers(batches), from)",
+      },
+    ],
+  },
+  {
+    name: 'AbortForgotten',
+    focus: 'laggingLeader',
+    rule: 'T6',
+    what: 'a rewrite keeps aborted records, without their markers',
+    foundBy: ['NoAbortedRead'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/compaction/pass.ts',
+        find: "compactor.call('filter', committed)",
+        replace: "compactor.call('filter', withoutMarkers(batches))",
+      },
+    ],
+  },
+  {
+    name: 'FullMapIgnored',
+    focus: 'laggingLeader',
+    rule: 'A3',
+    what: 'a pass counts records as clean that its key map had no space for',
+    foundBy: ['StaysDeleted', 'GarbageRemoved'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/compaction/compactor.ts',
+        find: 'if (!map.put(record, record.offset)) return record.offset;',
+        replace: 'map.put(record, record.offset);',
+      },
+    ],
+  },
+  {
+    name: 'TombstoneBeforeValue',
+    focus: 'laggingLeader',
+    rule: 'A3',
+    what: 'a tombstone goes in the same pass as the values before it',
+    foundBy: ['StaysDeleted'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/compaction/compactor.ts',
+        find: 'if (offset < rules.purgeBelow) return false;',
+        replace: 'if (map.get(record) === offset) return false;',
+      },
+    ],
+  },
+  {
+    name: 'TombstoneNeverRemoved',
+    focus: 'laggingLeader',
+    rule: 'A3',
+    what: 'a pass does not remove the tombstones that have had their time',
+    foundBy: ['GarbageRemoved'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/compaction/compactor.ts',
+        find: '    if (offset < rules.purgeBelow) return false;\n',
+        replace: '',
+      },
+    ],
+  },
 ];

@@ -2,41 +2,201 @@
 import type { PlantedBug } from './types.ts';
 
 export const TRANSACTION_BUGS: readonly PlantedBug[] = [
-{
-name: 'AcceptedWithoutBarrier', focus: 'laggingLeader', rule: 'T1', what: "with version 1 of KIP-890, a lagging leader takes the previous transaction for the open one", foundBy: ["NoAbortedRead", "TransactionWhole", "StableOffset"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/transactions/markerWriter.ts', find: "!(isOpen && open.ownsEpoch)", replace: "!isOpen" }] },
-{
-name: 'CheckedBeforeWaiting', focus: 'laggingLeader', rule: 'T1', what: "only the node that forwards a batch checks its transaction", foundBy: ["NoAbortedRead", "TransactionWhole", "StableOffset"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/log/append/runReceiver.ts', find: "return markers.admit(leader, batch, isFresh);", replace: "return 'Accept';" }] },
-{
-name: 'MarkerEndsNextTransaction', focus: 'laggingLeader', rule: 'T2', what: "a new leader does not know the last marker, and writes it again", foundBy: ["NoAbortedRead", "TransactionWhole", "StableOffset"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/replication/partitionTransactions.ts', find: "ended: [...this.#ended].map(", replace: "ended: [].map(" }] },
-{
-name: 'DoneBeforeCommitted', focus: 'troubledBank', rule: 'T2', what: "a marker is reported before it is committed", foundBy: ["NoAbortedRead", "TransactionWhole", "StableOffset", "NothingHangs"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/transactions/markerWriter.ts', find: "< leader.committedOffset,", replace: "< Infinity," },{
-file: 'node/segments/transactions/markerWriter.ts', find: "if (this.#owing.size > 0) this.#passIn(RETRY_MS);", replace: "if (this.#owing.size > 0) this.#passIn(REPORT_AFTER_MS);" }] },
-{
-name: 'LateEndCounts', focus: 'troubledBank', rule: 'T3', what: "an End that is applied late ends the next transaction", foundBy: ["NoAbortedRead", "TransactionWhole", "StableOffset", "NoFalseFailure"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/state/handlers/transact.ts', find: "  if (step.number !== record.number) return stale();\n", replace: "" }] },
-{
-name: 'RepeatedEndRefused', focus: 'troubledBank', rule: 'T3', what: "the retry of a commit that has succeeded fails", foundBy: ["NoFalseFailure"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/state/handlers/transact.ts', find: "  if (record.wasCommitted === isCommitted) return record;\n", replace: "" }] },
-{
-name: 'EpochOverflow', focus: 'laggingLeader', rule: 'T3', what: "after the last epoch, here 5, a producer keeps its id", foundBy: ["NoFalseFailure", "ProducerOrder"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/state/handlers/transactionEnds.ts', find: "producerEpoch < PRODUCER_EPOCH_MAX ? { producerEpoch: producerEpoch + 1 } : newProducer(state);", replace: "{ producerEpoch: (producerEpoch + 1) % 6 };" }] },
-{
-name: 'TimeoutIgnored', focus: 'laggingLeader', rule: 'T4', what: "an abandoned transaction stays open", foundBy: ["NothingHangs"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/controller/transactionTimeouts.ts', find: "nowMs - sinceMs >= timeoutMs", replace: "false" }] },
-{
-name: 'StagedOffsetsIgnored', focus: 'laggingLeader', rule: 'T5', what: "OffsetFetch returns an offset that a transaction is about to replace", foundBy: ["ExactlyOnce"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/frontends/kafka/groupOffsets.ts', find: "requireStable ? staged.map(", replace: "false ? staged.map(" }] },
-{
-name: 'StableOffsetInclusive', focus: 'laggingLeader', rule: 'T6', what: "the last stable offset includes the first record of an open transaction", foundBy: ["StableOffset"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/replication/partitionTransactions.ts', find: "Math.min(first, highWatermark)", replace: "Math.min(first + 1, highWatermark)" }] },
-{
-name: 'SnapshotDropsOpen', focus: 'laggingLeader', rule: 'T6', what: "the producer snapshot lacks the open transactions", foundBy: ["StableOffset"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/replication/partitionTransactions.ts', find: "open: [...this.#open].map(", replace: "open: [].map(" }] },
-{
-name: 'MarkerSoughtInOneSegment', focus: 'laggingLeader', rule: 'T6', what: "a transaction without a marker in its own segment counts as aborted", foundBy: ["TransactionWhole"], seeds: 20, knownSeed: 1, changes: [{
-file: 'node/segments/transactions/outcomes.ts', find: "const endsHere = segment.lossy !== null;", replace: "const endsHere = true;" }] },
+  {
+    name: 'AcceptedWithoutBarrier',
+    focus: 'laggingLeader',
+    rule: 'T1',
+    what: 'with version 1 of KIP-890, a lagging leader takes the previous transaction for the open one',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/transactions/markerWriter.ts',
+        find: '!(isOpen && open.ownsEpoch)',
+        replace: '!isOpen',
+      },
+    ],
+  },
+  {
+    name: 'CheckedBeforeWaiting',
+    focus: 'laggingLeader',
+    rule: 'T1',
+    what: 'only the node that forwards a batch checks its transaction',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/log/append/runReceiver.ts',
+        find: 'return markers.admit(leader, batch, isFresh);',
+        replace: "return 'Accept';",
+      },
+    ],
+  },
+  {
+    name: 'MarkerEndsNextTransaction',
+    focus: 'laggingLeader',
+    rule: 'T2',
+    what: 'a new leader does not know the last marker, and writes it again',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/replication/partitionTransactions.ts',
+        find: 'ended: [...this.#ended].map(',
+        replace: 'ended: [].map(',
+      },
+    ],
+  },
+  {
+    name: 'DoneBeforeCommitted',
+    focus: 'troubledBank',
+    rule: 'T2',
+    what: 'a marker is reported before it is committed',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NothingHangs'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/transactions/markerWriter.ts',
+        find: '< leader.committedOffset,',
+        replace: '< Infinity,',
+      },
+      {
+        file: 'node/segments/transactions/markerWriter.ts',
+        find: 'if (this.#owing.size > 0) this.#passIn(RETRY_MS);',
+        replace: 'if (this.#owing.size > 0) this.#passIn(REPORT_AFTER_MS);',
+      },
+    ],
+  },
+  {
+    name: 'LateEndCounts',
+    focus: 'troubledBank',
+    rule: 'T3',
+    what: 'an End that is applied late ends the next transaction',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NoFalseFailure'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/state/handlers/transact.ts',
+        find: '  if (step.number !== record.number) return stale();\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'RepeatedEndRefused',
+    focus: 'troubledBank',
+    rule: 'T3',
+    what: 'the retry of a commit that has succeeded fails',
+    foundBy: ['NoFalseFailure'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/state/handlers/transact.ts',
+        find: '  if (record.wasCommitted === isCommitted) return record;\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'EpochOverflow',
+    focus: 'laggingLeader',
+    rule: 'T3',
+    what: 'after the last epoch, here 5, a producer keeps its id',
+    foundBy: ['NoFalseFailure', 'ProducerOrder'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/state/handlers/transactionEnds.ts',
+        find: 'producerEpoch < PRODUCER_EPOCH_MAX ? { producerEpoch: producerEpoch + 1 } : newProducer(state);',
+        replace: '{ producerEpoch: (producerEpoch + 1) % 6 };',
+      },
+    ],
+  },
+  {
+    name: 'TimeoutIgnored',
+    focus: 'laggingLeader',
+    rule: 'T4',
+    what: 'an abandoned transaction stays open',
+    foundBy: ['NothingHangs'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/controller/transactionTimeouts.ts',
+        find: 'nowMs - sinceMs >= timeoutMs',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'StagedOffsetsIgnored',
+    focus: 'laggingLeader',
+    rule: 'T5',
+    what: 'OffsetFetch returns an offset that a transaction is about to replace',
+    foundBy: ['ExactlyOnce'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/frontends/kafka/groupOffsets.ts',
+        find: 'requireStable ? staged.map(',
+        replace: 'false ? staged.map(',
+      },
+    ],
+  },
+  {
+    name: 'StableOffsetInclusive',
+    focus: 'laggingLeader',
+    rule: 'T6',
+    what: 'the last stable offset includes the first record of an open transaction',
+    foundBy: ['StableOffset'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/replication/partitionTransactions.ts',
+        find: 'Math.min(first, highWatermark)',
+        replace: 'Math.min(first + 1, highWatermark)',
+      },
+    ],
+  },
+  {
+    name: 'SnapshotDropsOpen',
+    focus: 'laggingLeader',
+    rule: 'T6',
+    what: 'the producer snapshot lacks the open transactions',
+    foundBy: ['StableOffset'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/replication/partitionTransactions.ts',
+        find: 'open: [...this.#open].map(',
+        replace: 'open: [].map(',
+      },
+    ],
+  },
+  {
+    name: 'MarkerSoughtInOneSegment',
+    focus: 'laggingLeader',
+    rule: 'T6',
+    what: 'a transaction without a marker in its own segment counts as aborted',
+    foundBy: ['TransactionWhole'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/transactions/outcomes.ts',
+        find: 'const endsHere = segment.lossy !== null;',
+        replace: 'const endsHere = true;',
+      },
+    ],
+  },
 ];
