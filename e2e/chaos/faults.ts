@@ -45,13 +45,20 @@ export async function doFault(
   const startMs = performance.now();
   const long = LONG_FAULTS[planned.kind];
   const victims =
-    long === undefined ? await doShort(run.cluster, planned) : await long(run, planned, meanwhile);
+    long === undefined
+      ? await doShort(run.cluster, planned, TOPIC_NAMES)
+      : await long(run, planned, meanwhile);
   const nodeIds = victims.map(({ nodeId }) => nodeId);
   return { kind: planned.kind, nodeIds, startMs, healedMs: performance.now() };
 }
 
-async function doShort(cluster: Cluster, planned: PlannedFault): Promise<NodeProcess[]> {
-  const victims = await victimsOf(cluster, TOPIC_NAMES, planned);
+/** Does a fault of a moment. @param topics - Those whose leaders it may aim at. */
+export async function doShort(
+  cluster: Cluster,
+  planned: PlannedFault,
+  topics: readonly string[],
+): Promise<NodeProcess[]> {
+  const victims = await victimsOf(cluster, topics, planned);
   switch (planned.kind) {
     case 'wipeDisk':
     case 'rot':

@@ -14,6 +14,7 @@ import { USAGE, parseOptions } from './options.ts';
 import type { ChaosOptions } from './options.ts';
 import type { Extra } from './plan.ts';
 import { showReport } from './report.ts';
+import { runBank, showBank } from './scenarioBank.ts';
 import { runFailover, showFailover } from './scenarioFailover.ts';
 import { runFaults } from './scenarioFaults.ts';
 import type { FaultPlace } from './scenarioFaults.ts';
@@ -53,6 +54,10 @@ async function runScenario(
     case 'failover': {
       const report = await runFailover(cluster, options, say);
       return { ok: report.ok, report, text: showFailover(report) };
+    }
+    case 'bank': {
+      const report = await runBank(cluster, options, say);
+      return { ok: report.ok, report, text: showBank(report) };
     }
     case 'soak': {
       const report = await runSoak(cluster, { seconds: options.seconds, directory, say });

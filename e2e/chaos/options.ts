@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { EXTRAS, extrasOf } from './plan.ts';
 import type { Extra } from './plan.ts';
 
-export const SCENARIOS = ['faults', 'failover', 'file', 'soak'] as const;
+export const SCENARIOS = ['faults', 'failover', 'file', 'soak', 'bank'] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
 export interface ChaosOptions {
@@ -38,7 +38,8 @@ export const USAGE = `npm run chaos -- [options]: real processes, real faults, e
                            with every other seed; with --short one or two by turns
   --seed N                 the faults are drawn from it; default: the time
   --scenario NAME          faults (default), failover (kills leaders, measures), file (a file through walrus),
-                           soak (clients come and go; memory, descriptors and disk use must level off)
+                           soak (clients come and go; memory, descriptors and disk use must level off),
+                           bank (transfers in transactions)
   --nodes N                3 or 5, default 3
   --producers N            idempotent producers, default 2
   --max-segment-entries N  default 2000, so that segments roll all the time
@@ -54,6 +55,7 @@ const SECONDS: Readonly<Record<Scenario, number>> = {
   failover: 60,
   file: 60,
   soak: 3600,
+  bank: 60,
 };
 const SHORT_SECONDS = 40;
 const SECONDS_MAX = 24 * 3600;
