@@ -1,18 +1,28 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.internals.Exit;
@@ -26,6 +36,9 @@ import org.apache.kafka.common.utils.internals.Exit;
  * produce NAME=VALUE...    as `walrus bench produce`
  * consume NAME=VALUE...    as `walrus bench consume`
  * await NAME=VALUE...      waits until each partition of a new topic has its leader
+ * transact NAME=VALUE...   producers that each commit one record at a time
+ * fill NAME=VALUE...       writes many keys, every tenth twice, and closes the segment
+ * compact NAME=VALUE...    turns compaction on for that topic, and waits for its end
  * </pre>
  *
  * Names with a point are settings of Kafka's client. The output of a command ends with the line
@@ -62,6 +75,9 @@ public class KafkaDriver {
       case "produce" -> new Producing(new Options(args)).run();
       case "consume" -> consume(new Options(args));
       case "await" -> awaitLeaders(new Options(args));
+      case "transact" -> transact(new Options(args));
+      case "fill" -> fill(new Options(args));
+      case "compact" -> compact(new Options(args));
       default -> Class.forName(name).getMethod("main", String[].class).invoke(null, (Object) args);
     }
   }
@@ -199,6 +215,127 @@ public class KafkaDriver {
       }
       report(count, startNs, null);
     }
+  }
+
+  private static KafkaProducer<byte[], byte[]> producerOf(Options options, Map<String, ?> more) {
+    var settings = new HashMap<>(options.client);
+    settings.putAll(more);
+    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  /** With plain=1, each producer flushes instead of committing. */
+  private static void transact(Options options) throws Exception {
+    boolean isPlain = options.number("plain", 0) == 1;
+    var record = new ProducerRecord<byte[], byte[]>(options.own.get("topic"), new byte[100]);
+    var producers = new ArrayList<KafkaProducer<byte[], byte[]>>();
+    for (int i = 0; i < options.number("producers", 1); i++) {
+      producers.add(producerOf(options, isPlain ? Map.of() : Map.of("transactional.id", "b" + i)));
+      if (!isPlain) producers.get(i).initTransactions();
+    }
+    long startNs = System.nanoTime() + options.number("warmUpMs", 0) * TICK_NS;
+    long endNs = startNs + options.number("durationMs", 0) * TICK_NS;
+    var count = new AtomicLong();
+    List<Callable<Void>> loops = producers.stream().<Callable<Void>>map(producer -> () -> {
+      while (System.nanoTime() < endNs) {
+        if (!isPlain) producer.beginTransaction();
+        var sent = producer.send(record);
+        if (isPlain) producer.flush();
+        else producer.commitTransaction();
+        sent.get();
+        if (System.nanoTime() >= startNs) count.incrementAndGet();
+      }
+      return null;
+    }).toList();
+    var threads = Executors.newCachedThreadPool();
+    for (var loop : threads.invokeAll(loops)) loop.get();
+    report(count.get(), startNs, null);
+    threads.shutdown();
+    producers.forEach(KafkaProducer::close);
+  }
+
+  private static void configure(Options options, String name, String value) throws Exception {
+    var topic = new ConfigResource(ConfigResource.Type.TOPIC, options.own.get("topic"));
+    var change = new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+    try (var admin = Admin.create(options.client)) {
+      admin.incrementalAlterConfigs(Map.of(topic, List.of(change))).all().get();
+    }
+  }
+
+  /** Keys have 16 bytes, and values too. */
+  private static void fill(Options options) throws Exception {
+    String topic = options.own.get("topic");
+    long keys = options.number("keys", 0);
+    long startNs = System.nanoTime();
+    Callback check = (metadata, error) -> {
+      if (error != null) failure = error;
+    };
+    try (var producer = producerOf(options, Map.of("batch.size", 256 << 10))) {
+      for (int step : new int[] {1, 10}) {
+        for (long i = 0; i < keys; i += step) {
+          byte[] key = Long.toString(1_000_000_000_000_000L + i).getBytes();
+          producer.send(new ProducerRecord<>(topic, key, key), check);
+        }
+      }
+      producer.flush();
+      configure(options, "segment.ms", "1000");
+      Thread.sleep(3000);
+      producer.send(new ProducerRecord<>(topic, new byte[1], new byte[1])).get();
+      configure(options, "segment.ms", "604800000");
+    }
+    report(keys + keys / 10, startNs, null);
+  }
+
+  /** Only the last pass can remove the record that the last one of `fill` supersedes. */
+  private static void compact(Options options) throws Exception {
+    try (var producer = producerOf(options, Map.of("linger.ms", 0))) {
+      var record = new ProducerRecord<byte[], byte[]>(options.own.get("beside"), new byte[100]);
+      double beforeMs = 0;
+      for (int round = 0; round < 2; round++) { // the first one warms up
+        long endNs = System.nanoTime() + 5 * SECOND_NS;
+        beforeMs = p99Until(producer, record, () -> System.nanoTime() >= endNs);
+      }
+      configure(options, "cleanup.policy", "compact");
+      long startNs = System.nanoTime();
+      var removed = CompletableFuture.runAsync(() -> awaitRemoval(options));
+      double duringMs = p99Until(producer, record, removed::isDone);
+      removed.get();
+      System.out.printf(
+          "{\"seconds\":%f,\"p99BeforeMs\":%f,\"p99DuringMs\":%f}%n",
+          (double) (System.nanoTime() - startNs) / SECOND_NS, beforeMs, duringMs);
+    }
+  }
+
+  private static void awaitRemoval(Options options) {
+    var partition = new TopicPartition(options.own.get("topic"), 0);
+    long offset = options.number("keys", 0) - 10;
+    var settings = new HashMap<>(options.client);
+    settings.putAll(Map.of("max.partition.fetch.bytes", 1, "max.poll.records", 1));
+    var deserializer = new ByteArrayDeserializer();
+    try (var consumer = new KafkaConsumer<>(settings, deserializer, deserializer)) {
+      consumer.assign(List.of(partition));
+      while (true) {
+        consumer.seek(partition, offset);
+        for (var record : consumer.poll(Duration.ofSeconds(5))) {
+          if (record.offset() > offset) return;
+        }
+        LockSupport.parkNanos(SECOND_NS / 2);
+      }
+    }
+  }
+
+  /** Sends one record at a time, with pauses of 5 ms. */
+  private static double p99Until(
+      KafkaProducer<byte[], byte[]> producer,
+      ProducerRecord<byte[], byte[]> record,
+      BooleanSupplier isOver) throws Exception {
+    var latencies = new ArrayList<Long>();
+    do {
+      long sentNs = System.nanoTime();
+      producer.send(record).get();
+      latencies.add(System.nanoTime() - sentNs);
+      Thread.sleep(5);
+    } while (!isOver.getAsBoolean());
+    return ms(latencies.stream().mapToLong(Long::longValue).sorted().toArray(), 0.99);
   }
 
   /** Prints those fields of `walrus bench --json` that the benchmark reads. */

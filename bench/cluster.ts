@@ -71,10 +71,15 @@ export class Cluster {
 
   /** What a node's heap holds, with what the next collection of garbage would free. */
   async heapMebibytes(id: number): Promise<number> {
+    return (await this.metric(id, 'nodejs_heap_size_used_bytes')) / 1024 ** 2;
+  }
+
+  /** A node's metric without labels. */
+  async metric(id: number, name: string): Promise<number> {
     const response = await fetch(`http://${HOST}:${this.#node(id).httpPort}/metrics`);
-    const used = /^nodejs_heap_size_used_bytes (\S+)$/m.exec(await response.text())?.[1];
-    if (used === undefined) throw new Error(`node ${id} does not tell the size of its heap`);
-    return Number(used) / 1024 ** 2;
+    const value = new RegExp(`^${name} (\\S+)$`, 'm').exec(await response.text())?.[1];
+    if (value === undefined) throw new Error(`node ${id} has no metric ${name}`);
+    return Number(value);
   }
 
   get ids(): number[] {

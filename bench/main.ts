@@ -16,6 +16,7 @@ import { ACCESS_ITEMS } from './items/access.ts';
 import { COLD } from './items/cold.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { KAFKA_ITEMS } from './items/kafka.ts';
+import { KAFKA_FEATURE_ITEMS } from './items/kafkaFeatures.ts';
 import { LIFE_ITEMS } from './items/life.ts';
 import { MOVE_ITEMS } from './items/moves.ts';
 import { PEER_ITEMS } from './items/peers.ts';
@@ -53,7 +54,12 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
   ...TLS_ITEMS,
   ...ACCESS_ITEMS,
 ];
-const ITEMS: readonly BenchItem[] = [...DEFAULT_ITEMS, ...KAFKA_ITEMS, ...PEER_ITEMS];
+const ITEMS: readonly BenchItem[] = [
+  ...DEFAULT_ITEMS,
+  ...KAFKA_ITEMS,
+  ...KAFKA_FEATURE_ITEMS,
+  ...PEER_ITEMS,
+];
 
 type Conditions = Readonly<
   Record<'date' | 'processor' | 'system' | 'node' | 'loadAverage', string> & { memoryGiB: number }
