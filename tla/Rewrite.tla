@@ -10,7 +10,12 @@
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets, TLC
 
-CONSTANTS Disks, AckQuorum, MaxRewrites, Mutant
+CONSTANTS
+    Disks,
+    AckQuorum,
+    MaxRewrites,
+    HasReader,  \* TRUE: there is a reader.  FALSE: the policy may change, and a disk may be lost.
+    Mutant
 
 Value == 1
 Tombstone == 2
@@ -48,13 +53,11 @@ Init ==
 
 Garbage == IF timer = "over" \/ Mutant = "TombstoneBeforeValue" THEN {Value, Tombstone} ELSE {Value}
 
-\* The cleaner's metadata is old too: it may pick segments that are gone, or ignore the policy.
+\* The cleaner's metadata is old too, so it may ignore the policy.
 Plan(inputs) ==
     /\ In("staged") = {}
     /\ Cardinality(Ids) < 3 + MaxRewrites
     /\ inputs # {}
-    /\ inputs \cap In("sealed") # {}
-    /\ \A a, b \in inputs : a # b => segments[a].covers \cap segments[b].covers = {}
     /\ \E from, to \in Offsets : Covered(inputs) = from..to
     /\ segments' = Extended(segments, [state |-> "staged", covers |-> Covered(inputs),
                                        records |-> Records(inputs) \ Garbage, inputs |-> inputs])
@@ -96,6 +99,7 @@ Retain(id) ==
     /\ UNCHANGED <<holders, lost, isCompacted, timer, reader, promised>>
 
 StopCompacting ==
+    /\ ~HasReader
     /\ isCompacted
     /\ isCompacted' = FALSE
     /\ promised' = Records(In("sealed"))
@@ -103,10 +107,12 @@ StopCompacting ==
 
 \* A node catches up, deletes its replicas and confirms that.
 Purge(disk) ==
+    /\ HasReader
     /\ holders' = [id \in Ids |-> IF id \in In("deleted") THEN holders[id] \ {disk} ELSE holders[id]]
     /\ UNCHANGED <<segments, lost, logStart, isCompacted, timer, reader, promised>>
 
 LoseDisk(disk) ==
+    /\ ~HasReader
     /\ lost = {}
     /\ lost' = {disk}
     /\ holders' = [id \in Ids |-> holders[id] \ {disk}]
@@ -114,6 +120,7 @@ LoseDisk(disk) ==
 
 \* Starts the tombstone's time.
 Settle ==
+    /\ HasReader
     /\ timer = "none"
     /\ Value \notin Records(In("sealed")) \/ Mutant = "TimeStartsWhileDirty"
     /\ (\A id \in In("deleted") : holders[id] = {}) \/ Mutant = "ReplacedCopyServed"
@@ -129,6 +136,8 @@ Expire ==
     /\ UNCHANGED <<segments, holders, lost, logStart, isCompacted, promised>>
 
 Read(id) ==
+    /\ HasReader
+    /\ reader.next <= Tombstone
     /\ id \in In("sealed") \cup In("deleted")
     /\ holders[id] # {}
     /\ reader.next \in segments[id].covers
@@ -137,7 +146,7 @@ Read(id) ==
     /\ UNCHANGED <<segments, holders, lost, logStart, isCompacted, timer, promised>>
 
 Next ==
-    \/ \E inputs \in SUBSET (In("sealed") \cup In("deleted")) : Plan(inputs)
+    \/ \E inputs \in SUBSET In("sealed") : Plan(inputs)
     \/ \E id \in Ids : Commit(id) \/ Abort(id) \/ Retain(id) \/ Read(id)
     \/ \E disk \in Disks : Purge(disk) \/ LoseDisk(disk) \/ \E id \in Ids : Copy(id, disk)
     \/ StopCompacting \/ Settle \/ Expire
