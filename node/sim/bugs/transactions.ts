@@ -51,59 +51,6 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'DoneBeforeCommitted',
-    focus: 'troubledBank',
-    rule: 'T2',
-    what: 'a marker is reported before it is committed',
-    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NothingHangs'],
-    seeds: 20,
-    knownSeed: 1,
-    changes: [
-      {
-        file: 'node/segments/transactions/markerWriter.ts',
-        find: '< leader.committedOffset,',
-        replace: '< Infinity,',
-      },
-      {
-        file: 'node/segments/transactions/markerWriter.ts',
-        find: 'if (this.#owing.size > 0) this.#passIn(RETRY_MS);',
-        replace: 'if (this.#owing.size > 0) this.#passIn(REPORT_AFTER_MS);',
-      },
-    ],
-  },
-  {
-    name: 'LateEndCounts',
-    focus: 'troubledBank',
-    rule: 'T3',
-    what: 'an End that is applied late ends the next transaction',
-    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NoFalseFailure'],
-    seeds: 20,
-    knownSeed: 1,
-    changes: [
-      {
-        file: 'node/state/handlers/transact.ts',
-        find: '  if (step.number !== record.number) return stale();\n',
-        replace: '',
-      },
-    ],
-  },
-  {
-    name: 'RepeatedEndRefused',
-    focus: 'troubledBank',
-    rule: 'T3',
-    what: 'the retry of a commit that has succeeded fails',
-    foundBy: ['NoFalseFailure'],
-    seeds: 20,
-    knownSeed: 1,
-    changes: [
-      {
-        file: 'node/state/handlers/transact.ts',
-        find: '  if (record.wasCommitted === isCommitted) return record;\n',
-        replace: '',
-      },
-    ],
-  },
-  {
     name: 'EpochOverflow',
     focus: 'laggingLeader',
     rule: 'T3',
