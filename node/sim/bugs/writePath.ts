@@ -133,14 +133,14 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/state/handlers/registerNode.ts',
-        find: 'state.putNode({ ...node });',
+        find: "return accept({ type: 'Node', nodeId: node.nodeId });",
         replace:
-          'state.putNode({ ...node });\n' +
           '  for (const found of [...state.segments.values()]) {\n' +
           "    if (found.state !== 'OPEN') continue;\n" +
           '    const ensemble = found.ensemble.map((place) => place.nodeId === node.nodeId ? { nodeId: node.nodeId, diskId: node.diskId } : place);\n' +
           '    state.putSegment({ ...found, ensemble });\n' +
-          '  }',
+          '  }\n' +
+          "  return accept({ type: 'Node', nodeId: node.nodeId });",
       },
       {
         file: 'node/state/transitions.ts',
