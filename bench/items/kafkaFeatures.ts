@@ -66,7 +66,8 @@ async function transactionRates(context: BenchContext, side: Side): Promise<Figu
  */
 async function sealDelays(context: BenchContext, side: Side, cluster: Cluster): Promise<Figure[]> {
   const topic = await side.createTopic();
-  const rolling = await side.createTopic(['segment.entries=1']);
+  const rolling = await side.createTopic();
+  await cluster.client.admin.alterTopic(rolling, { configs: { 'segment.entries': 1 } });
   const producer = await cluster.client.producer({ topic: rolling });
   const durationMs = Math.round(1000 * context.seconds);
   const figures: Figure[] = [];
