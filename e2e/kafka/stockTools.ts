@@ -8,6 +8,7 @@ import { javaCommand } from './install.ts';
 import type { Run } from './outcome.ts';
 import { startWalrus } from './servers.ts';
 import { runTransactionTool } from './transactionTool.ts';
+import { Wire } from './wire.ts';
 
 const TOOL_MS_MAX = 120_000;
 const SEGMENT_RECORDS = 200;
@@ -46,16 +47,27 @@ const CASES: readonly (readonly [string, RegExp])[] = [
   ],
 ];
 
+/** Plans a move to other nodes. Another number of replicas would change the replication factor. */
+async function planMove(file: string, address: string): Promise<void> {
+  const wire = new Wire();
+  const { topics, brokers } = await wire.send(address, 'Metadata', 9, { topics: [{ name: 't' }] });
+  wire.close();
+  const current = topics[0]?.partitions[0]?.replicaNodes ?? [];
+  const others = brokers.map(({ nodeId }) => nodeId).filter((id) => !current.includes(id));
+  const replicas = [...others, ...current].slice(0, current.length);
+  const partitions = [{ topic: 't', partition: 0, replicas }];
+  fs.writeFileSync(file, JSON.stringify({ version: 1, partitions }));
+}
+
 /** Runs the tools against five nodes. */
 export async function runStockTools(run: Run): Promise<void> {
   const cluster = await startWalrus(run.directory, SEGMENT_RECORDS);
   run.onEnd(() => cluster.end());
   await runTransactionTool(run, cluster.addresses);
   const plan = path.join(run.directory, 'plan.json');
-  const partitions = [{ topic: 't', partition: 0, replicas: [1] }];
-  fs.writeFileSync(plan, JSON.stringify({ version: 1, partitions }));
   const values: Record<string, string> = { ADDRESS: cluster.addresses.join(','), PLAN: plan };
   for (const [index, [name, expected]] of CASES.entries()) {
+    if (name.includes('--execute')) await planMove(plan, cluster.addresses[0] ?? '');
     const args = `org.apache.kafka.tools.${name}`.split(' ').map((word) => values[word] ?? word);
     const logFile = path.join(run.directory, `tool-${index}.log`);
     const problems: string[] = [];
