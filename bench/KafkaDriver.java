@@ -223,7 +223,7 @@ public class KafkaDriver {
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /** With plain=1, each producer flushes instead of committing. */
+  /** With plain=1, the producers use no transactions. */
   private static void transact(Options options) throws Exception {
     boolean isPlain = options.number("plain", 0) == 1;
     var record = new ProducerRecord<byte[], byte[]>(options.own.get("topic"), new byte[100]);
@@ -239,9 +239,9 @@ public class KafkaDriver {
       while (System.nanoTime() < endNs) {
         if (!isPlain) producer.beginTransaction();
         var sent = producer.send(record);
-        if (isPlain) producer.flush();
-        else producer.commitTransaction();
+        producer.flush(); // on a busy machine, a commit can otherwise overtake its record
         sent.get();
+        if (!isPlain) producer.commitTransaction();
         if (System.nanoTime() >= startNs) count.incrementAndGet();
       }
       return null;
