@@ -24,6 +24,7 @@ import { History, TEXT_TOPIC, TextHistory, Violation } from './history.ts';
 import { isAnyLeaving } from './leavingScenarios.ts';
 import { LibraryUser } from './libraryUser.ts';
 import { keepLookingUp } from './lookups.ts';
+import { needsLevel } from './neededLevel.ts';
 import { Nemesis } from './nemesis.ts';
 import { PipeliningUser } from './pipeliningUser.ts';
 import { drawPlan, replicationOf } from './plan.ts';
@@ -41,13 +42,7 @@ import { SIM_TIMING, SimCluster } from './simCluster.ts';
 import { beginByOperator } from './simOperator.ts';
 import { CALM_NETWORK } from './simNetwork.ts';
 import { CALM_STREAMS } from './simStreams.ts';
-import {
-  UPGRADE_TIMING,
-  beginEarlier,
-  finishUpgrade,
-  needsLevel,
-  reachLevel,
-} from './versionScenarios.ts';
+import { UPGRADE_TIMING, beginEarlier, finishUpgrade, reachLevel } from './versionScenarios.ts';
 import { WatermarkReader } from './watermarkReader.ts';
 
 /** The longest virtual time with faults. */
@@ -185,7 +180,8 @@ class SimRun {
     for (const client of [...producers, ...readers, watermarks]) client.start();
     this.#nemesis.start();
     const [textUser, library] = [this.#textUser(), this.#libraryUser()];
-    const [pipelining, bank] = [this.#pipeliningUser(), this.#bankUser()];
+    const world = { cluster, clients: this.#clients, random: new SeededRandom(this.#seed) };
+    const [pipelining, bank] = [this.#pipeliningUser(), new BankUser(world, this.#plan)];
     const [retention, group] = [this.#retention, this.#group];
     const users = { textUser, library, pipelining, bank, retention, group };
     for (const user of Object.values(users)) user?.start();
@@ -293,11 +289,6 @@ class SimRun {
     const world = { cluster: this.#cluster, clients: this.#clients, plan: this.#plan };
     const createTopic = (topic: string): void => this.#createTopic(topic);
     return new PipeliningUser({ ...world, seed: this.#seed, createTopic });
-  }
-
-  #bankUser(): BankUser {
-    const random = new SeededRandom(this.#seed);
-    return new BankUser({ cluster: this.#cluster, clients: this.#clients, random }, this.#plan);
   }
 
   #watermarkReader(partitions: readonly SimPartition[]): WatermarkReader {

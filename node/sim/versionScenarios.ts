@@ -4,7 +4,6 @@ import type { Random } from '../../base/random.ts';
 import { FEATURE_LEVEL_MAX } from '../state/featureLevel.ts';
 import { Violation } from './history.ts';
 import { SIM_TIMING } from './simCluster.ts';
-import type { RunPlan } from './plan.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import { shuffled } from './stage.ts';
 import type { Stage } from './stage.ts';
@@ -74,12 +73,6 @@ export function beginEarlier(cluster: SimCluster): void {
     if (code !== 'UNSUPPORTED_VERSION') return;
     cluster.bugs.push(new Violation('KnownFormats', `node ${nodeId} had to end: ${message}`));
   });
-}
-
-/** Whether a run uses what a cluster can do only from a higher feature level on. */
-export function needsLevel({ scenarios, hasGroup, transferCount, retentionMs }: RunPlan): boolean {
-  const isLeaving = scenarios.includes('replaceNode') || scenarios.includes('calmDeparture');
-  return hasGroup || transferCount > 0 || retentionMs > 0 || isLeaving;
 }
 
 /** A cluster without topics gets there by itself, and one that is upgraded after a moment. */
