@@ -1,4 +1,5 @@
 /** A client of a cluster. Producers, consumers and the admin calls share its connections. */
+import { isCompacted } from '../base/cleanupPolicy.ts';
 import type { Timer } from '../base/clock.ts';
 import { WalrusError } from '../base/errors.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/recordRoom.ts';
@@ -23,6 +24,7 @@ import type { TableOptions } from './consumer/table.ts';
 import type { Transaction } from './transaction/transaction.ts';
 import { Transactions } from './transaction/transactions.ts';
 import type { TransactionOptions } from './transaction/transactions.ts';
+import type { DescribedConfigs } from './admin/topicSettings.ts';
 import type { ClientWorld } from './world.ts';
 
 /**
@@ -36,6 +38,13 @@ const TOPIC_FACTS_MS = 5000;
 interface TopicFacts {
   readonly partitionCount: number;
   readonly topicFrameBytes: number;
+  readonly needsKeys: boolean;
+}
+
+/** The largest request for a topic with a record limit of its own; 0 for other topics. */
+function frameBytesOf({ maxRecordBytes: limit }: DescribedConfigs): number {
+  if (limit === undefined || limit.source === 'built-in') return 0;
+  return Number(limit.effective ?? limit.value) + REQUEST_OVERHEAD_BYTES;
 }
 
 export class Client {
@@ -125,9 +134,11 @@ export class Client {
 
   async #requestFacts(topic: string): Promise<TopicFacts> {
     const { partitions } = await this.#context.metadata.refresh(topic);
-    const topicFrameBytes = await this.#frameBytesOf(topic);
+    const configs = await this.admin.describeTopicConfigs(topic);
+    const topicFrameBytes = frameBytesOf(configs);
+    const needsKeys = isCompacted({ 'cleanup.policy': configs['cleanup.policy']?.value ?? null });
     this.#pool.topicFrameBytes = Math.max(this.#pool.topicFrameBytes, topicFrameBytes);
-    return { partitionCount: partitions.length, topicFrameBytes };
+    return { partitionCount: partitions.length, topicFrameBytes, needsKeys };
   }
 
   /**
@@ -139,13 +150,6 @@ export class Client {
       this.#consumers.delete(table),
     );
     return await Table.load(this.#opened(table));
-  }
-
-  /** The largest request for a topic with a record limit of its own; 0 for other topics. */
-  async #frameBytesOf(topic: string): Promise<number> {
-    const { maxRecordBytes: limit } = await this.admin.describeTopicConfigs(topic);
-    if (limit === undefined || limit.source === 'built-in') return 0;
-    return Number(limit.effective ?? limit.value) + REQUEST_OVERHEAD_BYTES;
   }
 
   /**

@@ -48,12 +48,15 @@ interface Lane {
   isDue: boolean;
   /** Its linger time is over, and it waits for room. */
   isHeld: boolean;
+  /** Its records have no key. Kept only for a compacted topic. */
+  isKeyless: boolean;
 }
 
 /** A producer's options, and what the client knows about its topic. */
 export interface AccumulatorOptions extends ProducerOptions {
   readonly partitionCount: number;
   readonly topicFrameBytes?: number;
+  readonly needsKeys?: boolean;
 }
 
 export class RecordAccumulator {
@@ -62,6 +65,7 @@ export class RecordAccumulator {
   readonly #lanes: Lane[] = [];
   readonly #spares: SpareBuffers;
   readonly #topicBatchBytes: number;
+  readonly #needsKeys: boolean;
   readonly #unwatch: () => void;
   /** The partition for records without a key, until its batch is sent or waits for room. */
   #sticky: number;
@@ -77,6 +81,7 @@ export class RecordAccumulator {
     this.#spares = new SpareBuffers(Math.min(SPARES_MAX, Math.ceil(maxBufferedBytes / batchBytes)));
     this.#deliveries = deliveries;
     this.#topicBatchBytes = batchRoom(options.topicFrameBytes ?? 0);
+    this.#needsKeys = options.needsKeys === true;
     this.#fixed = partition ?? null;
     this.#addLanes(partitionCount);
     const { topic } = options;
@@ -193,6 +198,7 @@ export class RecordAccumulator {
       deadlineMs: 0,
       isDue: false,
       isHeld: false,
+      isKeyless: false,
     };
     return lane;
   }
@@ -200,7 +206,13 @@ export class RecordAccumulator {
   #laneOf(key: Uint8Array | null): Lane {
     const partition =
       key === null || this.#fixed !== null ? this.#sticky : partitionOf(key, this.#lanes.length);
-    return assertDefined(this.#lanes[partition], 'A partition is in range');
+    const lane = assertDefined(this.#lanes[partition], 'A partition is in range');
+    // A compacted topic rejects a whole batch for one record without a key.
+    if (this.#needsKeys && lane.isKeyless !== (key === null)) {
+      if (!lane.builder.isEmpty) this.#seal(lane);
+      lane.isKeyless = key === null;
+    }
+    return lane;
   }
 
   /** @param tell - Gets the outcome, with the record's place in its batch. */
@@ -306,7 +318,7 @@ export class RecordAccumulator {
   #onRoom(lane: Lane): void {
     if (lane.isHeld) this.#seal(lane);
     else this.#sendIfAwaited(lane);
-    if (this.#laneOf(null).isHeld) this.#moveOn();
+    if (this.#lanes[this.#sticky]?.isHeld === true) this.#moveOn();
   }
 
   /**

@@ -240,5 +240,10 @@ test('a record without a key is rejected, in every protocol', async () => {
   const client = world.library({});
   const producer = await world.wait(client.producer({ topic }));
   await expect(world.wait(producer.deliver({ value: '1' }))).rejects.toThrow(why);
+  const together = ['a', null, 'b'].map((key) =>
+    producer.deliver(key === null ? { value: '1' } : { key, value: '1' }),
+  );
+  const outcomes = await world.wait(Promise.allSettled(together));
+  expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
   client.abort();
 });
