@@ -21,6 +21,9 @@ import { UsageError } from '../parsing/usageError.ts';
 import { POSITIONS, progressText, startPosition, withDateHint } from '../parsing/values.ts';
 
 const COMMIT_INTERVAL_MS = 1000;
+const TRANSACTIONS_WAIT_MS_MAX = 500;
+const HELD_BACK =
+  'walrus: an open transaction may hold back newer records; see `walrus transaction list`, or use --read-uncommitted';
 const POSITION_LOST =
   "Interrupted before the group's offsets were committed: the group will read its last records again";
 const BEHIND_HINT = 'to skip it, use --from OFFSET, or `walrus group set-offsets` for a group';
@@ -130,8 +133,21 @@ async function writeRecords(context: CommandContext): Promise<number> {
   const consumption = new Consumption(context, consumer);
   const isWhole = await runToEnd(context, consumption);
   const isEndless = isGiven(context, 'follow') || isGiven(context, 'subscribe');
+  if (isWhole && !isEndless && !signal.aborted) await noteOpenTransactions(context);
   const isDone = isWhole && (!signal.aborted || isEndless);
   return isDone ? EXIT.ok : EXIT.interrupted;
+}
+
+/** Otherwise, the records after an open transaction would seem to be lost. */
+async function noteOpenTransactions(context: CommandContext): Promise<void> {
+  if (isGiven(context, 'read-uncommitted') || isGiven(context, 'max-messages')) return;
+  const { admin } = await context.client();
+  // The records are written, so a missing ACL or metadata leader is no reason to fail or to wait.
+  const listing = admin.listTransactions().catch(() => []);
+  const found = await unlessAborted(listing, AbortSignal.timeout(TRANSACTIONS_WAIT_MS_MAX));
+  const topic = argumentOf(context, 0);
+  const isHeld = found?.some(({ partitions }) => partitions.some((each) => each.topic === topic));
+  if (isHeld === true) context.output.note(HELD_BACK);
 }
 
 async function open(

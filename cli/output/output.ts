@@ -19,7 +19,8 @@ export const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   ok: 'Success.',
   failure: 'Failure. The message says why.',
   usage: 'Invalid arguments or configuration.',
-  notFound: 'The topic, partition, segment, group, user or offset does not exist.',
+  notFound:
+    'The topic, partition, segment, group, user, transactional id or offset does not exist.',
   unavailable: 'The cluster is unreachable or temporarily unavailable. A retry may help.',
   interrupted: 'Interrupted (Ctrl-C). The request may still take effect.',
 };
@@ -36,6 +37,7 @@ const NOT_FOUND: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'GROUP_NOT_FOUND',
   'NODE_NOT_FOUND',
   'USER_NOT_FOUND',
+  'TRANSACTIONAL_ID_NOT_FOUND',
   'OFFSET_OUT_OF_RANGE',
 ]);
 

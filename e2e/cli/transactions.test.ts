@@ -52,7 +52,11 @@ test('an open transaction is listed, holds consume back, and is aborted', async 
       await waitFor('the record is stored', LIMIT_MS, async () =>
         (await run('consume orders --read-uncommitted')).includes('open'),
       );
-      expect(await run('consume orders')).toBe('one\n');
+      expect(await walrus(cluster.addresses.join(), ['consume', 'orders'])).toEqual({
+        code: 0,
+        out: 'one\n',
+        err: expect.stringContaining('an open transaction may hold back'),
+      });
       expect(await run('transaction list')).toMatch(/^stuck +Ongoing +\d+s +1$/m);
       expect(await run('transaction describe stuck')).toContain('orders/0');
       expect(await run('transaction abort stuck')).toContain('Aborted');
