@@ -289,11 +289,13 @@ describe('diagnose', () => {
     expect(causes).toEqual(['It has 4.0 MB left for records; t (9.0 MB)']);
   });
 
-  test.each([DOWN, { isAlive: false }])('a node with a lost disk needs an empty one', (differs) => {
+  test.each([DOWN, { isAlive: false }])('a node with a lost disk is told to keep it', (differs) => {
     const nodes = [node(1), node(2, differs, { isDiskLost: true }), node(3)];
     expect(diagnose({ ...WELL, nodes })[0]).toMatchObject({
       why: expect.stringContaining('marked as lost'),
-      command: expect.stringMatching(/^walrus node --node-id 2 --join .* an empty --data-dir/),
+      command: expect.stringMatching(
+        /^walrus node --node-id 2 --join .* its old or an empty --data-dir/,
+      ),
     });
   });
 

@@ -63,7 +63,8 @@ export function startCommand(node: NodeFacts, nodes: readonly NodeFacts[]): stri
   const others = nodes.filter(({ nodeId }) => nodeId !== node.nodeId).slice(0, JOIN_COUNT_MAX);
   const addresses = others.map(({ peerAddress }) => peerAddress).join(',');
   const join = addresses === '' ? '' : ` --join ${addresses}`;
-  const dataDir = node.status?.isDiskLost === true ? 'an empty --data-dir' : '--data-dir';
+  const dataDir =
+    node.status?.isDiskLost === true ? 'its old or an empty --data-dir' : '--data-dir';
   return `walrus node --node-id ${node.nodeId}${join} ...   # on ${host}, with ${dataDir} and all other settings that it had`;
 }
 

@@ -152,7 +152,7 @@ test(
 test('what the cluster cannot do is told in its words', async () => {
   status = undefined;
   expect(await pass({ replicas: 3 })).toMatchObject({
-    said: expect.stringMatching(/^Refused .*replication factor 3: the cluster has 1 nodes/),
+    said: expect.stringMatching(/^Refused .*replication factor 3: the cluster has 1 node\b/),
   });
 });
 

@@ -60,7 +60,7 @@ const noMembers: Check = ({ addresses, clientProblem, waiting }) => {
   return [
     {
       severity: 'critical',
-      what: `The node at ${listed(addresses)} has found no metadata leader since it started`,
+      what: `The node that responds at ${addresses.length > 1 ? 'one of ' : ''}${listed(addresses)} has found no metadata leader since it started`,
       why: `It serves nothing without a majority of the voters. ${LOST_QUORUM_ADVICE}`,
       command: 'walrus cluster recover --help   # only if the other nodes cannot return',
     },

@@ -19,7 +19,7 @@ export const nodesDown: Check = ({ nodes }) =>
 function remedyOf(node: NodeFacts, nodes: readonly NodeFacts[]): Pick<Finding, 'why' | 'command'> {
   if (node.status?.isDiskLost === true) {
     return {
-      why: 'Its disk is marked as lost and cannot rejoin: start the node on an empty one, or decommission it',
+      why: 'Its disk is marked as lost. If `walrus cluster recover` did that and the disk still exists, start the node on it: it brings back records. Otherwise start the node on an empty one, or decommission it',
       command: startCommand(node, nodes),
     };
   }

@@ -49,7 +49,7 @@ export const segmentsUnderReplicated: Check = ({ segments, nodes }) => {
     {
       severity: 'warning',
       what: `${counted(count, 'segment has', 'segments have')} fewer replicas than the replication factor`,
-      why: `Missing replicas are rebuilt automatically if enough nodes are up: ${up} of ${nodes.length} are`,
+      why: `Missing replicas are rebuilt automatically if enough nodes are up: ${up} of ${nodes.length} are. After a higher factor is set, they are copied at the rate of --move-bytes-per-second`,
       command: SEGMENTS,
     },
   ];

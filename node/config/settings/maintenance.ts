@@ -29,8 +29,8 @@ export const MAINTENANCE = {
     min: 64 * KIB,
     max: 100 * GIB,
     description:
-      'Throttles replicas that move to this node from decommissioned or fuller nodes. Restoring ' +
-      'missing replicas is not throttled.',
+      'Throttles replicas that move to this node from decommissioned or fuller nodes, and those ' +
+      'for a higher replication factor. Restoring missing replicas is not throttled.',
   }),
   compactionInterval: duration({
     default: 5 * SECOND,

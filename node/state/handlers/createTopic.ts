@@ -98,7 +98,7 @@ function checkReplication(
     return refuse(
       'INVALID_REPLICATION',
       `Cannot create topic ${name} with replication factor ${replicas}: the cluster has ` +
-        `${state.nodes.size} nodes`,
+        `${state.nodes.size} ${state.nodes.size === 1 ? 'node' : 'nodes'}`,
     );
   }
   return null;
