@@ -66,4 +66,20 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
       },
     ],
   },
+  {
+    name: 'TombstoneNeverRemoved',
+    focus: 'laggingLeader',
+    rule: 'A3',
+    what: 'a pass does not remove the tombstones that have had their time',
+    foundBy: ['GarbageRemoved'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/compaction/compactor.ts',
+        find: '    if (offset < rules.purgeBelow) return false;\n',
+        replace: '',
+      },
+    ],
+  },
 ];
