@@ -21,6 +21,7 @@ const TIMED_OUT: readonly number[] = [
   K.PRODUCER_FENCED,
   K.INVALID_PRODUCER_EPOCH,
   K.INVALID_TXN_STATE,
+  K.TRANSACTION_ABORTABLE,
 ];
 const ANSWERED = RETRIABLE.filter((code) => code !== NO_RESPONSE);
 
