@@ -128,7 +128,8 @@ test(
     expect(next).toMatchObject({ partitions: 3, retention: 'unlimited', said: 'AsDeclared' });
     const { maxRecordBytes } = await client.admin.describeSettings('orders');
     expect(maxRecordBytes).toMatchObject({ value: usual, source: 'built-in' });
-    expect(await pass({ partitions: 1, replicas: 3 })).toMatchObject({
+    expect((await pass({ replicas: 3 })).said).toMatch(/^Refused .*it needs 3 nodes/);
+    expect(await pass({ partitions: 1 })).toMatchObject({
       partitions: 3,
       said: expect.stringMatching(/^FewerPartitions .* 3 partitions/),
     });

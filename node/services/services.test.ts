@@ -98,10 +98,12 @@ test('no service touches the backend for a principal without ACLs', async () => 
 /** The second argument of a method is a name or a request. */
 async function isDenied(call: (...rest: unknown[]) => unknown): Promise<boolean> {
   for (const argument of ['orders', REQUEST, { topics: ['orders'] }]) {
-    try {
-      await call(argument, 'PutUser');
-    } catch (error) {
-      if (isWalrusError(error, 'NOT_AUTHORIZED')) return true;
+    for (const second of ['PutUser', REQUEST]) {
+      try {
+        await call(argument, second);
+      } catch (error) {
+        if (isWalrusError(error, 'NOT_AUTHORIZED')) return true;
+      }
     }
   }
   return false;

@@ -91,13 +91,13 @@ describe('in a healthy cluster', () => {
     }
   });
 
-  test('no election is needed, and only the current assignment is accepted', async () => {
+  test('no election is needed, and a move to other brokers is rejected', async () => {
     expect([await elect(null), await elect([0, 1])]).toEqual([
       [],
       [K.ELECTION_NOT_NEEDED, K.UNKNOWN_TOPIC_OR_PARTITION],
     ]);
     const current = stage.segments()[1]!.ensemble.map(({ nodeId }) => nodeId);
-    const partitions = [current, [1], null].map((replicas) => ({ replicas }));
+    const partitions = [current, [1, 2, 99], null].map((replicas) => ({ replicas }));
     const { responses } = await stage.call(AlterPartitionReassignments, {
       topics: [{ name: TOPIC, partitions }],
     });

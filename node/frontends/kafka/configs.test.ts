@@ -109,12 +109,12 @@ test('the library sets configs, and a client of release 0.2.0 gets only names th
   await expect(world.wait(twice)).rejects.toThrow('either retention.ms or retentionMs');
 });
 
-test('a replica assignment gives the counts, and two replicas become three', async () => {
+test('a replica assignment gives the counts, and a factor of two reads back', async () => {
   const assigned = (...lists: number[][]) => ({
     assignments: lists.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds })),
   });
   const created = await world.create({}, assigned([1, 2], [2, 3]));
-  expect(created).toMatchObject({ errorCode: 0, numPartitions: 2, replicationFactor: 3 });
+  expect(created).toMatchObject({ errorCode: 0, numPartitions: 2, replicationFactor: 2 });
   const topics = [{ name: created.name, count: 3, ...assigned([3, 1]) }];
   expect((await world.via()(CreatePartitions, 3, { topics })).results).toMatchObject([
     { errorCode: 0 },

@@ -9,7 +9,7 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { ProducerStates } from '../../replication/producerStates.ts';
 import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
-import { SimCluster } from '../../sim/simCluster.ts';
+import { SIM_COMPACTION, SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { metadataOf } from '../../sim/stage.ts';
@@ -31,8 +31,13 @@ function batchOf(producerId: number, baseSequence: number, producerEpoch = 0): U
 
 /** Four nodes, so that one is outside each ensemble. */
 class World {
-  readonly cluster = new SimCluster({ seed: 1, nodeCount: 4 });
-  readonly clients = new SimClients(this.cluster);
+  readonly cluster: SimCluster;
+  readonly clients: SimClients;
+
+  constructor(compaction = SIM_COMPACTION) {
+    this.cluster = new SimCluster({ seed: 1, nodeCount: 4, compaction });
+    this.clients = new SimClients(this.cluster);
+  }
 
   async start({ isMixed = false } = {}): Promise<this> {
     this.machine(4).isEarlier = isMixed;
@@ -142,7 +147,8 @@ export const CLUSTER_TRIALS = {
   },
 
   async 'memory does not grow with the number of segments'() {
-    const world = await new World().start();
+    // Merging would free the segments, and what they keep alive.
+    const world = await new World({ ...SIM_COMPACTION, intervalMs: 100 * RECOVERY_MS }).start();
     const { producerId } = await world.init();
     const before = queryObjects(ProducerStates, { format: 'count' });
     for (let sequence = 0; sequence < 20; sequence += 1) {
