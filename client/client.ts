@@ -185,8 +185,8 @@ export class Client {
   }
 
   /**
-   * Waits for running transactions, flushes the producers, commits offsets and closes the connections. If any record failed, no
-   * offsets are committed.
+   * Waits for running transactions, flushes the producers, commits offsets and closes the
+   * connections. If any record failed, no offsets are committed.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
    *   offsets not committed.
    */

@@ -75,7 +75,9 @@ function narrow(job: Job, config: string): string {
   return listed.includes(claim) ? config : checkOnly(config, claim);
 }
 
-/** TLC keeps on disk what does not fit. Without a limit, each run may take a quarter of the memory. */
+/**
+ * TLC keeps on disk what does not fit. Without a limit, each run may take a quarter of the memory.
+ */
 const HEAP_MIB = 2048;
 
 function tlcArguments(setup: TlcSetup, folder: string, module: string): string[] {

@@ -1,4 +1,7 @@
-/** What time alone costs: quiet partitions with the default settings, where a second stands for a day. */
+/**
+ * What time alone costs: quiet partitions with the default settings, where a second stands for a
+ * day.
+ */
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MIB } from '../../base/units.ts';

@@ -71,8 +71,8 @@ export interface ConsumerOptions extends ReadingOptions {
   /** Default: all. */
   readonly partitions?: readonly number[];
   /**
-   * Where to stop: never (default), or at the last stable offset as of the consumer's creation. If that
-   * is unavailable, the consumer returns what it can read and then throws.
+   * Where to stop: never (default), or at the last stable offset as of the consumer's creation. If
+   * that is unavailable, the consumer returns what it can read and then throws.
    */
   readonly until?: 'never' | 'latest';
   /** Resumes from this group's committed offsets. */

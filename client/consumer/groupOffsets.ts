@@ -36,7 +36,9 @@ export class GroupPositions {
     this.#options = options;
   }
 
-  /** The committed positions of partitions. With a clock, waits for open transactions that have any. */
+  /**
+   * The committed positions of partitions. With a clock, waits for open transactions that have any.
+   */
   async fetch(wanted: readonly number[], clock?: Clock): Promise<Map<number, Offset>> {
     const { pool, group, topic, timeoutMs } = this.#options;
     const partitions = wanted.map((partition) => ({ topic, partition }));

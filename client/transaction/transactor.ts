@@ -12,7 +12,9 @@ import type { Source } from './source.ts';
 import { TransactionWrites } from './transaction.ts';
 import type { OpenProducer, Transaction } from './transaction.ts';
 
-/** An id that was idle for this long is renewed first. The cluster keeps it for an hour at least. */
+/**
+ * An id that was idle for this long is renewed first. The cluster keeps it for an hour at least.
+ */
 const IDLE_MS_MAX = 10 * 60_000;
 /** The limit for one attempt, so that a silent node does not take the time of a failover. */
 const ATTEMPT_MS = 5000;

@@ -3,7 +3,9 @@
 /** `unknown`: a transfer that should commit has failed, possibly after its commit. */
 export type Outcome = 'committed' | 'aborted' | 'unknown';
 
-/** The transfers in each topic, as `teller/count`. `audited`: the credits, read during the faults. */
+/**
+ * The transfers in each topic, as `teller/count`. `audited`: the credits, read during the faults.
+ */
 export type Books = Readonly<
   Record<'debits' | 'credits' | 'latest' | 'audited', readonly string[]>
 >;

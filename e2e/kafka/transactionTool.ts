@@ -1,4 +1,6 @@
-/** `kafka-transactions` finds, describes and ends transactions that their producers have left open. */
+/**
+ * `kafka-transactions` finds, describes and ends transactions that their producers have left open.
+ */
 import path from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { transactionalBatchOf } from './batches.ts';

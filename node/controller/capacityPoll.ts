@@ -1,4 +1,6 @@
-/** The metadata leader records the smallest heap among the nodes, which limits follow (limits.ts). */
+/**
+ * The metadata leader records the smallest heap among the nodes, which limits follow (limits.ts).
+ */
 import type { Clock } from '../../base/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { NODE_HEAP } from '../../protocol/peer/nodeFacts.ts';

@@ -15,7 +15,9 @@ import { Sweep } from './sweep.ts';
 const HOUR_MS = 3_600_000;
 /** Kafka's `transactional.id.expiration.ms`. */
 export const ID_IDLE_MS = 7 * 24 * HOUR_MS;
-/** Flink takes a new id for each checkpoint. So from this share of the limit on, ids expire sooner. */
+/**
+ * Flink takes a new id for each checkpoint. So from this share of the limit on, ids expire sooner.
+ */
 const CROWDED_SHARE = 0.5;
 export const CROWDED_IDLE_MS = HOUR_MS;
 const INTERVAL_MS = 500;

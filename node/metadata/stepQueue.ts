@@ -37,8 +37,8 @@ export class StepQueue {
 
   /**
    * Resolves once the step is applied here.
-   * @throws {WalrusError} TOO_LARGE, OVERLOADED; the failure of the proposal, after which the outcome
-   *   may be unknown.
+   * @throws {WalrusError} TOO_LARGE, OVERLOADED; the failure of the proposal, after which the
+   *   outcome may be unknown.
    */
   submit(step: TransactionStep): Promise<StepResult> {
     return new Promise((resolve, reject) => {

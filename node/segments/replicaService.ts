@@ -176,7 +176,10 @@ class ReplicaService {
     return { durableTail, digest: this.#host.replica(segmentId)?.digestAt(endOffset) ?? '' };
   }
 
-  /** The change that names this disk, or stages the segment, may be committed but not applied here yet. */
+  /**
+   * The change that names this disk, or stages the segment, may be committed but not applied here
+   * yet.
+   */
   async #copyOnceNamed(request: CopySegmentRequest): Promise<Offset> {
     const { segmentId, epoch } = request;
     const batches = request.batches.slice(); // the message ends with this turn

@@ -47,7 +47,10 @@ export interface Session {
   readonly isFresh: boolean;
   /** Nodes that are alive, according to the metadata leader's last answer. */
   readonly aliveNodeIds: ReadonlySet<NodeId>;
-  /** Those of them that neither drain nor have a failed disk, and so can take over from another node. */
+  /**
+   * Those of them that neither drain nor have a failed disk, and so can take over from another
+   * node.
+   */
   readonly stayingNodeIds: ReadonlySet<NodeId>;
   /** The nodes whose copy of a segment is damaged, according to the same answer. */
   damagedNodes(segmentId: SegmentId): readonly NodeId[];

@@ -181,8 +181,8 @@ export class GroupService extends Service {
   }
 
   /**
-   * Deletes committed offsets in topics that no member subscribes to, on the coordinator. Each topic
-   * needs Read.
+   * Deletes committed offsets in topics that no member subscribes to, on the coordinator. Each
+   * topic needs Read.
    * @returns the outcome for each partition.
    */
   async deleteOffsets(

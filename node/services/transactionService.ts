@@ -237,7 +237,8 @@ export class TransactionService extends Service {
 
   /**
    * Lists the ids that the principal may describe.
-   * @param scope - `coordinated`: none except on the metadata leader, for a client that asks all nodes.
+   * @param scope - `coordinated`: none except on the metadata leader, for a client that asks all
+   *   nodes.
    */
   async list(
     principal: Principal,

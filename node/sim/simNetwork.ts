@@ -167,7 +167,9 @@ export class SimNetwork {
   }
 }
 
-/** As in the real handshake, nodes of different clusters learn only each other's id and standing. */
+/**
+ * As in the real handshake, nodes of different clusters learn only each other's id and standing.
+ */
 function shakeHands(sender: Endpoint, receiver: Endpoint): boolean {
   const [from, to] = [sender.membership, receiver.membership];
   if (from === undefined || to === undefined) return true;

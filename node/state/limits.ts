@@ -68,12 +68,16 @@ interface Capacity {
   readonly heapBytes: number;
 }
 
-/** A limit, lowered so that the smallest heap has `eachBytes` for each unit, with room for the rest. */
+/**
+ * A limit, lowered so that the smallest heap has `eachBytes` for each unit, with room for the rest.
+ */
 function affordable(max: number, { heapBytes }: Capacity, eachBytes: number): number {
   return heapBytes === 0 ? max : Math.min(max, Math.floor(heapBytes / eachBytes));
 }
 
-/** A segment with a local replica takes under 2 KiB, and twice its record while a snapshot loads. */
+/**
+ * A segment with a local replica takes under 2 KiB, and twice its record while a snapshot loads.
+ */
 export function maxSegmentsAt(capacity: Capacity): number {
   return affordable(MAX_SEGMENTS, capacity, 4 * KIB);
 }

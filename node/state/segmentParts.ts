@@ -2,8 +2,8 @@
  * The parts of a merged segment: where and when its inputs ended, so that retention deletes their
  * records when it would have without the merge (S5). The last input is the segment's own end.
  *
- * A part is three unsigned LEB128 numbers: its offsets, the seconds since the part before (the first:
- * since 1970), and its bytes.
+ * A part is three unsigned LEB128 numbers: its offsets, the seconds since the part before (the
+ * first: since 1970), and its bytes.
  */
 import { offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';

@@ -47,7 +47,9 @@ export type TransactionStep =
   | ({ readonly type: 'End'; readonly isCommitted: boolean } & StepClaim)
   /** The markers of this transaction and of earlier ones are committed in these partitions. */
   | ({ readonly type: 'Done'; readonly partitions: readonly TransactionPartition[] } & Numbered)
-  /** After a timeout, or for an administrator: aborts the open transaction, and raises the epoch. */
+  /**
+   * After a timeout, or for an administrator: aborts the open transaction, and raises the epoch.
+   */
   | ({ readonly type: 'Abort' } & Numbered)
   /** Forgets an id that has not been used since, unless it has an unfinished transaction. */
   | { readonly type: 'Expire'; readonly transactionalId: string; readonly usedAtMs: number };

@@ -1,6 +1,7 @@
 /**
  * How the record of a segment may change: OPEN -> RECOVERING -> SEALED -> DELETED, and only
- * forward. The output of a rewrite begins as STAGED. Every change is checked, also in production, independently of the handlers.
+ * forward. The output of a rewrite begins as STAGED. Every change is checked, also in production,
+ * independently of the handlers.
  */
 import { assert } from '../../base/assert.ts';
 import type { SegmentRecord, SegmentState } from './types.ts';

@@ -111,7 +111,9 @@ export interface SegmentRecord {
    * rise within a partition.
    */
   readonly originId: SegmentId;
-  /** Compaction has filtered it: it may lack records, and has no markers or transactional batches. */
+  /**
+   * Compaction has filtered it: it may lack records, and has no markers or transactional batches.
+   */
   readonly isCompacted: boolean;
   /** Of a merged segment: where and when its inputs ended, for retention (segmentParts.ts). */
   readonly parts: Uint8Array | null;

@@ -1,6 +1,7 @@
 /**
  * The conditions SurvivesZoneLoss and SurvivesHostLoss, from the metadata leader's verdict.
- * Messages hold no counts or names of domains: those change with each rollover, and would cause status writes.
+ * Messages hold no counts or names of domains: those change with each rollover, and would cause
+ * status writes.
  */
 import { replicateCommand, unreplicatedNames } from '../../protocol/admin/failureDomains.ts';
 import type { DomainKind, FailureDomains } from '../../protocol/admin/failureDomains.ts';

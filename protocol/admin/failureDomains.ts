@@ -3,7 +3,9 @@
 export const DOMAIN_KINDS = ['zone', 'host'] as const;
 export type DomainKind = (typeof DOMAIN_KINDS)[number];
 
-/** A zone or host that the cluster cannot lose now. Topics with one replica are listed separately. */
+/**
+ * A zone or host that the cluster cannot lose now. Topics with one replica are listed separately.
+ */
 export interface CriticalDomain {
   /** A zone ('' for nodes without one), or a host, as `zone/host` if it has a zone. */
   readonly name: string;

@@ -11,7 +11,9 @@ const NEXT_MARKERS_REQUEST = struct({
   producerIds: list(u64),
 });
 
-/** `None`: the segment is sealed, and has no such marker. `Unknown`: this replica cannot tell yet. */
+/**
+ * `None`: the segment is sealed, and has no such marker. `Unknown`: this replica cannot tell yet.
+ */
 const FINDING = choice({ Commit: 1, Abort: 2, None: 3, Unknown: 4 }, 'a finding');
 export type Finding = ValueOf<typeof FINDING>;
 

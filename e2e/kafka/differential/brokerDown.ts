@@ -1,4 +1,6 @@
-/** One of three brokers is killed: what clients learn about partitions with one and three replicas. */
+/**
+ * One of three brokers is killed: what clients learn about partitions with one and three replicas.
+ */
 import { waitFor } from '../../../scripts/tools/wait.ts';
 import { batchOf } from '../batches.ts';
 import type { Request, Response } from '../wire.ts';

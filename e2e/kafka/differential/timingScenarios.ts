@@ -1,4 +1,6 @@
-/** Scenarios about time: whether a response comes at once or after its wait, and idle connections. */
+/**
+ * Scenarios about time: whether a response comes at once or after its wait, and idle connections.
+ */
 import { pause } from '../../../scripts/tools/wait.ts';
 import { batchOf } from '../batches.ts';
 import { Wire } from '../wire.ts';

@@ -77,7 +77,9 @@ class Transactor {
     await reaches(this.#session, /^(?!Prepare)/);
   }
 
-  /** Continues as the producer that Flink makes from a checkpoint, which never learns of version 2. */
+  /**
+   * Continues as the producer that Flink makes from a checkpoint, which never learns of version 2.
+   */
   resume(): void {
     this.#isVersion2 = false;
   }

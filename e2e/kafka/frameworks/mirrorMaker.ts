@@ -1,4 +1,6 @@
-/** MirrorMaker 2 moves topics and groups from a real Kafka, configured by docs/kafka-migration.md. */
+/**
+ * MirrorMaker 2 moves topics and groups from a real Kafka, configured by docs/kafka-migration.md.
+ */
 import fs from 'node:fs';
 import path from 'node:path';
 import { assertDefined } from '../../../base/assert.ts';

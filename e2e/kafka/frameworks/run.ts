@@ -1,4 +1,6 @@
-/** Kafka's frameworks, unchanged, against real nodes (docs/testing.md). Each gets its own cluster. */
+/**
+ * Kafka's frameworks, unchanged, against real nodes (docs/testing.md). Each gets its own cluster.
+ */
 import { messageOf } from '../../../base/errors.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import type { Run } from '../outcome.ts';

@@ -1,4 +1,6 @@
-/** Where a framework is tried: three nodes with small segments, and the means to use and kill them. */
+/**
+ * Where a framework is tried: three nodes with small segments, and the means to use and kill them.
+ */
 import fs from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

@@ -17,7 +17,9 @@ import type { Location } from './failureDomains.ts';
 import type { SpreadFindings } from './spreadSurvey.ts';
 
 const NAMED_COUNT_MAX = 5;
-/** Under-replicated segments that are judged as they are now. Those that wait longest come first. */
+/**
+ * Under-replicated segments that are judged as they are now. Those that wait longest come first.
+ */
 const JUDGED_COUNT_MAX = 1000;
 
 /** Judges voters and unsealed segments as they are now, and most sealed ones by the last survey. */

@@ -272,7 +272,8 @@ export class PartitionCursor {
   }
 
   /**
-   * Buffers the batches and seeks to the first record from `wanted` on, or past an unreadable batch.
+   * Buffers the batches and seeks to the first record from `wanted` on, or past an unreadable
+   * batch.
    * @returns the next offset to deliver.
    */
   #fill(bytes: Uint8Array, wanted: Offset): Offset {

@@ -1,6 +1,6 @@
 /**
- * Serves the requests of transactional producers. The metadata is the coordinator (ADR 0221), so any
- * node can: it turns each request into a step, and keeps no state.
+ * Serves the requests of transactional producers. The metadata is the coordinator (ADR 0221), so
+ * any node can: it turns each request into a step, and keeps no state.
  */
 import { WalrusError } from '../../../base/errors.ts';
 import { transactionalIdProblem } from '../../../base/producerIds.ts';

@@ -1,4 +1,7 @@
-/** A transactional Kafka producer in a simulated cluster. It retries nothing, and returns error codes. */
+/**
+ * A transactional Kafka producer in a simulated cluster. It retries nothing, and returns error
+ * codes.
+ */
 import { assertDefined } from '../../../base/assert.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';

@@ -18,7 +18,9 @@ import type { Tenure } from './leaderHistory.ts';
 
 /** A flush first waits for batches that were sent just before the one that has caused it. */
 const TRANSIT_MS = 5;
-/** Backpressure hides batches in sockets, so a handover waits until none has come for this long... */
+/**
+ * Backpressure hides batches in sockets, so a handover waits until none has come for this long...
+ */
 const QUIET_MS = 100;
 /** ...or, as other producers may keep writing, until those of this first period are decided. */
 const QUIET_WAIT_MS_MAX = 1000;

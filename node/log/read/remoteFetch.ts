@@ -58,5 +58,7 @@ function unreadable(): WalrusError {
   return new WalrusError('REPLICA_UNKNOWN', 'No replica can be read now: try again');
 }
 
-/** The version that every release serves. Peers return batches as they are stored, in any version. */
+/**
+ * The version that every release serves. Peers return batches as they are stored, in any version.
+ */
 const PEER_FETCH = inVersion(APIS.Fetch, 0);

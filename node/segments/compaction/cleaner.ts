@@ -1,7 +1,8 @@
 /**
- * Compacts and merges this node's share of the partitions (ADR 0220). A round finds those that are due, starts
- * the time of tombstones, and aborts abandoned rewrites. Passes run beside the rounds, for the
- * partitions that have waited longest: one of a compacted topic at a time, and several merges.
+ * Compacts and merges this node's share of the partitions (ADR 0220). A round finds those that are
+ * due, starts the time of tombstones, and aborts abandoned rewrites. Passes run beside the rounds,
+ * for the partitions that have waited longest: one of a compacted topic at a time, and several
+ * merges.
  */
 import type { BufferPool } from '../../../base/bufferPool.ts';
 import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';

@@ -5,8 +5,9 @@
  * Removing a superseded record is safe in any order and at any time. So a pass may end anywhere,
  * skip a group, or overlap with that of another node. Only its progress needs every group.
  *
- * The compactor sees only committed records, and its output has no markers. So a pass ends before an
- * open transaction, and removes markers only once every segment before them has been filtered (A2).
+ * The compactor sees only committed records, and its output has no markers. So a pass ends before
+ * an open transaction, and removes markers only once every segment before them has been filtered
+ * (A2).
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';

@@ -131,7 +131,9 @@ function dueCompaction(
   return { dirty: { from, to }, dirtyBytes, keepFrom: logStartOffset, purgeBelow };
 }
 
-/** Cuts segments into groups, each as large as the limits allow. It ends with one that has offsets. */
+/**
+ * Cuts segments into groups, each as large as the limits allow. It ends with one that has offsets.
+ */
 function groupsOf(segments: Group, limits: GroupLimits): Group[] {
   const groups: SegmentRecord[][] = [];
   let sizeBytes = 0;

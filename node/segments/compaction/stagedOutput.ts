@@ -146,7 +146,8 @@ export class StagedOutput {
 
   /**
    * Replaces the inputs, once every target has all that was written.
-   * @throws {WalrusError} CONFLICT if the inputs or the policy have changed; the failures of a write.
+   * @throws {WalrusError} CONFLICT if the inputs or the policy have changed; the failures of a
+   *   write.
    */
   async commit(isCompacted: boolean): Promise<void> {
     const { segmentId } = this.#segment;

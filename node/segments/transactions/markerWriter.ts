@@ -104,7 +104,9 @@ export class MarkerWriter {
     });
   }
 
-  /** The partitions of an id's decided transactions that this node leads, with what each is owed. */
+  /**
+   * The partitions of an id's decided transactions that this node leads, with what each is owed.
+   */
   #ledOf({ decided }: TransactionalId): Map<SegmentLeader, DecidedTransaction[]> {
     const { metadata, segments } = this.#options;
     const led = new Map<SegmentLeader, DecidedTransaction[]>();

@@ -172,7 +172,9 @@ export class Outcomes {
   }
 }
 
-/** Whether each batch stays, as far as the markers among the batches tell; null where they do not. */
+/**
+ * Whether each batch stays, as far as the markers among the batches tell; null where they do not.
+ */
 function decideWithin(batches: readonly Uint8Array[]): (boolean | null)[] {
   const next: Decisions = new Map();
   return batches

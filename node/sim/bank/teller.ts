@@ -57,7 +57,10 @@ export class Teller {
     if (code !== 0) throw new Violation('NoFalseFailure', `InitProducerId: error ${code}`);
   }
 
-  /** Writes a record, after adding its partition if the version needs that. @returns whether it is stored. */
+  /**
+   * Writes a record, after adding its partition if the version needs that. @returns whether it is
+   * stored.
+   */
   async write(attempt: Attempt, write: Write): Promise<boolean> {
     const isTransactional = this.#transactionalId !== null;
     if (isTransactional && !this.#isVersion2 && !this.#isOk(attempt, await this.#add(write.to))) {

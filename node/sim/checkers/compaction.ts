@@ -9,7 +9,8 @@ function latestOf<T extends Entry>(entries: readonly T[]): Map<string, T> {
 }
 
 /**
- * A replay gives the same table as the full history, for each key whose latest record it has passed.
+ * A replay gives the same table as the full history, for each key whose latest record it has
+ * passed.
  * @param isInTime - Whether it took less than `delete.retention.ms`.
  * @throws {Violation} NoAbortedRead, LatestKept, StaysDeleted
  */

@@ -1,4 +1,6 @@
-/** F1, F2, F6, F7: a forced recovery keeps what the survivors held, and reuses no id and no offset. */
+/**
+ * F1, F2, F6, F7: a forced recovery keeps what the survivors held, and reuses no id and no offset.
+ */
 import { assertDefined } from '../../../base/assert.ts';
 import { MIB, offset } from '../../../base/units.ts';
 import type { SegmentId } from '../../../base/units.ts';

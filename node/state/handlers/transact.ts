@@ -119,7 +119,8 @@ function end(
   if (mayRepeat && record.open === null && isPrevious(record, step)) return repeated(record, step);
   const refusal = checkProducer(record, step);
   if (refusal !== null) return refusal;
-  // Flink begins a transaction in version 2 of KIP-890, and after a failure commits it in version 1.
+  // Flink begins a transaction in version 2 of KIP-890, and after a failure commits it in version
+  // 1.
   return raisesEpoch || record.open?.ownsEpoch === true
     ? endWithEpoch(state, record, step)
     : endByNumber(state, record, step);

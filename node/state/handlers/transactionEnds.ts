@@ -45,7 +45,9 @@ export function withDecision(
   };
 }
 
-/** Aborts the open transaction behind its producer's back. The producer finds its epoch outdated. */
+/**
+ * Aborts the open transaction behind its producer's back. The producer finds its epoch outdated.
+ */
 export function abortOpen(state: MutableMetadata, record: TransactionalId): void {
   state.putTransactionalId(withNextEpoch(state, withDecision(state, record, false)));
 }
