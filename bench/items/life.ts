@@ -39,7 +39,11 @@ async function withCluster<T>(
   body: (cluster: Cluster) => Promise<T>,
   settings: readonly string[] = [],
 ): Promise<T> {
-  const cluster = await Cluster.start(path.join(context.directory, 'own-cluster'), nodesCount, settings);
+  const cluster = await Cluster.start(
+    path.join(context.directory, 'own-cluster'),
+    nodesCount,
+    settings,
+  );
   try {
     return await body(cluster);
   } finally {
@@ -239,41 +243,46 @@ const segments: Measurement = {
   name: 'segments',
   title: 'the start of a node with 5,000 topics and 50,000 segments',
   measure: (context) =>
-    withCluster(context, 1, async (cluster) => {
-      const emptyMebibytes = residentMebibytes(cluster.pidOf(1));
-      const emptyHeapMebibytes = await leastHeapMebibytes(cluster);
-      await cluster.kill(1);
-      context.say('segments: writing them');
-      const dataDir = cluster.dataDirOf(1);
-      await addSegments(dataDir, { topics: 5000, segmentsPerTopic: 10 });
-      // A start adds segments of its own.
-      const filledDir = `${dataDir}-filled`;
-      fs.cpSync(dataDir, filledDir, { recursive: true });
-      const serves: number[] = [];
-      const processor: number[] = [];
-      const memory: number[] = [];
-      const heap: number[] = [];
-      for (let round = 0; round < context.rounds; round += 1) {
-        const startMs = performance.now();
-        cluster.startNode(1);
-        await cluster.untilReady(1);
-        serves.push(performance.now() - startMs);
-        processor.push(usedMs(cluster));
-        await delay(SETTLE_MS);
-        heap.push((await leastHeapMebibytes(cluster)) - emptyHeapMebibytes);
-        memory.push(residentMebibytes(cluster.pidOf(1)) - emptyMebibytes);
+    withCluster(
+      context,
+      1,
+      async (cluster) => {
+        const emptyMebibytes = residentMebibytes(cluster.pidOf(1));
+        const emptyHeapMebibytes = await leastHeapMebibytes(cluster);
         await cluster.kill(1);
-        fs.rmSync(dataDir, { recursive: true });
-        fs.cpSync(filledDir, dataDir, { recursive: true });
-        await closed(startProgram(['sync'], 'ignore', SYNC_MS_MAX), 'sync');
-      }
-      return [
-        { label: 'serves', unit: 'ms', values: serves, limit: 5000 },
-        { label: 'processor time until then', unit: 'ms', values: processor },
-        { label: 'heap for them', unit: 'MiB', values: heap, limit: 200 },
-        { label: 'resident memory for them', unit: 'MiB', values: memory },
-      ];
-    }, UNMERGED),
+        context.say('segments: writing them');
+        const dataDir = cluster.dataDirOf(1);
+        await addSegments(dataDir, { topics: 5000, segmentsPerTopic: 10 });
+        // A start adds segments of its own.
+        const filledDir = `${dataDir}-filled`;
+        fs.cpSync(dataDir, filledDir, { recursive: true });
+        const serves: number[] = [];
+        const processor: number[] = [];
+        const memory: number[] = [];
+        const heap: number[] = [];
+        for (let round = 0; round < context.rounds; round += 1) {
+          const startMs = performance.now();
+          cluster.startNode(1);
+          await cluster.untilReady(1);
+          serves.push(performance.now() - startMs);
+          processor.push(usedMs(cluster));
+          await delay(SETTLE_MS);
+          heap.push((await leastHeapMebibytes(cluster)) - emptyHeapMebibytes);
+          memory.push(residentMebibytes(cluster.pidOf(1)) - emptyMebibytes);
+          await cluster.kill(1);
+          fs.rmSync(dataDir, { recursive: true });
+          fs.cpSync(filledDir, dataDir, { recursive: true });
+          await closed(startProgram(['sync'], 'ignore', SYNC_MS_MAX), 'sync');
+        }
+        return [
+          { label: 'serves', unit: 'ms', values: serves, limit: 5000 },
+          { label: 'processor time until then', unit: 'ms', values: processor },
+          { label: 'heap for them', unit: 'MiB', values: heap, limit: 200 },
+          { label: 'resident memory for them', unit: 'MiB', values: memory },
+        ];
+      },
+      UNMERGED,
+    ),
 };
 
 interface FailoverTimes {

@@ -19,8 +19,16 @@ const SETTINGS = ['--session-timeout', '20s'];
 
 async function live(context: BenchContext, cluster: Cluster): Promise<Figure[]> {
   const { client } = cluster;
-  await client.admin.createTopic({ name: 'quiet', partitions: PARTITIONS, configs: { segmentMs: SEGMENT_MS } });
-  const producers = await Promise.all(Array.from({ length: PARTITIONS }, (_, partition) => client.producer({ topic: 'quiet', partition })));
+  await client.admin.createTopic({
+    name: 'quiet',
+    partitions: PARTITIONS,
+    configs: { segmentMs: SEGMENT_MS },
+  });
+  const producers = await Promise.all(
+    Array.from({ length: PARTITIONS }, (_, partition) =>
+      client.producer({ topic: 'quiet', partition }),
+    ),
+  );
   for (let day = 1; day <= context.days; day += 1) {
     await Promise.all(producers.map((producer) => producer.deliver({ value: RECORD })));
     await delay(DAY_MS);
@@ -29,8 +37,17 @@ async function live(context: BenchContext, cluster: Cluster): Promise<Figure[]> 
   const { partitions } = await client.admin.describeTopic('quiet');
   const recordsMebibytes = (context.days * PARTITIONS * RECORD.length) / MIB;
   return [
-    { label: `segments after ${context.days} days`, unit: 'segments', values: [partitions.reduce((sum, { segments }) => sum + segments.length, 0)] },
-    { label: 'most memory of the node', unit: 'MiB', values: [residentMebibytes(cluster.pidOf(1), 'VmHWM')], limit: 1024 },
+    {
+      label: `segments after ${context.days} days`,
+      unit: 'segments',
+      values: [partitions.reduce((sum, { segments }) => sum + segments.length, 0)],
+    },
+    {
+      label: 'most memory of the node',
+      unit: 'MiB',
+      values: [residentMebibytes(cluster.pidOf(1), 'VmHWM')],
+      limit: 1024,
+    },
     { label: 'disk', unit: 'MiB', values: [occupiedMebibytes(cluster.dataDirOf(1))] },
     { label: 'records', unit: 'MiB', values: [recordsMebibytes] },
   ];
@@ -43,7 +60,9 @@ export const years: Measurement = {
   async measure(context) {
     const { NODE_OPTIONS: before = '' } = process.env;
     process.env['NODE_OPTIONS'] = `${before} ${HEAP_OPTION}`;
-    const cluster = await Cluster.start(path.join(context.directory, 'years'), 1, SETTINGS).finally(() => (process.env['NODE_OPTIONS'] = before));
+    const cluster = await Cluster.start(path.join(context.directory, 'years'), 1, SETTINGS).finally(
+      () => (process.env['NODE_OPTIONS'] = before),
+    );
     try {
       return await live(context, cluster);
     } finally {

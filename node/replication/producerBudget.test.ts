@@ -17,7 +17,8 @@ test('the partitions with most producers forget their oldest, which cannot store
   const all = [20_000, 10, 2000, 30_000].map(statesOf);
   keepWithin(512 * KIB, all);
   expect(all.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)).toBeLessThan(512 * KIB);
-  const verdictsOn = (ids: number[]): string[] => all.map((states, at) => states.check(firstBatchOf(ids[at]!)).type);
+  const verdictsOn = (ids: number[]): string[] =>
+    all.map((states, at) => states.check(firstBatchOf(ids[at]!)).type);
   expect(verdictsOn([1, 1, 1, 1])).toEqual(['Refuse', 'Duplicate', 'Duplicate', 'Refuse']);
   expect(new Set(verdictsOn([20_000, 10, 2000, 30_000]))).toEqual(new Set(['Duplicate']));
 });

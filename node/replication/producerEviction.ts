@@ -42,9 +42,15 @@ export function keepNewest(snapshot: ProducerSnapshot, count: number): ProducerS
 }
 
 /** Evicts producers until the rest fits, or only PRODUCER_COUNT_KEPT are left. */
-export function withinBudget(snapshot: ProducerSnapshot, bytesMax = PRODUCER_BYTES_MAX): ProducerSnapshot {
+export function withinBudget(
+  snapshot: ProducerSnapshot,
+  bytesMax = PRODUCER_BYTES_MAX,
+): ProducerSnapshot {
   let kept = snapshot;
-  while (kept.table.bytes.length > bytesMax && kept.table.size * SHARE_KEPT >= PRODUCER_COUNT_KEPT) {
+  while (
+    kept.table.bytes.length > bytesMax &&
+    kept.table.size * SHARE_KEPT >= PRODUCER_COUNT_KEPT
+  ) {
     kept = keepNewest(kept, Math.floor(kept.table.size * SHARE_KEPT));
   }
   return kept;

@@ -19,7 +19,9 @@ describe('fuzz()', () => {
       fuzz(7, [input], (bytes) => {
         if (bytes[3] === 0xff) throw new RangeError('planted');
       }),
-    ).toThrow(/^fuzz with seed 7: run \d+, input [0-9a-f]+: planted; FUZZ_SEED=\d+ npm run fuzz repeats it$/);
+    ).toThrow(
+      /^fuzz with seed 7: run \d+, input [0-9a-f]+: planted; FUZZ_SEED=\d+ npm run fuzz repeats it$/,
+    );
   });
 
   test('makes the same inputs from the same seed, and leaves the original alone', () => {

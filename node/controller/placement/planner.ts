@@ -66,7 +66,9 @@ export class Planner {
   /** The disks, including the planned load. */
   candidates(): readonly Candidate[] {
     const { metadata } = this.#metadata;
-    return gatherCandidates(metadata, this.#sessions, this.#disks).map((each) => this.#plans.addedTo(each));
+    return gatherCandidates(metadata, this.#sessions, this.#disks).map((each) =>
+      this.#plans.addedTo(each),
+    );
   }
 
   /**
@@ -81,7 +83,8 @@ export class Planner {
     const heir = this.#heirs.get(segment.segmentId);
     const previous = heir === undefined ? kept : { ...kept, order: [heir, ...kept.order] };
     const plan = planOpen(this.candidates(), { replication, previous }, this.#random);
-    if (openSegment(this.#metadata.metadata, segment.segmentId) !== null) this.#plans.add(segment, plan);
+    if (openSegment(this.#metadata.metadata, segment.segmentId) !== null)
+      this.#plans.add(segment, plan);
     return plan;
   }
 

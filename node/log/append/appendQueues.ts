@@ -92,7 +92,8 @@ export class AppendQueues {
     if (isRestored) for (const queue of [...this.#busy]) queue.advance();
     for (const id of segments) {
       const segment = router.metadata.segments.get(id);
-      if (segment?.state === 'OPEN') this.#topics.get(segment.topic)?.get(segment.partition)?.advance();
+      if (segment?.state === 'OPEN')
+        this.#topics.get(segment.topic)?.get(segment.partition)?.advance();
     }
   }
 }

@@ -79,7 +79,11 @@ export class Cleaner {
     const { clock, settings } = options;
     this.#options = options;
     this.#compactions = { due: new DuePartitions(clock), isCompacting: true, freeCount: 1 };
-    this.#merges = { due: new DuePartitions(clock), isCompacting: false, freeCount: MERGES_AT_ONCE };
+    this.#merges = {
+      due: new DuePartitions(clock),
+      isCompacting: false,
+      freeCount: MERGES_AT_ONCE,
+    };
     const rate = new CopyRate(clock, settings.bytesPerSecond);
     const copier = new SegmentCopier(options);
     this.#services = { ...options, copier, rate, mapBytes: settings.mapBytes };
@@ -113,7 +117,9 @@ export class Cleaner {
       await this.#settle(at, look);
     }
     for (const lane of [this.#compactions, this.#merges]) {
-      lane.due.replace(new Map([...found].filter(([at]) => this.#isCompacted(at) === lane.isCompacting)));
+      lane.due.replace(
+        new Map([...found].filter(([at]) => this.#isCompacted(at) === lane.isCompacting)),
+      );
       this.#work(lane);
     }
   }
@@ -213,12 +219,14 @@ export class Cleaner {
       const { topic, partition } = at;
       lane.freeCount -= 1;
       this.#running.add(partitionKey(at));
-      void this.#attempt('compaction', { topic, partition }, () => this.#pass(at, lane)).then((isDone) => {
-        lane.freeCount += 1;
-        this.#running.delete(partitionKey(at));
-        lane.due.ended(at, isDone);
-        this.#work(lane);
-      });
+      void this.#attempt('compaction', { topic, partition }, () => this.#pass(at, lane)).then(
+        (isDone) => {
+          lane.freeCount += 1;
+          this.#running.delete(partitionKey(at));
+          lane.due.ended(at, isDone);
+          this.#work(lane);
+        },
+      );
     }
   }
 

@@ -38,7 +38,8 @@ export class DuePartitions {
   /** The partition whose turn it is; null if none can have a pass now. */
   next(running: ReadonlySet<string>): PartitionIdentity | null {
     const nowMs = this.#clock.monotonicMs();
-    for (const [key, { at, retryAtMs }] of this.#due) if (retryAtMs <= nowMs && !running.has(key)) return at;
+    for (const [key, { at, retryAtMs }] of this.#due)
+      if (retryAtMs <= nowMs && !running.has(key)) return at;
     return null;
   }
 
