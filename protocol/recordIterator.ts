@@ -218,7 +218,7 @@ export class RecordIterator {
       if (timeDelta !== lastTimeDelta) this.#setTime(timeDelta >> 1);
       lastTimeDelta = timeDelta;
       this.offsetDelta = offsetDelta >> 1;
-      this.offset = (baseOffset + (isGapped ? offsetDelta >> 1 : index)) as Offset;
+      this.offset = (baseOffset + placeOf(isGapped, offsetDelta >> 1, index)) as Offset;
       this.keyLength = (key >> 1) - (key & 1); // ABSENT_LENGTH for ABSENT_ZIGZAG
       this.keyStart = keyStart;
       this.valueLength = value >> 1;
@@ -237,7 +237,7 @@ export class RecordIterator {
     cursor.int8();
     this.#setTime(cursor.varlong());
     this.offsetDelta = cursor.varint();
-    this.offset = (this.#baseOffset + (this.#isSparse ? this.offsetDelta : index)) as Offset;
+    this.offset = (this.#baseOffset + placeOf(this.#isSparse, this.offsetDelta, index)) as Offset;
     this.keyLength = readLength(cursor);
     this.keyStart = cursor.skip(Math.max(this.keyLength, 0));
     this.valueLength = readLength(cursor);
@@ -324,4 +324,9 @@ function skipHeaders(cursor: VarintCursor, count: number): void {
     cursor.skip(keyLength);
     cursor.skip(Math.max(readLength(cursor), 0));
   }
+}
+
+/** A record's distance from the base offset of its batch. */
+function placeOf(isGapped: boolean, offsetDelta: number, index: number): number {
+  return isGapped ? offsetDelta : index;
 }

@@ -97,13 +97,13 @@ test('no service touches the backend for a principal without ACLs', async () => 
 
 /** The second argument of a method is a name or a request. */
 async function isDenied(call: (...rest: unknown[]) => unknown): Promise<boolean> {
-  for (const argument of ['orders', REQUEST, { topics: ['orders'] }]) {
-    for (const second of ['PutUser', REQUEST]) {
-      try {
-        await call(argument, second);
-      } catch (error) {
-        if (isWalrusError(error, 'NOT_AUTHORIZED')) return true;
-      }
+  const firsts = ['orders', REQUEST, { topics: ['orders'] }];
+  const pairs = firsts.flatMap((first) => ['PutUser', REQUEST].map((second) => [first, second]));
+  for (const pair of pairs) {
+    try {
+      await call(...pair);
+    } catch (error) {
+      if (isWalrusError(error, 'NOT_AUTHORIZED')) return true;
     }
   }
   return false;

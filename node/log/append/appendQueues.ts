@@ -82,18 +82,22 @@ export class AppendQueues {
 
   #onApplied({ isRestored, topics, segments }: MetadataChange): void {
     const { router } = this.#services;
-    for (const name of isRestored ? [...this.#topics.keys()] : topics) {
-      const queues = this.#topics.get(name);
-      const [first] = queues?.values() ?? [];
-      if (first === undefined || first.topicId === router.knownTopic(name)?.topicId) continue;
-      this.#topics.delete(name);
-      for (const queue of queues?.values() ?? []) queue.stop(topicNotFound(name));
-    }
+    for (const name of isRestored ? [...this.#topics.keys()] : topics) this.#dropIfDeleted(name);
     if (isRestored) for (const queue of [...this.#busy]) queue.advance();
     for (const id of segments) {
       const segment = router.metadata.segments.get(id);
       if (segment?.state === 'OPEN')
         this.#topics.get(segment.topic)?.get(segment.partition)?.advance();
     }
+  }
+
+  #dropIfDeleted(topic: string): void {
+    const queues = this.#topics.get(topic);
+    if (queues === undefined) return;
+    const [first] = queues.values();
+    const topicId = this.#services.router.knownTopic(topic)?.topicId;
+    if (first === undefined || first.topicId === topicId) return;
+    this.#topics.delete(topic);
+    for (const queue of queues.values()) queue.stop(topicNotFound(topic));
   }
 }
