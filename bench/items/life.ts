@@ -276,7 +276,7 @@ const segments: Measurement = {
         }
         return [
           { label: 'serves', unit: 'ms', values: serves, limit: 5000 },
-          { label: 'processor time until then', unit: 'ms', values: processor },
+          { label: 'CPU time until then', unit: 'ms', values: processor },
           { label: 'heap for them', unit: 'MiB', values: heap, limit: 200 },
           { label: 'resident memory for them', unit: 'MiB', values: memory },
         ];

@@ -1,4 +1,4 @@
-/** A node that has to open its disk again ends with this error, and its process starts it anew. */
+/** A node that has to open its disk again ends with this error, and its process restarts it. */
 import { WalrusError } from '../../base/errors.ts';
 
 /** Makes the error. */

@@ -25,7 +25,7 @@ export function transactionsOld({ transactions }: Pick<Facts, 'transactions'>): 
         severity: ageMs >= WARNING_AGE_MS ? 'warning' : 'notice',
         what: `The transaction of ${quoted(transactionalId)} has held back readers of ${places} for ${ageText(ageMs)}`,
         why: isOpen
-          ? `It is open, and times out after ${ageText(timeoutMs)}; if its producer is gone for good, abort it`
+          ? `It is open, and times out after ${ageText(timeoutMs)}; if its producer will not return, abort it`
           : 'It is decided, and its markers wait until these partitions accept writes',
         command: isOpen
           ? `walrus transaction abort ${word.startsWith('-') ? '-- ' : ''}${word}`

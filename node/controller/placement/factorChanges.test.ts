@@ -83,7 +83,7 @@ test('a lower factor keeps a replica that is whole', async () => {
   for (const { parts } of world.cluster.machines) parts!.repair.hold(false);
 });
 
-test('a topic that follows the default is raised by itself, and one with a factor is not', async () => {
+test('a topic that follows the default is raised, and one with a factor is not', async () => {
   const [following, fixed] = [await filled(1), await filled(1)];
   // As if it had been created without a factor on one node.
   for (const { parts } of world.cluster.machines) {

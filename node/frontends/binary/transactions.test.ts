@@ -115,7 +115,7 @@ test('readers neither hang on an open transaction nor miss it', async () => {
   expect(String((await world.wait(late[Symbol.asyncIterator]().next())).value?.value)).toBe('held');
 });
 
-test('a timeout and an administrator abort one transaction; a successor fences for good', async () => {
+test('a timeout and an administrator abort one transaction; a successor fences the old', async () => {
   const [client, topic, options] = [connect(), await create(), { transactionalId: 'id' }];
   const aborted = { details: { outcome: 'aborted' } };
   const slow = await hold(client, topic, { ...options, timeoutMs: 1000 });

@@ -170,7 +170,7 @@ describe.each([1, 2])('version %d', (version) => {
     await expectEverywhere(topic, 'a');
   });
 
-  test('a transaction is aborted at its timeout, and its producer can go on', async () => {
+  test('a transaction is aborted at its timeout, and its producer continues', async () => {
     const [topic, producer] = [await create(), await begin(2000)];
     await producer.send(topic, 'x');
     await write(topic, 'a');

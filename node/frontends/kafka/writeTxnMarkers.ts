@@ -1,5 +1,5 @@
 /**
- * WriteTxnMarkers, which `kafka-transactions abort` sends. Leaders write markers by themselves, so
+ * WriteTxnMarkers, which `kafka-transactions abort` sends. Leaders write markers unprompted, so
  * it aborts the producer's whole transaction, and never only its part in one partition.
  */
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
