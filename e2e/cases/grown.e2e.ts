@@ -10,7 +10,8 @@ describe('a WalrusCluster that grows from one node to three', () => {
 
   beforeAll(async () => {
     sea = await TestedCluster.open('grown-e2e', 'sea');
-    await sea.helmInstall();
+    // An operator of one namespace may not read the labels of hosts.
+    await sea.helmInstall(['--set', 'operator.watchNamespace=']);
     await sea.apply({ replicas: 1, drainTimeout: '5s', placement: { topologyKey: TOPOLOGY_KEY } });
     await sea.whole(1);
   });
