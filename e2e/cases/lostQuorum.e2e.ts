@@ -63,7 +63,9 @@ describe('a WalrusCluster of five that loses the volumes of three nodes', () => 
     const kept = segments.filter(({ ensemble }) => ensemble.some(({ nodeId }) => nodeId > 3));
     const partitions = [...new Set(kept.map(({ partition }) => partition))].join();
     const read = async (): Promise<string[]> =>
-      (await bay.walrus(['consume', 'orders', '--partition', partitions])).split('\n').sort();
+      (await bay.walrusInPod(['consume', 'orders', '--partition', partitions], 4))
+        .split('\n')
+        .sort();
     const held = await read();
     await bay.kubectl(['delete', 'pvc', 'data-bay-1', 'data-bay-2', 'data-bay-3', '--wait=false']);
     await bay.kubectl(['delete', 'pod', 'bay-1', 'bay-2', 'bay-3', '--force']);
