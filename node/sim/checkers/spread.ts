@@ -1,6 +1,7 @@
 /**
  * Labels the machines of a run that loses zones or hosts, and checks placements against these
  * labels. Every layout has three domains, so three replicas or voters never have to share one.
+ * The bank raises replication factors beyond that, and those replicas must use all three.
  */
 import { SeededRandom, pick } from '../../../base/random.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -16,6 +17,7 @@ import { machineOf, metadataLeader, shuffled } from '../stage.ts';
 
 /** The domain of each of six machines. Uneven zones tempt the balancer to crowd the large one. */
 const LAYOUTS = { zone: ['aabbcc', 'aaabbc', 'aaaabc'], host: ['aabbcc'] } as const;
+const DOMAIN_COUNT = 3;
 const RESTORED_MS_MAX = 60_000;
 const POLL_MS = 500;
 /** Long enough for the balancer to begin. */
@@ -72,9 +74,9 @@ export class SpreadChecker {
     if (!parts) return 'the voters';
     const { voters } = parts.raft.status().configuration;
     const voting = voters.map(({ id }) => ({ nodeId: nodeOfServer(id) }));
-    if (voters.length !== 3 || this.#domainCount(voting) < 3) return 'the voters';
+    if (voters.length !== 3 || this.#domainCount(voting) < DOMAIN_COUNT) return 'the voters';
     const segment = [...parts.metadata.metadata.segments.values()].find(
-      ({ state, ensemble }) => state !== 'DELETED' && this.#domainCount(ensemble) < 3,
+      ({ state, ensemble }) => state !== 'DELETED' && this.#domainCount(ensemble) < DOMAIN_COUNT,
     );
     return segment ? `the replicas of ${segment.state} segment ${segment.segmentId}` : null;
   }
@@ -84,7 +86,8 @@ export class SpreadChecker {
     if (segment === undefined) return;
     this.#seen.set(id, segment);
     if (before?.state === 'SEALED') this.#checkCopy(metadata, before, segment);
-    const isShared = this.#domainCount(segment.ensemble) < segment.ensemble.length;
+    const { ensemble } = segment;
+    const isShared = this.#domainCount(ensemble) < Math.min(ensemble.length, DOMAIN_COUNT);
     if (before === undefined && isShared && this.#knowsHosts(metadata)) {
       this.#report('HostsApart', `segment ${id} opens with two replicas on one host`);
     }
@@ -101,7 +104,8 @@ export class SpreadChecker {
       ({ diskId }) => metadata.disks.get(diskId)?.state === 'REGISTERED',
     );
     if (metadata.underReplicated.has(segmentId)) {
-      const isShared = this.#domainCount([...kept, target]) === this.#domainCount(kept);
+      const used = this.#domainCount(kept);
+      const isShared = used < DOMAIN_COUNT && this.#domainCount([...kept, target]) === used;
       if (isShared && this.#knowsHosts(metadata))
         this.#report('HostsApart', `${what}, whose host has a replica`);
       return;
