@@ -10,7 +10,8 @@ import type { BankWorld } from './kafkaCaller.ts';
 
 /** No lower factor survives the loss of a disk, and no higher one lets every node leave. */
 export const USUAL_FACTOR = 3;
-const TOPICS = [DEBITS.topic, ACCOUNTS.topic];
+/** The topics that may have more replicas for a while. */
+export const RAISED_TOPICS: readonly string[] = [DEBITS.topic, ACCOUNTS.topic];
 const PAUSE_MS_MAX = 3000;
 
 /** Ends with the usual factor. */
@@ -33,8 +34,11 @@ export async function changeFactors(world: BankWorld, isBusy: () => boolean): Pr
     }
   };
   while (isBusy()) {
-    await tryToSet(pick(random, TOPICS), between(random, USUAL_FACTOR, cluster.machines.length));
+    await tryToSet(
+      pick(random, RAISED_TOPICS),
+      between(random, USUAL_FACTOR, cluster.machines.length),
+    );
   }
-  for (const topic of TOPICS) while (!(await tryToSet(topic, USUAL_FACTOR)));
+  for (const topic of RAISED_TOPICS) while (!(await tryToSet(topic, USUAL_FACTOR)));
   client.abort();
 }

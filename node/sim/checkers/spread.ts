@@ -9,6 +9,7 @@ import type { DomainKind } from '../../../protocol/admin/failureDomains.ts';
 import { nodeOfServer } from '../../raft/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import type { SegmentRecord } from '../../state/types.ts';
+import { RAISED_TOPICS } from '../bank/factorChanger.ts';
 import { Violation } from '../history.ts';
 import type { Property } from '../properties.ts';
 import type { ScenarioKind } from '../scenarios.ts';
@@ -104,9 +105,11 @@ export class SpreadChecker {
       ({ diskId }) => metadata.disks.get(diskId)?.state === 'REGISTERED',
     );
     if (metadata.underReplicated.has(segmentId)) {
-      const used = this.#domainCount(kept);
-      const isShared = used < DOMAIN_COUNT && this.#domainCount([...kept, target]) === used;
-      if (isShared && this.#knowsHosts(metadata))
+      // A fourth replica need not wait until the third host has finished its copy.
+      const underWay = RAISED_TOPICS.includes(segment.topic) ? before.partialPlaces : [];
+      const isHostFree = this.#domainCount([...kept, ...underWay]) < DOMAIN_COUNT;
+      const isShared = this.#domainCount([...kept, target]) === this.#domainCount(kept);
+      if (isShared && isHostFree && this.#knowsHosts(metadata))
         this.#report('HostsApart', `${what}, whose host has a replica`);
       return;
     }
