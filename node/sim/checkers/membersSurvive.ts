@@ -53,9 +53,18 @@ export class SurvivalWatch {
       this.#check(claim, await commit(name, claim, offsets));
     const leave = coordinator.leave.bind(coordinator);
     coordinator.leave = (name, claims) => {
-      for (const { memberId } of claims) this.#sessions.delete(memberId);
+      for (const claim of claims) this.#endSession(claim);
       return leave(name, claims);
     };
+  }
+
+  /** An administrator names a static member by its instance, with which its member id begins. */
+  #endSession({ memberId, instanceId }: MemberClaim): void {
+    this.#sessions.delete(memberId);
+    if (memberId !== '' || instanceId === null) return;
+    for (const id of this.#sessions.keys()) {
+      if (id.startsWith(`${instanceId}-`)) this.#sessions.delete(id);
+    }
   }
 
   #watchJoins(coordinator: GroupCoordinator, { metadata: { metadata } }: NodeParts): void {
