@@ -8,6 +8,7 @@ import { connect, isWalrusError } from '../client/index.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import type { ClusterStatus } from '../protocol/admin/types.ts';
 import { kill, startNode, waitFor } from './processes.ts';
+import type { Runtime } from './processes.ts';
 
 const HOST = '127.0.0.1';
 const READY_MS_MAX = 60_000;
@@ -21,6 +22,7 @@ interface BenchNode {
   readonly peerAddress: string;
   readonly httpPort: number;
   readonly args: readonly string[];
+  readonly runtime: Runtime;
   process: ChildProcess | null;
 }
 
@@ -44,12 +46,12 @@ export class Cluster {
     directory: string,
     count: number,
     settings: readonly string[] = [],
-    tls: TlsOptions | false = false,
+    { tls = false, runtime = {} }: { tls?: TlsOptions | false; runtime?: Runtime } = {},
   ): Promise<Cluster> {
     fs.mkdirSync(directory, { recursive: true });
     const ports = await freePorts(3 * count);
     const nodes = Array.from({ length: count }, (_, index) =>
-      describeNode({ id: index + 1, directory, ports: ports.slice(3 * index), settings }),
+      describeNode({ id: index + 1, directory, ports: ports.slice(3 * index), settings, runtime }),
     );
     const addresses = nodes.map(({ clientAddress }) => clientAddress);
     const client = await connect({ addresses, clientName: 'bench', tls });
@@ -104,7 +106,7 @@ export class Cluster {
     const join = others.map(({ peerAddress }) => peerAddress).join(',');
     const log = fs.openSync(path.join(this.#directory, `node-${id}.log`), 'a');
     const args = isCreator || join === '' ? node.args : [...node.args, '--join', join];
-    node.process = startNode('cli/walrus.mjs', args, ['ignore', log, log]);
+    node.process = startNode('cli/walrus.mjs', args, ['ignore', log, log], node.runtime);
     fs.closeSync(log);
   }
 
@@ -159,9 +161,10 @@ interface NodePlace {
   readonly directory: string;
   readonly ports: readonly number[];
   readonly settings: readonly string[];
+  readonly runtime: Runtime;
 }
 
-function describeNode({ id, directory, ports, settings }: NodePlace): BenchNode {
+function describeNode({ id, directory, ports, settings, runtime }: NodePlace): BenchNode {
   const [clientPort = 0, peerPort = 0, httpPort = 0] = ports;
   const dataDir = path.join(directory, `node-${id}`);
   return {
@@ -176,6 +179,7 @@ function describeNode({ id, directory, ports, settings }: NodePlace): BenchNode 
       ...['--http-port', String(httpPort)],
       ...settings,
     ],
+    runtime,
     process: null,
   };
 }

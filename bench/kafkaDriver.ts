@@ -33,8 +33,10 @@ export class KafkaDriver {
   readonly #lines: AsyncIterator<string, undefined>;
   #topicsCount = 0;
 
-  constructor(java: readonly string[]) {
-    const source = path.join(import.meta.dirname, 'KafkaDriver.java');
+  constructor(
+    java: readonly string[],
+    source = path.join(import.meta.dirname, 'KafkaDriver.java'),
+  ) {
     this.#process = startProgram([...java, source], ['pipe', 'pipe', 'inherit']);
     const { stdin, stdout } = this.#process;
     if (stdin === null || stdout === null) throw new Error('Java has no pipes');

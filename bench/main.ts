@@ -12,6 +12,7 @@ import { Cluster } from './cluster.ts';
 import { KAFKA_IDLE_PERCENT, KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
 import { THREADS } from './floor/threads.ts';
+import { runHeadline } from './headline/headline.ts';
 import { ACCESS_ITEMS } from './items/access.ts';
 import { COLD } from './items/cold.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
@@ -78,14 +79,14 @@ function conditions(): Conditions {
   };
 }
 
-/** The same for the documents, with the options that matter. */
-function settingOf(
-  { date, processor, memoryGiB, system, node }: Conditions,
-  options: BenchOptions,
-): string {
-  const { rounds, seconds, partitions } = options;
+/** The same for the documents. */
+function machineOf({ date, processor, memoryGiB, system, node }: Conditions): string {
+  return `${date.slice(0, 10)}, ${processor}, ${memoryGiB} GiB, ${system}, Node ${node}`;
+}
+
+function settingOf(before: Conditions, { rounds, seconds, partitions }: BenchOptions): string {
   const command = `npm run bench -- --peers --rounds ${rounds} --seconds ${seconds} --partitions ${partitions}`;
-  return `${date.slice(0, 10)}, ${processor}, ${memoryGiB} GiB, ${system}, Node ${node}, \`${command}\``;
+  return `${machineOf(before)}, \`${command}\``;
 }
 
 /** What the items of a run share: the clusters, started when the first one asks, and the notes. */
@@ -216,4 +217,5 @@ async function main(argv: readonly string[]): Promise<void> {
 const [word, ...rest] = process.argv.slice(2);
 if (word === RAW_WRITER) await runRawWriter(rest);
 else if (word === RAW_RECEIVER) await runRawReceiver(rest);
+else if (word === '--headline') await runHeadline(rest, machineOf(conditions()));
 else await main(process.argv.slice(2));

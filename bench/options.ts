@@ -22,6 +22,7 @@ export interface BenchOptions {
 export function usage(items: readonly string[]): string {
   return `npm run bench -- [options]: each item beside its baseline, by turns, in one run
 
+  --headline           as the first option: beside Kafka, with its Java client; has its own --help
   --only NAME[,NAME]   only these items, or those whose names begin so; default: all but kafka-* and peers-*
   --peers              the items peers-*; writes docs/benchmarks.md and README.md, unless with --only
   --no-write           with --peers: leaves the documents as they are

@@ -22,14 +22,21 @@ const SAID_CHARACTERS_MAX = 500;
 /** What still runs, and the signal that ends it when the benchmark is interrupted. */
 const running = new Map<ChildProcess, NodeJS.Signals>();
 
+/** Which checkout a program comes from, and the flags of Node.js. */
+export interface Runtime {
+  readonly root?: string;
+  readonly flags?: readonly string[];
+}
+
 /** Starts a program of this project. Settings in the environment do not reach it. */
 export function startNode(
   script: string,
   args: readonly string[],
   stdio: StdioOptions,
+  { root = ROOT, flags = [] }: Runtime = {},
 ): ChildProcess {
   const env = Object.entries(process.env).filter(([name]) => !name.startsWith('WALRUS_'));
-  const child = spawn(process.execPath, [path.join(ROOT, script), ...args], {
+  const child = spawn(process.execPath, [...flags, path.join(root, script), ...args], {
     stdio,
     env: Object.fromEntries(env),
   });
@@ -147,6 +154,11 @@ export function processorMs(pid: number): number {
   const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return TICK_MS * (Number(fields[USER_TICKS_AT]) + Number(fields[KERNEL_TICKS_AT]));
+}
+
+/** What a process has sent to the disk so far, or made dirty in the page cache. */
+export function writtenBytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(fs.readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
 }
 
 /** The memory of a process that is in use now, or the most that ever was, in MiB. */

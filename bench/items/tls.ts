@@ -29,7 +29,7 @@ async function startBoth(context: BenchContext): Promise<[Cluster, Cluster]> {
   const plain = await Cluster.start(`${directory}-off`, 3);
   try {
     const tls = { caFile: files.caFile };
-    return [plain, await Cluster.start(`${directory}-on`, 3, settings, tls)];
+    return [plain, await Cluster.start(`${directory}-on`, 3, settings, { tls })];
   } catch (error) {
     await plain.end();
     throw error;

@@ -9,8 +9,6 @@ import { barChart } from './plot.ts';
 import type { Bar, BarGroup } from './plot.ts';
 import { ratioOf, showContests } from './table.ts';
 
-const BEGIN = '<!-- peers: begin -->';
-const END = '<!-- peers: end -->';
 const HEADLINE_ITEMS =
   /^peers-(one|library|connections-64|batched-1k|spread-1k|half-100-cached|consume-1k)$/;
 const PLOTS = [
@@ -27,11 +25,12 @@ export interface PeerResults {
 }
 
 /** Replaces what is between the markers. @throws {Error} when one is missing. */
-export function replaceMarked(document: string, content: string): string {
-  const begin = document.indexOf(BEGIN);
-  const end = document.indexOf(END, begin);
-  if (begin < 0 || end < 0) throw new Error(`a document lacks ${BEGIN} or ${END}`);
-  return `${document.slice(0, begin)}${BEGIN}\n\n${content.trim()}\n\n${document.slice(end)}`;
+export function replaceMarked(document: string, content: string, name = 'peers'): string {
+  const [first, last] = [`<!-- ${name}: begin -->`, `<!-- ${name}: end -->`];
+  const begin = document.indexOf(first);
+  const end = document.indexOf(last, begin);
+  if (begin < 0 || end < 0) throw new Error(`a document lacks ${first} or ${last}`);
+  return `${document.slice(0, begin)}${first}\n\n${content.trim()}\n\n${document.slice(end)}`;
 }
 
 /**

@@ -1,0 +1,80 @@
+/** The command line of `npm run bench -- --headline`. */
+import os from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { ROWS } from './rows.ts';
+import type { Row } from './rows.ts';
+
+export interface HeadlineOptions {
+  readonly rows: readonly Row[];
+  readonly hasKafka: boolean;
+  /** Other checkouts. */
+  readonly sides: readonly string[];
+  readonly nodeArgs: readonly string[];
+  readonly seconds: number;
+  readonly rounds: number;
+  readonly warmUpSeconds: number;
+  readonly profileDir: string | null;
+  readonly dataDir: string;
+  readonly writesDocuments: boolean;
+}
+
+export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client, default settings on both sides
+
+  --only ROW[,ROW]   only these rows; "write" means all write-*
+  --no-kafka         leaves Kafka out
+  --side DIR         adds the checkout in DIR as a side; repeatable. One target needs release 0.2.0
+  --node-arg=ARG     an argument for the nodes of this checkout; repeatable
+  --profile DIR      writes a CPU profile of each Walrus node and row, and a summary of each row
+  --seconds N        of one round, default 4
+  --rounds N         of each row, after one that warms up, default 3
+  --warm-up N        seconds of load on a new cluster, default 30
+  --data-dir DIR     a directory on the disk to be measured, default: the temporary one
+  --no-write         leaves README.md and docs/benchmarks.md alone, as --only, --no-kafka,
+                     --node-arg and --profile do
+
+${ROWS.map(({ name, title }) => `  ${name.padEnd(18)} ${title}\n`).join('')}`;
+
+/** Reads the arguments. @throws {Error} with what is wrong. */
+export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
+  const { values } = parseArgs({
+    args: [...argv],
+    options: {
+      only: { type: 'string' },
+      'no-kafka': { type: 'boolean' },
+      side: { type: 'string', multiple: true, default: [] },
+      'node-arg': { type: 'string', multiple: true },
+      profile: { type: 'string' },
+      seconds: { type: 'string', default: '4' },
+      rounds: { type: 'string', default: '3' },
+      'warm-up': { type: 'string', default: '30' },
+      'data-dir': { type: 'string', default: os.tmpdir() },
+      'no-write': { type: 'boolean' },
+    },
+  });
+  const number = (name: 'seconds' | 'rounds' | 'warm-up'): number => {
+    const value = Number(values[name]);
+    if (value >= 1 && value <= 600) return value;
+    throw new Error(`--${name} must be a number in 1..600, not "${values[name]}"`);
+  };
+  const unusual = ['only', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
+  return {
+    rows: values.only === undefined ? ROWS : rowsNamed(values.only.split(',')),
+    hasKafka: values['no-kafka'] === undefined,
+    sides: values.side.map((side) => path.resolve(side)),
+    nodeArgs: values['node-arg'] ?? [],
+    seconds: number('seconds'),
+    rounds: number('rounds'),
+    warmUpSeconds: number('warm-up'),
+    profileDir: values.profile === undefined ? null : path.resolve(values.profile),
+    dataDir: values['data-dir'],
+    writesDocuments: unusual.every((name) => values[name] === undefined),
+  };
+}
+
+function rowsNamed(words: readonly string[]): Row[] {
+  const isNamed = ({ name }: Row, word: string): boolean => `${name}-`.startsWith(`${word}-`);
+  const unknown = words.find((word) => !ROWS.some((row) => isNamed(row, word)));
+  if (unknown !== undefined) throw new Error(`there is no row "${unknown}"`);
+  return ROWS.filter((row) => words.some((word) => isNamed(row, word)));
+}

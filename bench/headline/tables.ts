@@ -1,0 +1,102 @@
+/** The headline results as Markdown. The first side is this checkout. */
+import { KAFKA_NAME } from '../kafkaDriver.ts';
+import { row as line, show, verdict } from '../report.ts';
+import { shortNumber, spreadOf } from '../stats.ts';
+import { ROWS, isTimed } from './rows.ts';
+import type { Figures, Row, SideResults } from './rows.ts';
+
+type Sides = readonly SideResults[];
+type Target = readonly [title: string, value: number, bound: 'at least' | 'at most', limit: number];
+
+/** A Markdown table. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
+}
+
+function medianOf(side: SideResults | undefined, name: string): number {
+  return spreadOf(side?.rows[name]?.values ?? []).median;
+}
+
+function costOf(
+  side: SideResults | undefined,
+  name: string,
+  cost: 'cpuMicros' | 'amplification',
+): number {
+  return side?.rows[name]?.[cost] ?? NaN;
+}
+
+function unitOf(row: Row): string {
+  return isTimed(row) ? ' ms' : '/s';
+}
+
+/** One line of progress. */
+export function describeFigures(row: Row, { values, cpuMicros, amplification }: Figures): string {
+  const costs = `${shortNumber(cpuMicros)} µs of CPU, ${shortNumber(amplification)} B written per B`;
+  return `${show(spreadOf(values))}${unitOf(row)}, ${costs}`;
+}
+
+/** Walrus beside Kafka, with lost rows in bold. */
+export function summaryTable(sides: Sides): string {
+  const pair = [sides[0], sides.find(({ name }) => name === KAFKA_NAME)];
+  const rows = ROWS.filter(({ load }) => load !== 'failover').map((row) => {
+    const medians = pair.map((side) => medianOf(side, row.name));
+    const [ours = NaN, theirs = NaN] = medians;
+    const lead = isTimed(row) ? theirs / ours : ours / theirs;
+    return [
+      row.title,
+      ...medians.map((value) =>
+        Number.isNaN(value) ? 'failed' : shortNumber(value) + unitOf(row),
+      ),
+      lead < 1 ? `**${shortNumber(lead)}**` : shortNumber(lead),
+      ...(['cpuMicros', 'amplification'] as const).map((cost) =>
+        pair.map((side) => shortNumber(costOf(side, row.name, cost))).join(' / '),
+      ),
+    ];
+  });
+  const costs = ['server CPU per record, µs', 'bytes written per byte'];
+  return table(['workload', 'Walrus', KAFKA_NAME, 'times as fast', ...costs], rows);
+}
+
+/** Every figure of every side. */
+export function detailTable(sides: Sides): string {
+  const rows = ROWS.flatMap((row) =>
+    sides.flatMap(({ name, rows: { [row.name]: figures } }) => {
+      if (figures === undefined) return [];
+      const { values, p99Ms, cpuMicros, amplification } = figures;
+      const others = [p99Ms, cpuMicros, amplification].map(shortNumber);
+      return [[`\`${row.name}\``, name, show(spreadOf(values)) + unitOf(row), ...others]];
+    }),
+  );
+  const costs = ['CPU per record, µs', 'bytes written per byte'];
+  return table(['row', 'side', 'median (min-max)', 'p99, ms', ...costs], rows);
+}
+
+/** The targets, and whether this run met them. */
+export function targetTable(sides: Sides): string {
+  const [ours] = sides;
+  const kafka = sides.find(({ name }) => name === KAFKA_NAME);
+  const old = sides.find(({ name }) => name.startsWith('Walrus 0.2.0'));
+  const ofKafka = (name: string, limit: number): Target => [
+    `\`${name}\`: rate, of Kafka's`,
+    medianOf(ours, name) / medianOf(kafka, name),
+    'at least',
+    limit,
+  ];
+  const slowdown = medianOf(ours, 'steady-100') / medianOf(ours, 'steady-1');
+  const written = costOf(ours, 'steady-100', 'amplification');
+  const cpu = costOf(ours, 'write-1000', 'cpuMicros') / costOf(old, 'write-1000', 'cpuMicros');
+  const targets: Target[] = [
+    ...['write-16', 'write-100'].map((name) => ofKafka(name, 2)),
+    ...['lz4-16', 'read-16', 'commit-1', 'commit-16'].map((name) => ofKafka(name, 1)),
+    ['`steady-100`: p50, of that of `steady-1`', slowdown, 'at most', 2],
+    ['`steady-100`: bytes written per byte', written, 'at most', 4],
+    ['`write-1000`: CPU per record, of that of 0.2.0', cpu, 'at most', 0.25],
+    ['`failover-10000`: seconds', medianOf(ours, 'failover-10000') / 1000, 'at most', 5],
+  ];
+  const rows = targets.map(([title, value, bound, limit]) => {
+    const isMet = bound === 'at least' ? value >= limit : value <= limit;
+    const met = Number.isNaN(value) ? 'not measured' : verdict(isMet);
+    return [title, shortNumber(value), `${bound} ${limit}`, met];
+  });
+  return table(['figure', 'measured', 'target', 'met'], rows);
+}
