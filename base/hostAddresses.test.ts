@@ -19,7 +19,8 @@ describe('the addresses of a host', () => {
 
   function connect(all = true): unknown[] {
     const answers: unknown[] = [];
-    hosts.lookup('sea-1', { all }, (...answer) => answers.push(answer));
+    const lookup = hosts.lookupFor(({ message }) => answers.push(message));
+    lookup('sea-1', { all }, (...answer) => answers.push(answer));
     return answers;
   }
 
@@ -40,9 +41,9 @@ describe('the addresses of a host', () => {
     connect();
     asked.shift()?.(null, [FIRST]);
     const first = connect();
-    clock.advance(1900);
+    clock.advance(49);
     expect(first).toEqual([]);
-    clock.advance(100);
+    clock.advance(1);
     const next = connect();
     clock.advance(0);
     expect([first, next]).toEqual([[[null, [FIRST]]], [[null, [FIRST]]]]);
@@ -51,19 +52,24 @@ describe('the addresses of a host', () => {
     const last = connect();
     clock.advance(2000);
     expect([first, next, last]).toEqual([
-      [expect.anything()],
-      [expect.anything()],
+      [[null, [FIRST]], 'sea-1 has a new address'],
+      [[null, [FIRST]], 'sea-1 has a new address'],
       [[null, [SECOND]]],
     ]);
   });
 
-  test('are those of now when a busy system takes a second to answer', () => {
+  test.each([
+    ['confirms one of them', null, [SECOND, FIRST], []],
+    ['is a timeout', failure('EAI_AGAIN'), [], []],
+    ['names others', null, [SECOND], ['sea-1 has a new address']],
+    ['is that the name is gone', failure('ENOTFOUND'), [], ['ENOTFOUND']],
+  ])('are withdrawn only if wrong, when a late answer %s', (_what, error, addresses, told) => {
     connect();
     asked.shift()?.(null, [FIRST]);
-    const moved = connect();
+    const guessed = connect();
     clock.advance(1000);
-    asked.shift()?.(null, [SECOND]);
-    expect(moved).toEqual([[null, [SECOND]]]);
+    asked.shift()?.(error, addresses);
+    expect(guessed).toEqual([[null, [FIRST]], ...told]);
   });
 
   test('are the last ones known when no DNS server can be asked', () => {

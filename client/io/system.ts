@@ -20,9 +20,6 @@ installZlib(zlib);
 /** The longest delay that setTimeout takes; a longer one would fire at once. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
-/** A failover may take two new connections in a row, and writers wait for both. */
-const NAME_PATIENCE_MS = 250;
-
 class SystemClock implements Clock {
   monotonicMs(): number {
     return performance.now();
@@ -59,7 +56,8 @@ class SystemRandom implements Random {
 export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
   const secure = tls === null ? null : new ClientTls(tls);
   const clock = new SystemClock();
-  const { lookup } = new HostAddresses(dns.lookup, clock, NAME_PATIENCE_MS);
+  const hosts = new HostAddresses(dns.lookup, clock);
+  const lookup = hosts.lookupFor(() => undefined);
   return {
     clock,
     random: new SystemRandom(),
@@ -70,7 +68,7 @@ export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
       if (host !== undefined) lookup(host, {}, () => undefined);
     },
     network: {
-      connect: (address, handlers) => new TcpConnection(address, handlers, { secure, lookup }),
+      connect: (address, handlers) => new TcpConnection(address, handlers, { secure, hosts }),
     },
   };
 }

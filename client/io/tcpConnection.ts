@@ -5,6 +5,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import { WalrusError } from '../../base/errors.ts';
+import type { HostAddresses } from '../../base/hostAddresses.ts';
 import type { ByteStream, StreamHandlers } from '../../base/network.ts';
 import { tlsProblem } from '../../base/tlsProblem.ts';
 import { KIB } from '../../base/units.ts';
@@ -19,7 +20,7 @@ const LARGE_ROOM_BYTES = 512 * KIB;
 export interface ConnectionOptions {
   /** null: without TLS. */
   readonly secure: ClientTls | null;
-  readonly lookup: net.LookupFunction;
+  readonly hosts: HostAddresses;
 }
 
 export class TcpConnection implements ByteStream {
@@ -33,7 +34,7 @@ export class TcpConnection implements ByteStream {
   constructor(
     address: string,
     handlers: StreamHandlers & { onOpen(): void },
-    { secure, lookup }: ConnectionOptions,
+    { secure, hosts }: ConnectionOptions,
   ) {
     this.remoteAddress = address;
     this.#handlers = handlers;
@@ -42,7 +43,10 @@ export class TcpConnection implements ByteStream {
     const options = {
       host,
       port,
-      lookup,
+      // An address that answers stays in use: a load balancer's name may change with each answer.
+      lookup: hosts.lookupFor((error) => {
+        if (this.#socket.connecting) this.#socket.destroy(error);
+      }),
       noDelay: true,
       onread: {
         buffer: (): Uint8Array => {

@@ -85,14 +85,14 @@ export class TcpNetwork implements Network {
     const stream = new TcpStream(address, this.#turns);
     const options = {
       ...target,
-      lookup: this.#hosts.lookup,
+      lookup: this.#hosts.lookupFor((error) => void socket.destroy(error)),
       noDelay: true,
       keepAlive: true,
       keepAliveInitialDelay: KEEP_ALIVE_MS,
       allowHalfOpen: true,
       onread: this.#reader(stream),
     };
-    const socket =
+    const socket: net.Socket =
       certificates === null ? net.connect(options) : connectSecurely(options, certificates);
     stream.attach(socket);
     this.#keep(stream);
