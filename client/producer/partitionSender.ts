@@ -31,6 +31,8 @@ export const EXPIRY_CHECK_MS = 250;
  * client would not notice a change.
  */
 export const LEADER_CHECK_MS = 1000;
+/** The same while a batch gets no answer: a host without power closes no connection. */
+const STALLED_CHECK_MS = 200;
 /**
  * The pause between attempts, unless nodes are overloaded. Usually there is no leader at the
  * moment, but soon will be.
@@ -97,8 +99,10 @@ export class PartitionSender {
   readonly #pipeline: ProducerPipeline<OutgoingBatch, ProducedBatch>;
   /** The node with batches in flight. */
   #route: string | null = null;
-  /** Whether it was chosen because it leads the partition. */
-  #isRouteLeader = false;
+  /** The partition's leader when the route was chosen. */
+  #routeLeader: string | undefined;
+  /** The oldest attempt without an answer at the last check. */
+  #awaited: number | undefined;
   /** Whether another node was known to lead at the last check. */
   #isRouteDeposed = false;
   /** Attempts without an answer. */
@@ -170,7 +174,7 @@ export class PartitionSender {
     }
     if (wanted !== this.#route) this.#isRouteDeposed = false;
     this.#route = wanted;
-    this.#isRouteLeader = wanted === this.#leader();
+    this.#routeLeader = this.#leader();
     this.#sendTo(wanted, sending);
   }
 
@@ -332,11 +336,14 @@ export class PartitionSender {
   #followLeader(): void {
     if (this.#pipeline.isIdle) return;
     const { topic } = this.#options;
+    const [oldest] = this.#underWay;
+    const isStalled = oldest !== undefined && oldest === this.#awaited;
+    this.#awaited = oldest;
     // Also while waiting for a producer id, so that `#explained` knows of a lost quorum.
-    this.#context.metadata.refreshSoon(topic, LEADER_CHECK_MS);
+    this.#context.metadata.refreshSoon(topic, isStalled ? STALLED_CHECK_MS : LEADER_CHECK_MS);
     if (this.#underWay.size === 0) return;
     const leader = this.#leader();
-    const isDeposed = this.#isRouteLeader && leader !== undefined && leader !== this.#route;
+    const isDeposed = ![undefined, this.#routeLeader, this.#route].includes(leader);
     if (isDeposed && this.#isRouteDeposed) {
       const message = `The outcome is unknown: ${this.#route} does not respond, and no longer leads ${topic}`;
       const error = new WalrusError('TIMED_OUT', message);

@@ -10,7 +10,7 @@ import { BATCH_FIELD, recordsCountOf } from '../../protocol/recordBatch.ts';
 import type { OutgoingRecord } from '../../protocol/outgoingRecord.ts';
 import { PIPELINE_WINDOW_MAX } from '../../protocol/producerPipeline.ts';
 import { RecordIterator } from '../../protocol/recordIterator.ts';
-import { EXPIRY_CHECK_MS, LEADERLESS_BACK_OFF_MAX_MS, LEADER_CHECK_MS } from './partitionSender.ts';
+import { EXPIRY_CHECK_MS, LEADERLESS_BACK_OFF_MAX_MS } from './partitionSender.ts';
 import type { Producer } from './producer.ts';
 import { FakeCluster } from '../testing/fakeCluster.ts';
 import type { Fate, Seen } from '../testing/fakeCluster.ts';
@@ -601,7 +601,8 @@ describe('batches', () => {
       return setTimer(...timer);
     };
     await cluster.run(2000);
-    expect(timersCount).toBeLessThanOrEqual(2000 / EXPIRY_CHECK_MS + 2000 / LEADER_CHECK_MS);
+    // Each check has a timer, and two for its question about the leader.
+    expect(timersCount).toBeLessThanOrEqual((3 * 2000) / EXPIRY_CHECK_MS);
     answers.shift()?.();
     await cluster.run(10);
     expect(cluster.count('Produce')).toBe(PIPELINE_WINDOW_MAX + 1);
