@@ -31,6 +31,8 @@ import type { Session } from './types.ts';
  * answer, the next heartbeat is late by the same share.
  */
 const EARLY_SHARE = 0.05;
+/** How often a node that knows no metadata leader asks whether it is still a member. */
+const LEADERLESS_CHECK_MS = 3000;
 
 export interface HeartbeatOptions {
   readonly clock: Clock;
@@ -44,7 +46,7 @@ export interface HeartbeatOptions {
   describe(): HeartbeatRequest;
   /**
    * Registers this boot once more.
-   * @throws {WalrusError} NODE_REMOVED if the node has left the cluster.
+   * @throws {WalrusError} NODE_REMOVED if the node has left the cluster; DISK_REFUSED.
    */
   confirm(): Promise<void>;
   /** The metadata names another disk or a newer boot for this node, so this process must end. */
@@ -82,6 +84,8 @@ export class Heartbeat implements Session {
   #underWayTo: string | null = null;
   /** The leader that was known at the last heartbeat. */
   #leaderAddress: string | null = null;
+  /** null while a leader is known. */
+  #leaderlessCheckAtMs: number | null = null;
   #next: { readonly timer: Timer; readonly dueMs: number } | null = null;
 
   constructor(options: HeartbeatOptions) {
@@ -135,6 +139,22 @@ export class Heartbeat implements Session {
     this.#next = null;
     this.#beatWithin(this.#pauseMs(EARLY_SHARE));
     void this.#send();
+    this.#checkIfLeaderless();
+  }
+
+  /** To a node that has missed its removal, the cluster seems to have lost its quorum. */
+  #checkIfLeaderless(): void {
+    if (this.#leaderAddress !== null) {
+      this.#leaderlessCheckAtMs = null;
+      return;
+    }
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#leaderlessCheckAtMs ??= nowMs + LEADERLESS_CHECK_MS;
+    if (nowMs < this.#leaderlessCheckAtMs) return;
+    this.#leaderlessCheckAtMs = nowMs + LEADERLESS_CHECK_MS;
+    this.#checkRemoval().catch((error: unknown) => {
+      if (!isWalrusError(error)) throw error; // the next check tries again
+    });
   }
 
   #pauseMs(lateShare: number): number {
@@ -247,8 +267,9 @@ export class Heartbeat implements Session {
     try {
       await this.#options.confirm();
     } catch (error) {
-      if (!isWalrusError(error, 'NODE_REMOVED')) throw error;
-      this.#refuse(error);
+      if (!isWalrusError(error) || !['NODE_REMOVED', 'DISK_REFUSED'].includes(error.code))
+        throw error;
+      if (!this.#isStopped) this.#refuse(error);
     }
   }
 

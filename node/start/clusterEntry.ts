@@ -97,6 +97,7 @@ interface MembersAnswer {
 export class ClusterEntry {
   readonly #options: ClusterEntryOptions;
   #isStopped = false;
+  #askedCount = 0;
 
   constructor(options: ClusterEntryOptions) {
     this.#options = options;
@@ -251,16 +252,45 @@ export class ClusterEntry {
    * @throws {WalrusError} NODE_REMOVED, DISK_REFUSED; METADATA_UNAVAILABLE without an answer.
    */
   async confirm(registrant: Pick<Registrant, 'metadata' | 'identity'>): Promise<void> {
-    await this.#registerOnce(registrant, false);
+    const { metadata } = registrant;
+    const address = metadata.leaderAddress ?? (await this.#reachableLeader(metadata.metadata));
+    await this.#registerAt(address, registrant.identity, false);
+  }
+
+  /**
+   * Asks one known node, each time the next. The leader itself must respond too: a registration
+   * would make it wait for a node that cannot hear it.
+   */
+  async #reachableLeader({ nodes }: Metadata): Promise<string | null> {
+    const { rpc, addresses } = this.#options;
+    const known = [...nodes.values()].map(({ peerAddress }) => peerAddress);
+    const others = [...new Set([...known, ...this.#others])].filter(
+      (each) => each !== addresses.peer,
+    );
+    const leaderBy = async (address = ''): Promise<string> =>
+      address === ''
+        ? ''
+        : (await rpc.call(address, CLUSTER_INFO, null, ASK_TIMEOUT_MS)).leaderAddress;
+    this.#askedCount += 1;
+    const named = await leaderBy(others[this.#askedCount % others.length]);
+    return named !== '' && (await leaderBy(named)) === named ? named : null;
   }
 
   async #registerOnce(
     { metadata, identity }: Pick<Registrant, 'metadata' | 'identity'>,
     replacesLostDisk: boolean,
   ): Promise<void> {
-    const { addresses, zone, version, rpc, timing } = this.#options;
     // A node that joins is in no Raft group yet. The members know the leader.
     const address = metadata.leaderAddress ?? (await this.#askForLeader());
+    await this.#registerAt(address, identity, replacesLostDisk);
+  }
+
+  async #registerAt(
+    address: string | null,
+    identity: DiskIdentity,
+    replacesLostDisk: boolean,
+  ): Promise<void> {
+    const { addresses, zone, version, rpc, timing } = this.#options;
     if (address === null) {
       throw new WalrusError(
         'METADATA_UNAVAILABLE',

@@ -64,6 +64,26 @@ describe('a node that is decommissioned', () => {
     expectWhole(scenario);
   });
 
+  test.each(['NODE_REMOVED', 'DISK_REFUSED'])(
+    'or given up while cut off stops later with %s',
+    async (code) => {
+      const scenario = await Scenario.start({ nodeCount: 4 });
+      const { cluster } = scenario;
+      const { metadata } = scenario.metadataLeader().parts!;
+      const victim = cluster.machines.findLast((each) => each !== scenario.metadataLeader())!;
+      cluster.network.isolate(victim.address);
+      await cluster.settled(
+        metadata.propose({ type: 'MarkDiskLost', diskId: victim.parts!.self.diskId }),
+      );
+      if (code === 'NODE_REMOVED') await setLeaving(scenario, victim.nodeId);
+      await cluster.run(10_000);
+      expect(victim.isRunning).toBe(true);
+      cluster.network.heal();
+      await cluster.run(10_000);
+      expect(victim.failure?.code).toBe(code);
+    },
+  );
+
   test('is emptied by the others while it is down, and stays when it is cancelled', async () => {
     const scenario = await Scenario.start({ nodeCount: 5, maxSegmentEntries: 10 });
     const { cluster } = scenario;
