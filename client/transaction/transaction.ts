@@ -51,6 +51,7 @@ export class TransactionWrites implements SenderTransaction {
 
   async #send(topic: string, record: OutgoingRecord): Promise<void> {
     this.#check();
+    checkTopic(topic);
     const opening = this.#producers.get(topic) ?? this.#open(topic, this);
     this.#producers.set(topic, opening);
     const producer = await opening;
@@ -86,6 +87,13 @@ export class TransactionWrites implements SenderTransaction {
   #check(): void {
     if (this.#failure !== null) throw this.#failure;
   }
+}
+
+/** KafkaJS takes one object, so programs without types often pass that. */
+function checkTopic(topic: unknown): void {
+  if (typeof topic === 'string' && topic !== '') return;
+  const message = "send() takes a topic name and a record, as in tx.send('orders', { value })";
+  throw new WalrusError('INVALID_CONFIG', message);
 }
 
 function ended(): WalrusError {

@@ -101,6 +101,14 @@ test('a failed record aborts the transaction, even if nobody awaits it', async (
   expect(await world.wait(read(a))).toEqual([]);
 });
 
+test('a send with the wrong arguments says what it takes', async () => {
+  const [client, topic] = [connect(), await create()];
+  const send = (first: unknown): Promise<void> =>
+    world.wait(client.transaction((tx) => tx.send(first as string, undefined as never)));
+  await expect(send({ topic, value: 'x' })).rejects.toThrow("tx.send('orders', { value })");
+  await expect(send(topic)).rejects.toThrow('takes an object');
+});
+
 test('readers neither hang on an open transaction nor miss it', async () => {
   const [client, topic] = [connect(), await create()];
   await world.wait(write(client, topic, ['first']));
