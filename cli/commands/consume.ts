@@ -14,7 +14,7 @@ import { giveUpWhenStuck } from '../giveUpWhenStuck.ts';
 import { EXIT } from '../output/output.ts';
 import type { Output } from '../output/output.ts';
 import { ProgressLine } from '../output/progress.ts';
-import { formatterOf } from '../output/recordFormat.ts';
+import { NULL_MARKER_FLAG, checkFormat, formatterOf } from '../output/recordFormat.ts';
 import type { Formatter } from '../output/recordFormat.ts';
 import { unlessAborted } from '../input/untilAborted.ts';
 import { UsageError } from '../parsing/usageError.ts';
@@ -76,11 +76,7 @@ export const consume: CommandBody = {
       kind: 'switch',
       description: 'Also reads the records of open and aborted transactions.',
     },
-    'null-marker': {
-      kind: 'text',
-      value: 'TEXT',
-      description: 'Written for the value of a tombstone. Default: nothing; null in JSON.',
-    },
+    'null-marker': NULL_MARKER_FLAG,
     partition: { kind: 'list', value: 'N[,N]', description: 'Reads only these partitions.' },
     format: {
       kind: 'text',
@@ -195,19 +191,6 @@ function runToEnd(context: CommandContext, consumption: Consumption): Promise<bo
       .then(() => resolve(true), reject)
       .finally(stopWatching);
   });
-}
-
-/** Refuses flags that have no effect with the chosen format. */
-function checkFormat(context: CommandContext): void {
-  const format = textOf(context, 'format') ?? (context.output.isJson ? 'json' : 'value');
-  const isKeyShown = format === 'key-value';
-  const unused = (format === 'raw' ? ['delimiter', 'no-final-delimiter'] : []).concat(
-    isKeyShown ? [] : ['key-separator'],
-    format === 'json' ? ['null-marker'] : [],
-  );
-  const given = unused.find((flag) => isGiven(context, flag));
-  if (given === undefined) return;
-  throw new UsageError(`--${given} has no meaning with --format ${format}: leave one of them out`);
 }
 
 function checkShare(context: CommandContext): void {

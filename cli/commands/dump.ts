@@ -7,7 +7,7 @@ import type { CommandBody } from '../command.ts';
 import { isGiven } from '../command.ts';
 import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
 import { EXIT } from '../output/output.ts';
-import { formatterOf } from '../output/recordFormat.ts';
+import { NULL_MARKER_FLAG, checkFormat, formatterOf } from '../output/recordFormat.ts';
 
 const READER: BatchReader = { sinceMs: -Infinity, onUnreadable: () => undefined };
 
@@ -29,6 +29,7 @@ export const dump: CommandBody = {
       choices: ['value', 'key-value', 'json', 'raw'],
       default: 'json',
     },
+    'null-marker': NULL_MARKER_FLAG,
     'read-uncommitted': {
       kind: 'switch',
       description: 'Also prints the records of aborted and undecided transactions.',
@@ -41,6 +42,7 @@ export const dump: CommandBody = {
   ],
   async run(context) {
     const { output, args: topics } = context;
+    checkFormat(context, 'json');
     const format = formatterOf(context, 'json');
     let exitCode: number = EXIT.ok;
     const onDamage = (message: string): void => {

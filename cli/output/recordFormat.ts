@@ -2,6 +2,7 @@
 import type { ConsumedBatch, PartitionPosition, RecordIterator } from '../../client/index.ts';
 import type { CommandContext } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
+import { UsageError } from '../parsing/usageError.ts';
 import { delimiterBytes } from '../parsing/values.ts';
 
 export interface Formatted {
@@ -36,6 +37,26 @@ class Sink {
     this.bytes.set(part, this.length);
     this.length += length;
   }
+}
+
+/** `--null-marker`, for commands that print records. */
+export const NULL_MARKER_FLAG = {
+  kind: 'text',
+  value: 'TEXT',
+  description: 'Written for the value of a tombstone. Default: nothing; null in JSON.',
+} as const;
+
+/** Refuses flags that have no effect with the chosen format. */
+export function checkFormat(context: CommandContext, defaultFormat = 'value'): void {
+  const format = textOf(context, 'format') ?? (context.output.isJson ? 'json' : defaultFormat);
+  const isKeyShown = format === 'key-value';
+  const unused = (format === 'raw' ? ['delimiter', 'no-final-delimiter'] : []).concat(
+    isKeyShown ? [] : ['key-separator'],
+    format === 'json' ? ['null-marker'] : [],
+  );
+  const given = unused.find((flag) => isGiven(context, flag));
+  if (given === undefined) return;
+  throw new UsageError(`--${given} has no meaning with --format ${format}: leave one of them out`);
 }
 
 /** The formatter that the flags ask for. */

@@ -105,3 +105,11 @@ for (const [version, commit] of Object.entries(RELEASES)) {
     expect(await consume('prices')).toContain('needs a client of version 0.4.0');
   });
 }
+
+test('a dump of the stopped node shows tombstones', async () => {
+  const node = cluster.nodes[0]!;
+  await node.stop();
+  const args = ['dump', 'prices', '--data-dir', node.dataDir, '--null-marker', 'NULL'];
+  expect((await walrus('', [...args, '--format', 'key-value'])).out).toBe('a\t1\nc\t3\nb\tNULL\n');
+  expect((await walrus('', args)).err).toContain('no meaning with --format json');
+});
