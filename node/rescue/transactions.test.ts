@@ -139,3 +139,16 @@ test('a forced recovery leaves no transaction hanging', async () => {
   expect(await readAll()).toEqual(COMMITTED.map((values) => [...values, 'e1']));
   expect(await world.wait(client.admin.listTransactions())).toEqual([]);
 });
+
+test('lag leaves out the gap of the recovery, also once compaction has passed it', async () => {
+  for (const topic of topics)
+    await world.wait(client.admin.resetGroupOffsets('g', { topic, to: 'earliest' }));
+  const lags = async () =>
+    (await world.wait(client.admin.describeConsumerGroup('g'))).offsets.map(({ lag }) => lag);
+  // Each transaction has a record and a marker, except for the one that was open.
+  expect(await lags()).toEqual([13, 13]);
+  for (const value of ['a3', 'b3', 'c3']) await write(value);
+  await world.run(20_000);
+  expect((await readAll())[1]).toEqual(['e1', 'a3', 'b3', 'c3']);
+  expect(await lags()).toEqual([19, 19]);
+});
