@@ -13,6 +13,7 @@ export interface FixedSeed {
 
 export const FIXED_SEEDS: readonly FixedSeed[] = [
   { seed: 2, reason: 'what was left of a time-out went to another node as a fraction' },
+  { seed: 1290106, reason: 'the bank has more replicas than there are hosts' },
   { seed: 7, reason: 'five nodes, kills and power failures with several batches in flight' },
   { seed: 9, reason: 'a lost disk among pauses and slow disks' },
   {

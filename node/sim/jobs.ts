@@ -36,17 +36,20 @@ export async function inParallel(jobs: number, tasks: (() => Promise<void>)[]): 
 
 /**
  * Runs seeds in several processes. Resolves with how many passed and failed.
- * @param args - Further arguments for each process.
+ * @param runs - Seeds, with further arguments for their processes.
  */
 export async function runSeedsInJobs(
-  seeds: readonly number[],
-  { jobs, args }: { readonly jobs: number; readonly args: readonly string[] },
+  runs: readonly { readonly seeds: readonly number[]; readonly args: readonly string[] }[],
+  jobs: number,
   print: (line: string) => void,
 ): Promise<{ passed: number; failed: number }> {
   const counts = { passed: 0, failed: 0 };
-  const portions: number[][] = [];
-  for (let at = 0; at < seeds.length; at += PORTION) portions.push(seeds.slice(at, at + PORTION));
-  const tasks = portions.map((portion) => async (): Promise<void> => {
+  const portions: [readonly number[], readonly string[]][] = [];
+  for (const { seeds, args } of runs) {
+    for (let at = 0; at < seeds.length; at += PORTION)
+      portions.push([seeds.slice(at, at + PORTION), args]);
+  }
+  const tasks = portions.map(([portion, args]) => async (): Promise<void> => {
     const { output } = await runChild(['--seeds', portion.join(','), ...args]);
     for (const line of output.trimEnd().split('\n')) {
       if (!/^\d+ passed, \d+ failed$/.test(line)) print(line);

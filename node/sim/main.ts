@@ -94,17 +94,8 @@ async function runInJobs(
   portions: readonly Portion[],
   { jobs, bug }: { readonly jobs: number; readonly bug: string | undefined },
 ): Promise<Counts> {
-  const counts = { passed: 0, failed: 0 };
-  for (const { seeds, focus } of portions) {
-    const { passed, failed } = await runSeedsInJobs(
-      seeds,
-      { jobs, args: argsOf({ bug, focus }) },
-      print,
-    );
-    counts.passed += passed;
-    counts.failed += failed;
-  }
-  return counts;
+  const runs = portions.map(({ seeds, focus }) => ({ seeds, args: argsOf({ bug, focus }) }));
+  return await runSeedsInJobs(runs, jobs, print);
 }
 
 const USAGE = `npm run sim -- [options]: runs seeds, each a whole cluster on virtual time, and prints a line for each; a

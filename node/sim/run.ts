@@ -189,7 +189,8 @@ class SimRun {
       ...producers.filter((producer) => !producer.isDone).map(({ name }) => name),
       ...Object.entries(users).flatMap(([name, user]) => (user?.isDone === false ? [name] : [])),
     ];
-    const isDone = (): boolean => unfinished().length === 0;
+    const everyone = [...producers, ...Object.values(users)];
+    const isDone = (): boolean => everyone.every((each) => each?.isDone !== false);
     await cluster.run(1);
     await cluster.runWhile(() => !isDone(), FAULTY_MS_MAX);
     await this.#endFaults();

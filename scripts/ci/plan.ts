@@ -37,7 +37,7 @@ export function plan(input: PlanInput): Step[] {
     ...suiteSteps(isFull ? kubernetesSuites : suitesOfTurn(kubernetesSuites, turn)),
     background(
       'sim/seeds',
-      3,
+      5,
       `npm run sim -- --fixed --count 100 --jobs 2 --seed ${turn * 1000 + 100}`,
     ),
     ...(isFull ? wholeSearches() : rotatingSearches(input)),
