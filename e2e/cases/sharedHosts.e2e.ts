@@ -52,7 +52,7 @@ test(
     const sea = await TestedCluster.open('shared-hosts-e2e', 'sea');
     cleanUp = () => sea.remove();
     await sea.helmInstall();
-    // Pods do not get this label, so the nodes have no zones and must spread by host alone.
+    // All hosts have the same value for this label, so the nodes must spread by host alone.
     const placement = { allowSharedHosts: true, topologyKey: 'kubernetes.io/os' };
     await sea.apply({ replicas: NODES, drainTimeout: '10s', placement });
     await sea.whole(NODES);

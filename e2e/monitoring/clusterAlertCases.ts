@@ -310,6 +310,7 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     fires: {
       series: { [of(1, 'walrus_transaction_oldest_seconds')]: '0+60x30' },
       at: '12m',
+      value: '12m 0s',
       labels: CLUSTER,
     },
     silent: { series: { [of(1, 'walrus_transaction_oldest_seconds')]: '290x30' }, at: '20m' },
@@ -319,6 +320,7 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     fires: {
       series: { [of(2, 'walrus_compaction_delay_seconds')]: '3700+60x30' },
       at: '20m',
+      value: '1h 21m 40s',
       labels: POD,
     },
     silent: { series: { [of(2, 'walrus_compaction_delay_seconds')]: '0+60x30' }, at: '20m' },
