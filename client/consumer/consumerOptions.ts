@@ -3,6 +3,7 @@ import {
   BOOLEAN,
   FUNCTION,
   NON_EMPTY_STRING,
+  STRING,
   checkOptions,
   listOf,
   number,
@@ -63,6 +64,8 @@ export interface ReadingOptions {
   readonly isolationLevel?: 'read_committed' | 'read_uncommitted';
   /** With false, only `commit` and transactions commit the group's offsets. Default true. */
   readonly autoCommit?: boolean;
+  /** The program's zone, like `client.rack`: reads from replicas there. Default: from leaders. */
+  readonly zone?: string;
 }
 
 /** The options of a consumer. */
@@ -95,7 +98,7 @@ export type ConsumerSettings = Omit<ConsumerOptions, 'from'> &
 /** What reading ahead needs to know. */
 export type FetchSettings = Pick<
   ConsumerSettings,
-  'partitions' | 'isolationLevel' | 'autoCommit' | keyof typeof DEFAULTS
+  'partitions' | 'isolationLevel' | 'autoCommit' | 'zone' | keyof typeof DEFAULTS
 >;
 
 /** Infinity means no limit. */
@@ -114,6 +117,7 @@ export const READING_KINDS: OptionsOf<ReadingOptions>['kinds'] = {
   requestTimeoutMs: number(1),
   isolationLevel: oneOf('read_committed', 'read_uncommitted'),
   autoCommit: BOOLEAN,
+  zone: STRING,
 };
 
 const OPTIONS: OptionsOf<ConsumerOptions> = {

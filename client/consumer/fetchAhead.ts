@@ -25,6 +25,7 @@ import { LEADER_CHECK_MS } from '../producer/partitionSender.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import type { ReadPartition } from './readPartition.ts';
 import { deletedRecords, stuckError } from './readPartition.ts';
+import { ReadRoutes } from './readRoutes.ts';
 import { backOffMs } from '../world.ts';
 
 /** Offsets without records for this reader: markers, and aborted or compacted records. */
@@ -51,6 +52,7 @@ export class FetchAhead {
   readonly #options: FetchSettings;
   readonly #partitions: readonly ReadPartition[];
   readonly #pipeline: FetchPipeline;
+  readonly #routes: ReadRoutes;
   readonly #ready: (Fetched | UncheckedBatch)[] = [];
   #bufferedBytes = 0;
   /** Nodes with a pending fetch. */
@@ -68,6 +70,7 @@ export class FetchAhead {
     this.#context = context;
     this.#options = options;
     this.#partitions = partitions;
+    this.#routes = new ReadRoutes(context, options.zone ?? '', () => this.changed());
     this.#pipeline = new FetchPipeline(context, options, () => this.#roomBytes());
   }
 
@@ -183,6 +186,7 @@ export class FetchAhead {
     const byRoute = new Map<string, ReadPartition[]>();
     for (const partition of this.#partitions) {
       if (partition.isBusy || partition.fetchOffset >= partition.end) continue;
+      if (!this.#routes.isReady(partition.topic)) continue;
       const route = this.#routeOf(partition);
       if (this.#busyRoutes.has(route)) continue;
       const group = byRoute.get(route);
@@ -192,10 +196,10 @@ export class FetchAhead {
     for (const [route, partitions] of byRoute) this.#fetch(route, partitions);
   }
 
-  #routeOf({ topic, partition }: ReadPartition): string {
-    const { metadata, pool } = this.#context;
-    const leader = metadata.leaderAddress(topic, partition);
-    return leader === undefined || pool.isResting(leader) ? pool.any().address : leader;
+  #routeOf(partition: ReadPartition): string {
+    const { pool } = this.#context;
+    const best = this.#routes.addressOf(partition);
+    return best === undefined || pool.isResting(best) ? pool.any().address : best;
   }
 
   #fetch(route: string, partitions: readonly ReadPartition[]): void {
@@ -211,14 +215,14 @@ export class FetchAhead {
             const result =
               results[index] ??
               new WalrusError('MALFORMED', `${route} omitted a partition from its Fetch response`);
-            if (result instanceof WalrusError) this.#failed(partition, result);
+            if (result instanceof WalrusError) this.#failed(partition, result, route);
             else this.#fetched(partition, result);
           }
         },
         (error: unknown) => {
           this.#busyRoutes.delete(route);
           if (!isWalrusError(error)) throw error;
-          for (const partition of partitions) this.#failed(partition, error);
+          for (const partition of partitions) this.#failed(partition, error, route);
         },
       )
       .finally(() => this.changed());
@@ -238,9 +242,9 @@ export class FetchAhead {
     partitions: readonly ReadPartition[],
     answer: Promise<Answer>,
   ): Promise<Answer> {
-    const { metadata, world } = this.#context;
-    const leaderOf = ({ topic, partition }: ReadPartition): string | undefined =>
-      metadata.leaderAddress(topic, partition);
+    const { world } = this.#context;
+    // A replica in the consumer's zone counts as its leader.
+    const leaderOf = (each: ReadPartition): string | undefined => this.#routes.addressOf(each);
     // Every answer is useful if the node was not asked as the leader.
     if (partitions.some((each) => leaderOf(each) !== route)) return answer;
     return new Promise((resolve, reject) => {
@@ -327,7 +331,7 @@ export class FetchAhead {
     return unreadable({ topic, partition: number, firstOffset }, batchError(problem));
   }
 
-  #failed(partition: ReadPartition, error: WalrusError): void {
+  #failed(partition: ReadPartition, error: WalrusError, route: string): void {
     const { world, metadata } = this.#context;
     if (this.#isStopped || partition.isOver) return;
     if (!error.retriable) {
@@ -335,6 +339,7 @@ export class FetchAhead {
       return;
     }
     partition.failures += 1;
+    if (this.#routes.addressOf(partition) === route) this.#routes.failed(partition);
     partition.failure = lastingFailure(partition.failure, error);
     partition.isAtEnd = false;
     metadata.refreshSoon(partition.topic);

@@ -132,17 +132,24 @@ export class Router {
     return this.metadata.nodes.get(nodeId)?.peerAddress ?? null;
   }
 
+  /** Whether a node is in this node's zone. All are, in a cluster without zones. */
+  isInOwnZone(nodeId: NodeId): boolean {
+    const { nodes } = this.metadata;
+    return nodes.get(nodeId)?.zone === nodes.get(this.#parts.self.nodeId)?.zone;
+  }
+
   /**
-   * A segment's replicas on other nodes, best first: live before dead, intact before damaged, and
-   * the leader before followers.
+   * A segment's replicas on other nodes, best first: live before dead, intact before damaged, this
+   * zone before others if the segment is sealed, and the leader before followers.
    */
   remoteReplicas(segment: SegmentRecord): Holder[] {
     const { self, session } = this.#parts;
     const damaged = session.damagedNodes(segment.segmentId);
     const rank = (nodeId: NodeId): number =>
       (nodeId === segment.leader.nodeId ? 0 : 1) +
-      (damaged.includes(nodeId) ? 2 : 0) +
-      (session.aliveNodeIds.has(nodeId) ? 0 : 4);
+      (segment.endOffset === null || this.isInOwnZone(nodeId) ? 0 : 2) +
+      (damaged.includes(nodeId) ? 4 : 0) +
+      (session.aliveNodeIds.has(nodeId) ? 0 : 8);
     return segment.ensemble
       .filter(({ diskId, nodeId }) => {
         return diskId !== self.diskId && this.metadata.nodes.get(nodeId)?.diskId === diskId;

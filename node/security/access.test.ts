@@ -83,6 +83,7 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   ListRules: {},
   AlterUserLimits: { principal: 'carl', changes: {} },
   ListUserLimits: {},
+  ReadReplicas: { topic: 'orders', zone: 'a' },
   AwaitTopic: { topic: 'orders', metadataEpoch: 0, maxWaitMs: 0 },
 };
 const CALLS = Object.entries(SAMPLES).map(([name, request]) => ({ name, request }) as AnyRequest);

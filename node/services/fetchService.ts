@@ -1,5 +1,6 @@
 /** Reading records and looking up offsets. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { NodeId } from '../../base/units.ts';
 import type { FetchRequest, FetchResponse, FetchResult } from '../../protocol/client/fetch.ts';
 import { withoutMarkers } from '../../protocol/marker.ts';
 import { isSparse, someBatch } from '../../protocol/recordBatch.ts';
@@ -26,7 +27,7 @@ export class FetchService extends Service {
   ): Promise<FetchResponse> {
     this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
     const { results } = await this.backend.fetcher.fetch(
-      { ...request, isCommitted: request.readsUncommitted !== true },
+      { ...request, isCommitted: request.readsUncommitted !== true, prefersOwnZone: true },
       reservation,
     );
     const records = results.map(recordsOnly);
@@ -46,7 +47,8 @@ export class FetchService extends Service {
     );
     const partitions = request.partitions.filter((_, index) => denials[index] === null);
     // There is nothing to wait for if every partition is denied.
-    const maxWaitMs = denials.length > 0 && partitions.length === 0 ? 0 : request.maxWaitMs;
+    const isDenied = denials.length > 0 && partitions.length === 0 && request.wakeUp === undefined;
+    const maxWaitMs = isDenied ? 0 : request.maxWaitMs;
     const { results } = await this.backend.fetcher
       .fetch({ ...request, maxWaitMs, partitions }, reservation)
       .catch((error: unknown) => {
@@ -60,6 +62,32 @@ export class FetchService extends Service {
         read.next().value ??
         new WalrusError('SHUTTING_DOWN', 'The connection is closing'),
     );
+  }
+
+  /** For each partition, the node in a zone to read it from. A denied partition has none. */
+  async replicasIn(
+    principal: Principal,
+    zone: string,
+    names: readonly PartitionName[],
+  ): Promise<(NodeId | undefined)[]> {
+    const allowed = names.filter(
+      ({ topic }) => this.guard.denial(principal, 'Fetch', [onTopic('Read', topic)]) === null,
+    );
+    const found = await this.backend.fetcher.zones.replicasIn(zone, allowed);
+    const byName = new Map(allowed.map((name, at) => [name, found[at]]));
+    return names.map((name) => byName.get(name));
+  }
+
+  /** The same for all partitions of a topic. @throws {WalrusError} TOPIC_NOT_FOUND */
+  async topicReplicasIn(
+    principal: Principal,
+    zone: string,
+    topic: string,
+  ): Promise<(NodeId | undefined)[]> {
+    this.guard.authorize(principal, 'ReadReplicas', [onTopic('Read', topic)]);
+    const { partitions } = await this.backend.router.findTopic(topic);
+    const names = partitions.map((_, partition) => ({ topic, partition }));
+    return await this.backend.fetcher.zones.replicasIn(zone, names);
   }
 
   /**

@@ -3,6 +3,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import { raisedFrameLimit } from '../log/append/recordLimit.ts';
+import type { IdlePartitions } from '../log/read/idlePartitions.ts';
 import type { PartitionName } from '../log/router.ts';
 import { defaultReplication } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
@@ -36,6 +37,11 @@ export class NodeInfo {
     return this.#backend.router.metadata;
   }
 
+  /** Empty if none is configured. */
+  get zone(): string {
+    return this.metadata.nodes.get(this.nodeId)?.zone ?? '';
+  }
+
   get defaultReplicationFactor(): number {
     return defaultReplication(this.#backend.router.metadata).replicas;
   }
@@ -48,6 +54,16 @@ export class NodeInfo {
   /** Whether requests for a partition start without waiting for metadata. Not for responses. */
   knowsPartition(name: PartitionName): boolean {
     return this.#backend.router.knowsPartition(name);
+  }
+
+  /** Creates a set that tells when partitions are worth fetching again. Not for responses. */
+  idlePartitions<Item>(): IdlePartitions<Item> {
+    return this.#backend.fetcher.idlePartitions();
+  }
+
+  /** Whether this node may send a partition's consumers to another. Not for responses. */
+  mayRedirect(name: PartitionName): boolean {
+    return this.#backend.fetcher.zones.mayRedirect(name);
   }
 
   /** Whether a producer's open transaction is known to have these partitions. Not for responses. */

@@ -40,6 +40,8 @@ export class Budget {
   inFlightBytes = 0;
   /** What requests that have not come whole take beyond the memory of their connections. */
   excessBytes = 0;
+  /** What the fetch sessions of Kafka clients take. It has its own limit. */
+  fetchSessionBytes = 0;
   readonly #limitBytes: number;
 
   constructor(limitBytes: number) {

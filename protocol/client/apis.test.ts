@@ -191,6 +191,10 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     fc.record({ topicId: count, isNew: fc.boolean() }),
   ],
   DeleteTopic: [fc.record({ name }), empty],
+  ReadReplicas: [
+    fc.record({ topic: name, zone: name }),
+    fc.record({ nodeIds: fc.array(fc.option(node, { nil: undefined })) }),
+  ],
   AwaitTopic: [fc.record({ topic: name, metadataEpoch: count, maxWaitMs: u32 }), empty],
   InitProducer: [empty, fc.record({ producerId: count, producerEpoch: fc.nat(65535) })],
   Produce: [

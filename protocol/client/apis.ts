@@ -35,6 +35,7 @@ import { listUsers } from './listUsers.ts';
 import { markDiskLost } from './markDiskLost.ts';
 import { metadata } from './metadata.ts';
 import { produce } from './produce.ts';
+import { readReplicas } from './readReplicas.ts';
 import { putUser } from './putUser.ts';
 import { sealUnclean } from './sealUnclean.ts';
 import * as transactions from './transactions.ts';
@@ -88,6 +89,7 @@ export const APIS = {
   ListTransactions: transactions.listTransactions,
   DescribeTransaction: transactions.describeTransaction,
   AbortTransaction: transactions.abortTransaction,
+  ReadReplicas: readReplicas,
 } as const;
 
 export type ApiName = keyof typeof APIS;

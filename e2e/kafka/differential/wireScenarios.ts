@@ -1,6 +1,7 @@
 /** Scenarios of raw requests: large populations, and the limits of Walrus. */
 import { batchOf } from '../batches.ts';
 import type { Request } from '../wire.ts';
+import { fetchSessions } from './fetchSessions.ts';
 import { errorsIn } from './normalize.ts';
 import type { Scenario } from './scenario.ts';
 import { TIMEOUT_MS, TOPIC_RESOURCE, scripted } from './session.ts';
@@ -14,6 +15,7 @@ export function wireScenarios(counts: { producers: number; groups: number }): Sc
     scripted('wire-many-groups', (session) => manyGroups(session, counts.groups)),
     scripted('wire-vacant-groups', vacantGroups),
     scripted('wire-default-configs', defaultConfigs),
+    scripted('wire-fetch-sessions', fetchSessions),
     scripted('wire-limits', limits),
   ];
 }

@@ -75,6 +75,9 @@ const HANDLERS: Handlers = {
   }),
 
   Metadata: (request, { services, principal }) => services.topics.metadata(principal, request),
+  ReadReplicas: async ({ topic, zone }, { services, principal }) => ({
+    nodeIds: await services.fetch.topicReplicasIn(principal, zone, topic),
+  }),
   AwaitTopic: (request, { services, principal, reservation }) =>
     services.topics.awaitChange(principal, request, reservation),
   DescribeTopic: ({ topic }, { services, principal }) => services.topics.describe(principal, topic),

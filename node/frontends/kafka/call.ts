@@ -6,6 +6,8 @@ import type { Reservation } from '../../log/read/responseBudget.ts';
 import type { ProducerConnection } from '../../log/append/handovers.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
+import type { FetchSessionSlot } from './fetchSessionSlot.ts';
+import type { RackRedirects } from './rackRedirects.ts';
 
 /** A client may have sent the text that a message repeats. */
 const MESSAGE_LENGTH_MAX = 1000;
@@ -14,6 +16,8 @@ const MESSAGE_LENGTH_MAX = 1000;
 export interface KafkaSessionState extends ProducerConnection {
   /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
+  readonly fetches: FetchSessionSlot;
+  readonly redirects: RackRedirects;
 }
 
 export interface KafkaCall {

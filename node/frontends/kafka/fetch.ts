@@ -1,70 +1,87 @@
-/** Fetch: batches as they are in the log. Nodes keep no fetch sessions: each request names all. */
+/** Fetch: batches as they are in the log. */
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { FetchResult } from '../../../protocol/client/fetch.ts';
-import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import type { FetchResult, FetchedPartition } from '../../../protocol/client/fetch.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import type { fetch as api } from '../../../protocol/kafka/messages/fetch.ts';
 import { emptyBatch } from '../../../protocol/logBatch.ts';
 import type { FetchSpec, PartitionFetch } from '../../log/read/fetchState.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { isUrgent } from './fetchSession.ts';
+import type {
+  FetchRequest,
+  FetchResponse,
+  FetchSession,
+  PartitionResponse,
+  SessionPartition,
+} from './fetchSession.ts';
 
-type Request = RequestOf<typeof api>;
-type Response = ResponseOf<typeof api>;
-type Partition = NonNullable<NonNullable<Response['responses']>[number]['partitions']>[number];
-
-/** From this version on, topics are named by their ids. */
-const FIRST_WITH_IDS = 13;
 const NOTHING = new Uint8Array(0);
-const FAILED: Partition = { highWatermark: -1, records: NOTHING };
-const UNKNOWN_ID: Partition = { ...FAILED, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID };
 /** Java fetches again at once after a retriable error, so a response without records waits. */
 const ERROR_BACKOFF_MS = 100;
 
-export async function fetch(request: Request, call: KafkaCall): Promise<Response> {
-  if (request.sessionId !== 0) return { errorCode: KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND };
-  const limits = {
-    maxWaitMs: Math.max(0, request.maxWaitMs),
-    minBytes: Math.max(0, request.minBytes),
-    maxBytes: Math.max(1, request.maxBytes), // the first batch is always returned
-  };
-  const responses = new Map<Requested, Partition>();
-  const wanted = new Map<Requested, PartitionFetch>();
-  for (const { topic: name, topicId, partitions } of request.topics) {
-    const topic =
-      call.version < FIRST_WITH_IDS ? name : call.services.node.topicIds.nameOf(topicId);
-    for (const requested of partitions) {
-      if (topic === undefined) responses.set(requested, UNKNOWN_ID);
-      else wanted.set(requested, partitionOf(topic, requested));
-    }
+export async function fetch(request: FetchRequest, call: KafkaCall): Promise<FetchResponse> {
+  const session = call.session.fetches.enter(request, call.version);
+  if (typeof session === 'number') return { errorCode: session };
+  const { clock } = call.services.context;
+  const deadlineMs = clock.monotonicMs() + request.maxWaitMs;
+  // Each further round has at least one idle partition less.
+  for (let maxWaitMs = request.maxWaitMs; ; maxWaitMs = deadlineMs - clock.monotonicMs()) {
+    const responses = await readDue(session, { ...request, maxWaitMs }, call);
+    const isWoken = session.wakeUp?.isWoken === true && maxWaitMs > 0;
+    if (!isWoken || [...responses.values()].some(isUrgent)) return session.respond(responses);
   }
-  // There is nothing to wait for without a known topic.
-  const maxWaitMs = wanted.size === 0 ? 0 : limits.maxWaitMs;
+}
+
+/** Responds to a throttled client without records. Its session continues, but none begins. */
+export function fetchNothing(request: FetchRequest, call: KafkaCall): FetchResponse {
+  if (request.sessionEpoch === 0) return {};
+  const session = call.session.fetches.enter(request, call.version);
+  return typeof session === 'number' ? { errorCode: session } : { sessionId: session.id };
+}
+
+async function readDue(
+  session: FetchSession,
+  request: FetchRequest,
+  call: KafkaCall,
+): Promise<Map<SessionPartition, PartitionResponse>> {
+  const due = session.due();
+  const { wakeUp } = session;
+  const wanted = due.filter(({ topic }) => topic !== undefined).map(partitionOf);
+  const redirects = await call.session.redirects.find(request.rackId, wanted);
+  const mayWait = redirects.size === 0 && (wanted.length > 0 || wakeUp !== undefined);
   const results = await read(
     {
-      ...limits,
-      maxWaitMs,
-      partitions: [...wanted.values()],
+      maxWaitMs: mayWait ? Math.max(0, request.maxWaitMs) : 0,
+      minBytes: Math.max(0, request.minBytes),
+      // The first batch is always returned. A response that redirects has only the ends.
+      maxBytes: redirects.size > 0 ? 0 : Math.max(1, request.maxBytes),
+      partitions: wanted,
       isCommitted: request.isolationLevel !== 0,
+      prefersOwnZone: request.rackId === call.services.node.zone,
+      wakeUp,
     },
     call,
   );
-  for (const [index, requested] of [...wanted.keys()].entries()) {
-    const result = assertDefined(results[index], 'Each partition has a result');
-    responses.set(requested, responseOf(overGap(result, requested), request, call));
+  const responses = new Map<SessionPartition, PartitionResponse>();
+  let at = 0;
+  for (const entry of due) {
+    if (entry.topic === undefined) {
+      responses.set(entry, failed(entry, KAFKA_ERROR.UNKNOWN_TOPIC_ID));
+      continue;
+    }
+    const result = overGap(assertDefined(results[at], 'Each partition has a result'), entry);
+    const replica = redirects.get(wanted[at] as PartitionFetch);
+    at += 1;
+    responses.set(
+      entry,
+      result instanceof WalrusError
+        ? failed(entry, failureOf(call, result).errorCode)
+        : responseOf(entry, result, request, replica),
+    );
   }
-  return {
-    responses: request.topics.map(({ topic, topicId, partitions }) => ({
-      topic,
-      topicId,
-      partitions: partitions.map((requested) => ({
-        partitionIndex: requested.partition,
-        ...responses.get(requested),
-      })),
-    })),
-  };
+  return responses;
 }
 
 async function read(
@@ -84,23 +101,25 @@ async function read(
   return results;
 }
 
-type Requested = Request['topics'][number]['partitions'][number];
-
-function partitionOf(topic: string, requested: Requested): PartitionFetch {
-  const { partition, fetchOffset, partitionMaxBytes } = requested;
+function partitionOf({
+  topic = '',
+  partition,
+  fetchOffset,
+  maxBytes,
+}: SessionPartition): PartitionFetch {
   // A negative offset is out of range, like one beyond the end.
   const from = Math.min(
     fetchOffset < 0 ? Infinity : fetchOffset,
     Number.MAX_SAFE_INTEGER,
   ) as Offset;
-  return { topic, partition, offset: from, maxBytes: Math.max(1, partitionMaxBytes) };
+  return { topic, partition, offset: from, maxBytes: Math.max(1, maxBytes) };
 }
 
 /**
  * Kafka's consumers move only by the batches that they receive. After a gap with no record behind
  * it, they would never reach the high watermark, so they get a batch without records.
  */
-function overGap(result: FetchResult, { fetchOffset }: Requested): FetchResult {
+function overGap(result: FetchResult, { fetchOffset }: SessionPartition): FetchResult {
   if (result instanceof WalrusError || result.batches.length > 0) return result;
   const hasSkipped = result.nextOffset > fetchOffset && fetchOffset >= 0;
   return hasSkipped
@@ -108,18 +127,25 @@ function overGap(result: FetchResult, { fetchOffset }: Requested): FetchResult {
     : result;
 }
 
-function responseOf(result: FetchResult, { isolationLevel }: Request, call: KafkaCall): Partition {
-  if (result instanceof WalrusError) {
-    const { errorCode } = failureOf(call, result);
-    return { ...FAILED, errorCode };
-  }
+function failed({ partition }: SessionPartition, errorCode: number): PartitionResponse {
+  return { partitionIndex: partition, errorCode, highWatermark: -1, records: NOTHING };
+}
+
+function responseOf(
+  { partition }: SessionPartition,
+  result: FetchedPartition,
+  { isolationLevel }: FetchRequest,
+  preferredReadReplica = -1,
+): PartitionResponse {
   const { committedOffset, stableOffset = committedOffset, logStartOffset, batches } = result;
   return {
+    partitionIndex: partition,
     highWatermark: committedOffset,
     lastStableOffset: stableOffset,
     logStartOffset,
     // Aborted batches have been removed. Kafka has no list without read_committed.
     abortedTransactions: isolationLevel === 0 ? null : [],
+    preferredReadReplica,
     records: batches,
   };
 }

@@ -298,7 +298,7 @@ describe('Produce and Fetch', () => {
     expect((await wait(read(client, 'missing', 0))).errorCode).toBe(
       KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION,
     );
-    const inSession = { ...fetched(topic, 0), sessionId: 5 };
+    const inSession = { ...fetched(topic, 0), sessionId: 5, sessionEpoch: 1 };
     expect((await wait(client.call(Fetch, 11, inSession))).errorCode).toBe(
       KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND,
     );

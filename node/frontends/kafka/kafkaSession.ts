@@ -17,6 +17,8 @@ import type { Services } from '../../services/services.ts';
 import type { ClientStream } from '../clientStream.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { KafkaSessionState } from './call.ts';
+import { FetchSessionSlot } from './fetchSessionSlot.ts';
+import { RackRedirects } from './rackRedirects.ts';
 import { DEFERRED_FETCH, RequestMeter, isConsuming } from './metering.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
@@ -76,7 +78,12 @@ export class KafkaSession implements StreamHandlers {
     this.#stream = stream;
     this.#principal = principal;
     const { limits, buffers } = services.context;
-    this.#state = { mechanism: null, whenBegun: () => this.#whenBegun() };
+    this.#state = {
+      mechanism: null,
+      fetches: new FetchSessionSlot(services),
+      redirects: new RackRedirects(services, principal),
+      whenBegun: () => this.#whenBegun(),
+    };
     const limitBytes = limits.maxConnectionInFlightBytes;
     this.#budget = new ResponseBudget({
       limitBytes,
@@ -130,6 +137,7 @@ export class KafkaSession implements StreamHandlers {
     this.#stream.closed();
     this.#stopReading();
     this.#budget.close();
+    this.#state.fetches.close();
     this.#advance();
   }
 

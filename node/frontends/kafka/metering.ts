@@ -5,6 +5,8 @@
  */
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { ClientStream } from '../clientStream.ts';
+import { fetchNothing } from './fetch.ts';
+import type { FetchRequest } from './fetchSession.ts';
 import type { Served } from './handlers.ts';
 
 /** What a member sends to its coordinator to stay in a group. */
@@ -37,7 +39,7 @@ export const DEFERRED_FETCH: Served = {
   api: KAFKA_APIS.Fetch,
   versions: [0, 0],
   isBeforeAuthentication: false,
-  serve: () => Promise.resolve({ responses: [] }),
+  serve: (request, call) => Promise.resolve(fetchNothing(request as FetchRequest, call)),
 };
 
 /** Adds up the requests of each chunk that a connection reads. */

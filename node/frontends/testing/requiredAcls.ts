@@ -48,6 +48,7 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   DescribeTopic: ({ topic }) => [on('topic', 'Describe', topic)],
   DescribeSettings: ({ topic }) =>
     topic === undefined ? NOTHING : [on('topic', 'DescribeConfigs', topic)],
+  ReadReplicas: ({ topic }) => [on('topic', 'Read', topic)],
   AwaitTopic: ({ topic }) => [on('topic', 'Describe', topic)],
   ListOffsets: ({ topic }) => [on('topic', 'Describe', topic)],
   Produce: ({ topic }) => [on('topic', 'Write', topic)],

@@ -62,7 +62,7 @@ export class FetchForwarder {
     if (reservation?.isOpen === false) return results;
     const limits = { maxWaitMs, maxBytes, minBytes: request.minBytes };
     const fetch = { request, byNode, limits, results, leftMs, reservation };
-    if (byNode.length === 1 && here.length === 0) {
+    if (byNode.length === 1 && here.length === 0 && request.wakeUp === undefined) {
       await orWaitsEnd([this.#fetchRemote(remotes, limits, results)], reservation);
     } else if (maxWaitMs > 0 && request.minBytes > 1) await this.#awaitMinBytes(fetch);
     else await this.#awaitAny(fetch);
@@ -73,7 +73,7 @@ export class FetchForwarder {
   async #awaitAny(fetch: SplitFetch): Promise<void> {
     const { request, byNode, limits, results, reservation } = fetch;
     const requests = byNode.map((group) => this.#fetchRemote(group, limits, results));
-    await Promise.race([...requests, waitForProgress(this.#services, request.partitions, fetch)]);
+    await Promise.race([...requests, waitForProgress(this.#services, request, fetch)]);
     const backlogs = requests.filter(
       (_, i) => byNode[i]?.some(({ wanted }) => isBehind(wanted, wanted.offset)) === true,
     );
@@ -99,14 +99,14 @@ export class FetchForwarder {
       return this.#fetchRemote(group, { ...limits, maxWaitMs: leftMs, minBytes }, results);
     });
     const response = Promise.race(polls).then(() => true);
-    // A topic also advances when its metadata changes, or a partition that is not wanted.
+    // A change of a topic's metadata also ends the wait.
     for (let waitMs = leftMs; waitMs > 0; waitMs = deadlineMs - clock.monotonicMs()) {
-      const progress = waitForProgress(this.#services, request.partitions, {
+      const progress = waitForProgress(this.#services, request, {
         leftMs: waitMs,
         reservation,
       });
       if ((await Promise.race([response, progress])) === true) return;
-      if (!mayWait(reservation) || this.#hasGrownHere(fetch)) return;
+      if (!mayWait(reservation, request.wakeUp) || this.#hasGrownHere(fetch)) return;
     }
   }
 

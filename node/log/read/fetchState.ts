@@ -17,12 +17,22 @@ export interface PartitionFetch extends FetchPartition {
   readonly end?: PartitionEnd | null;
 }
 
+/** Ends a long poll because of a partition that the fetch has left out. */
+export interface WakeUp {
+  readonly isWoken: boolean;
+  /** @returns a function that removes the listener. */
+  onWake(listener: () => void): () => void;
+}
+
 export interface FetchSpec extends FetchRequest {
   readonly partitions: readonly PartitionFetch[];
   /** The client takes the high watermark for the end, so a lower bound will not do. */
   readonly needsConfirmedEnd?: boolean;
   /** `read_committed`: no records of open or aborted transactions. */
   readonly isCommitted?: boolean;
+  readonly wakeUp?: WakeUp | undefined;
+  /** The client would rather wait briefly than get records from another zone. */
+  readonly prefersOwnZone?: boolean;
 }
 
 export interface FetchServices {

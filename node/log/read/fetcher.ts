@@ -20,8 +20,10 @@ import type { HighWatermarks } from './highWatermarks.ts';
 import { beforeKnownEnd } from './unconfirmedReads.ts';
 import type { Reservation } from './responseBudget.ts';
 import { bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
-import type { FetchServices, FetchSpec, PartitionFetch } from './fetchState.ts';
+import type { FetchServices, FetchSpec, PartitionFetch, WakeUp } from './fetchState.ts';
 import { FetchForwarder } from './fetchForwarder.ts';
+import { IdlePartitions } from './idlePartitions.ts';
+import { ZoneReads } from './zoneReads.ts';
 import { LocalFetcher } from './localFetcher.ts';
 import { mayWait, waitForProgress } from './longPoll.ts';
 
@@ -38,12 +40,14 @@ const NODE_BYTES_MAX = 64 * MIB;
 const NO_RESPONSE: FetchResponse = { results: [] };
 
 export class Fetcher {
+  readonly zones: ZoneReads;
   readonly #services: FetchServices;
   readonly #local: LocalFetcher;
   readonly #forwarder: FetchForwarder;
 
   constructor(services: FetchServices) {
     this.#services = services;
+    this.zones = new ZoneReads(services);
     this.#local = new LocalFetcher(services);
     this.#forwarder = new FetchForwarder(services, this.#local);
     services.context.parts.rpc.handle(
@@ -56,13 +60,18 @@ export class Fetcher {
     return this.#services.reader.watermarks;
   }
 
+  /** Creates an empty set. */
+  idlePartitions<Item>(): IdlePartitions<Item> {
+    return new IdlePartitions(this.#services);
+  }
+
   /**
    * @param reservation - From the connection's budget. It covers the response when this resolves.
    * @throws {WalrusError} MALFORMED. Per-partition errors are in the results.
    */
   async fetch(request: FetchSpec, reservation: Reservation): Promise<FetchResponse> {
     const maxBytes = Math.min(request.maxBytes, reservation.wantedBytesMax);
-    const stages = this.#stages(reservation);
+    const stages = this.#stages(reservation, request.wakeUp);
     const limited = { ...request, maxBytes, maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX) };
     const results = await (request.isCommitted === true
       ? fetchCommitted(this.#services, limited, stages)
@@ -79,7 +88,7 @@ export class Fetcher {
     return { results };
   }
 
-  #stages(reservation: Reservation): FetchStages {
+  #stages(reservation: Reservation, wakeUp: WakeUp | undefined): FetchStages {
     return {
       prepare: (request) => {
         reservation.keep(0);
@@ -93,7 +102,7 @@ export class Fetcher {
             ? beforeKnownEnd(wanted, result)
             : withStableOffset(wanted, result);
         }),
-      mayWait: () => mayWait(reservation),
+      mayWait: () => mayWait(reservation, wakeUp),
     };
   }
 
@@ -125,7 +134,9 @@ export class Fetcher {
     for (;;) {
       const maxBytes = await this.#reserve(request, reservation);
       if (reservation?.isOpen === false) return NO_RESPONSE;
-      const leftMs = mayWait(reservation) ? Math.max(0, deadlineMs - clock.monotonicMs()) : 0;
+      const leftMs = mayWait(reservation, request.wakeUp)
+        ? Math.max(0, deadlineMs - clock.monotonicMs())
+        : 0;
       const reads = this.#local.readAll(request, maxBytes, reservation);
       reservation?.keep(bytesOf(reads));
       if (reads.some((read) => 'holders' in read)) {
@@ -135,7 +146,7 @@ export class Fetcher {
       if (leftMs <= 0 || isEnough(results, request.minBytes)) return { results };
       reservation?.keep(0);
       reservation?.buffers.release();
-      await waitForProgress(this.#services, request.partitions, { leftMs, reservation });
+      await waitForProgress(this.#services, request, { leftMs, reservation });
     }
   }
 
@@ -166,12 +177,17 @@ export class Fetcher {
           partitions,
           needsConfirmedEnd ? leaderWaitMs(context) : CONFIRM_MS_MAX,
         );
+    // Spreading would be several times as slow, for every partition of every fetch.
+    const confirmed = partitions.map(({ topic, partition, offset, maxBytes = Infinity }, at) => {
+      return { topic, partition, offset, maxBytes, end: ends[at] ?? null };
+    });
+    if (request.prefersOwnZone === true) await this.zones.catchUp(confirmed);
     const cached = reader.whenCached(partitions);
     if (cached !== null) await cached;
     return {
       ...request,
       maxWaitMs: Math.max(0, request.maxWaitMs - (context.clock.monotonicMs() - startMs)),
-      partitions: partitions.map((wanted, index) => ({ ...wanted, end: ends[index] ?? null })),
+      partitions: confirmed,
     };
   }
 }

@@ -140,7 +140,8 @@ export class LocalFetcher {
 
   /** Builds a partition's result, with its log start offset and high watermark. */
   result(wanted: PartitionFetch, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
-    return { ...this.#bounds(wanted), nextOffset, batches };
+    const { committedOffset, logStartOffset } = this.#bounds(wanted);
+    return { committedOffset, logStartOffset, nextOffset, batches };
   }
 
   /** A node with an old segment may know little about the open one. */

@@ -1,15 +1,15 @@
 /** The waits of a fetch that has too few records to complete. */
 import type { Timer } from '../../../base/clock.ts';
-import type { FetchPartition } from '../../../protocol/client/fetch.ts';
 import type { Reservation } from './responseBudget.ts';
-import type { FetchServices } from './fetchState.ts';
+import type { FetchServices, FetchSpec, WakeUp } from './fetchState.ts';
 
-/** Waits until a topic advances, the timeout passes, or the connection ends its long polls. */
+/** Waits until a partition advances, the timeout passes, or the connection ends its long polls. */
 export function waitForProgress(
   { context, progress }: FetchServices,
-  partitions: readonly FetchPartition[],
+  { partitions, wakeUp }: Pick<FetchSpec, 'partitions' | 'wakeUp'>,
   { leftMs, reservation }: { leftMs: number; reservation: Reservation | null },
 ): Promise<void> {
+  if (wakeUp?.isWoken === true) return Promise.resolve();
   return new Promise((resolve) => {
     const subscriptions: (() => void)[] = [];
     const finish = (): void => {
@@ -18,16 +18,21 @@ export function waitForProgress(
       resolve();
     };
     const timer: Timer = context.clock.setTimer(leftMs, finish);
-    for (const topic of new Set(partitions.map((wanted) => wanted.topic))) {
-      subscriptions.push(progress.onMove(topic, finish));
+    for (const [topic, wanted] of Map.groupBy(partitions, (each) => each.topic)) {
+      const numbers = new Set(wanted.map(({ partition }) => partition));
+      const onMove = (partition: number | null): void => {
+        if (partition === null || numbers.has(partition)) finish();
+      };
+      subscriptions.push(progress.onMove(topic, onMove));
     }
+    if (wakeUp !== undefined) subscriptions.push(wakeUp.onWake(finish));
     if (reservation !== null) subscriptions.push(reservation.onWaitsEnd(finish));
   });
 }
 
 /** Whether the fetch may long-poll. A peer's always may. */
-export function mayWait(reservation: Reservation | null): boolean {
-  return reservation?.mayWait !== false;
+export function mayWait(reservation: Reservation | null, wakeUp?: WakeUp): boolean {
+  return reservation?.mayWait !== false && wakeUp?.isWoken !== true;
 }
 
 /** Waits until a response arrives, or the connection ends its long polls. */

@@ -5,7 +5,8 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 
-type Listener = () => void;
+/** Gets the partition that has committed records, or null for a change of the metadata. */
+type Listener = (partition: number | null) => void;
 
 export class Progress {
   readonly #listeners = new Map<string, Set<Listener>>();
@@ -14,7 +15,7 @@ export class Progress {
     const { metadata, host } = parts;
     host.onCommitted((segmentId) => {
       const segment = metadata.metadata.segments.get(segmentId);
-      if (segment !== undefined) this.#wake(segment.topic);
+      if (segment !== undefined) this.#wake(segment.topic, segment.partition);
     });
     metadata.onApplied((change) => {
       if (this.#listeners.size === 0) return;
@@ -53,9 +54,9 @@ export class Progress {
     });
   }
 
-  #wake(topic: string): void {
+  #wake(topic: string, partition: number | null = null): void {
     const listeners = this.#listeners.get(topic);
     if (listeners === undefined) return;
-    for (const listener of [...listeners]) listener();
+    for (const listener of [...listeners]) listener(partition);
   }
 }

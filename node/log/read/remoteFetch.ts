@@ -61,4 +61,4 @@ function unreadable(): WalrusError {
 /**
  * The version that every release serves. Peers return batches as they are stored, in any version.
  */
-const PEER_FETCH = inVersion(APIS.Fetch, 0);
+export const PEER_FETCH = inVersion(APIS.Fetch, 0);
