@@ -70,7 +70,7 @@ export class SideRun {
     return { name, rows };
   }
 
-  /** Small requests warm a JIT compiler sooner than large ones, so every kind of load has a turn. */
+  /** Every kind of load has a turn, so that its code is compiled. */
   async #warmUp(): Promise<void> {
     const { rows, warmUpSeconds } = this.#options;
     const loads = new Map(rows.map(({ load, amount = 0 }) => [load, amount]));

@@ -38,7 +38,7 @@ function rowOf(load: Row['load'], partitions: number, title: string): Row {
   return { name: `${load}-${partitions}`, title, load, partitions };
 }
 
-/** In the order in which they run: many partitions leave work behind, and `failover` a dead node. */
+/** In running order: many partitions leave work behind, and `failover` a dead node. */
 export const ROWS: readonly Row[] = [
   rowOf('write', 1, 'write, 1 partition'),
   rowOf('write', 16, 'write, 16 partitions'),

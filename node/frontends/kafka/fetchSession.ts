@@ -16,7 +16,7 @@ export type PartitionResponse = NonNullable<TopicResponse['partitions']>[number]
 
 /** The memory of a partition in a session, without its topic's name. */
 const PARTITION_BYTES = 300;
-/** A partition that was busy more recently stays in the fetches: waking it can cost a round trip. */
+/** Until then a partition stays in the fetches: waking it can cost a round trip. */
 const IDLE_AFTER_MS = 250;
 /** How often idle partitions are fetched anyway: a replica that is cut off sees no commits. */
 export const RECHECK_MS = 5000;

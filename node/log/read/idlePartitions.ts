@@ -35,7 +35,7 @@ export class IdlePartitions<Item> implements WakeUp {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** @returns false unless a local replica ends at the offset. Only then will this node see more. */
+  /** @returns false unless a local replica ends at the offset, and so will see more. */
   add({ topic, partition, offset }: FetchPartition, item: Item): boolean {
     const { context, router, progress } = this.#services;
     const { host, self } = context.parts;
