@@ -51,6 +51,7 @@ import { ReplicaHost } from './replication/replicaHost.ts';
 import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
 import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
+import { JOURNAL_LEVEL } from './state/featureLevel.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
 import type { ReplicaPlace } from './state/types.ts';
 import { openStorage } from './storage/engine.ts';
@@ -258,7 +259,7 @@ export class WalrusNode {
 
   #open(isCreator: boolean): NodeParts {
     const { clock, disk, logger, random } = this.#world;
-    const { nodeId, clusterId, addresses, directWrites, timing } = this.#options;
+    const { nodeId, clusterId, addresses, directWrites, journal, timing } = this.#options;
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
     const storage = openStorage({ disk, clock, random, logger, expected, directWrites });
     const { identity } = storage;
@@ -268,6 +269,7 @@ export class WalrusNode {
     // registration that is not recorded on the disk yet.
     stateMachine.onApplied(() => {
       if (isBootRegistered(stateMachine.metadata, identity)) storage.noteRegistered();
+      if (stateMachine.metadata.featureLevel >= JOURNAL_LEVEL) storage.enableJournal(journal);
     });
     const metadata = new RaftMetadata({ clock, rpc: this.#rpc, stateMachine });
     const id = serverId(nodeId, identity.diskId);

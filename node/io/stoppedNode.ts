@@ -55,7 +55,11 @@ export async function dumpDirectory(
   const lock = lockForReading(path.join(directory, LOCK_PATH));
   try {
     await withOverlay(directory, async (world) => {
-      const storage = openStorage({ ...world, sync: 'none' });
+      const onJournalDamage = (): void =>
+        options.onDamage(
+          'The journal is damaged: the latest records of any partition may be missing',
+        );
+      const storage = openStorage({ ...world, sync: 'none', onJournalDamage });
       for (const batch of dumpBatches(world.disk, storage, options)) await write(batch);
     });
   } finally {

@@ -35,6 +35,7 @@ export function batchSpots({ parts }: Machine, segmentId: SegmentId): BatchSpot[
   if (replica === undefined) return [];
   assert(replica instanceof StoredReplica, 'A simulated node has the real engine');
   const { log } = replica;
+  log.writeStaged();
   log.prepareWalk();
   const cursor = log.cursorAt(0);
   const found: (Omit<BatchSpot, 'isProven'> & { readonly endPlace: number })[] = [];

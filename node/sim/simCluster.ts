@@ -23,6 +23,7 @@ import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
+import type { JournalSettings } from '../storage/journal.ts';
 import { WalrusNode } from '../walrusNode.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { neverRaise, stateMachineOf, withoutNewRequests } from './earlierVersion.ts';
@@ -61,6 +62,9 @@ export const SIM_COMPACTION: CompactionSettings = {
   mapBytes: KIB,
 };
 
+/** A run writes little, and its journals must still wrap around. */
+export const SIM_JOURNAL: JournalSettings = { sizeBytes: 16 * KIB, membersMin: 4, holdMs: 1000 };
+
 const CALM: ClusterConfig = {
   metadataVoters: 3,
   maxSegmentEntries: 1_000_000,
@@ -72,6 +76,7 @@ export interface SimClusterOptions {
   readonly seed: number;
   readonly nodeCount: number;
   readonly compaction?: CompactionSettings;
+  readonly journal?: JournalSettings;
   readonly space?: SpaceMarks;
   /** The heap limit of a node, by its id. */
   readonly heapBytesOf?: (nodeId: number) => number;
@@ -249,6 +254,7 @@ export class SimCluster {
       clusterConfig: { ...CALM, ...this.#options.config },
       timing: machine.timing ?? this.#options.timing ?? SIM_TIMING,
       directWrites: true,
+      journal: this.#options.journal ?? SIM_JOURNAL,
       scrub: SIM_SCRUB,
       moves: SIM_MOVES,
       compaction: this.#options.compaction ?? SIM_COMPACTION,

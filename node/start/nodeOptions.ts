@@ -8,6 +8,7 @@ import type { SpaceMarks } from '../segments/diskSpace.ts';
 import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
+import { journalWithin, type JournalSettings } from '../storage/journal.ts';
 import { MIB, nodeId } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import type { NodeSettings } from '../config/config.ts';
@@ -47,6 +48,7 @@ export interface WalrusNodeOptions {
   readonly space: SpaceMarks;
   /** Whether streams that nobody reads may bypass the page cache. */
   readonly directWrites: boolean;
+  readonly journal: JournalSettings;
   /** Settings of the metadata's log that differ from the defaults. */
   readonly raft?: Partial<RaftDriverSettings>;
 }
@@ -72,6 +74,7 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
     timing: timingOf(settings),
     space: { lowBytes: settings.diskLowBytes, fullBytes: settings.diskReserveBytes },
     directWrites: settings.directWrites,
+    journal: journalWithin(settings.maxNodeInFlightBytes),
     scrub: { intervalMs: settings.scrubInterval, bytesPerSecond: settings.scrubBytesPerSecond },
     moves: { bytesPerSecond: settings.moveBytesPerSecond, unevenBytesMin: UNEVEN_BYTES_MIN },
     compaction: {

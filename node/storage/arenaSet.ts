@@ -53,8 +53,8 @@ export class ArenaSet {
    */
   readonly #lost = new Map<number, string>();
   #dirty: Arena[] = [];
-  /** Bytes that the disk has not accepted. */
-  readonly #staged = new Set<StagedBytes>();
+  /** Those of the replica that is being read. */
+  #staged: StagedBytes | null = null;
 
   constructor(disk: Disk) {
     this.#disk = disk;
@@ -169,8 +169,13 @@ export class ArenaSet {
     return promised;
   }
 
+  /** Free space that is neither ballast nor promised. May be negative. */
+  spareBytes(): number {
+    return this.#disk.freeBytes() - BALLAST_BYTES - this.promisedBytes;
+  }
+
   #requireSpace(bytes: number): void {
-    const free = this.#disk.freeBytes() - BALLAST_BYTES - this.promisedBytes;
+    const free = this.spareBytes();
     if (free >= bytes) return;
     const message =
       `Cannot store more: the disk is full (needs ${bytes} bytes, ` +
@@ -208,29 +213,30 @@ export class ArenaSet {
     arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
   }
 
-  /** Makes reads see bytes that the disk has no space for, or no longer accepts. */
-  stage(bytes: StagedBytes): void {
-    this.#staged.add(bytes);
+  /** Makes the next reads see the staged bytes of their replica. */
+  overlay(staged: StagedBytes | null): void {
+    this.#staged = staged;
   }
 
-  /** Ends `stage`: the bytes are written, or no longer needed. */
-  unstage(bytes: StagedBytes): void {
-    if (this.#staged.size > 0) this.#staged.delete(bytes);
+  /** How many bytes from an address on can be read from memory. */
+  stagedFrom(address: number): number {
+    const staged = this.#staged;
+    if (!staged || address < staged.address) return 0;
+    return Math.max(0, staged.address + staged.length - address);
   }
 
   /** Fills `into`; what is beyond the end of the file is zeros. */
   read(into: Uint8Array, address: number): void {
-    const count = this.#arenaOf(address).file.read(into, address % ARENA_BYTES);
-    if (count < into.length) into.fill(0, count);
-    for (const staged of this.#staged) {
-      const start = Math.max(address, staged.address);
-      const end = Math.min(address + into.length, staged.address + staged.length);
-      if (start >= end) continue;
-      into.set(
-        staged.buffer.subarray(start - staged.address, end - staged.address),
-        start - address,
-      );
+    if (this.stagedFrom(address) < into.length) {
+      const count = this.#arenaOf(address).file.read(into, address % ARENA_BYTES);
+      if (count < into.length) into.fill(0, count);
     }
+    const staged = this.#staged;
+    if (!staged) return;
+    const start = Math.max(address, staged.address);
+    const end = Math.min(address + into.length, staged.address + staged.length);
+    if (start >= end) return;
+    into.set(staged.buffer.subarray(start - staged.address, end - staged.address), start - address);
   }
 
   /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */

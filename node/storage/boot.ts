@@ -1,10 +1,11 @@
-/** The first step of a start: checks whose disk it is, and records the boot in its superblocks. */
+/** A process and its superblocks: checks whose disk it is, and records the boot and the format. */
 import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../base/disk.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/log.ts';
 import { randomHex, type Random } from '../../base/random.ts';
 import type { NodeId } from '../../base/units.ts';
+import { JOURNAL_FORMAT_VERSION, SPARSE_FORMAT_VERSION } from './geometry.ts';
 import { readSuperblocks, writeSuperblocks, type Superblock } from './superblock.ts';
 
 /** The bytes of a boot's nonce. */
@@ -40,6 +41,47 @@ export function beginBoot(options: BootOptions): Superblock {
   assert(superblock.writes < 2 ** 32, 'The number of writes of a superblock fits into 32 bits');
   writeSuperblocks(disk, superblock, found.nextSlot);
   return superblock;
+}
+
+/** The superblocks after `beginBoot`. Each change is durable on return, or throws DISK_FAILED. */
+export class BootedDisk {
+  superblock: Superblock;
+  readonly #disk: Disk;
+  readonly #onFailure: (error: unknown) => void;
+
+  constructor(disk: Disk, superblock: Superblock, onFailure: (error: unknown) => void) {
+    this.#disk = disk;
+    this.superblock = superblock;
+    this.#onFailure = onFailure;
+  }
+
+  get hasJournal(): boolean {
+    return this.superblock.formatVersion === JOURNAL_FORMAT_VERSION;
+  }
+
+  setHasJournal(hasJournal: boolean): void {
+    if (hasJournal === this.hasJournal) return;
+    this.#change({ formatVersion: hasJournal ? JOURNAL_FORMAT_VERSION : SPARSE_FORMAT_VERSION });
+  }
+
+  raiseFormat(formatVersion: number): void {
+    if (this.superblock.formatVersion < formatVersion) this.#change({ formatVersion });
+  }
+
+  noteRegistered(): void {
+    if (!this.superblock.isRegistered) this.#change({ isRegistered: true });
+  }
+
+  #change(fields: Partial<Superblock>): void {
+    const superblock = { ...this.superblock, ...fields, writes: this.superblock.writes + 1 };
+    try {
+      writeSuperblocks(this.#disk, superblock, 0);
+    } catch (error) {
+      this.#onFailure(error);
+      throw error;
+    }
+    this.superblock = superblock;
+  }
 }
 
 function checkOwner<T>(what: string, found: T, expected: T | undefined): void {

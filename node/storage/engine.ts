@@ -1,9 +1,9 @@
 /**
  * Opens the storage of a disk and connects its parts. A start has this order: the lock, the
  * superblocks, the new boot epoch (durable before anything else), the catalog, the arenas, the
- * recovery of every replica, and one sync of everything. Data that is not proven durable is written
- * again before that (docs/adr/0160). So everything that was found is durable before it is reported,
- * even if a sync failed in an earlier process.
+ * journal, the recovery of every replica, and one sync of everything. Data that is not proven
+ * durable is written again before that (docs/adr/0160). So everything that was found is durable
+ * before it is reported, even if a sync failed in an earlier process.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -13,11 +13,14 @@ import { SILENT, type Logger } from '../../base/log.ts';
 import { segmentId, type SegmentId } from '../../base/units.ts';
 import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator } from './blockAllocator.ts';
-import { beginBoot, type BootOptions } from './boot.ts';
+import { beginBoot, BootedDisk, type BootOptions } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
 import { FramePeeker } from './framePeeker.ts';
 import { BALLAST_BYTES, blockBytes, LOCK_PATH, STORAGE_DIRECTORY } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
+import { Journal, type JournalSettings } from './journal.ts';
+import { JournalFile } from './journalFile.ts';
+import { replayJournal } from './journalReplay.ts';
 import { Prewriter } from './prewriter.ts';
 import { ReadAhead } from './readAhead.ts';
 import { ReplicaRebuild } from './rebuild.ts';
@@ -28,7 +31,7 @@ import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import type { StorageContext } from './storageContext.ts';
 import { StreamWriter } from './streamWriter.ts';
-import { writeSuperblocks, type Superblock } from './superblock.ts';
+import type { Superblock } from './superblock.ts';
 import type {
   CreateReplicaOptions,
   DiskHealth,
@@ -55,6 +58,11 @@ export interface OpenStorageOptions extends BootOptions {
   readonly sync?: 'always' | 'none';
   /** Whether streams may bypass the page cache (streamWriter.ts). Default: false. */
   readonly directWrites?: boolean;
+  /**
+   * Opens the disk even if its journal is damaged, and calls this. Replicas may then lack their
+   * last records without showing damage, so such a disk must not serve its cluster again.
+   */
+  readonly onJournalDamage?: (error: WalrusError) => void;
 }
 
 /**
@@ -74,7 +82,7 @@ export function openStorage(options: OpenStorageOptions): Engine {
 
 /** The storage engine of one disk. */
 export class Engine implements StorageEngine {
-  #superblock: Superblock;
+  readonly #boot: BootedDisk;
   readonly #disk: Disk;
   readonly #lock: DiskLock;
   readonly #logger: Logger;
@@ -82,6 +90,7 @@ export class Engine implements StorageEngine {
   readonly #context: StorageContext;
   readonly #catalog: Catalog;
   readonly #prewriter: Prewriter;
+  readonly #journalFile: JournalFile;
   readonly #replicas = new Map<number, StoredReplica>();
   readonly #damaged = new Set<number>();
   /** New copies of damaged replicas that are being made. */
@@ -94,7 +103,8 @@ export class Engine implements StorageEngine {
   /** For `openStorage` only. */
   constructor(options: OpenStorageOptions, superblock: Superblock, lock: DiskLock) {
     const { disk, clock, logger = SILENT, sync = 'always' } = options;
-    this.#superblock = superblock;
+    const onFailure = (error: unknown): void => commit.fail(error);
+    this.#boot = new BootedDisk(disk, superblock, onFailure);
     this.#sync = sync;
     this.#disk = disk;
     this.#lock = lock;
@@ -104,7 +114,14 @@ export class Engine implements StorageEngine {
     const arenas = new ArenaSet(disk);
     const allocator = new BlockAllocator(arenas, claimBlocks(arenas, state));
     const replicaRecords = (): Iterable<ReplicaRecord> => this.#records();
-    const commit = new GroupCommit({ arenas, catalog, clock, sync, replicaRecords });
+    this.#journalFile = new JournalFile({
+      ...options,
+      onFailure,
+      spareBytes: () => arenas.spareBytes(),
+      setHasJournal: (hasJournal) => this.#boot.setHasJournal(hasJournal),
+    });
+    const journal = new Journal(this.#journalFile, clock);
+    const commit = new GroupCommit({ arenas, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => {
       this.#onHealthChange(health);
     };
@@ -114,6 +131,7 @@ export class Engine implements StorageEngine {
       allocator,
       catalog,
       commit,
+      journal,
       snapshotFiles: new SnapshotFiles(disk, commit, logger),
       peeker: new FramePeeker(arenas),
       readAhead: new ReadAhead(disk, arenas, clock),
@@ -126,16 +144,14 @@ export class Engine implements StorageEngine {
         // Not the boot epoch, because two processes may try the same boot.
         return { boot: superblock.writes, count: this.#blockCount };
       },
-      raiseFormat: (version) => this.#raiseFormat(version),
+      raiseFormat: (version) => this.#boot.raiseFormat(version),
       onDamage: (id) => this.#onDamage(id),
     };
-    this.#prewriter = new Prewriter({
-      arenas,
-      allocator,
-      clock,
-      pendingBytes: () => commit.pendingBytes,
-      onFailure: (error) => commit.fail(error),
-    });
+    const pendingBytes = (): number => commit.pendingBytes;
+    this.#prewriter = new Prewriter({ arenas, allocator, clock, pendingBytes, onFailure });
+    if (this.#boot.hasJournal) replayJournal({ ...options, arenas, state });
+    // The recovery may cut off bytes that a second replay would bring back.
+    this.#journalFile.remove();
     for (const id of [...state.keys()].sort((a, b) => a - b)) {
       this.#recover(assertDefined(state.get(id), 'A key has a value'));
     }
@@ -192,32 +208,20 @@ export class Engine implements StorageEngine {
   }
 
   get identity(): DiskIdentity {
-    return this.#superblock;
+    return this.#boot.superblock;
   }
 
   get isRegistered(): boolean {
-    return this.#superblock.isRegistered;
+    return this.#boot.superblock.isRegistered;
   }
 
   noteRegistered(): void {
-    if (this.#superblock.isRegistered) return;
-    const { writes } = this.#superblock;
-    const superblock = { ...this.#superblock, writes: writes + 1, isRegistered: true };
-    writeSuperblocks(this.#disk, superblock, 0);
-    this.#superblock = superblock;
+    this.#boot.noteRegistered();
   }
 
-  #raiseFormat(formatVersion: number): void {
-    if (this.#superblock.formatVersion >= formatVersion) return;
-    const writes = this.#superblock.writes + 1;
-    const superblock = { ...this.#superblock, writes, formatVersion };
-    try {
-      writeSuperblocks(this.#disk, superblock, 0);
-    } catch (error) {
-      this.#context.commit.fail(error);
-      throw error;
-    }
-    this.#superblock = superblock;
+  /** Lets small appends use a journal, which releases up to 0.3.0 cannot read. */
+  enableJournal(settings: JournalSettings): void {
+    if (this.#sync === 'always') this.#context.journal.enable(settings);
   }
 
   get health(): DiskHealth {
@@ -387,7 +391,8 @@ export class Engine implements StorageEngine {
     this.#isClosed = true;
     this.#prewriter.stop();
     this.#context.readAhead.stop();
-    const { commit, arenas } = this.#context;
+    const { commit, arenas, journal } = this.#context;
+    journal.end();
     if (commit.isFull) {
       this.#logger.log('error', 'Not everything was flushed', { problem: 'the disk is full' });
     } else if (commit.health.state === 'HEALTHY') {
@@ -401,6 +406,12 @@ export class Engine implements StorageEngine {
     commit.stop();
     arenas.close();
     this.#catalog.close();
+    this.#journalFile.close();
+    try {
+      if (commit.problem === null && journal.isSettled) this.#journalFile.remove();
+    } catch (error) {
+      commit.fail(error); // the next start removes it
+    }
     this.#lock.release();
   }
 
@@ -410,6 +421,8 @@ export class Engine implements StorageEngine {
 
   #onHealthChange(health: DiskHealth): void {
     this.#prewriter.stop();
+    this.#context.journal.end();
+    this.#journalFile.close();
     if (health.state === 'READ_ONLY') {
       this.#logger.log('error', 'The disk is read-only', { problem: health.error.message });
     }

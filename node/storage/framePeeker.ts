@@ -71,7 +71,9 @@ export class FramePeeker {
       this.#start >= 0 && address >= this.#start && address + need <= this.#start + this.#length;
     if (!isThere) {
       const length = Math.min(SLICE_BYTES, blockBytes(block.blockClass) - position);
-      if (address !== this.#readUntil || !this.#readAhead(address, length)) {
+      const stagedBytes = this.#arenas.stagedFrom(address);
+      if (stagedBytes >= need) this.#read(address, Math.min(length, stagedBytes));
+      else if (address !== this.#readUntil || !this.#readAhead(address, length)) {
         this.#read(address, length);
       }
     }

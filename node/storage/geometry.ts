@@ -24,6 +24,8 @@ export const FORMAT_VERSION = 2;
 export const LARGE_BLOCKS_FORMAT_VERSION = 3;
 /** Marks a disk that has had a sparse batch, whose offsets earlier versions would miscount. */
 export const SPARSE_FORMAT_VERSION = 4;
+/** Marks a disk for as long as it has a journal. Afterwards it has the version before. */
+export const JOURNAL_FORMAT_VERSION = 5;
 
 export const CHUNK_BYTES = 4 * MIB;
 export const ARENA_CHUNKS = 64;

@@ -1,7 +1,7 @@
 /**
  * One group commit for all replicas of a disk. Everything that is accepted in one turn of the event
- * loop, or during the last sync, is a group: it takes one write per changed block, one sync per
- * changed file, and then one report.
+ * loop, or during the last sync, is a group: it takes one write for the journal, one for each block
+ * that bypasses it, one sync per changed file, and then one report.
  *
  * At most one group is in flight. A failed write or sync is final, and makes the disk read-only
  * (W3). A full disk is not final: what did not fit stays in memory and is written again a little
@@ -15,6 +15,8 @@ import { hasRoomFor } from '../../base/room.ts';
 import { MIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import type { Catalog } from './catalog.ts';
+import type { CommitMember } from './commitMember.ts';
+import type { Journal } from './journal.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
 import { SyncPolicy } from './syncPolicy.ts';
 import { SyncTimes } from './syncTimes.ts';
@@ -29,23 +31,6 @@ const FULL_RETRY_MS = 500;
 /** How long a disk must be idle before marks are written, and how many are written at once. */
 const MARK_DELAY_MS = 50;
 const MARKS_AT_ONCE_MAX = 256;
-
-/** A replica's log, as the group commit sees it. */
-export interface CommitMember {
-  /** Whether it waits for the next group. */
-  isEnlisted: boolean;
-  /** Writes the staged bytes. @returns false if the disk did not accept all of them */
-  writeStaged(): boolean;
-  /** Everything accepted so far is part of the group. */
-  beginGroup(): void;
-  /**
-   * The group is complete. `isSynced` is true if the data is really durable, and not only by
-   * setting.
-   */
-  endGroup(isSynced: boolean): void;
-  /** Records, without a sync, how far the log is durable. */
-  writeMark(): void;
-}
 
 export type DurableCallback = (error: WalrusError | null) => void;
 
@@ -62,6 +47,7 @@ interface Waiter {
 export interface GroupCommitOptions {
   readonly arenas: ArenaSet;
   readonly catalog: Catalog;
+  readonly journal: Journal;
   readonly clock: Clock;
   /** 'none' reports written data as durable, for data that may be lost. */
   readonly sync: 'always' | 'none';
@@ -102,6 +88,7 @@ export class GroupCommit {
   constructor(options: GroupCommitOptions) {
     this.#options = options;
     this.syncTimes = new SyncTimes(options.clock);
+    options.journal.onDue = () => this.schedule();
   }
 
   get pendingBytes(): number {
@@ -145,7 +132,7 @@ export class GroupCommit {
 
   /** A member is gone, and its accepted data is no longer needed. */
   dismiss(member: CommitMember): void {
-    this.#members = this.#members.filter((other) => other !== member);
+    if (member.isEnlisted) this.#members = this.#members.filter((other) => other !== member);
     member.isEnlisted = false;
     this.#unmarked.delete(member);
   }
@@ -193,6 +180,7 @@ export class GroupCommit {
     const appendCount = this.#appendCount;
     const group = this.#takeGroup();
     for (const member of group.members) member.beginGroup();
+    this.#options.journal.beginGroup();
     if (this.#options.sync === 'none') this.#complete(false);
     else if (files.length === 0) this.#complete(true);
     else if (this.#policy.blocks(appendCount, group.bytes, files.length)) this.#syncBlocking(files);
@@ -251,7 +239,7 @@ export class GroupCommit {
     if (this.#afterwards.length > 0 || this.#options.catalog.pendingBytes > 0) return true;
     // On a full disk the timer tries the members again.
     if (this.#full) return this.#waiters.some((waiter) => !this.#isHeldBack(waiter));
-    return this.#members.length > 0 || this.#waiters.length > 0;
+    return this.#members.length > 0 || this.#waiters.length > 0 || this.#options.journal.hasWork;
   }
 
   /** Whether something that a caller waits for has found no space. */
@@ -266,14 +254,29 @@ export class GroupCommit {
    */
   #write(): DiskFile[] | null {
     const { arenas, catalog, replicaRecords } = this.#options;
-    for (const member of this.#members) member.isEnlisted = !member.writeStaged();
-    if (this.health.state === 'READ_ONLY') return null;
+    let catalogFile: DiskFile | null;
     try {
       if (catalog.needsRewrite && catalog.pendingBytes > 0) catalog.rewrite(replicaRecords());
-      const catalogFile = catalog.writePending();
-      const files = arenas.takeDirty();
-      if (catalogFile) files.push(catalogFile);
-      return files;
+      catalogFile = catalog.writePending();
+    } catch (error) {
+      this.onWriteError(error);
+      return null;
+    }
+    const journalFile = this.#writeJournal();
+    for (const member of this.#members) member.isEnlisted &&= !member.writeStaged();
+    if (this.health.state === 'READ_ONLY') return null;
+    const files = arenas.takeDirty();
+    if (catalogFile) files.push(catalogFile);
+    if (journalFile) files.push(journalFile);
+    return files;
+  }
+
+  /** A full disk journals nothing, because a start must find space for it in the blocks. */
+  #writeJournal(): DiskFile | null {
+    const { journal } = this.#options;
+    for (const member of journal.dueHolders()) member.writeStaged();
+    try {
+      return this.problem ? null : journal.write(this.#members);
     } catch (error) {
       this.onWriteError(error);
       return null;
@@ -330,7 +333,10 @@ export class GroupCommit {
     if (!group) return;
     this.#inFlight = null;
     this.#bytesInFlight = 0;
-    if (isSynced) this.#options.catalog.onSynced();
+    if (isSynced) {
+      this.#options.catalog.onSynced();
+      this.#options.journal.onSynced();
+    }
     for (const member of group.members) {
       if (isSynced) this.#unmarked.add(member);
       member.endGroup(isSynced);

@@ -18,7 +18,7 @@ import { NO_SNAPSHOT } from './catalogRecord.ts';
 import { damageError, unreadable } from './damage.ts';
 import { formatDigest } from './digest.ts';
 import { BATCH_BYTES_MAX, frameBytes, type Frame } from './frame.ts';
-import { BLOCK_SPAN } from './geometry.ts';
+import { BLOCK_SPAN, placeOf } from './geometry.ts';
 import type { LogCursor, ReplicaLog } from './replicaLog.ts';
 import { readBatches } from './replicaReader.ts';
 import type { IndexEntry } from './segmentIndex.ts';
@@ -35,8 +35,8 @@ export class StoredReplica implements Replica {
   damage: WalrusError | null = null;
   readonly #context: StorageContext;
   #isDeleted = false;
-  /** The stored batch that was repeated last. */
-  #lastRepeated: (Boundary & { readonly nextOffset: number }) | null = null;
+  /** The batch that was looked up last. */
+  #lastFound: Boundary | null = null;
 
   constructor(context: StorageContext, log: ReplicaLog) {
     this.#context = context;
@@ -140,29 +140,13 @@ export class StoredReplica implements Replica {
     const { tail, record } = this.log;
     const base = baseOffsetOf(batch);
     if (base >= record.baseOffset && base < tail) {
-      const frame = this.#findRepeated(base);
+      const { frame } = this.#find(base);
       const isSame =
         frame.baseOffset === base && frame.span === spanOf(batch) && frame.crc === crcOf(batch);
       if (isSame) return offset(base + frame.span);
     }
     const message = `Cannot append offset ${base} to segment ${record.segmentId}: its tail is ${tail}`;
     throw new WalrusError('OUT_OF_ORDER_APPEND', message, { details: { tail } });
-  }
-
-  /**
-   * A leader repeats whole messages, which can have thousands of small batches. Finding each from
-   * the index would take longer than the leader waits, so it would repeat them again.
-   */
-  #findRepeated(at: number): Frame {
-    const last = this.#lastRepeated;
-    const { frame, cursor } =
-      last?.nextOffset === at
-        ? this.#walk(last, ({ baseOffset }) => baseOffset === at)
-        : this.#find(at);
-    const place = cursor.blockIndex * BLOCK_SPAN + cursor.position;
-    const nextOffset = frame.baseOffset + frame.span;
-    this.#lastRepeated = { offset: frame.baseOffset, place, nextOffset };
-    return frame;
   }
 
   fence(epoch: number, done: (error: WalrusError | null, tail: ReplicaTail | null) => void): void {
@@ -193,7 +177,7 @@ export class StoredReplica implements Replica {
   soundTail(): ReplicaTail {
     this.#checkExists();
     const { log } = this;
-    const end = Math.min(placeOf(this.damage), log.tail);
+    const end = Math.min(firstLost(this.damage), log.tail);
     if (end === log.tail) return { tail: this.tail, digest: formatDigest(log.digest) };
     const entry = log.floorByOffset(end);
     if (!entry) return { tail: this.baseOffset, digest: formatDigest({ high: 0, low: 0 }) };
@@ -303,6 +287,7 @@ export class StoredReplica implements Replica {
       Math.floor((log.floorByOffset(at)?.place ?? 0) / BLOCK_SPAN);
     const isEnd = result.nextOffset === this.tail;
     const last = isEnd ? record.blocks.length - 1 : blockAt(result.nextOffset);
+    log.prepareWalk();
     const bad = firstBadHeader(this.#context, record, { first: blockAt(from), last });
     if (!bad) return result;
     throw this.#lost(from, { blockIndex: bad.sequence, position: 0 }, bad.problem);
@@ -316,7 +301,7 @@ export class StoredReplica implements Replica {
   adopt(log: ReplicaLog): ReplicaLog {
     const old = this.log;
     log.onDurable = old.onDurable;
-    this.#lastRepeated = null;
+    this.#lastFound = null;
     this.log = log;
     this.damage = null;
     return old;
@@ -337,15 +322,23 @@ export class StoredReplica implements Replica {
   /** Keeps the lowest damage: below it, everything is intact as far as is known. */
   #noteDamage(error: WalrusError): void {
     const isFirst = this.damage === null;
-    if (isFirst || placeOf(error) < placeOf(this.damage)) this.damage = error;
+    if (isFirst || firstLost(error) < firstLost(this.damage)) this.damage = error;
     if (isFirst) this.#context.onDamage(this.log.record.segmentId);
   }
 
-  /** The frame that contains an offset of the log. */
+  /**
+   * The frame that contains an offset of the log. Readers at the tail, and a leader that repeats a
+   * message, look up one small batch after the other: the index is too sparse for them.
+   */
   #find(at: number): { frame: Frame; cursor: LogCursor } {
     const entry = this.log.floorByOffset(at);
     if (!entry) throw this.#lost(at);
-    return this.#walk(entry, (frame) => frame.baseOffset + frame.span > at);
+    const last = this.#lastFound;
+    const start = last && last.offset <= at && last.offset > entry.offset ? last : entry;
+    const found = this.#walk(start, (frame) => frame.baseOffset + frame.span > at);
+    const place = placeOf(found.cursor.blockIndex, found.cursor.position);
+    this.#lastFound = { offset: found.frame.baseOffset, place };
+    return found;
   }
 
   /**
@@ -390,7 +383,7 @@ export class StoredReplica implements Replica {
 }
 
 /** The first offset that a damage makes unreadable. */
-function placeOf(damage: WalrusError | null): number {
+function firstLost(damage: WalrusError | null): number {
   return Number(damage?.details['offset'] ?? Infinity);
 }
 

@@ -5,7 +5,7 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import { MIB } from '../../base/units.ts';
+import { KIB, MIB } from '../../base/units.ts';
 import {
   baseOffsetOf,
   crcOf,
@@ -14,6 +14,7 @@ import {
   spanOf,
 } from '../../protocol/recordBatch.ts';
 import { BLOCK_DATA_START, encodeBlockHeader, encodeMark, MARK_START } from './blockHeader.ts';
+import type { CommitMember } from './commitMember.ts';
 import { chainDigest, emptyDigest, type Digest } from './digest.ts';
 import { EarlierBlocks, firstEntry, isIndexed } from './earlierBlocks.ts';
 import { encodeFrame, frameBytes, type Frame } from './frame.ts';
@@ -25,7 +26,7 @@ import {
   placeOf,
   SPARSE_FORMAT_VERSION,
 } from './geometry.ts';
-import type { CommitMember } from './groupCommit.ts';
+import type { JournalEntry } from './journalRecord.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
 import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
@@ -38,6 +39,9 @@ import { RUN_BYTES_MAX, WriteRun } from './writeRun.ts';
 const EARLY_WRITE_BYTES = RUN_BYTES_MAX / 2;
 /** The same for a block that is written directly, where each write waits for the device. */
 const EARLY_DIRECT_BYTES = MIB;
+/** With more new bytes in a group, or more staged in all, a write to the block pays. */
+const JOURNAL_BYTES_MAX = 40 * KIB;
+const HELD_BYTES_MAX = 128 * KIB - JOURNAL_BYTES_MAX;
 
 /** A position while reading frames. */
 export interface LogCursor {
@@ -227,13 +231,36 @@ export class ReplicaLog implements CommitMember {
     }
   }
 
+  get journalBytes(): number {
+    const run = this.#run;
+    if (!run || run.isLeaving || run.length > HELD_BYTES_MAX) return 0;
+    const newBytes = run.length - run.journaledBytes;
+    // A stream's buffer is too large to be held.
+    return newBytes <= JOURNAL_BYTES_MAX && run.buffer.length < RUN_BYTES_MAX ? newBytes : 0;
+  }
+
+  journalEntry(): JournalEntry {
+    const { buffer, length, journaledBytes } = assertDefined(this.#run, 'New bytes are staged');
+    const block = assertDefined(this.record.blocks.at(-1), 'Staged bytes have a block');
+    const bytes = buffer.subarray(journaledBytes, length);
+    return { epoch: block, position: block.end - bytes.length, bytes };
+  }
+
+  onJournaled(): void {
+    const run = assertDefined(this.#run, 'Journaled bytes stay staged');
+    run.journaledBytes = run.length;
+    this.isEnlisted = false;
+  }
+
+  get #isHolder(): boolean {
+    return this.#run !== null && this.#run.journaledBytes > 0;
+  }
+
   writeStaged(): boolean {
     const run = this.#run;
-    if (!run) return true;
-    if (!this.#write(run, run.length)) return false;
-    this.#context.arenas.unstage(run);
-    run.release();
-    this.#run = null;
+    if (run && !this.#write(run, run.length)) return false;
+    if (this.#isHolder) this.#context.commit.markLater(this);
+    this.discard();
     return true;
   }
 
@@ -252,7 +279,8 @@ export class ReplicaLog implements CommitMember {
   }
 
   #write(run: WriteRun, count: number): boolean {
-    const { arenas, commit, writer } = this.#context;
+    const { commit, writer } = this.#context;
+    run.isLeaving = true;
     const block = assertDefined(this.record.blocks.at(-1), 'Staged bytes have a block');
     if (commit.health.state === 'HEALTHY') {
       try {
@@ -262,7 +290,6 @@ export class ReplicaLog implements CommitMember {
         commit.onWriteError(error);
       }
     }
-    arenas.stage(run); // bytes that the disk does not accept can still be read
     return false;
   }
 
@@ -281,15 +308,16 @@ export class ReplicaLog implements CommitMember {
   writeMark(): void {
     const last = this.record.blocks.at(-1);
     if (!last) return; // nothing was written, or it has been deleted
+    if (this.#isHolder) return; // the journal has the proof
     this.restIndex();
     // A mark would prove nothing in a block whose own header is not durable yet.
     if (this.syncedPlace <= (this.record.blocks.length - 1) * BLOCK_SPAN) return;
     this.#context.arenas.writeLazily(encodeMark(last, this.syncedPlace), last.address + MARK_START);
   }
 
-  /** Drops what is staged: the replica is deleted. */
+  /** Drops what is staged: it is written, or the replica is deleted. */
   discard(): void {
-    if (this.#run) this.#context.arenas.unstage(this.#run);
+    if (this.#isHolder) this.#context.journal.release(this);
     this.#run?.release();
     this.#run = null;
   }
@@ -326,7 +354,7 @@ export class ReplicaLog implements CommitMember {
   prepareWalk(): void {
     const last = this.record.blocks.at(-1);
     if (last) this.#context.writer.leave(last); // a reader wants the next frames in the page cache
-    this.writeStaged();
+    this.#context.arenas.overlay(this.#run);
     this.#context.peeker.reset();
   }
 }

@@ -6,6 +6,7 @@ import type { CatalogRecord } from './catalogRecord.ts';
 import type { FrameHeader } from './frame.ts';
 import type { FramePeeker } from './framePeeker.ts';
 import type { GroupCommit } from './groupCommit.ts';
+import type { Journal } from './journal.ts';
 import type { ReadAhead } from './readAhead.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import type { SegmentIndex } from './segmentIndex.ts';
@@ -23,6 +24,7 @@ export interface StorageContext {
   readonly allocator: BlockAllocator;
   readonly catalog: CatalogLog;
   readonly commit: GroupCommit;
+  readonly journal: Journal;
   readonly snapshotFiles: SnapshotFiles;
   readonly runs: RunPool;
   readonly writer: StreamWriter;

@@ -1,19 +1,22 @@
 /**
- * Staging: the bytes of one replica that are accepted but not written yet. They are contiguous in
- * one block, so a group commit needs only one write per changed block. Buffers come from a small
- * pool.
+ * Staging: the bytes of one replica that are accepted but not in their block yet. They are
+ * contiguous, so one write takes them there. Buffers come from a small pool.
  */
 import { KIB, MIB } from '../../base/units.ts';
 import { BLOCK_SPAN } from './geometry.ts';
 
 /** The usual buffer of a busy replica. replicaLog.ts decides when its bytes are written. */
 export const RUN_BYTES_MAX = 512 * KIB;
-const BUFFER_CLASS_BYTES = [4 * KIB, 32 * KIB, RUN_BYTES_MAX, 2 * MIB, BLOCK_SPAN] as const;
+/** The small ones double, because thousands of replicas may hold one each. */
+const BUFFER_CLASS_BYTES = [
+  ...[2, 4, 8, 16, 32, 64, 128].map((size) => size * KIB),
+  ...[RUN_BYTES_MAX, 2 * MIB, BLOCK_SPAN],
+];
 /**
  * How many free buffers of each class are kept. Each replica that is written directly needs one of
  * 2 MiB at the same time, and V8 answers many new ones with full garbage collections.
  */
-const POOL_COUNT_MAX = [64, 32, 16, 16, 2] as const;
+const POOL_COUNT_MAX = [256, 128, 128, 64, 32, 16, 16, 16, 16, 2] as const;
 
 /** Free staging buffers by size. */
 export class RunPool {
@@ -41,6 +44,10 @@ export class WriteRun {
   buffer: Uint8Array;
   length = 0;
   address: number;
+  /** How many of the first bytes are in the journal. */
+  journaledBytes = 0;
+  /** Whether a write to the block has begun. The rest does not go to the journal. */
+  isLeaving = false;
 
   constructor(pool: RunPool, address: number, sizeBytes: number) {
     this.#pool = pool;

@@ -1,14 +1,11 @@
 /** Runs the trials of full disks, and shows that they find each planted bug (ADR 0203). */
-import { execFile } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import type { SourceChange } from '../../../base/testing/plant.ts';
+import { allFound, runTrials, type TrialBugs } from '../../../base/testing/plantedTrials.ts';
 import { SPACE_TRIALS } from '../testing/spaceTrials.ts';
 
-const ROOT = process.cwd();
 const PROCESS_MS_MAX = 180_000;
 
-/** Expressions in the code, what is there instead, and how the name of the trial begins. */
-const BUGS: Readonly<Record<string, SourceChange & { readonly trial: string }>> = {
+const BUGS: TrialBugs = {
   IdleSegmentStays: {
     file: 'node/controller/retention/retentionRounds.ts',
     find: 'isReleaseDue(metadata, record, clock.wallMs())',
@@ -59,41 +56,11 @@ const BUGS: Readonly<Record<string, SourceChange & { readonly trial: string }>> 
   },
 };
 
-/** All are planted in one process, which turns them on one by one. */
-const PROGRAM = `
-  const bugs = ${JSON.stringify(Object.entries(BUGS))};
-  const { plant } = await import('${ROOT}/base/testing/plant.ts');
-  const check = plant(bugs.map(([name, { file, find, replace }]) => {
-    const isOn = 'globalThis.planted === ' + JSON.stringify(name);
-    return { file, find, replace: '(' + isOn + ' ? ' + replace + ' : ' + find + ')' };
-  }));
-  const { SPACE_TRIALS } = await import('${ROOT}/node/controller/testing/spaceTrials.ts');
-  check();
-  const trials = Object.entries(SPACE_TRIALS);
-  const outcome = (run, field) => Promise.try(run).then(() => 'holds', (error) => error[field]);
-  for (const [name, run] of trials) console.log(name + ': ' + await outcome(run, 'stack'));
-  for (const [name, { trial }] of bugs) {
-    globalThis.planted = name;
-    const [, run] = trials.find(([each]) => each.startsWith(trial));
-    console.log(name + ': ' + await outcome(run, 'code'));
-  }`;
-
 test(
   'deleting data frees space, and every planted bug is found',
   async () => {
-    const output = await new Promise<string>((resolve) => {
-      const args = [
-        '--disable-warning=ExperimentalWarning',
-        '--input-type=module',
-        '--eval',
-        PROGRAM,
-      ];
-      execFile(process.execPath, args, (_error, stdout, stderr) => resolve(stdout + stderr));
-    });
-    expect(output.trim().split('\n')).toEqual([
-      ...Object.keys(SPACE_TRIALS).map((name) => `${name}: holds`),
-      ...Object.keys(BUGS).map((name) => `${name}: ERR_ASSERTION`),
-    ]);
+    const modules = { SPACE_TRIALS: 'node/controller/testing/spaceTrials.ts' };
+    expect(await runTrials(modules, BUGS)).toEqual(allFound(SPACE_TRIALS, BUGS));
   },
   PROCESS_MS_MAX,
 );

@@ -1,18 +1,15 @@
 /** Runs the trials of producer state, and shows that they find each planted bug (ADR 0191). */
-import { execFile } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import type { SourceChange } from '../../../base/testing/plant.ts';
+import { allFound, runTrials, type TrialBugs } from '../../../base/testing/plantedTrials.ts';
 import { STATE_TRIALS } from '../../replication/testing/producerTrials.ts';
 import { CLUSTER_TRIALS } from '../../frontends/testing/producerTrials.ts';
 
-const ROOT = process.cwd();
 const PROCESS_MS_MAX = 180_000;
 const STATES = 'node/replication/producerStates.ts';
 const EVICTION = 'node/replication/producerEviction.ts';
 const IDS = 'node/log/append/producerIds.ts';
 
-/** Expressions in the code, what is there instead, and how the name of the trial begins. */
-const BUGS: Readonly<Record<string, SourceChange & { readonly trial: string }>> = {
+const BUGS: TrialBugs = {
   EvictedTooSoon: {
     file: EVICTION,
     find: 'Math.min(idleBelow, keptFrom)',
@@ -105,42 +102,16 @@ const BUGS: Readonly<Record<string, SourceChange & { readonly trial: string }>> 
   },
 };
 
-/** All are planted in one process, which turns them on one by one. */
-const PROGRAM = `
-  const bugs = ${JSON.stringify(Object.entries(BUGS))};
-  const { plant } = await import('${ROOT}/base/testing/plant.ts');
-  const check = plant(bugs.map(([name, { file, find, replace }]) => {
-    const isOn = 'globalThis.planted === ' + JSON.stringify(name);
-    return { file, find, replace: '(' + isOn + ' ? ' + replace + ' : ' + find + ')' };
-  }));
-  const { STATE_TRIALS } = await import('${ROOT}/node/replication/testing/producerTrials.ts');
-  const { CLUSTER_TRIALS } = await import('${ROOT}/node/frontends/testing/producerTrials.ts');
-  check();
-  const trials = Object.entries({ ...STATE_TRIALS, ...CLUSTER_TRIALS });
-  const outcome = (run, field) => Promise.try(run).then(() => 'holds', (error) => error[field]);
-  for (const [name, run] of trials) console.log(name + ': ' + await outcome(run, 'stack'));
-  for (const [name, { trial }] of bugs) {
-    globalThis.planted = name;
-    const [, run] = trials.find(([each]) => each.startsWith(trial));
-    console.log(name + ': ' + await outcome(run, 'code'));
-  }`;
-
 test(
   'the rules of producer state hold, and every planted bug is found',
   async () => {
-    const output = await new Promise<string>((resolve) => {
-      const args = [
-        '--disable-warning=ExperimentalWarning',
-        '--input-type=module',
-        '--eval',
-        PROGRAM,
-      ];
-      execFile(process.execPath, args, (_error, stdout, stderr) => resolve(stdout + stderr));
-    });
-    expect(output.trim().split('\n')).toEqual([
-      ...Object.keys({ ...STATE_TRIALS, ...CLUSTER_TRIALS }).map((name) => `${name}: holds`),
-      ...Object.keys(BUGS).map((name) => `${name}: ERR_ASSERTION`),
-    ]);
+    const modules = {
+      STATE_TRIALS: 'node/replication/testing/producerTrials.ts',
+      CLUSTER_TRIALS: 'node/frontends/testing/producerTrials.ts',
+    };
+    expect(await runTrials(modules, BUGS)).toEqual(
+      allFound({ ...STATE_TRIALS, ...CLUSTER_TRIALS }, BUGS),
+    );
   },
   PROCESS_MS_MAX,
 );

@@ -1,0 +1,128 @@
+/**
+ * The life of the journal's file, `journal-TAG`. It is filled with zeros in the background when a
+ * load first needs it, and removed by a clean stop or by the next start.
+ *
+ * Invariant: the superblocks have JOURNAL_FORMAT_VERSION whenever the file may hold a record that
+ * is needed, and only while it exists. So neither an earlier version nor a lost file can skip one.
+ */
+import { toHex } from '../../base/bytes.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { PAGE_BYTES, type Disk, type DiskFile } from '../../base/disk.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import { randomBytes, type Random } from '../../base/random.ts';
+import { MIB } from '../../base/units.ts';
+import { STORAGE_DIRECTORY } from './geometry.ts';
+import { JOURNAL_TAG_BYTES } from './journalRecord.ts';
+
+/** A disk gets a journal only while it has space for this many. */
+const SPARE_JOURNALS_MIN = 8;
+const NO_SPACE_RETRY_MS = 60_000;
+const SLICE_BYTES = MIB;
+/** Linux caches each write as one folio, and writes all of a folio that has changed. */
+const ZEROS = new Uint8Array(PAGE_BYTES);
+
+export interface JournalFileOptions {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Free space that is neither reserved nor promised to blocks. */
+  readonly spareBytes: () => number;
+  /** Records in the superblocks whether the disk has a journal. */
+  readonly setHasJournal: (hasJournal: boolean) => void;
+  /** The disk has failed. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+export interface OpenJournal {
+  readonly file: DiskFile;
+  readonly tag: Uint8Array;
+}
+
+/** The path of the journal with a tag, which is in hex. */
+export function journalPath(tag: string): string {
+  return `${STORAGE_DIRECTORY}/journal-${tag}`;
+}
+
+/** The tags of a disk's journals, in hex: at most one, unless somebody has added files. */
+export function journalTags(disk: Disk): string[] {
+  const names = disk.list(STORAGE_DIRECTORY);
+  return names.flatMap((name) => /^journal-([0-9a-f]{16})$/.exec(name)?.[1] ?? []);
+}
+
+export class JournalFile {
+  /** Null until it can take records. */
+  ready: OpenJournal | null = null;
+  readonly #options: JournalFileOptions;
+  #file: DiskFile | null = null;
+  #retry: Timer | null = null;
+  #isClosed = false;
+
+  constructor(options: JournalFileOptions) {
+    this.#options = options;
+  }
+
+  /** Begins to create the file, unless that is under way. */
+  prepare(sizeBytes: number): void {
+    if (this.#file || this.#retry || this.#isClosed) return;
+    const { disk, random, spareBytes } = this.#options;
+    this.#attempt(() => {
+      if (spareBytes() < SPARE_JOURNALS_MIN * sizeBytes) {
+        this.#retryLater();
+        return;
+      }
+      this.remove();
+      const tag = randomBytes(random, JOURNAL_TAG_BYTES);
+      this.#file = disk.create(journalPath(toHex(tag)));
+      this.#fill({ file: this.#file, tag }, 0, sizeBytes);
+    });
+  }
+
+  #fill(journal: OpenJournal, from: number, sizeBytes: number): void {
+    if (from >= sizeBytes) {
+      this.#options.disk.syncDirectory(STORAGE_DIRECTORY);
+      this.#options.setHasJournal(true);
+      this.ready = journal;
+      return;
+    }
+    const end = Math.min(sizeBytes, from + SLICE_BYTES);
+    for (let at = from; at < end; at += PAGE_BYTES) journal.file.write(ZEROS, at);
+    journal.file.syncAsync((error) => {
+      if (this.#isClosed) return;
+      if (error) this.#options.onFailure(error);
+      else this.#attempt(() => this.#fill(journal, end, sizeBytes));
+    });
+  }
+
+  #attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      if (isWalrusError(error, 'DISK_FULL')) this.#retryLater();
+      else this.#options.onFailure(error);
+    }
+  }
+
+  #retryLater(): void {
+    if (this.#isClosed) return;
+    this.#file?.close();
+    this.#file = null;
+    this.#retry = this.#options.clock.setTimer(NO_SPACE_RETRY_MS, () => (this.#retry = null));
+  }
+
+  /**
+   * Removes the file. All of its data must be durable in the blocks.
+   * @throws {WalrusError} DISK_FAILED
+   */
+  remove(): void {
+    const { disk, setHasJournal } = this.#options;
+    setHasJournal(false);
+    for (const tag of journalTags(disk)) disk.remove(journalPath(tag));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#retry?.cancel();
+    this.#file?.close();
+    this.#file = null;
+  }
+}
