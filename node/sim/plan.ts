@@ -10,6 +10,7 @@ import { MACHINES_MIN, SCENARIOS } from './scenarios.ts';
 import type { ScenarioKind } from './scenarios.ts';
 import { CALM_NETWORK } from './simNetwork.ts';
 import type { NetworkFaults } from './simNetwork.ts';
+import { SIM_STORAGE, type SimStorage } from './simStorage.ts';
 import { CALM_STREAMS } from './simStreams.ts';
 import type { StreamFaults } from './simStreams.ts';
 
@@ -77,6 +78,7 @@ export interface RunPlan {
   readonly paceMs: number;
   readonly config: ClusterConfig;
   readonly raft: Partial<RaftDriverSettings>;
+  readonly storage: SimStorage;
   readonly network: NetworkFaults;
   readonly faults: readonly FaultKind[];
   readonly scenarios: readonly ScenarioKind[];
@@ -92,6 +94,7 @@ export interface RunPlan {
 
 /** The parts of runs with a focus, and those of runs about other clients. */
 const FOCUSED: Partial<RunPlan> = {
+  storage: SIM_STORAGE.usual,
   faults: [],
   putCount: 0,
   libraryCount: 0,
@@ -164,6 +167,8 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
   fenceLeader: { ...WITH_FIVE_VOTERS, windowMax: 1 },
   copyMadeByFence: WITH_FIVE_VOTERS,
   zombieAndPowerFailure: FOCUSED_ON_FAILOVER,
+  journaledWrites: { storage: SIM_STORAGE.journaled, partitionsPerTopic: 2 },
+  directWrites: { storage: SIM_STORAGE.direct, partitionsPerTopic: 1, config: LONG_SEGMENTS },
   zombie: FOCUSED_ON_FAILOVER,
   lostAppends: FOCUSED_ON_FAILOVER,
   lagAndLose: FOCUSED_ON_FAILOVER,
@@ -294,6 +299,8 @@ const SPECIAL: readonly ScenarioKind[] = [
   'replacedWitness',
   'laggingLeader',
   'troubledBank',
+  'journaledWrites',
+  'directWrites',
 ];
 
 /** How likely a run loses zones or hosts, among its single faults. */
@@ -359,6 +366,7 @@ function drawAny(random: SeededRandom): RunPlan {
     hasGroup: false,
     pipelinedCount: 0,
     transferCount: 0,
+    storage: SIM_STORAGE.usual,
     config: drawConfig(random, nodeCount),
     raft: chance(random, 0.5)
       ? { segmentBytes: 64 * 1024, snapshotThresholdEntries: between(random, 10, 60) }
@@ -381,7 +389,9 @@ function drawAny(random: SeededRandom): RunPlan {
   const special = withSpecial(plan, ofScenarios);
   const pipelinedCount = sometimes(ofScenarios, { min: 100, max: 300 });
   const transferCount = chance(ofScenarios, BANK_PROBABILITY) ? between(ofScenarios, 15, 40) : 0;
-  return { ...special, pipelinedCount, transferCount };
+  const { usual, journaled, direct } = SIM_STORAGE;
+  const storage = pick<SimStorage>(ofScenarios, [usual, usual, journaled, journaled, direct]);
+  return { ...special, pipelinedCount, transferCount, storage };
 }
 
 function withSpecial(plan: RunPlan, ofScenarios: Random): RunPlan {

@@ -36,6 +36,8 @@ export interface ProducerOptions {
   readonly windowMax: number;
   /** The longest pause before the next batch. */
   readonly paceMs: number;
+  /** The size of the first key in each batch. Default: no key. */
+  readonly paddingBytes?: number;
 }
 
 interface Batch {
@@ -112,11 +114,11 @@ export class SimProducer {
 
   #send(batch: Batch): void {
     const attempt = this.#attempt;
-    const { portOf, partition } = this.#options;
+    const { portOf, partition, paddingBytes = 0 } = this.#options;
     // If it was sent after others, it may have overtaken the first one. Then the refusal is
     // correct.
     const wasOldest = batch === this.#batches[0];
-    portOf(this.#machine).produce(partition, bytesOf(batch), (error, baseOffset) => {
+    portOf(this.#machine).produce(partition, bytesOf(batch, paddingBytes), (error, baseOffset) => {
       if (error === null && baseOffset !== null) this.#acknowledged(batch, baseOffset);
       else if (attempt === this.#attempt) {
         if (wasOldest) this.#checkKnown(error);
@@ -183,10 +185,12 @@ export class SimProducer {
 }
 
 /** The same bytes at every retry. */
-function bytesOf({ operations }: Batch): Uint8Array {
-  const builder = new RecordBatchBuilder({ maxBytes: 4096 });
+function bytesOf({ operations }: Batch, paddingBytes: number): Uint8Array {
+  const builder = new RecordBatchBuilder({ maxBytes: 4096 + paddingBytes });
+  let key = paddingBytes > 0 ? new Uint8Array(paddingBytes).fill(1) : null;
   for (const { value, sequence } of operations) {
-    builder.appendValue(encodeUtf8(value), sequence);
+    builder.append({ key, value: encodeUtf8(value), timestampMs: sequence });
+    key = null;
   }
   const first = operations[0];
   const producerId = first?.producerId ?? 0;

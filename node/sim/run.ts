@@ -92,9 +92,7 @@ class SimRun {
     this.#plan = drawPlan(this.#random, focus);
     this.#cluster = new SimCluster({
       seed: this.#random.uint32(),
-      nodeCount: this.#plan.nodeCount,
-      config: this.#plan.config,
-      raft: this.#plan.raft,
+      ...this.#plan,
       observe: (bytes) => (this.#digest = crc32c(bytes, this.#digest)),
       ...(this.#beginsByOperator ? { clusterId: CLUSTER_ID } : {}),
       ...(this.#beginsEarlier ? { timing: UPGRADE_TIMING } : {}),
@@ -431,6 +429,7 @@ class SimRun {
         recordCount: this.#plan.recordsPerProducer,
         windowMax: this.#plan.windowMax,
         paceMs: this.#plan.paceMs,
+        paddingBytes: this.#plan.storage.paddingBytes,
       });
     });
   }

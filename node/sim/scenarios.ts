@@ -61,6 +61,9 @@ export const SCENARIOS = {
    * syncs are slow.
    */
   powerFailureAtAcknowledgement,
+  /** The same while all appends take the journal, or bypass the page cache. */
+  journaledWrites: powerFailureAtAcknowledgement,
+  directWrites: powerFailureAtAcknowledgement,
   /** A member lags. Then the leader and everyone else with the records go away for a while. */
   lagAndLose,
   /**

@@ -23,7 +23,6 @@ import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
-import type { JournalSettings } from '../storage/journal.ts';
 import { WalrusNode } from '../walrusNode.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { neverRaise, stateMachineOf, withoutNewRequests } from './earlierVersion.ts';
@@ -32,6 +31,7 @@ import { Scheduler } from './scheduler.ts';
 import { SimDisk } from './simDisk.ts';
 import { SimNetwork } from './simNetwork.ts';
 import { SimClock, SimProcess } from './simProcess.ts';
+import { SIM_STORAGE, type SimStorage } from './simStorage.ts';
 import { isRestart } from '../start/restart.ts';
 
 /** The times of a real node with this session timeout. */
@@ -62,9 +62,6 @@ export const SIM_COMPACTION: CompactionSettings = {
   mapBytes: KIB,
 };
 
-/** A run writes little, and its journals must still wrap around. */
-export const SIM_JOURNAL: JournalSettings = { sizeBytes: 16 * KIB, membersMin: 4, holdMs: 1000 };
-
 const CALM: ClusterConfig = {
   metadataVoters: 3,
   maxSegmentEntries: 1_000_000,
@@ -76,7 +73,7 @@ export interface SimClusterOptions {
   readonly seed: number;
   readonly nodeCount: number;
   readonly compaction?: CompactionSettings;
-  readonly journal?: JournalSettings;
+  readonly storage?: SimStorage;
   readonly space?: SpaceMarks;
   /** The heap limit of a node, by its id. */
   readonly heapBytesOf?: (nodeId: number) => number;
@@ -253,8 +250,7 @@ export class SimCluster {
       version: 'sim',
       clusterConfig: { ...CALM, ...this.#options.config },
       timing: machine.timing ?? this.#options.timing ?? SIM_TIMING,
-      directWrites: true,
-      journal: this.#options.journal ?? SIM_JOURNAL,
+      ...(this.#options.storage ?? SIM_STORAGE.usual),
       scrub: SIM_SCRUB,
       moves: SIM_MOVES,
       compaction: this.#options.compaction ?? SIM_COMPACTION,

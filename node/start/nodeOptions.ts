@@ -9,6 +9,7 @@ import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
 import { journalWithin, type JournalSettings } from '../storage/journal.ts';
+import type { StreamRules } from '../storage/streamWriter.ts';
 import { MIB, nodeId } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import type { NodeSettings } from '../config/config.ts';
@@ -47,7 +48,7 @@ export interface WalrusNodeOptions {
   /** Below how much room its disk counts as nearly full, and as full. 0: the default. */
   readonly space: SpaceMarks;
   /** Whether streams that nobody reads may bypass the page cache. */
-  readonly directWrites: boolean;
+  readonly directWrites: boolean | StreamRules;
   readonly journal: JournalSettings;
   /** Settings of the metadata's log that differ from the defaults. */
   readonly raft?: Partial<RaftDriverSettings>;

@@ -30,7 +30,7 @@ import { ReplicaLog } from './replicaLog.ts';
 import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import type { StorageContext } from './storageContext.ts';
-import { StreamWriter } from './streamWriter.ts';
+import { StreamWriter, type StreamRules } from './streamWriter.ts';
 import type { Superblock } from './superblock.ts';
 import type {
   CreateReplicaOptions,
@@ -57,7 +57,7 @@ export interface OpenStorageOptions extends BootOptions {
    */
   readonly sync?: 'always' | 'none';
   /** Whether streams may bypass the page cache (streamWriter.ts). Default: false. */
-  readonly directWrites?: boolean;
+  readonly directWrites?: boolean | StreamRules;
   /**
    * Opens the disk even if its journal is damaged, and calls this. Replicas may then lack their
    * last records without showing damage, so such a disk must not serve its cluster again.
@@ -102,7 +102,7 @@ export class Engine implements StorageEngine {
 
   /** For `openStorage` only. */
   constructor(options: OpenStorageOptions, superblock: Superblock, lock: DiskLock) {
-    const { disk, clock, logger = SILENT, sync = 'always' } = options;
+    const { disk, clock, logger = SILENT, sync = 'always', directWrites = false } = options;
     const onFailure = (error: unknown): void => commit.fail(error);
     this.#boot = new BootedDisk(disk, superblock, onFailure);
     this.#sync = sync;
@@ -137,7 +137,7 @@ export class Engine implements StorageEngine {
       readAhead: new ReadAhead(disk, arenas, clock),
       blockIndexes: new Map(),
       runs: new RunPool(),
-      writer: new StreamWriter(arenas, clock, options.directWrites === true && sync === 'always'),
+      writer: new StreamWriter(arenas, clock, sync === 'always' && directWrites),
       frameHeader: { epoch, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 },
       nextBlockEpoch: () => {
         this.#blockCount += 1;

@@ -19,8 +19,15 @@ import type { BlockRef } from './replicaRecord.ts';
 import { WritePolicy } from './writePolicy.ts';
 import type { WriteWay } from './writePolicy.ts';
 
-/** A block whose writes are smaller than this on average is not part of a stream. */
-const STREAM_WRITE_BYTES_MIN = 64 * KIB;
+/** Which blocks may be written directly. */
+export interface StreamRules {
+  readonly policy: Pick<WritePolicy, 'choose' | 'onWritten'>;
+  readonly directClassMin: number;
+  /** A block whose writes are smaller than this on average is not part of a stream. */
+  readonly writeBytesMin: number;
+}
+
+const USUAL_RULES = { directClassMin: CHUNK_CLASS, writeBytesMin: 64 * KIB };
 /** How many blocks are followed. The oldest one then continues in the page cache. */
 const STREAMS_MAX = 64;
 /** Fewer bytes of a block say too little about the cost of its way. */
@@ -40,25 +47,26 @@ interface Stream {
 export class StreamWriter {
   readonly #arenas: ArenaSet;
   readonly #clock: Clock;
-  readonly #policy: WritePolicy | null;
+  readonly #rules: StreamRules | null;
   readonly #streams = new Map<BlockRef, Stream>();
 
-  /** @param mayBeDirect - false: everything goes into the page cache. */
-  constructor(arenas: ArenaSet, clock: Clock, mayBeDirect: boolean) {
+  /** @param rules - true: the usual ones; false: everything goes into the page cache. */
+  constructor(arenas: ArenaSet, clock: Clock, rules: StreamRules | boolean) {
     this.#arenas = arenas;
     this.#clock = clock;
-    this.#policy = mayBeDirect ? new WritePolicy() : null;
+    if (typeof rules !== 'boolean') this.#rules = rules;
+    else this.#rules = rules ? { ...USUAL_RULES, policy: new WritePolicy() } : null;
   }
 
   /** A replica begins a block. All of the one before is written. */
   begin(block: BlockRef, before: BlockRef | undefined): void {
-    const policy = this.#policy;
-    if (policy === null) return;
+    if (this.#rules === null) return;
+    const { policy, directClassMin } = this.#rules;
     const isStream = before !== undefined && this.#streams.has(before);
     if (before) this.leave(before);
-    const isChunk = block.blockClass === CHUNK_CLASS;
-    if (!isChunk && block.blockClass !== CHUNK_CLASS - 1) return;
-    const way = isStream && isChunk ? policy.choose() : 'cached';
+    const { blockClass } = block;
+    if (blockClass < directClassMin - 1 || blockClass > CHUNK_CLASS) return;
+    const way = isStream && blockClass >= directClassMin ? policy.choose() : 'cached';
     this.#streams.set(block, { way, writesCount: 0, bytes: 0, elapsedMs: 0, lastPage: NO_BYTES });
     const [oldest] = this.#streams.keys();
     if (oldest && this.#streams.size > STREAMS_MAX) this.leave(oldest);
@@ -74,7 +82,7 @@ export class StreamWriter {
     if (!stream) return;
     this.#streams.delete(block);
     const { way, bytes, elapsedMs } = stream;
-    if (bytes >= MEASURED_BYTES_MIN) this.#policy?.onWritten(way, bytes, elapsedMs);
+    if (bytes >= MEASURED_BYTES_MIN) this.#rules?.policy.onWritten(way, bytes, elapsedMs);
   }
 
   /**
@@ -98,7 +106,7 @@ export class StreamWriter {
     stream.elapsedMs += this.#clock.monotonicMs() - startMs;
     stream.bytes += bytes.length;
     stream.writesCount += 1;
-    if (stream.writesCount * STREAM_WRITE_BYTES_MIN > blockBytes(block.blockClass))
+    if (stream.writesCount * (this.#rules?.writeBytesMin ?? 0) > blockBytes(block.blockClass))
       this.leave(block);
   }
 

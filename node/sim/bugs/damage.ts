@@ -41,4 +41,34 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
       },
     ],
   },
+  {
+    name: 'JournalFreedEarly',
+    focus: 'journaledWrites',
+    rule: 'J1',
+    what: 'the journal frees records whose data is only in memory',
+    foundBy: LOSS,
+    seeds: 10,
+    changes: [
+      {
+        file: 'node/storage/journal.ts',
+        find: 'this.#liveAfterGroup = oldest;',
+        replace: 'this.#liveAfterGroup = this.#head;',
+      },
+    ],
+  },
+  {
+    name: 'DirectWriteNotSynced',
+    focus: 'directWrites',
+    rule: 'W3',
+    what: 'a write that bypasses the page cache counts as durable without a sync',
+    foundBy: LOSS,
+    seeds: 20,
+    changes: [
+      {
+        file: 'node/storage/arenaSet.ts',
+        find: 'this.#dirty.push(arena);\n    if (!arena.file.writeDirect(',
+        replace: 'void 0;\n    if (!arena.file.writeDirect(',
+      },
+    ],
+  },
 ];

@@ -1,0 +1,25 @@
+/** The engine's ways to write, scaled down so that the few small records of a run take them. */
+import { KIB } from '../../base/units.ts';
+import type { WalrusNodeOptions } from '../start/nodeOptions.ts';
+import { journalWithin } from '../storage/journal.ts';
+import type { StreamRules } from '../storage/streamWriter.ts';
+
+export interface SimStorage extends Pick<WalrusNodeOptions, 'journal' | 'directWrites'> {
+  /** What producers add to each batch, as the key of its first record. */
+  readonly paddingBytes: number;
+}
+
+const JOURNAL = { ...journalWithin(0), sizeBytes: 16 * KIB, holdMs: 1000 };
+
+/** A replica that nobody reads is written directly from its second block on. */
+const EAGER_STREAMS: StreamRules = {
+  policy: { choose: () => 'direct', onWritten: () => undefined },
+  directClassMin: 1,
+  writeBytesMin: 0,
+};
+
+export const SIM_STORAGE = {
+  usual: { journal: JOURNAL, directWrites: true, paddingBytes: 0 },
+  journaled: { journal: { ...JOURNAL, membersMin: 1 }, directWrites: true, paddingBytes: 0 },
+  direct: { journal: JOURNAL, directWrites: EAGER_STREAMS, paddingBytes: 4 * KIB },
+} as const satisfies Record<string, SimStorage>;
