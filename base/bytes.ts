@@ -81,15 +81,18 @@ export function fromHex(text: string): Uint8Array<ArrayBuffer> {
     );
   }
   const bytes = new Uint8Array(text.length / 2);
-  for (let i = 0; i < bytes.length; i += 1) {
-    bytes[i] = 16 * digitOf(text.charCodeAt(2 * i)) + digitOf(text.charCodeAt(2 * i + 1));
-  }
+  for (let i = 0; i < bytes.length; i += 1) bytes[i] = hexByteAt(text, i);
   return bytes;
+}
+
+/** One byte of a text that is known to be hex. */
+export function hexByteAt(text: string, index: number): number {
+  return 16 * digitOf(text.charCodeAt(2 * index)) + digitOf(text.charCodeAt(2 * index + 1));
 }
 
 /** The value of a character that is known to be a hex digit: 0-9, A-F or a-f. */
 function digitOf(code: number): number {
-  return (code & 15) + (code > 57 ? 9 : 0);
+  return (code & 15) + 9 * (code >>> 6);
 }
 
 /** Makes its message only when it fails: this runs for every field. */

@@ -8,6 +8,7 @@
  * admitted it (ADR 0121).
  */
 import { assert } from '../base/assert.ts';
+import { BatchingClock } from '../base/batchingClock.ts';
 import type { BufferPool } from '../base/bufferPool.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Disk } from '../base/disk.ts';
@@ -48,6 +49,7 @@ import { restoreReplicas } from './start/replicaRestore.ts';
 import { watchQuorum } from './start/quorumWatch.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
+import { Bundler } from './peers/bundler.ts';
 import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
 import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
@@ -83,6 +85,7 @@ export interface World {
 export class WalrusNode {
   readonly #options: WalrusNodeOptions;
   readonly #world: World;
+  readonly #bundler: Bundler;
   readonly #rpc: TransportPeerRpc;
   readonly #starvation: Starvation;
   readonly #entry: ClusterEntry;
@@ -106,7 +109,9 @@ export class WalrusNode {
     this.#stateMachine = stateMachine;
     const { clock, disk, random, logger, transport, buffers } = world;
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
-    this.#rpc = new TransportPeerRpc({ clock, random, logger, transport, buffers, self });
+    const isAllowed = (): boolean => stateMachine.metadata.featureLevel >= JOURNAL_LEVEL;
+    const bundler = (this.#bundler = new Bundler({ transport, buffers, isAllowed }));
+    this.#rpc = new TransportPeerRpc({ ...world, clock: new BatchingClock(clock), bundler, self });
     this.#rpc.handle(NODE_HEAP, () => ({ heapBytes: world.heapBytes ?? 0 }));
     this.#starvation = new Starvation({ clock, logger, rpc: this.#rpc });
     this.#entry = new ClusterEntry({ ...this.#options, clock, logger, rpc: this.#rpc });
@@ -315,7 +320,7 @@ export class WalrusNode {
       logger,
       metadata: () => metadata.metadata,
       sendAck: (address, ack) => {
-        this.#world.transport.send(address, [encodeAppendAck(ack)]);
+        this.#bundler.send(address, [encodeAppendAck(ack)]);
       },
     });
     const { timing } = this.#options;
@@ -415,7 +420,7 @@ export class WalrusNode {
 
   #sendTo(to: ReplicaPlace, parts: readonly Uint8Array[], onReleased?: () => void): void {
     const node = this.parts.metadata.metadata.nodes.get(to.nodeId);
-    if (node !== undefined) this.#world.transport.send(node.peerAddress, parts, onReleased);
+    if (node !== undefined) this.#bundler.send(node.peerAddress, parts, onReleased);
   }
 
   /** The first node: the metadata begins with the cluster's id and settings. */

@@ -15,6 +15,7 @@ import type { PeerIdentity, PeerTransport } from '../../base/network.ts';
 import type { Random } from '../../base/random.ts';
 import { ResponseBuffers } from '../../base/responseBuffers.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
+import { splitBundle } from '../../protocol/peer/bundle.ts';
 import { MESSAGE_KIND, messageKindOf } from '../../protocol/peer/envelope.ts';
 import { PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
 import { CLOSE_SEGMENT, HEARTBEAT } from '../../protocol/peer/requests.ts';
@@ -29,6 +30,7 @@ import {
 } from '../../protocol/peer/rpc.ts';
 import type { RpcRequestHeader } from '../../protocol/peer/rpc.ts';
 import { REQUEST_GRACE } from '../../protocol/peer/starvation.ts';
+import type { Bundler } from './bundler.ts';
 import type { CallOptions, Handler, PeerRpc } from './types.ts';
 
 /** How many requests of this node may wait for their answers. */
@@ -57,6 +59,8 @@ export interface PeerRpcOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly transport: PeerTransport;
+  /** For the messages that are not urgent. */
+  readonly bundler: Bundler;
   readonly buffers: BufferPool;
   /** The address of this node, for requests to itself. */
   readonly self: PeerIdentity;
@@ -153,9 +157,9 @@ export class TransportPeerRpc implements PeerRpc {
 
   /** Urgent requests take no pooled buffers, so they have nothing to release. */
   #send(address: string, api: AnyApi, parts: readonly Uint8Array[], release?: () => void): boolean {
-    const { transport } = this.#options;
+    const { transport, bundler } = this.#options;
     if (URGENT.has(api.apiKey)) return transport.sendUrgent(address, parts);
-    return transport.send(address, parts, release);
+    return bundler.send(address, parts, release);
   }
 
   /** The queue to the peer is full: the request has not been sent. */
@@ -196,6 +200,9 @@ export class TransportPeerRpc implements PeerRpc {
       case MESSAGE_KIND.RPC_RESPONSE:
         this.#answered(message);
         break;
+      case MESSAGE_KIND.BUNDLE:
+        for (const each of splitBundle(message)) this.#receive(from, each);
+        break;
     }
   }
 
@@ -218,7 +225,7 @@ export class TransportPeerRpc implements PeerRpc {
     const served = this.#served.get(header.apiKey);
     if (served === undefined) {
       const error = this.#whyNotServed(header.apiKey);
-      this.#options.transport.send(from.address, encodeRpcFailure(header.correlationId, error));
+      this.#options.bundler.send(from.address, encodeRpcFailure(header.correlationId, error));
       return;
     }
     void this.#serveWith(served, header, { from, message });

@@ -10,6 +10,7 @@
  * - An answer to a fence is evidence only if it comes from the disk that the metadata names. Damage
  *   is UNKNOWN, never 0.
  */
+import { BatchingClock } from '../../base/batchingClock.ts';
 import type { BufferSource } from '../../base/bufferPool.ts';
 import type { Timer } from '../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
@@ -56,13 +57,15 @@ export class ReplicaHost {
     this.#replicas = new HostedReplicas(options.storage, (hosted) =>
       this.receiver.onDurable(hosted),
     );
-    this.receiver = new AppendReceiver(options, this.#replicas, (segmentId, highWatermark) =>
-      this.setCommitted(segmentId, highWatermark),
+    const clock = new BatchingClock(options.clock);
+    this.receiver = new AppendReceiver(
+      { ...options, clock },
+      this.#replicas,
+      (segmentId, highWatermark) => this.setCommitted(segmentId, highWatermark),
     );
     this.#folds = new ProducerFolds(options.clock);
   }
 
-  /** Stops background work. */
   /** From now on, keeps the producers of all replicas within their share of this heap. */
   limitProducers(heapBytes: number): void {
     this.#budgetTimer = this.#options.clock.setTimer(BUDGET_INTERVAL_MS, () => {
@@ -71,6 +74,7 @@ export class ReplicaHost {
     });
   }
 
+  /** Stops background work. */
   stop(): void {
     this.#budgetTimer?.cancel();
     this.receiver.stop();

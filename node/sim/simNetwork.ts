@@ -7,7 +7,8 @@ import { concatBytes } from '../../base/bytes.ts';
 import type { PeerIdentity, PeerMembership, PeerTransport } from '../../base/network.ts';
 import { chance } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
-import type { MessageKind } from '../../protocol/peer/envelope.ts';
+import { splitBundle } from '../../protocol/peer/bundle.ts';
+import { MESSAGE_KIND, type MessageKind } from '../../protocol/peer/envelope.ts';
 import { clusterMismatch } from '../peers/peerContext.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimProcess } from './simProcess.ts';
@@ -120,10 +121,19 @@ export class SimNetwork {
     return this.#cut.get(`${from} ${to}`)?.every((kind) => kind !== message[0]) ?? false;
   }
 
+  /** Whether a fault depends on the kind of a message, so that a bundle has no common fate. */
+  #tellsKinds(from: string, to: string): boolean {
+    return this.faults.slowKind !== undefined || this.#cut.has(`${from} ${to}`);
+  }
+
   #send(from: Endpoint, to: string, message: Uint8Array): void {
     const held = this.#stalled.get(from.identity.address);
     if (held !== undefined) {
       held.push(() => this.#send(from, to, message));
+      return;
+    }
+    if (message[0] === MESSAGE_KIND.BUNDLE && this.#tellsKinds(from.identity.address, to)) {
+      for (const each of splitBundle(message)) this.#send(from, to, each);
       return;
     }
     this.counts.sent += 1;

@@ -37,7 +37,7 @@
  *
  * | size | field | notes                                                                            |
  * |------|-------|----------------------------------------------------------------------------------|
- * | 1    | kind  | u8: 1 raft, 2 replication, 3 rpc request, 4 rpc response                         |
+ * | 1    | kind  | u8: 1 raft, 2 replication, 3 rpc request, 4 rpc response, 5 bundle (bundle.ts)   |
  * |      | body  | 1, 2: theirs. 3: u32 correlationId, u16 apiKey, u16 apiVersion, body of the api. |
  * |      |       | 4: u32 correlationId, u16 errorNumber, body of the api or a failure (failure.ts) |
  */
@@ -67,7 +67,13 @@ const ANSWER_MAGIC = encodeUtf8('WLRA');
 const CLIENT_PORT_ANSWER = encodeUtf8('ERR ');
 
 /** The first byte of every message. */
-export const MESSAGE_KIND = { RAFT: 1, REPLICATION: 2, RPC_REQUEST: 3, RPC_RESPONSE: 4 } as const;
+export const MESSAGE_KIND = {
+  RAFT: 1,
+  REPLICATION: 2,
+  RPC_REQUEST: 3,
+  RPC_RESPONSE: 4,
+  BUNDLE: 5,
+} as const;
 export type MessageKind = (typeof MESSAGE_KIND)[keyof typeof MESSAGE_KIND];
 const MESSAGE_KINDS = Object.values(MESSAGE_KIND);
 

@@ -2,6 +2,7 @@
  * The latest run of each node, this one included, for each partition that this process has led.
  * A run is kept until its topic is deleted, so a late duplicate is recognised without any timeout.
  */
+import { BatchingClock } from '../../../base/batchingClock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { innerMap } from '../../../base/innerMap.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -24,7 +25,7 @@ export class IncomingRuns {
   readonly #holding = new Map<SegmentId, Set<RunReceiver>>();
 
   constructor(context: ServerContext) {
-    this.#context = context;
+    this.#context = { ...context, clock: new BatchingClock(context.clock) };
     const { rpc, metadata, segments } = context.parts;
     rpc.handle(ORDERED_APPEND, (request) => this.#fromPeer(request));
     metadata.onApplied((change) => this.#onApplied(change));

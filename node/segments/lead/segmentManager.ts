@@ -5,6 +5,7 @@
  * Invariant: a SegmentLeader exists only for a segment whose record names this disk and this boot
  * (W1), and at most one per partition accepts appends.
  */
+import { BatchingClock } from '../../../base/batchingClock.ts';
 import { sleep } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { lastingFailure } from '../../../base/lastingFailure.ts';
@@ -57,10 +58,12 @@ export class SegmentManager implements SegmentAppender {
   readonly #onLeading: ((leader: SegmentLeader) => void)[] = [];
   readonly #closer: SegmentCloser;
   readonly #disks: MemberDisks;
+  readonly #leaderClock: BatchingClock;
   #isStopped = false;
 
   constructor(options: SegmentManagerOptions) {
     this.#options = options;
+    this.#leaderClock = new BatchingClock(options.clock);
     this.#report = new LeaderReport(options.clock);
     this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
     this.producers = new ProducerLoader(options);
@@ -306,7 +309,7 @@ export class SegmentManager implements SegmentAppender {
       self: this.#options.self,
       replica,
       producers,
-      clock: this.#options.clock,
+      clock: this.#leaderClock,
       buffers: this.#options.buffers,
       sendAppend: (to, header, batches, onReleased) =>
         this.#options.sendAppend(to, header, batches, onReleased),
