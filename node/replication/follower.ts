@@ -3,9 +3,9 @@
  *
  * There are two states, as in Raft's progress. `Replicate` sends new batches at once,
  * optimistically. `Probe` has one message outstanding and finds out where the member's tail is. A
- * gap, a silence or a refusal leads back to `Probe`. Invariant: durableTail <= nextOffset.
+ * gap or a refusal leads back to `Probe`. Silence does not: a member is more often slow than without
+ * its batches, and sending them again would slow it further. Invariant: durableTail <= nextOffset.
  */
-import { assert } from '../../base/assert.ts';
 import type { Offset } from '../../base/units.ts';
 import type { AppendAck } from '../../protocol/peer/append.ts';
 import { LARGE_MESSAGE_BYTES } from '../../protocol/peer/envelope.ts';
@@ -82,6 +82,8 @@ export class Follower {
   #busyUntilMs = 0;
   #busyRetryMs = BUSY_RETRY_MS_MIN;
   #unansweredProbes = 0;
+  /** Where the last probe began. */
+  #probedFrom = -1;
   #isRefusing = false;
   #sent: Sent[] = [];
   #inFlightBytes = 0;
@@ -102,6 +104,7 @@ export class Follower {
 
   /** Whether new batches may be sent without waiting. */
   get hasRoom(): boolean {
+    if (this.#unansweredProbes >= SILENT_PROBE_COUNT) return false;
     return this.#inFlightBytes < IN_FLIGHT_BYTES_MAX && !this.isAwaitingLarge;
   }
 
@@ -165,7 +168,7 @@ export class Follower {
         break;
       case 'GAP':
         this.isOpened = true;
-        this.#rewind(ack.tail, nowMs);
+        this.#fillGap(ack.tail, nowMs);
         break;
       case 'NOT_READY':
         this.#rewind(this.durableTail, nowMs);
@@ -210,6 +213,13 @@ export class Follower {
     this.deadlineMs = nowMs + this.#patienceMs;
   }
 
+  /** Every message behind a lost one reports the same gap. */
+  #fillGap(tail: Offset, nowMs: number): void {
+    const isBeingFilled =
+      this.state === 'Probe' && this.hasOutstanding && tail === this.#probedFrom;
+    if (!isBeingFilled) this.#rewind(tail, nowMs);
+  }
+
   /**
    * The member lacks what was sent, because a message was lost or overtaken. Sends one probe at a
    * time until it answers.
@@ -243,15 +253,14 @@ export class Follower {
     this.deadlineMs = nowMs + this.#probeTimeoutMs;
   }
 
-  /** Called when the deadline has passed and an answer is outstanding. */
-  timedOut(nowMs: number): void {
-    this.#backOff(nowMs);
-    this.deadlineMs = nowMs; // probe at once; the next silence waits longer
+  /** The deadline has passed while an answer is outstanding. The next silence waits longer. */
+  timedOut(): void {
+    this.#probeTimeoutMs = Math.min(2 * this.#probeTimeoutMs, PROBE_TIMEOUT_MS_MAX);
   }
 
-  /** In `Probe`: starts waiting for the answer to the probe that is being sent. */
+  /** Starts waiting for the answer to the probe that is being sent. */
   probing(nowMs: number): void {
-    assert(this.state === 'Probe', 'Only a probed member gets a probe');
+    this.#probedFrom = this.nextOffset;
     this.#unansweredProbes += 1;
     this.deadlineMs = nowMs + this.#probeTimeoutMs;
   }

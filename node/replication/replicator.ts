@@ -167,8 +167,8 @@ export class Replicator {
   #checkOne(follower: Follower, now: number): void {
     if (now < follower.deadlineMs) return;
     if (follower.state === 'Probe') this.#probe(follower);
-    else if (follower.hasOutstanding) {
-      follower.timedOut(now);
+    else if (follower.hasOutstanding || follower.durableTail < follower.nextOffset) {
+      follower.timedOut();
       this.#probe(follower);
     } else if (follower.committedKnown < this.#options.committedOffset()) {
       this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
@@ -290,11 +290,12 @@ export class Replicator {
     this.#options.sendAppend(follower.place, header, batches, onReleased);
   }
 
-  /** Asks where the member's tail is, together with what the member is believed to need next. */
+  /** Asks where the member's tail is. It gets batches only if none are in flight. */
   #probe(follower: Follower): void {
     follower.probing(this.#options.clock.monotonicMs());
     if (!follower.isOpened) this.#sendOpen(follower);
-    else if (follower.nextOffset < this.#freshFrom) this.#sendFromLog(follower);
+    else if (!follower.hasOutstanding && follower.nextOffset < this.#freshFrom)
+      this.#sendFromLog(follower);
     else this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
   }
 

@@ -252,8 +252,39 @@ describe('members that lag', () => {
     ack(2, { status: 'GAP', tail: BASE });
     expect(sent.map(({ to, header }) => [to, header.firstOffset])).toEqual([[2, 100]]);
     sent = [];
+    ack(2, { status: 'GAP', tail: BASE }); // of the second message
+    expect(sent).toEqual([]);
     await scheduler.run(scheduler.nowMs + 400);
-    expect(sent.some(({ to, header }) => to === 3 && header.firstOffset === BASE)).toBe(true);
+    sent = [];
+    for (const member of [2, 3]) ack(member, { status: 'GAP', tail: BASE });
+    expect(sent.map(({ to, offsets }) => [to, offsets])).toEqual([
+      [2, [100]],
+      [3, [100]],
+    ]);
+  });
+
+  test('a silent member is asked for its tail, and gets no batch twice', async () => {
+    await openMembers();
+    append();
+    await scheduler.run(scheduler.nowMs + 1);
+    sent = [];
+    await scheduler.run(scheduler.nowMs + 2000);
+    append();
+    await scheduler.run(scheduler.nowMs + 1);
+    const asked = sent.splice(0).map(({ header, offsets }) => [header.firstOffset, ...offsets]);
+    expect(new Set(asked.map(String))).toEqual(new Set(['102']));
+    ack(2, { tail: offset(102) });
+    expect(sent.map(({ to, offsets }) => [to, offsets])).toEqual([[2, [102]]]);
+  });
+
+  test('a member is asked again if the report of its sync is lost', async () => {
+    await openMembers();
+    append();
+    await scheduler.run(scheduler.nowMs + 1);
+    ack(2, { durableTail: BASE });
+    sent = [];
+    await scheduler.run(scheduler.nowMs + 400);
+    expect(sent.map(({ to }) => to)).toContain(2);
   });
 
   test('a busy member is asked again after longer and longer rests, whatever is still on its way', async () => {

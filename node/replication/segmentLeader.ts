@@ -91,6 +91,8 @@ export class SegmentLeader {
   /** The end of the last batch that was acknowledged. */
   #acknowledgedOffset = 0;
   #onDrained: (() => void) | null = null;
+  /** Kept, because a node that is too busy for its heartbeats rejects batches of all partitions. */
+  #noLease: WalrusError | null = null;
 
   constructor(options: SegmentLeaderOptions) {
     const { segment, replica } = options;
@@ -200,7 +202,10 @@ export class SegmentLeader {
     }
     if (!this.#options.isLeaseHeld()) {
       const why = 'this node has lost contact with the metadata leader';
-      return new WalrusError('NOT_LEADER', `Cannot append to segment ${id}: ${why}`);
+      return (this.#noLease ??= new WalrusError(
+        'NOT_LEADER',
+        `Cannot append to segment ${id}: ${why}`,
+      ));
     }
     const waiting = this.#waitingCount;
     if (waiting >= PENDING_APPEND_COUNT_MAX) {
@@ -261,8 +266,13 @@ export class SegmentLeader {
   /** The highest offset up to which `count` members are durable. */
   #reachedBy(count: number): Offset {
     const tails: Offset[] = [this.#replica.durableTail];
-    for (const follower of this.followers) tails.push(follower.durableTail);
-    tails.sort((a, b) => b - a);
+    // An insertion sort, descending: this runs for every response, and `sort` is slow to start.
+    for (const { durableTail } of this.followers) {
+      let at = tails.length;
+      for (; at > 0 && (tails[at - 1] as Offset) < durableTail; at -= 1)
+        tails[at] = tails[at - 1] as Offset;
+      tails[at] = durableTail;
+    }
     const reached = tails[count - 1];
     assert(reached !== undefined, 'An ensemble has at least W members');
     return reached;
@@ -283,6 +293,7 @@ export class SegmentLeader {
   }
 
   #acknowledge(): void {
+    if (this.#state === 'Open' && this.#waitingCount === 0) return;
     if (this.#state === 'Frozen' || this.#state === 'Ended' || !this.#options.isLeaseHeld()) return;
     for (const acks of ACK_LEVELS) this.#answerReached(this.#pending[acks], acks);
     const isDrained = this.#committedOffset === this.#replica.tail && this.awaitedMemberCount === 0;

@@ -14,6 +14,8 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import { RunReceiver, obsolete } from './runReceiver.ts';
 import type { OnVerdict } from './runReceiver.ts';
 
+const REPLACED = new WalrusError('NOT_LEADER', 'A later run has replaced this one');
+
 /** By the sender's disk id, then by partition. */
 type TopicRuns = Map<string, Map<number, RunReceiver>>;
 
@@ -66,7 +68,7 @@ export class IncomingRuns {
       const boots = sender.bootEpoch - known.id.sender.bootEpoch;
       const order = boots === 0 ? run - known.id.run : boots;
       if (order <= 0) return order === 0 ? known : null;
-      known.cutOff(new WalrusError('NOT_LEADER', 'A later run has replaced this one'));
+      known.cutOff(REPLACED);
     }
     const receiver = new RunReceiver(this.#context, request);
     runs.set(partition, receiver);

@@ -170,7 +170,11 @@ export class PartitionQueue {
       this.#run.abandon();
     this.#reject(outage);
     this.#expire(nowMs);
-    this.#hasBackedOff = this.#run?.isCutOff === true;
+    // Without its lease, this node would only reject them again.
+    const { context, localLink } = this.#services;
+    this.#hasBackedOff =
+      this.#run?.isCutOff === true &&
+      (this.#run.link !== localLink || context.parts.session.isFresh);
     this.advance();
   }
 
@@ -196,6 +200,7 @@ export class PartitionQueue {
 
   /** An idempotent producer's later batches expire with its first: they would leave a gap. */
   #expire(nowMs: number): void {
+    if (this.#waiting.length === 0) return;
     const isStalled = this.#isStalled(nowMs);
     const needsOperator = isStalled && isLasting(this.#whyWaiting());
     const producerIds = new Set<number>();
