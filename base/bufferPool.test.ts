@@ -30,6 +30,14 @@ describe('BufferPool', () => {
     expect(pool.take(3 * MIB) === buffer).toBe(true);
   });
 
+  test('reuses small buffers of batches, within a share of its bound', () => {
+    const pool = new BufferPool({ maxFreeBytes: MIB });
+    const buffers = Array.from({ length: 10 }, () => pool.takeBriefly(10 * KIB));
+    for (const buffer of buffers) pool.give(buffer);
+    expect(pool.freeBytes).toBe(64 * KIB);
+    expect(pool.takeBriefly(16 * KIB)).toBe(buffers[3]);
+  });
+
   test('a buffer that comes back twice is a bug', () => {
     const pool = new BufferPool({ maxFreeBytes: MIB });
     const buffer = pool.take(64 * KIB);

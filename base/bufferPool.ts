@@ -27,6 +27,11 @@ const CLASS_BYTES = Array.from(
   { length: CLASS_COUNT },
   (_, index) => SMALLEST_BYTES * 2 ** index + MARGIN_BYTES,
 );
+/** The sizes for `takeBriefly`, and the share of the pool's bound that each may have. */
+const SMALL_CLASS_BYTES = [1, 2, 4, 8, 16, 32].map((size) => size * KIB);
+const SMALL_CLASS_SHARE = 1 / 16;
+/** Rounding up less than this would multiply the memory of a backlog. */
+const SMALL_BYTES_MIN = 256;
 const SPOILT = 0xdb;
 
 /** Gives a buffer of at least a size. */
@@ -45,12 +50,12 @@ export interface BufferPoolOptions {
 }
 
 /**
- * Free buffers by size. Small ones, and those beyond the largest size, are allocated and dropped as
- * if there were no pool.
+ * Free buffers by size. Those outside its sizes are allocated and dropped as if there were no pool.
  */
 export class BufferPool implements BufferSource {
   readonly #options: BufferPoolOptions;
   readonly #free: Uint8Array<ArrayBuffer>[][] = CLASS_BYTES.map(() => []);
+  readonly #freeSmall: Uint8Array<ArrayBuffer>[][] = SMALL_CLASS_BYTES.map(() => []);
   #freeBytes = 0;
 
   constructor(options: BufferPoolOptions) {
@@ -65,17 +70,33 @@ export class BufferPool implements BufferSource {
   take(sizeBytes: number): Uint8Array<ArrayBuffer> {
     if (sizeBytes < POOLED_BYTES_MIN) return new Uint8Array(sizeBytes);
     const index = CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
-    const found = this.#free[index]?.pop();
-    if (found === undefined) return new Uint8Array(CLASS_BYTES[index] ?? sizeBytes);
+    return this.#reuse(this.#free[index], CLASS_BYTES[index] ?? sizeBytes);
+  }
+
+  /** As `take`, for a batch in transit: a request can have thousands, so small ones are reused. */
+  takeBriefly(sizeBytes: number): Uint8Array<ArrayBuffer> {
+    if (sizeBytes < SMALL_BYTES_MIN || sizeBytes >= POOLED_BYTES_MIN) return this.take(sizeBytes);
+    const index = SMALL_CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
+    return this.#reuse(this.#freeSmall[index], SMALL_CLASS_BYTES[index] ?? sizeBytes);
+  }
+
+  #reuse(free: Uint8Array<ArrayBuffer>[] | undefined, sizeBytes: number): Uint8Array<ArrayBuffer> {
+    const found = free?.pop();
+    if (found === undefined) return new Uint8Array(sizeBytes);
     this.#freeBytes -= found.length;
     return found;
   }
 
-  /** Takes back a whole buffer from `take`. Nothing else may use it any more. */
+  /** Takes back a whole buffer. Nothing else may use it any more. */
   give(buffer: Uint8Array<ArrayBuffer>): void {
-    const free = this.#free[CLASS_BYTES.indexOf(buffer.length)];
-    if (this.#options.spoils === true) buffer.fill(SPOILT);
-    if (free === undefined || this.#freeBytes + buffer.length > this.#options.maxFreeBytes) return;
+    const { length } = buffer;
+    const { spoils, maxFreeBytes } = this.#options;
+    if (spoils === true) buffer.fill(SPOILT);
+    const isSmall = length <= POOLED_BYTES_MIN;
+    const index = (isSmall ? SMALL_CLASS_BYTES : CLASS_BYTES).indexOf(length);
+    const free = index < 0 ? undefined : (isSmall ? this.#freeSmall : this.#free)[index];
+    if (free === undefined || this.#freeBytes + length > maxFreeBytes) return;
+    if (isSmall && free.length * length >= SMALL_CLASS_SHARE * maxFreeBytes) return;
     assert(!free.includes(buffer), 'A buffer is given back once');
     free.push(buffer);
     this.#freeBytes += buffer.length;
@@ -95,7 +116,7 @@ export class SharedBytes {
   /** Starts with one user: the caller. */
   constructor(pool: BufferPool, source: Uint8Array) {
     this.#pool = pool;
-    this.#buffer = pool.take(source.length);
+    this.#buffer = pool.takeBriefly(source.length);
     this.bytes = this.#buffer.subarray(0, source.length);
     this.bytes.set(source);
   }

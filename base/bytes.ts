@@ -115,6 +115,9 @@ function readU32(bytes: Uint8Array, at: number): number {
   return (readU16(bytes, at) | (readU16(bytes, at + 2) << 16)) >>> 0;
 }
 
+/** Names and ids, which a loop copies faster than the encoder allocates. */
+const SHORT_ASCII = /^[ -~]{0,100}$/;
+
 /**
  * Writes fields one after the other into a buffer that grows. It has no DataView, and nor has the
  * reader: making one costs more than a small message, and moves a small buffer out of the heap.
@@ -191,7 +194,10 @@ export class ByteWriter {
 
   /** UTF-8 text after its u32 length in bytes. */
   text(text: string): this {
-    return this.bytes(encodeUtf8(text));
+    if (!SHORT_ASCII.test(text)) return this.bytes(encodeUtf8(text));
+    const at = this.u32(text.length).#reserve(text.length);
+    for (let i = 0; i < text.length; i += 1) this.#bytes[at + i] = text.charCodeAt(i);
+    return this;
   }
 
   /** A list after its u32 count. */

@@ -89,7 +89,7 @@ function multiply(a: number, b: number): number {
 }
 
 /** For fewer bytes, reading them is faster than combining checksums. */
-export const COMBINED_BYTES_MIN = 16 * 1024;
+export const COMBINED_BYTES_MIN = 8 * 1024;
 
 /**
  * The CRC-32C of two byte strings one after the other, from the CRC of each and the length of the

@@ -44,11 +44,20 @@ class LimitedPool extends BufferPool {
   }
 
   override take(sizeBytes: number): Uint8Array<ArrayBuffer> {
+    this.#check();
+    return super.take(sizeBytes);
+  }
+
+  override takeBriefly(sizeBytes: number): Uint8Array<ArrayBuffer> {
+    this.#check();
+    return super.takeBriefly(sizeBytes);
+  }
+
+  #check(): void {
     if (performance.now() - this.#checkedMs >= CHECK_INTERVAL_MS) {
       if (process.memoryUsage.rss() > TIGHT_SHARE * this.#limitBytes) this.#collectIfGrown();
       this.#checkedMs = performance.now();
     }
-    return super.take(sizeBytes);
   }
 
   #collectIfGrown(): void {

@@ -76,7 +76,7 @@ export class Bundler {
     const { length } = writer;
     if (length === 0) return;
     const { transport, buffers } = this.#options;
-    const buffer = buffers.take(length);
+    const buffer = buffers.takeBriefly(length);
     buffer.set(writer.view());
     writer.clear();
     transport.send(address, [buffer.subarray(0, length)], () => buffers.give(buffer));

@@ -34,7 +34,7 @@ export class QueuedBatch {
 
   constructor({ batch, acks, timeoutMs, done }: Append, pool: BufferPool, nowMs: number) {
     this.#pool = pool;
-    this.#buffer = pool.take(batch.length);
+    this.#buffer = pool.takeBriefly(batch.length);
     this.#buffer.set(batch);
     this.#done = done;
     this.#timeoutMs = timeoutMs;
