@@ -23,6 +23,7 @@ import { loweredSettings } from './config/memoryLimit.ts';
 import { memoryLimitBytes, nodeBuffers } from './io/buffers.ts';
 import { ClientPorts } from './io/clientPorts.ts';
 import { CompactorThread } from './io/compactorThread.ts';
+import { RecompressorThread } from './io/recompressorThread.ts';
 import { ConsoleLogger } from './io/consoleLogger.ts';
 import { startHttpServer } from './io/httpServer.ts';
 import type { Check, RunningHttpServer } from './io/httpServer.ts';
@@ -130,6 +131,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #transport: StreamPeerTransport;
   readonly #clientPorts: ClientPorts;
   readonly #compactor: CompactorThread;
+  readonly #recompressor: RecompressorThread;
   #peerAddress = '';
   #node: WalrusNode | null = null;
   #server: ClientServer | null = null;
@@ -153,6 +155,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#clock = options.clock;
     this.#tls = tls;
     this.#compactor = new CompactorThread(this.#clock);
+    this.#recompressor = new RecompressorThread(this.#logger);
     this.#audit = new AuditLog(auditLoggerOf(settings, logger), this.#clock);
     this.startedAtMs = this.#clock.wallMs();
     this.ended = new Promise((resolve) => {
@@ -314,6 +317,7 @@ class NodeProcess implements RunningNode, AdminNode {
         logger: this.#logger,
         metrics: this.#metrics,
         buffers: this.#buffers,
+        recompressor: this.#recompressor,
         softwareVersion: SOFTWARE_VERSION,
         security: {
           mode: settings.accessControl,
@@ -427,6 +431,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#server?.stop();
     await shutdown.step('closing the disk', CLOSE_MS_MAX, async () => this.#node?.stop());
     await shutdown.step('ending compaction', CLOSE_MS_MAX, () => this.#compactor.close());
+    await shutdown.step('ending recompression', CLOSE_MS_MAX, () => this.#recompressor.close());
     await shutdown.step('closing the peer port', CLOSE_MS_MAX, () => this.#transport.stop());
   }
 

@@ -1,5 +1,5 @@
 /**
- * The encoders for `compression.type`. They run on the event loop, hence the fast levels. Native
+ * The encoders for `compression.type`. All topics share a thread, hence the fast levels. Native
  * modules are loaded on first use, so that nodes which never compress do not depend on them.
  */
 import { createRequire } from 'node:module';

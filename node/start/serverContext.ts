@@ -2,6 +2,7 @@
 import type { BufferPool } from '../../base/bufferPool.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/log.ts';
+import type { Recompressor } from '../../protocol/compression/recompress.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { NodeParts } from './nodeParts.ts';
 
@@ -32,6 +33,8 @@ export interface ServerOptions {
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
   readonly limits: ServerLimits;
+  /** Without one, as in the simulator, batches are recompressed in a later turn. */
+  readonly recompressor?: Recompressor;
   readonly softwareVersion: string;
 }
 

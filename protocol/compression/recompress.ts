@@ -10,11 +10,21 @@ export type Codec = Exclude<Compression, 'none'>;
 /** Returns a block for snappy, and a whole frame for the other codecs. */
 export type Encoder = (input: Uint8Array) => Uint8Array;
 
+/** Runs `recompress` on another thread. */
+export interface Recompressor {
+  recompress(batch: Uint8Array, codec: Compression): Promise<Uint8Array>;
+}
+
 let encoderOf: (codec: Codec) => Encoder | null = () => null;
 
 /** Sets the source of encoders. It returns null for one that this platform lacks. */
 export function installEncoders(source: typeof encoderOf): void {
   encoderOf = source;
+}
+
+/** Whether this platform can write a codec. */
+export function canEncode(codec: Compression): boolean {
+  return codec === 'none' || encoderOf(codec) !== null;
 }
 
 /** Returns a checked batch in the given codec, or unchanged if there is no encoder for it. */

@@ -12,11 +12,14 @@ import { PartitionQueue } from './partitionQueue.ts';
 import type { QueueServices } from './partitionQueue.ts';
 import { QueuedBatch } from './queuedBatch.ts';
 import type { Append } from './queuedBatch.ts';
+import { Recompression } from './recompression.ts';
 
 /** How often busy queues check their timeouts, and retry a segment that has cut batches off. */
 const TICK_MS = 50;
 
 export class AppendQueues {
+  /** The stage that clients' batches pass before `append`. */
+  readonly recompression: Recompression;
   readonly #services: QueueServices;
   /** By topic and partition, until the topic is deleted. */
   readonly #topics = new Map<string, Map<number, PartitionQueue>>();
@@ -27,6 +30,7 @@ export class AppendQueues {
   #isStopped = false;
 
   constructor(context: ServerContext, router: Router) {
+    this.recompression = new Recompression(context);
     const nextRun = (): number => (this.#runCount += 1);
     this.#services = { context, router, nextRun, localLink: localLink(new IncomingRuns(context)) };
     context.parts.metadata.onApplied((change) => this.#onApplied(change));
@@ -37,7 +41,7 @@ export class AppendQueues {
   }
 
   get isIdle(): boolean {
-    return [...this.#busy].every((queue) => queue.isIdle);
+    return this.recompression.isIdle && [...this.#busy].every((queue) => queue.isIdle);
   }
 
   /** Appends a batch behind all that this node has received for the partition. */
@@ -64,6 +68,7 @@ export class AppendQueues {
     this.#isStopped = true;
     this.#timer?.cancel();
     const error = new WalrusError('SHUTTING_DOWN', 'This node is stopping');
+    this.recompression.stop(error);
     for (const queue of this.#busy) queue.stop(error);
   }
 

@@ -74,14 +74,14 @@ export class Appender {
     }
   }
 
-  #append(request: ProduceRequest, batches: readonly Uint8Array[]): Promise<StoredBatch[]> {
+  #append(request: ProduceRequest, admitted: readonly Uint8Array[]): Promise<StoredBatch[]> {
     const { acks } = request;
     const timeoutMs = timeoutOf(request);
     return new Promise((resolve, reject) => {
       const results: StoredBatch[] = [];
       const errors: WalrusError[] = [];
-      let pendingCount = batches.length;
-      for (const [index, batch] of batches.entries()) {
+      let pendingCount = admitted.length;
+      const enqueue = (batch: Uint8Array, index: number): void => {
         const done: AppendDone = (error, stored) => {
           if (error !== null) errors.push(error);
           if (stored !== null) results[index] = stored;
@@ -92,7 +92,11 @@ export class Appender {
           else reject(toldAtEnd(errors[0], errors.some(leavesDoubt)));
         };
         this.#queues.append(request, { batch, acks, timeoutMs, done });
-      }
+      };
+      this.#queues.recompression.conform(request, admitted, (batches) => {
+        if (batches instanceof WalrusError) reject(batches);
+        else batches.forEach(enqueue);
+      });
     });
   }
 }

@@ -16,7 +16,6 @@ import type { MetadataChange } from '../../state/change.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { TopicRecord } from '../../state/types.ts';
 import { recordTooLarge } from './recordLimit.ts';
-import { conformBatch } from './topicPolicy.ts';
 import { Gathering } from './gathering.ts';
 import { PutProducer } from './putProducer.ts';
 import type { PutGroup, PutOwner, PutServices } from './putProducer.ts';
@@ -217,7 +216,7 @@ export class TopicPuts {
     if (this.#owners.length === 0) return null;
     const { clock } = this.#services.context;
     const group: PutGroup = {
-      bytes: conformBatch(this.#services.context, this.name, this.#builder.finish()),
+      bytes: this.#builder.finish(),
       owners: this.#owners,
       slots: this.#slots,
       startMs: clock.monotonicMs(),

@@ -114,7 +114,12 @@ export class PutProducer {
     const leftMs = Math.max(1, Math.ceil(group.deadlineMs - context.clock.monotonicMs()));
     const timeoutMs = Math.min(leftMs, ATTEMPT_MS_MAX);
     const done = (error: WalrusError | null): void => this.#answered(attempt, error);
-    queues.append(this.#name, { batch: group.bytes, acks: 'quorum', timeoutMs, done });
+    queues.recompression.conform(this.#name, [group.bytes], (batches) => {
+      if (batches instanceof WalrusError) done(batches);
+      else
+        for (const batch of batches)
+          queues.append(this.#name, { batch, acks: 'quorum', timeoutMs, done });
+    });
   }
 
   #answered(attempt: number, error: WalrusError | null): void {

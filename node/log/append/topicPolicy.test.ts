@@ -6,11 +6,13 @@ import { SILENT } from '../../../base/log.ts';
 import { installZlib } from '../../../protocol/compression/decompress.ts';
 import { installEncoders, recompress } from '../../../protocol/compression/recompress.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { compressionOf, validateBatch } from '../../../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import { nativeEncoders } from '../../io/encoders.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
+import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
 
 jest.setTimeout(60_000);
@@ -59,6 +61,25 @@ test.each(['gzip', 'snappy', 'lz4', 'zstd', 'uncompressed'])(
     expect((await world.fetch(name)).flatMap(recordsOf)).toMatchObject([record, record]);
   },
 );
+
+test('a batch in the right codec does not overtake one that is recompressed', async () => {
+  const { name } = await world.create({ 'compression.type': 'lz4' });
+  await world.produce(name, batchOf('a'));
+  const client = new SimKafkaClient(
+    world.clients.streams,
+    clientAddressOf(world.cluster.machines[0]!),
+  );
+  const send = (value: string, codec: 'none' | 'lz4') => {
+    const topicData = [{ name, partitionData: [{ records: recompress(batchOf(value), codec) }] }];
+    return client.call(KAFKA_APIS.Produce, 9, { acks: -1, timeoutMs: 5000, topicData });
+  };
+  await world.wait(
+    Promise.all([send('b', 'none'), send('c', 'lz4'), send('d', 'none'), send('e', 'lz4')]),
+  );
+  await world.run(500);
+  const records = (await world.fetch(name)).flatMap(recordsOf);
+  expect(records.map(({ value }) => value).join('')).toBe('abcde');
+});
 
 test('LogAppendTime replaces timestamps through every node, and ignores the bounds', async () => {
   const { name } = await world.create({

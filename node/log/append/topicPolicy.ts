@@ -6,7 +6,6 @@ import type { TopicSettings } from '../../../base/topicSettings.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { Acks } from '../../../protocol/client/produce.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
-import { recompress } from '../../../protocol/compression/recompress.ts';
 import { checkProducedBatch, checkTimestamps } from '../../../protocol/producedBatch.ts';
 import type { Demands } from '../../../protocol/producedBatch.ts';
 import {
@@ -41,7 +40,7 @@ export function batchLimitOf(context: ServerContext, topic: string): number {
 /**
  * Validates a client's batches on the node that received them.
  * @param transactionalProducerId - The producer whose transactional batches the client may send.
- * @returns each batch as it is to be stored: a view of `batches`, or new bytes.
+ * @returns each batch, as a view of `batches`.
  * @throws {WalrusError} if the topic rejects any of them.
  */
 export function admitBatches(
@@ -58,18 +57,14 @@ export function admitBatches(
       details: { problem: 'EMPTY' },
     });
   const compactedTopic = isCompacted(policyOf(context, topic)) ? topic : undefined;
-  return found.map((batch) => {
+  for (const batch of found) {
     checkRecordSize(context, topic, {
       batch,
       recordBytes: checkWithinMemory(context, batch, { compactedTopic, transactionalProducerId }),
     });
     checkTimestampBounds(context, topic, batch);
-    const stored = conformBatch(context, topic, batch);
-    const isInflated = stored.length > batch.length && compressionOf(batch) !== 'none';
-    if (!isInflated || stored.length <= batchLimitOf(context, topic)) return stored;
-    const why = `with its compression.type, it takes ${stored.length} bytes, more than max.message.bytes`;
-    throw new WalrusError('TOO_LARGE', `Cannot append a batch to topic ${topic}: ${why}`);
-  });
+  }
+  return found;
 }
 
 /** As `checkProducedBatch`, on a node whose memory limit may not allow the largest batches. */
@@ -118,13 +113,25 @@ function checkTimestampBounds(context: ServerContext, topic: string, batch: Uint
   checkTimestamps(batch, nowMs - Number(beforeMs ?? Infinity), nowMs + Number(afterMs ?? Infinity));
 }
 
-/** A valid batch in the form in which the topic stores it. */
-export function conformBatch(context: ServerContext, topic: string, batch: Uint8Array): Uint8Array {
+/** The codec in which a topic stores its batches; null for the producer's. */
+export function codecOf(context: ServerContext, topic: string): Compression | null {
   const { 'compression.type': type = 'producer' } = policyOf(context, topic);
-  if (type === 'producer') return batch;
-  const stored = recompress(batch, type === 'uncompressed' ? 'none' : (type as Compression));
+  if (type === 'producer') return null;
+  return type === 'uncompressed' ? 'none' : (type as Compression);
+}
+
+/** What to store of a batch that has been converted to its topic's codec. */
+export function storedFormOf(
+  context: ServerContext,
+  topic: string,
+  { batch, converted }: Readonly<Record<'batch' | 'converted', Uint8Array>>,
+): Uint8Array | WalrusError {
   // Incompressible records grow a little, which the largest batches cannot afford.
-  return stored.length > FRAME_LIMIT_BYTES_MAX ? batch : stored;
+  if (converted.length > FRAME_LIMIT_BYTES_MAX) return batch;
+  const isInflated = converted.length > batch.length && compressionOf(batch) !== 'none';
+  if (!isInflated || converted.length <= batchLimitOf(context, topic)) return converted;
+  const why = `with its compression.type, it takes ${converted.length} bytes, more than max.message.bytes`;
+  return new WalrusError('TOO_LARGE', `Cannot append a batch to topic ${topic}: ${why}`);
 }
 
 /**
