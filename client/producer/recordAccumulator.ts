@@ -62,12 +62,13 @@ export interface AccumulatorOptions extends ProducerOptions {
 export class RecordAccumulator {
   readonly #context: SenderContext;
   readonly #options: ProducerSettings;
+  /** By partition. With a fixed partition, there is only its lane. */
   readonly #lanes: Lane[] = [];
   readonly #spares: SpareBuffers;
   readonly #topicBatchBytes: number;
   readonly #needsKeys: boolean;
   readonly #unwatch: () => void;
-  /** The partition for records without a key, until its batch is sent or waits for room. */
+  /** The lane for records without a key, until its batch is sent or waits for room. */
   #sticky: number;
   readonly #fixed: number | null;
   #bufferedBytes = 0;
@@ -86,7 +87,7 @@ export class RecordAccumulator {
     this.#addLanes(partitionCount);
     const { topic } = options;
     this.#unwatch = context.metadata.watchPartitions(topic, (count) => this.#addLanes(count));
-    this.#sticky = partition ?? context.world.random.uint32() % partitionCount;
+    this.#sticky = partition === undefined ? context.world.random.uint32() % partitionCount : 0;
   }
 
   /** Records that are not stored yet, in bytes. */
@@ -164,8 +165,8 @@ export class RecordAccumulator {
 
   /** The topic may have more partitions than before; from then on keys are spread over all. */
   #addLanes(partitionCount: number): void {
-    while (this.#lanes.length < partitionCount)
-      this.#lanes.push(this.#makeLane(this.#lanes.length));
+    while (this.#lanes.length < (this.#fixed === null ? partitionCount : 1))
+      this.#lanes.push(this.#makeLane(this.#fixed ?? this.#lanes.length));
   }
 
   #makeLane(partition: number): Lane {
