@@ -68,7 +68,7 @@ export class RaftMetadata implements MetadataService {
         return result;
       },
       snapshot: () => machine.snapshot(),
-      restore: (index, snapshot) => machine.restore(index, snapshot),
+      load: (index, snapshot) => machine.load(index, snapshot),
     };
   }
 

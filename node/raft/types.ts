@@ -3,6 +3,7 @@
  * server, and the old one never votes again.
  */
 import type { LogIndex, NodeId, Term } from '../../base/units.ts';
+import type { Sliced } from '../../base/sliced.ts';
 
 /** A Raft server: `nodeId` and the id of the disk that holds its state, as `nodeId/diskId`. */
 export type ServerId = string & { readonly server: unique symbol };
@@ -72,8 +73,8 @@ export interface StateMachine {
    * commands are applied. All slices show the state at the moment of the call.
    */
   snapshot(): Iterable<Uint8Array>;
-  /** Replaces the state by that of a snapshot. */
-  restore(index: LogIndex, snapshot: Uint8Array): void;
+  /** Reads a snapshot without changing the state. Returns a function that replaces the state. */
+  load(index: LogIndex, snapshot: Uint8Array): Sliced<() => void>;
 }
 
 /** A view of the group for status pages, metrics and the controller. */

@@ -10,6 +10,7 @@ import type { LogIndex } from '../../base/units.ts';
 import { INTERNAL_API_KEY_MIN } from '../../protocol/client/apis.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import { decodeRpcRequestHeader } from '../../protocol/peer/rpc.ts';
+import type { Sliced } from '../../base/sliced.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { COMMAND_NUMBERS } from '../state/codec/commandCodec.ts';
 import { RELEASED_VERSION } from '../state/codec/snapshotVersions.ts';
@@ -31,10 +32,10 @@ class EarlierStateMachine extends MetadataStateMachine {
     return super.apply(index, bytes);
   }
 
-  override restore(index: LogIndex, snapshot: Uint8Array): void {
+  override load(index: LogIndex, snapshot: Uint8Array): Sliced<() => void> {
     const version = new ByteReader(snapshot.subarray(SNAPSHOT_VERSION_AT), 'snapshot').u16();
     if (version > RELEASED_VERSION) throw unknown(`snapshot of version ${version}`);
-    super.restore(index, snapshot);
+    return super.load(index, snapshot);
   }
 }
 

@@ -25,6 +25,8 @@ import { ruleProblem, userNameProblem } from '../../base/access.ts';
 import { assert, assertDefined, AssertionError } from '../../base/assert.ts';
 import { listenerAddressesProblem } from '../../base/listeners.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
+import { atOnce, visitEach } from '../../base/sliced.ts';
+import type { Sliced } from '../../base/sliced.ts';
 import { hasGroup } from './groupQueries.ts';
 import { limitsProblem } from './handlers/alterUserLimits.ts';
 import { isListed, placesOf } from './mutableMetadata.ts';
@@ -42,7 +44,7 @@ export function assertTouched(state: MutableMetadata): void {
 
 /** @throws {AssertionError} When any invariant is broken. Looks at the whole state. */
 export function checkInvariants(state: MutableMetadata): void {
-  checkRecords(state);
+  atOnce(checkRecords(state));
   assertIndexes(state);
 }
 
@@ -50,16 +52,19 @@ export function checkInvariants(state: MutableMetadata): void {
  * The same for a state that was just read: its indexes were made from its records a moment ago.
  * @throws {AssertionError}
  */
-export function checkRecords(state: MutableMetadata): void {
+export function* checkRecords(state: MutableMetadata): Sliced {
   assert(state.segmentByToken.size === state.segments.size, 'Each segment must have its own token');
-  for (const segment of state.segments.values()) assertSegment(state, segment);
-  for (const topic of state.topics.values()) assertTopic(state, topic);
-  assertInPartitions(state);
+  let listedCount = 0;
+  yield* visitEach(state.segments.values(), (segment) => {
+    assertSegment(state, segment);
+    if (isListed(segment)) listedCount += 1;
+  });
+  yield* assertPartitions(state, listedCount);
   assertDisks(state);
   assertLeaving(state);
   for (const id of state.hosts.keys()) assert(state.nodes.has(id), 'A host label needs its node');
   for (const move of state.moves.values()) assertMove(state, move);
-  assertGroups(state);
+  yield* assertGroups(state);
   assertCoordinators(state);
   assertGroupRecords(state);
   assertListeners(state);
@@ -156,12 +161,28 @@ function assertKnown(
   }
 }
 
-function assertTopic(state: MutableMetadata, topic: MutableTopic): void {
-  assert(topic.topicId < state.nextTopicId, `Topic ${topic.name} must have an id that was given`);
-  assert(topic.partitions.length > 0, `Topic ${topic.name} must have a partition`);
-  for (const [index, partition] of topic.partitions.entries()) {
-    assertPartition(state, topic, index, partition);
+function* partitionsOf(
+  state: MutableMetadata,
+): Generator<[MutableTopic, number, MutablePartition]> {
+  for (const topic of state.topics.values()) {
+    assert(topic.topicId < state.nextTopicId, `Topic ${topic.name} must have an id that was given`);
+    assert(topic.partitions.length > 0, `Topic ${topic.name} must have a partition`);
+    for (const [index, partition] of topic.partitions.entries()) yield [topic, index, partition];
   }
+}
+
+/** A partition lists only its own segments, each once. So the count shows that none is left out. */
+function* assertPartitions(state: MutableMetadata, listedCount: number): Sliced {
+  let count = 0;
+  yield* visitEach(
+    partitionsOf(state),
+    ([topic, index, partition]) => {
+      assertPartition(state, topic, index, partition);
+      count += partition.segments.length;
+    },
+    ([, , { segments }]) => segments.length,
+  );
+  assert(count === listedCount, 'A segment must be in its partition unless STAGED or DELETED');
 }
 
 function assertPartition(
@@ -175,7 +196,9 @@ function assertPartition(
     assertDefined(state.segments.get(id), `${what} names a segment that is not there`),
   );
   for (const [at, segment] of segments.entries()) {
-    assertOf(segment, segment.topicId === topic.topicId, 'is in a partition of another topic');
+    assertOf(segment, isListed(segment), 'is in a partition, and must not be STAGED or DELETED');
+    const isOwn = segment.topicId === topic.topicId && segment.topic === topic.name;
+    assertOf(segment, isOwn, 'is in a partition of another topic');
     assertOf(segment, segment.partition === index, 'is in another partition than its own');
     const isLast = at === segments.length - 1;
     assertOf(segment, isUnsealed(segment) === isLast, 'must be sealed unless it is the last');
@@ -190,23 +213,6 @@ function assertPartition(
     ({ baseOffset, endOffset, sizeBytes }) => (endOffset ?? 0) > baseOffset || sizeBytes !== null,
   );
   assert(first.baseOffset === 0 || hasSnapshot, `${what} has lost its producers' last snapshot`);
-}
-
-/** No segment outside the partitions but the STAGED and DELETED ones, and none twice. */
-function assertInPartitions(state: MutableMetadata): void {
-  const listed = new Set<SegmentId>();
-  let count = 0;
-  for (const topic of state.topics.values()) {
-    for (const partition of topic.partitions) {
-      count += partition.segments.length;
-      for (const id of partition.segments) listed.add(id);
-    }
-  }
-  assert(listed.size === count, 'A segment must be in one partition');
-  for (const segment of state.segments.values()) {
-    const isRight = listed.has(segment.segmentId) === isListed(segment);
-    assertOf(segment, isRight, 'must be in its partition unless it is STAGED or DELETED');
-  }
 }
 
 function assertDisks(state: MutableMetadata): void {
@@ -237,8 +243,8 @@ function assertMove(state: MutableMetadata, { segmentId, from, to }: CopyMove): 
   assert(from.diskId !== to.diskId, `Segment ${segmentId} must move to another disk`);
 }
 
-function assertGroups(state: MutableMetadata): void {
-  for (const [group, topics] of state.groups) {
+function assertGroups(state: MutableMetadata): Sliced {
+  return visitEach(state.groups, ([group, topics]) => {
     assert(topics.size > 0, `Group ${group} must have positions`);
     for (const [name, positions] of topics) {
       const partitions = state.topics.get(name)?.partitions.length ?? 0;
@@ -246,7 +252,7 @@ function assertGroups(state: MutableMetadata): void {
         assert(partition < partitions, `Group ${group} has a position in no partition of ${name}`);
       }
     }
-  }
+  });
 }
 
 function assertCoordinators(state: MutableMetadata): void {

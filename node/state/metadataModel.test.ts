@@ -21,7 +21,7 @@ test('random commands keep every promise, on every instance, from every snapshot
 });
 
 // A planted bug must not stay for the next test.
-afterEach(() => void jest.dontMock('./queries.ts'));
+afterEach(() => void jest.dontMock('./queries.ts').dontMock('./codec/snapshotSections.ts'));
 
 const LAST_SNAPSHOT = 'is deleted with the last snapshot';
 
@@ -60,6 +60,20 @@ test.each([
       for (let seed = 1; seed <= 10; seed += 1) runPlanted(seed, 1000);
     };
     expect(runs).toThrow(message);
+  });
+});
+
+test('SnapshotSeesLaterChange is found', async () => {
+  await jest.isolateModulesAsync(async () => {
+    type Sections = typeof import('./codec/snapshotSections.ts');
+    const sections = jest.requireActual<Sections>('./codec/snapshotSections.ts');
+    // As if the state were only looked at when a slice is read.
+    const sectionSlices: Sections['sectionSlices'] = function* (state, version) {
+      yield* sections.sectionSlices(state, version);
+    };
+    jest.doMock('./codec/snapshotSections.ts', () => ({ ...sections, sectionSlices }));
+    const { runModel: runPlanted } = await import('./testing/modelRun.ts');
+    expect(() => runPlanted(1, 1000)).toThrow('must not show a later change');
   });
 });
 

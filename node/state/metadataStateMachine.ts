@@ -6,11 +6,13 @@
 import { assert } from '../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { LogIndex } from '../../base/units.ts';
+import { atOnce } from '../../base/sliced.ts';
+import type { Sliced } from '../../base/sliced.ts';
 import type { StateMachine } from '../raft/types.ts';
 import { applyCommand } from './apply.ts';
 import type { MetadataChange } from './change.ts';
 import { decodeCommand } from './codec/commandCodec.ts';
-import { decodeSnapshot, snapshotSlices } from './codec/snapshotCodec.ts';
+import { decodeInSlices, snapshotSlices } from './codec/snapshotCodec.ts';
 import type { ApplyResult, Command } from './commands.ts';
 import { MutableMetadata } from './mutableMetadata.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
@@ -76,10 +78,16 @@ export class MetadataStateMachine implements StateMachine {
    * @throws {WalrusError} UNSUPPORTED_VERSION or MALFORMED; the state is unchanged then.
    */
   restore(index: LogIndex, snapshot: Uint8Array): void {
-    const restored = decodeSnapshot(snapshot);
+    atOnce(this.load(index, snapshot))();
+  }
+
+  *load(index: LogIndex, snapshot: Uint8Array): Sliced<() => void> {
+    const restored = yield* decodeInSlices(snapshot);
     assert(restored.lastApplied <= index, 'A snapshot must not hold what comes after it');
-    this.#state.adopt(restored);
-    this.#tell(this.#state.changeAt(index, true));
+    return () => {
+      this.#state.adopt(restored);
+      this.#tell(this.#state.changeAt(index, true));
+    };
   }
 
   #decode(index: LogIndex, bytes: Uint8Array): Command {

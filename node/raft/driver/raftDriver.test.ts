@@ -9,6 +9,7 @@ import type { SimDisk } from '../../sim/simDisk.ts';
 import { newDisk } from '../testing/disks.ts';
 import { idOf, memberOf } from '../testing/simCluster.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
+import type { Sliced } from '../../../base/sliced.ts';
 import type { StateMachine } from '../types.ts';
 import type { RaftDriverOptions, RaftDriverSettings } from './options.ts';
 import { RaftDriver } from './raftDriver.ts';
@@ -17,6 +18,7 @@ import { RaftDriver } from './raftDriver.ts';
 class Words implements StateMachine {
   words: string[] = [];
   lastIndex = 0;
+  onLoad = (): void => undefined;
 
   apply(index: LogIndex, command: Uint8Array): number {
     if (index <= this.lastIndex) throw new Error('entries are applied once, in order');
@@ -30,9 +32,14 @@ class Words implements StateMachine {
     return [bytes.subarray(0, 7), bytes.subarray(7)];
   }
 
-  restore(index: LogIndex, snapshot: Uint8Array): void {
-    this.lastIndex = index;
-    this.words = JSON.parse(decodeUtf8(snapshot)) as string[];
+  *load(index: LogIndex, snapshot: Uint8Array): Sliced<() => void> {
+    const words = JSON.parse(decodeUtf8(snapshot)) as string[];
+    this.onLoad();
+    yield;
+    return () => {
+      this.lastIndex = index;
+      this.words = words;
+    };
   }
 }
 
@@ -330,6 +337,23 @@ describe('RaftDriver', () => {
     cluster.start(4);
     await cluster.clock.advanceSettled(1000);
     expect(cluster.node(4).machine.words).toHaveLength(61);
+    cluster.stop();
+  });
+
+  test('a crash while a snapshot loads leaves the old state, and it is sent again', async () => {
+    const cluster = new Cluster([1, 2, 3], { snapshotThresholdEntries: 20 });
+    const leader = await cluster.leader();
+    for (let i = 0; i < 60; i += 1) await cluster.propose(leader, `w${i}`);
+    cluster.add(4, null);
+    const { machine } = cluster.node(4);
+    machine.onLoad = () => cluster.clock.defer(() => cluster.crash(4));
+    const change = { type: 'AddLearner', member: memberOf(4) } as const;
+    await cluster.settle(cluster.driver(leader).changeMembership(change));
+    await cluster.clock.advanceSettled(2000);
+    expect([cluster.node(4).driver, machine.words]).toEqual([null, []]);
+    cluster.start(4);
+    await cluster.clock.advanceSettled(3000);
+    expect(cluster.node(4).machine.words).toHaveLength(60);
     cluster.stop();
   });
 

@@ -15,6 +15,7 @@ import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { randomHex } from '../../../base/random.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
+import { atOnce } from '../../../base/sliced.ts';
 import type { Entry } from '../entry.ts';
 import type { RaftEvent, RaftOutput } from '../events.ts';
 import type { SnapshotInfo } from '../snapshotInfo.ts';
@@ -100,7 +101,7 @@ export class RaftDriver implements RaftNode {
     this.#log = openLog({ disk, directory, segmentBytes: settings.segmentBytes }, options);
     const { persisted, snapshotData } = this.#log.recovered;
     if (persisted.snapshot !== null && snapshotData !== null)
-      options.stateMachine.restore(persisted.snapshot.index, snapshotData);
+      atOnce(options.stateMachine.load(persisted.snapshot.index, snapshotData))();
     this.#log.recovered.snapshotData = null;
     this.#raft = newRaft({ id, random, persisted, options: options.raftOptions ?? {} });
     this.#peers = new PeerMessages({ ...options, raft: this.#raft, log: this.#log });
@@ -110,7 +111,8 @@ export class RaftDriver implements RaftNode {
       settings,
       raft: this.#raft,
       log: this.#log,
-      onTaken: (snapshot) => this.#handle({ type: 'SnapshotTaken', snapshot }),
+      report: (event) => this.#handle(event),
+      onInstalled: (snapshot, adopt) => this.#installed(snapshot, adopt),
       onFailed: (error) => this.#fail(error),
     });
     this.#ticker = new Ticker({
@@ -397,7 +399,7 @@ export class RaftDriver implements RaftNode {
     }
     this.#startSync();
     if (output.snapshotChunk !== null) this.#snapshots.keepChunk(output.snapshotChunk);
-    if (output.installSnapshot !== null) this.#installSnapshot(output.installSnapshot);
+    if (output.installSnapshot !== null) this.#snapshots.install(output.installSnapshot);
     if (output.compactTo !== null) this.#compact(output.compactTo);
     for (const envelope of output.messages) this.#peers.send(envelope);
     if (output.committed !== null) this.#apply(output.committed.from, output.committed.to);
@@ -446,10 +448,12 @@ export class RaftDriver implements RaftNode {
       : undefined;
   }
 
-  #installSnapshot(snapshot: SnapshotInfo): void {
-    const event = this.#snapshots.install(snapshot);
-    if (event.type === 'SnapshotPersisted') this.#hasChanged = true;
-    this.#events.push({ event });
+  /** Whatever the listeners of the new state ask for is handled after the snapshot's event. */
+  #installed(snapshot: SnapshotInfo, adopt: () => void): void {
+    this.#hasChanged = true;
+    this.#events.push({ event: { type: 'SnapshotPersisted', snapshot } });
+    adopt();
+    this.#pump();
   }
 
   #compact(index: LogIndex): void {

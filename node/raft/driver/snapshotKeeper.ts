@@ -6,8 +6,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { concatBytes } from '../../../base/bytes.ts';
 import { crc32c } from '../../../base/crc32c.ts';
-import { isWalrusError, messageOf } from '../../../base/errors.ts';
-import type { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError, messageOf } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/log.ts';
 import { between } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
@@ -29,6 +28,8 @@ import type { RaftDriverSettings } from './options.ts';
 const PART_COUNT = 1024;
 /** A larger snapshot also waits until the log has about as many bytes, so it costs at most that. */
 const CHEAP_BYTES = MIB;
+/** How much of a snapshot that has arrived is written in one turn. */
+const WRITE_BYTES = MIB;
 
 export interface SnapshotKeeperOptions {
   readonly raft: Raft;
@@ -38,16 +39,19 @@ export interface SnapshotKeeperOptions {
   readonly stateMachine: StateMachine;
   readonly logger: Logger;
   readonly settings: RaftDriverSettings;
-  /** A snapshot of this server's state is durable. */
-  onTaken(snapshot: SnapshotInfo): void;
+  /** A snapshot of this server's state is durable, or one that has arrived is refused. */
+  report(event: RaftEvent): void;
+  /** A snapshot that has arrived is durable, and has replaced the log. */
+  onInstalled(snapshot: SnapshotInfo, adopt: () => void): void;
   /** The disk has failed. */
   onFailed(error: WalrusError): void;
 }
 
-/** A snapshot that is being taken: one slice per turn, then a sync in the background. */
+/** A snapshot that is taken or installed: one slice per turn, then a sync in the background. */
 interface Taking {
   readonly about: Omit<SnapshotInfo, 'sizeBytes' | 'checksum'>;
-  readonly slices: Iterator<Uint8Array, unknown>;
+  /** Those of a snapshot that has arrived end with the function that makes it the state. */
+  readonly slices: Iterator<Uint8Array, (() => void) | undefined>;
   readonly writer: SnapshotWriter;
   sizeBytes: number;
   checksum: number;
@@ -60,6 +64,8 @@ export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions;
   /** Of the snapshot that is arriving. */
   #chunks: Uint8Array[] = [];
+  /** It is complete, and is being installed or waits for the sync of a dropped one. */
+  #arrived: SnapshotInfo | null = null;
   #taking: Taking | null = null;
   #isStopped = false;
   #bytesSinceLast = 0;
@@ -88,17 +94,18 @@ export class SnapshotKeeper {
     if ((index < this.#dueIndex || !hasOutgrownLast) && this.#bytesSinceLast < this.#dueBytes)
       return;
     this.#startAgain(index);
-    this.#orDrop(() => this.#begin(index));
-  }
-
-  #begin(index: LogIndex): void {
-    const { raft, log, stateMachine } = this.#options;
+    const { raft, stateMachine } = this.#options;
     const { configuration, index: configurationIndex } = configurationAt(raft, index);
     const term = assertDefined(raft.trail.termAt(index), 'An applied entry is in the log');
+    const about = { index, term, configuration, configurationIndex };
+    this.#orDrop(() => this.#begin(about, stateMachine.snapshot()[Symbol.iterator]()));
+  }
+
+  #begin(about: Taking['about'], slices: Taking['slices']): void {
     this.#taking = {
-      about: { index, term, configuration, configurationIndex },
-      writer: log.beginSnapshot(configuration),
-      slices: stateMachine.snapshot()[Symbol.iterator](),
+      about,
+      writer: this.#options.log.beginSnapshot(about.configuration),
+      slices,
       sizeBytes: 0,
       checksum: 0,
       isSyncing: false,
@@ -116,33 +123,56 @@ export class SnapshotKeeper {
   #writeSlice(taking: Taking): void {
     const next = taking.slices.next();
     if (next.done === true) {
-      this.#finish(taking);
+      this.#finish(taking, next.value);
       return;
     }
     const slice = next.value;
-    taking.writer.write(slice);
+    if (slice.length > 0) taking.writer.write(slice);
     taking.sizeBytes += slice.length;
     taking.checksum = crc32c(slice, taking.checksum);
     this.#goOn(taking);
   }
 
-  #finish(taking: Taking): void {
+  #finish(taking: Taking, adopt: (() => void) | undefined): void {
     const { about, sizeBytes, checksum, writer } = taking;
     const snapshot: SnapshotInfo = { ...about, sizeBytes, checksum };
     this.#options.log.finishSnapshot(writer, snapshot, (error) => {
       taking.isSyncing = false;
-      if (taking.isDropped) this.#discard(taking);
-      else this.#orDrop(() => this.#keep(taking, snapshot, error));
+      if (taking.isDropped) {
+        this.#discard(taking);
+        this.#installArrived();
+        return;
+      }
+      this.#orDrop(() => {
+        if (error !== null) throw error;
+        if (adopt !== undefined && this.#options.log.isOutOfSpace) {
+          throw new WalrusError('DISK_FULL', 'Cannot restart the Raft log: the disk is full');
+        }
+        this.#keep(taking, snapshot, adopt);
+      });
     });
     taking.isSyncing = true;
   }
 
-  #keep({ writer }: Taking, snapshot: SnapshotInfo, error: WalrusError | null): void {
-    if (error !== null) throw error;
+  #keep({ writer }: Taking, snapshot: SnapshotInfo, adopt: (() => void) | undefined): void {
+    const { log } = this.#options;
     this.#taking = null;
     this.#lastSizeBytes = snapshot.sizeBytes;
-    this.#options.log.keepSnapshot(writer, snapshot);
-    this.#options.onTaken(snapshot);
+    try {
+      log.keepSnapshot(writer, snapshot);
+      if (adopt !== undefined) log.restartAfter(snapshot);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      this.#options.onFailed(error); // here, a full disk is final too
+      return;
+    }
+    if (adopt === undefined) {
+      this.#options.report({ type: 'SnapshotTaken', snapshot });
+      return;
+    }
+    this.#arrived = null;
+    this.#startAgain(snapshot.index);
+    this.#options.onInstalled(snapshot, adopt);
   }
 
   /** Without space, the log keeps growing until the next snapshot is due. */
@@ -159,6 +189,7 @@ export class SnapshotKeeper {
           'No space for a Raft snapshot: the log keeps growing',
           why,
         );
+        if (this.#arrived !== null) this.#refuse();
       } else {
         this.#options.onFailed(error);
       }
@@ -195,28 +226,39 @@ export class SnapshotKeeper {
   }
 
   /** Makes an arrived snapshot the state of this server, if its bytes match those of the leader. */
-  install(snapshot: SnapshotInfo): RaftEvent {
-    const { log, stateMachine, logger } = this.#options;
+  install(snapshot: SnapshotInfo): void {
+    this.#arrived = snapshot;
+    this.#drop(); // it has an older state
+    if (this.#taking === null) this.#installArrived();
+  }
+
+  #installArrived(): void {
+    const snapshot = this.#arrived;
+    if (snapshot === null || this.#isStopped) return;
     const data = concatBytes(this.#chunks);
     this.#chunks = [];
-    if (data.length !== snapshot.sizeBytes || crc32c(data) !== snapshot.checksum) {
-      logger.log('error', 'A Raft snapshot arrived damaged: asking for it again', {
-        index: snapshot.index,
-      });
-      return { type: 'SnapshotRefused' };
+    const { index, sizeBytes, checksum } = snapshot;
+    if (data.length === sizeBytes && crc32c(data) === checksum) {
+      this.#orDrop(() => this.#begin(snapshot, this.#arrivedSlices(index, data)));
+      return;
     }
-    try {
-      log.saveSnapshot(snapshot, data);
-    } catch (error) {
-      if (!isWalrusError(error, 'DISK_FULL')) throw error;
-      logger.log('warn', 'No space for the Raft snapshot of the leader');
-      return { type: 'SnapshotRefused' };
+    const what = 'A Raft snapshot arrived damaged: asking for it again';
+    this.#options.logger.log('error', what, { index });
+    this.#refuse();
+  }
+
+  *#arrivedSlices(index: LogIndex, data: Uint8Array): Taking['slices'] {
+    for (let at = 0; at < data.length; at += WRITE_BYTES) yield data.subarray(at, at + WRITE_BYTES);
+    const loading = this.#options.stateMachine.load(index, data);
+    for (let next = loading.next(); ; next = loading.next()) {
+      if (next.done === true) return next.value;
+      yield new Uint8Array(0);
     }
-    log.restartAfter(snapshot);
-    this.#drop(); // it has an older state
-    stateMachine.restore(snapshot.index, data);
-    this.#startAgain(snapshot.index);
-    return { type: 'SnapshotPersisted', snapshot };
+  }
+
+  #refuse(): void {
+    this.#arrived = null;
+    this.#options.report({ type: 'SnapshotRefused' });
   }
 
   #startAgain(index: LogIndex): void {

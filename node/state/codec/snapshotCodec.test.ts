@@ -11,7 +11,7 @@ import { ruleKey } from '../accessRules.ts';
 import { MutableMetadata } from '../mutableMetadata.ts';
 import { CommandSource } from '../testing/commandGenerator.ts';
 import { CONFIG, DIGEST, TestCluster, close, createTopic, plan } from '../testing/fixture.ts';
-import { decodeSnapshot, encodeSnapshot, snapshotSlices } from './snapshotCodec.ts';
+import { decodeInSlices, decodeSnapshot, encodeSnapshot, snapshotSlices } from './snapshotCodec.ts';
 import { SLICE_BYTES } from './snapshotSections.ts';
 
 /** A state in which every kind of field is set somewhere. */
@@ -127,6 +127,14 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     const sizes = [...snapshotSlices(state)].map((slice) => slice.length);
     expect(sizes.length).toBeGreaterThan(4);
     expect(Math.max(...sizes)).toBeLessThan(SLICE_BYTES + 1024);
+  });
+
+  test('reading pauses after each slice', () => {
+    const cluster = new TestCluster(3);
+    for (let i = 0; i < 1000; i += 1) cluster.ok(createTopic(`t${i}`, plan(i + 1, 1, 2, 3)));
+    const bytes = encodeSnapshot(cluster.state);
+    expect(bytes.length).toBeGreaterThan(4 * SLICE_BYTES);
+    expect([...decodeInSlices(bytes)].length).toBeGreaterThan(bytes.length / SLICE_BYTES - 1);
   });
 
   test('give the same bytes whatever the order in which the state came to be', () => {

@@ -16,6 +16,8 @@ import { AssertionError } from '../../../base/assert.ts';
 import { ByteReader, ByteWriter, concatBytes } from '../../../base/bytes.ts';
 import { crc32c } from '../../../base/crc32c.ts';
 import { WalrusError, messageOf } from '../../../base/errors.ts';
+import { atOnce } from '../../../base/sliced.ts';
+import type { Sliced } from '../../../base/sliced.ts';
 import { checkRecords } from '../invariants.ts';
 import { MutableMetadata } from '../mutableMetadata.ts';
 import { readSections, sectionSlices } from './snapshotSections.ts';
@@ -65,6 +67,11 @@ export function encodeSnapshot(state: MutableMetadata): Uint8Array {
  *   damaged.
  */
 export function decodeSnapshot(bytes: Uint8Array): MutableMetadata {
+  return atOnce(decodeInSlices(bytes));
+}
+
+/** As `decodeSnapshot`, with pauses. */
+export function* decodeInSlices(bytes: Uint8Array): Sliced<MutableMetadata> {
   const header = new ByteReader(bytes, 'metadata snapshot');
   if (bytes.length < HEADER_BYTES + CRC_BYTES) header.fail('it is too short');
   if (header.u32() !== SNAPSHOT_MAGIC) header.fail('it does not begin like one');
@@ -79,16 +86,19 @@ export function decodeSnapshot(bytes: Uint8Array): MutableMetadata {
   const end = bytes.length - CRC_BYTES;
   const crc = new ByteReader(bytes.subarray(end), 'metadata snapshot').u32();
   if (crc !== crc32c(bytes.subarray(0, end))) header.fail('its checksum does not match');
-  return readState(new ByteReader(bytes.subarray(HEADER_BYTES, end), 'metadata snapshot'), version);
+  return yield* readState(
+    new ByteReader(bytes.subarray(HEADER_BYTES, end), 'metadata snapshot'),
+    version,
+  );
 }
 
 /** An invariant that is broken in input from outside is bad input, not a bug. */
-function readState(reader: ByteReader, version: number): MutableMetadata {
+function* readState(reader: ByteReader, version: number): Sliced<MutableMetadata> {
   const state = new MutableMetadata();
   try {
-    readSections(reader, state, version);
+    yield* readSections(reader, state, version);
     reader.end();
-    checkRecords(state);
+    yield* checkRecords(state);
   } catch (error) {
     if (!(error instanceof AssertionError)) throw error;
     throw new WalrusError('MALFORMED', `Cannot read a metadata snapshot: ${messageOf(error)}`, {

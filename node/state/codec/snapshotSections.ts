@@ -24,6 +24,8 @@ import { LIMITS } from '../../../base/userLimitFields.ts';
 import type { UserLimits } from '../../../base/userLimits.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { SegmentId } from '../../../base/units.ts';
+import { sortedInSlices } from '../../../base/sliced.ts';
+import type { Sliced } from '../../../base/sliced.ts';
 import { sortedRules } from '../accessRules.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import type { TransactionalId } from '../transactions.ts';
@@ -117,7 +119,8 @@ export const SLICE_BYTES = 32 * 1024;
 /**
  * All sections of the state at the moment of the call, as slices that are encoded when they are
  * read. The state may change in between: records are never changed, and everything that is changed
- * in place is copied here.
+ * in place is copied here. Those copies are flat lists of references and ids. Long lists are sorted
+ * later, during slices that are empty.
  */
 export function sectionSlices(state: MutableMetadata, version: number): Generator<Uint8Array> {
   const head = new ByteWriter(4096);
@@ -133,8 +136,8 @@ export function sectionSlices(state: MutableMetadata, version: number): Generato
     head.finish(),
     { positions, version },
     {
-      topics: sortedBy([...state.topics.values()].map(copyOfTopic), (topic) => topic.name),
-      segments: sortedBy([...state.segments.values()], (segment) => segment.segmentId),
+      topics: [...state.topics.values()].map(copyOfTopic),
+      segments: [...state.segments.values()],
       groups: state.offsets.snapshot(),
       moves: sortedBy([...state.moves.values()], (move) => move.segmentId),
       users: sortedBy([...state.users.values()], (user) => user.name),
@@ -148,7 +151,6 @@ export function sectionSlices(state: MutableMetadata, version: number): Generato
   );
 }
 
-/** Not sorted yet. */
 type ByGroup<T> = (readonly [string, T])[];
 
 interface Lists {
@@ -162,13 +164,14 @@ interface Lists {
   readonly coordinators: ByGroup<GroupCoordinator>;
   readonly groupMembers: ByGroup<Uint8Array>;
   readonly groupRecords: ByGroup<GroupRecord>;
-  /** Not sorted yet. */
   readonly transactionalIds: TransactionalId[];
 }
 
 function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Uint8Array> {
-  const { topics, segments, groups, moves, users, rules, userLimits } = lists;
+  const { groups, moves, users, rules, userLimits } = lists;
   yield head;
+  const topics = yield* emptySlices(sortedInSlices(lists.topics, (each) => each.name));
+  const segments = yield* emptySlices(sortedInSlices(lists.segments, (each) => each.segmentId));
   yield* listSlices(topics, (writer, topic) => TOPIC.write(writer, topic, layout.version));
   yield* listSlices(segments, (writer, segment) => writeSegment(writer, segment, layout));
   yield* groupSlices(groups, (writer, group) => writeGroup(writer, group, layout.version));
@@ -184,17 +187,26 @@ function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Ui
   yield* groupSlices(lists.groupMembers, (writer, members) => void writer.bytes(members));
   yield* groupSlices(lists.groupRecords, (writer, record) => GROUP_RECORD.write(writer, record));
   if (layout.version < LEVEL_4_VERSION) return;
-  const ids = sortedBy(lists.transactionalIds, (each) => each.transactionalId);
+  const ids = yield* emptySlices(
+    sortedInSlices(lists.transactionalIds, (each) => each.transactionalId),
+  );
   yield* listSlices(ids, (writer, record) => TRANSACTIONAL_ID.write(writer, record));
 }
 
+function* emptySlices<T>(work: Sliced<T>): Generator<Uint8Array, T> {
+  for (let next = work.next(); ; next = work.next()) {
+    if (next.done === true) return next.value;
+    yield new Uint8Array(0);
+  }
+}
+
 /** A list of group ids, each followed by its value. */
-function groupSlices<T>(
+function* groupSlices<T>(
   entries: ByGroup<T>,
   writeValue: (writer: ByteWriter, value: T) => void,
 ): Generator<Uint8Array> {
-  const sorted = sortedBy(entries, (entry) => entry[0]);
-  return listSlices(sorted, (writer, [group, value]) => writeValue(writer.text(group), value));
+  const sorted = yield* emptySlices(sortedInSlices(entries, (entry) => entry[0]));
+  yield* listSlices(sorted, (writer, [group, value]) => writeValue(writer.text(group), value));
 }
 
 /** As ByteWriter.list. */
@@ -230,7 +242,7 @@ function copyOfTopic(topic: MutableTopic): MutableTopic {
 }
 
 /** Reads all sections into an empty state. */
-export function readSections(reader: ByteReader, state: MutableMetadata, version: number): void {
+export function* readSections(reader: ByteReader, state: MutableMetadata, version: number): Sliced {
   const nextSegmentId = readCluster(reader, state, version);
   const places: ReplicaPlace[] = [];
   for (const disk of list(DISK).read(reader)) {
@@ -238,15 +250,11 @@ export function readSections(reader: ByteReader, state: MutableMetadata, version
     places.push({ nodeId: disk.nodeId, diskId: disk.diskId });
   }
   for (const node of list(NODE).read(reader)) state.putNode(node);
-  for (const topic of list(TOPIC).read(reader, version)) state.putTopic(topic);
-  // Not with reader.list(), because that would briefly hold every segment twice.
-  const count = reader.u32();
+  yield* readEach(reader, (r) => state.putTopic(TOPIC.read(r, version)));
   const readPlace = (r: ByteReader): ReplicaPlace => readKnownPlace(r, places);
-  for (let i = 0; i < count; i += 1) {
-    state.putSegment(readSegment(reader, { readPlace, version }, state));
-  }
+  yield* readEach(reader, (r) => state.putSegment(readSegment(r, { readPlace, version }, state)));
   state.nextSegmentId = nextSegmentId;
-  reader.list((r) => readGroup(r, state, version));
+  yield* readEach(reader, (r) => readGroup(r, state, version));
   if (version < LEVEL_2_VERSION) return;
   for (const move of list(MOVE).read(reader)) state.putMove(move);
   for (const user of list(USER).read(reader, version)) state.users.set(user.name, user);
@@ -254,16 +262,27 @@ export function readSections(reader: ByteReader, state: MutableMetadata, version
     state.rules.add(rule, changedAt);
   for (const { principal, limits } of list(USER_LIMITS).read(reader))
     state.userLimits.set(principal, limits);
-  readCoordination(reader, state, version);
+  yield* readCoordination(reader, state, version);
 }
 
-function readCoordination(reader: ByteReader, state: MutableMetadata, version: number): void {
-  reader.list((r) => state.coordinators.set(r.text(), COORDINATOR.read(r)));
+function* readCoordination(reader: ByteReader, state: MutableMetadata, version: number): Sliced {
+  yield* readEach(reader, (r) => state.coordinators.set(r.text(), COORDINATOR.read(r)));
   if (version < LEVEL_3_VERSION) return;
-  reader.list((r) => state.setMembers(r.text(), r.bytes()));
-  reader.list((r) => state.groupRecords.set(r.text(), GROUP_RECORD.read(r)));
+  yield* readEach(reader, (r) => state.setMembers(r.text(), r.bytes()));
+  yield* readEach(reader, (r) => state.groupRecords.set(r.text(), GROUP_RECORD.read(r)));
   if (version < LEVEL_4_VERSION) return;
-  reader.list((r) => state.putTransactionalId(TRANSACTIONAL_ID.read(r)));
+  yield* readEach(reader, (r) => state.putTransactionalId(TRANSACTIONAL_ID.read(r)));
+}
+
+/** As ByteReader.list, without keeping the items. */
+function* readEach(reader: ByteReader, readItem: (reader: ByteReader) => unknown): Sliced {
+  let pauseAt = reader.remaining - SLICE_BYTES;
+  for (let count = reader.u32(); count > 0; count -= 1) {
+    readItem(reader);
+    if (reader.remaining > pauseAt) continue;
+    pauseAt = reader.remaining - SLICE_BYTES;
+    yield;
+  }
 }
 
 /** Orders by code unit or number, which is the same on every machine. */

@@ -21,6 +21,11 @@ function snapshotOf(machine: MetadataStateMachine): Uint8Array {
   return concatBytes([...machine.snapshot()]);
 }
 
+function assertShows(slices: Iterable<Uint8Array>, content: Uint8Array | null): void {
+  const isSame = content === null || bytesEqual(contentOf(concatBytes([...slices])), content);
+  assert(isSame, 'A snapshot must not show a later change');
+}
+
 export interface ModelRun {
   readonly accepted: ReadonlyMap<string, number>;
   readonly refused: number;
@@ -51,7 +56,9 @@ export function runModel(seed: number, steps: number): ModelRun {
     };
     const isWatched = chance(random, 0.03);
     const content = isWatched ? contentOf(snapshotOf(first)) : null;
+    const slices = isWatched ? first.snapshot() : [];
     const result = first.apply(index, bytes);
+    assertShows(slices, content);
     const other = JSON.stringify(second.apply(index, bytes));
     assert(other === JSON.stringify(result), 'Two instances must come to the same');
     oracle.check(before, command, result, first.metadata);
