@@ -25,8 +25,8 @@ import { TestCluster, close, createTopic, place, places, plan, token } from './t
 
 const AT = { topic: 't', partition: 0 };
 const disk = (node: number): string => place(node).diskId;
-const idsOf = (segments: readonly { segmentId: number }[]): number[] =>
-  segments.map((segment) => segment.segmentId);
+const idsOf = (segments: Iterable<{ segmentId: number }>): number[] =>
+  Array.from(segments, (segment) => segment.segmentId);
 
 /** Segment 1 is 0..100, 2 is empty, 3 is 100..150, 4 is open. */
 function chain(): TestCluster {
@@ -86,7 +86,7 @@ describe('queries on disks and nodes', () => {
     expect(idsOf(segmentsOnDisk(state, disk(1)))).toEqual([1, 2, 3, 4]);
     expect(idsOf(sealedSegmentsOn(state, disk(1)))).toEqual([1, 2, 3]);
     expect(idsOf(unsealedSegmentsOn(state, disk(1)))).toEqual([4]);
-    expect(segmentsOnDisk(state, disk(4))).toEqual([]);
+    expect(idsOf(segmentsOnDisk(state, disk(4)))).toEqual([]);
     expect(idsOf(segmentsLedBy(state, nodeId(1)))).toEqual([4]);
     expect(segmentsLedBy(state, nodeId(2))).toEqual([]);
   });

@@ -185,22 +185,27 @@ function records(
   return sorted.map((id) => segmentOf(metadata, id));
 }
 
-/** The segments of which a disk has data, may have data, or must delete data; by id. */
-export function segmentsOnDisk(
-  metadata: IndexedMetadata,
-  diskId: string,
-): readonly SegmentRecord[] {
-  return records(metadata, metadata.segmentsByDisk.get(diskId));
+/** Looks each record up when it is read, and skips those that are gone by then. */
+function* lazyRecords(metadata: Metadata, ids: Iterable<SegmentId> = []): Generator<SegmentRecord> {
+  for (const id of [...ids]) {
+    const segment = metadata.segments.get(id);
+    if (segment !== undefined) yield segment;
+  }
 }
 
-/** The sealed segments of which a disk is a replica; by id. */
-export function sealedSegmentsOn(
+/** The segments of which a disk has data, may have data, or must delete data. */
+export function segmentsOnDisk(metadata: IndexedMetadata, diskId: string): Iterable<SegmentRecord> {
+  return lazyRecords(metadata, metadata.segmentsByDisk.get(diskId));
+}
+
+/** The sealed segments of which a disk is a replica. */
+export function* sealedSegmentsOn(
   metadata: IndexedMetadata,
   diskId: string,
-): readonly SegmentRecord[] {
-  return segmentsOnDisk(metadata, diskId).filter(
-    (segment) => segment.state === 'SEALED' && isMember(segment, diskId),
-  );
+): Iterable<SegmentRecord> {
+  for (const segment of segmentsOnDisk(metadata, diskId)) {
+    if (segment.state === 'SEALED' && isMember(segment, diskId)) yield segment;
+  }
 }
 
 /** The unsealed segments whose ensemble has a disk; by id. */
@@ -238,9 +243,9 @@ export function stagedSegments(metadata: IndexedMetadata): readonly SegmentRecor
   return records(metadata, metadata.staged);
 }
 
-/** Segments with fewer members on registered disks than their topic wants; by id. */
-export function underReplicatedSegments(metadata: IndexedMetadata): readonly SegmentRecord[] {
-  return records(metadata, metadata.underReplicated);
+/** Segments with fewer members on registered disks than their topic wants. */
+export function underReplicatedSegments(metadata: IndexedMetadata): Iterable<SegmentRecord> {
+  return lazyRecords(metadata, metadata.underReplicated);
 }
 
 /** The segment that was opened with a token, in any state. Shows whether a plan was carried out. */

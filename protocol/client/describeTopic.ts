@@ -1,4 +1,5 @@
 /** DescribeTopic: a topic with every segment of its partitions; for people and tools. */
+import { ByteWriter } from '../../base/bytes.ts';
 import { bool, choice, list, optional, struct, text, u32, u64, u8 } from '../../base/fields.ts';
 import type { ValueOf } from '../../base/fields.ts';
 import { NODE_ID, OFFSET, SEGMENT_ID, TOPIC_NAME, apiOf } from './codec.ts';
@@ -37,13 +38,31 @@ export type SegmentDescription = ValueOf<typeof SEGMENT>;
 
 const PARTITION = struct({ partition: u32, logStartOffset: OFFSET, segments: list(SEGMENT) });
 
+type PartitionDescription = ValueOf<typeof PARTITION>;
+
+const ENCODED = new WeakMap<PartitionDescription, Uint8Array>();
+
+/** Encodes a partition ahead of its response, which may be too large to encode in one turn. */
+export function encodeAhead(partition: PartitionDescription): PartitionDescription {
+  const writer = new ByteWriter();
+  PARTITION.write(writer, partition);
+  ENCODED.set(partition, writer.finish());
+  return partition;
+}
+
+function writePartition(writer: ByteWriter, partition: PartitionDescription): void {
+  const bytes = ENCODED.get(partition);
+  if (bytes === undefined) PARTITION.write(writer, partition);
+  else writer.raw(bytes);
+}
+
 const RESPONSE = struct({
   name: TOPIC_NAME,
   topicId: u64,
   replicas: u8,
   ackQuorum: u8,
   createdAtMs: u64,
-  partitions: list(PARTITION),
+  partitions: list({ ...PARTITION, write: writePartition }),
 });
 export type DescribeTopicResponse = ValueOf<typeof RESPONSE>;
 

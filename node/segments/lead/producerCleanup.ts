@@ -6,18 +6,22 @@
  * snapshot of the one before stays too, for when those replicas are damaged.
  */
 import type { SegmentId } from '../../../base/units.ts';
+import { inTurns, visitEach } from '../../../base/sliced.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { partitionRecord, positionOf, segmentAt } from '../../state/queries.ts';
 import type { Metadata, SegmentRecord } from '../../state/types.ts';
 
 /** Cleans up after the first change of the metadata, and then after each seal or copy. */
-export function cleanUpProducers(service: MetadataService, host: ReplicaHost): void {
+export function cleanUpProducers(service: MetadataService, host: ReplicaHost, clock: Clock): void {
   let isFirst = true;
   service.onApplied((change) => {
-    for (const segmentId of isFirst || change.isRestored ? host.segmentIds() : change.segments) {
-      cleanUpTo(service.metadata, host, segmentId);
-    }
+    const ids = isFirst || change.isRestored ? host.segmentIds() : change.segments;
+    void inTurns(
+      clock,
+      visitEach(ids, (id) => cleanUpTo(service.metadata, host, id)),
+    );
     isFirst = false;
   });
 }

@@ -69,7 +69,7 @@ export class SegmentManager implements SegmentAppender {
     this.producers = new ProducerLoader(options);
     const { metadata } = options;
     metadata.onApplied((change) => this.#onApplied(change));
-    cleanUpProducers(metadata, options.host);
+    cleanUpProducers(metadata, options.host, options.clock);
     this.#closer = new SegmentCloser(options, this.#leaders);
   }
 

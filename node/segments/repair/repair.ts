@@ -24,6 +24,7 @@ import { lacksOnlyNewReplicas } from '../../state/replicationFactor.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadSegmentResponse } from '../../../protocol/peer/replicas.ts';
 import { splitBatches } from '../../../protocol/recordBatch.ts';
+import { inTurns, visitEach } from '../../../base/sliced.ts';
 import { PIECE_BYTES_MAX, SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { CopySources, CopyTarget } from '../../replication/segmentCopier.ts';
 import type { Rebuild, ReplicaTail } from '../../storage/types.ts';
@@ -85,6 +86,8 @@ export class Repair {
   #lastCommit: { readonly count: number; readonly atMs: number } | null = null;
   #lastSynced: Promise<void> = Promise.resolve();
   #isStarted = false;
+  /** Checks of all segments that are under way. */
+  #checkCount = 0;
   #isStopped = false;
   #isHeld = false;
 
@@ -113,7 +116,8 @@ export class Repair {
    */
   isCatchingUp(): boolean {
     const incomplete = this.incomplete();
-    if (!this.#isStarted || incomplete.size > LOOKED_AT_COUNT_MAX) return true;
+    if (!this.#isStarted || this.#checkCount > 0) return true;
+    if (incomplete.size > LOOKED_AT_COUNT_MAX) return true;
     const { segments } = this.#options.metadata.metadata;
     for (const segmentId of incomplete) {
       const segment = segments.get(segmentId);
@@ -132,13 +136,15 @@ export class Repair {
   /** Checks every segment of this disk once. Called after the node's start. */
   start(): void {
     this.#isStarted = true;
-    for (const { segmentId } of segmentsOnDisk(
-      this.#options.metadata.metadata,
-      this.#options.self.diskId,
-    )) {
-      this.#queue.add(segmentId);
-    }
-    this.#next();
+    const { clock, metadata, self } = this.#options;
+    const check = visitEach(segmentsOnDisk(metadata.metadata, self.diskId), (segment) => {
+      if (!this.#isStopped && this.#isIncomplete(segment)) this.#queue.add(segment.segmentId);
+    });
+    this.#checkCount += 1;
+    void inTurns(clock, check).then(() => {
+      this.#checkCount -= 1;
+      this.#next();
+    });
   }
 
   /** Begins no repair while held. A repair discards what a replica has beyond the sealed end. */

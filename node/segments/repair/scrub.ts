@@ -11,7 +11,7 @@ import type { Random } from '../../../base/random.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
-import { sealedSegmentsOn } from '../../state/queries.ts';
+import { isMember } from '../../state/queries.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { PIECE_BYTES, checkPiece } from './copyCheck.ts';
 
@@ -61,7 +61,7 @@ export class Scrub {
   /** Begins at a random replica, so that a node that restarts often still reaches all of them. */
   #beginPass(): void {
     const { metadata, diskId, random } = this.#options;
-    const ids = sealedSegmentsOn(metadata.metadata, diskId).map(({ segmentId }) => segmentId);
+    const ids = [...(metadata.metadata.segmentsByDisk.get(diskId) ?? [])];
     const first = ids.length === 0 ? 0 : between(random, 0, ids.length - 1);
     this.#queue = [...ids.slice(first), ...ids.slice(0, first)].reverse();
     this.#at = null;
@@ -89,10 +89,11 @@ export class Scrub {
 
   /** Verifies the next piece; returns how many bytes were read. */
   #verify(segmentId: SegmentId): number {
-    const { metadata, host } = this.#options;
+    const { metadata, host, diskId } = this.#options;
     const segment = metadata.metadata.segments.get(segmentId);
     const replica = host.replica(segmentId);
-    if (segment?.state !== 'SEALED' || replica === undefined || replica.damage !== null) {
+    const isSealedHere = segment?.state === 'SEALED' && isMember(segment, diskId);
+    if (!isSealedHere || replica?.damage !== null) {
       this.#nextCopy();
       return 0;
     }

@@ -16,6 +16,7 @@ import type {
   TransferLeadershipRequest,
   TransferLeadershipResponse,
 } from '../../../protocol/client/transferLeadership.ts';
+import { inTurns, visitEach } from '../../../base/sliced.ts';
 import { transferLeadership } from '../../controller/leadershipTransfer.ts';
 import { isListed } from '../../state/mutableMetadata.ts';
 import { isMember, isUnsealed, segmentsOnDisk } from '../../state/queries.ts';
@@ -104,21 +105,25 @@ export class ClusterAdmin {
     }
     const { nodeId } = disk;
     const isLost = disk.state === 'LOST';
+    const counts = isLost ? { segments: 0, blocked: 0 } : await this.#countOn(diskId);
     if (confirm && !isLost && controller.sessions.isAlive(nodeId)) {
       const why = `node ${nodeId} is up and uses it; stop that node first`;
       throw new WalrusError('CONFLICT', `Cannot mark disk ${diskId} lost: ${why}`);
     }
-    const hit = isLost ? [] : this.#membersOn(diskId);
-    const blocked = hit.filter((segment) => this.#isBlockedWithout(segment, diskId)).length;
     if (confirm && !isLost) await propose({ type: 'MarkDiskLost', diskId });
-    return { nodeId, isLost, segments: hit.length, blocked };
+    return { nodeId, isLost, ...counts };
   }
 
-  #membersOn(diskId: string): readonly SegmentRecord[] {
+  async #countOn(diskId: string): Promise<Pick<MarkDiskLostResponse, 'segments' | 'blocked'>> {
     const { metadata } = this.#context.parts.metadata;
-    return segmentsOnDisk(metadata, diskId).filter(
-      (segment) => isListed(segment) && isMember(segment, diskId),
-    );
+    const counts = { segments: 0, blocked: 0 };
+    const work = visitEach(segmentsOnDisk(metadata, diskId), (segment) => {
+      if (!isListed(segment) || !isMember(segment, diskId)) return;
+      counts.segments += 1;
+      if (this.#isBlockedWithout(segment, diskId)) counts.blocked += 1;
+    });
+    await inTurns(this.#context.clock, work);
+    return counts;
   }
 
   /**

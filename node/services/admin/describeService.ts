@@ -1,6 +1,5 @@
 /** Metadata and the Describe requests: the metadata as this node has applied it. */
 import { assert } from '../../../base/assert.ts';
-import { sleep } from '../../../base/clock.ts';
 import { nodeId } from '../../../base/units.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { DescribeClusterResponse } from '../../../protocol/client/describeCluster.ts';
@@ -19,18 +18,17 @@ import type {
   MetadataResponse,
   TopicInfo,
 } from '../../../protocol/client/metadata.ts';
+import { inTurns, visitEach } from '../../../base/sliced.ts';
+import { encodeAhead } from '../../../protocol/client/describeTopic.ts';
 import { clusterView } from '../../controller/clusterView.ts';
 import { committedSizes } from '../../controller/retention/committedSizes.ts';
 import { addressForClients } from '../../state/queries.ts';
 import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
 import type { Member } from '../../raft/types.ts';
-import type { Metadata, NodeRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
+import type { NodeRecord, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
 import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { describeSettings } from './settingsDescription.ts';
-
-/** How many segments are described without yielding to other work. */
-const SLICE_COUNT = 5000;
 
 export class DescribeService {
   readonly #context: ServerContext;
@@ -89,20 +87,14 @@ export class DescribeService {
   /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */
   async topic(name: string): Promise<DescribeTopicResponse> {
     const topic = await this.#router.findTopic(name);
-    const { metadata } = this.#router;
-    const { clock, parts } = this.#context;
-    const partitions = [];
-    let count = 0;
-    for (const [partition, { logStartOffset, segments: ids }] of topic.partitions.entries()) {
-      const segments = ids
-        .flatMap((id) => metadata.segments.get(id) ?? [])
-        .map((segment) => describeSegment(segment, parts.session.damagedNodes(segment.segmentId)));
-      partitions.push({ partition, logStartOffset, segments });
-      count += ids.length;
-      if (count < SLICE_COUNT) continue;
-      count = 0;
-      await sleep(clock, 0);
-    }
+    const { session } = this.#context.parts;
+    const partitions: DescribeTopicResponse['partitions'][number][] = [];
+    await this.#visitPartitions(topic, (records, { logStartOffset }) => {
+      const segments = records.map((each) =>
+        describeSegment(each, session.damagedNodes(each.segmentId)),
+      );
+      partitions.push(encodeAhead({ partition: partitions.length, logStartOffset, segments }));
+    });
     const { topicId, replication, createdAtMs } = topic;
     return { name, topicId, ...replication, createdAtMs, partitions };
   }
@@ -115,14 +107,40 @@ export class DescribeService {
     const found = topic === undefined ? undefined : await this.#router.findTopic(topic);
     const { metadata } = this.#router;
     const described = describeSettings(metadata, found?.settings ?? {}, this.#context.limits);
-    const sealedBytes = found && sealedBytesOf(metadata, found);
-    if (found === undefined || wantsSizes !== true) return { ...described, sealedBytes, sizes: [] };
-    const segments = found.partitions
-      .flatMap((partition) => partition.segments)
-      .flatMap((id) => metadata.segments.get(id) ?? []);
-    const known = await committedSizes(this.#context.parts.rpc, metadata, segments);
-    const sizes = [...known].map(([segmentId, sizeBytes]) => ({ segmentId, sizeBytes }));
+    if (found === undefined) return { ...described, sealedBytes: undefined, sizes: [] };
+    let sealedBytes = 0;
+    const sizes: DescribeSettingsResponse['sizes'][number][] = [];
+    const unsized: SegmentRecord[] = [];
+    await this.#visitPartitions(found, (segments) => {
+      for (const segment of segments) {
+        const { segmentId, sizeBytes } = segment;
+        sealedBytes += sizeBytes ?? 0;
+        if (wantsSizes !== true) continue;
+        if (sizeBytes === null) unsized.push(segment);
+        else sizes.push({ segmentId, sizeBytes });
+      }
+    });
+    const known = await committedSizes(this.#context.parts.rpc, metadata, unsized);
+    for (const [segmentId, sizeBytes] of known) sizes.push({ segmentId, sizeBytes });
     return { ...described, sealedBytes, sizes };
+  }
+
+  /** Each partition is seen at one moment, and other work runs between them. */
+  #visitPartitions(
+    { partitions }: TopicRecord,
+    visit: (segments: readonly SegmentRecord[], partition: PartitionRecord) => void,
+  ): Promise<void> {
+    const { metadata } = this.#router;
+    const work = visitEach(
+      partitions,
+      (partition) =>
+        visit(
+          partition.segments.flatMap((id) => metadata.segments.get(id) ?? []),
+          partition,
+        ),
+      ({ segments }) => segments.length,
+    );
+    return inTurns(this.#context.clock, work);
   }
 
   /** The metadata leader's list, with a listener's addresses. */
@@ -177,14 +195,6 @@ function describeSegment(
     openedAtMs: segment.openedAtMs,
     sealedAtMs: segment.sealedAtMs ?? undefined,
   };
-}
-
-function sealedBytesOf({ segments }: Metadata, { partitions }: TopicRecord): number {
-  let bytes = 0;
-  for (const partition of partitions) {
-    for (const id of partition.segments) bytes += segments.get(id)?.sizeBytes ?? 0;
-  }
-  return bytes;
 }
 
 function describeMember({ id }: Member): PlaceDescription {

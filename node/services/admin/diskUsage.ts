@@ -1,4 +1,5 @@
 /** Measures what each partition occupies on this node's disk. */
+import { inTurns, visitEach } from '../../../base/sliced.ts';
 import type { PartitionName } from '../../log/router.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { isMember } from '../../state/queries.ts';
@@ -19,19 +20,25 @@ export interface DiskUsage {
 
 /** Describes the selected partitions of which this disk has a replica. */
 export async function diskUsage(
-  { context: { parts }, router, fetcher }: Backend,
+  { context: { parts, clock }, router, fetcher }: Backend,
   topics: PartitionSelection,
 ): Promise<DiskUsage> {
   const { diskId } = parts.self;
   if (parts.storage.problem?.code === 'DISK_FAILED') return { diskId, space: null, partitions: [] };
   const held = selectPartitions(router.metadata, topics).flatMap(({ record, ...name }) =>
-    record !== undefined && segmentsHere(parts, record).length > 0 ? { ...name, record } : [],
+    record !== undefined && segmentsHere(parts, record).next().done !== true
+      ? { ...name, record }
+      : [],
   );
   const ends = await fetcher.watermarks.confirm(held, CONFIRM_MS_MAX);
-  const partitions = held.map(({ record, ...name }, index) => ({
-    ...name,
-    ...usageOf(parts, record, ends[index]?.highWatermark ?? 0),
-  }));
+  const partitions: DiskUsage['partitions'][number][] = [];
+  const measuring = visitEach(
+    held.entries(),
+    ([index, { record, ...name }]) =>
+      partitions.push({ ...name, ...usageOf(parts, record, ends[index]?.highWatermark ?? 0) }),
+    ([, { record }]) => record.segments.length,
+  );
+  await inTurns(clock, measuring);
   const { usedBytes, roomBytes } = parts.space.look();
   return {
     diskId,
@@ -40,10 +47,14 @@ export async function diskUsage(
   };
 }
 
-function segmentsHere({ metadata, self }: NodeParts, record: PartitionRecord): SegmentRecord[] {
-  return record.segments
-    .flatMap((id) => metadata.metadata.segments.get(id) ?? [])
-    .filter((segment) => isMember(segment, self.diskId));
+function* segmentsHere(
+  { metadata, self }: NodeParts,
+  record: PartitionRecord,
+): Generator<SegmentRecord> {
+  for (const id of record.segments) {
+    const segment = metadata.metadata.segments.get(id);
+    if (segment !== undefined && isMember(segment, self.diskId)) yield segment;
+  }
 }
 
 /** The lag counts the committed records that this node should have and lacks. */
