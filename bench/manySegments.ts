@@ -21,12 +21,12 @@ import type { Engine } from '../node/storage/engine.ts';
 import { STORAGE_DIRECTORY } from '../node/storage/geometry.ts';
 import { makeBatch } from '../node/storage/testing/batches.ts';
 
-const RECORDS_PER_SEGMENT = 2;
+const SMALL: Content = { batchCount: 1, count: 2, bytes: 100, isMerged: false };
 /** The settings of a node that leaves such segments unmerged while it is measured. */
 export const UNMERGED = ['--compaction-interval', '1h'];
 /** What a leader begins with that knows of no producers. */
 const PRODUCERS = new ProducerStates().encode();
-/** How many new replicas are synced together. */
+/** How many batches are synced together. */
 const GROUP_COUNT = 1000;
 
 export interface Wanted {
@@ -34,12 +34,39 @@ export interface Wanted {
   readonly segmentsPerTopic: number;
 }
 
-export async function addSegments(dataDir: string, wanted: Wanted): Promise<void> {
+/** What a segment holds: batches of `count` records of `bytes` each. */
+export interface Content {
+  readonly batchCount: number;
+  readonly count: number;
+  readonly bytes: number;
+  /** Whether it is written as a merge writes its output. */
+  readonly isMerged: boolean;
+}
+
+/** A topic whose partitions all have the same segments. The last one stays open. */
+export interface FilledTopic {
+  readonly name: string;
+  readonly partitions: number;
+  readonly segments: readonly Content[];
+}
+
+/** Adds topics of one partition with small segments. */
+export function addSegments(dataDir: string, wanted: Wanted): Promise<void> {
+  const segments = Array.from({ length: wanted.segmentsPerTopic }, () => SMALL);
+  const topics = Array.from({ length: wanted.topics }, (_, i) => ({
+    name: `topic-${i}`,
+    partitions: 1,
+    segments,
+  }));
+  return addTopics(dataDir, topics);
+}
+
+export async function addTopics(dataDir: string, topics: readonly FilledTopic[]): Promise<void> {
   const disk = new RealDisk(dataDir);
   const storage = openStorage({ disk, clock: new RealClock(), random: new RealRandom() });
   const log = new RaftLog({ disk, directory: 'raft' });
   try {
-    await new Filling(storage, log).run(wanted);
+    await new Filling(storage, log).run(topics);
   } finally {
     log.close();
     await storage.close();
@@ -61,6 +88,7 @@ class Filling {
   readonly #log: RaftLog;
   readonly #machine = new MetadataStateMachine();
   #index: number;
+  #unflushedCount = 0;
 
   constructor(storage: Engine, log: RaftLog) {
     this.#storage = storage;
@@ -75,15 +103,18 @@ class Filling {
     if (persisted.hardState.currentTerm === 0) throw new Error('the node has never led');
   }
 
-  async run({ topics, segmentsPerTopic }: Wanted): Promise<void> {
-    for (let i = 0; i < topics; i += 1) {
-      let id = this.#machine.metadata.nextSegmentId;
+  async run(topics: readonly FilledTopic[]): Promise<void> {
+    for (const { name, partitions, segments } of topics) {
+      const first = this.#machine.metadata.nextSegmentId;
+      const ids = Array.from({ length: partitions }, (_, at) => segmentId(first + at));
       const replication = { replicas: 1, ackQuorum: 1 };
-      const plans = [this.#plan(id)];
-      this.#apply({ type: 'CreateTopic', name: `topic-${i}`, replication, plans, nowMs: 1 });
-      for (let count = 1; count < segmentsPerTopic; count += 1) id = this.#close(id);
-      this.#write(id, offset((segmentsPerTopic - 1) * RECORDS_PER_SEGMENT));
-      if (i % Math.ceil(GROUP_COUNT / segmentsPerTopic) === 0) await this.#flush();
+      const plans = ids.map((id) => this.#plan(id));
+      this.#apply({ type: 'CreateTopic', name, replication, plans, nowMs: 1 });
+      for (const id of ids) {
+        const open = segments.slice(0, -1).reduce((at, content) => this.#close(at, content), id);
+        this.#write(open, segments.at(-1) ?? SMALL);
+        if (this.#unflushedCount >= GROUP_COUNT) await this.#flush();
+      }
     }
     await this.#flush();
     this.#saveSnapshot();
@@ -98,10 +129,10 @@ class Filling {
   }
 
   /** Writes a segment and seals it. @returns the next one */
-  #close(id: SegmentId): SegmentId {
+  #close(id: SegmentId, content: Content): SegmentId {
     const segment = this.#machine.metadata.segments.get(id);
     if (segment === undefined) throw new Error(`there is no segment ${id}`);
-    const { endOffset, digest } = this.#write(id, segment.baseOffset);
+    const { endOffset, digest } = this.#write(id, content);
     const next = this.#machine.metadata.nextSegmentId;
     this.#apply({
       type: 'SealAndOpen',
@@ -117,12 +148,17 @@ class Filling {
     return next;
   }
 
-  #write(id: SegmentId, baseOffset: Offset): { endOffset: Offset; digest: string } {
+  #write(id: SegmentId, content: Content): { endOffset: Offset; digest: string } {
     const token = tokenOf(id);
-    const options = { segmentId: segmentId(id), token, baseOffset, producerSnapshot: PRODUCERS };
-    const replica = this.#storage.createReplica(options);
-    const batch = makeBatch(baseOffset, { count: RECORDS_PER_SEGMENT, bytes: 100 });
-    const endOffset = replica.append(batch, { token, epoch: 0 });
+    const baseOffset = this.#machine.metadata.segments.get(id)?.baseOffset ?? offset(0);
+    const epoch = content.isMerged ? 1 : 0;
+    const options = { segmentId: id, token, baseOffset, producerSnapshot: PRODUCERS };
+    const replica = this.#storage.createReplica({ ...options, fenceEpoch: epoch });
+    for (let i = 0; i < content.batchCount; i += 1) {
+      replica.append(makeBatch(replica.tail, content), { token, epoch });
+    }
+    this.#unflushedCount += content.batchCount;
+    const endOffset = replica.tail;
     return { endOffset, digest: replica.digestAt(endOffset) ?? '' };
   }
 
@@ -133,6 +169,7 @@ class Filling {
   }
 
   #flush(): Promise<void> {
+    this.#unflushedCount = 0;
     return new Promise((resolve, reject) => {
       this.#storage.flush((error) => (error === null ? resolve() : reject(error)));
     });

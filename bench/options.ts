@@ -29,7 +29,7 @@ export function usage(items: readonly string[]): string {
   --seconds N          about how long one leg lasts, default 3
   --rounds N           legs of each side, default 5; 3 for the items peers-*
   --kills N            of the item failover, default 20
-  --days N             of the item years, default 100; ten years take hours
+  --days N             how many of its 3,650 days the item years runs live, default 100
   --log-megabytes N    how much log the item restart has, default 1024
   --partitions N       of each topic of the items kafka-* and the batched peers-*, default 1
   --data-dir DIR       a directory on the disk to be measured, default: the temporary one

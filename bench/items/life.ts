@@ -15,6 +15,7 @@ import {
   runQuietly,
   startProgram,
 } from '../processes.ts';
+import { manyPartitions } from './manyPartitions.ts';
 import { years } from './years.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
@@ -324,5 +325,6 @@ export const LIFE_ITEMS: readonly Measurement[] = [
   restart,
   segments,
   failover,
+  manyPartitions,
   years,
 ];

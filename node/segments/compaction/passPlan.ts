@@ -182,14 +182,17 @@ function mayJoin(
 /**
  * Leaves out the first segments while each is larger than all after it together. So a segment
  * doubles whenever it is rewritten, and a byte is copied a few times in its life.
+ * @returns the position of the first segment to merge; null if too few are left.
  */
+export function mergeStart(sizes: readonly number[]): number | null {
+  let rest = sizes.reduce((sum, size) => sum + size, 0);
+  const from = sizes.findIndex((size) => size <= (rest -= size));
+  return from >= 0 && sizes.length - from >= MERGE_COUNT_MIN ? from : null;
+}
+
 function worthMerging(group: Group): Group[] {
-  let restBytes = bytesOf(group);
-  const from = group.findIndex((segment) => {
-    restBytes -= sizeOf(segment) ?? 0;
-    return (sizeOf(segment) ?? 0) <= restBytes;
-  });
-  return from >= 0 && group.length - from >= MERGE_COUNT_MIN ? [group.slice(from)] : [];
+  const from = mergeStart(group.map((segment) => sizeOf(segment) ?? 0));
+  return from === null ? [] : [group.slice(from)];
 }
 
 function bytesOf(segments: Group): number {
