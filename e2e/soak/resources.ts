@@ -11,13 +11,22 @@ interface Resource {
   read(metric: (name: string) => number, node: NodeProcess): number;
 }
 
+/** V8 doubles it in steps up to a fixed size, whatever stays alive. */
+const YOUNG = 'nodejs_heap_space_size_total_bytes{space="new"}';
+const YOUNG_USED = 'nodejs_heap_space_size_used_bytes{space="new"}';
+
 export const RESOURCES: readonly Resource[] = [
+  { name: 'young space MiB', slack: Infinity, read: (metric) => metric(YOUNG) / MIB },
   {
-    name: 'resident MiB',
+    name: 'other RSS MiB',
     slack: 8,
-    read: (metric) => metric('process_resident_memory_bytes') / MIB,
+    read: (metric) => (metric('process_resident_memory_bytes') - metric(YOUNG)) / MIB,
   },
-  { name: 'heap MiB', slack: 4, read: (metric) => metric('nodejs_heap_size_used_bytes') / MIB },
+  {
+    name: 'old heap MiB',
+    slack: 4,
+    read: (metric) => (metric('nodejs_heap_size_used_bytes') - metric(YOUNG_USED)) / MIB,
+  },
   { name: 'descriptors', slack: 5, read: (metric) => metric('process_open_fds') },
   { name: 'replicas', slack: 5, read: (metric) => metric('walrus_replicas') },
   // The log grows by files of 4 MiB until the next snapshot.
