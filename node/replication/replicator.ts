@@ -34,6 +34,8 @@ export interface ReplicatorOptions {
   readonly self: ReplicaPlace;
   readonly replica: Replica;
   readonly clock: Clock;
+  /** An idle segment does not probe a member whose node is known to be down. */
+  readonly isDown?: (place: ReplicaPlace) => boolean;
   /** For batches on their way to the members. */
   readonly buffers: BufferPool;
   /**
@@ -149,12 +151,13 @@ export class Replicator {
     if (waitMs < Infinity) this.#tickIn(waitMs);
   }
 
-  /** Whether every member has every record, and knows that it is committed. */
+  /** Whether every member that is up has every record, and knows that it is committed. */
   get isSettled(): boolean {
     const { tail } = this.#options.replica;
-    return this.followers.every(
-      ({ state, hasOutstanding, nextOffset, committedKnown }) =>
-        state === 'Replicate' && !hasOutstanding && Math.min(nextOffset, committedKnown) >= tail,
+    return this.followers.every(({ state, hasOutstanding, nextOffset, committedKnown, place }) =>
+      state === 'Replicate'
+        ? !hasOutstanding && Math.min(nextOffset, committedKnown) >= tail
+        : this.#options.isDown?.(place) === true,
     );
   }
 

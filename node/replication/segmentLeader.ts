@@ -318,6 +318,11 @@ export class SegmentLeader {
     return leader.size + quorum.size + allButOne.size + all.size;
   }
 
+  /** A node is up again, which may be a member that is behind. */
+  wake(): void {
+    if (!this.#isSettled) this.#startTimer();
+  }
+
   #startTimer(): void {
     if (this.#timer !== null || this.#state === 'Ended' || this.followers.length === 0) return;
     this.#timer = this.#options.clock.setTimer(LEADER_TIMER_MS, () => {

@@ -104,7 +104,6 @@ export class Heartbeat implements Session {
     return this.#staying;
   }
 
-  /** Calls back whenever `aliveNodeIds` or `stayingNodeIds` has changed. */
   onLiveness(listener: () => void): void {
     this.#livenessListeners.push(listener);
   }

@@ -52,6 +52,8 @@ export interface Session {
    * node.
    */
   readonly stayingNodeIds: ReadonlySet<NodeId>;
+  /** Calls back whenever `aliveNodeIds` or `stayingNodeIds` has changed. */
+  onLiveness(listener: () => void): void;
   /** The nodes whose copy of a segment is damaged, according to the same answer. */
   damagedNodes(segmentId: SegmentId): readonly NodeId[];
   /** Why the node was refused. It must stop serving and end. */

@@ -233,6 +233,13 @@ export function segmentsLedBy(metadata: IndexedMetadata, nodeId: NodeId): readon
   return records(metadata, metadata.unsealedByLeader.get(nodeId));
 }
 
+/** The number of partitions in all topics: each has one unsealed segment. */
+export function partitionCountOf({ unsealedByLeader }: IndexedMetadata): number {
+  let count = 0;
+  for (const { size } of unsealedByLeader.values()) count += size;
+  return count;
+}
+
 /** Segments that are being recovered; by id. */
 export function recoveringSegments(metadata: IndexedMetadata): readonly SegmentRecord[] {
   return records(metadata, metadata.recovering);

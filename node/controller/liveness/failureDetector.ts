@@ -71,12 +71,6 @@ function isOfThisBoot(
   return leader.diskId === disk?.diskId && leaderBootEpoch === disk.bootEpoch;
 }
 
-/** Whether the segment's leader was an earlier start of its node, which never leads again (W1). */
-export function isOfEarlierBoot(metadata: IndexedMetadata, segment: SegmentRecord): boolean {
-  const node = metadata.nodes.get(segment.leader.nodeId);
-  return node !== undefined && !isOfThisBoot(metadata, node, segment);
-}
-
 /**
  * Whether a segment that was found to need a recovery still does. What its leader itself reports is
  * checked again in each pass.
@@ -160,6 +154,7 @@ export function segmentsToRoll(
   }
   const leaving = new Set(ledByDraining(metadata, candidates));
   for (const segment of leaving) suspects.set(segment.segmentId, segment);
+  const hasBetterPlace = betterPlaceCheck(candidates);
   return [...suspects.values()]
     .filter((segment) => segment.state === 'OPEN')
     .filter(
@@ -167,7 +162,7 @@ export function segmentsToRoll(
         damaged.has(segment.segmentId) ||
         leaving.has(segment) ||
         metadata.overReplicated.has(segment.segmentId) ||
-        isBetterPlacePossible(candidates, segment, replicationOf(metadata, segment)),
+        hasBetterPlace(segment, replicationOf(metadata, segment)),
     )
     .sort((a, b) => a.segmentId - b.segmentId);
 }
@@ -181,15 +176,22 @@ function unsealedMisreplicated(metadata: IndexedMetadata): readonly SegmentRecor
     .flatMap((id) => segments.get(id) ?? []);
 }
 
-function isBetterPlacePossible(
+/** Judges each placement once, since many partitions share it. */
+function betterPlaceCheck(
   candidates: readonly Candidate[],
-  { leader, ensemble }: SegmentRecord,
-  replication: Replication,
-): boolean {
-  return (
-    isBetterLeaderPossible(candidates, leader, replication) ||
-    isBetterEnsemblePossible(candidates, ensemble, replication)
-  );
+): (segment: SegmentRecord, replication: Replication) => boolean {
+  const verdicts = new Map<string, boolean>();
+  const positions = new Map(candidates.map(({ place }, at) => [place.diskId, at]));
+  return ({ leader, ensemble }, replication) => {
+    let key = `${replication.replicas}/${replication.ackQuorum}`;
+    for (const { diskId } of [leader, ...ensemble]) key += ` ${positions.get(diskId) ?? diskId}`;
+    const verdict =
+      verdicts.get(key) ??
+      (isBetterLeaderPossible(candidates, leader, replication) ||
+        isBetterEnsemblePossible(candidates, ensemble, replication));
+    verdicts.set(key, verdict);
+    return verdict;
+  };
 }
 
 /** Segments of draining nodes that another node could lead. The placement prefers that one. */

@@ -8,7 +8,7 @@ import type { Logger } from '../../../base/log.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import type { DamagedCopy } from '../../../protocol/peer/requests.ts';
-import { hasRoomForSegment } from '../../state/queries.ts';
+import { hasRoomForSegment, partitionCountOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { segmentToMove } from './balance.ts';
 import { segmentsToRoll } from '../liveness/failureDetector.ts';
@@ -21,6 +21,10 @@ import type { PeerRpc } from '../../peers/types.ts';
 /** The pause between two requests to roll the same segment to a better ensemble (W6). */
 export const ROLL_INTERVAL_MS = 5000;
 const ROLL_TIMEOUT_MS = 1000;
+/** Requested rollovers that have not happened yet, beyond which a pass asks for no more. */
+const REQUESTED_COUNT_MAX = 256;
+/** A search may look at every open segment, so with many of them it is rarer than a pass. */
+const SEARCHED_PER_MS = 10;
 /**
  * How long the numbers of led segments must be uneven before one is moved: a node may be about to
  * leave again.
@@ -42,6 +46,10 @@ export class Roller {
   readonly #requestedMs = new Map<SegmentId, number>();
   #unevenSinceMs: number | null = null;
   #movedMs = 0;
+  #nextSearchMs = 0;
+  /** What the last search has left to ask for, the next one last. */
+  #found: SegmentRecord[] = [];
+  #lastAskedId = 0;
 
   constructor(options: RollerOptions) {
     this.#options = options;
@@ -49,6 +57,7 @@ export class Roller {
 
   /** This node has just begun to lead the metadata. */
   begin(): void {
+    this.#nextSearchMs = 0;
     this.#unevenSinceMs = null;
   }
 
@@ -56,11 +65,26 @@ export class Roller {
   pass(candidates: readonly Candidate[], damaged: readonly DamagedCopy[]): void {
     const { metadata } = this.#options.metadata;
     const nowMs = this.#options.clock.monotonicMs();
-    for (const [segmentId, atMs] of this.#requestedMs) {
-      if (nowMs - atMs >= ROLL_INTERVAL_MS) this.#requestedMs.delete(segmentId);
+    const isOpen = (id: SegmentId): boolean => metadata.segments.get(id)?.state === 'OPEN';
+    for (const [id, atMs] of this.#requestedMs) {
+      if (nowMs - atMs >= ROLL_INTERVAL_MS || !isOpen(id)) this.#requestedMs.delete(id);
     }
+    if (nowMs >= this.#nextSearchMs) this.#search(candidates, damaged, nowMs);
+    while (this.#requestedMs.size < REQUESTED_COUNT_MAX) {
+      const segment = this.#found.pop();
+      if (segment === undefined) return;
+      this.#lastAskedId = segment.segmentId;
+      if (isOpen(segment.segmentId)) this.ask(segment);
+    }
+  }
+
+  #search(candidates: readonly Candidate[], damaged: readonly DamagedCopy[], nowMs: number): void {
+    const { metadata } = this.#options.metadata;
+    this.#nextSearchMs = nowMs + partitionCountOf(metadata) / SEARCHED_PER_MS;
     const toRoll = segmentsToRoll(metadata, candidates, damaged);
-    for (const segment of toRoll) this.ask(segment);
+    // By turns, so that segments that never close do not keep the others waiting.
+    const from = toRoll.findLastIndex(({ segmentId }) => segmentId <= this.#lastAskedId) + 1;
+    this.#found = [...toRoll.slice(from), ...toRoll.slice(0, from)].reverse();
     if (toRoll.length === 0) this.#balance(candidates, nowMs);
     else this.#unevenSinceMs = null;
   }

@@ -15,6 +15,9 @@ import type { ReplicaTail } from '../../storage/types.ts';
 import type { Evidence } from './evidence.ts';
 import type { MetadataService, Propose } from '../../metadata/types.ts';
 
+/** Each copy has a piece in memory. The others wait, at most one for each recovery. */
+const COPY_COUNT_MAX = 64;
+
 export interface RecoveryCopiesOptions extends SegmentCopierOptions {
   readonly metadata: MetadataService;
   /**
@@ -41,6 +44,9 @@ interface Job {
 export class RecoveryCopies {
   readonly #options: RecoveryCopiesOptions;
   readonly #copier: SegmentCopier;
+  readonly #waiting: (() => void)[] = [];
+  /** Copies that run or wait. */
+  #count = 0;
 
   constructor(options: RecoveryCopiesOptions) {
     this.#options = options;
@@ -98,6 +104,8 @@ export class RecoveryCopies {
       },
     };
     const copy = this.#copyOn(job, to, from);
+    this.#count += 1;
+    if (this.#count > COPY_COUNT_MAX) await new Promise<void>((go) => this.#waiting.push(go));
     try {
       await this.#copier.fill(segment, sources, copy);
       if (copy.next() === null) holders.push(to);
@@ -110,6 +118,9 @@ export class RecoveryCopies {
         nodeId,
         why: error.message,
       });
+    } finally {
+      this.#count -= 1;
+      this.#waiting.shift()?.();
     }
   }
 

@@ -8,19 +8,17 @@ import type { Logger } from '../../../base/log.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { NodeRecord, SegmentRecord } from '../../state/types.ts';
-import {
-  isOfEarlierBoot,
-  isToBeRecovered,
-  segmentsToRecover,
-} from '../liveness/failureDetector.ts';
+import { isToBeRecovered, segmentsToRecover } from '../liveness/failureDetector.ts';
 import type { Recovery } from './recovery.ts';
 import type { UncleanEnd } from './recovery.ts';
 import type { Sessions } from '../liveness/sessions.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { AwaitedNodes } from './awaitedNodes.ts';
 
-/** Recoveries under way at once. */
+/** Recoveries at once, at first: a leader that only seems dead has a pass to come back. */
 export const RECOVERY_COUNT_MAX = 64;
+/** The same once others have waited for a pass. Retries keep to the lower number. */
+const BACKLOG_COUNT_MAX = 512;
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 2000;
 
@@ -41,13 +39,14 @@ interface RecoverySchedulerOptions {
 export class RecoveryScheduler {
   readonly #options: RecoverySchedulerOptions;
   readonly #recovering = new Set<SegmentId>();
-  /** Segments of earlier boots. Their recovery begins when another one ends. */
+  /** Remembered, because segments of an earlier boot are looked for only once. */
   readonly #waiting = new Set<SegmentId>();
   readonly #retries = new Map<SegmentId, Retry>();
   /** The disk and boot of each node whose segments have been checked. */
   readonly #checkedBoots = new Map<number, string>();
   readonly #awaited: AwaitedNodes;
-  #isLeader = false;
+  /** Segments have waited since the last pass, so one begins whenever another ends. */
+  #hasBacklog = false;
 
   constructor(options: RecoverySchedulerOptions) {
     this.#options = options;
@@ -55,12 +54,11 @@ export class RecoveryScheduler {
   }
 
   get isBusy(): boolean {
-    return this.#recovering.size + this.#retries.size > 0;
+    return this.#recovering.size + this.#retries.size + this.#waiting.size > 0;
   }
 
   /** Starts afresh when this node becomes the metadata leader. */
   begin(): void {
-    this.#isLeader = true;
     this.#awaited.begin();
     this.#checkedBoots.clear();
     this.#retries.clear();
@@ -68,13 +66,15 @@ export class RecoveryScheduler {
   }
 
   stop(): void {
-    this.#isLeader = false;
+    this.#hasBacklog = false;
   }
 
   /** Starts the recoveries and retries that are due. */
   pass(nowMs: number): void {
     const { metadata } = this.#options.metadata;
     this.#awaited.pass();
+    this.#hasBacklog = this.#waiting.size > 0;
+    this.#startWaiting();
     // A replaced disk begins with boot 1 again, so the boot number alone is not enough.
     const bootOf = (node: NodeRecord): string =>
       `${node.diskId}/${metadata.disks.get(node.diskId)?.bootEpoch ?? 0}`;
@@ -104,23 +104,19 @@ export class RecoveryScheduler {
       this.#retries.set(segmentId, { notBeforeMs: 0, delayMs: RETRY_MS_MIN });
       return;
     }
-    if (this.#recovering.size >= RECOVERY_COUNT_MAX) {
-      // Remembered, because segments of an earlier boot are looked for only once.
-      if (isOfEarlierBoot(this.#options.metadata.metadata, segment)) this.#waiting.add(segmentId);
-      else this.#retries.set(segmentId, retry ?? { notBeforeMs: 0, delayMs: RETRY_MS_MIN });
+    const isFirst = retry === undefined;
+    const countMax = isFirst && this.#hasBacklog ? BACKLOG_COUNT_MAX : RECOVERY_COUNT_MAX;
+    if (this.#recovering.size >= countMax) {
+      if (isFirst) this.#waiting.add(segmentId);
       return;
     }
     this.#recovering.add(segmentId);
     void this.#recover(segment);
   }
 
-  /**
-   * After the start of a node with thousands of open segments, clients would wait for many passes.
-   * A leader that only seems dead has until the next pass to come back.
-   */
   #startWaiting(): void {
     for (const segmentId of this.#waiting) {
-      if (!this.#isLeader || this.#recovering.size >= RECOVERY_COUNT_MAX) return;
+      if (!this.#hasBacklog || this.#recovering.size >= BACKLOG_COUNT_MAX) return;
       this.#waiting.delete(segmentId);
       this.#retryRecovery(segmentId);
     }

@@ -16,6 +16,8 @@ import { Recompression } from './recompression.ts';
 
 /** How often busy queues check their timeouts, and retry a segment that has cut batches off. */
 const TICK_MS = 50;
+/** More queues take turns. Otherwise their retries could keep the node from renewing its lease. */
+const TICKED_COUNT_MAX = 256;
 
 export class AppendQueues {
   /** The stage that clients' batches pass before `append`. */
@@ -77,9 +79,13 @@ export class AppendQueues {
     this.#timer ??= clock.setTimer(TICK_MS, () => {
       this.#timer = null;
       const nowMs = clock.monotonicMs();
-      for (const queue of this.#busy) {
+      let count = 0;
+      for (const queue of [...this.#busy]) {
         queue.tick(nowMs);
-        if (queue.isIdle) this.#busy.delete(queue);
+        this.#busy.delete(queue);
+        if (queue.isIdle) continue;
+        this.#busy.add(queue);
+        if ((count += 1) === TICKED_COUNT_MAX) break;
       }
       if (this.#busy.size > 0) this.#tickSoon();
     });

@@ -14,6 +14,7 @@ import type { SegmentLeader } from '../../replication/segmentLeader.ts';
 import { hasRoomForSegment, settingsOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { ReplicaTail } from '../../storage/types.ts';
+import { CloseQueue } from './closeQueue.ts';
 import { drainLeader } from './drainLeader.ts';
 import { segmentAgeMaxMs, segmentLimits, volumeShareBytes, whyFull } from './rollReason.ts';
 import type { RollReason } from './rollReason.ts';
@@ -53,14 +54,16 @@ export class SegmentCloser {
   /** Segments whose end has been proposed but is not in the metadata yet. */
   readonly #sealing = new Set<SegmentId>();
   readonly #beforeClose: BeforeClose[] = [];
+  readonly #queue: CloseQueue;
   #isStopped = false;
 
   constructor(options: SegmentCloserOptions, leaders: ReadonlyMap<SegmentId, SegmentLeader>) {
     this.#options = options;
     this.#leaders = leaders;
+    this.#queue = new CloseQueue(options.clock);
     options.rpc.handle(ROLL_SEGMENT, ({ segmentId }) => {
       const leader = this.#leaders.get(segmentId);
-      if (leader?.state === 'Open') this.#close(leader, 'member');
+      if (leader?.state === 'Open') this.#closeInTurn(leader, 'member');
       return null;
     });
     this.#checkAges();
@@ -86,7 +89,7 @@ export class SegmentCloser {
 
   closeAll(): void {
     for (const leader of this.#leaders.values()) {
-      if (leader.state === 'Open') this.#close(leader, 'handover');
+      if (leader.state === 'Open') this.#closeInTurn(leader, 'handover');
     }
   }
 
@@ -94,6 +97,7 @@ export class SegmentCloser {
   forget(segmentId: SegmentId): void {
     this.#closing.delete(segmentId);
     this.#sealing.delete(segmentId);
+    this.#queue.ended(segmentId);
   }
 
   #whyFull(leader: SegmentLeader): RollReason | null {
@@ -120,6 +124,13 @@ export class SegmentCloser {
   #canOpenSuccessor({ segment }: SegmentLeader): boolean {
     const { metadata } = this.#options.metadata;
     return hasRoomForSegment(metadata, segment.topic, segment.partition);
+  }
+
+  #closeInTurn(leader: SegmentLeader, reason: RollReason): void {
+    this.#queue.add(leader.segment.segmentId, () => {
+      // The last capacity may have gone while it waited.
+      if (reason !== 'age' || this.#canOpenSuccessor(leader)) this.#close(leader, reason);
+    });
   }
 
   #close(leader: SegmentLeader, reason: RollReason): void {
@@ -193,8 +204,9 @@ export class SegmentCloser {
         if (leader.state !== 'Open' || leader.tail === leader.segment.baseOffset) continue;
         // The limits may have changed since the last append.
         const reason = this.#whyFull(leader) ?? this.#whyOld(leader);
-        if (reason !== null) this.#close(leader, reason);
+        if (reason !== null) this.#closeInTurn(leader, reason);
       }
+      this.#queue.advance();
       this.#checkAges();
     });
   }

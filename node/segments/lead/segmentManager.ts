@@ -69,6 +69,7 @@ export class SegmentManager implements SegmentAppender {
     this.producers = new ProducerLoader(options);
     const { metadata } = options;
     metadata.onApplied((change) => this.#onApplied(change));
+    options.session.onLiveness(() => this.#leaders.forEach((leader) => leader.wake()));
     cleanUpProducers(metadata, options.host, options.clock);
     this.#closer = new SegmentCloser(options, this.#leaders);
   }
@@ -314,6 +315,7 @@ export class SegmentManager implements SegmentAppender {
       sendAppend: (to, header, batches, onReleased) =>
         this.#options.sendAppend(to, header, batches, onReleased),
       sendOpen: (to, open) => this.#options.sendOpen(to, open),
+      isDown: ({ nodeId }) => !session.aliveNodeIds.has(nodeId),
       room: this.#disks.roomOf(segment),
       isLeaseHeld: () => {
         const current = metadata.metadata.segments.get(segmentId);
