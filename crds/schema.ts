@@ -317,7 +317,7 @@ export const spec = object(
     metadataVoters: Type.Optional(
       described(
         'How many nodes vote on the metadata. Three voters tolerate the loss of one, five of two, and seven of three. Default: the cluster keeps its number, but at least 3. That is 5 if it was created by 0.4.0 or later. Fewer vote while there are fewer nodes. A change restarts no pod.',
-        oneOf(SETTINGS.metadataVoters.values),
+        oneOf(SETTINGS.metadataVoters.values.filter((count) => count !== 'auto')),
       ),
     ),
     storage: described("The nodes' volumes.", defaulted(storage)),

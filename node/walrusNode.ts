@@ -12,7 +12,7 @@ import { BatchingClock } from '../base/batchingClock.ts';
 import type { BufferPool } from '../base/bufferPool.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Disk } from '../base/disk.ts';
-import { WalrusError, isWalrusError } from '../base/errors.ts';
+import { WalrusError } from '../base/errors.ts';
 import type { Logger } from '../base/log.ts';
 import type { PeerTransport } from '../base/network.ts';
 import type { Random } from '../base/random.ts';
@@ -60,6 +60,7 @@ import { openStorage } from './storage/engine.ts';
 import type { DiskIdentity } from './storage/types.ts';
 import { routePeerMessages } from './start/peerMessages.ts';
 import type { WalrusNodeOptions } from './start/nodeOptions.ts';
+import { createCluster } from './start/clusterCreation.ts';
 
 /** The pause between two attempts to begin the metadata. */
 const RETRY_MS = 50;
@@ -203,7 +204,10 @@ export class WalrusNode {
     onOpened(parts);
     this.#rpc.open();
     parts.admission.start();
-    if (isCreator) await this.#createCluster(parts);
+    if (isCreator) {
+      const pause = (): Promise<void> => this.#entry.pause(RETRY_MS);
+      await createCluster(parts, this.#options.clusterConfig, { ...this.#world, pause });
+    }
     try {
       await this.#entry.register(parts);
     } catch (error) {
@@ -421,23 +425,5 @@ export class WalrusNode {
   #sendTo(to: ReplicaPlace, parts: readonly Uint8Array[], onReleased?: () => void): void {
     const node = this.parts.metadata.metadata.nodes.get(to.nodeId);
     if (node !== undefined) this.#bundler.send(node.peerAddress, parts, onReleased);
-  }
-
-  /** The first node: the metadata begins with the cluster's id and settings. */
-  async #createCluster({ metadata, identity }: NodeParts): Promise<void> {
-    const { clusterConfig: config } = this.#options;
-    // After a crash, or after others have joined, a repeat finds that this is already done.
-    while (metadata.metadata.clusterId === '') {
-      try {
-        await metadata.propose({ type: 'Bootstrap', clusterId: identity.clusterId, config });
-      } catch (error) {
-        if (!isWalrusError(error) || !error.retriable) throw error;
-        this.#world.logger.log('info', 'the metadata has no leader yet', {
-          code: error.code,
-          why: error.message,
-        });
-        await this.#entry.pause(RETRY_MS);
-      }
-    }
   }
 }

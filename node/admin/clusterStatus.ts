@@ -8,6 +8,7 @@ import { survivalOf } from '../controller/placement/survival.ts';
 import { neediestTopic, registeredDisk } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import { votersMax } from '../state/voterCount.ts';
 import { limitUsageOf } from './limitUsage.ts';
 
 export function clusterStatusOf(view: ClusterView): ClusterStatus {
@@ -16,7 +17,7 @@ export function clusterStatusOf(view: ClusterView): ClusterStatus {
     clusterId: metadata.clusterId,
     epoch,
     leader: { nodeId: leaderId, isFresh },
-    metadataVoters: metadata.config.metadataVoters,
+    metadataVoters: votersMax(metadata),
     nodes: [...members.values()].map((member) => memberStatus(metadata, member)),
     topics: metadata.topics.size,
     replicasMax: neediestTopic(metadata)?.replication.replicas ?? 1,

@@ -111,7 +111,7 @@ describe('resolveConfig()', () => {
       'Invalid clusterId "x" (file walrus.json): it must be 32 hex digits, or empty',
       'Invalid join "a" (flag --join): "a" must be host:port',
       'Invalid logLevel "loud" (flag --log-level): it must be one of debug, info, warn, error',
-      'Invalid metadataVoters "4" (file walrus.json): it must be one of 1, 3, 5, 7',
+      'Invalid metadataVoters "4" (file walrus.json): it must be one of 1, 3, 5, 7, auto',
       'Invalid raftTickInterval "2s" (flag --raft-tick-interval): it must be a time in 5ms..1s (units ms, s, m, h, d)',
       'Invalid maxFrameBytes "1TiB" (variable WALRUS_MAX_FRAME_BYTES): it must be a size in 1KiB..64MiB (units KiB, MiB, GiB)',
     ]);

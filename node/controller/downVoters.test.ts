@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { nodeOfServer } from '../raft/types.ts';
 import { SimCluster } from '../sim/simCluster.ts';
 import type { Machine } from '../sim/simCluster.ts';
+import { AUTO_VOTERS } from '../state/voterCount.ts';
 import { VOTER_DOWN_MS_MAX } from './membership.ts';
 import { setWantedVoters } from './wantedVoters.ts';
 
@@ -102,4 +103,13 @@ test.each([
   cluster.crash(at('c')[0]!);
   await cluster.run(VOTER_DOWN_MS_MAX + SETTLE_MS);
   expect(spread()).toBe('abc');
+});
+
+test.each([
+  ['aaabc', 'abc'],
+  ['aabbc', 'aabbc'],
+  ['aaabb', 'aaabb'],
+])('by default, zones %s get the voters %s', async (zones, expected) => {
+  const { spread } = await start('zone', zones, { metadataVoters: AUTO_VOTERS });
+  expect(spread()).toBe(expected);
 });

@@ -72,7 +72,7 @@ export interface StateMachine {
    * The whole state at the last applied index, as slices that are taken one by one while further
    * commands are applied. All slices show the state at the moment of the call.
    */
-  snapshot(): Iterable<Uint8Array>;
+  snapshot(): Iterable<Uint8Array, undefined>;
   /** Reads a snapshot without changing the state. Returns a function that replaces the state. */
   load(index: LogIndex, snapshot: Uint8Array): Sliced<() => void>;
 }

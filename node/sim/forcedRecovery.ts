@@ -13,7 +13,8 @@ import { RAFT_DIRECTORY } from '../rescue/markers.ts';
 import { recoverCluster } from '../rescue/recover.ts';
 import type { RecoveryOutcome } from '../rescue/recover.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
-import { unsealedSegment, votersWanted } from '../state/queries.ts';
+import { unsealedSegment } from '../state/queries.ts';
+import { votersWanted } from '../state/voterCount.ts';
 import { checkCopiesWhole, firstNamedCopy } from './checkers/copiesWhole.ts';
 import {
   checkIdsUnused,

@@ -14,6 +14,7 @@ import { MIB, nodeId } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import type { NodeSettings } from '../config/config.ts';
 import { timingOf } from '../config/timing.ts';
+import { AUTO_VOTERS } from '../state/voterCount.ts';
 
 /** Disks that differ by less are left as they are. */
 const UNEVEN_BYTES_MIN = 32 * MIB;
@@ -67,7 +68,7 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
     host: settings.host,
     version: SOFTWARE_VERSION,
     clusterConfig: {
-      metadataVoters: settings.metadataVoters,
+      metadataVoters: settings.metadataVoters === 'auto' ? AUTO_VOTERS : settings.metadataVoters,
       maxSegmentEntries: settings.maxSegmentEntries,
       maxSegmentBytes: settings.maxSegmentBytes,
       maxSegmentAgeMs: settings.maxSegmentAge,

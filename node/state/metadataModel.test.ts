@@ -68,9 +68,9 @@ test('SnapshotSeesLaterChange is found', async () => {
     type Sections = typeof import('./codec/snapshotSections.ts');
     const sections = jest.requireActual<Sections>('./codec/snapshotSections.ts');
     // As if the state were only looked at when a slice is read.
-    const sectionSlices: Sections['sectionSlices'] = function* (state, version) {
-      yield* sections.sectionSlices(state, version);
-    };
+    function* sectionSlices(...args: Parameters<Sections['sectionSlices']>): Generator<Uint8Array> {
+      yield* sections.sectionSlices(...args);
+    }
     jest.doMock('./codec/snapshotSections.ts', () => ({ ...sections, sectionSlices }));
     const { runModel: runPlanted } = await import('./testing/modelRun.ts');
     expect(() => runPlanted(1, 1000)).toThrow('must not show a later change');

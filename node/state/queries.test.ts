@@ -19,9 +19,9 @@ import {
   underReplicatedSegments,
   unsealedSegment,
   unsealedSegmentsOn,
-  votersWanted,
 } from './queries.ts';
 import { TestCluster, close, createTopic, place, places, plan, token } from './testing/fixture.ts';
+import { votersWanted } from './voterCount.ts';
 
 const AT = { topic: 't', partition: 0 };
 const disk = (node: number): string => place(node).diskId;

@@ -322,18 +322,6 @@ export function defaultReplication(metadata: Metadata): Replication {
   return count >= 3 ? { replicas: 3, ackQuorum: 2 } : { replicas: 1, ackQuorum: 1 };
 }
 
-/**
- * How many metadata voters there should be now: the wanted number, or the largest odd number that
- * the nodes allow.
- */
-export function votersWanted(metadata: Metadata): number {
-  const { length: nodes } = registeredPlaces(metadata).filter(
-    ({ nodeId }) => !metadata.leavingNodes.has(nodeId),
-  );
-  const odd = nodes % 2 === 0 ? nodes - 1 : nodes;
-  return Math.max(1, Math.min(metadata.config.metadataVoters, odd));
-}
-
 /** The topic that asks for the most replicas, so for the most nodes; undefined without topics. */
 export function neediestTopic({ topics }: Pick<Metadata, 'topics'>): TopicRecord | undefined {
   let neediest: TopicRecord | undefined;

@@ -213,7 +213,7 @@ export interface GroupCoordinator {
 
 /** Settings of the whole cluster that the metadata holds. */
 export interface ClusterConfig {
-  /** Wanted number of metadata voters: 1, 3, 5 or 7. */
+  /** Wanted number of metadata voters: 1, 3, 5, 7 or `AUTO_VOTERS`. */
   readonly metadataVoters: number;
   readonly maxSegmentEntries: number;
   readonly maxSegmentBytes: number;

@@ -20,10 +20,11 @@ export const CLUSTER = {
       "The partitions of a topic that a Kafka client creates automatically, or without a count: Kafka's `num.partitions`. Use the same value on all nodes.",
   }),
   metadataVoters: choice({
-    default: 5,
-    values: [1, 3, 5, 7],
+    default: 'auto',
+    values: [1, 3, 5, 7, 'auto'],
     description:
-      'The most metadata voters: a cluster of three or four nodes has three. Applies only at ' +
+      'The most metadata voters: a cluster of three or four nodes has three. `auto` is five, ' +
+      'or three if only three survive the loss of any zone. Applies only at ' +
       'cluster creation; change it later with `walrus cluster set-voters`.',
   }),
   maxSegmentEntries: integer({

@@ -2,12 +2,16 @@
 import type { ApplyResult, CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done } from '../result.ts';
+import { REWRITE_LEVEL } from '../featureLevel.ts';
+import { AUTO_VOTERS, AUTO_VOTERS_MAX } from '../voterCount.ts';
 import { checkConfig } from './clusterConfig.ts';
 
 /** Replaces all settings at once. */
 export function setConfig(state: MutableMetadata, command: CommandOf<'SetConfig'>): ApplyResult {
-  const refusal = checkConfig(command.config);
+  const { config } = command;
+  const isAuto = config.metadataVoters === AUTO_VOTERS && state.featureLevel >= REWRITE_LEVEL;
+  const refusal = checkConfig(isAuto ? { ...config, metadataVoters: AUTO_VOTERS_MAX } : config);
   if (refusal !== null) return refusal;
-  state.setCluster(state.clusterId, { ...command.config });
+  state.setCluster(state.clusterId, { ...config });
   return done();
 }
