@@ -42,6 +42,8 @@ export const SEGMENT_ENTRIES_MAX = 2 ** 32;
 export const PENDING_APPEND_COUNT_MAX = 65_536;
 /** How often silent members are checked, while anything is unanswered. */
 export const LEADER_TIMER_MS = 100;
+/** With more timers on a node, they take longer, so that probes cannot use up its CPU. */
+const PROMPT_TIMER_COUNT_MAX = 256;
 
 /**
  * `Open` accepts appends; `Closing` waits for those in flight; `Frozen` waits for the seal; `Ended`
@@ -63,6 +65,8 @@ export interface SegmentLeaderOptions extends Omit<
 > {
   readonly producers: ProducerStates;
   readonly room: RecordRoom;
+  /** The leaders of this node whose timer runs. */
+  readonly unsettled?: Set<SegmentLeader>;
   /** Whether the metadata names this leader and the node's session is fresh at this moment. */
   isLeaseHeld(): boolean;
   /** The committed offset moved. */
@@ -325,7 +329,10 @@ export class SegmentLeader {
 
   #startTimer(): void {
     if (this.#timer !== null || this.#state === 'Ended' || this.followers.length === 0) return;
-    this.#timer = this.#options.clock.setTimer(LEADER_TIMER_MS, () => {
+    const { clock, unsettled } = this.#options;
+    const rounds = Math.ceil((unsettled?.add(this).size ?? 1) / PROMPT_TIMER_COUNT_MAX);
+    this.#timer = clock.setTimer(rounds * LEADER_TIMER_MS, () => {
+      unsettled?.delete(this);
       this.#timer = null;
       if (this.#state === 'Ended') return;
       this.#replicator.checkSilence();

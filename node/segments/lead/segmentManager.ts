@@ -51,6 +51,7 @@ export class SegmentManager implements SegmentAppender {
   readonly #options: SegmentManagerOptions;
   readonly producers: ProducerLoader;
   readonly #leaders = new Map<SegmentId, SegmentLeader>();
+  readonly #unsettled = new Set<SegmentLeader>();
   readonly #opening = new Set<SegmentId>();
   /** Why the leader of a segment could not begin, or cannot continue. */
   readonly #failures = new Map<SegmentId, WalrusError>();
@@ -245,6 +246,7 @@ export class SegmentManager implements SegmentAppender {
     this.#leaders.delete(leader.segment.segmentId);
     this.#closer.forget(leader.segment.segmentId);
     leader.end(endOffset, isLossy);
+    this.#unsettled.delete(leader);
   }
 
   async #open(segment: SegmentRecord): Promise<void> {
@@ -315,6 +317,7 @@ export class SegmentManager implements SegmentAppender {
       sendAppend: (to, header, batches, onReleased) =>
         this.#options.sendAppend(to, header, batches, onReleased),
       sendOpen: (to, open) => this.#options.sendOpen(to, open),
+      unsettled: this.#unsettled,
       isDown: ({ nodeId }) => !session.aliveNodeIds.has(nodeId),
       room: this.#disks.roomOf(segment),
       isLeaseHeld: () => {
