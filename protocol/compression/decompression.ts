@@ -29,6 +29,11 @@ export class Decompression {
     this.#output = new Uint8Array(Math.min(maxBytes, firstBytes));
   }
 
+  /** The memory that the output has now, for a decoder's own loop. */
+  get output(): Uint8Array {
+    return this.#output;
+  }
+
   /** The whole output. */
   finish(): Uint8Array {
     return this.#output.subarray(0, this.length);

@@ -36,6 +36,11 @@ const PLAIN_BLOCK = 2 ** 31;
 /** A length of four bits that goes on. */
 const LONG = 15;
 const COPY_BYTES_MIN = 4;
+/** `copyWords` moves this much at a time, so it may run over the end by less. */
+const STEP_BYTES = 16;
+const WORD_BYTES = 4;
+/** More than a sequence reads or writes if each of its lengths has at most one further byte. */
+const SHORT_SEQUENCE_BYTES = 600;
 
 /** @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE */
 export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
@@ -61,7 +66,11 @@ function readHeader(data: Decompression): number {
 }
 
 function readBlock(data: Decompression, end: number): void {
+  const input = viewOf(data.input);
+  let output = viewOf(data.output);
   while (data.at < end) {
+    if (output.byteLength !== data.output.length) output = viewOf(data.output);
+    readUsual(data, input, output, Math.min(end, input.byteLength));
     const token = data.byte();
     data.take(readLength(data, token >>> 4));
     if (data.at === end) return;
@@ -69,6 +78,48 @@ function readBlock(data: Decompression, end: number): void {
     data.repeat(distance, COPY_BYTES_MIN + readLength(data, token & 0x0f));
   }
   data.fail('a block ends inside a sequence');
+}
+
+/**
+ * Decodes short sequences that are far from the ends of input and output, a word at a time. It
+ * stops before any other, which `readBlock` then decodes or rejects.
+ */
+function readUsual(data: Decompression, input: DataView, output: DataView, end: number): void {
+  const { floor } = data;
+  const atMax = end - SHORT_SEQUENCE_BYTES;
+  const lengthMax = output.byteLength - SHORT_SEQUENCE_BYTES;
+  let { at, length } = data;
+  while (at < atMax && length < lengthMax) {
+    const token = input.getUint8(at);
+    let from = at + 1;
+    let taken = token >>> 4;
+    if (taken === LONG) taken += input.getUint8(from++);
+    let next = from + taken + 2;
+    const distance = input.getUint16(next - 2, true);
+    let repeated = token & LONG;
+    if (repeated === LONG) repeated += input.getUint8(next++);
+    const to = length + taken;
+    if (Math.max(taken, repeated) === LONG + 0xff || distance < WORD_BYTES || to - distance < floor)
+      break;
+    repeated += COPY_BYTES_MIN;
+    for (let i = 0; i < taken; i += STEP_BYTES) copyWords(input, from + i, output, length + i);
+    for (let i = to; i < to + repeated; i += STEP_BYTES) copyWords(output, i - distance, output, i);
+    at = next;
+    length = to + repeated;
+  }
+  data.at = at;
+  data.length = length;
+}
+
+function copyWords(source: DataView, from: number, target: DataView, to: number): void {
+  target.setInt32(to, source.getInt32(from, true), true);
+  target.setInt32(to + 4, source.getInt32(from + 4, true), true);
+  target.setInt32(to + 8, source.getInt32(from + 8, true), true);
+  target.setInt32(to + 12, source.getInt32(from + 12, true), true);
+}
+
+function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
 
 function readLength(data: Decompression, first: number): number {
