@@ -31,6 +31,8 @@ const SCHEDULE_NOTE =
   "With `--rate`, latency is measured from each record's scheduled send time, which corrects for coordinated omission. Records still pending at the end count with their wait so far. The rate is reached if the run ends within 2 % or 50 ms of its schedule; the exit code is 0 either way.";
 const TIMER_NOTE =
   'Timers have 1 ms resolution. A record sent early counts from its actual send time. Timer lateness is included in the corrected latencies and also reported separately.';
+const RUNTIME_NOTE =
+  'Unlike a program that uses the library, this command tunes the garbage collector, which can double high read rates. For the same effect, start Node.js with `--heap-growing-percent=300` and, on version 24, `--external-memory-accounted-in-global-limit`.';
 const JSON_NOTE =
   '`--json` prints one object with `mode`, `topic`, `records`, `bytes`, `seconds`, `recordsPerSecond`, `megabytesPerSecond`, `latencyMs`, `uncorrectedLatencyMs`, `targetRate`, `isRateReached` and `warmUpRecords`. Latencies have `p50`, `p90`, `p99`, `p999` and `max`. Fields that do not apply are null. Only values count as bytes, and a megabyte is 1,000,000 bytes.';
 
@@ -41,7 +43,8 @@ export const benchProduce: CommandBody = {
   notes: [
     'The first half of the warm-up uses small batches, so that per-batch code is JIT-compiled.',
     'Only acknowledged records count. Latency is reported only with `--rate`, since the buffers are otherwise always full. It is sampled evenly, up to 5000 records per second, and includes `--linger`. All connections share one thread, so use several machines to load a large cluster.',
-    ...[TEMPORARY_NOTE, WRITING_NOTE, SCHEDULE_NOTE, TIMER_NOTE, JSON_NOTE],
+    'Records have no keys, and go through `producer.sendValues`. A program that calls `send` for each record, or uses a Kafka client, is slower.',
+    ...[RUNTIME_NOTE, TEMPORARY_NOTE, WRITING_NOTE, SCHEDULE_NOTE, TIMER_NOTE, JSON_NOTE],
   ],
   run: (context) => measureWriting(context, 'produce'),
 };
@@ -54,7 +57,7 @@ export const benchLatency: CommandBody = {
   ),
   notes: [
     'Each connection keeps one record in flight. Without `--rate`, corrected latencies are estimates: as in wrk and HdrHistogram, a slow response adds one sample per mean send interval. Use `--rate` for exact values.',
-    ...[SCHEDULE_NOTE, TIMER_NOTE, TEMPORARY_NOTE, WRITING_NOTE, JSON_NOTE],
+    ...[SCHEDULE_NOTE, TIMER_NOTE, RUNTIME_NOTE, TEMPORARY_NOTE, WRITING_NOTE, JSON_NOTE],
   ],
   run: (context) => measureWriting(context, 'latency'),
 };
@@ -90,7 +93,8 @@ export const benchConsume: CommandBody = {
   },
   notes: [
     'Reads every value up to the current high watermark, without joining a group or committing offsets. Filling the temporary topic is not timed. Disk reads can be several times slower than cached reads: read a TOPIC twice to measure the cache, or use an older TOPIC to measure the disks.',
-    ...[TEMPORARY_NOTE, JSON_NOTE],
+    'Reads with `consumer.batches()`. A program that iterates over single records, or uses a Kafka client, is slower.',
+    ...[RUNTIME_NOTE, TEMPORARY_NOTE, JSON_NOTE],
   ],
   async run(context) {
     refuseWithTopic(context, [
