@@ -1,10 +1,12 @@
 /** Incremental fetch sessions, and reads from the consumer's zone. */
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { SeededRandom } from '../../../base/random.ts';
+import { offset } from '../../../base/units.ts';
 import { Client } from '../../../client/client.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { SentBy } from '../../../protocol/kafka/testing/clientFrames.ts';
+import { FetchForwarder } from '../../log/read/fetchForwarder.ts';
 import { LogReader } from '../../log/read/logReader.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
 import type { Machine } from '../../sim/simCluster.ts';
@@ -180,7 +182,7 @@ describe('a fetch session', () => {
 });
 
 describe('a consumer with a zone', () => {
-  const near = (machine: Machine, offset = 0) => ({ ...at(offset), rackId: machine.location.zone });
+  const near = (machine: Machine, from = 0) => ({ ...at(from), rackId: machine.location.zone });
 
   test('is redirected without a wait, and served if it comes back', async () => {
     const [leader, follower] = members() as [Machine, Machine];
@@ -211,6 +213,31 @@ describe('a consumer with a zone', () => {
     cutOff(lagging);
     await stage.produce(1, advertised);
     expect((await new Consumer(advertised).fetch(near(lagging))).news).toEqual(['records, end 6']);
+  });
+
+  test('waits for a replica that trails a little, but not for one that lags', async () => {
+    const [leader, , follower] = members() as [Machine, Machine, Machine];
+    const consumer = new Consumer(follower);
+    const forwarded = jest.spyOn(FetchForwarder.prototype, 'forward');
+    const local = jest.spyOn(follower.parts!.host, 'committedOffset').mockReturnValue(offset(0));
+    expect((await consumer.fetch(near(follower))).news).toEqual(['records, end 1']);
+    expect(forwarded.mock.calls.length).toBe(1);
+    leader.clock!.setTimer(40, () => local.mockRestore());
+    expect((await consumer.fetch(near(follower))).news).toEqual(['records, end 1']);
+    expect(forwarded.mock.calls.length).toBe(1);
+  });
+
+  test('gets a sealed segment from a replica in the zone of its node', async () => {
+    const holders = members();
+    const outsider = stage.machines.find((machine) => !holders.includes(machine))!;
+    for (let i = 0; i < 4; i += 1) await stage.produce(1);
+    stage.cluster.kill(outsider);
+    outsider.location = holders[2]!.location;
+    stage.cluster.start(outsider);
+    await stage.cluster.run(3000);
+    const reads = holders.map(({ parts }) => jest.spyOn(parts!.host, 'read'));
+    expect((await new Consumer(outsider).fetch(at(0))).news).toEqual(['records, end 5']);
+    expect(reads.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 1]);
   });
 
   test('reads from that replica with the library, and from the leader once it is lost', async () => {
