@@ -1,7 +1,12 @@
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import { expect, test } from '@jest/globals';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
+import { writeHeadline } from './documents.ts';
 import { parseHeadlineOptions } from './options.ts';
 import type { Figures } from './rows.ts';
+import { sizingTable } from './sizing.ts';
 import { summaryTable, targetTable } from './tables.ts';
 
 function figures(...values: number[]): Figures {
@@ -30,4 +35,26 @@ test('rows are picked by name or by kind, and only a whole run writes the docume
   expect(rows.map(({ name }) => name)).toEqual(['write-1', 'commit-1', 'commit-16']);
   expect([writesDocuments, parseHeadlineOptions([]).writesDocuments]).toEqual([false, true]);
   expect(() => parseHeadlineOptions(['--only', 'write-10'])).toThrow('there is no row');
+});
+
+test('the sizing guide names the scarcest resource, and the limit of nodes', () => {
+  const sizing = sizingTable(figures(), { ...figures(), cpuMicros: 1 });
+  expect(sizing).toContain(
+    "| 1 GB/s | 24 | 188 MB/s | 10.8 TB | 1.22 Gbit/s | 5.79 days | a node's core |",
+  );
+  expect(sizing).toContain('| 128 nodes: needs 2 clusters |');
+  expect(sizingTable({ ...figures(), amplification: 5 }, figures())).toContain('disk throughput');
+});
+
+test('a run rewrites the marked parts of the documents', () => {
+  const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-headline-'));
+  const names = ['README.md', 'docs/benchmarks.md'];
+  for (const name of names) fs.cpSync(name, path.join(root, name));
+  const rows = { 'write-100': figures(123), 'read-16': figures(456) };
+  writeHeadline(root, [{ name: 'Walrus', rows }], 'Today');
+  const [readme, page] = names.map((name) => fs.readFileSync(path.join(root, name), 'utf8'));
+  fs.rmSync(root, { recursive: true });
+  expect(readme).toContain('| write, 100 partitions | 123/s |');
+  expect(page).toContain('| `read-16` | Walrus | 456/s |');
+  expect(page).toContain('From 6.00 µs of CPU per record written');
 });
