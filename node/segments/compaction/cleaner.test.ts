@@ -6,6 +6,8 @@ import { inVersion } from '../../../protocol/client/codec.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { STAGE_SEGMENT } from '../../../protocol/peer/rewrites.ts';
+import type { StageSegmentResponse } from '../../../protocol/peer/rewrites.ts';
 import { nextOffsetOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
 import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
 import type { Configs } from '../../frontends/testing/configuredCluster.ts';
@@ -67,6 +69,27 @@ async function read(topic: string, node = 0): Promise<string> {
   }
   return shown.join(' ');
 }
+
+test('a rewrite whose targets are no quorum by the time that it is staged is tried again', async () => {
+  let shortCount = 0;
+  const spies = world.cluster.machines.map(({ parts }) => {
+    const call = parts!.rpc.call.bind(parts!.rpc);
+    return jest.spyOn(parts!.rpc, 'call').mockImplementation(async (address, api, ...rest) => {
+      const response = await call(address, api, ...rest);
+      if (!Object.is(api, STAGE_SEGMENT)) return response;
+      shortCount += 1;
+      const staged = response as StageSegmentResponse;
+      return { ...staged, targets: staged.targets.slice(0, 1) };
+    });
+  });
+  const topic = await create();
+  await write(topic, 'a=1', 'a=2');
+  await world.run(3000);
+  expect([shortCount > 0, await read(topic)]).toEqual([true, '0:a=1 1:a=2']);
+  for (const spy of spies) spy.mockRestore();
+  await world.run(10_000);
+  expect(await read(topic)).toBe('1:a=2');
+});
 
 test('every node serves the latest record of each key, from one segment', async () => {
   const topic = await create();

@@ -1,5 +1,5 @@
 /** Writes the output of one rewrite to its replicas, and swaps it in (A4). */
-import { assert, assertDefined } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { concatBytes } from '../../../base/bytes.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { KIB, logIndex } from '../../../base/units.ts';
@@ -59,7 +59,6 @@ export class StagedOutput {
     this.#segment = segment;
     this.#inputs = inputs;
     this.#targets = segment.ensemble.filter(({ nodeId }) => targets.includes(nodeId));
-    assert(this.#targets.length >= segment.ackQuorum, 'An output is written to a quorum');
   }
 
   /**
@@ -88,6 +87,12 @@ export class StagedOutput {
       throw new WalrusError('CONFLICT', `The rewrite of segment ${firstInput} was aborted`);
     }
     const output = new StagedOutput(services, segment, inputs, staged.targets);
+    // The replication factor may have risen since the targets were chosen.
+    if (output.#targets.length < segment.ackQuorum) {
+      await output.abort();
+      const message = `Cannot rewrite segment ${firstInput}: its healthy targets are no quorum`;
+      throw new WalrusError('NOT_ENOUGH_REPLICAS', message);
+    }
     output.#producerSnapshot = producerSnapshot;
     return output;
   }
