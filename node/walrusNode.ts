@@ -227,7 +227,7 @@ export class WalrusNode {
     parts.scrub.start();
     parts.deletion.start();
     parts.cleaner.start();
-    if (this.#world.heapBytes !== undefined) parts.host.limitProducers(this.#world.heapBytes);
+    parts.host.limitMemory(this.#world.heapBytes ?? Infinity);
   }
 
   /** The members or the metadata refuse this disk. */

@@ -107,7 +107,7 @@ function diskCounts(nodes: readonly MemberStatus[]): ClusterCounts['disks'] {
 
 function replicaCounts({ storage, metadata }: NodeParts): Record<ReplicaState, number> {
   const counts = { open: 0, recovering: 0, sealed: 0, damaged: 0, quarantined: 0 };
-  for (const replica of storage.replicas()) {
+  for (const replica of storage.eachReplica()) {
     const state = metadata.metadata.segments.get(replica.segmentId)?.state;
     if (state === undefined) counts.quarantined += 1;
     else if (replica.damage !== null) counts.damaged += 1;

@@ -76,7 +76,7 @@ export class AppendReceiver {
     if (this.#isStopped) return;
     const { nodes, segments } = this.#options.metadata();
     let isAnyoneSilent = false;
-    for (const { segmentId } of this.#options.storage.replicas()) {
+    for (const { segmentId } of this.#options.storage.eachReplica()) {
       const segment = segments.get(segmentId);
       if (segment?.state !== 'OPEN' || segment.leader.diskId === this.#diskId) continue;
       const address = nodes.get(segment.leader.nodeId)?.peerAddress;

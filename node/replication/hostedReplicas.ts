@@ -1,5 +1,6 @@
 /** The in-memory state of the replicas on this disk, loaded on first use. */
 import type { Offset, SegmentId } from '../../base/units.ts';
+import { visitEach, type Sliced } from '../../base/sliced.ts';
 import { isRewritten } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { AppendCredentials, Replica, StorageEngine } from '../storage/types.ts';
@@ -23,7 +24,7 @@ export interface Hosted {
 export class HostedReplicas {
   readonly #storage: StorageEngine;
   readonly #onDurable: (hosted: Hosted) => void;
-  /** Those that were used since the start: most never are. */
+  /** Those of unsealed segments, and sealed ones that were used lately. */
   readonly #hosted = new Map<SegmentId, Hosted>();
 
   constructor(storage: StorageEngine, onDurable: (hosted: Hosted) => void) {
@@ -63,6 +64,16 @@ export class HostedReplicas {
     this.#hosted.set(replica.segmentId, hosted);
     replica.onDurable(() => this.#onDurable(hosted));
     return hosted;
+  }
+
+  /** Unloads the replicas of sealed segments, unless they hold producers or owe a response. */
+  unloadSealed(isSealed: (segmentId: SegmentId) => boolean): Sliced {
+    return visitEach(this.#hosted.values(), ({ replica, producers }) => {
+      if (producers !== null || replica.durableTail < replica.tail) return;
+      if (!isSealed(replica.segmentId)) return;
+      replica.onDurable(null);
+      this.#hosted.delete(replica.segmentId);
+    });
   }
 
   /** The producer states that are in memory. */

@@ -17,6 +17,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
+import { inTurns } from '../../base/sliced.ts';
 import { isRewritten } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import type { ReadResult, Rebuild, Replica, ReplicaTail, StorageEngine } from '../storage/types.ts';
@@ -66,11 +67,15 @@ export class ReplicaHost {
     this.#folds = new ProducerFolds(options.clock);
   }
 
-  /** From now on, keeps the producers of all replicas within their share of this heap. */
-  limitProducers(heapBytes: number): void {
-    this.#budgetTimer = this.#options.clock.setTimer(BUDGET_INTERVAL_MS, () => {
+  /** From now on, keeps producers within their share of this heap, and unused replicas off it. */
+  limitMemory(heapBytes: number): void {
+    const { clock, storage, metadata } = this.#options;
+    const isSealed = (id: SegmentId): boolean => metadata().segments.get(id)?.state === 'SEALED';
+    this.#budgetTimer = clock.setTimer(BUDGET_INTERVAL_MS, () => {
       keepWithin(PRODUCER_MEMORY_SHARE * heapBytes, this.#replicas.producerStates());
-      this.limitProducers(heapBytes);
+      void inTurns(clock, this.#replicas.unloadSealed(isSealed));
+      void inTurns(clock, storage.coolUnused());
+      this.limitMemory(heapBytes);
     });
   }
 
@@ -105,7 +110,7 @@ export class ReplicaHost {
   }
 
   segmentIds(): readonly SegmentId[] {
-    return this.#options.storage.replicas().map(({ segmentId }) => segmentId);
+    return Array.from(this.#options.storage.eachReplica(), ({ segmentId }) => segmentId);
   }
 
   /**
@@ -139,7 +144,7 @@ export class ReplicaHost {
 
   /** The metadata say where the segment ends. */
   setEnd(segmentId: SegmentId, endOffset: Offset): void {
-    this.#commit(segmentId, endOffset);
+    if (this.#replicas.loaded(segmentId) !== undefined) this.#commit(segmentId, endOffset);
   }
 
   /** @returns whether that is news */

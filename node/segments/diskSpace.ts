@@ -57,7 +57,7 @@ export interface DiskSpaceOptions {
   readonly self: { readonly nodeId: NodeId };
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly storage: Pick<StorageEngine, 'usage' | 'problem' | 'replicas'>;
+  readonly storage: Pick<StorageEngine, 'usage' | 'problem' | 'eachReplica'>;
   readonly metadata: Pick<MetadataService, 'metadata'>;
   readonly marks: SpaceMarks;
 }
@@ -144,7 +144,7 @@ export class DiskSpace {
   #fillers(): readonly Filler[] {
     const { segments } = this.#options.metadata.metadata;
     const bytesOf = new Map<string, number>();
-    for (const { segmentId, sizeBytes } of this.#options.storage.replicas()) {
+    for (const { segmentId, sizeBytes } of this.#options.storage.eachReplica()) {
       const topic = segments.get(segmentId)?.topic;
       if (topic === undefined || sizeBytes === 0) continue;
       bytesOf.set(topic, (bytesOf.get(topic) ?? 0) + replicaBytes(sizeBytes));

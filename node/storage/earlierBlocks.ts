@@ -26,21 +26,37 @@ const UNINDEXED_BYTES_MAX = 128 * KIB;
 
 type Context = Pick<StorageContext, 'arenas' | 'peeker' | 'blockIndexes'>;
 
+type NextHeader = Pick<BlockHeader, 'sequence' | 'sizeBefore'>;
+
 export class EarlierBlocks {
   readonly #context: Context;
   readonly #record: ReplicaRecord;
   /** The header of the block behind those that the start has skipped; null if there are none. */
-  readonly #next: BlockHeader | null;
+  readonly #next: NextHeader | null;
   /** The start of each skipped block with a valid header; null until somebody looks there. */
   #skipped: SegmentIndex | null = null;
   /** The start of each later block. */
   readonly #starts = new SegmentIndex();
   #lastSequence = -1;
 
-  constructor(context: Context, record: ReplicaRecord, next: BlockHeader | null) {
+  constructor(context: Context, record: ReplicaRecord, next: NextHeader | null) {
     this.#context = context;
     this.#record = record;
     this.#next = next;
+  }
+
+  /** Appends what `unpack` reads. */
+  pack(numbers: number[]): void {
+    numbers.push(this.#next?.sequence ?? -1, this.#next?.sizeBefore ?? 0, this.#lastSequence);
+    this.#starts.pack(numbers);
+  }
+
+  static unpack(context: Context, record: ReplicaRecord, next: () => number): EarlierBlocks {
+    const header = { sequence: next(), sizeBefore: next() };
+    const earlier = new EarlierBlocks(context, record, header.sequence < 0 ? null : header);
+    earlier.#lastSequence = next();
+    earlier.#starts.unpack(next);
+    return earlier;
   }
 
   /** Takes over all entries of the log's index. */
@@ -83,7 +99,7 @@ export class EarlierBlocks {
   }
 
   /** Reads where the skipped blocks begin and end. */
-  #skippedStarts(behind: BlockHeader): SegmentIndex {
+  #skippedStarts(behind: NextHeader): SegmentIndex {
     if (this.#skipped) return this.#skipped;
     const headers = this.#record.blocks.slice(0, behind.sequence).map((_, i) => this.#header(i));
     this.#skipped = new SegmentIndex();

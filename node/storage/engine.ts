@@ -11,6 +11,7 @@ import type { Disk, DiskLock } from '../../base/disk.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/log.ts';
 import { segmentId, type SegmentId } from '../../base/units.ts';
+import { visitEach, type Sliced } from '../../base/sliced.ts';
 import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator } from './blockAllocator.ts';
 import { beginBoot, BootedDisk, type BootOptions } from './boot.ts';
@@ -42,6 +43,7 @@ import type {
   StorageUsage,
 } from './types.ts';
 import { RunPool } from './writeRun.ts';
+import { NumberStore } from './numberStore.ts';
 
 /**
  * A new replica is refused if less than this is left of the ballast, which fences and deletions may
@@ -136,6 +138,8 @@ export class Engine implements StorageEngine {
       peeker: new FramePeeker(arenas),
       readAhead: new ReadAhead(disk, arenas, clock),
       blockIndexes: new Map(),
+      coldNumbers: new NumberStore(),
+      warmIds: new Set(),
       runs: new RunPool(),
       writer: new StreamWriter(arenas, clock, sync === 'always' && directWrites),
       frameHeader: { epoch, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 },
@@ -179,6 +183,10 @@ export class Engine implements StorageEngine {
       for (const block of result.removedBlocks) allocator.free(block.address, block.blockClass);
     }
     if (result.needsMark) commit.markLater(log);
+    // True after `#finishStart`. Its sync proves nothing about data that was not written again.
+    if (this.#sync === 'always') log.syncedPlace = log.endPlace;
+    log.durableTail = log.tail;
+    replica.cool();
   }
 
   /** Makes durable what the recovery has found and changed. */
@@ -199,11 +207,6 @@ export class Engine implements StorageEngine {
     catalog.sync();
     // An earlier process may have ended before the names that it created were durable.
     this.#disk.syncDirectory(STORAGE_DIRECTORY);
-    for (const replica of this.#replicas.values()) {
-      // A sync proves nothing about data that was not written again.
-      if (isSynced) replica.log.syncedPlace = replica.log.endPlace;
-      replica.log.durableTail = replica.log.tail;
-    }
     if (isSynced) allocator.onChunkTaken = () => this.#prewriter.wake();
   }
 
@@ -240,6 +243,14 @@ export class Engine implements StorageEngine {
     return [...this.#replicas.keys()]
       .sort((a, b) => a - b)
       .map((id) => assertDefined(this.#replicas.get(id), 'A key has a value'));
+  }
+
+  eachReplica(): Iterable<Replica> {
+    return this.#replicas.values();
+  }
+
+  coolUnused(): Sliced {
+    return visitEach(this.#context.warmIds, (id) => this.#replicas.get(id)?.cool());
   }
 
   replica(segmentId: SegmentId): Replica | undefined {
@@ -416,7 +427,7 @@ export class Engine implements StorageEngine {
   }
 
   *#records(): Iterable<ReplicaRecord> {
-    for (const replica of this.replicas()) yield replica.log.record;
+    for (const replica of this.#replicas.values()) yield replica.record;
   }
 
   #onHealthChange(health: DiskHealth): void {

@@ -52,6 +52,17 @@ export function blockBytes(blockClass: number): number {
   return BLOCK_CLASS_BYTES[blockClass] ?? (blockClass - CHUNK_CLASS + 1) * CHUNK_BYTES;
 }
 
+/**
+ * Lowers the class of a copy's next block to at most half of what the copy has, as long as a block
+ * still holds four such frames. A merged segment may keep its unused space for years.
+ */
+export function tightClass(blockClass: number, heldBytes: number, frameBytes: number): number {
+  let tight = blockClass;
+  while (tight > 0 && blockBytes(tight) > heldBytes / 2 && blockBytes(tight - 1) >= 4 * frameBytes)
+    tight -= 1;
+  return tight;
+}
+
 /** What a replica with so many bytes of batches takes on its disk, unless a batch is very large. */
 export function replicaBytes(sizeBytes: number): number {
   let total = 0;

@@ -224,6 +224,10 @@ export class GroupCommit {
     this.#scheduleMarks();
   }
 
+  owesMark(member: CommitMember): boolean {
+    return this.#unmarked.has(member);
+  }
+
   /** Writes all marks now and ends. Nothing is accepted after this. */
   stop(): void {
     if (this.health.state === 'HEALTHY' && this.#options.sync === 'always') {

@@ -24,6 +24,8 @@ import { readBatches } from './replicaReader.ts';
 import type { IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
 import type { AppendCredentials, ReadResult, Replica, ReplicaTail } from './types.ts';
+import { ColdLog } from './coldLog.ts';
+import type { ReplicaRecord } from './replicaRecord.ts';
 
 const NOTHING = new Uint8Array(0);
 
@@ -31,28 +33,61 @@ const NOTHING = new Uint8Array(0);
 type Boundary = Pick<IndexEntry, 'offset' | 'place'>;
 
 export class StoredReplica implements Replica {
-  log: ReplicaLog;
+  readonly segmentId: SegmentId;
   damage: WalrusError | null = null;
   readonly #context: StorageContext;
+  #log: ReplicaLog | ColdLog;
+  #isUsed = false;
   #isDeleted = false;
   /** The batch that was looked up last. */
   #lastFound: Boundary | null = null;
 
   constructor(context: StorageContext, log: ReplicaLog) {
     this.#context = context;
-    this.log = log;
+    this.#log = log;
+    this.segmentId = segmentId(log.record.segmentId);
+    context.warmIds.add(this.segmentId);
   }
 
-  get segmentId(): SegmentId {
-    return segmentId(this.log.record.segmentId);
+  /** Unpacked if it is cold. It may be packed again in any later turn. */
+  get log(): ReplicaLog {
+    this.#isUsed = true;
+    if (this.#log instanceof ColdLog) {
+      this.#log = this.#log.unpack();
+      this.#context.warmIds.add(this.segmentId);
+    }
+    return this.#log;
+  }
+
+  get isCold(): boolean {
+    return this.#log instanceof ColdLog;
+  }
+
+  /** Leaves a cold log packed. */
+  get record(): Readonly<ReplicaRecord> {
+    return this.#log.record;
+  }
+
+  /** Packs the log if it is at rest, and has not been used since the last call. */
+  cool(): void {
+    const [log, isUsed] = [this.#log, this.#isUsed];
+    this.#isUsed = false;
+    if (isUsed || log instanceof ColdLog || !log.isAtRest || this.damage) return;
+    this.#log = new ColdLog(this.#context, log);
+    this.#lastFound = null;
+    this.#context.warmIds.delete(this.segmentId);
+  }
+
+  get #head(): Pick<ReplicaRecord, 'baseOffset' | 'producerSnapshot'> {
+    return this.#log instanceof ColdLog ? this.#log : this.#log.record;
   }
 
   get token(): string {
-    return this.log.record.token;
+    return this.record.token;
   }
 
   get baseOffset(): Offset {
-    return offset(this.log.record.baseOffset);
+    return offset(this.#head.baseOffset);
   }
 
   get producerSnapshot(): Uint8Array {
@@ -66,11 +101,11 @@ export class StoredReplica implements Replica {
   }
 
   get tail(): Offset {
-    return offset(this.log.tail);
+    return offset(this.#log.tail);
   }
 
   get durableTail(): Offset {
-    return offset(this.log.durableTail);
+    return offset(this.#log.durableTail);
   }
 
   get fenceEpoch(): number {
@@ -78,7 +113,7 @@ export class StoredReplica implements Replica {
   }
 
   get sizeBytes(): number {
-    return this.log.sizeBytes;
+    return this.#log.sizeBytes;
   }
 
   append(batch: Uint8Array, credentials: AppendCredentials): Offset {
@@ -208,7 +243,7 @@ export class StoredReplica implements Replica {
   }
 
   dropProducers(): void {
-    this.log.record.producerSnapshot = NO_SNAPSHOT;
+    this.#head.producerSnapshot = NO_SNAPSHOT;
     this.#context.snapshotFiles.remove(this.segmentId);
   }
 
@@ -302,7 +337,7 @@ export class StoredReplica implements Replica {
     const old = this.log;
     log.onDurable = old.onDurable;
     this.#lastFound = null;
-    this.log = log;
+    this.#log = log;
     this.damage = null;
     return old;
   }
@@ -311,6 +346,7 @@ export class StoredReplica implements Replica {
   markDeleted(): void {
     this.#isDeleted = true;
     this.log.discard();
+    this.#context.warmIds.delete(this.segmentId);
   }
 
   #checkExists(): void {

@@ -25,6 +25,7 @@ import {
   LARGE_BLOCKS_FORMAT_VERSION,
   placeOf,
   SPARSE_FORMAT_VERSION,
+  tightClass,
 } from './geometry.ts';
 import type { JournalEntry } from './journalRecord.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
@@ -75,6 +76,12 @@ export class ReplicaLog implements CommitMember {
     this.record = record;
     this.tail = record.baseOffset;
     this.durableTail = record.baseOffset;
+  }
+
+  /** Whether nothing but its replica refers to it: no listener, group, journal or pending mark. */
+  get isAtRest(): boolean {
+    const isWritten = this.#run === null && this.durableTail === this.tail;
+    return isWritten && this.onDurable === null && !this.#context.commit.owesMark(this);
   }
 
   /** The place behind the last frame. */
@@ -218,6 +225,7 @@ export class ReplicaLog implements CommitMember {
   #allocate(sizeBytes: number): Pick<BlockRef, 'address' | 'blockClass'> {
     const { allocator, commit } = this.#context;
     let blockClass = Math.min(this.record.blocks.length, CHUNK_CLASS);
+    if (this.record.fenceEpoch > 0) blockClass = tightClass(blockClass, this.sizeBytes, sizeBytes);
     while (blockBytes(blockClass) < sizeBytes) blockClass += 1;
     try {
       return { address: allocator.allocate(blockClass), blockClass };

@@ -45,6 +45,16 @@ export class SegmentIndex {
     this.#numbers = NO_NUMBERS;
   }
 
+  /** Appends what `unpack` reads. */
+  pack(numbers: number[]): void {
+    numbers.push(this.#numbers.length);
+    for (const value of this.#numbers) numbers.push(value);
+  }
+
+  unpack(next: () => number): void {
+    this.#numbers = Array.from({ length: next() }, next);
+  }
+
   /** Removes all entries and returns them. */
   takeAll(): IndexEntry[] {
     const entries = Array.from({ length: this.count }, (_, position) => this.#entryAt(position));

@@ -13,6 +13,7 @@ import type { SegmentIndex } from './segmentIndex.ts';
 import type { SnapshotFiles } from './snapshotFiles.ts';
 import type { StreamWriter } from './streamWriter.ts';
 import type { RunPool } from './writeRun.ts';
+import type { NumberStore } from './numberStore.ts';
 
 /** Where a replica records its changes. */
 export interface CatalogLog {
@@ -32,6 +33,9 @@ export interface StorageContext {
   readonly readAhead: ReadAhead;
   /** Those of blocks that were written or read last. The one that was used last is at the end. */
   readonly blockIndexes: Map<BlockRef, SegmentIndex>;
+  /** The packed logs (coldLog.ts), and the segments whose logs are not packed. */
+  readonly coldNumbers: NumberStore;
+  readonly warmIds: Set<number>;
   /** Reused for each append, so that it creates no object. */
   readonly frameHeader: { -readonly [Key in keyof FrameHeader]: FrameHeader[Key] };
   /** An epoch that no block of this disk has ever had. */

@@ -10,6 +10,7 @@
 import type { BufferSource } from '../../base/bufferPool.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { NodeId, Offset, SegmentId } from '../../base/units.ts';
+import type { Sliced } from '../../base/sliced.ts';
 
 /** The identity of this disk. Two superblocks store it (I1, I2). */
 export interface DiskIdentity {
@@ -215,6 +216,10 @@ export interface StorageEngine {
   noteRegistered(): void;
   /** Every replica found or created, in segment order. Damaged ones are among them. */
   replicas(): readonly Replica[];
+  /** The same in any order, without building a list. */
+  eachReplica(): Iterable<Replica>;
+  /** Moves replicas off the heap that have no listener, and were not used since the last call. */
+  coolUnused(): Sliced;
   replica(segmentId: SegmentId): Replica | undefined;
   /**
    * Creates a replica; durable with the first group commit after it (so before any of its data is).
