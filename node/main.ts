@@ -3,7 +3,6 @@
  * stopping.
  */
 import * as crypto from 'node:crypto';
-import * as v8 from 'node:v8';
 import * as zlib from 'node:zlib';
 import { Registry } from 'prom-client';
 import { ClockScope } from '../base/clockScope.ts';
@@ -20,7 +19,7 @@ import { awaitsFirstRaise } from './controller/featureLevels.ts';
 import { adminGate } from './io/adminGate.ts';
 import { adminRoutes } from './io/adminRoutes.ts';
 import { loweredSettings } from './config/memoryLimit.ts';
-import { memoryLimitBytes, nodeBuffers } from './io/buffers.ts';
+import { heapBytes, memoryLimitBytes, nodeBuffers } from './io/buffers.ts';
 import { ClientPorts } from './io/clientPorts.ts';
 import { CompactorThread } from './io/compactorThread.ts';
 import { RecompressorThread } from './io/recompressorThread.ts';
@@ -305,7 +304,7 @@ class NodeProcess implements RunningNode, AdminNode {
         metrics: this.#metrics,
         buffers: this.#buffers,
         compactor: this.#compactor,
-        heapBytes: v8.getHeapStatistics().heap_size_limit,
+        heapBytes: heapBytes(),
         onFatal: (error) => this.#fail(error),
       },
     );

@@ -14,7 +14,9 @@ test('the manual lists exactly the bounds of the metadata, with their values', (
   const rows = [...manual.matchAll(/\| ([\d,]+) .*\| `(\w+)` \|$/gm)];
   const actual = Object.entries(bounds).map(([name, bound]) => {
     const value =
-      typeof bound === 'number' ? bound : bound({ featureLevel: Infinity, heapBytes: 0 });
+      typeof bound === 'number'
+        ? bound
+        : bound({ featureLevel: Infinity, heapBytes: 0, nodes: new Map() });
     return [value.toLocaleString('en-US'), name].join(' ');
   });
   expect(new Set(rows.map((row) => row.slice(1).join(' ')))).toEqual(new Set(actual));

@@ -8,6 +8,7 @@ import {
   maxOffsetsBytesAt,
   MAX_POSITIONS_PER_GROUP,
   MAX_RULES,
+  maxPartitionsAt,
   maxSegmentsAt,
   MAX_SEGMENTS_PER_PARTITION,
   MAX_TOPICS,
@@ -16,6 +17,7 @@ import {
   maxTransactionalIdsAt,
 } from '../state/limits.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import { partitionCountOf } from '../state/queries.ts';
 
 /** Returns the usage of each limit that a cluster can grow into. */
 export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, LimitUsage> {
@@ -24,6 +26,7 @@ export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, Limit
     nodes: { used: metadata.nodes.size, max: MAX_NODES },
     disks: { used: metadata.disks.size, max: MAX_DISKS },
     topics: { used: metadata.topics.size, max: MAX_TOPICS },
+    partitions: { used: partitionCountOf(metadata), max: maxPartitionsAt(metadata) },
     segments: { used: metadata.segments.size, max: maxSegmentsAt(metadata) },
     partition_segments: largestPartition(metadata),
     groups: { used: metadata.groups.size, max: maxGroupsAt(metadata) },

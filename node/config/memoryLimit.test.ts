@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { GIB, MIB } from '../../base/units.ts';
 import { resolveConfig } from './config.ts';
-import { loweredSettings, memoryShares } from './memoryLimit.ts';
+import { lastingHeapBytes, loweredSettings, memoryShares } from './memoryLimit.ts';
 
 const { settings } = resolveConfig({ argv: ['--max-frame-bytes', '64MiB'], env: {} });
 
@@ -24,3 +24,14 @@ test('the smallest limit of the CRD lowers batches and queues', () => {
     maxPeerQueueBytes: 16 * MIB,
   });
 });
+
+test.each([
+  [Infinity, '', 704],
+  [1024, '', 512],
+  [Infinity, '--max-old-space-size=900 --max_old_space_size=512', 512],
+])(
+  'with a limit of %d MiB and the options "%s", the heap counts as %d MiB',
+  (limit, options, heap) => {
+    expect(lastingHeapBytes(704 * MIB, limit * MIB, options)).toBe(heap * MIB);
+  },
+);

@@ -36,3 +36,17 @@ export function loweredSettings(
   ] as const;
   return Object.fromEntries(caps.filter(([name, cap]) => settings[name] > cap));
 }
+
+/**
+ * The heap that lasting state can use. V8's limit includes the young generation, which stays large
+ * when an option lowers the old one.
+ * @param options - Those of Node.js. The last one counts.
+ */
+export function lastingHeapBytes(
+  heapLimitBytes: number,
+  limitBytes: number,
+  options: string,
+): number {
+  const given = [...options.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1)?.[1];
+  return Math.floor(Math.min(heapLimitBytes, limitBytes / 2, Number(given) * MIB || Infinity));
+}

@@ -4,7 +4,7 @@ import v8 from 'node:v8';
 import vm from 'node:vm';
 import { BufferPool } from '../../base/bufferPool.ts';
 import { MIB } from '../../base/units.ts';
-import { memoryShares } from '../config/memoryLimit.ts';
+import { lastingHeapBytes, memoryShares } from '../config/memoryLimit.ts';
 
 /** The most free buffers that are kept for later batches and frames. */
 const FREE_BYTES_MAX = 32 * MIB;
@@ -19,6 +19,12 @@ const GARBAGE_SHARE = 1 / 32;
 export function memoryLimitBytes(): number {
   const bytes = process.constrainedMemory();
   return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : Infinity;
+}
+
+/** The heap that the limits of the metadata follow. */
+export function heapBytes(): number {
+  const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
+  return lastingHeapBytes(v8.getHeapStatistics().heap_size_limit, memoryLimitBytes(), options);
 }
 
 /** One pool for all connections and segments of a node. */

@@ -75,11 +75,16 @@ function affordable(max: number, { heapBytes }: Capacity, eachBytes: number): nu
   return heapBytes === 0 ? max : Math.min(max, Math.floor(heapBytes / eachBytes));
 }
 
-/**
- * A segment with a local replica takes under 2 KiB, and twice its record while a snapshot loads.
- */
+/** A segment with a cold replica takes 0.8 KiB, and 0.6 KiB more while a snapshot loads. */
 export function maxSegmentsAt(capacity: Capacity): number {
   return affordable(MAX_SEGMENTS, capacity, 4 * KIB);
+}
+
+/** A partition takes about 12 KiB on a node that has it, and three nodes usually do. */
+export function maxPartitionsAt(
+  capacity: Capacity & { readonly nodes: { readonly size: number } },
+): number {
+  return affordable(MAX_SEGMENTS, capacity, (40 * KIB) / Math.max(1, capacity.nodes.size / 3));
 }
 
 /** Returns how many groups a cluster can have. */

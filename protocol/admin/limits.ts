@@ -35,6 +35,12 @@ export const LIMITS = {
     remedy: 'delete unused topics (`walrus topic delete`)',
     command: 'walrus topic list',
   },
+  partitions: {
+    unit: 'partitions',
+    effect: 'no topic or partition can be created',
+    remedy: `delete unused topics (\`walrus topic delete\`), add nodes, or ${MORE_MEMORY}`,
+    command: 'walrus topic list',
+  },
   segments: {
     unit: 'segments',
     effect: `no topic or partition can be created, ${NO_ROLLOVER}`,

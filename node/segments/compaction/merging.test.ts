@@ -116,3 +116,8 @@ test('the smallest node limits the segments, also while it is down', async () =>
   expect(errorCode).toBe(KAFKA_ERROR.POLICY_VIOLATION);
   expect(errorMessage).toContain(`up to ${SEGMENT_COUNT_MAX} segments`);
 });
+
+test('a partition needs ten times the memory of a segment', async () => {
+  const { errorMessage } = await world.create({}, { numPartitions: SEGMENT_COUNT_MAX / 10 + 1 });
+  expect(errorMessage).toContain(`up to ${SEGMENT_COUNT_MAX / 10} partitions`);
+});

@@ -1,11 +1,11 @@
 /** AddPartitions: more partitions for a topic, each with its first segment open. */
 import { offset } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { MAX_PARTITIONS_PER_TOPIC, maxSegmentsAt } from '../limits.ts';
+import { MAX_PARTITIONS_PER_TOPIC } from '../limits.ts';
 import type { MutableMetadata, MutablePartition } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
-import { checkPlans } from './createTopic.ts';
+import { checkCapacity, checkPlans } from './createTopic.ts';
 import { findTopic } from './findTopic.ts';
 import { openSegment } from './openPlan.ts';
 
@@ -47,9 +47,5 @@ function checkCount(
       `Cannot add partitions to topic ${name}: it would have ${wanted}`,
     );
   }
-  if (state.segments.size + plans.length <= maxSegmentsAt(state)) return null;
-  return refuse(
-    'LIMIT_REACHED',
-    `Cannot add partitions: a cluster has up to ${maxSegmentsAt(state)} segments`,
-  );
+  return checkCapacity(state, plans.length, 'add partitions');
 }

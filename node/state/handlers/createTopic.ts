@@ -2,12 +2,13 @@
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { offset } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf, OpenPlan } from '../commands.ts';
-import { MAX_PARTITIONS_PER_TOPIC, maxSegmentsAt, MAX_TOPICS } from '../limits.ts';
+import { MAX_PARTITIONS_PER_TOPIC, maxPartitionsAt, maxSegmentsAt, MAX_TOPICS } from '../limits.ts';
 import type { IndexedMetadata, MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 import { isTopicName } from './names.ts';
 import type { Replication } from '../types.ts';
+import { partitionCountOf } from '../queries.ts';
 import { checkPlan, openSegment } from './openPlan.ts';
 import { isSupportedReplication } from './replication.ts';
 import { checkSettings } from './alterSettings.ts';
@@ -115,11 +116,26 @@ function checkRoom(state: IndexedMetadata, partitions: number): Refusal | null {
   if (state.topics.size >= MAX_TOPICS) {
     return refuse('LIMIT_REACHED', `Cannot create a topic: a cluster has up to ${MAX_TOPICS}`);
   }
-  if (state.segments.size + partitions > maxSegmentsAt(state)) {
-    return refuse(
-      'LIMIT_REACHED',
-      `Cannot create a topic: a cluster has up to ${maxSegmentsAt(state)} segments`,
-    );
+  return checkCapacity(state, partitions, 'create a topic');
+}
+
+/** Checks that the cluster can have so many more partitions. */
+export function checkCapacity(
+  state: IndexedMetadata,
+  count: number,
+  action: string,
+): Refusal | null {
+  const limits = [
+    [state.segments.size, maxSegmentsAt(state), 'segments'],
+    [
+      partitionCountOf(state),
+      maxPartitionsAt(state),
+      'partitions with these nodes and their memory',
+    ],
+  ] as const;
+  for (const [used, max, unit] of limits) {
+    if (used + count <= max) continue;
+    return refuse('LIMIT_REACHED', `Cannot ${action}: a cluster has up to ${max} ${unit}`);
   }
   return null;
 }
