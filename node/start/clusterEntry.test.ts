@@ -19,7 +19,7 @@ const FOREIGN = new WalrusError(
  */
 function entryWith(
   join: readonly string[],
-  answers: Record<string, (WalrusError | 'OK' | 'LEADER')[]>,
+  answers: Record<string, (WalrusError | 'OK' | 'LEADER' | 'SILENT')[]>,
 ) {
   const clock = new ManualClock();
   const asked: string[] = [];
@@ -27,6 +27,7 @@ function entryWith(
     call: (address: string) => {
       asked.push(address);
       const answer = answers[address]?.shift() ?? 'OK';
+      if (answer === 'SILENT') return new Promise(() => undefined);
       if (!(answer instanceof WalrusError)) {
         return Promise.resolve({ clusterId: 'c', leaderAddress: answer === 'OK' ? '' : address });
       }
@@ -88,10 +89,26 @@ test('the question at the last moment is no reason to end', async () => {
   expect(await entry.isClusterThere()).toBe(false);
 });
 
-test('a node registers with the leader, though the first member that it asks has just joined, too', async () => {
-  const { asked, entry } = entryWith(['a:6001', 'b:6001'], { 'b:6001': ['LEADER'] });
-  const metadata = { leaderAddress: null } as unknown as MetadataService; // it is asked nothing else
-  const identity = { nodeId: 1, diskId: 'd', bootEpoch: 1, bootNonce: '' } as DiskIdentity;
-  await entry.confirm({ metadata, identity });
-  expect(asked).toEqual(['a:6001', 'b:6001', 'b:6001']);
+const LEADERLESS = {
+  metadata: {
+    leaderAddress: null,
+    metadata: { nodes: new Map(), disks: new Map() },
+  } as unknown as MetadataService, // it is asked nothing else
+  identity: { nodeId: 1, diskId: 'd', bootEpoch: 1, bootNonce: '' } as DiskIdentity,
+  admission: { isAdmitted: true, over: Promise.resolve() },
+};
+
+test('a node registers with the leader, though other members are silent or have just joined, too', async () => {
+  const { asked, entry } = entryWith(['s', 'a', 'b'], { s: ['SILENT'], b: ['LEADER'] });
+  void entry.register(LEADERLESS);
+  await new Promise(setImmediate);
+  expect(asked).toEqual(['s', 'a', 'b', 'b']);
+});
+
+test('a node without a leader confirms its boot only with a leader that answers it', async () => {
+  const { asked, entry } = entryWith(['b'], { b: ['LEADER', 'OK', 'LEADER', 'LEADER'] });
+  await expect(entry.confirm(LEADERLESS)).rejects.toMatchObject({ code: 'METADATA_UNAVAILABLE' });
+  expect(asked).toHaveLength(2);
+  await entry.confirm(LEADERLESS);
+  expect(asked).toHaveLength(5);
 });

@@ -146,16 +146,18 @@ export class ClusterEntry {
   }
 
   /**
-   * Asks the given members until one knows the leader. One that has just joined, too, knows the
-   * cluster only.
+   * Asks all given members at once: after a forced recovery most are silent, and the cluster does
+   * not wait long for this disk (F7). One that has just joined, too, knows the cluster only.
    */
-  async #askForLeader(): Promise<string | null> {
-    for (const address of this.#others) {
-      const answer = await this.#askMember(address);
-      if (answer === null || answer instanceof WalrusError) continue;
-      if (answer.leaderAddress !== '') return answer.leaderAddress;
-    }
-    return null;
+  #askForLeader(): Promise<string | null> {
+    return new Promise((resolve, reject) => {
+      const asking = this.#others.map(async (address) => {
+        const answer = await this.#askMember(address);
+        if (answer === null || answer instanceof WalrusError) return;
+        if (answer.leaderAddress !== '') resolve(answer.leaderAddress);
+      });
+      Promise.all(asking).then(() => resolve(null), reject);
+    });
   }
 
   async #askMembers(): Promise<MembersAnswer> {
