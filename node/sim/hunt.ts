@@ -2,9 +2,11 @@
  * Hunts planted bugs. Each runs in a process of its own, because it is planted while modules are
  * loaded.
  */
+import { messageOf } from '../../base/errors.ts';
 import { PLANTED_BUGS, isFoundBy } from './bugs/index.ts';
 import type { PlantedBug } from './bugs/types.ts';
 import { inParallel, runChild } from './jobs.ts';
+import type { Outcome } from './jobs.ts';
 import { CRASH } from './properties.ts';
 
 /** How a planted bug was found. */
@@ -37,10 +39,16 @@ async function search(bug: PlantedBug, first: number, count: number): Promise<Fo
   throw new Error(`The run of ${bug.name} ended without a result:\n${output}`);
 }
 
+/** By their arguments: many bugs are found by the same run. */
+const cleanRuns = new Map<string, Promise<Outcome>>();
+
 /** Without the bug, the same run must succeed. Otherwise, something else was found. */
 async function isClean(bug: PlantedBug, { seed }: Found): Promise<boolean> {
   const focus = bug.focus === undefined ? [] : ['--focus', bug.focus];
-  return (await runChild(['--seed', String(seed), ...focus])).exitCode === 0;
+  const args = ['--seed', String(seed), ...focus];
+  const run = cleanRuns.get(args.join()) ?? runChild(args);
+  cleanRuns.set(args.join(), run);
+  return (await run).exitCode === 0;
 }
 
 /**
@@ -48,7 +56,8 @@ async function isClean(bug: PlantedBug, { seed }: Found): Promise<boolean> {
  * bug.
  */
 async function hunt(bug: PlantedBug): Promise<Found | null> {
-  const known = bug.knownSeed === undefined ? null : await search(bug, bug.knownSeed, 1);
+  const { knownSeed = 1 } = bug;
+  const known = knownSeed === 1 ? null : await search(bug, knownSeed, 1);
   if (known !== null && (await isClean(bug, known))) return known;
   for (let first = 1; first <= bug.seeds;) {
     const found = await search(bug, first, bug.seeds - first + 1);
@@ -73,7 +82,10 @@ export async function huntAll(
   const hunted = PLANTED_BUGS.filter((_, at) => at % share.count === share.index - 1);
   print(row(['bug', 'rule', 'found by', 'seed', 'within']));
   const tasks = hunted.map((bug) => async (): Promise<void> => {
-    const found = await hunt(bug);
+    const found = await hunt(bug).catch((error: unknown) => {
+      print(messageOf(error));
+      return null;
+    });
     if (found === null) survivors.push(bug.name);
     const [property, seed] =
       found === null ? ['NOT FOUND', '-'] : [found.property, String(found.seed)];
