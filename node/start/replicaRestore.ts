@@ -15,10 +15,9 @@ import { forgetFormerMetadata, formerMetadata } from '../rescue/formerDisk.ts';
 import { intactRuns, intactSlices } from '../rescue/intactRecords.ts';
 import type { Run } from '../rescue/intactRecords.ts';
 import { isDeleted, segmentOf } from '../rescue/inventory.ts';
-import type { Command, ReplicaOffer } from '../state/commands.ts';
+import type { Command } from '../state/commands.ts';
 import { HOLES_LEVEL } from '../state/featureLevel.ts';
 import { isExpired } from '../state/handlers/restoreReplicas.ts';
-import { placesOf } from '../state/mutableMetadata.ts';
 import {
   isUnsealed,
   partitionRecord,
@@ -28,6 +27,8 @@ import {
 import type { Metadata, SegmentRecord } from '../state/types.ts';
 import { emptyDigest, formatDigest } from '../storage/digest.ts';
 import type { Replica } from '../storage/types.ts';
+import type { ReplicaOffer } from '../state/replicaOffer.ts';
+import { placesOf } from '../state/segmentIndexes.ts';
 import type { NodeParts } from './nodeParts.ts';
 
 const OFFERS_PER_COMMAND = 256;

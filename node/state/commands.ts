@@ -19,6 +19,7 @@ import type {
   ReplicaPlace,
   Replication,
 } from './types.ts';
+import type { ReplicaOffer } from './replicaOffer.ts';
 
 /** The controller chooses this for a new segment. `apply` assigns the id. */
 export interface OpenPlan {
@@ -433,27 +434,4 @@ export interface RefusedCommit {
   /** The first of its positions that cannot be committed. */
   readonly position: number;
   readonly code: ErrorCode;
-}
-
-/** Consecutive intact batches on a returning disk. */
-export interface ReplicaOffer {
-  /** Identifies them: that of their segment, or a derived one if they must be copied. */
-  readonly token: string;
-  /** Their segment, if they begin at its base offset and the disk's metadata knew it. */
-  readonly origin: OfferOrigin | null;
-  readonly from: Offset;
-  readonly to: Offset;
-  readonly digest: string;
-}
-
-/** A segment, as an earlier generation of the cluster knew it. */
-export interface OfferOrigin {
-  readonly segmentId: SegmentId;
-  readonly originId: SegmentId;
-  readonly isCompacted: boolean;
-  readonly topic: string;
-  readonly topicId: number;
-  readonly partition: number;
-  readonly openedAtMs: number;
-  readonly sealedAtMs: number | null;
 }

@@ -29,10 +29,11 @@ import { atOnce, visitEach } from '../../base/sliced.ts';
 import type { Sliced } from '../../base/sliced.ts';
 import { hasGroup } from './groupQueries.ts';
 import { limitsProblem } from './handlers/alterUserLimits.ts';
-import { isListed, placesOf } from './mutableMetadata.ts';
+import { isListed } from './mutableMetadata.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from './mutableMetadata.ts';
 import { isUnsealed, nextBaseOffset, successorOf } from './queries.ts';
 import type { CopyMove, ReplicaPlace, SegmentRecord } from './types.ts';
+import { placesOf } from './segmentIndexes.ts';
 
 /** @throws {AssertionError} When a segment that the last command touched breaks an invariant. */
 export function assertTouched(state: MutableMetadata): void {

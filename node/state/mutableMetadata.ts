@@ -22,7 +22,7 @@ import { GROUPS_LEVEL } from './featureLevel.ts';
 import { GroupOffsets } from './groupOffsets.ts';
 import type { OffsetKey, OffsetValue } from './groupOffsets.ts';
 import { groupRecordOf, hasGroup } from './groupQueries.ts';
-import { partitionKey } from './partitionKey.ts';
+import { SegmentIndexes } from './segmentIndexes.ts';
 import { TransactionTable } from './transactions.ts';
 import type { TransactionalId } from './transactions.ts';
 import type {
@@ -87,44 +87,12 @@ const UNSET_CONFIG: ClusterConfig = {
   maxSegmentAgeMs: 1,
 };
 
-/** The places that have, or may have, bytes of a segment. */
-export function placesOf(segment: SegmentRecord): readonly ReplicaPlace[] {
-  if (segment.state === 'DELETED') return segment.formerPlaces;
-  if (segment.partialPlaces.length === 0 && segment.formerPlaces.length === 0) {
-    return segment.ensemble;
-  }
-  return [...segment.ensemble, ...segment.partialPlaces, ...segment.formerPlaces];
-}
-
 /** Whether a segment is part of its partition's log. */
 export function isListed({ state }: SegmentRecord): boolean {
   return state !== 'DELETED' && state !== 'STAGED';
 }
 
-function addTo<K>(index: Map<K, Set<SegmentId>>, key: K, id: SegmentId): void {
-  const ids = index.get(key);
-  if (ids === undefined) index.set(key, new Set([id]));
-  else ids.add(id);
-}
-
-function removeFrom<K>(index: Map<K, Set<SegmentId>>, key: K, id: SegmentId): void {
-  const ids = index.get(key);
-  if (ids?.delete(id) === true && ids.size === 0) index.delete(key);
-}
-
-function isUnsealed(segment: SegmentRecord): boolean {
-  return segment.state === 'OPEN' || segment.state === 'RECOVERING';
-}
-
-function preferredLeaderOf({ ensemble, leader }: SegmentRecord): NodeId {
-  return (ensemble[0] ?? leader).nodeId;
-}
-
-function hasHole({ state, lossy }: SegmentRecord): boolean {
-  return state === 'SEALED' && lossy !== null;
-}
-
-export class MutableMetadata implements IndexedMetadata {
+export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   clusterId = '';
   config = UNSET_CONFIG;
   featureLevel = 1;
@@ -158,17 +126,6 @@ export class MutableMetadata implements IndexedMetadata {
   nextTopicId = 1;
   nextProducerId = 1;
 
-  segmentsByDisk = new Map<string, Set<SegmentId>>();
-  formerByDisk = new Map<string, Set<SegmentId>>();
-  unsealedByLeader = new Map<NodeId, Set<SegmentId>>();
-  unsealedByPreferred = new Map<NodeId, Set<SegmentId>>();
-  segmentByToken = new Map<string, SegmentId>();
-  holesByPartition = new Map<string, Set<SegmentId>>();
-  recovering = new Set<SegmentId>();
-  staged = new Set<SegmentId>();
-  unsized = new Set<SegmentId>();
-  underReplicated = new Set<SegmentId>();
-  overReplicated = new Set<SegmentId>();
   accessVersion = 0;
 
   /** One object per disk, shared by all segments. */
@@ -292,19 +249,20 @@ export class MutableMetadata implements IndexedMetadata {
     const before = this.segments.get(segment.segmentId);
     if (before !== undefined) {
       assertTransition(before, segment);
-      this.#unindex(before);
+      this.unindex(before);
     }
     const record = this.#withSharedPlaces(segment);
     this.segments.set(record.segmentId, record);
     this.#endMoveOf(record);
-    this.#index(record);
+    this.index(record);
+    if (isListed(record)) this.#indexReplicas(record);
     this.#recorder.segments.add(record.segmentId);
   }
 
   removeSegment(id: SegmentId): void {
     const segment = this.segments.get(id);
     assert(segment !== undefined, `Segment ${id} must be there to be removed`);
-    this.#unindex(segment);
+    this.unindex(segment);
     this.segments.delete(id);
     this.moves.delete(id);
     this.#recorder.segments.add(id);
@@ -446,39 +404,6 @@ export class MutableMetadata implements IndexedMetadata {
     if (known?.nodeId === place.nodeId) return known;
     this.#places.set(place.diskId, place);
     return place;
-  }
-
-  #index(segment: SegmentRecord): void {
-    const id = segment.segmentId;
-    for (const place of placesOf(segment)) addTo(this.segmentsByDisk, place.diskId, id);
-    for (const place of segment.formerPlaces) addTo(this.formerByDisk, place.diskId, id);
-    this.segmentByToken.set(segment.token, id);
-    if (isUnsealed(segment)) {
-      addTo(this.unsealedByLeader, segment.leader.nodeId, id);
-      addTo(this.unsealedByPreferred, preferredLeaderOf(segment), id);
-    }
-    if (hasHole(segment)) addTo(this.holesByPartition, partitionKey(segment), id);
-    if (segment.state === 'RECOVERING') this.recovering.add(id);
-    if (segment.state === 'STAGED') this.staged.add(id);
-    if (segment.state === 'SEALED' && segment.sizeBytes === null) this.unsized.add(id);
-    if (isListed(segment)) this.#indexReplicas(segment);
-  }
-
-  #unindex(segment: SegmentRecord): void {
-    const id = segment.segmentId;
-    for (const place of placesOf(segment)) removeFrom(this.segmentsByDisk, place.diskId, id);
-    for (const place of segment.formerPlaces) removeFrom(this.formerByDisk, place.diskId, id);
-    this.segmentByToken.delete(segment.token);
-    if (isUnsealed(segment)) {
-      removeFrom(this.unsealedByLeader, segment.leader.nodeId, id);
-      removeFrom(this.unsealedByPreferred, preferredLeaderOf(segment), id);
-    }
-    if (hasHole(segment)) removeFrom(this.holesByPartition, partitionKey(segment), id);
-    this.recovering.delete(id);
-    this.staged.delete(id);
-    this.unsized.delete(id);
-    this.underReplicated.delete(id);
-    this.overReplicated.delete(id);
   }
 
   #indexReplicas({ segmentId: id, topic, ensemble }: SegmentRecord): void {

@@ -12,6 +12,8 @@ import {
   CHUNK_BYTES,
   CHUNK_CLASS,
 } from './geometry.ts';
+import type { CatalogState } from './catalog.ts';
+import type { BlockRef } from './replicaRecord.ts';
 
 interface Chunk {
   readonly blockClass: number;
@@ -193,4 +195,16 @@ function firstRun(chunks: readonly number[], count: number): number | undefined 
     if (index - start + 1 === count) return sorted[start];
   }
   return undefined;
+}
+
+/** Moves the frontiers of the arenas beyond every block in the catalog. */
+export function claimBlocks(arenas: ArenaSet, state: CatalogState): BlockRef[] {
+  const blocks: BlockRef[] = [];
+  for (const record of state.values()) {
+    for (const block of record.blocks) {
+      arenas.claim(block.address, blockBytes(block.blockClass));
+      blocks.push(block);
+    }
+  }
+  return blocks;
 }

@@ -13,11 +13,11 @@ import { SILENT, type Logger } from '../../base/log.ts';
 import { segmentId, type SegmentId } from '../../base/units.ts';
 import { visitEach, type Sliced } from '../../base/sliced.ts';
 import { ArenaSet } from './arenaSet.ts';
-import { BlockAllocator } from './blockAllocator.ts';
+import { BlockAllocator, claimBlocks } from './blockAllocator.ts';
 import { beginBoot, BootedDisk, type BootOptions } from './boot.ts';
-import { Catalog, type CatalogState } from './catalog.ts';
+import { Catalog } from './catalog.ts';
 import { FramePeeker } from './framePeeker.ts';
-import { BALLAST_BYTES, blockBytes, LOCK_PATH, STORAGE_DIRECTORY } from './geometry.ts';
+import { BALLAST_BYTES, LOCK_PATH, STORAGE_DIRECTORY } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
 import { Journal, type JournalSettings } from './journal.ts';
 import { JournalFile } from './journalFile.ts';
@@ -28,7 +28,7 @@ import { ReplicaRebuild } from './rebuild.ts';
 import { recoverLog } from './recovery.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
-import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
+import type { ReplicaRecord } from './replicaRecord.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import type { StorageContext } from './storageContext.ts';
 import { StreamWriter, type StreamRules } from './streamWriter.ts';
@@ -439,16 +439,4 @@ export class Engine implements StorageEngine {
     }
     this.#healthListener(health);
   }
-}
-
-/** Moves the frontiers of the arenas beyond every block in the catalog. */
-function claimBlocks(arenas: ArenaSet, state: CatalogState): BlockRef[] {
-  const blocks: BlockRef[] = [];
-  for (const record of state.values()) {
-    for (const block of record.blocks) {
-      arenas.claim(block.address, blockBytes(block.blockClass));
-      blocks.push(block);
-    }
-  }
-  return blocks;
 }

@@ -2,7 +2,6 @@
  * Does what a plan says, and nothing else. Each write is conditional on the state that the plan was
  * based on. If an object has changed since, the write is refused, and the next pass finds out why.
  */
-import { assert } from '../../base/assert.ts';
 import type { Logger } from '../../base/log.ts';
 import { BOOTSTRAP_DISK_ANNOTATION, KIND, REPLACING_ANNOTATION } from '../api/walrusCluster.ts';
 import type { WalrusCluster, WalrusClusterStatus } from '../api/walrusCluster.ts';
@@ -11,8 +10,8 @@ import type { WalrusUser, WalrusUserStatus } from '../api/walrusUser.ts';
 import { claimName, namesOf } from '../desired/names.ts';
 import { KEEPS_REVISIONS } from '../desired/statefulSet.ts';
 import type { KubernetesObject } from '../desired/types.ts';
-import { APPLY, MERGE, isKubeError, isRefusal } from '../kube/api.ts';
-import type { Json, KubeApi, KubeError } from '../kube/api.ts';
+import { APPLY, MERGE, isBudgetUsedUp, isKubeError, isRefusal } from '../kube/api.ts';
+import type { Json, KubeApi } from '../kube/api.ts';
 import { assertHeld } from '../kube/lease.ts';
 import type { Term } from '../kube/lease.ts';
 import { kindOf, objectPath } from '../kube/paths.ts';
@@ -26,6 +25,7 @@ import type { Departure, RiskyAction, Write } from '../plan/types.ts';
 import { replaceDisk } from './diskReplacement.ts';
 import type { Preconditions, ReplacementTools } from './diskReplacement.ts';
 import { checkCopies } from './volumeReplacement.ts';
+import { asSeen, hostOf, leaderOf } from './observedPods.ts';
 
 export const FIELD_MANAGER = 'walrus-operator';
 /**
@@ -441,35 +441,4 @@ export class Applier {
 /** A StatefulSet that names a pod to replace. */
 function isReleased({ metadata: { annotations = {} } }: KubernetesObject): boolean {
   return annotations[REPLACING_ANNOTATION] !== undefined;
-}
-
-/**
- * When it was last observed, the pod served nothing. That may be outdated, so check again whether
- * it has come up since.
- */
-function asSeen({ pods }: Observed, uid: string): Preconditions {
-  const pod = pods.find((candidate) => candidate.uid === uid);
-  assert(pod !== undefined, 'a pod that is restarted was seen');
-  return { uid, resourceVersion: pod.resourceVersion };
-}
-
-/**
- * Other answers with this status only ask for some time: the budget is still being computed, or the
- * server is overloaded.
- */
-function isBudgetUsedUp({ details }: KubeError): boolean {
-  const isOfBudget = (details.causes ?? []).some(({ reason }) => reason === 'DisruptionBudget');
-  return isOfBudget && (details.retryAfterSeconds ?? 0) === 0;
-}
-
-function leaderOf(observed: Observed): string {
-  const leader = observed.admin.cluster?.leader.nodeId ?? null;
-  if (leader === null) throw new AdminRefusal('NoLeader', 'the metadata has no leader');
-  return hostOf(observed, leader);
-}
-
-function hostOf({ pods }: Observed, ordinal: number): string {
-  const ip = pods.find((pod) => pod.ordinal === ordinal)?.ip;
-  if (ip === undefined || ip === null) throw new TypeError(`Pod ${ordinal} has no address`);
-  return ip;
 }

@@ -88,3 +88,13 @@ export interface KubeTextApi extends KubeApi {
    */
   tail(request: KubeRequest, bytesMax: number): Promise<string>;
 }
+
+/**
+ * Whether a disruption budget has refused an eviction.
+ * Other answers with this status only ask for some time: the budget is still being computed, or the
+ * server is overloaded.
+ */
+export function isBudgetUsedUp({ details }: KubeError): boolean {
+  const isOfBudget = (details.causes ?? []).some(({ reason }) => reason === 'DisruptionBudget');
+  return isOfBudget && (details.retryAfterSeconds ?? 0) === 0;
+}

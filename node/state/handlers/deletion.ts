@@ -3,8 +3,8 @@
  * place has confirmed (S3).
  */
 import type { MutableMetadata } from '../mutableMetadata.ts';
-import { placesOf } from '../mutableMetadata.ts';
 import type { ReplicaPlace, SegmentRecord } from '../types.ts';
+import { placesOf } from '../segmentIndexes.ts';
 
 /**
  * Some places are told to delete their copies. The index is noted from feature level 2 on:

@@ -6,10 +6,9 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { logIndex, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf, OfferOrigin, ReplicaOffer } from '../commands.ts';
+import type { ApplyResult, CommandOf } from '../commands.ts';
 import { RECOVERY_OFFSET_STEP } from '../gaps.ts';
 import { MAX_EXTRA_PLACES, MAX_PARTITIONS_PER_TOPIC } from '../limits.ts';
-import { placesOf } from '../mutableMetadata.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import {
   defaultReplication,
@@ -21,6 +20,8 @@ import {
 } from '../queries.ts';
 import { done, refuse } from '../result.ts';
 import type { LossyRange, Metadata, ReplicaPlace, SegmentRecord } from '../types.ts';
+import type { OfferOrigin, ReplicaOffer } from '../replicaOffer.ts';
+import { placesOf } from '../segmentIndexes.ts';
 import { tombstone } from './deletion.ts';
 import { isDigest, isIdentifier } from './names.ts';
 import { openSegment } from './openPlan.ts';
