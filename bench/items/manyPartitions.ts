@@ -9,7 +9,8 @@ import type { BenchContext, Figure, Measurement } from '../types.ts';
 const TOPICS = 10;
 const PARTITIONS = 1000;
 const RECORD = new Uint8Array(100).fill(7);
-const SETTLE_MS = 5000;
+/** Until the grace that busy nodes request has run out. */
+const SETTLE_MS = 10_000;
 const IDLE_MS = 5000;
 const FAILOVER_MS_MAX = 5000;
 
@@ -58,8 +59,15 @@ async function live(context: BenchContext, cluster: Cluster): Promise<Figure[]> 
   const leader = (await cluster.status(1)).leader.nodeId ?? 1;
   context.say(`many-partitions: killing node ${leader}`);
   await cluster.kill(leader);
+  const pids = cluster.ids.filter((id) => id !== leader).map((id) => cluster.pidOf(id));
+  const before = pids.map(processorMs);
   const failover = await timed('kill the metadata leader, and write to every partition', writeAll);
-  return [...figures, { ...failover, limit: FAILOVER_MS_MAX }];
+  const values = pids.map((pid, at) => processorMs(pid) - (before[at] ?? 0));
+  return [
+    ...figures,
+    { ...failover, limit: FAILOVER_MS_MAX },
+    { label: 'CPU time of a survivor meanwhile', unit: 'ms', values },
+  ];
 }
 
 export const manyPartitions: Measurement = {

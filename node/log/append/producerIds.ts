@@ -8,8 +8,9 @@ import { KAFKA_PRODUCER_ID_MIN } from '../../../base/producerIds.ts';
 import type { ProducerIdentity } from '../../../protocol/producerPipeline.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { MANY_PRODUCERS_LEVEL } from '../../replication/producerKinds.ts';
+import { MAX_PRODUCER_IDS_PER_BLOCK } from '../../state/limits.ts';
 
-/** The number of ids in a block. A node that stops leaves the rest of its block unused. */
+/** The ids in a block, unless more callers wait. A node that stops leaves the rest unused. */
 const BLOCK_COUNT = 100;
 /** The rest of an older block is discarded: partitions may have evicted higher ids since. */
 const BLOCK_AGE_MS_MAX = 2000;
@@ -20,6 +21,7 @@ export class ProducerIds {
   #allocatedMs = -Infinity;
   #next = 0;
   #end = 0;
+  #waitingCount = 0;
   #allocation: Promise<void> | null = null;
 
   constructor(metadata: MetadataService, clock: Clock) {
@@ -33,11 +35,16 @@ export class ProducerIds {
    */
   async take(): Promise<ProducerIdentity> {
     if (this.#clock.monotonicMs() - this.#allocatedMs > BLOCK_AGE_MS_MAX) this.#next = this.#end;
-    while (this.#next === this.#end) {
-      this.#allocation ??= this.#allocate().finally(() => {
-        this.#allocation = null;
-      });
-      await this.#allocation;
+    this.#waitingCount += 1;
+    try {
+      while (this.#next === this.#end) {
+        this.#allocation ??= this.#allocate().finally(() => {
+          this.#allocation = null;
+        });
+        await this.#allocation;
+      }
+    } finally {
+      this.#waitingCount -= 1;
     }
     const producerId = this.#next;
     this.#next += 1;
@@ -54,7 +61,7 @@ export class ProducerIds {
   async #allocate(): Promise<void> {
     const result = await this.#metadata.propose({
       type: 'AllocateProducerIds',
-      count: BLOCK_COUNT,
+      count: Math.min(Math.max(BLOCK_COUNT, this.#waitingCount), MAX_PRODUCER_IDS_PER_BLOCK),
     });
     if (!result.ok) throw new WalrusError(result.code, result.message);
     if (result.value.type !== 'ProducerIds') return;
