@@ -37,7 +37,7 @@ export const ROCKSDB_WORK =
   'Neither compresses. Without syncs, both write up to 1 GiB in 1 MiB batches.';
 
 export const SPARE_MEMBER =
-  '**The third replica.** With many single records, Walrus replicates to one follower immediately, and to the other every 40 ms. ' +
+  '**The third replica.** With many single records, Walrus replicates to one follower immediately, and to the other every 4 ms (40 ms in releases 0.2.0 and 0.3.0). ' +
   'The floor sends to both immediately.';
 
 export const IDLE_CLUSTERS =

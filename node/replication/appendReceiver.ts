@@ -9,7 +9,6 @@ import type { Logger } from '../../base/log.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import type { Append, AppendStatus, Open } from '../../protocol/peer/append.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
-import { UNREAD_LEVEL } from '../state/featureLevel.ts';
 import type { Metadata } from '../state/types.ts';
 import type { StorageEngine } from '../storage/types.ts';
 import { answerOf, refusalOf } from './memberAnswers.ts';
@@ -20,9 +19,6 @@ import type { Hosted, HostedReplicas } from './hostedReplicas.ts';
 
 /** How often a restarted member asks its leaders what is committed, until they respond. */
 const ANNOUNCE_INTERVAL_MS = 500;
-
-/** A replica counts as read for this long after a client has read it. */
-export const READ_MS = 1000;
 
 export interface ReplicaHostOptions {
   readonly storage: StorageEngine;
@@ -57,14 +53,6 @@ export class AppendReceiver {
 
   onDurable(hosted: Hosted): void {
     this.#acknowledge(hosted, 'OK');
-  }
-
-  /** As ReplicaHost.noteReader. */
-  noteReader(segmentId: SegmentId): void {
-    const hosted = this.#replicas.find(segmentId);
-    if (hosted?.replica.damage !== null) return;
-    hosted.readUntilMs = this.#options.clock.monotonicMs() + READ_MS;
-    if (hosted.isToldUnread) this.#acknowledge(hosted, 'OK');
   }
 
   /**
@@ -177,13 +165,7 @@ export class AppendReceiver {
 
   #acknowledge(hosted: Hosted, status: AppendStatus): void {
     if (hosted.leaderAddress === null) return;
-    const { clock, metadata } = this.#options;
-    hosted.isToldUnread =
-      status === 'OK' &&
-      clock.monotonicMs() >= hosted.readUntilMs &&
-      metadata().featureLevel >= UNREAD_LEVEL;
-    const told = hosted.isToldUnread ? 'UNREAD' : status;
-    this.#options.sendAck(hosted.leaderAddress, answerOf(this.#diskId, hosted, told));
+    this.#options.sendAck(hosted.leaderAddress, answerOf(this.#diskId, hosted, status));
   }
 
   #reject(address: string, message: Append | Open, status: AppendStatus): void {

@@ -30,8 +30,6 @@ export const BUSY_RETRY_MS_MAX = 500;
 
 /** Batches for a spare member are held back for this long after its last message, up to a size. */
 export const HOLD_MS_MAX = 4;
-/** The same while appends flow (appendFlow.ts) and no client reads the member's copy. */
-export const UNREAD_HOLD_MS_MAX = 40;
 export const HELD_BYTES_MAX = 512 * 1024;
 /**
  * If more than this arrives in one turn, the leader sends it at once. Holding it back would save
@@ -68,8 +66,6 @@ export class Follower {
   deadlineMs = 0;
   /** Whether the last commit was made without this member. */
   isSpare = false;
-  /** Whether the member's last answer said that no client reads its copy. */
-  isUnread = false;
   /** The size of the batches that are held back for it. */
   heldBytes = 0;
   /** When the last message was sent. */
@@ -125,12 +121,11 @@ export class Follower {
   }
 
   /** Holds new batches back for the next message, if they can wait. @returns whether they can. */
-  hold(sizeBytes: number, nowMs: number, isFlowing: boolean): boolean {
-    const holdMs = isFlowing && this.isUnread ? UNREAD_HOLD_MS_MAX : HOLD_MS_MAX;
+  hold(sizeBytes: number, nowMs: number): boolean {
     const canWait =
       this.isSpare &&
       this.state === 'Replicate' &&
-      nowMs - this.sentMs < holdMs &&
+      nowMs - this.sentMs < HOLD_MS_MAX &&
       sizeBytes <= HELD_TURN_BYTES_MAX &&
       this.heldBytes + sizeBytes <= HELD_BYTES_MAX;
     if (canWait) this.heldBytes += sizeBytes;
@@ -153,7 +148,6 @@ export class Follower {
     this.committedKnown = ack.committedOffset; // may go back: a member forgets it when it restarts
     this.#unansweredProbes = 0;
     this.#isRefusing = ack.status === 'UNAVAILABLE';
-    this.isUnread = ack.status === 'UNREAD';
     this.#follow(ack, nowMs);
     // A late answer to an earlier message may know more than the last rewind.
     if (this.nextOffset < this.durableTail) this.nextOffset = this.durableTail;

@@ -16,9 +16,6 @@ export interface Hosted {
   /** The leaders that get an answer when `durableTail` moves. */
   leaderAddress: string | null;
   isAckDue: boolean;
-  /** Until when the copy counts as read, and whether the last answer said that it is not. */
-  readUntilMs: number;
-  isToldUnread: boolean;
 }
 
 export class HostedReplicas {
@@ -58,8 +55,6 @@ export class HostedReplicas {
       committedOffset: replica.baseOffset,
       leaderAddress: null,
       isAckDue: false,
-      readUntilMs: -Infinity,
-      isToldUnread: false,
     };
     this.#hosted.set(replica.segmentId, hosted);
     replica.onDurable(() => this.#onDurable(hosted));

@@ -14,7 +14,6 @@ import {
 import { makeBatch } from '../storage/testing/batches.ts';
 import { StorageWorld } from '../storage/testing/storageWorld.ts';
 import { ProducerStates } from './producerStates.ts';
-import { READ_MS } from './appendReceiver.ts';
 import { ReplicaHost } from './replicaHost.ts';
 
 const SNAPSHOT = new Uint8Array(0);
@@ -191,24 +190,6 @@ describe('AppendReceiver.handleAppend()', () => {
     const replica = host.replica(segment.segmentId)!;
     return { append, statuses, logged, replica, host, cluster, clock: world.clock };
   }
-
-  test('says that its copy is unread only to leaders that know that, and takes it back at once', () => {
-    const { append, statuses, replica, host, cluster, clock } = member();
-    const store = (at: number): AppendStatus[] => {
-      append(makeBatch(at));
-      clock.run();
-      return statuses.splice(0);
-    };
-    expect(store(0)).toEqual(['OK']);
-    cluster.ok({ type: 'RaiseFeatureLevel', level: 2, boots: [...cluster.state.disks.values()] });
-    expect(store(1)).toEqual(['UNREAD']);
-    host.noteReader(replica.segmentId);
-    host.noteReader(replica.segmentId);
-    expect(statuses.splice(0)).toEqual(['OK']);
-    expect(store(2)).toEqual(['OK']);
-    clock.advance(READ_MS);
-    expect(store(3)).toEqual(['UNREAD']);
-  });
 
   test('a disk that has too much to write is BUSY, not a gap to be filled at once', () => {
     const { append, statuses, replica } = member();

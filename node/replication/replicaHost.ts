@@ -124,11 +124,6 @@ export class ReplicaHost {
     return offset(Math.min(bound, hosted.replica.tail));
   }
 
-  /** A client reads an open segment here, so its leader must not let this copy lag. */
-  noteReader(segmentId: SegmentId): void {
-    this.receiver.noteReader(segmentId);
-  }
-
   /** How often records of clients were committed here since the start. */
   get commitCount(): number {
     return this.#commitCount;

@@ -20,7 +20,6 @@ import type { AppendAck, AppendHeader, Open } from '../../protocol/peer/append.t
 import { baseOffsetOf, nextOffsetOf } from '../../protocol/recordBatch.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import type { Replica } from '../storage/types.ts';
-import { AppendFlow } from './appendFlow.ts';
 import { Follower, HOLD_MS_MAX } from './follower.ts';
 
 /** Bytes of one Append message, unless a single batch is larger. */
@@ -59,7 +58,6 @@ export class Replicator {
   /** Every member but the leader. */
   readonly followers: readonly Follower[];
   readonly #options: ReplicatorOptions;
-  readonly #flow = new AppendFlow();
   /** The last batches of the log: those that are held back, and those of this turn. */
   readonly #recent: SharedBytes[] = [];
   /** Where the batches of this turn begin, and their size. They are sent at its end. */
@@ -114,8 +112,6 @@ export class Replicator {
     const committedOffset = this.#options.committedOffset();
     for (const follower of this.followers)
       follower.isSpare = follower.durableTail < committedOffset;
-    const { clock, replica } = this.#options;
-    this.#flow.committed(clock.monotonicMs(), committedOffset === replica.tail);
     this.#tickIn(TICK_MS);
   }
 
@@ -141,8 +137,7 @@ export class Replicator {
       if (follower.state !== 'Replicate' || follower.isAwaitingLarge) continue;
       const isUntold = follower.committedSent < this.#options.committedOffset();
       if (follower.heldBytes === 0 && !isUntold) continue;
-      const flowEndMs = follower.isUnread ? this.#flow.endMs(now) : -Infinity;
-      const leftMs = Math.floor(Math.max(follower.sentMs + TICK_MS, flowEndMs) - now);
+      const leftMs = Math.floor(follower.sentMs + TICK_MS - now);
       if (leftMs > 0) waitMs = Math.min(waitMs, leftMs);
       else if (follower.heldBytes > 0) this.#pump(follower);
       else this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
@@ -196,13 +191,11 @@ export class Replicator {
     this.#isHurried = false;
     this.#freshBytes = 0;
     this.#freshFrom = replica.tail;
-    this.#flow.appended(now, mayHold);
-    const isFlowing = now < this.#flow.endMs(now);
     // Needed members come first: a spare one may have a large message due.
     for (const follower of this.followers) if (!follower.isSpare) this.#pump(follower);
     for (const follower of this.followers) {
       if (!follower.isSpare) continue;
-      if (mayHold && follower.hold(freshBytes, now, isFlowing)) this.#tickIn(TICK_MS);
+      if (mayHold && follower.hold(freshBytes, now)) this.#tickIn(TICK_MS);
       else this.#pump(follower);
     }
     this.#dropSent();

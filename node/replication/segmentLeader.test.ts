@@ -10,13 +10,7 @@ import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { ProducerStates } from './producerStates.ts';
-import { COMMIT_WAIT_MS_MAX, STREAM_GAP_MS_MAX } from './appendFlow.ts';
-import {
-  BUSY_RETRY_MS_MAX,
-  HELD_TURN_BYTES_MAX,
-  HOLD_MS_MAX,
-  UNREAD_HOLD_MS_MAX,
-} from './follower.ts';
+import { BUSY_RETRY_MS_MAX, HELD_TURN_BYTES_MAX, HOLD_MS_MAX } from './follower.ts';
 import { LEADER_TIMER_MS, SEGMENT_ENTRIES_MAX, SegmentLeader } from './segmentLeader.ts';
 import { FakeReplica } from './testing/fakeReplica.ts';
 
@@ -495,56 +489,12 @@ describe('a member that the last commit did not need', () => {
     expect(news()).toHaveLength(2);
   });
 
-  describe('and whose copy nobody reads', () => {
-    /** Appends every 2 ms. @returns after how many ms member 3 first got batches; null if not. */
-    async function stream(forMs: number, isAnswered = true): Promise<number | null> {
-      for (let atMs = 0; atMs < forMs; atMs += 2) {
-        append();
-        await pass(1);
-        replica.sync();
-        if (isAnswered) ack(2);
-        await pass(1);
-        if (sent.splice(0).some(({ to }) => to === 3)) return atMs;
-      }
-      return null;
-    }
-
-    beforeEach(() => ack(3, { status: 'UNREAD' }));
-
-    test('waits longer while appends flow, but not for ever', async () => {
-      expect(await stream(100)).toBe(UNREAD_HOLD_MS_MAX);
-    });
-
-    test('gets the rest soon after the last append', async () => {
-      expect(await stream(12)).toBeNull();
-      await pass(STREAM_GAP_MS_MAX - 2);
-      expect(news()).toEqual([[3, [102, 104, 106, 108, 110, 112]]]);
-    });
-
-    test('takes the place of a member that does not answer, although appends go on', async () => {
-      expect(await stream(12)).toBeNull();
-      expect(await stream(100, false)).toBeLessThanOrEqual(COMMIT_WAIT_MS_MAX);
-      ack(3, { status: 'UNREAD', tail: offset(116) });
-      expect(answers).toContain(114);
-    });
-
-    test('gets everything soon once it has a reader', async () => {
-      expect(await stream(12)).toBeNull();
-      ack(3, { tail: offset(102) });
-      expect(await stream(100)).toBe(0);
-    });
-
-    test('gets appends that are far apart at once', async () => {
-      for (const baseOffset of [102, 104]) {
-        await pass(2 * STREAM_GAP_MS_MAX);
-        append();
-        await pass(0.1);
-        expect(news()).toContainEqual([3, [baseOffset]]);
-        replica.sync();
-        ack(2);
-        ack(3, { status: 'UNREAD' });
-      }
-    });
+  test('may answer UNREAD instead of OK, as earlier releases do', async () => {
+    append();
+    replica.sync();
+    await pass(HOLD_MS_MAX + 1);
+    ack(3, { status: 'UNREAD' });
+    expect([answers, leader.followers[1]?.hasOutstanding]).toEqual([[100, 102], false]);
   });
 
   test('keeps the bytes that are held back until they are sent', async () => {

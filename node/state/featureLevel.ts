@@ -17,8 +17,6 @@ import type { CommandType } from './commands.ts';
 
 /** The highest level that this version understands. */
 export const FEATURE_LEVEL_MAX = 4;
-/** The level from which every leader of a segment knows the answer UNREAD. */
-export const UNREAD_LEVEL = 2;
 /** The level from which the metadata stores the members and the activity of groups. */
 export const GROUPS_LEVEL = 3;
 /** The level from which open segments have a size, and an empty one can hold the only snapshot. */

@@ -77,7 +77,7 @@ export const APPEND_STATUS = {
   RESTARTED: 7,
   /** The member's disk has too much to write: send from `tail`, later. */
   BUSY: 8,
-  /** As OK, and no client reads this copy, so it may lag a little. From feature level 2. */
+  /** As OK. Releases 0.2.0 and 0.3.0 send it for a replica that no client reads. */
   UNREAD: 9,
 } as const;
 

@@ -110,7 +110,6 @@ export class LogReader {
       return { type: 'End', segment, highWatermark: segment.baseOffset };
     }
     if (segment.endOffset === null) {
-      host.noteReader(segment.segmentId);
       const highWatermark = host.committedOffset(segment);
       // A damaged replica cannot tell its end: it may have lost committed records.
       const isDamaged = host.replica(segment.segmentId)?.damage !== null;

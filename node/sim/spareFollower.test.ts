@@ -1,0 +1,41 @@
+/** How far the third replica of a stream of PUTs lags. */
+import { expect, test } from '@jest/globals';
+import { HOLD_MS_MAX } from '../replication/follower.ts';
+import { SimClients } from './simClients.ts';
+import { SimCluster } from './simCluster.ts';
+
+const TOPIC = 't';
+const STEP_MS = 1;
+/** A message and a sync take some time, too. */
+const SLACK_MS = 4;
+
+async function start() {
+  const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
+  const clients = new SimClients(cluster);
+  await cluster.startAll();
+  await cluster.run(3000);
+  await cluster.settled(clients.text(cluster.machines[0]!).ask(`REGISTER ${TOPIC}`));
+  await cluster.run(100);
+  const [segment] = cluster.machines[0]!.parts!.metadata.metadata.segments.values();
+  const writer = clients.text(cluster.machines[segment!.leader.nodeId - 1]!);
+  const tails = (): number[] =>
+    cluster.machines.map(({ parts }) => parts!.host.replica(segment!.segmentId)!.tail);
+  /** Writes two records in each step. @returns the most that a copy has lagged, in ms. */
+  const stream = async (forMs: number): Promise<number> => {
+    let lagMs = 0;
+    for (let atMs = 0; atMs < forMs; atMs += STEP_MS) {
+      for (const value of ['a', 'b']) void writer.ask(`PUT ${TOPIC} ${value}`);
+      await cluster.run(STEP_MS);
+      lagMs = Math.max(lagMs, ((Math.max(...tails()) - Math.min(...tails())) / 2) * STEP_MS);
+    }
+    return lagMs;
+  };
+  return { cluster, stream, tails };
+}
+
+test('the third replica lags by a few milliseconds, and is complete soon after the stream', async () => {
+  const { cluster, stream, tails } = await start();
+  expect(await stream(300)).toBeLessThanOrEqual(HOLD_MS_MAX + SLACK_MS);
+  await cluster.run(HOLD_MS_MAX + SLACK_MS);
+  expect(tails()).toEqual([600, 600, 600]);
+});
