@@ -14,7 +14,7 @@
  *
  * The batch's body is covered by the batch's own checksum. Little-endian, but for the batch.
  */
-import { crc32c, crc32cOfPart } from '../../base/crc32c.ts';
+import { crc32cOfPart } from '../../base/crc32c.ts';
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
@@ -94,7 +94,7 @@ export function encodeFrame(
   bytes.set(batch, at + FRAME_HEADER_BYTES);
   const end = at + FRAME_HEADER_BYTES + batch.length;
   bytes.fill(0, end, at + frameBytes(batch.length));
-  view.setUint32(4, crc32c(bytes.subarray(at + 8, at + FRAME_PEEK_BYTES)), true);
+  view.setUint32(4, crc32cOfPart(bytes, at + 8, at + FRAME_PEEK_BYTES), true);
 }
 
 /** The place to look for a frame. */

@@ -135,10 +135,11 @@ test('journaled records wait for space in their blocks, also through a crash', (
   const { disk } = world;
   const { faults } = disk;
   for (let count = 0; count < 3; count += 1) world.append(1, 3 * MIB); // takes the zeroed chunks
-  world.append(2, 20 * KIB);
+  world.append(2, 10 * KIB);
+  world.append(2, 10 * KIB); // begins a block
   world.append(world.add());
   world.clock.advance(1.5);
-  expect(world.replica(2).durableTail).toBe(2);
+  expect(world.replica(2).durableTail).toBe(3);
   disk.faults = { ...faults, capacityBytes: disk.usedBytes() };
   world.clock.advance(2000);
   expect(world.engine.problem?.code).toBe('DISK_FULL');

@@ -41,8 +41,8 @@ const EARLY_WRITE_BYTES = RUN_BYTES_MAX / 2;
 /** The same for a block that is written directly, where each write waits for the device. */
 const EARLY_DIRECT_BYTES = MIB;
 /** With more new bytes in a group, or more staged in all, a write to the block pays. */
-const JOURNAL_BYTES_MAX = 40 * KIB;
-const HELD_BYTES_MAX = 128 * KIB - JOURNAL_BYTES_MAX;
+const JOURNAL_BYTES_MAX = 12 * KIB;
+const HELD_BYTES_MAX = 64 * KIB - JOURNAL_BYTES_MAX;
 
 /** A position while reading frames. */
 export interface LogCursor {
