@@ -4,6 +4,7 @@
  * CRC are checked before (`validateBatch`).
  */
 import { WalrusError } from '../base/errors.ts';
+import { MIB } from '../base/units.ts';
 import {
   BATCH_ATTRIBUTE,
   TIMESTAMP_MS_END,
@@ -19,6 +20,9 @@ import {
   setMaxTimestamp,
 } from './recordBatch.ts';
 import { RecordIterator } from './recordIterator.ts';
+
+/** No record outlives its check, so all checks decompress into the same memory. */
+const SCRATCH = new Uint8Array(MIB);
 
 /** What a node and a topic require of a batch. */
 export interface Demands {
@@ -63,7 +67,7 @@ export function checkProducedBatch(bytes: Uint8Array, at: number, demands: Deman
     );
   }
   const { latestMs, largestBytes, lacksKey } = checkRecords(
-    new CheckedRecords(bytes, at, undefined, demands.maxBytes),
+    new CheckedRecords(bytes, at, undefined, { maxBytes: demands.maxBytes, scratch: SCRATCH }),
   );
   if (lacksKey && demands.compactedTopic !== undefined) throw keyMissing(demands.compactedTopic);
   const isLogTime = (attributesOf(bytes, at) & BATCH_ATTRIBUTE.LOG_APPEND_TIME) !== 0;

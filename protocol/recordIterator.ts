@@ -114,11 +114,11 @@ export class RecordIterator {
    * Begins before the first record of the batch at `at`. The CRC must have been checked
    * (`validateBatch`).
    * @param earlier - An iterator of the same batch, whose decompressed data is reused.
-   * @param maxBytes - The most that the records may take once they are decompressed.
+   * @param memory - For the decompressed records, as for `decompress`.
    * @throws {WalrusError} CORRUPT_BATCH if the header or the compressed data is wrong, TOO_LARGE if
    *   it would take too much memory, UNSUPPORTED_VERSION if this program does not have the codec.
    */
-  constructor(bytes: Uint8Array, at = 0, earlier?: RecordIterator, maxBytes?: number) {
+  constructor(bytes: Uint8Array, at = 0, earlier?: RecordIterator, memory?: Memory) {
     const problem = validateBatchHeader(bytes, at, bytes.length);
     if (problem !== null) throw batchError(problem);
     const start = at + BATCH_HEADER_BYTES;
@@ -128,7 +128,7 @@ export class RecordIterator {
     this.bytes = isPlain
       ? bytes
       : (earlier?.bytes ??
-        likeGiven(bytes, decompress(codec, bytes.subarray(start, end), maxBytes)));
+        likeGiven(bytes, decompressInto(codec, bytes.subarray(start, end), memory)));
     this.#end = isPlain ? end : this.bytes.length;
     this.#cursor = new VarintCursor(this.bytes, isPlain ? start : 0, this.#end);
     this.#count = recordsCountOf(bytes, at);
@@ -308,6 +308,19 @@ function likeGiven(given: Uint8Array, bytes: Uint8Array): Uint8Array {
   const prototype: unknown = Object.getPrototypeOf(given);
   if (prototype !== Uint8Array.prototype) Object.setPrototypeOf(bytes, prototype as object);
   return bytes;
+}
+
+interface Memory {
+  readonly maxBytes?: number | undefined;
+  readonly scratch?: Uint8Array;
+}
+
+function decompressInto(
+  codec: Parameters<typeof decompress>[0],
+  input: Uint8Array,
+  { maxBytes, scratch }: Memory = {},
+): Uint8Array {
+  return decompress(codec, input, maxBytes, scratch);
 }
 
 function readLength(cursor: VarintCursor): number {

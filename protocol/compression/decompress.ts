@@ -34,6 +34,7 @@ export function installZlib(module: Zlib): void {
 
 /**
  * Decompresses the records of a batch.
+ * @param scratch - Memory that the result may be a view of.
  * @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE beyond `maxBytes`, UNSUPPORTED_VERSION without the
  *   codec.
  */
@@ -41,15 +42,16 @@ export function decompress(
   codec: Exclude<Compression, 'none'>,
   input: Uint8Array,
   maxBytes = DECOMPRESSED_BYTES_MAX,
+  scratch?: Uint8Array,
 ): Uint8Array {
   try {
     switch (codec) {
       case 'gzip':
         return decompressNatively(zlib.gunzipSync, input, maxBytes);
       case 'snappy':
-        return decompressSnappy(input, maxBytes);
+        return decompressSnappy(input, maxBytes, scratch);
       case 'lz4':
-        return decompressLz4(input, maxBytes);
+        return decompressLz4(input, maxBytes, scratch);
       case 'zstd':
         return decompressNatively(zlib.zstdDecompressSync, input, maxBytes);
     }

@@ -22,11 +22,14 @@ export class Decompression {
   readonly #maxBytes: number;
   #output: Uint8Array;
 
-  constructor(input: Uint8Array, maxBytes: number) {
+  constructor(input: Uint8Array, maxBytes: number, scratch?: Uint8Array) {
     this.input = input;
     this.#maxBytes = maxBytes;
     const firstBytes = Math.max(FIRST_BYTES_MIN, USUAL_RATIO * input.length);
-    this.#output = new Uint8Array(Math.min(maxBytes, firstBytes));
+    this.#output =
+      scratch !== undefined && scratch.length >= firstBytes
+        ? scratch.subarray(0, maxBytes)
+        : new Uint8Array(Math.min(maxBytes, firstBytes));
   }
 
   /** The memory that the output has now, for a decoder's own loop. */

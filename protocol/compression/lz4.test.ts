@@ -41,8 +41,12 @@ test('decodes sequences of every length and overlap, exactly up to the size limi
     const { block, content } = blockOf(seed);
     const expected = Buffer.from([...content, ...content]);
     const frame = frameOf(block, block);
-    expect(expected.equals(decompressLz4(frame, expected.length))).toBe(true);
-    expect(() => decompressLz4(frame, expected.length - 1)).toThrow('they take more than');
+    for (const scratch of [undefined, new Uint8Array(200_000).fill(0xdb)]) {
+      expect(expected.equals(decompressLz4(frame, expected.length, scratch))).toBe(true);
+      expect(() => decompressLz4(frame, expected.length - 1, scratch)).toThrow(
+        'they take more than',
+      );
+    }
   }
 });
 

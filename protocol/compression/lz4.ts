@@ -43,8 +43,12 @@ const WORD_BYTES = 4;
 const SHORT_SEQUENCE_BYTES = 600;
 
 /** @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE */
-export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
-  const data = new Decompression(input, maxBytes);
+export function decompressLz4(
+  input: Uint8Array,
+  maxBytes: number,
+  scratch?: Uint8Array,
+): Uint8Array {
+  const data = new Decompression(input, maxBytes, scratch);
   const flags = readHeader(data);
   for (;;) {
     const length = data.number(4);

@@ -43,8 +43,12 @@ export function snappyStream(
 }
 
 /** @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE */
-export function decompressSnappy(input: Uint8Array, maxBytes: number): Uint8Array {
-  const data = new Decompression(input, maxBytes);
+export function decompressSnappy(
+  input: Uint8Array,
+  maxBytes: number,
+  scratch?: Uint8Array,
+): Uint8Array {
+  const data = new Decompression(input, maxBytes, scratch);
   if (!STREAM_MAGIC.every((byte, i) => input[i] === byte)) {
     readBlock(data, input.length);
     return data.finish();
