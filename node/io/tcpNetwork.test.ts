@@ -1,8 +1,10 @@
-import { afterEach, describe, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import net from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { concatBytes, decodeUtf8Lossy, encodeUtf8 } from '../../base/bytes.ts';
+import type { AskSystem } from '../../base/hostAddresses.ts';
 import type { ByteStream, Listener, StreamHandlers } from '../../base/network.ts';
 import { parseAddress } from '../../base/address.ts';
 import { TcpNetwork } from './tcpNetwork.ts';
@@ -463,4 +465,26 @@ test('parseAddress() knows names, IPv4 and IPv6', () => {
   for (const bad of ['a', 'a:', ':1', 'a:0', 'a:65536', '::1:80', 'a b:1', 'a:1x']) {
     expect(parseAddress(bad)).toBeUndefined();
   }
+});
+
+test('while DNS is silent, connections open to the known address, and end if it proves wrong', async () => {
+  const server = new TcpNetwork();
+  const { port } = await server.listen('127.0.0.1', 0, () => new Recorder());
+  const answers: Parameters<AskSystem>[2][] = [];
+  const ask: AskSystem = (_host, _options, done) => answers.push(done);
+  const lookup = jest.spyOn(dns, 'lookup').mockImplementation(ask as never);
+  const network = new TcpNetwork();
+  const [first, second] = [new Recorder(), new Recorder()];
+  network.connect(`sea-1:${port}`, first);
+  answers.shift()?.(null, [{ address: '127.0.0.1', family: 4 }]);
+  network.connect(`sea-1:${port}`, second);
+  await second.until(() => second.events.length > 0);
+  answers.shift()?.(null, [{ address: '127.0.0.2', family: 4 }]);
+  await second.closed();
+  expect([first.events, second.events]).toEqual([
+    ['open'],
+    ['open', expect.stringContaining('new address')],
+  ]);
+  lookup.mockRestore();
+  await Promise.all([network.close(0), server.close(0)]);
 });
