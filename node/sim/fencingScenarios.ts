@@ -145,7 +145,7 @@ export function rivalRecoveries(stage: Stage): number | null {
   const cutOffMachines = cutOff(stage, cast);
   whenState(stage, cast, ['RECOVERING'], () => {
     stage.later(between(random, 0, 60), () => process.pause());
-    stage.later(between(random, 700, 1500), () => {
+    stage.later(between(random, 700, 3000), () => {
       for (const machine of chance(random, 0.5) ? cutOffMachines : []) {
         cutBoth(cluster, cast.leader, machine);
       }

@@ -169,6 +169,7 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
   zombieAndPowerFailure: FOCUSED_ON_FAILOVER,
   journaledWrites: { storage: SIM_STORAGE.journaled, partitionsPerTopic: 2 },
   directWrites: { storage: SIM_STORAGE.direct, partitionsPerTopic: 1, config: LONG_SEGMENTS },
+  rivalRecoveries: { ...WITH_FIVE_VOTERS, recordsPerProducer: 200 },
   zombie: FOCUSED_ON_FAILOVER,
   lostAppends: FOCUSED_ON_FAILOVER,
   lagAndLose: FOCUSED_ON_FAILOVER,

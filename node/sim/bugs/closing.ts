@@ -189,7 +189,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a seal is applied whatever state the segment is in',
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 7,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/state/handlers/sealAndOpen.ts',
@@ -215,6 +215,12 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
         file: 'node/state/invariants.ts',
         find: 'if (segment !== undefined) assertSegment(state, segment);',
         replace: '',
+      },
+      // The first successor stays open beside the second, which assertions would notice first.
+      {
+        file: 'node/state/queries.ts',
+        find: 'segment.lossy?.to ?? segment.endOffset,',
+        replace: 'segment.lossy?.to ?? segment.endOffset ?? segment.baseOffset,',
       },
       // A recovery ends with the leadership in which it began. This barrier would stop it first.
       {
