@@ -12,6 +12,8 @@ import type { ClientWorld } from '../world.ts';
 
 /** The shortest pause between two requests about one topic. */
 const REFRESH_INTERVAL_MS = 50;
+/** It is longer for a topic with many partitions, whose response lists them all. */
+const REFRESH_MS_PER_PARTITION = 0.5;
 /** The same for a topic that is followed, if nodes cannot tell of its changes. */
 const FOLLOW_INTERVAL_MS = 1000;
 /** How long a node may wait for a change. Then the client asks in any case. */
@@ -87,7 +89,8 @@ export class MetadataCache {
   refreshSoon(topic: string, olderThanMs = REFRESH_INTERVAL_MS): void {
     const entry = this.#topics.get(topic);
     const nowMs = this.#world.clock.monotonicMs();
-    if (entry !== undefined && nowMs - entry.atMs < olderThanMs) return;
+    const leastMs = REFRESH_MS_PER_PARTITION * (entry?.topic.partitions.length ?? 0);
+    if (entry !== undefined && nowMs - entry.atMs < Math.max(olderThanMs, leastMs)) return;
     if (entry !== undefined) entry.atMs = nowMs;
     // Only for clients that go on: a look-up keeps a short program from ending.
     this.#pool.lookUpNames();

@@ -18,7 +18,7 @@ import { AwaitedNodes } from './awaitedNodes.ts';
 /** Recoveries at once, at first: a leader that only seems dead has a pass to come back. */
 export const RECOVERY_COUNT_MAX = 64;
 /** The same once others have waited for a pass. Retries keep to the lower number. */
-const BACKLOG_COUNT_MAX = 512;
+const BACKLOG_COUNT_MAX = 1024;
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 2000;
 

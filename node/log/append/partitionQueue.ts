@@ -162,7 +162,8 @@ export class PartitionQueue {
 
   /** Handles timeouts and retries. Called regularly until the queue is idle. */
   tick(nowMs: number): void {
-    this.#run?.tick(nowMs);
+    const { context, localLink } = this.#services;
+    this.#run?.tick(nowMs, context.parts.session.aliveNodeIds);
     if (this.#run?.isUndecided === true) this.#watchSeal(this.#run, nowMs);
     const outage = this.#outage(nowMs);
     // The old leader's verdicts would come too late: responses behind them are waiting.
@@ -171,7 +172,6 @@ export class PartitionQueue {
     this.#reject(outage);
     this.#expire(nowMs);
     // Without its lease, this node would only reject them again.
-    const { context, localLink } = this.#services;
     this.#hasBackedOff =
       this.#run?.isCutOff === true &&
       (this.#run.link !== localLink || context.parts.session.isFresh);

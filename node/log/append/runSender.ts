@@ -162,11 +162,12 @@ export class RunSender {
   }
 
   /** Fails the batches whose timeout has passed, and probes for an overdue verdict. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, aliveNodeIds: ReadonlySet<number>): void {
     const isOverdue = ({ batch, isSettled }: Sent): boolean =>
       !isSettled && nowMs >= batch.deadlineMs + RESPONSE_EXTRA_MS;
     for (const sent of this.#sent.filter(isOverdue)) this.#giveUp(sent);
-    this.#probe();
+    // The seal decides for a dead leader. A node that has just started knows of nobody.
+    if (aliveNodeIds.size === 0 || aliveNodeIds.has(this.segment.leader.nodeId)) this.#probe();
   }
 
   #probe(): void {
