@@ -149,10 +149,12 @@ export class Replicator {
   /** Whether every member that is up has every record, and knows that it is committed. */
   get isSettled(): boolean {
     const { tail } = this.#options.replica;
-    return this.followers.every(({ state, hasOutstanding, nextOffset, committedKnown, place }) =>
-      state === 'Replicate'
-        ? !hasOutstanding && Math.min(nextOffset, committedKnown) >= tail
-        : this.#options.isDown?.(place) === true,
+    return this.followers.every(
+      ({ state, hasOutstanding, nextOffset, committedKnown, place }) =>
+        (state === 'Replicate' &&
+          !hasOutstanding &&
+          Math.min(nextOffset, committedKnown) >= tail) ||
+        this.#options.isDown?.(place) === true,
     );
   }
 

@@ -6,7 +6,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { SegmentId } from '../../../base/units.ts';
 
 export const CLOSING_COUNT_MAX = 128;
-/** A close that takes longer no longer counts: it may wait for something that others do not need. */
+/** A slower close no longer counts: it may wait for something that others do not need. */
 export const COUNTED_MS_MAX = 5000;
 
 export class CloseQueue {
