@@ -6,7 +6,7 @@ import { clusterView } from '../controller/clusterView.ts';
 import { isUnsealed } from '../state/queries.ts';
 import type { ReplicaPlace } from '../state/types.ts';
 import { Violation } from './history.ts';
-import type { SimCluster } from './simCluster.ts';
+import type { Machine, SimCluster } from './simCluster.ts';
 import { machineOf, metadataLeader, metadataOf } from './stage.ts';
 import type { Stage } from './stage.ts';
 
@@ -14,6 +14,8 @@ import type { Stage } from './stage.ts';
 const OUTAGE_MS = 6000;
 const POLL_MS = 100;
 const DISK_LOSS_PROBABILITY = 0.4;
+/** How often an outage hits where the last one has left two replicas. */
+const AIM_PROBABILITY = 0.6;
 const REPAIR_MS = 2000;
 
 /** All machines of a zone lose power, or one of them loses its disk. */
@@ -30,7 +32,7 @@ function loseDomain(stage: Stage, kind: DomainKind): number | null {
   const { cluster, random } = stage;
   const leader = metadataLeader(cluster)?.parts;
   if (!leader || !cluster.machines.every(({ isServing }) => isServing)) return null;
-  const victim = pick(random, cluster.machines);
+  const victim = drawVictim(stage, kind);
   const losesDisk = chance(random, DISK_LOSS_PROBABILITY);
   if (losesDisk && stage.tryLoseDisk(victim, between(random, 100, 1500))) return REPAIR_MS;
   const name = victim.location[kind];
@@ -41,6 +43,23 @@ function loseDomain(stage: Stage, kind: DomainKind): number | null {
   }
   if (isPromised && stage.isUndisturbed) expectWritable(stage, `${kind} ${name}`, OUTAGE_MS);
   return OUTAGE_MS + POLL_MS;
+}
+
+function drawVictim({ cluster, random }: Stage, kind: DomainKind): Machine {
+  const crowded = crowdedMachines(cluster, kind);
+  const isAimed = crowded.length > 0 && chance(random, AIM_PROBABILITY);
+  return pick(random, isAimed ? crowded : cluster.machines);
+}
+
+/** The members of unsealed segments that share a domain with another member. */
+function crowdedMachines(cluster: SimCluster, kind: DomainKind): Machine[] {
+  const segments = [...(metadataOf(cluster)?.segments.values() ?? [])].filter(isUnsealed);
+  return segments.flatMap(({ ensemble }) => {
+    const members = ensemble.flatMap(({ nodeId }) => machineOf(cluster, nodeId) ?? []);
+    return members.filter((a) =>
+      members.some((b) => a !== b && a.location[kind] === b.location[kind]),
+    );
+  });
 }
 
 function expectWritable(stage: Stage, lost: string, withinMs: number): void {

@@ -207,6 +207,12 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     recordsPerProducer: 20,
     streams: { ...CALM_STREAMS, resetProbability: 0.02 },
   },
+  expiredReplicas: {
+    retentionMs: 2000,
+    recordsPerProducer: 20,
+    config: { ...LONG_SEGMENTS, maxSegmentEntries: 10 },
+    endsWithPowerFailure: true,
+  },
   noFaults: {
     putCount: 300,
     partitionsPerTopic: 1,
@@ -242,7 +248,12 @@ const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunPlan>>>>
     streams: CALM_STREAMS,
     endsWithPowerFailure: false,
   },
-  loseZone: FOCUSED_ON_DOMAINS,
+  // The next outage often comes before the spread is back, and takes a leader with its follower.
+  loseZone: {
+    ...FOCUSED_ON_DOMAINS,
+    partitionsPerTopic: 3,
+    faultIntervalMs: { min: 100, max: 400 },
+  },
   loseHost: FOCUSED_ON_DOMAINS,
   rollingVersion: {
     nodeCount: 3,
@@ -301,6 +312,7 @@ const SPECIAL: readonly ScenarioKind[] = [
   'laggingLeader',
   'troubledBank',
   'journaledWrites',
+  'expiredReplicas',
   'directWrites',
 ];
 

@@ -162,6 +162,8 @@ export const SCENARIOS = {
   lostReplies: () => null,
   /** There are no faults, and clients can rely on more. */
   noFaults: () => null,
+  /** The same, with retention, which deletes replicas before the final power failure. */
+  expiredReplicas: () => null,
   /**
    * A leader of the shared cursor dies, and its successor is one of the nodes that learn late who
    * leads.

@@ -109,7 +109,8 @@ export async function beginByOperator(
   for (const machine of cluster.machines) startLater(machine);
   operator.onBegun = () => {
     // Between the request and the first entries of the metadata.
-    const afterMs = between(random, 0, 1000 * FIRST_ENTRIES_MS) / 1000;
+    // Mostly early, because the first of them follows within a few syncs.
+    const afterMs = FIRST_ENTRIES_MS * (between(random, 0, 1000) / 1000) ** 4;
     if (chance(random, 0.5)) cluster.scheduler.schedule(afterMs, () => crash(0));
   };
   operator.start();

@@ -27,7 +27,7 @@ export const BEGINNING_BUGS: readonly PlantedBug[] = [
     what: 'a node told to create the cluster does not record it, and after a crash waits for others to do so',
     foundBy: ['Progress'],
     seeds: 40,
-    knownSeed: 27,
+    knownSeed: 2,
     changes: [
       {
         file: PREPARATION,

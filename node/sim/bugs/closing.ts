@@ -86,8 +86,8 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     rule: 'R3',
     what: 'recovery continues with fewer than F responses',
     foundBy: LOSS,
-    seeds: 60,
-    knownSeed: 2,
+    seeds: 100,
+    knownSeed: 11,
     changes: [
       {
         file: EVIDENCE,
@@ -167,7 +167,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "a leader still acknowledges after it has proposed the segment's end",
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 7,
+    knownSeed: 4,
     changes: [
       {
         file: LEADER,

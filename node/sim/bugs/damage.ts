@@ -10,7 +10,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     what: 'a member with a damaged replica reports the end of the good part as its tail',
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 5,
+    knownSeed: 2,
     changes: [
       {
         file: HOST,

@@ -21,7 +21,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery skips no segment ids',
     foundBy: ['IdNeverReused'],
     seeds: 40,
-    knownSeed: 7,
+    knownSeed: 9,
     changes: [
       {
         file: 'node/rescue/rewrite.ts',

@@ -9,8 +9,8 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     rule: 'Raft, Figure 2',
     what: 'a restarted server has forgotten its vote',
     foundBy: ['ElectionSafety', 'StateMachineSafety'],
-    seeds: 60,
-    knownSeed: 2,
+    seeds: 100,
+    knownSeed: 13,
     changes: [
       {
         file: 'node/raft/log/recovery.ts',

@@ -10,7 +10,7 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
     what: 'a node deletes its replica when a move begins, not when it completes',
     foundBy: [...LOSS, 'CopiesWhole'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/segments/deletion.ts',
@@ -29,7 +29,7 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
     what: 'a moved replica replaces the old one before it is complete and verified',
     foundBy: [...LOSS, 'CopiesWhole'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/segments/repair/repair.ts',

@@ -105,7 +105,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     what: 'a voter that shares its host or zone is never exchanged',
     foundBy: ['SpreadRestored'],
     seeds: 30,
-    knownSeed: 2,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/controller/membership.ts',
@@ -120,8 +120,8 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     rule: 'Z6',
     what: 'the status takes one surviving replica of an open segment for a quorum',
     foundBy: ['SurvivesAsReported'],
-    seeds: 30,
-    knownSeed: 1,
+    seeds: 100,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/controller/placement/survival.ts',

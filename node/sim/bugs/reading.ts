@@ -58,7 +58,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a lagging member rejects an offset beyond its own high watermark',
     foundBy: ['HighWatermark'],
     seeds: 30,
-    knownSeed: 4,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/log/read/localFetcher.ts',
@@ -89,7 +89,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 150,
-    knownSeed: 6,
+    knownSeed: 5,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -137,7 +137,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 1,
+    knownSeed: 7,
     changes: [
       {
         file: CURSORS,

@@ -9,8 +9,8 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
     rule: 'S5',
     what: 'retention deletes the open segment',
     foundBy: ['Retention'],
-    seeds: 30,
-    knownSeed: 5,
+    seeds: 60,
+    knownSeed: 8,
     changes: [
       { file: RETENTION, find: 'at < segments.length - 1 &&', replace: 'at < segments.length &&' },
       {
@@ -32,11 +32,11 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'DeletionForgotten',
+    focus: 'expiredReplicas',
     rule: 'S3',
     what: 'deleted replicas reappear after a restart',
     foundBy: ['Retention', 'CopiesWhole'],
     seeds: 60,
-    knownSeed: 36,
     changes: [
       {
         file: 'node/storage/catalog.ts',

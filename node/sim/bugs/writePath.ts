@@ -62,7 +62,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: "a member's response acknowledges everything that was sent to it",
     foundBy: LOSS,
     seeds: 130,
-    knownSeed: 1,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/replication/follower.ts',
@@ -129,7 +129,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new disk replaces a lost one in open segments',
     foundBy: LOSS,
     seeds: 120,
-    knownSeed: 3,
+    knownSeed: 13,
     changes: [
       {
         file: 'node/state/handlers/registerNode.ts',
@@ -195,7 +195,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a lease, once granted, never expires',
     foundBy: ['LeaseHeld'],
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -231,7 +231,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 8,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/replication/producerEntry.ts',
@@ -262,7 +262,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     rule: 'client',
     what: 'the client library retries under a new producer id',
     foundBy: ['ProducerOrder', 'OffsetNeverReused'],
-    seeds: 20,
+    seeds: 60,
     knownSeed: 8,
     changes: [
       {
