@@ -1,8 +1,10 @@
 /** `npm run bench -- --headline`. The sides run one after another, each alone on the machine. */
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
+import { RELEASES } from '../../e2e/upgrade/released.ts';
 import { Cluster } from '../cluster.ts';
 import { KafkaBrokers } from '../kafkaBrokers.ts';
 import { KAFKA_NAME, javaWithKafka } from '../kafkaDriver.ts';
@@ -59,7 +61,11 @@ async function measureSides(options: HeadlineOptions): Promise<SideResults[]> {
   return results;
 }
 
+/** A release is known by its commit: some have another version in their package.json. */
 function versionOf(root: string): string {
+  const head = spawnSync('git', ['-C', root, 'rev-parse', 'HEAD'], { encoding: 'utf8' });
+  const release = Object.entries(RELEASES).find(([, commit]) => head.stdout === `${commit}\n`);
+  if (release) return release[0];
   const text = fs.readFileSync(path.join(root, 'package.json'), 'utf8');
   return (JSON.parse(text) as { version: string }).version;
 }
