@@ -80,10 +80,11 @@ function makePowers(): Int32Array {
 /** The product of two polynomials modulo the CRC's. */
 function multiply(a: number, b: number): number {
   let product = 0;
-  let shifted = b;
-  for (let bit = ONE; bit !== 0; bit >>>= 1) {
-    if ((a & bit) !== 0) product ^= shifted;
-    shifted = shifted & 1 ? (shifted >>> 1) ^ POLYNOMIAL : shifted >>> 1;
+  let shifted = b | 0;
+  // Masks instead of branches, which no processor could predict.
+  for (let bits = a | 0; bits !== 0; bits <<= 1) {
+    product ^= shifted & (bits >> 31);
+    shifted = (shifted >>> 1) ^ (POLYNOMIAL & -(shifted & 1));
   }
   return product;
 }

@@ -24,6 +24,19 @@ const MAX_IO_BYTES = 0x7ffff000;
 /** The unit in which Linux counts the reads of a process (`ru_inblock`). */
 const SECTOR_BYTES = 512;
 
+/** The count sums up all threads, which takes about as long as a read from the page cache. */
+const READ_COUNT_AGE_MS_MAX = 10;
+
+const readCount = { bytes: 0, atMs: -Infinity };
+
+function deviceReadBytes(): number {
+  if (performance.now() - readCount.atMs >= READ_COUNT_AGE_MS_MAX) {
+    readCount.bytes = SECTOR_BYTES * process.resourceUsage().fsRead;
+    readCount.atMs = performance.now();
+  }
+  return readCount.bytes;
+}
+
 class RealFile implements DiskFile {
   readonly #path: string;
   readonly #fd: number;
@@ -160,7 +173,7 @@ class RealFile implements DiskFile {
 
 /** The file system below a data directory. */
 export class RealDisk implements Disk {
-  readonly deviceReadBytes = (): number => SECTOR_BYTES * process.resourceUsage().fsRead;
+  readonly deviceReadBytes = deviceReadBytes;
   readonly #root: string;
   /** Files are opened for reading only: for the source of an OverlayDisk. */
   readonly #isReadOnly: boolean;
