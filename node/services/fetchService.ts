@@ -73,6 +73,7 @@ export class FetchService extends Service {
     const allowed = names.filter(
       ({ topic }) => this.guard.denial(principal, 'Fetch', [onTopic('Read', topic)]) === null,
     );
+    if (allowed.length === 0) return names.map(() => undefined);
     const found = await this.backend.fetcher.zones.replicasIn(zone, allowed);
     const byName = new Map(allowed.map((name, at) => [name, found[at]]));
     return names.map((name) => byName.get(name));

@@ -31,8 +31,8 @@ const OPEN = [
   'transactions.list',
   'access.operations',
 ];
-/** Methods that report a denial as a result, and have tests of their own in access.test.ts. */
-const DENYING_BY_RESULT = ['fetch.each', 'fetch.next'];
+/** Methods that report a denial as a result, and have tests of their own. */
+const DENYING_BY_RESULT = ['fetch.each', 'fetch.next', 'fetch.replicasIn'];
 
 let node: SecuredNode;
 beforeAll(async () => {
@@ -75,6 +75,11 @@ test('a writer that is kept loses access with its ACL', async () => {
   );
   expect(() => writer.values()).toThrow('not authorized');
   await expect(writer.put(batches)).rejects.toThrow('not authorized');
+});
+
+test('a principal without ACLs learns of no replica in its zone', async () => {
+  const { services, principal } = servicesWithoutBackend();
+  expect(await services.fetch.replicasIn(principal, 'a', [NAME])).toEqual([undefined]);
 });
 
 test('no service touches the backend for a principal without ACLs', async () => {
