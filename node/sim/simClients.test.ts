@@ -79,6 +79,7 @@ describe('text clients of a cluster', () => {
     for (let i = 0; i < 120; i += 1) puts.push(clients[i % 3]!.ask(`PUT logs ${i}`));
     const replies = await at.wait(Promise.all(puts));
     expect(new Set(replies)).toEqual(new Set(['OK']));
+    await at.cluster.run(50); // the last seal follows the last acknowledgement
     const state = JSON.parse(await at.wait(clients[1]!.ask('STATE logs'))) as {
       sealed_segments: Record<string, number>;
     };
