@@ -3,8 +3,10 @@
  *
  * There are two states, as in Raft's progress. `Replicate` sends new batches at once,
  * optimistically. `Probe` has one message outstanding and finds out where the member's tail is. A
- * gap or a refusal leads back to `Probe`. Silence does not: a member is more often slow than without
- * its batches, and sending them again would slow it further. Invariant: durableTail <= nextOffset.
+ * gap or a refusal leads back to `Probe`. Silence does not: a member is more often slow than
+ * without its batches, and sending them again would slow it further.
+ *
+ * Invariant: durableTail <= nextOffset.
  */
 import type { Offset } from '../../base/units.ts';
 import type { AppendAck } from '../../protocol/peer/append.ts';

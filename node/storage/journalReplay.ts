@@ -1,5 +1,5 @@
 /**
- * After a crash, copies the journal's live records to their blocks, before any replica is recovered.
+ * After a crash, copies the journal's live records to their blocks, before replicas are recovered.
  * Bytes in a block never change while a journal exists, so a replay can be repeated.
  *
  * - J3: An entry goes only to the block with its epoch, and only if its data is intact.
