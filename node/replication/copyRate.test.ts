@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { MIB } from '../../base/units.ts';
+import { sleep } from '../../base/clock.ts';
+import { KIB, MIB } from '../../base/units.ts';
 import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import { CopyRate } from './copyRate.ts';
@@ -38,4 +39,26 @@ test('CopyRate leaves a busy disk to clients that write', async () => {
     .then(() => rest(500, true));
   await scheduler.run(2000, () => false);
   expect(restsMs).toEqual([0, 0, 300, 500]);
+});
+
+test.each([
+  [5, 128],
+  [100, 512],
+])('CopyRate keeps a tenth of its rate when a piece takes %i ms', async (tookMs, pieceKib) => {
+  const scheduler = new Scheduler();
+  const clock = new SimClock(scheduler, new SimProcess(), { offsetMs: 0 });
+  const rate = new CopyRate(clock, 50 * MIB);
+  let copiedBytes = 0;
+  const copy = async (): Promise<void> => {
+    for (;;) {
+      const bytes = rate.quietPieceBytes;
+      await sleep(clock, tookMs);
+      copiedBytes += bytes;
+      await rate.copied({ bytes, tookMs, areClientsWriting: true });
+    }
+  };
+  void copy();
+  await scheduler.run(10_000);
+  expect(copiedBytes / 10 / MIB).toBeCloseTo(5, 1);
+  expect(rate.quietPieceBytes).toBe(pieceKib * KIB);
 });

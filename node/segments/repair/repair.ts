@@ -14,7 +14,6 @@ import type { BufferPool } from '../../../base/bufferPool.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/log.ts';
-import { KIB } from '../../../base/units.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
@@ -44,8 +43,6 @@ const MOVE_COUNT_MAX = 1;
 const LOOKED_AT_COUNT_MAX = 10_000;
 /** Clients count as writing for this long after a commit. */
 const CLIENTS_MS = 1000;
-/** Pieces that move while clients write. Their appends wait while a piece is stored and synced. */
-const QUIET_PIECE_BYTES = 128 * KIB;
 /** The pause between two attempts for one segment. It doubles up to the maximum. */
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 16_000;
@@ -279,7 +276,7 @@ export class Repair {
     const sealed = sealedTail(segment);
     const pieceBytes = (): number =>
       this.#isMove(segmentId) && this.#areClientsWriting(this.#options.clock.monotonicMs())
-        ? QUIET_PIECE_BYTES
+        ? this.#moveRate.quietPieceBytes
         : PIECE_BYTES_MAX;
     await this.#copier.fill(
       segment,
