@@ -73,11 +73,14 @@ export class SideRun {
   /** Every kind of load has a turn, so that its code is compiled. */
   async #warmUp(): Promise<void> {
     const { rows, warmUpSeconds } = this.#options;
-    const loads = new Map(rows.map(({ load, amount = 0 }) => [load, amount]));
-    if (loads.delete('read')) loads.set('tail', 0);
-    loads.delete('failover');
-    for (const [load, amount] of loads) {
-      await this.#open({ partitions: 16 });
+    const loads = new Map(
+      rows
+        .filter(({ load }) => load !== 'failover')
+        .map((row): Row => (row.load === 'read' ? { ...row, load: 'tail', amount: 0 } : row))
+        .map((row) => [`${row.load} ${row.compression ?? ''}`, row]),
+    );
+    for (const { load, amount = 0, ...row } of loads.values()) {
+      await this.#open({ ...row, partitions: 16 });
       await this.#command(load, (1000 * warmUpSeconds) / loads.size, amount);
       await this.#close();
     }

@@ -28,7 +28,7 @@ export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client
   --profile DIR      writes a CPU profile of each Walrus node and row, and a summary of each row
   --seconds N        of one round, default 4
   --rounds N         of each row, after one that warms up, default 3
-  --warm-up N        seconds of load on a new cluster, default 30
+  --warm-up N        seconds of load on a new cluster, default 150
   --data-dir DIR     a directory on the disk to be measured, default: the temporary one
   --no-write         leaves README.md and docs/benchmarks.md alone, as --only, --no-kafka,
                      --node-arg and --profile do
@@ -47,7 +47,7 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
       profile: { type: 'string' },
       seconds: { type: 'string', default: '4' },
       rounds: { type: 'string', default: '3' },
-      'warm-up': { type: 'string', default: '30' },
+      'warm-up': { type: 'string', default: '150' },
       'data-dir': { type: 'string', default: os.tmpdir() },
       'no-write': { type: 'boolean' },
     },
