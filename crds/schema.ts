@@ -181,6 +181,12 @@ const config = object(
         description: 'How long an idle consumer group keeps its committed offsets. 0s keeps them.',
       }),
     ),
+    topicMetricsMax: Type.Optional(
+      numberSetting(
+        'topicMetricsMax',
+        'How many topics get metrics of their own. 0 disables them.',
+      ),
+    ),
     groupMetricsMax: Type.Optional(
       numberSetting(
         'groupMetricsMax',

@@ -503,6 +503,11 @@ spec:
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0
                             && v <= 315360000000.0)"
                           message: must be a time in 0..3650d (units ms, s, m, h, d)
+                    topicMetricsMax:
+                      minimum: 0
+                      maximum: 10000
+                      type: integer
+                      description: "How many topics get metrics of their own. 0 disables them. From 0 to 10000. Default: 500."
                     groupMetricsMax:
                       minimum: 0
                       maximum: 10000

@@ -50,6 +50,7 @@ import { Shutdown } from './start/shutdown.ts';
 import { WalrusNode } from './walrusNode.ts';
 import type { NodeParts } from './start/nodeParts.ts';
 import { registerGauges } from './io/nodeGauges.ts';
+import { registerTopicMetrics } from './io/topicMetrics.ts';
 import { nodeOptionsOf } from './start/nodeOptions.ts';
 import { isRestart } from './start/restart.ts';
 
@@ -253,6 +254,11 @@ class NodeProcess implements RunningNode, AdminNode {
       });
       addProcessMetrics(this.#registry);
       this.#tls?.registerGauges(this.#registry);
+      registerTopicMetrics(
+        this.#registry,
+        settings.topicMetricsMax,
+        () => this.#server?.topicMetrics,
+      );
       registerGauges(this.#registry, () =>
         snapshotOf({
           parts: this.#node?.isOpen === true ? this.#node.parts : null,

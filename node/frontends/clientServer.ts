@@ -5,7 +5,8 @@
  */
 import type { WalrusError } from '../../base/errors.ts';
 import type { ByteStream, StreamHandlers } from '../../base/network.ts';
-import type { ClientProtocol } from '../metrics/metrics.ts';
+import type { ClientProtocol, TopicMetricsSource } from '../metrics/metrics.ts';
+import { TrafficMeter } from '../metrics/trafficMeter.ts';
 import { Principal } from '../security/principal.ts';
 import type { SecurityOptions, Security } from '../security/security.ts';
 import { securityOf } from '../security/security.ts';
@@ -32,7 +33,8 @@ export interface ClientServerOptions extends ServerOptions {
 export class ClientServer {
   readonly #context: ServerContext;
   readonly #backend: Backend;
-  readonly #shared: SharedByConnections;
+  /** What a front end works with. */
+  readonly shared: SharedByConnections;
   readonly #connections = new Set<Connection>();
   /** The admitted connections whose protocol is not known yet, the oldest first. */
   readonly #silent = new Set<Connection>();
@@ -56,7 +58,7 @@ export class ClientServer {
     });
     this.coordinator = this.#backend.coordinator;
     this.groupLag = this.#backend.lag;
-    this.#shared = {
+    this.shared = {
       services: servicesOf(this.#backend, security),
       principalOf: (stream, own) => new Principal(security, stream, own),
       flusher,
@@ -69,7 +71,7 @@ export class ClientServer {
    */
   accept(stream: ByteStream, listener: string | null = null): StreamHandlers {
     const refusal = stream.refusal ?? this.#takeSlot();
-    const connection = new Connection(this.#shared, stream, {
+    const connection = new Connection(this.shared, stream, {
       listener,
       refusal,
       onIdentified: (identified) => void this.#silent.delete(identified),
@@ -112,6 +114,16 @@ export class ClientServer {
       counts[dialect === 'BINARY' ? 'binary' : dialect === 'KAFKA' ? 'kafka' : 'text'] += 1;
     }
     return counts;
+  }
+
+  get topicMetrics(): TopicMetricsSource {
+    const { parts, traffic } = this.#context;
+    return {
+      names: () => parts.metadata.metadata.topics.keys(),
+      traffic: () => traffic.report(),
+      sizes: async () =>
+        parts.raft.status().role === 'Leader' ? await this.#backend.sizes.all() : [],
+    };
   }
 
   /** Bytes of requests and replies that clients have in flight. */
@@ -157,6 +169,7 @@ function contextOf(parts: NodeParts, options: ServerOptions, { quotas }: Securit
     ...options,
     parts,
     quotas,
+    traffic: new TrafficMeter(options.clock, () => parts.metadata.metadata.topics),
     budget: new Budget(options.limits.maxNodeInFlightBytes),
     onBug: (bug) => {
       options.clock.defer(() => {

@@ -6,6 +6,7 @@
  */
 import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
+import type { TrafficReport } from '../../protocol/peer/traffic.ts';
 
 /** The interface that a request came in through. */
 export type Protocol = ClientProtocol | 'peer' | 'http';
@@ -153,6 +154,14 @@ export interface MetricsSnapshot {
 
 /** Returns the present values; null while the node is not up. */
 export type MetricsSource = () => MetricsSnapshot | null;
+
+/** What the metrics by topic are read from. */
+export interface TopicMetricsSource {
+  names(): Iterable<string>;
+  traffic(): Pick<TrafficReport, 'uptimeMs' | 'topics'>;
+  /** Empty, except on the metadata leader. */
+  sizes(): Promise<readonly { readonly topic: string; readonly sizeBytes: number }[]>;
+}
 
 /** Metrics that are thrown away. */
 export const NO_METRICS: Metrics = {

@@ -26,11 +26,13 @@ import { Router } from '../log/router.ts';
 import type { ServerContext } from '../start/serverContext.ts';
 import { AccessAdmin } from './admin/accessAdmin.ts';
 import { ClusterAdmin } from './admin/clusterAdmin.ts';
+import { ClusterTraffic } from './admin/clusterTraffic.ts';
 import { DescribeService } from './admin/describeService.ts';
 import { NodesAdmin } from './admin/nodesAdmin.ts';
 import { RecordDeletion } from './admin/recordDeletion.ts';
 import { ReplicaVerification } from './admin/replicaVerification.ts';
 import { TopicAdmin } from './admin/topicAdmin.ts';
+import { TopicSizes } from './admin/topicSizes.ts';
 import { TopicWatch } from './admin/topicWatch.ts';
 
 export class Backend {
@@ -56,6 +58,8 @@ export class Backend {
   readonly cluster: ClusterAdmin;
   readonly nodes: NodesAdmin;
   readonly verification: ReplicaVerification;
+  readonly traffic: ClusterTraffic;
+  readonly sizes: TopicSizes;
   readonly #queues: AppendQueues;
   readonly #expiry: GroupExpiry;
 
@@ -105,6 +109,8 @@ export class Backend {
     this.membership = new Membership(router, this.coordinator);
     this.watch = new TopicWatch(context);
     this.verification = new ReplicaVerification(context, router);
+    this.traffic = new ClusterTraffic(context);
+    this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context);
   }
 

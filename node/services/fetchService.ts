@@ -25,11 +25,19 @@ export class FetchService extends Service {
     request: FetchRequest,
     reservation: Reservation,
   ): Promise<FetchResponse> {
-    this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
-    const { results } = await this.backend.fetcher.fetch(
-      { ...request, isCommitted: request.readsUncommitted !== true, prefersOwnZone: true },
-      reservation,
-    );
+    const spec = {
+      ...request,
+      isCommitted: request.readsUncommitted !== true,
+      prefersOwnZone: true,
+    };
+    let results: readonly FetchResult[];
+    try {
+      this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
+      ({ results } = await this.backend.fetcher.fetch(spec, reservation));
+    } catch (error) {
+      this.#countFailed(request.partitions);
+      throw error;
+    }
     const records = results.map(recordsOnly);
     const isVersion0 = request.readsUncommitted === undefined;
     if (!isVersion0) return { results: records };
@@ -46,12 +54,14 @@ export class FetchService extends Service {
       this.guard.denial(principal, 'Fetch', [onTopic('Read', topic)]),
     );
     const partitions = request.partitions.filter((_, index) => denials[index] === null);
+    this.#countFailed(request.partitions.filter((_, index) => denials[index] !== null));
     // There is nothing to wait for if every partition is denied.
     const isDenied = denials.length > 0 && partitions.length === 0 && request.wakeUp === undefined;
     const maxWaitMs = isDenied ? 0 : request.maxWaitMs;
     const { results } = await this.backend.fetcher
       .fetch({ ...request, maxWaitMs, partitions }, reservation)
       .catch((error: unknown) => {
+        this.#countFailed(partitions);
         if (!isWalrusError(error) || !error.retriable) throw error;
         return { results: partitions.map((): FetchResult => error) };
       });
@@ -62,6 +72,10 @@ export class FetchService extends Service {
         read.next().value ??
         new WalrusError('SHUTTING_DOWN', 'The connection is closing'),
     );
+  }
+
+  #countFailed(partitions: readonly PartitionName[]): void {
+    for (const { topic } of partitions) this.backend.context.traffic.failed('fetch', topic);
   }
 
   /** For each partition, the node in a zone to read it from. A denied partition has none. */
@@ -95,8 +109,16 @@ export class FetchService extends Service {
    * Takes the next record of a topic's shared cursor. Calls for a topic that this node knows are
    * served in order. The taker gets all failures.
    */
-  next(principal: Principal, topic: string, taker: NextTaker): void {
+  next(principal: Principal, topic: string, client: NextTaker): void {
     const { router, cursors, context } = this.backend;
+    const taker: NextTaker = {
+      isWanted: () => client.isWanted(),
+      done: (error, handed) => {
+        if (error !== null) context.traffic.failed('fetch', topic);
+        if (handed !== null) context.traffic.fetched(topic, 1, handed.value.length);
+        client.done(error, handed);
+      },
+    };
     const denial = this.guard.denial(principal, 'GetNext', [onTopic('Read', topic)]);
     const known = router.knownTopic(topic);
     if (denial !== null) taker.done(denial, null);

@@ -27,8 +27,10 @@ export class ProduceService extends Service {
       if (transactionalId !== undefined) {
         this.guard.authorize(principal, 'Produce', [onTransactionalId('Write', transactionalId)]);
       }
-      this.guard.authorize(principal, 'Produce', [onTopic('Write', topic)]);
-      return this.guard.validity(principal);
+      const denial = this.guard.denial(principal, 'Produce', [onTopic('Write', topic)]);
+      if (denial === null) return this.guard.validity(principal);
+      this.backend.context.traffic.failed('produce', topic);
+      throw denial;
     });
   }
 
@@ -130,6 +132,18 @@ export class TopicWriter {
 
   get batchBytesMax(): number {
     return batchLimitOf(this.#backend.context, this.#topic);
+  }
+
+  /** @throws {WalrusError} TOO_LARGE if the bytes for one partition exceed `batchBytesMax`. */
+  checkSize(sizeBytes: number): void {
+    const { batchBytesMax } = this;
+    if (sizeBytes <= batchBytesMax) return;
+    this.#backend.context.traffic.failed('produce', this.#topic);
+    const message = `Cannot append ${sizeBytes} bytes at once to topic ${this.#topic}`;
+    throw new WalrusError(
+      'TOO_LARGE',
+      `${message}: the limit is ${batchBytesMax}, by max.message.bytes`,
+    );
   }
 
   /** Whether `min.insync.replicas` requires more than the quorum. */

@@ -26,6 +26,7 @@ const REQUEST = {
 const OPEN = [
   'produce.newProducer',
   'topics.list',
+  'traffic.describe',
   'groups.list',
   'groups.listCoordinated',
   'transactions.list',
@@ -59,8 +60,9 @@ function servicesWithoutBackend() {
     resumed: jest.fn(),
     slowed: jest.fn(),
   });
-  // Any use of this backend is a TypeError.
-  const services = servicesOf({ context: { parts } } as unknown as Backend, security);
+  // Any use of this backend, except to count a denial, is a TypeError.
+  const context = { parts, traffic: { failed: jest.fn() } };
+  const services = servicesOf({ context } as unknown as Backend, security);
   return { services, principal };
 }
 

@@ -15,6 +15,7 @@ import { MemberService } from './memberService.ts';
 import { NodeInfo } from './nodeInfo.ts';
 import { ProduceService } from './produceService.ts';
 import { TopicService } from './topicService.ts';
+import { TrafficService } from './trafficService.ts';
 import { TransactionService } from './transactionService.ts';
 
 export interface Services {
@@ -27,6 +28,7 @@ export interface Services {
   readonly groups: GroupService;
   readonly transactions: TransactionService;
   readonly cluster: ClusterService;
+  readonly traffic: TrafficService;
   readonly access: AccessService;
 }
 
@@ -43,6 +45,7 @@ export function servicesOf(backend: Backend, { authorizer, passwords }: Security
     groups: new GroupService(backend, guard),
     transactions: new TransactionService(backend, guard),
     cluster: new ClusterService(backend, guard),
+    traffic: new TrafficService(backend, guard),
     access: new AccessService(backend, guard),
   };
 }

@@ -4,6 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/log.ts';
 import type { Recompressor } from '../../protocol/compression/recompress.ts';
 import type { Metrics } from '../metrics/metrics.ts';
+import type { TrafficMeter } from '../metrics/trafficMeter.ts';
 import type { NodeParts } from './nodeParts.ts';
 
 export interface ServerLimits {
@@ -65,6 +66,7 @@ export interface FrontendContext extends ServerOptions {
 
 export interface ServerContext extends FrontendContext {
   readonly parts: NodeParts;
+  readonly traffic: TrafficMeter;
   /** Tells whether a quota may be why a client (`host:port`) is silent. */
   readonly quotas: { isThrottled(address: string): boolean };
 }

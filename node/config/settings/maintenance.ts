@@ -62,6 +62,13 @@ export const MAINTENANCE = {
       '`offsets.retention.minutes` in Kafka. 0 keeps them until the cluster reaches its limit of groups. ' +
       'The value of the metadata leader applies, so use the same on all nodes.',
   }),
+  topicMetricsMax: integer({
+    default: 500,
+    min: 0,
+    max: 10_000,
+    description:
+      'How many topics get metrics of their own. The rest are added up. 0 turns these metrics off.',
+  }),
   groupMetricsMax: integer({
     default: 200,
     min: 0,

@@ -132,7 +132,7 @@ async function append(
       writer,
       acks: request.acks,
     };
-    checkSize(sent);
+    writer.checkSize(sent.batches.length);
     return await store(sent, { level: acks, timeoutMs: request.timeoutMs }, call);
   } catch (error) {
     // Without it, Kafka's client keeps retrying what an unknown producer has sent.
@@ -174,13 +174,4 @@ async function store(
     : writer.append(request));
   const { baseOffset, appendTimeMs } = assertDefined(stored[0], 'A request has a batch');
   return { index: partition, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
-}
-
-function checkSize({ writer: { batchBytesMax }, topic, batches }: Write): void {
-  if (batches.length <= batchBytesMax) return;
-  const message = `Cannot append ${batches.length} bytes at once to topic ${topic}`;
-  throw new WalrusError(
-    'TOO_LARGE',
-    `${message}: the limit is ${batchBytesMax}, by max.message.bytes`,
-  );
 }

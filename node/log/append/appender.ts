@@ -6,7 +6,7 @@ import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/client/produce.ts';
 import type { StoredBatch } from '../../../protocol/peer/forwarding.ts';
-import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
+import { BATCH_HEADER_BYTES, producerIdOf, recordsCountOf } from '../../../protocol/recordBatch.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import type { AppendDone } from './queuedBatch.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
@@ -46,15 +46,23 @@ export class Appender {
    * @throws {WalrusError} through the promise.
    */
   async produce(request: ProduceRequest, transactionalProducerId?: number): Promise<Produced> {
-    let { batches: bytes } = request;
-    if (!this.#router.knowsPartition(request)) {
-      bytes = bytes.slice(); // the request's buffer is only valid in this turn
-      await this.#findPartition(request, bytes);
+    const { clock, traffic } = this.#context;
+    const startMs = clock.monotonicMs();
+    try {
+      let { batches: bytes } = request;
+      if (!this.#router.knowsPartition(request)) {
+        bytes = bytes.slice(); // the request's buffer is only valid in this turn
+        await this.#findPartition(request, bytes);
+      }
+      const admitted = admitBatches(this.#context, request.topic, bytes, transactionalProducerId);
+      const batches = await this.#append(request, admitted);
+      traffic.completed('produce', startMs);
+      const record = this.#router.knownTopic(request.topic)?.partitions[request.partition];
+      return { batches, logStartOffset: record?.logStartOffset ?? offset(0) };
+    } catch (error) {
+      traffic.failed('produce', request.topic);
+      throw error;
     }
-    const admitted = admitBatches(this.#context, request.topic, bytes, transactionalProducerId);
-    const batches = await this.#append(request, admitted);
-    const record = this.#router.knownTopic(request.topic)?.partitions[request.partition];
-    return { batches, logStartOffset: record?.logStartOffset ?? offset(0) };
   }
 
   /**
@@ -82,7 +90,11 @@ export class Appender {
       const errors: WalrusError[] = [];
       let pendingCount = admitted.length;
       const enqueue = (batch: Uint8Array, index: number): void => {
+        const recordsCount = recordsCountOf(batch);
+        const sizeBytes = batch.length;
         const done: AppendDone = (error, stored) => {
+          if (stored !== null)
+            this.#context.traffic.produced(request.topic, recordsCount, sizeBytes);
           if (error !== null) errors.push(error);
           if (stored !== null) results[index] = stored;
           pendingCount -= 1;

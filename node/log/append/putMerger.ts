@@ -143,8 +143,9 @@ export class TopicPuts {
       this.#maxRecordBytes = settings.maxRecordBytes ?? this.#services.context.limits.maxFrameBytes;
       this.#needsKeys = isCompacted(settings);
     }
+    if (!this.#needsKeys && length <= this.#maxRecordBytes) return null;
+    this.#services.context.traffic.failed('produce', this.name);
     if (this.#needsKeys) return keyMissing(this.name);
-    if (length <= this.#maxRecordBytes) return null;
     return recordTooLarge(this.name, length, this.#maxRecordBytes);
   }
 

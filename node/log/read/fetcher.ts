@@ -71,6 +71,8 @@ export class Fetcher {
    */
   async fetch(request: FetchSpec, reservation: Reservation): Promise<FetchResponse> {
     const maxBytes = Math.min(request.maxBytes, reservation.wantedBytesMax);
+    const { clock, metrics, traffic } = this.#services.context;
+    const startMs = clock.monotonicMs();
     const stages = this.#stages(reservation, request.wakeUp);
     const limited = { ...request, maxBytes, maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX) };
     const results = await (request.isCommitted === true
@@ -78,13 +80,21 @@ export class Fetcher {
       : stages.read(await stages.prepare(limited)));
     let bytes = 0;
     let records = 0;
-    for (const result of results) {
-      if (result instanceof WalrusError) continue;
-      bytes += result.batches.length;
-      records += countRecords(result.batches);
-    }
+    results.forEach((result, index) => {
+      const { topic } = partitionAt(request, index);
+      if (result instanceof WalrusError) traffic.failed('fetch', topic);
+      else if (result.batches.length > 0) {
+        const count = countRecords(result.batches);
+        traffic.fetched(topic, count, result.batches.length);
+        bytes += result.batches.length;
+        records += count;
+      }
+    });
     reservation.noteSize(bytes);
-    if (records > 0) this.#services.context.metrics.read(records, bytes);
+    if (records > 0) {
+      metrics.read(records, bytes);
+      traffic.completed('fetch', startMs);
+    }
     return { results };
   }
 

@@ -6,6 +6,7 @@ import { OperatorMetrics } from '../../../operator/controller/metrics.ts';
 import { registerTlsMetrics } from '../../../node/io/tls/tlsMetrics.ts';
 import { PrometheusMetrics, addProcessMetrics } from '../../../node/io/metrics.ts';
 import { registerGauges } from '../../../node/io/nodeGauges.ts';
+import { registerTopicMetrics } from '../../../node/io/topicMetrics.ts';
 
 /** What a Prometheus gives every series of ours (docs/monitoring.md). */
 const TARGET_LABELS = ['namespace', 'pod', 'walrus_cluster'];
@@ -24,6 +25,7 @@ export async function knownMetrics(): Promise<KnownMetrics> {
   const registry = new Registry();
   new PrometheusMetrics(registry);
   registerGauges(registry, () => null);
+  registerTopicMetrics(registry, 1, () => undefined);
   const idle = { clusters: [], queueDepth: 0, lease: '', isLeading: false, isSynced: true };
   new OperatorMetrics(registry).observe(idle, 0);
   addProcessMetrics(registry);
