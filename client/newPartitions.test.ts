@@ -1,7 +1,7 @@
 /** A topic gets more partitions while programs write and read it. */
 import { describe, expect, test } from '@jest/globals';
 import type { ConsumerOptions } from './consumer/consumerOptions.ts';
-import { partitionOf } from './producer/partitioner.ts';
+import { partitionOf } from '../protocol/partitioner.ts';
 import { LEADER_CHECK_MS } from './producer/partitionSender.ts';
 import { FakeCluster } from './testing/fakeCluster.ts';
 import { bytesOf, numbered, readValues, sendNumbered } from './testing/records.ts';

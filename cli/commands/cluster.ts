@@ -7,9 +7,9 @@ import { askAnyNode } from '../anyNode.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
 import { diskStates, diskText, leaderStatus } from '../output/diskStates.ts';
-import { limitsNear } from '../doctor/findings/limits.ts';
+import { limitsNear } from '../../protocol/admin/doctor/findings/limits.ts';
 import { EXIT } from '../output/output.ts';
-import { survivalText } from '../output/survival.ts';
+import { survivalText } from '../../protocol/admin/doctor/survival.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
 const NO_LEADER = `The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters. ${LOST_QUORUM_ADVICE}.`;

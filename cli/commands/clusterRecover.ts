@@ -9,7 +9,7 @@ import { probeLeader } from '../leaderProbe.ts';
 import { isGiven } from '../command.ts';
 import type { CommandBody } from '../command.ts';
 import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
-import { listed } from '../doctor/finding.ts';
+import { listed } from '../../protocol/admin/doctor/finding.ts';
 import type { Output } from '../output/output.ts';
 
 export const clusterRecover: CommandBody = {

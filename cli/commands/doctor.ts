@@ -4,12 +4,12 @@
  */
 import { parseAddress } from '../../base/address.ts';
 import type { CommandBody } from '../command.ts';
-import { diagnose } from '../doctor/diagnose.ts';
-import type { Facts } from '../doctor/facts.ts';
-import type { Finding } from '../doctor/finding.ts';
+import { diagnose } from '../../protocol/admin/doctor/diagnose.ts';
+import type { Facts } from '../../protocol/admin/doctor/facts.ts';
+import type { Finding } from '../../protocol/admin/doctor/finding.ts';
 import { gatherFacts } from '../doctor/gather.ts';
 import { EXIT } from '../output/output.ts';
-import { survivalText } from '../output/survival.ts';
+import { survivalText } from '../../protocol/admin/doctor/survival.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { counted } from '../parsing/values.ts';
 

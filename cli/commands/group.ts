@@ -8,7 +8,7 @@ import type {
   CommittedOffset,
 } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
-import { ageText } from '../output/ageText.ts';
+import { ageText } from '../../base/ageText.ts';
 import { argumentOf, isGiven, textOf } from '../command.ts';
 import { memberRows } from '../output/groupMembers.ts';
 import { UsageError } from '../parsing/usageError.ts';

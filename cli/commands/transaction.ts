@@ -3,7 +3,7 @@ import { quoted } from '../../base/quoting.ts';
 import type { TransactionDescription } from '../../client/index.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf, isGiven } from '../command.ts';
-import { ageText } from '../output/ageText.ts';
+import { ageText } from '../../base/ageText.ts';
 
 const ID = { name: 'ID', description: 'the transactional id' };
 const HINTS = { TRANSACTIONAL_ID_NOT_FOUND: 'see `walrus transaction list --all`' };

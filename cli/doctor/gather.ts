@@ -16,7 +16,7 @@ import { askAdmin, askForTime } from '../adminPort.ts';
 import { mapAtOnce } from '../atOnce.ts';
 import { findEarlierRelease } from '../earlierRelease.ts';
 import { isReachable } from '../reachable.ts';
-import type { Facts, GroupFacts, NodeFacts } from './facts.ts';
+import type { Facts, GroupFacts, NodeFacts } from '../../protocol/admin/doctor/facts.ts';
 import { countSegments } from './segmentCounts.ts';
 
 type ClusterDescription = Awaited<ReturnType<Admin['describeCluster']>>;

@@ -5,6 +5,7 @@ import { sizeText } from '../../base/units.ts';
 import type { StartPosition } from '../../client/index.ts';
 import { momentMs } from './moment.ts';
 import { UsageError } from './usageError.ts';
+import { counted } from '../../base/counted.ts';
 
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
@@ -121,7 +122,4 @@ export function progressText(
   return `${counted(records, 'record')}, ${sizeText(bytes)}, ${sizeText(bytes / seconds)}/s`;
 }
 
-/** A number with its noun: 1 copy, 2 copies. */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
-}
+export { counted };

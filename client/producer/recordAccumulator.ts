@@ -12,7 +12,7 @@ import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
 import { SpareBuffers } from '../../protocol/spareBuffers.ts';
 import type { WholeRecord } from '../../protocol/outgoingRecord.ts';
 import type { Deliveries } from './deliveries.ts';
-import { partitionOf } from './partitioner.ts';
+import { partitionOf } from '../../protocol/partitioner.ts';
 import { BATCH_BYTES_MIN, settingsOf } from './producerOptions.ts';
 import type { ProducerOptions, ProducerSettings } from './producerOptions.ts';
 import { PartitionSender } from './partitionSender.ts';

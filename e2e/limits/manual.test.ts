@@ -1,7 +1,7 @@
 /** docs/limits.md agrees with the code. */
 import { expect, test } from '@jest/globals';
 import fs from 'node:fs';
-import { limitUsageOf } from '../../node/admin/limitUsage.ts';
+import { limitUsageOf } from '../../node/services/admin/limitUsage.ts';
 import { GROUPS_LEVEL } from '../../node/state/featureLevel.ts';
 import * as bounds from '../../node/state/limits.ts';
 import { MutableMetadata } from '../../node/state/mutableMetadata.ts';

@@ -40,7 +40,7 @@ import { AccessAdmin } from '../services/admin/accessAdmin.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import type { CommandOf } from '../state/commands.ts';
-import { clusterStatusOf } from './clusterStatus.ts';
+import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
 import { recoveryStatusOf, requestRecovery } from './forcedRecovery.ts';
 import { groupNameOf, groupStatusOf } from './groupStatus.ts';
 import { refusal } from '../start/refusal.ts';

@@ -22,7 +22,7 @@ import { setWantedVoters } from '../controller/wantedVoters.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import type { RaftNode } from '../raft/types.ts';
-import { clusterStatusOf } from './clusterStatus.ts';
+import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
 import { refusal } from '../start/refusal.ts';
 
 export interface LeaderAdminOptions extends ViewSources {

@@ -4,7 +4,7 @@ import type { MemberStatus } from '../../protocol/admin/types.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import { describeNodes } from '../controller/nodeList.ts';
 import type { ClusterCounts, MetricsSnapshot, ReplicaState } from '../metrics/metrics.ts';
-import { clusterStatusOf } from './clusterStatus.ts';
+import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
 import type { ClientServer } from '../frontends/clientServer.ts';
 import type { StreamPeerTransport } from '../peers/peerTransport.ts';
 import type { NodeParts } from '../start/nodeParts.ts';

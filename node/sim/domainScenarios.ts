@@ -1,7 +1,7 @@
 /** Whole zones and hosts fail (Z1-Z6). */
 import { between, chance, pick } from '../../base/random.ts';
 import type { DomainKind } from '../../protocol/admin/failureDomains.ts';
-import { clusterStatusOf } from '../admin/clusterStatus.ts';
+import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import { isUnsealed } from '../state/queries.ts';
 import type { ReplicaPlace } from '../state/types.ts';

@@ -1,11 +1,7 @@
 /** Says whether the cluster would survive the loss of a zone or host, for status and doctor. */
-import {
-  DOMAIN_KINDS,
-  replicateCommand,
-  unreplicatedNames,
-} from '../../protocol/admin/failureDomains.ts';
-import type { CriticalDomain, FailureDomains } from '../../protocol/admin/failureDomains.ts';
-import { listed } from '../doctor/finding.ts';
+import { DOMAIN_KINDS, replicateCommand, unreplicatedNames } from '../failureDomains.ts';
+import type { CriticalDomain, FailureDomains } from '../failureDomains.ts';
+import { listed } from './finding.ts';
 
 /** `a, b and 3 more`. */
 export function domainNames(critical: readonly CriticalDomain[]): string {

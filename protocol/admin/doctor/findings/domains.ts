@@ -1,16 +1,8 @@
 /** Zones and hosts that the cluster cannot afford to lose. */
-import {
-  DOMAIN_KINDS,
-  replicateCommand,
-  unreplicatedNames,
-} from '../../../protocol/admin/failureDomains.ts';
-import type {
-  CriticalDomain,
-  DomainKind,
-  FailureDomains,
-} from '../../../protocol/admin/failureDomains.ts';
-import { domainNames } from '../../output/survival.ts';
-import { counted } from '../../parsing/values.ts';
+import { DOMAIN_KINDS, replicateCommand, unreplicatedNames } from '../../failureDomains.ts';
+import type { CriticalDomain, DomainKind, FailureDomains } from '../../failureDomains.ts';
+import { domainNames } from '../survival.ts';
+import { counted } from '../../../../base/counted.ts';
 import type { Facts } from '../facts.ts';
 import { nodesText, startCommand } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';

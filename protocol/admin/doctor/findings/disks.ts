@@ -1,7 +1,7 @@
 /** Disks that have failed, are full or slow. */
-import { sizeText } from '../../../base/units.ts';
-import { ageText } from '../../output/ageText.ts';
-import { counted } from '../../parsing/values.ts';
+import { sizeText } from '../../../../base/units.ts';
+import { ageText } from '../../../../base/ageText.ts';
+import { counted } from '../../../../base/counted.ts';
 import type { Check } from '../finding.ts';
 
 const FREE_SPACE =

@@ -2,8 +2,8 @@
  * What `walrus doctor` knows about a cluster. null means everywhere that nobody has told it,
  * because a port does not answer or a version does not know it.
  */
-import type { ClusterStatus, MemberStatus, UpgradeStatus } from '../../protocol/admin/types.ts';
-import type { TransactionDescription } from '../../client/index.ts';
+import type { ClusterStatus, MemberStatus, UpgradeStatus } from '../types.ts';
+import type { TransactionDescription } from '../../client/transactions.ts';
 
 export interface NodeFacts {
   readonly nodeId: number;

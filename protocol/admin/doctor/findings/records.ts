@@ -1,7 +1,7 @@
 /** Whether records can be written, are on enough disks, and are read. */
-import { quoted, shellWord } from '../../../base/quoting.ts';
-import { ageText } from '../../output/ageText.ts';
-import { counted } from '../../parsing/values.ts';
+import { quoted, shellWord } from '../../../../base/quoting.ts';
+import { ageText } from '../../../../base/ageText.ts';
+import { counted } from '../../../../base/counted.ts';
 import type { GroupFacts } from '../facts.ts';
 import { listed } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';

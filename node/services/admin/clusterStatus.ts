@@ -1,14 +1,14 @@
 /** The status of the cluster as JSON, from one node's view of it. Pure. */
-import type { NodeId } from '../../base/units.ts';
-import type { ClusterStatus, MemberStatus } from '../../protocol/admin/types.ts';
-import { hasAckQuorum } from '../controller/restartVerdict.ts';
-import type { ClusterView, MemberView } from '../controller/clusterView.ts';
-import { locationOf } from '../controller/placement/failureDomains.ts';
-import { survivalOf } from '../controller/placement/survival.ts';
-import { neediestTopic, registeredDisk } from '../state/queries.ts';
-import type { SegmentRecord } from '../state/types.ts';
-import type { IndexedMetadata } from '../state/mutableMetadata.ts';
-import { votersMax } from '../state/voterCount.ts';
+import type { NodeId } from '../../../base/units.ts';
+import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
+import { hasAckQuorum } from '../../controller/restartVerdict.ts';
+import type { ClusterView, MemberView } from '../../controller/clusterView.ts';
+import { locationOf } from '../../controller/placement/failureDomains.ts';
+import { survivalOf } from '../../controller/placement/survival.ts';
+import { neediestTopic, registeredDisk } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import { votersMax } from '../../state/voterCount.ts';
 import { limitUsageOf } from './limitUsage.ts';
 
 export function clusterStatusOf(view: ClusterView): ClusterStatus {

@@ -1,5 +1,5 @@
 /** What is wrong with single nodes: processes, clocks, addresses, versions. */
-import { counted } from '../../parsing/values.ts';
+import { counted } from '../../../../base/counted.ts';
 import type { NodeFacts } from '../facts.ts';
 import { commandThere, listed, nodesText, startCommand } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';

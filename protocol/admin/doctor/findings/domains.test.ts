@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import type { CriticalDomain } from '../../../protocol/admin/failureDomains.ts';
-import { survivalText } from '../../output/survival.ts';
+import type { CriticalDomain } from '../../failureDomains.ts';
+import { survivalText } from '../survival.ts';
 import type { Facts } from '../facts.ts';
 import { domainsCritical } from './domains.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { DiskStatus, MemberStatus } from '../../protocol/admin/types.ts';
+import type { DiskStatus, MemberStatus } from '../types.ts';
 import { diagnose } from './diagnose.ts';
 import type { Facts, GroupFacts, NodeFacts } from './facts.ts';
 

@@ -1,6 +1,6 @@
 /** Measures the metadata against its limits, without visiting each segment or offset. Pure. */
-import type { LimitName, LimitUsage } from '../../protocol/admin/limits.ts';
-import { GROUPS_LEVEL } from '../state/featureLevel.ts';
+import type { LimitName, LimitUsage } from '../../../protocol/admin/limits.ts';
+import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
 import {
   MAX_DISKS,
   MAX_MEMBERS_BYTES,
@@ -15,9 +15,9 @@ import {
   MAX_USERS,
   maxGroupsAt,
   maxTransactionalIdsAt,
-} from '../state/limits.ts';
-import type { IndexedMetadata } from '../state/mutableMetadata.ts';
-import { partitionCountOf } from '../state/queries.ts';
+} from '../../state/limits.ts';
+import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
+import { partitionCountOf } from '../../state/queries.ts';
 
 /** Returns the usage of each limit that a cluster can grow into. */
 export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, LimitUsage> {
