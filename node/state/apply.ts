@@ -19,6 +19,7 @@ import { confirmDeleted } from './handlers/confirmDeleted.ts';
 import { createConfiguredTopic, createTopic } from './handlers/createTopic.ts';
 import { deleteGroup } from './handlers/deleteGroup.ts';
 import { deleteTopic } from './handlers/deleteTopic.ts';
+import { applyShareCommand } from './handlers/shares.ts';
 import { deleteUser, putUser } from './handlers/users.ts';
 import { expireGroups, markIdleGroups } from './handlers/idleGroups.ts';
 import { markDiskLost } from './handlers/markDiskLost.ts';
@@ -147,6 +148,11 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return commitAsCoordinator(state, command);
     case 'SetListenerAddresses':
       return setListenerAddresses(state, command);
+    case 'StartShares':
+    case 'UpdateShares':
+    case 'DeleteShares':
+    case 'AlterGroupConfigs':
+      return applyShareCommand(state, command);
     case 'StoreMembers':
       return storeMembers(state, command);
     case 'MarkIdleGroups':

@@ -10,6 +10,7 @@ import type { ListenerAddress } from '../../base/listeners.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../base/topicSettings.ts';
 import type { UserLimitChanges } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
+import type { ShareCommand } from './shares.ts';
 import type { StepResult, TransactionStep } from './transactionSteps.ts';
 import type {
   ClusterConfig,
@@ -39,6 +40,7 @@ export type SealExpectation =
   | { readonly state: 'RECOVERING'; readonly epoch: number };
 
 export type Command =
+  | ShareCommand
   | { readonly type: 'Bootstrap'; readonly clusterId: string; readonly config: ClusterConfig }
   /**
    * A node's start. The boot must be the one after the registered one of the same disk, or that one

@@ -19,9 +19,14 @@ export function groupRecordOf(metadata: Metadata, group: string): GroupRecord {
   return metadata.groupRecords.get(group) ?? NO_RECORD;
 }
 
-/** Tells whether a group has offsets, members or a coordinator. */
-export function hasGroup({ groups, groupMembers, coordinators }: Metadata, group: string): boolean {
-  return groups.has(group) || groupMembers.has(group) || coordinators.has(group);
+/** Tells whether a group has offsets, share partitions, members or a coordinator. */
+export function hasGroup(
+  { groups, groupMembers, coordinators, shares }: Metadata,
+  group: string,
+): boolean {
+  return (
+    groups.has(group) || groupMembers.has(group) || coordinators.has(group) || shares.has(group)
+  );
 }
 
 /** Tells whether a group has had no members, coordinator or commits after an index. */

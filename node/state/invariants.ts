@@ -32,6 +32,7 @@ import { limitsProblem } from './handlers/alterUserLimits.ts';
 import { isListed } from './mutableMetadata.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from './mutableMetadata.ts';
 import { isUnsealed, nextBaseOffset, successorOf } from './queries.ts';
+import { isWellFormed } from './shares.ts';
 import type { CopyMove, ReplicaPlace, SegmentRecord } from './types.ts';
 import { placesOf } from './segmentIndexes.ts';
 
@@ -66,6 +67,10 @@ export function* checkRecords(state: MutableMetadata): Sliced {
   for (const id of state.hosts.keys()) assert(state.nodes.has(id), 'A host label needs its node');
   for (const move of state.moves.values()) assertMove(state, move);
   yield* assertGroups(state);
+  yield* visitEach(state.shares.all(), (share) => {
+    const partition = state.topics.get(share.topic)?.partitions[share.partition];
+    assert(partition !== undefined && isWellFormed(share), 'A share partition must be sound');
+  });
   assertCoordinators(state);
   assertGroupRecords(state);
   assertListeners(state);

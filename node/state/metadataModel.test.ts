@@ -14,7 +14,7 @@ test('random commands keep every promise, on every instance, from every snapshot
     }
   }
   // The runs mean something: every kind of command took place, and many were refused.
-  expect(accepted.size).toBe(48);
+  expect(accepted.size).toBe(52);
   for (const [type, count] of accepted)
     expect([type, count >= effort(1, 10)]).toEqual([type, true]);
   expect(refused).toBeGreaterThan(effort(400, 1000));

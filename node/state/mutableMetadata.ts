@@ -15,6 +15,7 @@ import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { UserLimits } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import { AccessRules } from './accessRules.ts';
+import { type GroupConfigRecord, ShareTable } from './shares.ts';
 import { assertTransition } from './transitions.ts';
 import { ChangeRecorder } from './change.ts';
 import type { MetadataChange } from './change.ts';
@@ -117,6 +118,8 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   groupRecords = new Map<string, GroupRecord>();
   groupMembers = new Map<string, Uint8Array>();
   membersBytes = 0;
+  shares = new ShareTable();
+  groupConfigs = new Map<string, GroupConfigRecord>();
   users = new Map<string, StoredUser>();
   rules = new AccessRules();
   accessRemovedAt = logIndex(0);

@@ -7,6 +7,7 @@ import type { ListenerAddress } from '../../base/listeners.ts';
 import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { UserLimits } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
+import type { GroupConfigRecord, ShareTable } from './shares.ts';
 
 /** The place of a copy. It is a disk, never just a node (I1). */
 export interface ReplicaPlace {
@@ -282,6 +283,8 @@ export interface Metadata {
    * Of groups with members, as their coordinator has encoded them; no bytes if they did not fit.
    */
   readonly groupMembers: ReadonlyMap<string, Uint8Array>;
+  readonly shares: Omit<ShareTable, 'set'>;
+  readonly groupConfigs: ReadonlyMap<string, GroupConfigRecord>;
   /** The sizes of `groups` and `groupMembers`, for their limits. */
   readonly offsetsBytes: number;
   readonly membersBytes: number;

@@ -90,6 +90,10 @@ describe('encodeCommand() and decodeCommand()', () => {
       SetZone: 59,
       RestoreReplicas: 60,
       StopAwaiting: 61,
+      StartShares: 75,
+      UpdateShares: 76,
+      DeleteShares: 77,
+      AlterGroupConfigs: 78,
     });
   });
 

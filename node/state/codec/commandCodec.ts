@@ -74,6 +74,10 @@ export const COMMAND_NUMBERS = {
   SetZone: 59,
   RestoreReplicas: 60,
   StopAwaiting: 61,
+  StartShares: 75,
+  UpdateShares: 76,
+  DeleteShares: 77,
+  AlterGroupConfigs: 78,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

@@ -39,6 +39,7 @@ import {
   REPLICATION,
   SEGMENT_ID,
 } from './fields.ts';
+import { SHARE_COMMAND_FIELDS } from './shareFields.ts';
 import { STEP } from './transactionFields.ts';
 
 const SEAL_FROM_OPEN = 1;
@@ -184,6 +185,7 @@ export const COMMAND_FIELDS: {
     generation: u32,
     members: nullable(bytes),
   }),
+  ...SHARE_COMMAND_FIELDS,
   MarkIdleGroups: struct({ unchangedSince: LOG_INDEX, nowMs: u64 }),
   ExpireGroups: struct({ groups: list(text), unchangedSince: LOG_INDEX }),
   PlanRewrite: struct({ firstInput: SEGMENT_ID, plan: PLAN }),

@@ -28,6 +28,7 @@ import { sortedInSlices } from '../../../base/sliced.ts';
 import type { Sliced } from '../../../base/sliced.ts';
 import { sortedRules } from '../accessRules.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
+import { type GroupConfigRecord, type ShareProgress, shareKey } from '../shares.ts';
 import type { TransactionalId } from '../transactions.ts';
 import type {
   CopyMove,
@@ -56,6 +57,7 @@ import {
 } from './fields.ts';
 import { readKnownPlace, readSegment, writeSegment } from './segmentCodec.ts';
 import type { Layout } from './segmentCodec.ts';
+import { GROUP_CONFIG_RECORD, SHARE_PROGRESS } from './shareFields.ts';
 import { LEVEL_2_VERSION, LEVEL_3_VERSION, LEVEL_4_VERSION } from './snapshotVersions.ts';
 import { TRANSACTIONAL_ID } from './transactionFields.ts';
 
@@ -146,6 +148,8 @@ export function sectionSlices(state: MutableMetadata, version: number): Generato
       coordinators: [...state.coordinators],
       groupMembers: [...state.groupMembers],
       groupRecords: [...state.groupRecords],
+      shares: state.shares.all(),
+      groupConfigs: [...state.groupConfigs],
       transactionalIds: [...state.transactions.byId.values()],
     },
   );
@@ -164,6 +168,8 @@ interface Lists {
   readonly coordinators: ByGroup<GroupCoordinator>;
   readonly groupMembers: ByGroup<Uint8Array>;
   readonly groupRecords: ByGroup<GroupRecord>;
+  readonly shares: ShareProgress[];
+  readonly groupConfigs: ByGroup<GroupConfigRecord>;
   readonly transactionalIds: TransactionalId[];
 }
 
@@ -187,6 +193,9 @@ function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Ui
   yield* groupSlices(lists.groupMembers, (writer, members) => void writer.bytes(members));
   yield* groupSlices(lists.groupRecords, (writer, record) => GROUP_RECORD.write(writer, record));
   if (layout.version < LEVEL_4_VERSION) return;
+  const shares = yield* emptySlices(sortedInSlices(lists.shares, shareKey));
+  yield* listSlices(shares, (writer, share) => SHARE_PROGRESS.write(writer, share));
+  yield* groupSlices(lists.groupConfigs, (writer, each) => GROUP_CONFIG_RECORD.write(writer, each));
   const ids = yield* emptySlices(
     sortedInSlices(lists.transactionalIds, (each) => each.transactionalId),
   );
@@ -271,6 +280,11 @@ function* readCoordination(reader: ByteReader, state: MutableMetadata, version: 
   yield* readEach(reader, (r) => state.setMembers(r.text(), r.bytes()));
   yield* readEach(reader, (r) => state.groupRecords.set(r.text(), GROUP_RECORD.read(r)));
   if (version < LEVEL_4_VERSION) return;
+  yield* readEach(reader, (r) => {
+    const share = SHARE_PROGRESS.read(r);
+    state.shares.set(share, share);
+  });
+  yield* readEach(reader, (r) => state.groupConfigs.set(r.text(), GROUP_CONFIG_RECORD.read(r)));
   yield* readEach(reader, (r) => state.putTransactionalId(TRANSACTIONAL_ID.read(r)));
 }
 

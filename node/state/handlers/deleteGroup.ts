@@ -5,6 +5,7 @@ import { GROUPS_LEVEL } from '../featureLevel.ts';
 import { groupRecordOf } from '../groupQueries.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
+import { inUse, removeShares } from './shares.ts';
 
 /** Deletes a group; of one with members, only the offsets. Does nothing if it is unknown. */
 export function deleteGroup(
@@ -17,6 +18,9 @@ export function deleteGroup(
       return refuse('CONFLICT', `Cannot delete group ${quoted(group)}: it has just committed`);
     }
   }
+  const shares = state.shares.ofGroup(group);
+  if (shares.some(({ changedAt }) => changedAt > unchangedSince)) return inUse(group);
+  removeShares(state, shares);
   state.removeGroup(group);
   const isEmpty = state.featureLevel >= GROUPS_LEVEL && !state.groupMembers.has(group);
   if (isEmpty && groupRecordOf(state, group).activeAt <= unchangedSince) {

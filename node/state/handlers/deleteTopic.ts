@@ -8,6 +8,7 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { stagedSegments } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
 import { tombstone } from './deletion.ts';
+import { removeShares } from './shares.ts';
 import { forgetTopic } from './transactionEnds.ts';
 
 /**
@@ -32,5 +33,9 @@ export function deleteTopic(
   state.removeTopic(topic.name);
   forgetTopic(state, topic.topicId);
   for (const group of [...state.groups.keys()]) state.removePositions(group, topic.name);
+  removeShares(
+    state,
+    state.shares.all().filter((each) => each.topic === topic.name),
+  );
   return accept({ type: 'Topic', name: topic.name, topicId: topic.topicId });
 }

@@ -5,6 +5,7 @@ import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
 import { TOPIC_SETTING_NAMES } from '../../../base/topicSettings.ts';
 import { USER_LIMIT_NAMES } from '../../../base/userLimits.ts';
 import type { Command, CommandType } from '../commands.ts';
+import { SHARE_ARBITRARIES } from './shareCommands.ts';
 
 const HEX_DIGITS = Array.from({ length: 16 }, (_, digit) => digit.toString(16));
 const hex = (digits: number) =>
@@ -358,6 +359,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
   }),
   SetZone: fc.record({ ...typed('SetZone'), nodeId: aNode, zone: text }),
   SetCapacity: fc.record({ ...typed('SetCapacity'), heapBytes: u64 }),
+  ...SHARE_ARBITRARIES,
   Transact: fc.record({
     ...typed('Transact'),
     steps: fc.array(aStep, { maxLength: 3 }),

@@ -16,6 +16,7 @@ import type { ReplicaPlace, SegmentRecord } from '../types.ts';
 import { CONFIG, SESSION_TIMEOUT_MS, nodeRecord, userRecord } from './fixture.ts';
 import { REWRITE_MAKERS } from './rewriteCommands.ts';
 import { makeRestore } from './restoreGenerator.ts';
+import { SHARE_MAKERS } from './shareCommands.ts';
 import { makeSteps } from './transactionCommands.ts';
 
 const NODES = 6;
@@ -493,6 +494,7 @@ const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
   ],
   ...REWRITE_MAKERS,
   Transact: [4, makeSteps],
+  ...SHARE_MAKERS,
   CreateTopicWithFactor: [
     1,
     (source) => {

@@ -1,0 +1,54 @@
+/** Share groups and group configs in commands and snapshots. */
+import { choice, list, nullable, struct, text, u16, u32, u64 } from '../../../base/fields.ts';
+import { LOG_INDEX } from './fields.ts';
+
+const NAME = { group: text, topic: text, partition: u32 } as const;
+const CONFIGS = list(struct({ name: text, value: text }));
+const RANGES = list(
+  struct({
+    from: u64,
+    count: u32,
+    state: choice({ Waiting: 1, Locked: 2, InSession: 3, Dead: 4 }, 'the state of a record'),
+    deliveryCount: u16,
+    label: text,
+    retryAtMs: u64,
+  }),
+);
+
+export const SHARE_COMMAND_FIELDS = {
+  StartShares: struct({
+    group: text,
+    topic: struct({ name: text, topicId: u64 }),
+    starts: list(struct({ partition: u32, offset: u64 })),
+    resetsSince: nullable(LOG_INDEX),
+    defaults: CONFIGS,
+  }),
+  UpdateShares: struct({
+    updates: list(
+      struct({
+        ...NAME,
+        expectedAt: LOG_INDEX,
+        writeId: text,
+        nextOffset: u64,
+        removed: list(u64),
+        added: RANGES,
+      }),
+    ),
+  }),
+  DeleteShares: struct({ group: text, topic: text, unchangedSince: LOG_INDEX }),
+  AlterGroupConfigs: struct({
+    group: text,
+    changes: list(struct({ name: text, value: nullable(text) })),
+    unchangedSince: LOG_INDEX,
+  }),
+} as const;
+
+export const SHARE_PROGRESS = struct({
+  ...NAME,
+  changedAt: LOG_INDEX,
+  writeId: text,
+  nextOffset: u64,
+  pending: RANGES,
+});
+
+export const GROUP_CONFIG_RECORD = struct({ changedAt: LOG_INDEX, entries: CONFIGS });

@@ -1,0 +1,129 @@
+/** The commands of share groups, and AlterGroupConfigs. */
+import { quoted } from '../../../base/quoting.ts';
+import type { ApplyResult, CommandOf } from '../commands.ts';
+import { hasGroup } from '../groupQueries.ts';
+import { maxGroupsAt } from '../limits.ts';
+import type { MutableMetadata } from '../mutableMetadata.ts';
+import { done, refuse } from '../result.ts';
+import { type ShareCommand, type ShareName, type ShareUpdate, isWellFormed } from '../shares.ts';
+import { isGroupName } from './names.ts';
+
+/** Applies one of them. */
+export function applyShareCommand(state: MutableMetadata, command: ShareCommand): ApplyResult {
+  if (command.type === 'UpdateShares') {
+    for (const update of command.updates) updateShare(state, update);
+    return done();
+  }
+  if (!isGroupName(command.group, state.featureLevel))
+    return refuse('MALFORMED', 'The group id is invalid');
+  if (command.type === 'StartShares') return startShares(state, command);
+  if (command.type === 'AlterGroupConfigs') return alterGroupConfigs(state, command);
+  const shares = state.shares.ofGroup(command.group).filter(({ topic }) => topic === command.topic);
+  if (shares.some(({ changedAt }) => changedAt > command.unchangedSince))
+    return inUse(command.group);
+  removeShares(state, shares);
+  return done();
+}
+
+/** Removes progress, and the groups that have nothing else. */
+export function removeShares(state: MutableMetadata, shares: readonly ShareName[]): void {
+  for (const name of shares) {
+    state.shares.set(name, null);
+    if (!hasGroup(state, name.group)) state.groupRecords.delete(name.group);
+  }
+}
+
+/** The refusal of a change that a worker has overtaken. */
+export function inUse(group: string): ApplyResult {
+  return refuse(
+    'CONFLICT',
+    `Cannot change group ${quoted(group)}: it is in use, stop its workers first`,
+  );
+}
+
+function startShares(state: MutableMetadata, command: CommandOf<'StartShares'>): ApplyResult {
+  const refusal = whyNotStarted(state, command);
+  if (refusal !== null) return refusal;
+  const {
+    group,
+    topic: { name: topic },
+    starts,
+    resetsSince,
+    defaults,
+  } = command;
+  if (!state.shares.has(group) && defaults.length > 0) {
+    const changes = [...defaults, ...(state.groupConfigs.get(group)?.entries ?? [])];
+    const result = alterGroupConfigs(state, { group, changes, unchangedSince: state.lastApplied });
+    if (!result.ok) return result;
+  }
+  for (const { partition, offset: nextOffset } of starts) {
+    const name = { group, topic, partition };
+    if (resetsSince === null && state.shares.get(name) !== undefined) continue;
+    state.shares.set(name, {
+      ...name,
+      changedAt: state.lastApplied,
+      writeId: '',
+      nextOffset,
+      pending: [],
+    });
+  }
+  return done();
+}
+
+function whyNotStarted(
+  state: MutableMetadata,
+  { group, topic: { name, topicId }, starts, resetsSince }: CommandOf<'StartShares'>,
+): ApplyResult | null {
+  const what = `Cannot start group ${quoted(group)} in topic ${name}`;
+  const topic = state.topics.get(name);
+  if (topic?.topicId !== topicId) return refuse('TOPIC_NOT_FOUND', `${what}: it does not exist`);
+  if (starts.some(({ partition }) => partition >= topic.partitions.length)) {
+    return refuse('PARTITION_NOT_FOUND', `${what}: it has ${topic.partitions.length} partitions`);
+  }
+  const present = starts.flatMap(
+    ({ partition }) => state.shares.get({ group, topic: name, partition }) ?? [],
+  );
+  if (present.some(({ changedAt }) => changedAt > (resetsSince ?? Infinity))) return inUse(group);
+  const [newCount, max] = [starts.length - present.length, maxGroupsAt(state)];
+  if (newCount === 0 || state.shares.count + newCount <= max) return null;
+  return refuse(
+    'LIMIT_REACHED',
+    `${what}: share groups can have ${max} partitions in all; delete unused groups`,
+  );
+}
+
+/** Q4: an update counts only if its proposer has seen every earlier one. */
+function updateShare(state: MutableMetadata, update: ShareUpdate): void {
+  const present = state.shares.get(update);
+  if (present === undefined) return;
+  if (present.changedAt !== update.expectedAt) return;
+  const removed = new Set(update.removed);
+  const pending = present.pending
+    .filter(({ from }) => !removed.has(from))
+    .concat(update.added)
+    .sort((a, b) => a.from - b.from);
+  const { writeId, nextOffset } = update;
+  const next = { ...present, changedAt: state.lastApplied, writeId, nextOffset, pending };
+  if (isWellFormed(next)) state.shares.set(next, next);
+}
+
+function alterGroupConfigs(
+  state: MutableMetadata,
+  { group, changes, unchangedSince }: Omit<CommandOf<'AlterGroupConfigs'>, 'type'>,
+): ApplyResult {
+  const what = `Cannot change the configs of group ${quoted(group)}`;
+  const present = state.groupConfigs.get(group);
+  if ((present?.changedAt ?? 0) > unchangedSince)
+    return refuse('CONFLICT', `${what}: they were changed concurrently`);
+  const values = new Map(
+    [...(present?.entries ?? []), ...changes].map(({ name, value }) => [name, value]),
+  );
+  const entries = [...values]
+    .flatMap(([name, value]) => (value === null ? [] : { name, value }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  if (entries.length === 0) state.groupConfigs.delete(group);
+  else if (present === undefined && state.groupConfigs.size >= maxGroupsAt(state)) {
+    return refuse('LIMIT_REACHED', `${what}: ${state.groupConfigs.size} groups have configs`);
+  } else state.groupConfigs.set(group, { changedAt: state.lastApplied, entries });
+  return done();
+}

@@ -1,0 +1,153 @@
+/**
+ * The progress of share groups (ADR 0260), and the commands that change it. An offset below
+ * `nextOffset` that is in no pending range is settled, so gaps and finished records take no space.
+ * Records are immutable and replaced as a whole.
+ */
+import { innerMap } from '../../base/innerMap.ts';
+import type { LogIndex } from '../../base/units.ts';
+
+/** Consecutive records that were handed out and are not settled. */
+export interface PendingRange {
+  readonly from: number;
+  readonly count: number;
+  /** InSession: locked, but only while its Kafka session lasts. Dead: owed a dead letter. */
+  readonly state: 'Waiting' | 'Locked' | 'InSession' | 'Dead';
+  readonly deliveryCount: number;
+  /** The owner of a lock, or the reason for a dead letter. */
+  readonly label: string;
+  /** While Waiting: the end of the backoff, in ms since 1970. */
+  readonly retryAtMs: number;
+}
+
+/** Names a share partition: one partition, as one group consumes it. */
+export interface ShareName {
+  readonly group: string;
+  readonly topic: string;
+  readonly partition: number;
+}
+
+export interface ShareProgress extends ShareName {
+  /** The index of the command that set it last. */
+  readonly changedAt: LogIndex;
+  /** Tells a proposer whose outcome is unknown whether that command was its own. */
+  readonly writeId: string;
+  /** The first offset that was never handed out. */
+  readonly nextOffset: number;
+  /** In order, without overlaps. */
+  readonly pending: readonly PendingRange[];
+}
+
+/** The difference from the progress that was set at `expectedAt`. */
+export interface ShareUpdate extends ShareName {
+  readonly expectedAt: LogIndex;
+  readonly writeId: string;
+  readonly nextOffset: number;
+  /** The first offset of each range to remove. */
+  readonly removed: readonly number[];
+  readonly added: readonly PendingRange[];
+}
+
+interface ConfigEntry<Value = string> {
+  readonly name: string;
+  readonly value: Value;
+}
+
+/** The configs that are set for a group, which need not exist. */
+export interface GroupConfigRecord {
+  readonly changedAt: LogIndex;
+  /** In order of their names. */
+  readonly entries: readonly ConfigEntry[];
+}
+
+export type ShareCommand =
+  | {
+      readonly type: 'StartShares';
+      readonly group: string;
+      readonly topic: { readonly name: string; readonly topicId: number };
+      readonly starts: readonly { readonly partition: number; readonly offset: number }[];
+      /** Also resets existing progress, unless it has changed after this index. */
+      readonly resetsSince: LogIndex | null;
+      /** Configs for a new group, where it has none. */
+      readonly defaults: readonly ConfigEntry[];
+    }
+  /** Each update is a compare-and-set of its own. */
+  | { readonly type: 'UpdateShares'; readonly updates: readonly ShareUpdate[] }
+  | {
+      readonly type: 'DeleteShares';
+      readonly group: string;
+      readonly topic: string;
+      readonly unchangedSince: LogIndex;
+    }
+  | {
+      readonly type: 'AlterGroupConfigs';
+      readonly group: string;
+      readonly changes: readonly ConfigEntry<string | null>[];
+      readonly unchangedSince: LogIndex;
+    };
+
+/** The first offset that is not settled. */
+export function startOffsetOf({
+  pending,
+  nextOffset,
+}: Pick<ShareProgress, 'pending' | 'nextOffset'>): number {
+  return pending[0]?.from ?? nextOffset;
+}
+
+/** Whether ranges are in order, not empty, and below `nextOffset`. */
+export function isWellFormed({ pending, nextOffset }: ShareProgress): boolean {
+  let end = 0;
+  for (const { from, count } of pending) {
+    if (from < end || count === 0) return false;
+    end = from + count;
+  }
+  return end <= nextOffset;
+}
+
+/** Returns a key for maps. Topic names have no slash. */
+export function shareKey({ group, topic, partition }: ShareName): string {
+  return `${topic}/${partition}/${group}`;
+}
+
+export class ShareTable {
+  readonly #byGroup = new Map<string, Map<string, ShareProgress>>();
+  #count = 0;
+  #rangeCount = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  get rangeCount(): number {
+    return this.#rangeCount;
+  }
+
+  groups(): string[] {
+    return [...this.#byGroup.keys()];
+  }
+
+  has(group: string): boolean {
+    return this.#byGroup.has(group);
+  }
+
+  get({ group, topic, partition }: ShareName): ShareProgress | undefined {
+    return this.#byGroup.get(group)?.get(`${topic}/${partition}`);
+  }
+
+  ofGroup(group: string): ShareProgress[] {
+    return [...(this.#byGroup.get(group)?.values() ?? [])];
+  }
+
+  all(): ShareProgress[] {
+    return this.groups().flatMap((group) => this.ofGroup(group));
+  }
+
+  /** Replaces a record or, without one, removes it. */
+  set({ group, topic, partition }: ShareName, progress: ShareProgress | null): void {
+    const [records, key] = [innerMap(this.#byGroup, group), `${topic}/${partition}`];
+    this.#count += Number(progress !== null) - Number(records.has(key));
+    this.#rangeCount += (progress?.pending.length ?? 0) - (records.get(key)?.pending.length ?? 0);
+    if (progress === null) records.delete(key);
+    else records.set(key, progress);
+    if (records.size === 0) this.#byGroup.delete(group);
+  }
+}

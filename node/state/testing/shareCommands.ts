@@ -1,0 +1,122 @@
+/** Random commands of share groups, for commandGenerator.ts and commandArbitrary.ts. */
+import fc from 'fast-check';
+import { type Random, between, chance, pick } from '../../../base/random.ts';
+import { logIndex } from '../../../base/units.ts';
+import type { IndexedMetadata } from '../mutableMetadata.ts';
+import type { ShareCommand } from '../shares.ts';
+
+type Maker = (source: { readonly random: Random; readonly state: IndexedMetadata }) => ShareCommand;
+
+const group = 'workers';
+
+export const SHARE_MAKERS: Record<ShareCommand['type'], [number, Maker]> = {
+  StartShares: [
+    1,
+    ({ random, state }) => {
+      const { name, topicId } = pick(random, [
+        ...state.topics.values(),
+        { name: 'none', topicId: 0 },
+      ]);
+      const resetsSince = chance(random, 0.3) ? state.lastApplied : null;
+      const starts = [{ partition: between(random, 0, 1), offset: 3 }];
+      return {
+        type: 'StartShares',
+        group,
+        topic: { name, topicId },
+        starts,
+        resetsSince,
+        defaults: [{ name: 'a', value: '1' }],
+      };
+    },
+  ],
+  UpdateShares: [
+    1,
+    ({ random, state }) => ({
+      type: 'UpdateShares',
+      updates: state.shares.all().map((each) => ({
+        ...each,
+        expectedAt: each.changedAt,
+        nextOffset: each.nextOffset + 2,
+        removed: each.pending.filter(() => chance(random, 0.5)).map(({ from }) => from),
+        added: [
+          {
+            from: each.nextOffset,
+            count: between(random, 0, 3),
+            state: 'Locked',
+            deliveryCount: 1,
+            label: 'x',
+            retryAtMs: 0,
+          },
+        ],
+      })),
+    }),
+  ],
+  DeleteShares: [
+    1,
+    ({ random, state }) => ({
+      type: 'DeleteShares',
+      group,
+      topic: pick(random, [...state.topics.keys(), 'none']),
+      unchangedSince: state.lastApplied,
+    }),
+  ],
+  AlterGroupConfigs: [
+    1,
+    ({ random, state }) => ({
+      type: 'AlterGroupConfigs',
+      group,
+      changes: [{ name: pick(random, ['a', 'b']), value: pick(random, ['2', null]) }],
+      unchangedSince: state.lastApplied,
+    }),
+  ],
+};
+
+const [word, small, large] = [fc.string(), fc.nat(0xffff), fc.maxSafeNat()];
+const index = large.map(logIndex);
+const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 3 });
+const range = fc.record({
+  from: large,
+  count: small,
+  state: fc.constantFrom('Waiting', 'Locked', 'InSession', 'Dead'),
+  deliveryCount: small,
+  label: word,
+  retryAtMs: large,
+});
+
+export const SHARE_ARBITRARIES = {
+  StartShares: fc.record({
+    type: fc.constant('StartShares'),
+    group: word,
+    topic: fc.record({ name: word, topicId: large }),
+    starts: few(fc.record({ partition: small, offset: large })),
+    resetsSince: fc.option(index),
+    defaults: few(fc.record({ name: word, value: word })),
+  }),
+  UpdateShares: fc.record({
+    type: fc.constant('UpdateShares'),
+    updates: few(
+      fc.record({
+        group: word,
+        topic: word,
+        partition: small,
+        expectedAt: index,
+        writeId: word,
+        nextOffset: large,
+        removed: few(large),
+        added: few(range),
+      }),
+    ),
+  }),
+  DeleteShares: fc.record({
+    type: fc.constant('DeleteShares'),
+    group: word,
+    topic: word,
+    unchangedSince: index,
+  }),
+  AlterGroupConfigs: fc.record({
+    type: fc.constant('AlterGroupConfigs'),
+    group: word,
+    changes: few(fc.record({ name: word, value: fc.option(word) })),
+    unchangedSince: index,
+  }),
+};
