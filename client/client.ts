@@ -3,6 +3,7 @@ import { isCompacted } from '../base/cleanupPolicy.ts';
 import type { Timer } from '../base/clock.ts';
 import { WalrusError } from '../base/errors.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/recordRoom.ts';
+import { abortable, onAbort } from './abort.ts';
 import { Admin } from './admin/admin.ts';
 import { settingsOf } from './clientOptions.ts';
 import type { ClientOptions } from './clientOptions.ts';
@@ -18,13 +19,14 @@ import { Producer } from './producer/producer.ts';
 import { checkProducerOptions } from './producer/producerOptions.ts';
 import type { ProducerOptions } from './producer/producerOptions.ts';
 import { Subscription } from './consumer/subscription.ts';
-import type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
+import type { SubscriptionOptions } from './consumer/subscription.ts';
 import { Table } from './consumer/table.ts';
 import type { TableOptions } from './consumer/table.ts';
 import type { Transaction } from './transaction/transaction.ts';
 import { Transactions } from './transaction/transactions.ts';
 import type { TransactionOptions } from './transaction/transactions.ts';
 import type { DescribedConfigs } from './admin/topicSettings.ts';
+import type { Data } from './serializers.ts';
 import type { ClientWorld } from './world.ts';
 
 /**
@@ -34,6 +36,8 @@ import type { ClientWorld } from './world.ts';
 const LATE_MS = 2 * EXPIRY_CHECK_MS;
 /** How long transactions reuse what was looked up about a topic. */
 const TOPIC_FACTS_MS = 5000;
+
+type Reader = Consumer<unknown, unknown> | Subscription<unknown, unknown> | Table;
 
 interface TopicFacts {
   readonly partitionCount: number;
@@ -54,13 +58,15 @@ export class Client {
   readonly #producers = new Set<Producer>();
   /** Their transactions flush and end them. */
   readonly #transactional = new Set<Producer>();
-  readonly #consumers = new Set<Consumer | Subscription | Table>();
+  readonly #consumers = new Set<Reader>();
   readonly #transactions: Transactions;
   readonly #topicFacts = new Map<string, TopicFacts>();
   #topicFactsSinceMs = -Infinity;
   /** No new work may begin. */
   #isClosed = false;
   #isOver = false;
+  #isDisposed = false;
+  readonly #unlisten: () => void;
   /** Those of the present turn, by topic. */
   readonly #lookUps = new Map<string, Promise<TopicFacts>>();
   #closing: Promise<void> | null = null;
@@ -70,6 +76,8 @@ export class Client {
   /** Created by `connect`. */
   constructor(world: ClientWorld, options: ClientOptions) {
     const { requestTimeoutMs, ...contact } = settingsOf(options);
+    options.signal?.throwIfAborted();
+    this.#unlisten = onAbort(options.signal, () => this.abort());
     this.#pool = new ConnectionPool(world, contact);
     const metadata = new MetadataCache(world, this.#pool, requestTimeoutMs);
     this.#context = { world, pool: this.#pool, metadata };
@@ -81,9 +89,14 @@ export class Client {
    * Creates a producer for a topic.
    * @throws {WalrusError} TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED.
    */
+  producer<Value = Data, Key = Data>(
+    options: ProducerOptions<Value, Key>,
+  ): Promise<Producer<Value, Key>>;
+  // The last signature is the one that `ReturnType` sees.
+  producer(options: ProducerOptions): Promise<Producer>;
   async producer(options: ProducerOptions): Promise<Producer> {
     const checked = checkProducerOptions(options);
-    const facts = await this.#lookUp(checked.topic);
+    const facts = await abortable(checked, () => this.#lookUp(checked.topic));
     if (this.#isClosed) throw closed();
     const producer: Producer = new Producer(this.#context, { ...checked, ...facts }, () =>
       this.#producers.delete(producer),
@@ -99,14 +112,14 @@ export class Client {
    */
   async transaction<Result>(
     work: (transaction: Transaction) => Result | Promise<Result>,
-    options: TransactionOptions = {},
+    options: TransactionOptions<unknown, unknown> = {},
   ): Promise<Result> {
     if (this.#isClosed) throw closed();
     return await this.#transactions.run(work, options);
   }
 
   async #producerIn(topic: string, transaction: SenderTransaction): Promise<Producer> {
-    const checked = checkProducerOptions({ topic });
+    const checked = checkProducerOptions({ topic, compression: transaction.compression });
     const nowMs = this.#context.world.clock.monotonicMs();
     if (nowMs - this.#topicFactsSinceMs > TOPIC_FACTS_MS) {
       this.#topicFacts.clear();
@@ -149,18 +162,25 @@ export class Client {
     const table: Table = new Table(this.#context, topic, options, () =>
       this.#consumers.delete(table),
     );
-    return await Table.load(this.#opened(table));
+    return await abortable(options, () => Table.load(this.#opened(table)));
   }
 
   /**
    * Creates a consumer of a topic.
    * @throws {WalrusError} TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED.
    */
+  consumer<Value = Buffer, Key = Buffer>(
+    options: ConsumerOptions<Value, Key>,
+  ): Promise<Consumer<Value, Key>>;
+  consumer(options: ConsumerOptions): Promise<Consumer>;
   async consumer(options: ConsumerOptions): Promise<Consumer> {
-    const consumer: Consumer = await Consumer.start(this.#context, options, {
-      onClose: () => this.#consumers.delete(consumer),
-    });
-    return this.#opened(consumer);
+    const start = async (): Promise<Consumer> => {
+      const consumer: Consumer = await Consumer.start(this.#context, options, {
+        onClose: () => this.#consumers.delete(consumer),
+      });
+      return this.#opened(consumer);
+    };
+    return await abortable(options, start, (late) => late.abort());
   }
 
   /**
@@ -168,14 +188,17 @@ export class Client {
    * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED; FEATURE_UNAVAILABLE
    *   while a node runs an earlier version.
    */
+  subscribe<Value = Buffer, Key = Buffer>(
+    options: SubscriptionOptions<Value, Key>,
+  ): Promise<Subscription<Value, Key>>;
+  subscribe(options: SubscriptionOptions): Promise<Subscription>;
   async subscribe(options: SubscriptionOptions): Promise<Subscription> {
-    const subscription: Subscription = await Subscription.start(this.#context, options, () =>
-      this.#consumers.delete(subscription),
-    );
-    return this.#opened(subscription);
+    const start = (): Promise<Subscription> =>
+      Subscription.start(this.#context, options, (ended) => this.#consumers.delete(ended));
+    return this.#opened(await abortable(options, start, (late) => late.abort()));
   }
 
-  #opened<Opened extends Consumer | Subscription | Table>(consumer: Opened): Opened {
+  #opened<Opened extends Reader>(consumer: Opened): Opened {
     if (this.#isClosed) {
       consumer.abort();
       throw closed();
@@ -199,6 +222,12 @@ export class Client {
     await this.#closing.finally(() => timer?.cancel());
   }
 
+  /** As `close`, but consumers are disposed, so they do not commit their current record. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    return this.close();
+  }
+
   /** Reduces the time for what still has to be done. */
   #hurry(timeoutMs: number): Timer {
     // `#closing` reports their failures.
@@ -214,7 +243,8 @@ export class Client {
       const ending = this.#transactions.ending();
       if (ending !== null) await ending;
       await untilClosed([...this.#producers].map((producer) => producer.close()));
-      await untilClosed([...this.#consumers].map((consumer) => consumer.close()));
+      const end = this.#isDisposed ? Symbol.asyncDispose : 'close';
+      await untilClosed([...this.#consumers].map((consumer) => consumer[end]()));
     } catch (cause) {
       if (this.#overdueMs === null) throw cause;
       const message = `The offsets of a group were not committed within ${this.#overdueMs} ms`;
@@ -230,6 +260,7 @@ export class Client {
     this.#isOver = true;
     for (const producer of [...this.#producers, ...this.#transactional]) producer.abort(closed());
     for (const consumer of [...this.#consumers]) consumer.abort();
+    this.#unlisten();
     this.#pool.close();
   }
 }

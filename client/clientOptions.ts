@@ -11,6 +11,7 @@ import {
 } from '../base/arguments.ts';
 import type { Kind, OptionsOf } from '../base/arguments.ts';
 import { WalrusError } from '../base/errors.ts';
+import { SIGNAL } from './abort.ts';
 import type { Credentials } from './net/credentials.ts';
 import { TLS } from './net/tlsOptions.ts';
 import type { TlsOptions } from './net/tlsOptions.ts';
@@ -33,10 +34,12 @@ export interface ClientOptions {
   readonly firstContactMs?: number;
   /** Whether and how to use TLS, default false. */
   readonly tls?: boolean | TlsOptions;
+  /** Calls `abort` on the client. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The checked options, with all defaults. */
-type ClientSettings = Required<Omit<ClientOptions, 'user' | 'password'>> & {
+type ClientSettings = Required<Omit<ClientOptions, 'user' | 'password' | 'signal'>> & {
   readonly credentials: Credentials | undefined;
 };
 
@@ -74,6 +77,7 @@ const OPTIONS: OptionsOf<ClientOptions> = {
     requestTimeoutMs: number(0),
     firstContactMs: number(0, Infinity),
     tls: TLS,
+    signal: SIGNAL,
   },
 };
 

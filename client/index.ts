@@ -17,10 +17,13 @@ export type { ErrorCode } from '../base/errors.ts';
 export type { AccessRule as Acl } from '../base/access.ts';
 export type { Acks } from '../protocol/client/produce.ts';
 export type { GroupMember } from '../protocol/client/describeGroup.ts';
-export type { Position as CommittedOffset } from '../protocol/client/fetchPositions.ts';
+export type {
+  Position as CommittedOffset,
+  TopicPartition,
+} from '../protocol/client/fetchPositions.ts';
 export type { NodeDescription } from '../protocol/client/describeNodes.ts';
 export type { SegmentDescription } from '../protocol/client/describeTopic.ts';
-export type { OutgoingHeader, OutgoingRecord } from '../protocol/outgoingRecord.ts';
+export type { HeaderValues, OutgoingHeader, OutgoingRecord } from '../protocol/outgoingRecord.ts';
 export type { RecordHeader } from '../protocol/recordBatchBuilder.ts';
 export type { RecordIterator } from '../protocol/recordIterator.ts';
 export type { AclChanges, AclOptions, NewUser } from './admin/access.ts';
@@ -45,8 +48,21 @@ export type { Producer } from './producer/producer.ts';
 export type { StoredRecord } from './producer/recordAccumulator.ts';
 export type { ProducerOptions } from './producer/producerOptions.ts';
 export type { StartAt, StartPosition } from './consumer/startPosition.ts';
-export type { TopicOffsetCommit, Subscription, TopicPosition } from './consumer/subscription.ts';
-export type { SubscriptionOptions } from './consumer/subscriptionOptions.ts';
+export type {
+  TopicOffsetCommit,
+  Subscription,
+  SubscriptionOptions,
+  TopicPosition,
+} from './consumer/subscription.ts';
+export { headersOf } from './consumer/consumedBatch.ts';
+export { json, utf8 } from './serializers.ts';
+export type { Deserializer, Serde, Serializer } from './serializers.ts';
+export type { AbortOptions } from './abort.ts';
+export type { PartitionSelector } from './consumer/pauses.ts';
+export type { SeekTarget } from './consumer/seek.ts';
+export type { ProducerRecord } from './producer/producerRecord.ts';
+export type { TraceEvents, TraceSpans } from './tracing.ts';
+export type { Compression } from '../protocol/recordBatch.ts';
 export type { Table, TableChange, TableOptions } from './consumer/table.ts';
 export type { Transaction } from './transaction/transaction.ts';
 export type { TransactionOptions } from './transaction/transactions.ts';

@@ -135,6 +135,11 @@ export class TextClient {
     this.#fail(this.#failed('it was closed by the client'));
   }
 
+  /** The same as `close`. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #failed(reason: string): WalrusError {
     const message = `The connection with ${this.#address} failed: ${reason}`;
     return new WalrusError('CONNECTION_FAILED', message, { details: { address: this.#address } });

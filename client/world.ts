@@ -7,6 +7,8 @@ import type { Network } from '../base/network.ts';
 import type { Random } from '../base/random.ts';
 import { between } from '../base/random.ts';
 import type { ScramMath } from '../protocol/scram.ts';
+import type { Codec, Encoder } from '../protocol/compression/recompress.ts';
+import type { Tracer } from './tracing.ts';
 
 export interface ClientWorld {
   readonly clock: Clock;
@@ -18,6 +20,9 @@ export interface ClientWorld {
   readonly allocate?: (sizeBytes: number) => Uint8Array<ArrayBuffer>;
   /** Needed by those who sign in with a password or make one. */
   readonly scram?: ScramMath;
+  /** Needed by producers that compress. It throws if a codec is unavailable. */
+  readonly loadEncoder?: (codec: Codec) => Encoder;
+  readonly tracer?: Tracer;
 }
 
 const BACK_OFF_MIN_MS = 20;

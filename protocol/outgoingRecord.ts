@@ -23,6 +23,14 @@ export interface OutgoingHeader {
   readonly value: string | Uint8Array | null;
 }
 
+/** Headers by name. A list repeats the name, and undefined leaves it out. */
+export type HeaderValues = Readonly<
+  Record<string, OutgoingHeader['value'] | readonly OutgoingHeader['value'][] | undefined>
+>;
+
+type GivenHeaders = readonly OutgoingHeader[] | HeaderValues;
+type GivenRecord = Omit<OutgoingRecord, 'headers'> & { readonly headers?: GivenHeaders };
+
 /** A record to store. Strings are stored as UTF-8. */
 export interface OutgoingRecord {
   readonly key?: string | Uint8Array | null;
@@ -35,7 +43,7 @@ export interface OutgoingRecord {
 
 const TIMESTAMP = wholeNumber(0, TIMESTAMP_MS_MAX);
 const HEADERS: Kind = {
-  wanted: 'a list of headers',
+  wanted: 'a plain object or a list of headers',
   accepts: Array.isArray,
   mend: () => '[{ key: "name", value: "text" }]',
 };
@@ -65,13 +73,9 @@ type Nullable<T> = { readonly [Name in keyof T]?: T[Name] | null };
  * @param timestampMs - For a record without a time.
  * @throws {WalrusError} INVALID_CONFIG if the record cannot be stored as it was meant.
  */
-export function toNewRecord(
-  call: string,
-  record: OutgoingRecord,
-  timestampMs: number,
-): WholeRecord {
+export function toNewRecord(call: string, record: GivenRecord, timestampMs: number): WholeRecord {
   // A program in JavaScript may pass anything.
-  const given = record as Nullable<OutgoingRecord> | null | undefined;
+  const given = record as Nullable<GivenRecord> | null | undefined;
   if (given?.value === undefined) throw noValue(call, given);
   checkNames(call, given);
   const { key, value, headers } = given;
@@ -90,7 +94,19 @@ export function checkTimestamp(timestampMs: number): void {
   checkArgument('The timestampMs of a record', timestampMs, TIMESTAMP);
 }
 
-function toHeaders(headers: readonly OutgoingHeader[]): RecordHeader[] {
+/** A Map or fetch's Headers would seem to be empty. */
+function isPlain(headers: GivenHeaders): headers is HeaderValues {
+  return Object.prototype.toString.call(headers) === '[object Object]';
+}
+
+function listed(headers: HeaderValues): OutgoingHeader[] {
+  return Object.entries(headers).flatMap(([key, values = []]) =>
+    [values].flat().map((value) => ({ key, value })),
+  );
+}
+
+function toHeaders(given: GivenHeaders): RecordHeader[] {
+  const headers = isPlain(given) ? listed(given) : given;
   checkArgument('The headers of a record', headers, HEADERS);
   return headers.map((header) => {
     checkArgument('A header of a record', header, OBJECT);

@@ -53,6 +53,11 @@ export interface ProducerPipelineOptions<Batch, Outcome> {
    * One with a wide window may be stored without an outcome.
    */
   settled(batch: Batch, error: WalrusError | null, outcome: Outcome | null): void;
+  /**
+   * A batch was rejected, and is certainly not stored. The owner may remove records from it.
+   * @returns how many are left to send in its place; 0 gives the batch up.
+   */
+  reduce?(batch: Batch, error: WalrusError): number;
   /** Asks for `setIdentity`, once per call. */
   needIdentity(): void;
   /** A failure has paused the pipeline: call `resume` after a back-off. */
@@ -61,7 +66,7 @@ export interface ProducerPipelineOptions<Batch, Outcome> {
 
 interface Entry<Batch> {
   readonly batch: Batch;
-  readonly recordsCount: number;
+  recordsCount: number;
   /** How many batches may be sent, from this one on, before it is settled. */
   readonly windowMax: number;
   /** -1 before the batch is first sent with the present producer id. */
@@ -235,9 +240,15 @@ export class ProducerPipeline<Batch, Outcome> {
       entry.isMisplaced = true;
       if (!entry.wasBehind && !this.#mayBeForgotten(entry)) this.#mustRenew = true;
     } else if (!error.retriable) {
-      this.#settle(entry, error, null);
-      this.#mustRenew = true;
+      this.#rejected(entry, error);
     }
+  }
+
+  #rejected(entry: Entry<Batch>, error: WalrusError): void {
+    const leftCount = entry.isInDoubt ? 0 : (this.#options.reduce?.(entry.batch, error) ?? 0);
+    if (leftCount === 0) this.#settle(entry, error, null);
+    else entry.recordsCount = leftCount;
+    this.#mustRenew = true;
   }
 
   /** Whether the log may hold a batch, and so many later ones that it does not recognise it. */

@@ -36,13 +36,19 @@ export class Admin {
   readonly #cluster: ClusterAdmin;
   readonly #requests: AdminRequests;
 
-  constructor(world: ClientWorld, pool: ConnectionPool, timeoutMs: number) {
-    const requests = new AdminRequests(world, pool, timeoutMs);
+  constructor(world: ClientWorld, pool: ConnectionPool, timeoutMs: number, signal?: AbortSignal) {
+    const requests = new AdminRequests(world, pool, timeoutMs, signal);
     this.#requests = requests;
     this.#topics = new TopicAdmin(requests);
     this.#groups = new GroupAdmin(requests);
     this.#security = new SecurityAdmin(requests);
     this.#cluster = new ClusterAdmin(requests);
+  }
+
+  /** The same calls, until a signal aborts. A request that was sent may still take effect. */
+  withSignal(signal: AbortSignal): Admin {
+    const { world, pool, timeoutMs } = this.#requests;
+    return new Admin(world, pool, timeoutMs, signal);
   }
 
   /**

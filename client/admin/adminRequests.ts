@@ -2,6 +2,7 @@
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { Api } from '../../protocol/client/codec.ts';
+import { abortable } from '../abort.ts';
 import type { ConnectionPool } from '../net/pool.ts';
 import type { ClientWorld } from '../world.ts';
 
@@ -9,8 +10,10 @@ export class AdminRequests {
   readonly world: ClientWorld;
   readonly pool: ConnectionPool;
   readonly timeoutMs: number;
+  readonly #signal: AbortSignal | undefined;
 
-  constructor(world: ClientWorld, pool: ConnectionPool, timeoutMs: number) {
+  constructor(world: ClientWorld, pool: ConnectionPool, timeoutMs: number, signal?: AbortSignal) {
+    this.#signal = signal;
     this.world = world;
     this.pool = pool;
     this.timeoutMs = timeoutMs;
@@ -22,7 +25,8 @@ export class AdminRequests {
     request: Request,
     options: { retry?(error: WalrusError): Request | null } = {},
   ): Promise<Response> {
-    return this.pool.call(api, request, { ...options, timeoutMs: this.timeoutMs });
+    const all = { ...options, timeoutMs: this.timeoutMs, signal: this.#signal };
+    return abortable(all, () => this.pool.call(api, request, all));
   }
 
   /** Sends a request that nodes of release 0.1.0 do not support. */

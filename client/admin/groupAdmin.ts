@@ -56,9 +56,7 @@ export class GroupAdmin {
 
   async resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly Position[]> {
     checkGroupName(group);
-    return await new OffsetResetter(this.#requests.pool, group, this.#requests.timeoutMs).reset(
-      reset,
-    );
+    return await new OffsetResetter(this.#requests, group, this.#requests.timeoutMs).reset(reset);
   }
 
   async deleteGroup(group: string): Promise<void> {

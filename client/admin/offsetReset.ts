@@ -46,11 +46,11 @@ interface Place {
 }
 
 export class OffsetResetter {
-  readonly #pool: ConnectionPool;
+  readonly #pool: Pick<ConnectionPool, 'call'>;
   readonly #group: string;
   readonly #timeoutMs: number;
 
-  constructor(pool: ConnectionPool, group: string, timeoutMs: number) {
+  constructor(pool: Pick<ConnectionPool, 'call'>, group: string, timeoutMs: number) {
     this.#pool = pool;
     this.#group = group;
     this.#timeoutMs = timeoutMs;

@@ -23,9 +23,9 @@ export interface NewTopic {
   readonly name: string;
   /** Default 1. */
   readonly partitions?: number;
-  /** 1, 3 or 5. Default: 1, rising to 3 once the cluster has three nodes. */
+  /** 1 to 5; 2 and 4 are rounded up. Default: 1, rising to 3 once the cluster has three nodes. */
   readonly replicationFactor?: number;
-  /** Alias of `replicationFactor` that also requires `ackQuorum`. */
+  /** Alias of `replicationFactor`. */
   readonly replicas?: number;
   /** How many replicas must store a record before it is acknowledged. Default: a majority. */
   readonly ackQuorum?: number;
@@ -45,7 +45,7 @@ export interface TopicChanges {
   readonly settings?: TopicConfigUpdates;
   /** The new partition count, which cannot decrease. */
   readonly partitions?: number;
-  /** 1, 3 or 5; null follows the cluster's default. Existing records follow in the background. */
+  /** 1 to 5; null follows the cluster's default. Existing records follow in the background. */
   readonly replicationFactor?: number | null;
 }
 
@@ -67,8 +67,8 @@ const NEW_TOPIC: OptionsOf<NewTopic> = {
 };
 
 const FACTOR: Kind = {
-  wanted: '1, 3, 5 or null',
-  accepts: (value) => [1, 3, 5, null].includes(value as number | null),
+  wanted: '1 to 5, or null',
+  accepts: (value) => [1, 2, 3, 4, 5, null].includes(value as number | null),
 };
 
 const TOPIC_CHANGES: OptionsOf<TopicChanges> = {
@@ -85,12 +85,12 @@ const TOPIC_CHANGES: OptionsOf<TopicChanges> = {
 /** @throws {WalrusError} INVALID_TOPIC_NAME, INVALID_REPLICATION, INVALID_CONFIG */
 export function topicToSend(topic: NewTopic): CreateTopicRequest {
   const wanted = checkOptions(NEW_TOPIC, topic);
-  const { name, partitions = 1, ifNotExists = false, replicationFactor } = wanted;
-  const replicas = eitherOption(wanted, 'replicationFactor', 'replicas');
-  checkNewTopic(wanted, replicas);
-  const majority =
-    replicationFactor === undefined ? undefined : Math.floor(replicationFactor / 2) + 1;
-  const ackQuorum = wanted.ackQuorum ?? majority;
+  const { name, partitions = 1, ifNotExists = false } = wanted;
+  const factor = eitherOption(wanted, 'replicationFactor', 'replicas');
+  checkNewTopic(wanted, factor);
+  // A majority needs an odd number of replicas.
+  const replicas = factor === undefined ? undefined : factor + 1 - (factor % 2);
+  const ackQuorum = wanted.ackQuorum ?? (replicas === undefined ? undefined : (replicas + 1) / 2);
   const configs = eitherOption(wanted, 'configs', 'settings');
   const settings = settingsToSend('the configs of createTopic()', configs);
   return { name, partitions, replicas, ackQuorum, ifNotExists, settings };

@@ -1,9 +1,10 @@
 /** A record batch, as a consumer returns it. */
-import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { isSparse } from '../../protocol/recordBatch.ts';
 import type { RecordHeader } from '../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../protocol/recordIterator.ts';
+import type { Deserializer, Deserializers } from '../serializers.ts';
 
 /** A header of a record that was read. */
 export interface ConsumedHeader extends RecordHeader {
@@ -11,16 +12,26 @@ export interface ConsumedHeader extends RecordHeader {
 }
 
 /** A record and its position. Key and value are views of the batch. */
-export interface ConsumedRecord {
+export interface ConsumedRecord<Value = Buffer, Key = Buffer> {
   readonly topic: string;
   readonly partition: number;
   readonly offset: Offset;
   /** In ms since 1970. */
   readonly timestampMs: number;
-  readonly key: Buffer | null;
+  readonly key: Key | null;
   /** null is a tombstone. */
-  readonly value: Buffer | null;
+  readonly value: Value | null;
   readonly headers: readonly ConsumedHeader[];
+}
+
+/** A record's headers by name. Of a repeated name, the last one counts. */
+export function headersOf({
+  headers,
+}: Pick<ConsumedRecord, 'headers'>): Record<string, Buffer | null | undefined> {
+  // Without a prototype: the names come from whoever wrote the record.
+  const byName = Object.create(null) as Record<string, Buffer | null>;
+  for (const { key, value } of headers) byName[key] = value;
+  return byName;
 }
 
 /** The present record of `ConsumedBatch.forEach`. */
@@ -49,11 +60,14 @@ export interface BatchReader {
   readonly sinceMs: number;
   /** Called with the error of a batch that cannot be read, before the program gets it. */
   onUnreadable(error: WalrusError): void;
+  readonly deserializers?: Deserializers;
+  /** The same for a record that a deserializer rejects. */
+  onMalformed?(offset: Offset): void;
 }
 
 const NO_HEADERS: readonly ConsumedHeader[] = [];
 
-export class ConsumedBatch implements FetchedBatch {
+export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch {
   readonly bytes: Buffer;
   readonly topic: string;
   readonly partition: number;
@@ -108,15 +122,29 @@ export class ConsumedBatch implements FetchedBatch {
     }
   }
 
-  /** The records as objects. */
-  *toRecords(): Generator<ConsumedRecord, void, undefined> {
+  /** The records as objects. @throws {WalrusError} MALFORMED if a deserializer throws. */
+  *toRecords(): Generator<ConsumedRecord<Value, Key>, void, undefined> {
     const { topic, partition } = this;
+    const { keyDeserializer, valueDeserializer } = this.#reader.deserializers ?? {};
     const records = this.#open(this.#records);
     while (this.#next(records)) {
       const { offset, timestampMs } = records;
       const headers = records.headersCount === 0 ? NO_HEADERS : records.headers();
-      const [key, value] = [records.key(), records.value()];
+      const key = this.#decode(records.key(), keyDeserializer, offset) as Key;
+      const value = this.#decode(records.value(), valueDeserializer, offset) as Value;
       yield { topic, partition, offset, timestampMs, key, value, headers };
+    }
+  }
+
+  #decode(bytes: Buffer | null, by: Deserializer<unknown> | undefined, offset: Offset): unknown {
+    if (bytes === null || by === undefined) return bytes;
+    const { topic, partition } = this;
+    try {
+      return by.deserialize(bytes, topic);
+    } catch (cause) {
+      this.#reader.onMalformed?.(offset);
+      const message = `Cannot deserialize the record at offset ${offset} of ${topic}/${partition}: ${messageOf(cause)}`;
+      throw new WalrusError('MALFORMED', message, { details: { topic, partition, offset }, cause });
     }
   }
 

@@ -2,7 +2,7 @@
  * Reads the records of a topic in the order of their offsets, each once per run, and keeps the
  * positions of a group.
  */
-import { checkArgument, wholeNumber } from '../../base/arguments.ts';
+import { checkArgument, listOf, wholeNumber } from '../../base/arguments.ts';
 import type { Kind } from '../../base/arguments.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
@@ -20,6 +20,10 @@ import { endsOf, startOf } from './lookups.ts';
 import { Reading } from './reading.ts';
 import type { ReadPartition } from './readPartition.ts';
 import type { StartPosition } from './startPosition.ts';
+import type { PartitionSelector } from './pauses.ts';
+import { seek } from './seek.ts';
+import type { SeekTarget } from './seek.ts';
+import { onAbort } from '../abort.ts';
 
 /** The next record to read of a partition. */
 export interface PartitionPosition {
@@ -53,7 +57,7 @@ interface Hooks {
   readonly onPassed?: () => void;
 }
 
-export class Consumer {
+export class Consumer<Value = Buffer, Key = Buffer> {
   readonly #context: SenderContext;
   readonly #options: ConsumerSettings;
   readonly #reading: Reading;
@@ -62,6 +66,7 @@ export class Consumer {
   readonly #onClose: () => void;
   /** Ends the watch for new partitions. */
   #unwatch: () => void = () => undefined;
+  #unlisten: () => void = () => undefined;
   #isAdding = false;
   #isClosed = false;
 
@@ -82,15 +87,16 @@ export class Consumer {
   }
 
   /** Created by `Client.consumer`, which finds the positions to begin at. */
-  static async start(
+  static async start<Value = Buffer, Key = Buffer>(
     context: SenderContext,
-    options: ConsumerOptions,
+    options: ConsumerOptions<Value, Key>,
     hooks: Hooks,
-  ): Promise<Consumer> {
+  ): Promise<Consumer<Value, Key>> {
     const settings = settingsOf(options);
     if (settings.group !== undefined) checkGroupName(settings.group);
-    const consumer = new Consumer(context, settings, hooks);
+    const consumer = new Consumer<Value, Key>(context, settings, hooks);
     await consumer.#findPositions();
+    consumer.#unlisten = onAbort(settings.signal, (reason) => consumer.#reading.fail(reason));
     return consumer;
   }
 
@@ -102,17 +108,48 @@ export class Consumer {
     }));
   }
 
+  /** The partitions that are paused. */
+  get paused(): number[] {
+    return this.#reading.paused.map(({ partition }) => partition);
+  }
+
+  /** Returns no more records of these partitions, by default of any. */
+  pause(partitions?: readonly number[]): void {
+    this.#reading.setPaused(this.#selected('pause()', partitions), true);
+  }
+
+  /** Continues where `pause` has stopped. */
+  resume(partitions?: readonly number[]): void {
+    this.#reading.setPaused(this.#selected('resume()', partitions), false);
+  }
+
+  /**
+   * Moves these partitions, by default all. The next commit includes the move.
+   * @throws {WalrusError} OFFSET_OUT_OF_RANGE, PARTITION_NOT_FOUND
+   */
+  async seek(to: SeekTarget, partitions?: readonly number[]): Promise<void> {
+    const seeker = { reading: this.#reading, pool: this.#context.pool, settings: this.#options };
+    await seek(seeker, to, this.#selected('seek()', partitions));
+  }
+
+  #selected(call: string, partitions?: readonly number[]): PartitionSelector[] {
+    const { topic } = this.#options;
+    if (partitions === undefined) return [{ topic }];
+    checkArgument(`The partitions of ${call}`, partitions, listOf('partitions', PARTITION));
+    return partitions.map((partition) => ({ topic, partition }));
+  }
+
   /**
    * Returns whole batches, in order within each partition, until `until` or `close`.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
-  batches(): AsyncGenerator<ConsumedBatch, void, undefined> {
+  batches(): AsyncGenerator<ConsumedBatch<Value, Key>, void, undefined> {
     return this.#reading.batches();
   }
 
   /** Returns single records. Slower than `batches`. */
-  [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord, void, undefined> {
+  [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord<Value, Key>, void, undefined> {
     return this.#reading.records();
   }
 
@@ -179,11 +216,20 @@ export class Consumer {
     if (this.#group !== null && this.#options.autoCommit !== false) await this.commit();
   }
 
+  /** As `close`, but the current record is not committed: an exception may have ended the block. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#isClosed) return;
+    for (const each of this.#reading.cursors)
+      each.position = toOffset(Math.max(each.done, each.settled));
+    await this.close();
+  }
+
   /** Ends without committing. */
   abort(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#unwatch();
+    this.#unlisten();
     this.#reading.ahead.stop();
     this.#onClose();
   }
@@ -254,10 +300,12 @@ export class Consumer {
 
   async #findEnd(partition: ReadPartition): Promise<void> {
     const { fetchOffset: start, isNamed } = partition;
+    // A seek may replace it meanwhile.
+    const current = (): ReadPartition => this.#reading.cursorOf(partition)?.read ?? partition;
     try {
       const { end, highWatermark: last } = await this.#endsOf(partition.partition);
       if (start > last) throw isNamed ? this.#beyondEnd(start, last) : this.#stray(partition, last);
-      partition.end = end;
+      current().end = end;
       this.#reading.ahead.changed();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
@@ -265,7 +313,7 @@ export class Consumer {
         this.#reading.ahead.fail(error); // also when the ends are no longer waited for
         throw error;
       }
-      partition.endFailure = error;
+      current().endFailure = error;
       this.#reading.ahead.changed();
     }
   }

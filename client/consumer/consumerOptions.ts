@@ -17,6 +17,9 @@ import { MIB } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
 import { START_AT, startPosition } from './startPosition.ts';
 import type { StartAt, StartPosition } from './startPosition.ts';
+import { SIGNAL } from '../abort.ts';
+import { DESERIALIZER } from '../serializers.ts';
+import type { Deserializers } from '../serializers.ts';
 
 /** Records that were deleted before they could be read. */
 export interface SkippedRecords {
@@ -66,10 +69,13 @@ export interface ReadingOptions {
   readonly autoCommit?: boolean;
   /** The program's zone, like `client.rack`: reads from replicas there. Default: from leaders. */
   readonly zone?: string;
+  /** When it aborts, the loop throws its reason after the current record. Then call `close`. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The options of a consumer. */
-export interface ConsumerOptions extends ReadingOptions {
+export interface ConsumerOptions<Value = Buffer, Key = Buffer>
+  extends ReadingOptions, Deserializers<Value, Key> {
   readonly topic: string;
   /** Default: all. */
   readonly partitions?: readonly number[];
@@ -92,7 +98,7 @@ export const DEFAULTS = {
 } as const;
 
 /** The options with the defaults. */
-export type ConsumerSettings = Omit<ConsumerOptions, 'from'> &
+export type ConsumerSettings = Omit<ConsumerOptions<unknown, unknown>, 'from'> &
   Required<Pick<ConsumerOptions, keyof typeof DEFAULTS>> & { readonly from: StartPosition };
 
 /** What reading ahead needs to know. */
@@ -107,7 +113,7 @@ const BYTES: Kind = {
   accepts: (value) => typeof value === 'number' && value > 0,
 };
 
-export const READING_KINDS: OptionsOf<ReadingOptions>['kinds'] = {
+export const READING_KINDS: OptionsOf<ReadingOptions & Deserializers>['kinds'] = {
   from: START_AT,
   onSkipped: FUNCTION,
   failIfDeleted: BOOLEAN,
@@ -118,9 +124,12 @@ export const READING_KINDS: OptionsOf<ReadingOptions>['kinds'] = {
   isolationLevel: oneOf('read_committed', 'read_uncommitted'),
   autoCommit: BOOLEAN,
   zone: STRING,
+  signal: SIGNAL,
+  keyDeserializer: DESERIALIZER,
+  valueDeserializer: DESERIALIZER,
 };
 
-const OPTIONS: OptionsOf<ConsumerOptions> = {
+const OPTIONS: OptionsOf<ConsumerOptions<unknown, unknown>> = {
   call: 'consumer()',
   main: 'topic',
   kinds: {
@@ -133,7 +142,7 @@ const OPTIONS: OptionsOf<ConsumerOptions> = {
 };
 
 /** @throws {WalrusError} INVALID_CONFIG */
-export function settingsOf(options: ConsumerOptions): ConsumerSettings {
+export function settingsOf(options: ConsumerOptions<unknown, unknown>): ConsumerSettings {
   const { from = 'earliest', ...checked } = checkOptions(OPTIONS, options);
   if (checked.partitions?.length === 0) {
     const advice = 'name a partition, or leave the option out to read all of them';

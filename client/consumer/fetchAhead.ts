@@ -21,6 +21,8 @@ import { unreadable } from './consumedBatch.ts';
 import type { FetchedBatch } from './consumedBatch.ts';
 import type { FetchSettings, SkippedRecords } from './consumerOptions.ts';
 import { FetchPipeline } from './fetchPipeline.ts';
+import { Pauses } from './pauses.ts';
+import { PendingFetches } from './pendingFetches.ts';
 import { LEADER_CHECK_MS } from '../producer/partitionSender.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import type { ReadPartition } from './readPartition.ts';
@@ -47,26 +49,29 @@ interface UncheckedBatch extends FetchedBatch {
   readonly uncheckedOf: ReadPartition;
 }
 
+interface Settings extends FetchSettings {
+  /** Records of paused partitions fill the buffer that others need. */
+  onCrowded(): void;
+}
+
 export class FetchAhead {
+  readonly pauses = new Pauses();
   readonly #context: SenderContext;
-  readonly #options: FetchSettings;
+  readonly #options: Settings;
   readonly #partitions: readonly ReadPartition[];
   readonly #pipeline: FetchPipeline;
   readonly #routes: ReadRoutes;
   readonly #ready: (Fetched | UncheckedBatch)[] = [];
   #bufferedBytes = 0;
-  /** Nodes with a pending fetch. */
-  readonly #busyRoutes = new Set<string>();
+  readonly #pending = new PendingFetches();
+  /** The last result of `next`, unless its partition has been dropped since. */
+  #taken: Fetched | null = null;
   /** Thrown once everything before it has been returned. */
-  #error: WalrusError | null = null;
+  #error: Error | null = null;
   #isStopped = false;
   #wake: (() => void) | null = null;
 
-  constructor(
-    context: SenderContext,
-    options: FetchSettings,
-    partitions: readonly ReadPartition[],
-  ) {
+  constructor(context: SenderContext, options: Settings, partitions: readonly ReadPartition[]) {
     this.#context = context;
     this.#options = options;
     this.#partitions = partitions;
@@ -80,24 +85,54 @@ export class FetchAhead {
    */
   async next(): Promise<Fetched | null> {
     for (;;) {
-      const next = this.#ready.shift();
+      const at = this.#ready.findIndex((each) => !this.pauses.blocks(each));
+      const next = at === 0 ? this.#ready.shift() : this.#ready.splice(at, Number(at > 0))[0];
       if (next !== undefined) {
-        if (this.#take(next)) return next;
+        if (this.#take(next)) return (this.#taken = next);
         continue;
       }
-      if (this.#error !== null) throw this.#error;
-      const unread = this.#partitions.filter((each) => each.fetchOffset < each.end);
-      const isAtEnd = unread.length === 0 && this.#options.until === 'latest';
-      if (this.#isStopped || isAtEnd) return null;
-      const stuck = unread.map((each) => this.#whyNoMore(each));
-      // As long as another partition continues, there is more to return.
-      const [reason = null] = stuck;
-      if (reason !== null && !stuck.includes(null)) throw reason;
+      if (this.#isFinished()) return null;
+      if (this.#roomBytes() <= 0) this.#options.onCrowded();
       this.#fetchMore();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
+  }
+
+  /** @throws Why nothing more can be read. */
+  #isFinished(): boolean {
+    this.throwIfFailed();
+    const unread = this.#partitions.filter((each) => each.fetchOffset < each.end);
+    const isAtEnd = unread.length + this.#ready.length === 0 && this.#options.until === 'latest';
+    if (this.#isStopped || isAtEnd) return true;
+    const stuck = unread.map((each) => this.#whyNoMore(each));
+    // As long as another partition continues, there is more to return.
+    const [reason = null] = stuck;
+    if (reason !== null && !stuck.includes(null)) throw reason;
+    return false;
+  }
+
+  throwIfFailed(): void {
+    if (this.#error !== null) throw this.#error;
+  }
+
+  /** Whether a result of `next` still holds: a seek or a rebalance may come before its use. */
+  isCurrent(taken: Fetched): boolean {
+    return this.#taken === taken;
+  }
+
+  /** As `changed`, but no partition waits behind a long poll. */
+  hurry(): void {
+    for (const each of this.#roomBytes() > 0 ? this.#partitions : []) {
+      if (this.#isDue(each)) this.#pending.abandon(this.#routeOf(each));
+    }
+    this.changed();
+  }
+
+  #isDue(partition: ReadPartition): boolean {
+    if (partition.isBusy || partition.fetchOffset >= partition.end) return false;
+    return !this.pauses.blocks(partition) && this.#routes.isReady(partition.topic);
   }
 
   /** The end of the gap that starts at an offset, or else that offset. */
@@ -115,20 +150,26 @@ export class FetchAhead {
 
   /** Reads a partition no more, and drops what was fetched of it. */
   drop(partition: ReadPartition): void {
+    this.discard(partition);
+    this.changed();
+  }
+
+  /** The same, for a caller that reports the change itself. */
+  discard(partition: ReadPartition): void {
     partition.isOver = true;
     const isKept = (each: Fetched): boolean =>
       each.topic !== partition.topic || each.partition !== partition.partition;
+    if (this.#taken !== null && !isKept(this.#taken)) this.#taken = null;
     const kept = this.#ready.filter(isKept);
     this.#ready.splice(0, Infinity, ...kept);
     this.#bufferedBytes = kept.reduce(
       (sum, each) => sum + ('bytes' in each ? each.bytes.length : 0),
       0,
     );
-    this.changed();
   }
 
   /** Stops fetching. `next` throws this error once everything fetched has been returned. */
-  fail(error: WalrusError): void {
+  fail(error: Error): void {
     this.#error ??= error;
     this.changed();
   }
@@ -161,7 +202,7 @@ export class FetchAhead {
   #check({ bytes, topic, partition, firstOffset, uncheckedOf }: UncheckedBatch): boolean {
     const problem = validateBatch(bytes, 0, bytes.length);
     if (problem === null) return true;
-    const known = this.#error?.details;
+    const known = isWalrusError(this.#error) ? this.#error.details : undefined;
     // An error of this partition is about later records.
     if (known?.['topic'] === topic && known['partition'] === partition) this.#error = null;
     this.#error ??= unreadable({ topic, partition, firstOffset }, batchError(problem));
@@ -170,7 +211,7 @@ export class FetchAhead {
   }
 
   #whyNoMore(partition: ReadPartition): WalrusError | null {
-    if (this.#options.until === 'never') return null;
+    if (this.#options.until === 'never' || this.pauses.blocks(partition)) return null;
     return stuckError(partition, this.#context.world.clock.monotonicMs());
   }
 
@@ -185,10 +226,9 @@ export class FetchAhead {
     if (this.#roomBytes() <= 0) return;
     const byRoute = new Map<string, ReadPartition[]>();
     for (const partition of this.#partitions) {
-      if (partition.isBusy || partition.fetchOffset >= partition.end) continue;
-      if (!this.#routes.isReady(partition.topic)) continue;
+      if (!this.#isDue(partition)) continue;
       const route = this.#routeOf(partition);
-      if (this.#busyRoutes.has(route)) continue;
+      if (this.#pending.has(route)) continue;
       const group = byRoute.get(route);
       if (group === undefined) byRoute.set(route, [partition]);
       else group.push(partition);
@@ -205,12 +245,11 @@ export class FetchAhead {
   #fetch(route: string, partitions: readonly ReadPartition[]): void {
     // Who reads all partitions wants to hear of new ones.
     if (this.#options.partitions === undefined) this.#follow(route, partitions);
-    this.#busyRoutes.add(route);
-    for (const partition of partitions) partition.isBusy = true;
+    this.#pending.begin(route, partitions);
     this.#unlessDeposed(route, partitions, this.#pipeline.ask(route, partitions))
       .then(
         ({ results }) => {
-          this.#busyRoutes.delete(route);
+          if (!this.#pending.end(route, partitions)) return;
           for (const [index, partition] of partitions.entries()) {
             const result =
               results[index] ??
@@ -220,8 +259,8 @@ export class FetchAhead {
           }
         },
         (error: unknown) => {
-          this.#busyRoutes.delete(route);
           if (!isWalrusError(error)) throw error;
+          if (!this.#pending.end(route, partitions)) return;
           for (const partition of partitions) this.#failed(partition, error, route);
         },
       )

@@ -19,7 +19,7 @@ import { committedOffsets, isStaged } from './lookups.ts';
 const STAGED_CHECK_MS = 100;
 
 export interface GroupPositionsOptions {
-  readonly pool: ConnectionPool;
+  readonly pool: Pick<ConnectionPool, 'call'>;
   readonly group: string;
   readonly topic: string;
   readonly timeoutMs: number;

@@ -15,7 +15,7 @@ type Settings = Pick<ReadingOptions, 'isolationLevel'> & { readonly requestTimeo
 
 /** How far a reader can read now, and the high watermark, which may be higher. */
 export async function endsOf(
-  pool: ConnectionPool,
+  pool: Pick<ConnectionPool, 'call'>,
   { topic, partition }: TopicPartition,
   { isolationLevel, requestTimeoutMs: timeoutMs }: Settings,
 ): Promise<{ readonly end: Offset; readonly highWatermark: Offset }> {
@@ -35,7 +35,7 @@ export async function endsOf(
 
 /** The offset at which a reader starts. */
 export async function startOf(
-  pool: ConnectionPool,
+  pool: Pick<ConnectionPool, 'call'>,
   request: TopicPartition & { readonly at: OffsetPosition },
   settings: Settings,
 ): Promise<Offset> {
@@ -51,7 +51,7 @@ export function isStaged(error: unknown): boolean {
 
 /** A group's committed offsets. @throws {WalrusError} At once, if `isStaged`. */
 export async function committedOffsets(
-  pool: ConnectionPool,
+  pool: Pick<ConnectionPool, 'call'>,
   request: FetchPositionsRequest,
   timeoutMs: number,
 ): Promise<FetchPositionsResponse> {

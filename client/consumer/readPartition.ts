@@ -2,6 +2,7 @@
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import type { SkippedRecords } from './consumerOptions.ts';
+import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 
 export interface ReadPartition {
   readonly topic: string;
@@ -83,4 +84,14 @@ export function deletedRecords(
   const to = error.details['logStartOffset'];
   const isDeleted = isWalrusError(error, 'OFFSET_OUT_OF_RANGE') && Number(to) > from;
   return isDeleted ? { topic, partition, from, to: to as Offset, count: Number(to) - from } : null;
+}
+
+/** Names a partition in maps. */
+export function keyOf({ topic, partition }: TopicPartition): string {
+  return `${topic}/${partition}`;
+}
+
+/** Only the topic and the partition. */
+export function nameOf({ topic, partition }: TopicPartition): TopicPartition {
+  return { topic, partition };
 }

@@ -3,14 +3,18 @@
  * what the program has got, and what it has finished.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
-import type { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
+import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
+import type { AbortOptions } from '../abort.ts';
+import type { Deserializers } from '../serializers.ts';
 import { ConsumedBatch } from './consumedBatch.ts';
 import type { ConsumedRecord, FetchedBatch } from './consumedBatch.ts';
 import type { FetchSettings, SkippedRecords } from './consumerOptions.ts';
 import { FetchAhead } from './fetchAhead.ts';
+import type { Fetched } from './fetchAhead.ts';
+import type { PartitionSelector } from './pauses.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
-import { readPartition } from './readPartition.ts';
+import { keyOf, nameOf, readPartition } from './readPartition.ts';
 import type { ReadPartition } from './readPartition.ts';
 
 /** Where reading a partition begins. */
@@ -26,22 +30,31 @@ export interface NewCursor {
 
 /** How far a program is in a partition. */
 export interface Cursor {
-  readonly read: ReadPartition;
+  /** Replaced by a seek. */
+  read: ReadPartition;
   /** The next record to return. */
   position: Offset;
   /** The first record that the program may not have finished: it has not asked for more since. */
   done: Offset;
   /** The first record that no commit covers. An aborted transaction returns here. */
   settled: Offset;
-  readonly sinceMs: number;
+  sinceMs: number;
 }
 
-export interface ReadingSettings extends FetchSettings {
+export interface ReadingSettings extends FetchSettings, Deserializers, AbortOptions {
+  readonly group?: string;
   readonly onSkipped?: (skipped: SkippedRecords) => unknown;
   /** Called when a position has moved without a record. */
   readonly onPassed?: (() => void) | undefined;
   /** Called after `rewind`. */
   readonly onRewound?: () => void;
+}
+
+/** A batch for the program, and what it was read as part of. */
+interface Handed<Value, Key> {
+  readonly batch: ConsumedBatch<Value, Key>;
+  readonly cursor: Cursor;
+  readonly read: ReadPartition;
 }
 
 export class Reading {
@@ -60,7 +73,11 @@ export class Reading {
   constructor(context: SenderContext, options: ReadingSettings) {
     this.#context = context;
     this.#options = options;
-    this.ahead = new FetchAhead(context, options, this.#partitions);
+    this.ahead = new FetchAhead(
+      context,
+      { ...options, onCrowded: () => this.#evictPaused() },
+      this.#partitions,
+    );
   }
 
   /** In the order in which they were added. */
@@ -70,6 +87,47 @@ export class Reading {
 
   get cursors(): readonly Cursor[] {
     return [...this.#cursors.values()];
+  }
+
+  get paused(): TopicPartition[] {
+    return this.#partitions.filter((each) => this.ahead.pauses.isPaused(each)).map(nameOf);
+  }
+
+  cursorOf(name: TopicPartition): Cursor | undefined {
+    return this.#cursors.get(keyOf(name));
+  }
+
+  setPaused(selectors: readonly PartitionSelector[], isPaused: boolean): void {
+    for (const selector of selectors) this.ahead.pauses.set(selector, isPaused);
+    if (!isPaused) this.ahead.hurry();
+  }
+
+  /** Continues at other offsets. Older records than `sinceMs` are skipped. */
+  move(moves: readonly { cursor: Cursor; start: Offset }[], sinceMs: number): void {
+    for (const { cursor, start } of moves) {
+      // Records that were returned before a forward seek still need a commit.
+      if (cursor.settled === cursor.position || start < cursor.settled) cursor.settled = start;
+      cursor.done = start;
+      cursor.sinceMs = sinceMs;
+      this.#refetch(cursor, start);
+    }
+    this.ahead.hurry();
+  }
+
+  #refetch(cursor: Cursor, start: Offset): void {
+    const old = cursor.read;
+    const nowMs = this.#context.world.clock.monotonicMs();
+    const fresh = readPartition({ ...nameOf(old), isNamed: false, start, nowMs });
+    cursor.read = { ...fresh, end: old.end, endFailure: old.endFailure };
+    cursor.position = start;
+    this.#partitions[this.#partitions.indexOf(old)] = cursor.read;
+    this.ahead.discard(old);
+  }
+
+  #evictPaused(): void {
+    const paused = this.cursors.filter(({ read }) => this.ahead.pauses.blocks(read));
+    if (paused.length === this.#cursors.size) return;
+    for (const cursor of paused) this.#refetch(cursor, cursor.position);
   }
 
   /** `ahead.changed` begins to fetch. */
@@ -102,8 +160,8 @@ export class Reading {
   }
 
   /** Returns nothing more: the loop throws this error. */
-  fail(error: WalrusError): void {
-    for (const { read } of this.cursors) read.isOver = true;
+  fail(error: Error): void {
+    for (const { read } of this.cursors) this.ahead.discard(read);
     this.ahead.stop();
     this.ahead.fail(error);
   }
@@ -125,12 +183,12 @@ export class Reading {
   }
 
   /** Returns whole batches. */
-  async *batches(): AsyncGenerator<ConsumedBatch, void, undefined> {
+  async *batches<Value, Key>(): AsyncGenerator<ConsumedBatch<Value, Key>, void, undefined> {
     try {
       for (;;) {
-        const batch = await this.#next();
-        if (batch === null) return;
-        yield batch;
+        const handed = await this.#next<Value, Key>();
+        if (handed === null) return;
+        if (handed.cursor.read === handed.read) yield handed.batch;
       }
     } finally {
       this.#turn(false);
@@ -138,30 +196,37 @@ export class Reading {
   }
 
   /** Returns single records. */
-  async *records(): AsyncGenerator<ConsumedRecord, void, undefined> {
+  async *records<Value, Key>(): AsyncGenerator<ConsumedRecord<Value, Key>, void, undefined> {
+    const { pauses } = this.ahead;
     for (;;) {
-      const batch = await this.#next();
-      if (batch === null) return;
-      const { bytes, topic, partition, nextOffset } = batch;
-      const cursor = assertDefined(this.#current, 'A batch that is handed out has a cursor');
+      const handed = await this.#next<Value, Key>();
+      if (handed === null) return;
+      const { batch, cursor, read } = handed;
+      const records = batch.toRecords();
+      const pull = () => (read.isOver || pauses.blocks(read) ? null : records.next());
       let position = batch.firstOffset;
       try {
-        const records = batch.toRecords();
-        let next = records.next();
-        for (; next.done !== true && !cursor.read.isOver; next = records.next()) {
+        let next = pull();
+        while (next?.done === false) {
           cursor.position = position = (next.value.offset + 1) as Offset;
           yield next.value;
-          cursor.done = position;
+          cursor.done = cursor.position;
+          next = pull();
         }
-        if (!cursor.read.isOver) position = nextOffset;
+        if (next !== null) position = batch.nextOffset;
       } finally {
-        cursor.position = position;
-        this.#turn(false);
-        // If the program leaves the loop, the next loop begins with the rest of the batch.
-        const rest = { bytes, topic, partition, firstOffset: position, nextOffset };
-        if (position < nextOffset && !cursor.read.isOver) this.ahead.putBack(rest);
+        this.#leave(handed, position);
       }
     }
+  }
+
+  /** After a `break` or a pause, reading continues with the rest of the batch. */
+  #leave({ batch, cursor, read }: Handed<unknown, unknown>, position: Offset): void {
+    const { bytes, topic, partition, nextOffset } = batch;
+    if (cursor.read === read) cursor.position = position;
+    this.#turn(false);
+    const rest = { bytes, topic, partition, firstOffset: position, nextOffset };
+    if (position < nextOffset && !read.isOver) this.ahead.putBack(rest);
   }
 
   #turn(isInLoop: boolean): void {
@@ -170,39 +235,65 @@ export class Reading {
   }
 
   /** Who asks for more has finished what came before. */
-  async #next(): Promise<ConsumedBatch | null> {
+  async #next<Value, Key>(): Promise<Handed<Value, Key> | null> {
     if (this.#current !== null) this.#current.done = this.#current.position;
     this.#current = null;
     this.#turn(false);
     for (;;) {
       const next = await this.ahead.next();
       if (next === null) return null;
+      if (!this.ahead.isCurrent(next)) continue;
       const cursor = assertDefined(
         this.#cursors.get(keyOf(next)),
         'Only own partitions are fetched',
       );
       if ('bytes' in next) {
-        const batch = this.#handOut(next, cursor);
+        const batch = this.#handOut<Value, Key>(next, cursor);
         if (batch !== null) {
           this.#current = cursor;
           this.#isInLoop = true;
-          return batch;
+          return { batch, cursor, read: cursor.read };
         }
       } else {
         if ('count' in next) await this.#options.onSkipped?.(next);
-        if (cursor.settled === cursor.position) cursor.settled = next.to;
-        cursor.position = next.to;
-        this.#options.onPassed?.();
+        this.#pass(next, cursor);
       }
       cursor.done = cursor.position;
     }
   }
 
+  #pass(missing: Exclude<Fetched, FetchedBatch>, cursor: Cursor): void {
+    if (!this.ahead.isCurrent(missing)) return; // `onSkipped` may seek
+    if (cursor.settled === cursor.position) cursor.settled = missing.to;
+    cursor.position = missing.to;
+    this.#options.onPassed?.();
+  }
+
+  /** Keeps the position before a record that cannot be deserialized, until the program seeks. */
+  #returnTo(cursor: Cursor, offset: Offset): void {
+    if (cursor.position < offset) return;
+    cursor.position = offset;
+    cursor.done = Math.min(cursor.done, offset) as Offset;
+    if (cursor.read.isOver) return;
+    this.#refetch(cursor, offset);
+    this.ahead.hurry();
+  }
+
+  /** Subscribers get the records as bytes, and cannot disturb the reading. */
+  #trace(fetched: FetchedBatch, sinceMs: number): void {
+    const { tracer } = this.#context.world;
+    if (tracer?.isOn('receive') !== true) return;
+    const batch = new ConsumedBatch(fetched, { sinceMs, onUnreadable: () => undefined });
+    tracer.publish('receive', { group: this.#options.group, batch });
+  }
+
   /** @returns null if no record of the batch is wanted. */
-  #handOut(fetched: FetchedBatch, cursor: Cursor): ConsumedBatch | null {
+  #handOut<Value, Key>(fetched: FetchedBatch, cursor: Cursor): ConsumedBatch<Value, Key> | null {
     assert(cursor.position <= fetched.firstOffset, 'Records are handed out once, in order');
-    const batch = new ConsumedBatch(fetched, {
+    const batch = new ConsumedBatch<Value, Key>(fetched, {
       sinceMs: cursor.sinceMs,
+      deserializers: this.#options,
+      onMalformed: (offset) => this.#returnTo(cursor, offset),
       onUnreadable: (error) => {
         // Later ones may have been returned in the meantime.
         cursor.position = Math.min(cursor.position, fetched.firstOffset) as Offset;
@@ -211,11 +302,8 @@ export class Reading {
       },
     });
     cursor.position = batch.nextOffset;
-    return batch.firstOffset < batch.nextOffset ? batch : null;
+    if (batch.firstOffset >= batch.nextOffset) return null;
+    this.#trace(fetched, cursor.sinceMs);
+    return batch;
   }
-}
-
-/** Names a partition in maps. */
-export function keyOf({ topic, partition }: Pick<NewCursor, 'topic' | 'partition'>): string {
-  return `${topic}/${partition}`;
 }

@@ -14,7 +14,7 @@ import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { FEATURE_LEVEL_MAX } from '../../node/state/featureLevel.ts';
 import { Client } from '../client.ts';
 import type { Subscription } from './subscription.ts';
-import type { SubscriptionOptions } from './subscriptionOptions.ts';
+import type { SubscriptionOptions } from './subscription.ts';
 
 /** Real time, for a busy machine: what is tested passes in virtual time. */
 jest.setTimeout(60_000);

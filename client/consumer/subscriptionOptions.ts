@@ -1,5 +1,6 @@
 /** The options of a subscription, with their defaults and checks. */
 import {
+  FUNCTION,
   NON_EMPTY_STRING,
   checkArgument,
   checkOptions,
@@ -15,9 +16,13 @@ import type { ReadingOptions } from './consumerOptions.ts';
 import type { ReadingSettings } from './reading.ts';
 import { startPosition } from './startPosition.ts';
 import type { StartPosition } from './startPosition.ts';
+import type { RebalanceCallbacks } from './rebalanceListener.ts';
+import type { Deserializers } from '../serializers.ts';
 
-/** The options of a subscription. Times in ms. */
-export interface SubscriptionOptions extends ReadingOptions {
+type GivenOptions = MemberOptions & Deserializers & RebalanceCallbacks<unknown>;
+
+/** What a member reads, and in which group. Times in ms. */
+export interface MemberOptions extends ReadingOptions {
   /** The consumer group to join. */
   readonly group: string;
   readonly topics: readonly string[];
@@ -26,7 +31,7 @@ export interface SubscriptionOptions extends ReadingOptions {
 }
 
 /** The options with the defaults. */
-export interface SubscriptionSettings extends ReadingSettings {
+export interface SubscriptionSettings extends ReadingSettings, RebalanceCallbacks<unknown> {
   readonly group: string;
   readonly topics: readonly string[];
   readonly from: Exclude<StartPosition, { readonly type: 'offset' }>;
@@ -37,7 +42,7 @@ export interface SubscriptionSettings extends ReadingSettings {
 const MAX_WAIT_MS = 1000;
 const SESSION_TIMEOUT_MS = 5000;
 
-const OPTIONS: OptionsOf<SubscriptionOptions> = {
+const OPTIONS: OptionsOf<GivenOptions> = {
   call: 'subscribe()',
   main: 'topics',
   kinds: {
@@ -45,6 +50,9 @@ const OPTIONS: OptionsOf<SubscriptionOptions> = {
     topics: required(listOf('topics', NON_EMPTY_STRING)),
     sessionTimeoutMs: wholeNumber(SESSION_MS_MIN, SESSION_MS_MAX),
     ...READING_KINDS,
+    onAssigned: FUNCTION,
+    onRevoked: FUNCTION,
+    onLost: FUNCTION,
   },
 };
 
@@ -54,7 +62,7 @@ const SHARED_START: Kind = {
 };
 
 /** @throws {WalrusError} INVALID_CONFIG */
-export function settingsOf(options: SubscriptionOptions): SubscriptionSettings {
+export function settingsOf(options: GivenOptions): SubscriptionSettings {
   const { from: at = 'earliest', ...checked } = checkOptions(OPTIONS, options);
   if (checked.topics.length === 0) {
     throw new WalrusError('INVALID_CONFIG', 'Option "topics" of subscribe() is an empty list');

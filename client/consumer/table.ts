@@ -8,6 +8,7 @@ import {
 } from '../../base/arguments.ts';
 import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
+import { SIGNAL, onAbort } from '../abort.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import type { ConsumedRecord } from './consumedBatch.ts';
 import { Consumer } from './consumer.ts';
@@ -21,6 +22,8 @@ const STALL_MS = 30_000;
 export interface TableOptions {
   /** How keys become strings. Default `utf8`; binary keys need one of the others. */
   readonly keyEncoding?: 'utf8' | 'hex' | 'base64';
+  /** Closes the table, also while it loads. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** A change of one key. undefined means that the key has no value. */
@@ -33,7 +36,7 @@ export interface TableChange {
 const OPTIONS: OptionsOf<TableOptions> = {
   call: 'table()',
   main: 'keyEncoding',
-  kinds: { keyEncoding: oneOf('utf8', 'hex', 'base64') },
+  kinds: { keyEncoding: oneOf('utf8', 'hex', 'base64'), signal: SIGNAL },
 };
 
 type Version = Pick<ConsumedRecord, 'partition' | 'timestampMs'>;
@@ -54,6 +57,7 @@ export class Table {
   #applied: Consumer['positions'] = [];
   #failure: Error | null = null;
   #isClosed = false;
+  readonly #unlisten: () => void;
 
   /** Created by `Client.table`. */
   constructor(context: SenderContext, topic: string, options: TableOptions, onClose: () => void) {
@@ -62,6 +66,11 @@ export class Table {
     this.#context = context;
     this.#topic = topic;
     this.#onClose = onClose;
+    options.signal?.throwIfAborted();
+    this.#unlisten = onAbort(options.signal, (reason) => {
+      this.#failure ??= reason;
+      this.abort();
+    });
   }
 
   /** Reads the topic up to its end, and then follows it. */
@@ -139,11 +148,17 @@ export class Table {
   }
 
   /** The same as `close`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** The same as `close`. */
   abort(): void {
     this.#consumer?.abort();
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#failure ??= new WalrusError('SHUTTING_DOWN', 'The table is closed');
+    this.#unlisten();
     this.#rows.clear();
     this.#wake();
     this.#onClose();

@@ -11,7 +11,9 @@ import { installZlib } from '../../protocol/compression/decompress.ts';
 import { scramMathOf } from '../../protocol/scram.ts';
 import type { TlsOptions } from '../net/tlsOptions.ts';
 import type { ClientWorld } from '../world.ts';
+import { CHANNEL_TRACER } from './channelTracer.ts';
 import { ClientTls } from './clientTls.ts';
+import { loadEncoder } from './encoders.ts';
 import { TcpConnection } from './tcpConnection.ts';
 
 // In this module, so that every program with a client can read compressed records.
@@ -61,6 +63,8 @@ export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
   return {
     clock,
     random: new SystemRandom(),
+    loadEncoder,
+    tracer: CHANNEL_TRACER,
     scram: scramMathOf(crypto),
     allocate: (sizeBytes) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer),
     lookUp: (address) => {

@@ -155,22 +155,25 @@ export class Connection {
       const message = `${IN_FLIGHT_COUNT_MAX} requests to ${this.address} are already in flight`;
       return Promise.reject(new WalrusError('OVERLOADED', message));
     }
-    return new Promise<Response>((resolve, reject) => {
-      const send = (): void => {
-        const spoken = this.#asSpoken(api);
-        const problem = this.#error ?? this.#versionProblem(spoken);
-        if (problem !== null) reject(problem);
-        else
-          this.#send<Request, Response>(spoken, request, {
-            timeoutMs,
-            head,
-            resolve: (each) => resolve(each),
-            reject,
-          });
-      };
-      if (this.#node === null) this.#unsent.push(send);
-      else send();
-    });
+    const exchange = (): Promise<Response> =>
+      new Promise((resolve, reject) => {
+        const send = (): void => {
+          const spoken = this.#asSpoken(api);
+          const problem = this.#error ?? this.#versionProblem(spoken);
+          if (problem !== null) reject(problem);
+          else
+            this.#send<Request, Response>(spoken, request, {
+              timeoutMs,
+              head,
+              resolve: (each) => resolve(each),
+              reject,
+            });
+        };
+        if (this.#node === null) this.#unsent.push(send);
+        else send();
+      });
+    const span = { api: api.name, address: this.address };
+    return this.#world.tracer?.trace('request', span, exchange) ?? exchange();
   }
 
   /** Closes the connection. Requests that wait for an answer fail. */

@@ -14,6 +14,7 @@ import { Connection } from './connection.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
 import { backOffMs } from '../world.ts';
+import type { AbortOptions } from '../abort.ts';
 
 /** How much longer than the time in a request a node may take to answer. */
 export const ANSWER_EXTRA_MS = 2000;
@@ -177,7 +178,10 @@ export class ConnectionPool {
   async call<Request, Response>(
     api: Api<Request, Response>,
     request: Request,
-    options: { readonly timeoutMs: number; retry?(error: WalrusError): Request | null },
+    options: AbortOptions & {
+      readonly timeoutMs: number;
+      retry?(error: WalrusError): Request | null;
+    },
   ): Promise<Response> {
     const { clock } = this.#world;
     const startMs = clock.monotonicMs();
@@ -186,7 +190,7 @@ export class ConnectionPool {
     let failure: WalrusError | null = null;
     let isInDoubt = false;
     for (let failures = 1; ; failures += 1) {
-      const connection = this.any();
+      const connection = this.#anyUnlessAborted(options);
       try {
         return await this.#attempt(connection, api, { request: current, deadlineMs });
       } catch (error) {
@@ -205,6 +209,11 @@ export class ConnectionPool {
         await sleep(this.#world.clock, waitMs);
       }
     }
+  }
+
+  #anyUnlessAborted({ signal }: AbortOptions): Connection {
+    signal?.throwIfAborted();
+    return this.any();
   }
 
   /**

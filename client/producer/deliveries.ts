@@ -2,9 +2,10 @@
  * What becomes of a producer's batches: which are in flight, how many records are stored or have
  * failed, and the failure that nobody has been told yet.
  */
+import { assertDefined } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { ProducedBatch } from '../../protocol/client/produce.ts';
-import type { OutgoingBatch } from './partitionSender.ts';
+import type { OutgoingBatch, Waiter } from './partitionSender.ts';
 
 /** The results of a producer so far. */
 export interface ProducerCounts {
@@ -49,15 +50,36 @@ export class Deliveries {
     if (error === null) {
       this.#acknowledgedRecords += batch.recordsCount;
       this.#acknowledgedBytes += batch.sizeBytes;
-    } else {
-      this.#failedRecords += batch.recordsCount;
-      this.#lastFailure = error;
-      if (!batch.isWatched) this.#failure ??= error;
-    }
-    batch.done?.(error, outcome);
+      for (const waiter of batch.waiters) {
+        waiter.resolve(
+          assertDefined(outcome, 'An awaited batch has an offset').baseOffset + waiter.index,
+        );
+      }
+    } else this.#failed(batch.recordsCount, batch.waiters, error);
+    batch.onSettled?.(error, outcome);
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const wake of waiters) wake();
+  }
+
+  /** Fails the records of a batch that have no new index. */
+  reduced(batch: OutgoingBatch, indexes: ReadonlyMap<number, number>, error: WalrusError): void {
+    const { recordsCount, waiters } = batch;
+    batch.recordsCount = indexes.size;
+    batch.waiters = waiters.flatMap((waiter) => {
+      const index = indexes.get(waiter.index);
+      return index === undefined ? [] : { ...waiter, index };
+    });
+    const removed = waiters.filter(({ index }) => !indexes.has(index));
+    this.#failed(recordsCount - indexes.size, removed, error);
+  }
+
+  /** If callers wait for all of the records, only they get the failure. */
+  #failed(recordsCount: number, waiters: readonly Waiter[], error: WalrusError): void {
+    this.#failedRecords += recordsCount;
+    this.#lastFailure = error;
+    if (waiters.length < recordsCount) this.#failure ??= error;
+    for (const waiter of waiters) waiter.reject(error);
   }
 
   /** Reduces the time for batches in flight. */

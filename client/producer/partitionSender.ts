@@ -18,6 +18,7 @@ import type { Claim } from '../../protocol/client/transactions.ts';
 import { PIPELINE_WINDOW_MAX, ProducerPipeline } from '../../protocol/producerPipeline.ts';
 import type { ProducerIdentity, Sending } from '../../protocol/producerPipeline.ts';
 import { stampProducer } from '../../protocol/producerStamp.ts';
+import type { Compression } from '../../protocol/recordBatch.ts';
 import type { MetadataCache } from '../net/metadataCache.ts';
 import { ANSWER_EXTRA_MS } from '../net/pool.ts';
 import type { ConnectionPool } from '../net/pool.ts';
@@ -56,15 +57,22 @@ export interface OutgoingBatch {
   bytes: Uint8Array<ArrayBuffer>;
   /** How often it was sent. */
   sendingsCount: number;
-  readonly recordsCount: number;
-  readonly sizeBytes: number;
+  recordsCount: number;
+  /** Of its records, before compression. */
+  sizeBytes: number;
   deadlineMs: number;
   /** The identity and sequence in its bytes; null before it is sent first. */
   stamp: { readonly identity: ProducerIdentity; readonly baseSequence: number } | null;
-  /** Reports the outcome to callers that wait for it. */
-  readonly done: ((error: WalrusError | null, outcome: ProducedBatch | null) => void) | null;
-  /** Whether a caller gets the outcome of every record. */
-  readonly isWatched: boolean;
+  waiters: readonly Waiter[];
+  /** Ends its trace. */
+  onSettled?: (error: WalrusError | null, outcome: ProducedBatch | null) => void;
+}
+
+/** A caller that waits for one record of a batch. */
+export interface Waiter {
+  readonly index: number;
+  resolve(offset: number): void;
+  reject(error: WalrusError): void;
 }
 
 const LEADERLESS = 'the cluster reports no metadata leader: too few nodes may be up for a quorum';
@@ -72,6 +80,7 @@ const LEADERLESS = 'the cluster reports no metadata leader: too few nodes may be
 /** The transaction that a producer writes in. */
 export interface SenderTransaction {
   readonly claim: Claim;
+  readonly compression: Compression;
   /** A batch cannot be stored, so the transaction must abort. */
   fail(error: WalrusError): void;
 }
@@ -89,6 +98,8 @@ export interface PartitionSenderOptions {
   readonly acks: Acks;
   readonly requestTimeoutMs: number;
   settled(batch: OutgoingBatch, error: WalrusError | null, outcome: ProducedBatch | null): void;
+  /** As in `ProducerPipelineOptions`. */
+  reduce(batch: OutgoingBatch, error: WalrusError): number;
   /** Something has changed, and there is room (`hasRoom`). */
   roomMade(): void;
 }
@@ -122,6 +133,8 @@ export class PartitionSender {
       send: (sending) => this.#send(sending),
       settled: (batch, error, outcome) =>
         options.settled(batch, error === null ? null : this.#explained(error), outcome),
+      // A transaction aborts anyway.
+      reduce: (batch, error) => (context.transaction ? 0 : options.reduce(batch, error)),
       needIdentity: () => this.#needIdentity(),
       paused: (error) => this.#onPaused(error),
     });
@@ -353,8 +366,8 @@ export class PartitionSender {
   }
 }
 
-function windowOf({ done, sizeBytes }: OutgoingBatch): number {
-  const count = done === null ? Math.floor(WIDE_WINDOW_BYTES / sizeBytes) : 0;
+function windowOf({ waiters, sizeBytes }: OutgoingBatch): number {
+  const count = waiters.length === 0 ? Math.floor(WIDE_WINDOW_BYTES / sizeBytes) : 0;
   return Math.max(PIPELINE_WINDOW_MAX, Math.min(count, WIDE_WINDOW_MAX));
 }
 

@@ -380,7 +380,10 @@ describe('records of programs', () => {
     [{ value: 5 }, 'The value of a record must be a string or bytes (Buffer, Uint8Array), not 5'],
     [{ value: { id: 1 } }, 'not an object: write JSON.stringify(value)'],
     [{ value: 'a', key: 5 }, 'The key of a record must be'],
-    [{ value: 'a', headers: { trace: '7' } }, 'must be a list of headers, not an object'],
+    [
+      { value: 'a', headers: new Map([['trace', '7']]) },
+      'must be a plain object or a list of headers, not a Map',
+    ],
     [{ value: 'a', headers: [{ key: 'trace', value: 7 }] }, 'The value of a header must be'],
     [{ value: 'a', headers: [{ value: '7' }] }, 'The key of a header must be'],
     [{ value: 'a', headers: [{ kye: 'a', value: '7' }] }, 'header: did you mean "key"?'],

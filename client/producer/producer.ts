@@ -5,7 +5,9 @@
 import { toBytes } from '../../base/arguments.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { checkRange, toNewRecord } from '../../protocol/outgoingRecord.ts';
-import type { OutgoingRecord, WholeRecord } from '../../protocol/outgoingRecord.ts';
+import type { WholeRecord } from '../../protocol/outgoingRecord.ts';
+import { abortable, onAbort } from '../abort.ts';
+import type { AbortOptions } from '../abort.ts';
 import { notAcknowledged, timeoutMsOf } from '../closing.ts';
 import type { CloseOptions } from '../closing.ts';
 import { Deliveries } from './deliveries.ts';
@@ -15,8 +17,13 @@ import { closed } from '../net/pool.ts';
 import { checkValues } from './values.ts';
 import { RecordAccumulator } from './recordAccumulator.ts';
 import type { AccumulatorOptions, StoredRecord } from './recordAccumulator.ts';
+import { addTraceHeaders, serialized, serializedRecord } from './producerRecord.ts';
+import type { ProducerRecord } from './producerRecord.ts';
+import type { Data } from '../serializers.ts';
 
-export class Producer {
+export class Producer<Value = Data, Key = Data> {
+  readonly #options: AccumulatorOptions;
+  readonly #unlisten: () => void;
   readonly #context: SenderContext;
   readonly #accumulator: RecordAccumulator;
   readonly #onClose: () => void;
@@ -28,9 +35,12 @@ export class Producer {
 
   /** Created by `Client.producer`. */
   constructor(context: SenderContext, options: AccumulatorOptions, onClose: () => void) {
+    options.signal?.throwIfAborted();
     this.#context = context;
+    this.#options = options;
     this.#accumulator = new RecordAccumulator(context, options, this.#deliveries);
     this.#onClose = onClose;
+    this.#unlisten = onAbort(options.signal, () => this.abort());
   }
 
   /** The numbers of stored and failed records. */
@@ -60,15 +70,17 @@ export class Producer {
    * @throws {WalrusError} TOO_LARGE; or the failure of an earlier record that was not reported
    *   otherwise.
    */
-  send(record: OutgoingRecord): Promise<void> | undefined {
+  send(record: ProducerRecord<Value, Key>): Promise<void> | undefined {
     this.#check();
     this.#accumulator.add(this.#toNewRecord('send()', record));
     return this.#backpressure();
   }
 
   /** The same for a record with only a value. This is faster. */
-  sendValue(value: string | Uint8Array): Promise<void> | undefined {
-    return this.#sendValue(toBytes('The value of a record', value));
+  sendValue(value: Value): Promise<void> | undefined {
+    const { valueSerializer, topic } = this.#options;
+    const data = serialized(value, valueSerializer, topic);
+    return this.#sendValue(toBytes('The value of a record', data));
   }
 
   /** The same for `length` bytes of `source` from `start`, such as a line of a file. */
@@ -81,9 +93,12 @@ export class Producer {
    * The same for several values, which all get the present time. This is the fastest way. If it
    * throws, none is added.
    */
-  sendValues(values: readonly (string | Uint8Array)[]): Promise<void> | undefined {
+  sendValues(values: readonly Value[]): Promise<void> | undefined {
     this.#check();
-    const checked = checkValues(values, this.maxValueBytes);
+    const { valueSerializer, topic } = this.#options;
+    const isTyped = valueSerializer !== undefined && Array.isArray(values);
+    const data = isTyped ? values.map((each) => serialized(each, valueSerializer, topic)) : values;
+    const checked = checkValues(data, this.maxValueBytes);
     this.#accumulator.addValues(checked, this.#context.world.clock.wallMs());
     return this.#backpressure();
   }
@@ -98,11 +113,13 @@ export class Producer {
    * Sends a record and resolves when it is stored. It applies no backpressure, so limit concurrent
    * calls.
    * @throws {WalrusError} Why it is not stored. After TIMED_OUT, it may still be stored;
-   *   `details.cause` has the code of the cause.
+   *   `details.cause` has the code of the cause. The same is true after an abort.
    */
-  async deliver(record: OutgoingRecord): Promise<StoredRecord> {
+  async deliver(record: ProducerRecord<Value, Key>, options?: AbortOptions): Promise<StoredRecord> {
     this.#check();
-    return await this.#accumulator.deliver(this.#toNewRecord('deliver()', record));
+    return await abortable(options, () =>
+      this.#accumulator.deliver(this.#toNewRecord('deliver()', record)),
+    );
   }
 
   /**
@@ -110,9 +127,9 @@ export class Producer {
    * stored.
    * @throws {WalrusError} The failure of a record that was not reported otherwise.
    */
-  async flush(): Promise<void> {
+  async flush(options?: AbortOptions): Promise<void> {
     this.#accumulator.sealAll();
-    await this.#deliveries.allSettled();
+    await abortable(options, () => this.#deliveries.allSettled());
     this.#deliveries.throwFailure();
   }
 
@@ -132,6 +149,11 @@ export class Producer {
       this.#deliveries.hurry(this.#context.world.clock.monotonicMs() + timeoutMs);
     }
     await this.#closing;
+  }
+
+  /** The same as `close`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #close(): Promise<void> {
@@ -155,12 +177,16 @@ export class Producer {
     if (this.#isClosed) return;
     this.#accumulator.sealAll();
     this.#isClosed = true;
+    this.#unlisten();
     this.#accumulator.stop(error);
     this.#onClose();
   }
 
-  #toNewRecord(call: string, record: OutgoingRecord): WholeRecord {
-    return toNewRecord(call, record, this.#context.world.clock.wallMs());
+  #toNewRecord(call: string, record: ProducerRecord<Value, Key>): WholeRecord {
+    const { clock, tracer } = this.#context.world;
+    const whole = toNewRecord(call, serializedRecord(record, this.#options), clock.wallMs());
+    if (tracer?.isOn('send') === true) addTraceHeaders(tracer, this.#options.topic, whole);
+    return whole;
   }
 
   #backpressure(): Promise<void> | undefined {

@@ -12,10 +12,18 @@ import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import type { Acks } from '../../protocol/client/produce.ts';
+import type { Compression } from '../../protocol/recordBatch.ts';
+import { SIGNAL } from '../abort.ts';
+import { SERIALIZER } from '../serializers.ts';
+import type { Data, Serializers } from '../serializers.ts';
 
 /** The options of a producer. Sizes in bytes, times in ms. */
-export interface ProducerOptions {
+export interface ProducerOptions<Value = Data, Key = Data> extends Serializers<Value, Key> {
   readonly topic: string;
+  /** The codec for batches, default none. Size limits apply before compression. */
+  readonly compression?: Compression;
+  /** Aborts the producer: records that are not acknowledged yet fail. */
+  readonly signal?: AbortSignal | undefined;
   /**
    * Which replicas must have stored a record before it is acknowledged: the leader, the ack quorum
    * (default) or all replicas.
@@ -50,8 +58,12 @@ export interface ProducerOptions {
   readonly deliveryTimeoutMs?: number;
 }
 
+type AnyOptions = ProducerOptions<unknown, unknown>;
+
 /** The options with the defaults. The partition is checked separately. */
-export interface ProducerSettings extends Required<Omit<ProducerOptions, 'partition'>> {
+export interface ProducerSettings extends Required<
+  Pick<ProducerOptions, 'topic' | keyof typeof DEFAULTS>
+> {
   /** Whether a batch that a caller waits for may leave before `lingerMs` is over. */
   readonly isPrompt: boolean;
 }
@@ -61,6 +73,7 @@ export const BATCH_BYTES_MIN = 256;
 
 const DEFAULTS = {
   acks: 'quorum',
+  compression: 'none',
   lingerMs: 5,
   batchBytes: 512 * KIB,
   maxBufferedBytes: 16 * MIB,
@@ -71,7 +84,9 @@ const DEFAULTS = {
 /** The longest time that a request can contain, in ms. */
 const REQUEST_TIMEOUT_MS_MAX = 2 ** 32 - 1;
 
-const OPTIONS: OptionsOf<ProducerOptions> = {
+export const COMPRESSION = oneOf('none', 'gzip', 'snappy', 'lz4', 'zstd');
+
+const OPTIONS: OptionsOf<AnyOptions> = {
   call: 'producer()',
   main: 'topic',
   kinds: {
@@ -83,6 +98,10 @@ const OPTIONS: OptionsOf<ProducerOptions> = {
     maxBufferedBytes: wholeNumber(1),
     requestTimeoutMs: wholeNumber(1, REQUEST_TIMEOUT_MS_MAX),
     deliveryTimeoutMs: number(1),
+    compression: COMPRESSION,
+    keySerializer: SERIALIZER,
+    valueSerializer: SERIALIZER,
+    signal: SIGNAL,
   },
 };
 
@@ -90,7 +109,7 @@ const OPTIONS: OptionsOf<ProducerOptions> = {
  * Checks the options as far as that is possible without the topic.
  * @throws {WalrusError} INVALID_CONFIG
  */
-export function checkProducerOptions(options: ProducerOptions): ProducerOptions {
+export function checkProducerOptions(options: AnyOptions): AnyOptions {
   const checked = checkOptions(OPTIONS, options);
   const { batchBytes, maxBufferedBytes } = { ...DEFAULTS, ...checked };
   if (maxBufferedBytes >= 2 * batchBytes) return checked;
@@ -103,7 +122,7 @@ export function checkProducerOptions(options: ProducerOptions): ProducerOptions 
  * @throws {WalrusError} PARTITION_NOT_FOUND
  */
 export function settingsOf(
-  options: ProducerOptions & { readonly partitionCount: number },
+  options: AnyOptions & { readonly partitionCount: number },
 ): ProducerSettings {
   const { partition, partitionCount, ...rest } = options;
   if (partition !== undefined) checkPartition(options.topic, partition, partitionCount);

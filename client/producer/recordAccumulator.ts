@@ -11,14 +11,15 @@ import { BATCH_HEADER_BYTES } from '../../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
 import { SpareBuffers } from '../../protocol/spareBuffers.ts';
 import type { WholeRecord } from '../../protocol/outgoingRecord.ts';
+import { compressorOf, withoutOversized } from './batchRewrites.ts';
 import type { Deliveries } from './deliveries.ts';
 import { partitionOf } from '../../protocol/partitioner.ts';
 import { BATCH_BYTES_MIN, settingsOf } from './producerOptions.ts';
 import type { ProducerOptions, ProducerSettings } from './producerOptions.ts';
 import { PartitionSender } from './partitionSender.ts';
-import type { OutgoingBatch, SenderContext } from './partitionSender.ts';
-import { closed } from '../net/pool.ts';
+import type { OutgoingBatch, SenderContext, Waiter } from './partitionSender.ts';
 import { recordTooLarge } from './values.ts';
+import type { TraceSpans } from '../tracing.ts';
 
 /** How many buffers of stored batches are kept, unless `maxBufferedBytes` is less. */
 const SPARES_MAX = 64;
@@ -29,18 +30,12 @@ export interface StoredRecord {
   readonly offset: Offset;
 }
 
-/** Gets the outcome of one record of a batch. */
-type Outcome = (error: WalrusError | null, outcome: ProducedBatch | null) => void;
-
-/** The same, with the record's place in the batch. */
-type RecordOutcome = (index: number, ...outcome: Parameters<Outcome>) => void;
-
 /** The batch of a partition that is being filled, and the sender for the partition. */
 interface Lane {
   readonly partition: number;
   readonly builder: RecordBatchBuilder;
   readonly sender: PartitionSender;
-  outcomes: Outcome[];
+  waiters: Waiter[];
   timer: Timer | null;
   /** For the batch that is being filled. */
   deadlineMs: number;
@@ -53,7 +48,7 @@ interface Lane {
 }
 
 /** A producer's options, and what the client knows about its topic. */
-export interface AccumulatorOptions extends ProducerOptions {
+export interface AccumulatorOptions extends ProducerOptions<unknown, unknown> {
   readonly partitionCount: number;
   readonly topicFrameBytes?: number;
   readonly needsKeys?: boolean;
@@ -67,6 +62,7 @@ export class RecordAccumulator {
   readonly #spares: SpareBuffers;
   readonly #topicBatchBytes: number;
   readonly #needsKeys: boolean;
+  readonly #compress: ReturnType<typeof compressorOf>;
   readonly #unwatch: () => void;
   /** The lane for records without a key, until its batch is sent or waits for room. */
   #sticky: number;
@@ -78,7 +74,8 @@ export class RecordAccumulator {
     this.#context = context;
     const { partition, partitionCount } = options;
     this.#options = settingsOf(options);
-    const { maxBufferedBytes, batchBytes } = this.#options;
+    const { maxBufferedBytes, batchBytes, compression } = this.#options;
+    this.#compress = compressorOf(context.world, compression);
     this.#spares = new SpareBuffers(Math.min(SPARES_MAX, Math.ceil(maxBufferedBytes / batchBytes)));
     this.#deliveries = deliveries;
     this.#topicBatchBytes = batchRoom(options.topicFrameBytes ?? 0);
@@ -118,9 +115,9 @@ export class RecordAccumulator {
   deliver(whole: WholeRecord): Promise<StoredRecord> {
     const lane = this.#laneOf(whole.key);
     return new Promise<StoredRecord>((resolve, reject) => {
-      this.#append(lane, whole, (index, error, outcome) => {
-        if (outcome === null) reject(error ?? closed('producer'));
-        else resolve({ partition: lane.partition, offset: (outcome.baseOffset + index) as Offset });
+      this.#append(lane, whole, {
+        resolve: (offset) => resolve({ partition: lane.partition, offset: offset as Offset }),
+        reject,
       });
     });
   }
@@ -192,9 +189,10 @@ export class RecordAccumulator {
         acks,
         requestTimeoutMs,
         settled,
+        reduce: (batch, error) => this.#reduce(batch, error),
         roomMade: () => this.#onRoom(lane),
       }),
-      outcomes: [],
+      waiters: [],
       timer: null,
       deadlineMs: 0,
       isDue: false,
@@ -202,6 +200,20 @@ export class RecordAccumulator {
       isKeyless: false,
     };
     return lane;
+  }
+
+  /** Only the nodes know a topic's present limit. They reject the batch, and name the limit. */
+  #reduce(batch: OutgoingBatch, error: WalrusError): number {
+    const limit = error.details['maxRecordBytes'];
+    const rest = typeof limit === 'number' ? withoutOversized(batch.bytes, limit) : null;
+    if (rest === null) return 0;
+    const sizeBytes = rest.bytes.length - BATCH_HEADER_BYTES;
+    this.#bufferedBytes -= batch.sizeBytes - sizeBytes;
+    batch.sizeBytes = sizeBytes;
+    batch.bytes = this.#compress(rest.bytes);
+    batch.stamp = null;
+    this.#deliveries.reduced(batch, rest.indexes, error);
+    return batch.recordsCount;
   }
 
   #laneOf(key: Uint8Array | null): Lane {
@@ -216,8 +228,7 @@ export class RecordAccumulator {
     return lane;
   }
 
-  /** @param tell - Gets the outcome, with the record's place in its batch. */
-  #append(lane: Lane, record: WholeRecord, tell: RecordOutcome | null): void {
+  #append(lane: Lane, record: WholeRecord, tell: Omit<Waiter, 'index'> | null): void {
     let before = lane.builder.sizeBytes;
     try {
       if (!lane.builder.append(record)) {
@@ -226,14 +237,14 @@ export class RecordAccumulator {
         lane.builder.append(record);
       }
     } catch (error) {
-      const told: Outcome[] = tell === null ? [] : [(...outcome) => tell(0, ...outcome)];
+      const told = tell === null ? [] : [{ ...tell, index: 0 }];
       this.#sendLarge(lane, error, (builder) => builder.append(record), told);
       return;
     }
     this.#grew(lane, before);
     if (tell === null) return;
     const index = lane.builder.count - 1;
-    lane.outcomes.push((...outcome) => tell(index, ...outcome));
+    lane.waiters.push({ ...tell, index });
     this.#sendIfAwaited(lane);
   }
 
@@ -245,7 +256,7 @@ export class RecordAccumulator {
     lane: Lane,
     refusal: unknown,
     append: (builder: RecordBatchBuilder) => void,
-    outcomes: readonly Outcome[] = [],
+    waiters: readonly Waiter[] = [],
   ): void {
     if (!isWalrusError(refusal, 'TOO_LARGE')) throw refusal;
     assert(lane.builder.isEmpty, 'Only an empty batch refuses a record for its size');
@@ -258,7 +269,7 @@ export class RecordAccumulator {
       throw recordTooLarge(Number(error.details['recordBytes']), this.maxValueBytes, error);
     }
     this.#bufferedBytes += builder.sizeBytes - BATCH_HEADER_BYTES;
-    this.#hand(lane, builder, outcomes);
+    this.#hand(lane, builder, waiters);
   }
 
   /** The largest batch: the limit of topic or nodes or, until it is known, of this producer. */
@@ -279,7 +290,7 @@ export class RecordAccumulator {
 
   /** A caller that waits for each record would send nothing more while its batch lingers. */
   #sendIfAwaited(lane: Lane): void {
-    const isAwaited = this.#options.isPrompt && lane.outcomes.length > 0;
+    const isAwaited = this.#options.isPrompt && lane.waiters.length > 0;
     if (isAwaited && lane.sender.isIdle) this.#sendSoon(lane);
   }
 
@@ -345,19 +356,18 @@ export class RecordAccumulator {
     lane.timer = null;
     lane.isDue = false;
     lane.isHeld = false;
-    const { outcomes } = lane;
-    lane.outcomes = [];
-    this.#hand(lane, lane.builder, outcomes);
+    const { waiters } = lane;
+    lane.waiters = [];
+    this.#hand(lane, lane.builder, waiters);
   }
 
   /** Finishes a batch and hands it to the lane's sender. */
-  #hand(lane: Lane, builder: RecordBatchBuilder, outcomes: readonly Outcome[]): void {
+  #hand(lane: Lane, builder: RecordBatchBuilder, waiters: readonly Waiter[]): void {
     const recordsCount = builder.count;
     const deadlineMs = builder === lane.builder ? lane.deadlineMs : this.#deadlineMs;
-    const bytes = builder.finish();
-    const tell: Outcome = (error, outcome) => {
-      for (const each of outcomes) each(error, outcome);
-    };
+    const plain = builder.finish();
+    const bytes = this.#compress(plain);
+    if (bytes !== plain) builder.reuse(plain);
     if (this.#fixed === null && lane.partition === this.#sticky && !this.#moveOn()) {
       this.#sticky = (this.#sticky + 1) % this.#lanes.length;
     }
@@ -365,13 +375,34 @@ export class RecordAccumulator {
       bytes,
       sendingsCount: 0,
       recordsCount,
-      sizeBytes: bytes.length - BATCH_HEADER_BYTES,
+      sizeBytes: plain.length - BATCH_HEADER_BYTES,
       deadlineMs,
       stamp: null,
-      // If callers wait for all records of the batch, only they get the failure.
-      done: outcomes.length === 0 ? null : tell,
-      isWatched: outcomes.length === recordsCount,
+      waiters,
     });
+    this.#trace(lane, batch);
     lane.sender.add(batch);
+  }
+
+  #trace({ partition }: Lane, batch: OutgoingBatch): void {
+    const { tracer } = this.#context.world;
+    if (tracer?.isOn('produce') !== true) return;
+    const {
+      recordsCount,
+      bytes: { length: sizeBytes },
+    } = batch;
+    const span: TraceSpans['produce'] = {
+      topic: this.#options.topic,
+      partition,
+      recordsCount,
+      sizeBytes,
+    };
+    const { promise, resolve, reject } = Promise.withResolvers<undefined>();
+    batch.onSettled = (error, outcome) => {
+      span.baseOffset = outcome?.baseOffset;
+      if (error === null) resolve(undefined);
+      else reject(error);
+    };
+    tracer.trace('produce', span, () => promise).catch(() => undefined); // `Deliveries` reports it
   }
 }

@@ -1,9 +1,10 @@
 /** The records of one transaction. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
-import type { OutgoingRecord } from '../../protocol/outgoingRecord.ts';
 import type { Claim } from '../../protocol/client/transactions.ts';
 import type { SenderTransaction } from '../producer/partitionSender.ts';
 import type { Producer } from '../producer/producer.ts';
+import type { ProducerRecord } from '../producer/producerRecord.ts';
+import type { Compression } from '../../protocol/recordBatch.ts';
 
 /** What the callback of `Client.transaction` gets. */
 export interface Transaction {
@@ -12,7 +13,7 @@ export interface Transaction {
    * Adds a record, and resolves when there is room for more. The commit waits until it is stored.
    * If it fails, the transaction aborts, even if the program catches the error.
    */
-  send(topic: string, record: OutgoingRecord): Promise<void>;
+  send(topic: string, record: ProducerRecord): Promise<void>;
 }
 
 /** Creates a producer that writes in a transaction. */
@@ -20,13 +21,15 @@ export type OpenProducer = (topic: string, transaction: SenderTransaction) => Pr
 
 export class TransactionWrites implements SenderTransaction {
   readonly claim: Claim;
+  readonly compression: Compression;
   readonly #open: OpenProducer;
   readonly #producers = new Map<string, Promise<Producer>>();
   readonly #sending = new Set<Promise<void>>();
   #failure: WalrusError | null = null;
   #isOver = false;
 
-  constructor(claim: Claim, open: OpenProducer) {
+  constructor(claim: Claim, open: OpenProducer, compression: Compression) {
+    this.compression = compression;
     this.claim = claim;
     this.#open = open;
   }
@@ -35,7 +38,7 @@ export class TransactionWrites implements SenderTransaction {
     return this.#producers.size === 0;
   }
 
-  send(topic: string, record: OutgoingRecord): Promise<void> {
+  send(topic: string, record: ProducerRecord): Promise<void> {
     if (this.#isOver) return Promise.reject(ended());
     const sent = this.#send(topic, record);
     // The commit reports the failure of a call that nobody awaits.
@@ -49,7 +52,7 @@ export class TransactionWrites implements SenderTransaction {
     return sent;
   }
 
-  async #send(topic: string, record: OutgoingRecord): Promise<void> {
+  async #send(topic: string, record: ProducerRecord): Promise<void> {
     this.#check();
     checkTopic(topic);
     const opening = this.#producers.get(topic) ?? this.#open(topic, this);

@@ -9,9 +9,12 @@ import {
 import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { randomHex } from '../../base/random.ts';
+import type { Compression } from '../../protocol/recordBatch.ts';
+import { SIGNAL } from '../abort.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { Subscription } from '../consumer/subscription.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
+import { COMPRESSION } from '../producer/producerOptions.ts';
 import { SOURCE } from './source.ts';
 import type { OpenProducer } from './transaction.ts';
 import { Transactor } from './transactor.ts';
@@ -24,7 +27,7 @@ const GENERATED_IDS_MAX = 64;
 const NAMED_IDS_MAX = 10_000;
 
 /** The options of a transaction. */
-export interface TransactionOptions {
+export interface TransactionOptions<Value = Buffer, Key = Buffer> {
   /**
    * The first use of an id fences its earlier users and aborts their open transaction. Calls with
    * the same id run one after the other. Default: `clientName`, a hyphen and a random suffix.
@@ -36,15 +39,21 @@ export interface TransactionOptions {
    * Commits this reader's offsets in the transaction, past every record that it has returned. After
    * an abort it returns those records again. It needs a group and `autoCommit: false`.
    */
-  readonly consumer?: Consumer | Subscription;
+  readonly consumer?: Consumer<Value, Key> | Subscription<Value, Key>;
+  /** As for a producer. */
+  readonly compression?: Compression;
+  /** Aborts the transaction, unless its commit has begun. */
+  readonly signal?: AbortSignal | undefined;
 }
 
-const OPTIONS: OptionsOf<TransactionOptions> = {
+const OPTIONS: OptionsOf<TransactionOptions<unknown, unknown>> = {
   call: 'transaction()',
   main: 'transactionalId',
   kinds: {
     transactionalId: NON_EMPTY_STRING,
     timeoutMs: wholeNumber(1, 2 ** 32 - 1),
+    compression: COMPRESSION,
+    signal: SIGNAL,
     consumer: {
       wanted: 'a result of consumer() or subscribe()',
       accepts: (value) => typeof value === 'object' && value !== null && SOURCE in value,
@@ -69,12 +78,20 @@ export class Transactions {
     this.#open = open;
   }
 
-  async run<Result>(work: Run<Result>['work'], options: TransactionOptions): Promise<Result> {
+  async run<Result>(
+    work: Run<Result>['work'],
+    options: TransactionOptions<unknown, unknown>,
+  ): Promise<Result> {
     checkArgument('The first argument of transaction()', work, FUNCTION);
-    const { transactionalId, timeoutMs = TIMEOUT_MS, consumer } = checkOptions(OPTIONS, options);
+    const {
+      transactionalId,
+      timeoutMs = TIMEOUT_MS,
+      consumer,
+      ...rest
+    } = checkOptions(OPTIONS, options);
     const source = consumer?.[SOURCE]() ?? null;
     const slot = transactionalId === undefined ? this.#anySlot() : this.#slotOf(transactionalId);
-    const running = slot.transactor.run({ work, timeoutMs, source });
+    const running = slot.transactor.run({ ...rest, work, timeoutMs, source });
     slot.load += 1;
     this.#running.add(running);
     try {

@@ -6,6 +6,9 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { Claim } from '../../protocol/client/transactions.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
+import type { Compression } from '../../protocol/recordBatch.ts';
+import { abortable } from '../abort.ts';
+import type { AbortOptions } from '../abort.ts';
 import { explainVersion, leavesDoubt } from '../admin/adminRequests.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import type { Source } from './source.ts';
@@ -21,7 +24,8 @@ const ATTEMPT_MS = 5000;
 /** How long to try to start an epoch, and the least time to try a commit. */
 const RETRY_MS = 30_000;
 
-export interface Run<Result> {
+export interface Run<Result> extends AbortOptions {
+  readonly compression?: Compression;
   readonly work: (transaction: Transaction) => Result | Promise<Result>;
   readonly timeoutMs: number;
   readonly source: Source | null;
@@ -43,23 +47,27 @@ export class Transactor {
   }
 
   run<Result>(run: Run<Result>): Promise<Result> {
-    const done = this.#queue.then(() => this.#run(run));
+    const start = (): Promise<Result> => this.#queue.then(() => this.#run(run));
+    const span = { transactionalId: this.#transactionalId };
+    const done = this.#context.world.tracer?.trace('transaction', span, start) ?? start();
     this.#queue = done.catch(() => undefined); // its caller gets the error
     return done;
   }
 
-  async #run<Result>({ work, timeoutMs, source }: Run<Result>): Promise<Result> {
+  async #run<Result>(run: Run<Result>): Promise<Result> {
+    const { work, timeoutMs, source, compression = 'none' } = run;
     const claim = await this.#begin(timeoutMs).catch((error: unknown) => {
       source?.reading.rewind();
       return asAborted(error);
     });
-    const writes = new TransactionWrites(claim, this.#open);
+    const writes = new TransactionWrites(claim, this.#open, compression);
     let hasReturned = false;
     try {
       const { transactionalId } = claim;
-      const result = await work({ transactionalId, send: (...args) => writes.send(...args) });
+      const transaction: Transaction = { transactionalId, send: (...args) => writes.send(...args) };
+      const result = await abortable(run, () => Promise.resolve(work(transaction)));
       hasReturned = true;
-      await this.#finish(writes, { timeoutMs, source }).catch(asAborted);
+      await this.#finish(writes, run).catch(asAborted);
       writes.end();
       return result;
     } catch (error) {
@@ -85,11 +93,12 @@ export class Transactor {
 
   async #finish(
     writes: TransactionWrites,
-    { timeoutMs, source }: Omit<Run<unknown>, 'work'>,
+    { timeoutMs, source, signal }: Omit<Run<unknown>, 'work'>,
   ): Promise<void> {
-    await writes.flush();
+    await abortable({ signal }, () => writes.flush());
     const progress = (await source?.stage(writes.claim)) ?? [];
     if (writes.isEmpty && progress.length === 0) return;
+    signal?.throwIfAborted();
     this.#ready(await this.#commit(writes.claim, timeoutMs), timeoutMs);
     for (const { cursor, readTo } of progress) {
       cursor.settled = Math.max(cursor.settled, readTo) as typeof readTo;

@@ -28,10 +28,10 @@ export function canEncode(codec: Compression): boolean {
 }
 
 /** Returns a checked batch in the given codec, or unchanged if there is no encoder for it. */
-export function recompress(batch: Uint8Array, codec: Compression): Uint8Array {
+export function recompress(batch: Uint8Array, codec: Compression, source = encoderOf): Uint8Array {
   const present = compressionOf(batch) ?? 'none';
   if (present === codec) return batch;
-  const encode: Encoder | null = codec === 'none' ? (input) => input : encoderOf(codec);
+  const encode: Encoder | null = codec === 'none' ? (input) => input : source(codec);
   if (encode === null) return batch;
   const body = batch.subarray(BATCH_HEADER_BYTES);
   const records = present === 'none' ? body : decompress(present, body);

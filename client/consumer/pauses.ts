@@ -1,0 +1,42 @@
+/** Which partitions return no records for now. A pause also covers what is assigned later. */
+import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
+import { keyOf } from './readPartition.ts';
+
+/** One partition or, without a number, all of a topic. */
+export interface PartitionSelector {
+  readonly topic: string;
+  readonly partition?: number;
+}
+
+export class Pauses {
+  /** By topic. A partition's own entry takes precedence. */
+  readonly #topics = new Map<string, { isPaused: boolean; partitions: Map<number, boolean> }>();
+  /** How many calls of `onAssigned` each partition waits for. */
+  readonly #holds = new Map<string, number>();
+
+  set({ topic, partition }: PartitionSelector, isPaused: boolean): void {
+    const entry = this.#topics.get(topic) ?? { isPaused: false, partitions: new Map() };
+    if (partition === undefined) {
+      entry.isPaused = isPaused;
+      entry.partitions.clear();
+    } else entry.partitions.set(partition, isPaused);
+    this.#topics.set(topic, entry);
+  }
+
+  /** Whether the program has paused a partition. */
+  isPaused({ topic, partition }: TopicPartition): boolean {
+    const entry = this.#topics.size === 0 ? undefined : this.#topics.get(topic);
+    return entry !== undefined && (entry.partitions.get(partition) ?? entry.isPaused);
+  }
+
+  /** Adds a hold (1), or releases one (-1). */
+  hold(name: TopicPartition, change: 1 | -1): void {
+    const count = (this.#holds.get(keyOf(name)) ?? 0) + change;
+    if (count === 0) this.#holds.delete(keyOf(name));
+    else this.#holds.set(keyOf(name), count);
+  }
+
+  blocks(name: TopicPartition): boolean {
+    return this.isPaused(name) || (this.#holds.size > 0 && this.#holds.has(keyOf(name)));
+  }
+}

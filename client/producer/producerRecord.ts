@@ -1,0 +1,51 @@
+/** Records as programs pass them to a producer. */
+import { toNewRecord } from '../../protocol/outgoingRecord.ts';
+import type {
+  HeaderValues,
+  OutgoingHeader,
+  OutgoingRecord,
+  WholeRecord,
+} from '../../protocol/outgoingRecord.ts';
+import type { Data, Serializer, Serializers } from '../serializers.ts';
+import type { Tracer } from '../tracing.ts';
+
+/** A record to send, with the types of the producer's serializers. */
+export interface ProducerRecord<Value = Data, Key = Data> {
+  readonly key?: Key | null;
+  /** null is a tombstone. */
+  readonly value: Value | null;
+  readonly headers?: readonly OutgoingHeader[] | HeaderValues;
+  /** In ms since 1970. Default: now. */
+  readonly timestampMs?: number;
+}
+
+/** Applies a serializer, if there is one and a value. The caller checks the result. */
+export function serialized(
+  value: unknown,
+  serializer: Serializer<unknown> | undefined,
+  topic: string,
+): unknown {
+  const isAsIs = serializer === undefined || value === null || value === undefined;
+  return isAsIs ? value : serializer.serialize(value, topic);
+}
+
+/** The same for a record. */
+export function serializedRecord(
+  record: ProducerRecord<unknown, unknown> | null,
+  { keySerializer, valueSerializer, topic }: Serializers<unknown, unknown> & { topic: string },
+): OutgoingRecord {
+  if ((keySerializer ?? valueSerializer) === undefined || record?.value === undefined) {
+    return record as OutgoingRecord;
+  }
+  const key = serialized(record.key, keySerializer, topic);
+  const value = serialized(record.value, valueSerializer, topic);
+  return { ...record, key, value } as OutgoingRecord;
+}
+
+/** Lets the subscribers of `walrus:send` set headers, such as a trace context. */
+export function addTraceHeaders(tracer: Tracer, topic: string, record: WholeRecord): void {
+  const headers = {};
+  tracer.publish('send', { topic, headers });
+  const kept = record.headers.filter(({ key }) => !Object.hasOwn(headers, key));
+  record.headers = [...kept, ...toNewRecord('send()', { value: null, headers }, 0).headers];
+}
