@@ -28,6 +28,7 @@ import type { Rule } from './fields.ts';
 import { listeners } from './listenerSchema.ts';
 import { security } from './securitySchema.ts';
 import { CONFIG_RULES, amount, amountSetting, numberSetting } from './nodeSettings.ts';
+import { HTTP_API_FIELDS } from './httpApiSchema.ts';
 
 const SECOND = 1000;
 const HOUR = 3_600_000;
@@ -158,6 +159,7 @@ const config = object(
         Type.Integer({ minimum: 1, maximum: 1000 }),
       ),
     ),
+    ...HTTP_API_FIELDS,
     directWrites: Type.Optional(
       described('Whether a node may bypass a slow page cache for large appends.', Type.Boolean()),
     ),

@@ -99,6 +99,12 @@ export const security = object({
       listOf(userName(), SUPER_USERS_MAX),
     ),
   ),
+  httpNamespaces: Type.Optional(
+    described(
+      'With networkPolicy, opens the http port to pods in these namespaces, for the HTTP API. That port also serves the admin API.',
+      listOf(namespaceName(), NAMESPACES_MAX),
+    ),
+  ),
   clientNamespaces: Type.Optional(
     described(
       'With networkPolicy, restricts the client port to pods in these namespaces. Default: unrestricted.',

@@ -53,6 +53,7 @@ import { registerGauges } from './io/nodeGauges.ts';
 import { registerTopicMetrics } from './io/topicMetrics.ts';
 import { nodeOptionsOf } from './start/nodeOptions.ts';
 import { isRestart } from './start/restart.ts';
+import { httpApiOptionsOf, webRoutes } from './io/web/webRoutes.ts';
 
 export { isRestart };
 
@@ -273,13 +274,18 @@ class NodeProcess implements RunningNode, AdminNode {
         health: { live: () => this.#live(), ready: () => this.#ready() },
         registry: this.#registry,
         logger: this.#logger,
-        routes: adminRoutes(
-          new AdminApi(this),
-          adminGate({
-            mode: settings.accessControl,
-            tokenFile: settings.adminTokenFile,
-            audit: this.#audit,
-          }),
+        routes: webRoutes(
+          settings,
+          () => (this.isRegistered ? this.#server?.http : null) ?? null,
+        ).use(
+          adminRoutes(
+            new AdminApi(this),
+            adminGate({
+              mode: settings.accessControl,
+              tokenFile: settings.adminTokenFile,
+              audit: this.#audit,
+            }),
+          ),
         ),
         clientAddress: this.clientAddress,
         gate: this.#tls?.gates.http ?? null,
@@ -332,6 +338,7 @@ class NodeProcess implements RunningNode, AdminNode {
           audit: this.#audit,
         },
         limits: limitsOf(settings),
+        http: httpApiOptionsOf(settings, this.#random),
       });
       this.#server.groupLag.start(settings.groupMetricsMax);
     });

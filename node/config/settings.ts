@@ -15,6 +15,7 @@ import { CLUSTER } from './settings/cluster.ts';
 import { LOGGING } from './settings/logging.ts';
 import { NETWORK } from './settings/network.ts';
 import { IDENTITY } from './settings/identity.ts';
+import { HTTP_API } from './settings/httpApi.ts';
 
 /** The sections of the documentation, in order. */
 export const SECTIONS = {
@@ -23,6 +24,7 @@ export const SECTIONS = {
   'Additional listeners': LISTENERS,
   TLS,
   'Access control': ACCESS,
+  'HTTP API and console': HTTP_API,
   Logging: LOGGING,
   Cluster: CLUSTER,
   Timing: TIMING,
@@ -38,6 +40,7 @@ export const SETTINGS = {
   ...LISTENERS,
   ...TLS,
   ...ACCESS,
+  ...HTTP_API,
   ...LOGGING,
   ...CLUSTER,
   ...TIMING,

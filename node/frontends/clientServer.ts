@@ -22,12 +22,15 @@ import type { PutGroup } from '../log/append/putProducer.ts';
 import { Budget } from '../start/serverContext.ts';
 import type { ServerContext, ServerOptions } from '../start/serverContext.ts';
 import { Flusher } from './text/textSession.ts';
+import type { HttpApiOptions } from './http/exchange.ts';
+import { HttpApi } from './http/httpApi.ts';
 
 /** How often a drain checks whether everything is answered. */
 const DRAIN_CHECK_MS = 10;
 
 export interface ClientServerOptions extends ServerOptions {
   readonly security?: SecurityOptions;
+  readonly http?: HttpApiOptions | undefined;
 }
 
 export class ClientServer {
@@ -43,6 +46,8 @@ export class ClientServer {
   readonly coordinator: GroupCoordinator;
   /** Measures consumer lag, once it is started. */
   readonly groupLag: GroupLag;
+  /** The front end on the HTTP port; null if it is off. */
+  readonly http: HttpApi | null;
   #isStopped = false;
 
   /** Registers the requests of other nodes. Must be called before the node is registered. */
@@ -63,6 +68,7 @@ export class ClientServer {
       principalOf: (stream, own) => new Principal(security, stream, own),
       flusher,
     };
+    this.http = options.http === undefined ? null : new HttpApi(this.shared, options.http);
   }
 
   /**
@@ -142,6 +148,7 @@ export class ClientServer {
   async drain(withinMs: number): Promise<void> {
     const { clock, parts } = this.#context;
     for (const connection of this.#connections) connection.finish();
+    this.http?.finish();
     this.coordinator.stop();
     const deadlineMs = clock.monotonicMs() + withinMs;
     const mayBeConfirmed = (): boolean => !parts.drain.isLeaderless;
@@ -159,6 +166,7 @@ export class ClientServer {
   /** Fails pending requests and closes all connections. */
   stop(): void {
     this.#isStopped = true;
+    this.http?.finish();
     this.#backend.stop();
     for (const connection of this.#connections) connection.end();
   }

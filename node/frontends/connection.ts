@@ -36,7 +36,10 @@ const TLS_REJECTION = Uint8Array.of(0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28);
 export interface SharedByConnections {
   readonly services: Services;
   readonly flusher: Flusher;
-  principalOf(stream: ByteStream, options: PrincipalOptions): Principal;
+  principalOf(
+    peer: Pick<ByteStream, 'remoteAddress' | 'security'>,
+    options: PrincipalOptions,
+  ): Principal;
 }
 
 export interface ConnectionOptions {

@@ -19,6 +19,7 @@ import type { ScramChallenge, ScramMechanism } from '../../protocol/scram.ts';
 import type { Caller } from './authorizer.ts';
 import type { AuditEvent, AuditLog } from './auditLog.ts';
 import type { Credential, Passwords } from './passwords.ts';
+import { SESSION_MS, claimOf, isSigned, signToken } from './sessionTokens.ts';
 
 const NONCE_BYTES = 18;
 /** After this time, a login continues with the users that this node knows. */
@@ -32,6 +33,8 @@ interface Attempt {
   /** null: the password itself is sent. */
   readonly mechanism: ScramMechanism | null;
   readonly credential: Credential;
+  /** What was sent in place of a password. */
+  readonly means?: string;
 }
 
 export class Authenticator {
@@ -92,6 +95,41 @@ export class Authenticator {
    * @throws {WalrusError} AUTHENTICATION_FAILED, OVERLOADED, METADATA_UNAVAILABLE
    */
   async password(userName: string, password: string): Promise<void> {
+    await this.#checkPassword(userName, password);
+  }
+
+  /** As `password`, and returns a token for `sessionToken`. */
+  async openSession(
+    userName: string,
+    password: string,
+  ): Promise<{ token: string; expiresAtMs: number }> {
+    const { passwords, credential } = await this.#checkPassword(userName, password);
+    const expiresAtMs = Math.floor(passwords.clock.wallMs()) + SESSION_MS;
+    return { token: signToken(passwords.math, credential, expiresAtMs), expiresAtMs };
+  }
+
+  /**
+   * Authenticates with a token from any node's `openSession`.
+   * @throws {WalrusError} AUTHENTICATION_FAILED, METADATA_UNAVAILABLE
+   */
+  async sessionToken(token: string): Promise<void> {
+    const passwords = this.#begin();
+    const { userName, expiresAtMs } = claimOf(token);
+    if (expiresAtMs <= passwords.clock.wallMs())
+      throw rejected('the token is malformed or has expired');
+    const isRight = ({ credential }: Attempt): boolean =>
+      isSigned(passwords.math, credential, token);
+    const known = {
+      passwords,
+      mechanism: null,
+      credential: passwords.credentialOf(userName, null),
+    };
+    const latest = isRight(known) ? known : await this.#busy(attemptOf(passwords, userName, null));
+    const attempt = { ...latest, means: 'token' };
+    if (!isRight(attempt) || !this.#admit(attempt)) throw await this.#busy(this.#failed(attempt));
+  }
+
+  async #checkPassword(userName: string, password: string): Promise<Attempt> {
     const passwords = this.#begin();
     if (!this.#caller.isEncrypted) {
       throw rejected('the password was sent without TLS, so change it and connect with TLS');
@@ -99,6 +137,7 @@ export class Authenticator {
     const attempt = await this.#busy(attemptOf(passwords, userName, null));
     const isRight = await this.#busy(passwords.check(attempt.credential, password));
     if (!isRight || !this.#admit(attempt)) throw await this.#busy(this.#failed(attempt));
+    return attempt;
   }
 
   async #busy<Result>(step: Promise<Result>): Promise<Result> {
@@ -125,11 +164,11 @@ export class Authenticator {
   }
 
   /** The password is right. @returns false if its user has been deleted in the meantime. */
-  #admit({ credential: { account }, mechanism }: Attempt): boolean {
+  #admit({ credential: { account }, mechanism, means = 'password' }: Attempt): boolean {
     if (account === null || account.isRevoked) return false;
     this.#caller.user = account.name;
     this.#caller.account = account;
-    this.#record({ user: account.name, outcome: 'done', what: mechanism ?? 'password' });
+    this.#record({ user: account.name, outcome: 'done', what: mechanism ?? means });
     return true;
   }
 
@@ -137,11 +176,16 @@ export class Authenticator {
     this.#audit.record({ event: 'sign-in', ...attempt, address: this.#caller.address });
   }
 
-  async #failed({ passwords, credential, mechanism }: Attempt): Promise<WalrusError> {
+  async #failed({
+    passwords,
+    credential,
+    mechanism,
+    means = 'password',
+  }: Attempt): Promise<WalrusError> {
     // The pause begins first, so that its end does not tell whether a line was written.
     const pause = new Promise<void>((end) => passwords.clock.setTimer(FAILURE_PAUSE_MS, end));
     const { userName: user } = credential;
-    const what = mechanism ?? 'password';
+    const what = mechanism ?? means;
     // An unknown user name may be a password in the wrong place.
     this.#record({ ...(passwords.hasUser(user) ? { user } : {}), outcome: 'failed', what });
     this.#failureCount += 1;
@@ -149,7 +193,7 @@ export class Authenticator {
     const isCertain = hasCaughtUp && passwords.isCurrent(credential, mechanism);
     this.#isInDoubt = !isCertain;
     await pause;
-    if (isCertain) return rejected('invalid user name or password');
+    if (isCertain) return rejected(`invalid user name or ${means}`);
     const message = 'Cannot check the password: this node may lack the latest changes of users';
     return new WalrusError('METADATA_UNAVAILABLE', `${message}, try again`);
   }

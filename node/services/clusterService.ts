@@ -29,6 +29,8 @@ import type { Placement } from './admin/placements.ts';
 import { placements } from './admin/placements.ts';
 import type { PartitionSelection } from './partitionSelection.ts';
 import { Service } from './service.ts';
+import { healthOf } from './admin/health.ts';
+import type { Health } from './admin/health.ts';
 
 const DESCRIBE = [onCluster('Describe')];
 const OPERATE = onCluster('Operate');
@@ -42,6 +44,7 @@ export interface ClusterView {
   placements(topics: PartitionSelection): readonly Placement[];
   describe(): DescribeClusterResponse;
   quorum(): Promise<Quorum>;
+  health(): Promise<Health>;
   diskUsage(topics: PartitionSelection): Promise<DiskUsage>;
 }
 
@@ -65,6 +68,7 @@ export class ClusterService extends Service {
       },
       placements: (topics) => placements(this.backend, topics),
       describe: () => describe.cluster(principal.listener),
+      health: () => healthOf(context),
       quorum: () => nodes.quorum(),
       diskUsage: (topics) => diskUsage(this.backend, topics),
     };

@@ -15,10 +15,17 @@ import { onTopic, onTopics } from '../security/guard.ts';
 import type { Principal, RequestName } from '../security/principal.ts';
 import { PartitionOffsets } from './partitionOffsets.ts';
 import { Service } from './service.ts';
+import type { TopicRecord } from '../state/types.ts';
 
 type WantedRecords = Parameters<Fetcher['fetch']>[0];
 
 export class FetchService extends Service {
+  /** Finds a topic that the principal may read. @throws {WalrusError} TOPIC_NOT_FOUND */
+  async topic(principal: Principal, name: string): Promise<TopicRecord> {
+    this.guard.authorize(principal, 'Fetch', [onTopic('Read', name)]);
+    return await this.backend.router.findTopic(name);
+  }
+
   /** Reads partitions, if the principal may read all of them. */
   async all(
     principal: Principal,

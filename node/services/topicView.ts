@@ -21,6 +21,8 @@ export interface TopicView {
 }
 
 export interface TopicLayout extends TopicInfo {
+  /** The replication factor that was asked for. */
+  readonly factor: number;
   readonly partitions: readonly (TopicInfo['partitions'][number] & {
     readonly replicaNodes: readonly NodeId[];
     /** The leader for Kafka clients (O5); null while the partition is offline. */
@@ -54,7 +56,7 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
             : undefined;
         return { ...each, replicaNodes: nodes.filter((id) => id !== hidden), advertisedLeader };
       });
-      return { ...info, partitions };
+      return { ...info, factor: factorOf(topic), partitions };
     },
     segments: (partition, countMax) =>
       (router.knownTopic(name)?.partitions[partition]?.segments ?? [])

@@ -2,7 +2,15 @@
 import type { PodTls } from '../api/security.ts';
 import { CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { CLIENT_PORT, FIRST_ORDINAL, HTTP_PORT, PEER_PORT, nodeHost, podName } from './names.ts';
+import {
+  CLIENT_PORT,
+  FIRST_ORDINAL,
+  HTTP_PORT,
+  PEER_PORT,
+  namesOf,
+  nodeHost,
+  podName,
+} from './names.ts';
 import { listenerVariables } from './listeners.ts';
 import { firstStage, securityVariables } from './security.ts';
 
@@ -30,6 +38,17 @@ function variableOf(setting: string): string {
   return `WALRUS_${setting.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
 }
 
+/** The HTTP API is also reached by the names of the admin Service. */
+function configOf(cluster: WalrusCluster): NonNullable<WalrusCluster['spec']['config']> {
+  const { config = {} } = cluster.spec;
+  if (config.httpApi !== true) return config;
+  const { admin } = namesOf(cluster);
+  const qualified = ['', '.svc', '.svc.cluster.local'].map(
+    (end) => `${admin}.${cluster.metadata.namespace}${end}`,
+  );
+  return { ...config, httpAllowedHosts: [admin, ...qualified, ...(config.httpAllowedHosts ?? [])] };
+}
+
 function joinAddresses(cluster: WalrusCluster): string {
   return Array.from({ length: JOIN_ORDINALS }, (_, index) => {
     const pod = podName(cluster, FIRST_ORDINAL + index);
@@ -47,7 +66,7 @@ export function environmentOf(
 ): readonly Variable[] {
   const { spec, metadata } = cluster;
   const host = nodeHost(cluster, '$(POD_NAME)');
-  const settings = Object.entries(spec.config ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+  const settings = Object.entries(configOf(cluster)).sort(([a], [b]) => (a < b ? -1 : 1));
   const fixed: Readonly<Record<string, string>> = {
     WALRUS_CLUSTER_ID: metadata.annotations?.[CLUSTER_ID_ANNOTATION] ?? '',
     WALRUS_DATA_DIR: DATA_DIR,

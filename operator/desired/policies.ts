@@ -53,7 +53,11 @@ export function networkPolicy(
     // An operator outside of Kubernetes has no pod.
     ...(operatorNamespace === undefined ? [] : [peer('walrus-operator', [operatorNamespace])]),
   ];
-  const http = [...own, peer('prometheus', [...new Set([namespace, ...namespaces])])];
+  const http = [
+    ...own,
+    peer('prometheus', [...new Set([namespace, ...namespaces])]),
+    ...podsIn(cluster.spec.security?.httpNamespaces ?? []),
+  ];
   return child(
     cluster,
     ['networking.k8s.io/v1', 'NetworkPolicy'],
@@ -79,11 +83,12 @@ export function networkPolicy(
 
 function clientsOf({ spec }: WalrusCluster, own: readonly object[]): object {
   const { clientNamespaces: values } = spec.security ?? {};
-  if (values === undefined) return {};
+  return values === undefined ? {} : { from: [...own, ...podsIn(values)] };
+}
+
+function podsIn(values: readonly string[]): object[] {
   const matchExpressions = [{ key: NAMESPACE_NAME, operator: 'In', values }];
-  return {
-    from: [...own, ...(values.length === 0 ? [] : [{ namespaceSelector: { matchExpressions } }])],
-  };
+  return values.length === 0 ? [] : [{ namespaceSelector: { matchExpressions } }];
 }
 
 /** Pods of that name in these namespaces. */

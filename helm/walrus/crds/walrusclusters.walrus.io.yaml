@@ -462,6 +462,27 @@ spec:
                       type: integer
                       description: "The partitions of a topic that a Kafka client creates without a count, as Kafka's num.partitions. Default:
                         1."
+                    httpApi:
+                      type: boolean
+                      description: "Serve the HTTP API and the web console on the http port: see docs/console.md. Without access control,
+                        whoever reaches that port can then read and change everything. Default: false."
+                    httpAllowedHosts:
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: Host names for the HTTP API and the console, such as that of an Ingress. The names of the admin Service are
+                        always allowed.
+                      items:
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                            message: must be a host name, such as walrus.example.com or *.example.com
+                    schemaRegistryUrl:
+                      maxLength: 2048
+                      pattern: ^https?://[-A-Za-z0-9._~:/%]+$
+                      type: string
+                      description: A Confluent-compatible schema registry, with which the console decodes records.
                     directWrites:
                       type: boolean
                       description: Whether a node may bypass a slow page cache for large appends.
@@ -811,6 +832,18 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[^,*\s\x00-\x1f\x7f]([^,\x00-\x1f\x7f]*[^,\s\x00-\x1f\x7f])?$')
                             message: must be a user name without commas, control characters, leading or trailing spaces, or a leading *
+                    httpNamespaces:
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: With networkPolicy, opens the http port to pods in these namespaces, for the HTTP API. That port also
+                        serves the admin API.
+                      items:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: "must be a namespace name: lower-case letters, digits and hyphens"
                     clientNamespaces:
                       type: array
                       maxItems: 32

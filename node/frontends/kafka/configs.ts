@@ -79,7 +79,8 @@ export function configsOf(services: Services, own: TopicSettings | null): KafkaC
   });
 }
 
-function builtInOf(
+/** The value of a config that is set nowhere. */
+export function builtInOf(
   { node, context: { limits } }: Services,
   name: TopicConfigName,
 ): string | undefined {

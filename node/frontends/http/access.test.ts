@@ -1,0 +1,288 @@
+/** Every route works as documented, and users, ACLs, quotas and the audit log apply to it. */
+import fs from 'node:fs';
+import { beforeAll, expect, test } from '@jest/globals';
+import type { Access, Operation } from '../../../base/access.ts';
+import { SeededRandom, pick } from '../../../base/random.ts';
+import { KIB } from '../../../base/units.ts';
+import type { Token } from '../../../protocol/http/access.ts';
+import { signToken } from '../../security/sessionTokens.ts';
+import { FakeExchange, HttpCluster, basic } from '../testing/httpCluster.ts';
+import { ANN, MECHANISM, math } from '../testing/securedNode.ts';
+import { ROUTES } from './routes.ts';
+import { hostProblem, originProblem } from './sameOrigin.ts';
+
+const topic = (operation: Operation, name = 'orders'): Access => ({
+  operation,
+  resource: 'topic',
+  name,
+});
+const group = (operation: Operation): Access => ({ operation, resource: 'group', name: 'g' });
+const cluster = (operation: Operation): Access => ({ operation, resource: 'cluster', name: '' });
+const ACL = {
+  principal: 'cy',
+  effect: 'allow',
+  operation: 'Read',
+  resource: 'topic',
+  pattern: 'prefix',
+  name: 'o',
+};
+const CONFIGS = { configs: { 'retention.ms': '86400000' } };
+
+/** A request for each route, the ACLs that it needs, and its body. They run in this order. */
+const SAMPLES: readonly [string, Access[], object?][] = [
+  [
+    'POST /topics',
+    [topic('Create', 'new')],
+    { name: 'new', partitions: 2, replicationFactor: 1, ...CONFIGS },
+  ],
+  [
+    'PATCH /topics/new',
+    [topic('Alter', 'new')],
+    { partitions: 3, replicationFactor: 1, ...CONFIGS },
+  ],
+  ['DELETE /topics/new', [topic('Delete', 'new')]],
+  [
+    'POST /topics/orders/records',
+    [topic('Write')],
+    {
+      key: 'k',
+      value: { base64: 'AA==' },
+      partition: 0,
+      timestampMs: 1,
+      headers: [{ key: 'h', value: 'v' }],
+    },
+  ],
+  ['POST /topics/orders/values', [topic('Write')]],
+  ['GET /topics/orders/records', [topic('Read')]],
+  ['GET /topics/orders/tail', [topic('Read')]],
+  ['GET /topics/orders/partitions/0/records/0', [topic('Read')]],
+  ['GET /topics/orders/partitions/0/records/0/value', [topic('Read')]],
+  ['GET /topics/orders/schemas/1', [topic('Read')]],
+  ['GET /topics', []],
+  ['GET /topics/orders', [topic('Describe')]],
+  ['GET /topics/orders/configs', [topic('DescribeConfigs')]],
+  ['GET /topics/orders/partitions/0/segments', [topic('Describe')]],
+  ['GET /topic-defaults', []],
+  ['PATCH /topic-defaults', [cluster('AlterConfigs')], CONFIGS],
+  [
+    'POST /groups/g/reset',
+    [group('Read'), topic('Read')],
+    { topic: 'orders', partition: 0, to: 'earliest' },
+  ],
+  ['GET /groups', []],
+  ['GET /groups/g', [group('Describe')]],
+  ['GET /cluster', [cluster('Describe')]],
+  ['DELETE /groups/g', [group('Delete')]],
+  ['GET /traffic', []],
+  ['GET /session', []],
+  ['PUT /users/cy', [cluster('Alter')], { password: 'secret' }],
+  ['GET /users', [cluster('Describe')]],
+  ['DELETE /users/cy', [cluster('Alter')]],
+  ['PATCH /acls', [cluster('Alter')], { add: [ACL], remove: [] }],
+  ['GET /acls', [cluster('Describe')]],
+  ['PATCH /quotas/cy', [cluster('AlterConfigs')], { connections: 5, produceBytesPerSecond: null }],
+  ['GET /quotas', [cluster('DescribeConfigs')]],
+  ['GET /openapi.json', []],
+];
+
+let http: HttpCluster;
+let ann: ReturnType<typeof bearer>;
+let root: typeof ann;
+const bearer = (token: string) => ({ headers: { authorization: `Bearer ${token}` } });
+const signIn = async (user: string) =>
+  bearer((await http.ok<Token>('POST /session', { user, password: 'right' })).token);
+const statusOf = async (...request: Parameters<HttpCluster['send']>) =>
+  (await http.send(...request)).status;
+
+beforeAll(async () => {
+  http = await new HttpCluster('on', { nodeCount: 2 }).start();
+  await http.putUser('root');
+  [ann, root] = [await signIn('ann'), await signIn('root')];
+});
+
+test('every route needs exactly its ACLs, and responds as documented', async () => {
+  const covered = SAMPLES.map(([line]) => new FakeExchange(line, {}, {})).map(
+    ({ method, path }) => `${method} ${path}`,
+  );
+  expect([...covered, 'POST /session'].sort()).toEqual(
+    ROUTES.map(({ method, path }) => `${method} ${path}`).sort(),
+  );
+  for (const [line, needs, body] of SAMPLES) {
+    for (const missing of needs) {
+      const weaker = missing.operation.startsWith('Describe')
+        ? []
+        : [{ ...missing, operation: 'Describe' as const }];
+      http.allow('ann', [...needs.filter((need) => need !== missing), ...weaker]);
+      expect([line, await statusOf(line, body, ann), await statusOf(line, body)]).toEqual([
+        line,
+        403,
+        401,
+      ]);
+    }
+    http.allow('ann', needs);
+    if (line.endsWith('/tail')) continue;
+    await http.ok(line, body, ann);
+    if (line.startsWith('GET')) await http.ok(line, body, root);
+  }
+  const event = { user: 'ann', what: 'DeleteTopic', address: 'browser:1' };
+  expect(http.audit).toContainEqual(
+    expect.objectContaining({ ...event, event: 'change', on: 'topic new' }),
+  );
+  expect(http.audit).toContainEqual(expect.objectContaining({ ...event, event: 'refusal' }));
+});
+
+test('lists show nothing that the caller may not describe', async () => {
+  await http.ok('POST /groups/hidden/reset', { topic: 'orders', to: 'latest' }, root);
+  for (const line of ['GET /topics', 'GET /groups', 'GET /traffic']) {
+    expect(JSON.stringify(await http.ok(line, {}, root))).toContain('orders');
+    expect(JSON.stringify(await http.ok(line))).not.toMatch(/orders|hidden/);
+  }
+});
+
+test('a tail ends when its ACL is removed', async () => {
+  http.allow('ann', [topic('Read')]);
+  const tail = http.open('GET /topics/orders/tail', {}, ann);
+  await http.run(100);
+  http.allow('ann', []);
+  await http.wait(tail.ended.promise);
+  expect(tail.text).toMatch(/^id: [^]*event: failure\ndata: {"code":"NOT_AUTHORIZED"/);
+});
+
+test('a token works on every node until the password changes', async () => {
+  const bob = await signIn('bob');
+  expect(await http.ok('GET /session', {}, { ...bob, node: 1 })).toMatchObject({ user: 'bob' });
+  await http.ok('PUT /users/bob', { password: 'a:b' }, root);
+  expect(await statusOf('GET /session', {}, bob)).toBe(401);
+  expect(await http.ok('GET /session', {}, basic('bob', 'a:b'))).toMatchObject({ user: 'bob' });
+});
+
+test('wrong, altered, expired and unencrypted credentials are rejected', async () => {
+  const token = ann.headers.authorization.slice('Bearer '.length);
+  const expired = signToken(
+    math,
+    { userName: 'ann', mechanism: MECHANISM, verifier: ANN.sha256, account: null },
+    1,
+  );
+  for (const sending of [
+    basic('ann', 'wrong'),
+    basic('nobody'),
+    bearer('x'),
+    bearer(expired),
+    bearer(token.replace('616e6e', '726f6f74')),
+    bearer(token.replace(/\.(\d+)\./, '.9$1.')),
+    { ...ann, isPrivate: false },
+    { ...basic('ann'), isPrivate: false },
+  ]) {
+    expect([sending, await statusOf('GET /session', {}, sending)]).toEqual([sending, 401]);
+  }
+  expect(
+    await statusOf('POST /session', { user: 'ann', password: 'right' }, { isPrivate: false }),
+  ).toBe(401);
+});
+
+test.each(['requiresUser', 'requiresPrivacy'] as const)(
+  '%s holds on the HTTP port too',
+  async (option) => {
+    http.options[option] = true;
+    const statuses = [
+      await statusOf('GET /topics', {}, { isPrivate: false }),
+      await statusOf('GET /topics', {}, ann),
+    ];
+    http.options[option] = false;
+    expect(statuses).toEqual([401, 200]);
+  },
+);
+
+test('quotas throttle bytes and requests, and limit concurrent requests', async () => {
+  http.allow('ann', [topic('Read'), topic('Write')]);
+  for (const [quota, limit, line] of [
+    ['produceBytesPerSecond', 64 * KIB, 'POST /topics/orders/values'],
+    ['consumeBytesPerSecond', 64 * KIB, 'GET /topics/orders/records?from=-1&search=absent'],
+    ['requestsPerSecond', 1, 'GET /session'],
+  ] as const) {
+    await http.ok('PATCH /quotas/ann', { [quota]: limit }, root);
+    const startMs = http.nowMs;
+    for (let i = 0; i < 4; i += 1) await http.ok(line, new Uint8Array(64 * KIB), ann);
+    expect([quota, Math.round((http.nowMs - startMs) / 1000)]).toEqual([quota, 3]);
+    await http.ok('PATCH /quotas/ann', { [quota]: null, connections: 1 }, root);
+  }
+  const tail = http.open('GET /topics/orders/tail', {}, ann);
+  await http.run(100);
+  expect(await statusOf('GET /topics', {}, ann)).toBe(429);
+  tail.abort();
+  await http.run(100);
+  expect(await statusOf('GET /topics', {}, ann)).toBe(200);
+});
+
+test('odd values in any field or parameter are never a bug', async () => {
+  const odd: (string | number | object | null)[] = [
+    null,
+    -1,
+    0,
+    1.5,
+    2 ** 32,
+    2 ** 53 - 1,
+    '',
+    '__proto__',
+    '$text',
+    '1969-01-01T00:00Z',
+    '9999-12-31T00:00Z',
+    '\ud800',
+    'x'.repeat(40_000),
+    [],
+    {},
+    { constructor: null },
+    { toString: '1' },
+  ];
+  const random = new SeededRandom(1);
+  for (const [line, , body] of SAMPLES.filter(([each]) => !each.endsWith('/tail'))) {
+    const { method, path } = new FakeExchange(line, {}, {});
+    const params = Object.keys(
+      ROUTES.find((each) => each.method === method && each.path === path)!.params ?? {},
+    );
+    for (const value of odd) {
+      for (const field of Object.keys(body ?? {}))
+        expect(await statusOf(line, { ...body, [field]: value }, root)).toBeLessThan(500);
+      if (params.length === 0 || typeof value === 'object') continue;
+      const name = pick(random, params);
+      const url = line
+        .split('/')
+        .map((part, at) => (path.split('/')[at] === `{${name}}` ? '-' : part))
+        .join('/');
+      expect(await statusOf(`${url}?${name}=${value}`, body, root)).toBeLessThan(500);
+    }
+  }
+});
+
+test.each<[Record<string, string>, boolean]>([
+  [{ host: '127.0.0.1:9191' }, true],
+  [{ host: '[::1]:9191', origin: 'http://[::1]:9191' }, true],
+  [
+    { host: 'Walrus.example', origin: 'https://walrus.example', 'sec-fetch-site': 'same-origin' },
+    true,
+  ],
+  [{}, false],
+  [{ host: 'other.example:9191', origin: 'http://other.example:9191' }, false],
+  [{ host: '127.0.0.1.other.example' }, false],
+  [{ host: 'localhost:9191', origin: 'http://localhost:3000' }, false],
+  [{ host: 'localhost:9191', origin: 'null' }, false],
+  [{ host: 'localhost:9191', 'sec-fetch-site': 'same-site' }, false],
+])('the headers %j pass: %s', (headers, passes) => {
+  const header = (name: string) => headers[name];
+  expect((hostProblem(header, ['walrus.example', '']) ?? originProblem(header)) === null).toBe(
+    passes,
+  );
+});
+
+test('docs/http-api.md lists every route', () => {
+  const file = 'docs/http-api.md';
+  const rows = ROUTES.map(
+    ({ method, path, summary }) => `| \`${method} ${path}\` | ${summary} |\n`,
+  ).join('');
+  if (process.env['UPDATE_GOLDEN'] === '1')
+    fs.writeFileSync(
+      file,
+      fs.readFileSync(file, 'utf8').replace(/(\| Route .*\n.*\n)(\|.*\n)*/, `$1${rows}`),
+    );
+  expect(fs.readFileSync(file, 'utf8')).toContain(`|---|\n${rows}\n`);
+});

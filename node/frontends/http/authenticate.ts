@@ -1,0 +1,45 @@
+/** Finds out who sends an HTTP request. Every kind of credential is handled here. */
+import { fromBase64 } from '../../../base/base64.ts';
+import { decodeUtf8 } from '../../../base/bytes.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import type { Call } from './call.ts';
+
+/**
+ * Authenticates the call's principal. Without credentials, it stays anonymous.
+ * @throws {WalrusError} AUTHENTICATION_FAILED, MALFORMED, or a retriable error.
+ */
+export async function authenticate(
+  { exchange, options, principal }: Call,
+  isPublic: boolean,
+): Promise<void> {
+  const header = exchange.header('authorization');
+  if (header === undefined) {
+    if (isPublic) return;
+    if (options.requiresUser) throw rejected('this node serves no anonymous clients');
+    if (options.requiresPrivacy && !exchange.isPrivate) throw rejected('this node requires HTTPS');
+    return;
+  }
+  if (!exchange.isPrivate)
+    throw rejected('credentials were sent without TLS, so change them and use HTTPS');
+  await checkCredentials(principal, header);
+}
+
+async function checkCredentials(principal: Call['principal'], header: string): Promise<void> {
+  const [, scheme = '', credentials = ''] = /^(\w+) +(\S+)$/.exec(header) ?? [];
+  switch (scheme.toLowerCase()) {
+    case 'basic': {
+      const [user = '', ...password] = decodeUtf8(fromBase64(credentials)).split(':');
+      await principal.authenticator.password(user, password.join(':'));
+      break;
+    }
+    case 'bearer':
+      await principal.authenticator.sessionToken(credentials);
+      break;
+    default:
+      throw rejected('the Authorization header must be Basic or Bearer');
+  }
+}
+
+function rejected(reason: string): WalrusError {
+  return new WalrusError('AUTHENTICATION_FAILED', `Cannot authenticate: ${reason}`);
+}

@@ -1,0 +1,135 @@
+/** One HTTP request in progress: its principal, quotas, memory and waits. */
+import { concatBytes } from '../../../base/bytes.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { sizeText } from '../../../base/units.ts';
+import { ResponseBudget } from '../../log/read/responseBudget.ts';
+import type { Principal } from '../../security/principal.ts';
+import type { Rate } from '../../security/quotas/userQuotas.ts';
+import type { Services } from '../../services/services.ts';
+import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
+import type { Budget } from '../../start/serverContext.ts';
+import type { SharedByConnections } from '../connection.ts';
+import type { Exchange, HttpApiOptions } from './exchange.ts';
+
+/** A client that takes longer to read one response or event is disconnected. */
+export const WRITE_MS_MAX = 30_000;
+
+export class Call {
+  readonly services: Services;
+  readonly options: HttpApiOptions;
+  readonly exchange: Exchange;
+  /** Each request counts as one connection of its user. */
+  readonly principal: Principal;
+  /** For fetches. It closes when the client is gone. */
+  readonly budget: ResponseBudget;
+  readonly #memory: Budget;
+  #bodyBytes = 0;
+
+  /** @param memory - Counts the bodies and the unsent responses of all requests. */
+  constructor(
+    shared: SharedByConnections,
+    options: HttpApiOptions,
+    exchange: Exchange,
+    memory: Budget,
+  ) {
+    const { limits, buffers } = shared.services.context;
+    const { remoteAddress, isPrivate } = exchange;
+    this.services = shared.services;
+    this.options = options;
+    this.exchange = exchange;
+    this.#memory = memory;
+    this.principal = shared.principalOf(
+      { remoteAddress, security: isPrivate ? { certificateName: null } : null },
+      { listener: null, resumed: () => undefined, slowed: () => undefined },
+    );
+    // A request fetches, sends and is throttled in turn, so nothing else competes for this budget.
+    this.budget = new ResponseBudget({
+      limitBytes: limits.maxConnectionInFlightBytes,
+      pool: buffers,
+      requestBytes: () => 0,
+      unsentBytes: () => 0,
+      isThrottled: () => false,
+      wantedBytesMax: () => this.principal.quota.responseBytesMax,
+    });
+    exchange.onClosed(() => this.budget.close());
+  }
+
+  /** @throws {WalrusError} CONNECTION_FAILED if the client is gone, or the node has stopped. */
+  checkOpen(): void {
+    if (!this.budget.isOpen)
+      throw new WalrusError('CONNECTION_FAILED', 'The request was cancelled');
+  }
+
+  /** Counts something against the user's quota, and waits while that is exceeded. */
+  async charge(rate: Rate, amount: number): Promise<void> {
+    const { quota } = this.principal;
+    quota.take(rate, amount);
+    while (!quota.mayRead || !quota.mayRespond) {
+      await this.pause(Math.max(1, quota.waitMs(true)));
+      this.checkOpen();
+    }
+  }
+
+  /** Waits, but no longer than the client does. */
+  async pause(delayMs: number): Promise<void> {
+    await this.#within(delayMs, () => undefined);
+  }
+
+  /** @throws {WalrusError} TOO_LARGE, OVERLOADED, CONNECTION_FAILED */
+  async readBody(bytesMax: number): Promise<Uint8Array> {
+    const checkSize = (sizeBytes: number): void => {
+      if (sizeBytes > bytesMax)
+        throw new WalrusError('TOO_LARGE', `The body is larger than ${sizeText(bytesMax)}`);
+    };
+    checkSize(Number(this.exchange.header('content-length') ?? 0));
+    if ((this.exchange.header('content-encoding') ?? 'identity') !== 'identity')
+      throw new WalrusError('MALFORMED', 'Compressed bodies are not supported');
+    const chunks = [];
+    for await (const chunk of this.exchange.body()) {
+      checkSize(this.#bodyBytes + chunk.length);
+      this.checkMemory();
+      this.#bodyBytes += chunk.length;
+      this.#memory.inFlightBytes += chunk.length;
+      chunks.push(chunk);
+    }
+    await this.charge('produceBytesPerSecond', this.#bodyBytes);
+    return concatBytes(chunks);
+  }
+
+  /** @throws {WalrusError} OVERLOADED */
+  checkMemory(): void {
+    if (this.#memory.isExhausted) throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
+  }
+
+  /** Resolves once the bytes are sent, or the connection is closed. */
+  async send(bytes: Uint8Array): Promise<void> {
+    this.#memory.inFlightBytes += bytes.length;
+    const isInTime = await this.#within(WRITE_MS_MAX, (done) => this.exchange.write(bytes, done));
+    this.#memory.inFlightBytes -= bytes.length;
+    if (!isInTime) this.abort();
+  }
+
+  /** Disconnects the client. */
+  abort(): void {
+    this.budget.close();
+    this.exchange.abort();
+  }
+
+  /** Releases what the request holds. */
+  end(): void {
+    this.#memory.inFlightBytes -= this.#bodyBytes;
+    this.principal.quota.end();
+  }
+
+  /** @returns false if the time ran out before the work or the connection ended. */
+  async #within(timeoutMs: number, start: (done: () => void) => void): Promise<boolean> {
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const timer = this.services.context.clock.setTimer(timeoutMs, () => resolve(false));
+    const forget = this.budget.onWaitsEnd(() => resolve(true));
+    start(() => resolve(true));
+    const isInTime = await promise;
+    timer.cancel();
+    forget();
+    return isInTime;
+  }
+}

@@ -1,0 +1,34 @@
+/** What the HTTP front end needs from the outside. node/io implements it with express. */
+import type { Random } from '../../../base/random.ts';
+import type { RegisteredSchema } from '../../../protocol/http/records.ts';
+
+/** One request and its response. */
+export interface Exchange {
+  readonly method: string;
+  /** The path below `API_PATH` and the query, as sent. */
+  readonly url: string;
+  readonly remoteAddress: string;
+  /** Whether the connection is encrypted, or does not leave the machine. */
+  readonly isPrivate: boolean;
+  /** @param name - In lower case. */
+  header(name: string): string | undefined;
+  /** @throws {WalrusError} CONNECTION_FAILED if it breaks off. */
+  body(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  begin(status: number, headers: Readonly<Record<string, string>>): void;
+  /** Calls back once the operating system has the bytes; perhaps never if the client is gone. */
+  write(bytes: Uint8Array, onSent: () => void): void;
+  end(): void;
+  /** Closes the connection at once. */
+  abort(): void;
+  onClosed(listener: () => void): void;
+}
+
+export interface HttpApiOptions {
+  readonly random: Random;
+  /** Looks a schema up by its id; null without a registry. */
+  readonly schemaOf: ((id: number) => Promise<RegisteredSchema>) | null;
+  readonly enforcesAcls: boolean;
+  /** What the client port demands holds here too: TLS, and in place of a certificate, a user. */
+  readonly requiresPrivacy: boolean;
+  readonly requiresUser: boolean;
+}

@@ -1,0 +1,129 @@
+/** The HTTP front end (docs/http-api.md): admits, authenticates and serves requests. */
+import { encodeUtf8 } from '../../../base/bytes.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { MIB } from '../../../base/units.ts';
+import { Budget, OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
+import type { SharedByConnections } from '../connection.ts';
+import { authenticate } from './authenticate.ts';
+import { Call } from './call.ts';
+import type { Exchange, HttpApiOptions } from './exchange.ts';
+import { failureOf, statusOf } from './failures.ts';
+import { bodyOf, match } from './requests.ts';
+import type { StreamEvent } from './route.ts';
+import { ROUTES } from './routes.ts';
+
+/** Half of the port's connections, so that health checks and metrics still get through. */
+export const REQUEST_COUNT_MAX = 128;
+export const STREAM_COUNT_MAX = 64;
+/** For bodies and unsent responses. It is apart from the client port's, and cannot starve that. */
+const MEMORY_BYTES_MAX = 64 * MIB;
+
+export class HttpApi {
+  readonly #shared: SharedByConnections;
+  readonly #options: HttpApiOptions;
+  readonly #memory: Budget;
+  readonly #calls = new Set<Call>();
+  readonly #streams = new Set<Call>();
+  #isFinishing = false;
+
+  constructor(shared: SharedByConnections, options: HttpApiOptions) {
+    this.#shared = shared;
+    this.#options = options;
+    this.#memory = new Budget(
+      Math.min(MEMORY_BYTES_MAX, shared.services.context.limits.maxNodeInFlightBytes),
+    );
+  }
+
+  /** Resolves once the response has ended. Rejects only for a bug. */
+  async serve(exchange: Exchange): Promise<void> {
+    const call = new Call(this.#shared, this.#options, exchange, this.#memory);
+    this.#calls.add(call);
+    try {
+      await this.#handle(call);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      if (call.budget.isOpen) await fail(call, error);
+    } finally {
+      this.#calls.delete(call);
+      this.#streams.delete(call);
+      call.end();
+    }
+    exchange.end();
+  }
+
+  /** Accepts nothing more, and ends the streams, whose clients resume elsewhere. */
+  finish(): void {
+    this.#isFinishing = true;
+    for (const call of this.#streams) call.abort();
+  }
+
+  async #handle(call: Call): Promise<void> {
+    if (this.#isFinishing) throw new WalrusError('SHUTTING_DOWN', 'The node is stopping');
+    if (this.#calls.size > REQUEST_COUNT_MAX)
+      throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
+    const { route, params } = match(ROUTES, call.exchange);
+    await authenticate(call, route.isPublic === true);
+    const overload = call.principal.overload(`${route.method} ${route.path}`);
+    if (overload !== null) throw overload;
+    await call.charge('requestsPerSecond', 1);
+    call.checkMemory();
+    if ('stream' in route) {
+      if (this.#streams.size >= STREAM_COUNT_MAX)
+        throw new WalrusError(
+          'OVERLOADED',
+          `overloaded: this node already serves ${STREAM_COUNT_MAX} event streams`,
+        );
+      this.#streams.add(call);
+      await sendEvents(call, route.stream(call, params));
+      return;
+    }
+    const result = await route.handle(call, params, await bodyOf(call, route));
+    // Other responses may have filled the memory since. The outcome of a change is always told.
+    if (route.method === 'GET') call.checkMemory();
+    if (route.response === undefined) call.exchange.begin(204, {});
+    else await respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
+  }
+}
+
+async function respond(call: Call, status: number, result: unknown, headers = {}): Promise<void> {
+  const isRaw = result instanceof Uint8Array;
+  const bytes = isRaw ? result : encodeUtf8(`${JSON.stringify(result)}\n`);
+  call.exchange.begin(status, {
+    ...headers,
+    'Content-Type': isRaw ? 'application/octet-stream' : 'application/json; charset=utf-8',
+    'Content-Length': String(bytes.length),
+    ...(isRaw && { 'Content-Disposition': 'attachment' }),
+  });
+  await call.send(bytes);
+}
+
+async function fail(call: Call, error: WalrusError): Promise<void> {
+  call.services.context.metrics.failed('http', error.code);
+  const status = statusOf(error, call.principal.authenticator.isDone);
+  await respond(call, status, failureOf(error), {
+    // With a Basic challenge, a browser would keep the password and send it unasked.
+    ...(status === 401 && { 'WWW-Authenticate': 'Bearer realm="walrus"' }),
+    ...((status === 429 || status === 503) && { 'Retry-After': '1' }),
+  });
+}
+
+/** The next event is made only when the last one is sent, so a slow reader holds one event. */
+async function sendEvents(call: Call, events: AsyncIterable<StreamEvent>): Promise<void> {
+  let hasBegun = false;
+  try {
+    for await (const { id, data } of events) {
+      if (!hasBegun)
+        call.exchange.begin(200, {
+          'Content-Type': 'text/event-stream',
+          'X-Accel-Buffering': 'no',
+        });
+      hasBegun = true;
+      await call.send(encodeUtf8(`id: ${id}\ndata: ${JSON.stringify(data)}\n\n`));
+      call.checkOpen();
+    }
+  } catch (error) {
+    if (!hasBegun || !isWalrusError(error)) throw error;
+    if (call.budget.isOpen)
+      await call.send(encodeUtf8(`event: failure\ndata: ${JSON.stringify(failureOf(error))}\n\n`));
+  }
+}

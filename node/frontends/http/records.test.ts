@@ -1,0 +1,209 @@
+/** Producing, reading, searching and tailing over HTTP, on three nodes. */
+import { beforeAll, expect, test } from '@jest/globals';
+import { encodeUtf8 } from '../../../base/bytes.ts';
+import { MIB, offset } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import type { Page, Produced } from '../../../protocol/http/records.ts';
+import { partitionOf } from '../../../protocol/partitioner.ts';
+import { HttpCluster } from '../testing/httpCluster.ts';
+import { WRITE_MS_MAX } from './call.ts';
+import { REQUEST_COUNT_MAX, STREAM_COUNT_MAX } from './httpApi.ts';
+import { SCAN_BYTES_MAX } from './records/pageBuilder.ts';
+
+let http: HttpCluster;
+beforeAll(async () => {
+  http = await new HttpCluster('off', {
+    nodeCount: 3,
+    config: { metadataVoters: 3 },
+    limits: { maxNodeInFlightBytes: 16 * MIB },
+  }).start();
+});
+
+async function fill(
+  name: string,
+  records: readonly object[],
+  topic: object = {},
+): Promise<Produced> {
+  await http.ok('POST /topics', { name, ...topic });
+  return await http.ok(`POST /topics/${name}/records`, records);
+}
+
+/** Reads to the end, each page from another node. */
+async function pagesOf(name: string, query: string): Promise<Page[]> {
+  const line = `GET /topics/${name}/records?${query}`;
+  const pages = [await http.ok<Page>(line)];
+  for (const { remaining, cursor } of pages) {
+    if (remaining > 0)
+      pages.push(await http.ok(`${line}&cursor=${cursor}`, {}, { node: pages.length % 3 }));
+  }
+  return pages;
+}
+
+const valuesIn = (pages: readonly Page[]) =>
+  pages.flatMap(({ records }) => records.map(({ value }) => value));
+const valuesOf = async (name: string, query = '') => valuesIn(await pagesOf(name, query));
+const numbered = (count: number) =>
+  Array.from({ length: count }, (_, i) => ({
+    key: `k${i}`,
+    value: `v${i}`,
+    timestampMs: 1000 * i,
+  }));
+
+test('text, JSON, bytes and tombstones come back as they were sent', async () => {
+  const values = ['\ufeffgrüß 🦭\n', '', null, { base64: '/wA=' }];
+  await fill(
+    'kinds',
+    [...values, { json: { a: [1] } }].map((value) => ({ value })),
+  );
+  expect(await valuesOf('kinds')).toEqual([...values, '{"a":[1]}']);
+  const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
+  await http.ok('POST /topics/kinds/values', bytes);
+  expect(await http.ok('GET /topics/kinds/partitions/0/records/5/value')).toEqual(bytes);
+  expect((await http.ok<Page>('GET /topics/kinds/records?truncate=6')).records[0]).toMatchObject({
+    value: '\ufeffgr',
+    isTruncated: true,
+  });
+});
+
+test('pages have each record once, where the producer was told, and starve no partition', async () => {
+  const sent = numbered(60);
+  const { results } = await fill('paged', sent, { partitions: 5 });
+  expect(results.map(({ partition }) => partition)).toEqual(
+    sent.map(({ key }) => partitionOf(encodeUtf8(key), 5)),
+  );
+  const read = (await pagesOf('paged', 'limit=2')).flatMap(({ records }) => records);
+  expect(read.slice(0, 5).map(({ partition }) => partition)).toEqual([0, 1, 2, 3, 4]);
+  expect(read.sort((a, b) => a.timestampMs - b.timestampMs)).toMatchObject(
+    sent.map((each, i) => ({ ...each, ...results[i] })),
+  );
+});
+
+test('a read begins at an offset, a time or before the end, and skips deleted records', async () => {
+  await fill('timed', numbered(5));
+  for (const from of ['3', '-2', '1970-01-01T00:00:02.5Z'])
+    expect(await valuesOf('timed', `from=${from}`)).toEqual(['v3', 'v4']);
+  const { cursor } = await http.ok<Page>('GET /topics/timed/records?limit=1');
+  await http.wait(
+    http
+      .binary()
+      .call(APIS.DeleteRecords, { topic: 'timed', partition: 0, beforeOffset: offset(4) }),
+  );
+  expect(await valuesOf('timed', `cursor=${cursor}`)).toEqual(['v4']);
+  await http.ok('DELETE /topics/timed');
+  await fill('timed', numbered(5));
+  expect((await http.send(`GET /topics/timed/records?cursor=${cursor}`)).status).toBe(400);
+});
+
+test('a search looks at keys, values and headers', async () => {
+  await fill('found', [
+    { key: 'a né', value: '1' },
+    { value: 'né' },
+    { value: '3', headers: [{ key: 'h', value: 'né' }] },
+    { value: '4', headers: [{ key: 'né', value: null }] },
+    { key: 'n', value: 'é' },
+  ]);
+  expect(await valuesOf('found', 'search=né&limit=1')).toEqual(['1', 'né', '3', '4']);
+  expect(await valuesOf('found', 'search=né&in=key')).toEqual(['1']);
+  expect(await valuesOf('found', 'search=né&in=value')).toEqual(['né']);
+  expect(await valuesOf('found', 'search=né&in=headers')).toEqual(['3', '4']);
+});
+
+test('each step of a search is bounded, and unread responses are', async () => {
+  await fill('large', [], { replicationFactor: 1 });
+  for (let i = 0; i < 19; i += 1) await http.ok('POST /topics/large/values', new Uint8Array(1e6));
+  await http.ok('POST /topics/large/records', { value: 'needle' });
+  const pages = await pagesOf('large', 'search=needle');
+  expect(valuesIn(pages)).toEqual(['needle']);
+  expect(pages[0]!.scanned).toBeLessThanOrEqual(Math.ceil(SCAN_BYTES_MAX / 1e6));
+  expect(pages[0]!.scanned + pages[0]!.remaining).toBe(20);
+
+  const stalled = Array.from({ length: 8 }, () =>
+    http.open('GET /topics/large/records', {}, { isStalled: true }),
+  );
+  await http.run(2000);
+  expect(stalled.map(({ status }) => status)).toContain(429);
+  for (const each of stalled) each.abort();
+  await http.ok('GET /topics/large/records');
+});
+
+test('a tail resumes on another node without a gap or a duplicate, and finds new partitions', async () => {
+  await fill('tailed', [{ value: 'old' }]);
+  const first = http.open('GET /topics/tailed/tail');
+  await http.run(200);
+  await http.ok('POST /topics/tailed/records', { value: 'a\n\nid: 1' });
+  await http.run(200);
+  first.abort();
+  await http.ok('POST /topics/tailed/records', { value: 'b' });
+  const second = http.open(
+    'GET /topics/tailed/tail',
+    {},
+    { node: 1, headers: { 'last-event-id': first.events.at(-1)!.id } },
+  );
+  await http.ok('PATCH /topics/tailed', { partitions: 2 });
+  await http.ok('POST /topics/tailed/records', { value: 'c', partition: 1 });
+  await http.run(6000);
+  second.abort();
+  expect(valuesIn([...first.events, ...second.events].map(({ page }) => page))).toEqual([
+    'a\n\nid: 1',
+    'b',
+    'c',
+  ]);
+});
+
+test('a reader that stalls holds one event, and is disconnected', async () => {
+  await fill('stalled', numbered(10));
+  const tail = http.open('GET /topics/stalled/tail?from=earliest&limit=1', {}, { isStalled: true });
+  await http.run(WRITE_MS_MAX + 1000);
+  expect([await http.wait(tail.ended.promise), tail.written.length]).toEqual(['aborted', 1]);
+});
+
+test.each([
+  ['tail', STREAM_COUNT_MAX],
+  ['records?waitMs=9000', REQUEST_COUNT_MAX],
+])('concurrent requests for %s are bounded', async (path, countMax) => {
+  const all = Array.from({ length: countMax + 1 }, () => http.open(`GET /topics/orders/${path}`));
+  await http.run(200);
+  expect(all.filter(({ status }) => status === 429)).toHaveLength(1);
+  for (const each of all) each.abort();
+  await http.run(1000);
+});
+
+test.each<[string, unknown, number]>([
+  ['body[1].vaule is unknown', [{ value: 'a' }, { vaule: 'b' }], 400],
+  ['no partition 7', [{ value: 'a' }, { value: 'b', partition: 7 }], 404],
+  ['Cannot batch', [{ value: 'a' }, { value: 'b'.repeat(2 * MIB) }], 413],
+  ['larger than 8', new Uint8Array(9 * MIB), 413],
+  ['base64', { value: { base64: 'a-b' } }, 400],
+  ['keep its digits', { value: { json: [2 ** 60] } }, 400],
+  ['not JSON', encodeUtf8('{'), 400],
+])('a bad produce stores nothing, and says: %s', async (message, body, status) => {
+  expect(await http.send('POST /topics/orders/records', body)).toMatchObject({
+    status,
+    body: { message: expect.stringContaining(message) },
+  });
+  expect(await valuesOf('orders')).toEqual([]);
+});
+
+test('a produce that fails in one partition says which records are stored', async () => {
+  await fill('keyed', [], { partitions: 2, configs: { 'cleanup.policy': 'compact' } });
+  expect(
+    await http.send('POST /topics/keyed/records', [
+      { value: 'a', partition: 0 },
+      { key: 'k', value: 'b', partition: 1 },
+    ]),
+  ).toMatchObject({
+    status: 207,
+    body: { results: [{ error: { retriable: false } }, { offset: 0 }] },
+  });
+});
+
+test('a reset has a preview, and works for any group id', async () => {
+  await fill('read', numbered(5));
+  const reset = 'POST /groups/-/reset?group=..';
+  await http.ok(reset, { topic: 'read', to: '1' });
+  expect(await http.ok(reset, { topic: 'read', to: 'latest', dryRun: true })).toMatchObject({
+    offsets: [{ previous: 1, offset: 5 }],
+  });
+  expect((await http.send(reset, { topic: 'read', to: '6' })).status).toBe(416);
+  expect(await http.ok('GET /groups/-?group=..')).toMatchObject({ name: '..', lag: 4 });
+});

@@ -1,0 +1,176 @@
+/**
+ * Reads a topic page by page, as a `read_committed` consumer sees it. Each page is a bounded amount
+ * of work, so a search is a series of requests that the client can stop at any time.
+ */
+import { assertDefined } from '../../../../base/assert.ts';
+import { WalrusError, isWalrusError } from '../../../../base/errors.ts';
+import { inTurns } from '../../../../base/sliced.ts';
+import { KIB, MIB, offset } from '../../../../base/units.ts';
+import type { FetchResult } from '../../../../protocol/client/fetch.ts';
+import type { Page } from '../../../../protocol/http/records.ts';
+import { invalid } from '../../../../protocol/http/schema.ts';
+import type { Call } from '../call.ts';
+import { partitionsOf } from '../names.ts';
+import { formatCursor, parseCursor } from './cursor.ts';
+import type { Cursor } from './cursor.ts';
+import { PageBuilder } from './pageBuilder.ts';
+import type { Selection } from './pageBuilder.ts';
+import { resolve } from './position.ts';
+
+const FETCH_BYTES = MIB;
+const PARTITION_BYTES_MIN = 64 * KIB;
+/** A page begins no further fetch after this time. */
+const PAGE_MS_MAX = 500;
+
+export interface ReadRequest extends Selection {
+  readonly topic: string;
+  readonly partition?: number | undefined;
+  readonly from?: string | undefined;
+  readonly cursor?: string | undefined;
+}
+
+/** What one fetch has achieved. */
+interface Round {
+  scanned: number;
+  remaining: number;
+  failure: WalrusError | null;
+}
+
+export class TopicReader {
+  readonly #call: Call;
+  readonly #request: ReadRequest;
+  readonly #cursor: Cursor;
+
+  private constructor(call: Call, request: ReadRequest, cursor: Cursor) {
+    this.#call = call;
+    this.#request = request;
+    this.#cursor = cursor;
+  }
+
+  /** Begins at the request's cursor, or else at its position. */
+  static async open(call: Call, request: ReadRequest): Promise<TopicReader> {
+    const {
+      services: { fetch },
+      principal,
+    } = call;
+    const { topic, partition, from = 'earliest', cursor } = request;
+    if (cursor !== undefined) return new TopicReader(call, request, parseCursor(cursor));
+    const found = await fetch.topic(principal, topic);
+    const offsets = await Promise.all(
+      partitionsOf(found, partition).map(
+        async (each) => await resolve(fetch.offsets(principal, { topic, partition: each }), from),
+      ),
+    );
+    return new TopicReader(call, request, { topicId: found.topicId, partition, turn: 0, offsets });
+  }
+
+  /** Reads the next page. It fails only if the cursor has not moved, so no record is skipped. */
+  async next(waitMs: number): Promise<Page> {
+    const { clock } = this.#call.services.context;
+    const untilMs = clock.monotonicMs() + PAGE_MS_MAX;
+    const page = new PageBuilder(this.#request);
+    this.#call.checkMemory();
+    await this.#followTopic();
+    for (let scanned = 0; ;) {
+      const round = await this.#fetch(page, scanned === 0 ? waitMs : 0);
+      scanned += round.scanned;
+      if (round.failure !== null && scanned === 0) throw round.failure;
+      const { remaining } = round;
+      if (page.isFull || remaining === 0 || round.scanned === 0 || clock.monotonicMs() >= untilMs) {
+        return { records: page.records, cursor: formatCursor(this.#cursor), scanned, remaining };
+      }
+    }
+  }
+
+  /** Adds new partitions, and skips records that retention has deleted. */
+  async #followTopic(): Promise<void> {
+    const { services, principal } = this.#call;
+    const { topicId, partition, offsets } = this.#cursor;
+    let found = await services.fetch.topic(principal, this.#request.topic);
+    if (found.topicId !== topicId || offsets.length > found.partitions.length) {
+      await services.node.barrier(); // the cursor may come from a node that knows more
+      found = await services.fetch.topic(principal, this.#request.topic);
+    }
+    const partitions = partitionsOf(found, partition);
+    const isOtherPartition = (this.#request.partition ?? partition) !== partition;
+    if (found.topicId !== topicId || offsets.length > partitions.length || isOtherPartition) {
+      throw invalid(
+        'the cursor belongs to another topic or partition, or the topic was deleted and created again',
+      );
+    }
+    for (const [at, each] of partitions.entries()) {
+      offsets[at] = Math.max(offsets[at] ?? 0, found.partitions[each]?.logStartOffset ?? 0);
+    }
+  }
+
+  async #fetch(page: PageBuilder, maxWaitMs: number): Promise<Round> {
+    const { services, principal, budget } = this.#call;
+    const { offsets, turn, partition } = this.#cursor;
+    const order = offsets.map((_, at) => (at + turn) % offsets.length);
+    const maxBytes = Math.max(PARTITION_BYTES_MIN, Math.ceil(FETCH_BYTES / order.length));
+    const partitions = order.map((at) => ({
+      topic: this.#request.topic,
+      partition: partition ?? at,
+      offset: offset(offsets[at] ?? 0),
+      maxBytes,
+    }));
+    const reservation = budget.reservation();
+    try {
+      const results = await services.fetch.each(
+        principal,
+        {
+          partitions,
+          maxWaitMs,
+          minBytes: 1,
+          maxBytes: FETCH_BYTES,
+          isCommitted: true,
+          needsConfirmedEnd: true,
+        },
+        reservation,
+      );
+      await this.#call.charge(
+        'consumeBytesPerSecond',
+        results.reduce((sum, each) => sum + sizeOf(each), 0),
+      );
+      this.#call.checkOpen();
+      return await this.#collect(page, order, results);
+    } finally {
+      reservation.end();
+      reservation.buffers.release();
+    }
+  }
+
+  async #collect(
+    page: PageBuilder,
+    order: readonly number[],
+    results: readonly FetchResult[],
+  ): Promise<Round> {
+    const cursor = this.#cursor;
+    const round: Round = { scanned: 0, remaining: 0, failure: null };
+    const share = Math.ceil(
+      page.capacity / Math.max(1, results.filter((each) => sizeOf(each) > 0).length),
+    );
+    for (const [index, at] of order.entries()) {
+      const result = assertDefined(results[index], 'Each partition has a result');
+      if (isWalrusError(result)) {
+        round.failure ??= result;
+        round.remaining += 1; // its end is unknown, so the reader must not stop here
+        continue;
+      }
+      const from = cursor.offsets[at] ?? 0;
+      const next = await inTurns(
+        this.#call.services.context.clock,
+        page.add(result, cursor.partition ?? at, from, share),
+      );
+      cursor.offsets[at] = next;
+      if (next > from) cursor.turn = (at + 1) % order.length;
+      round.scanned += next - from;
+      round.remaining += Math.max(0, (result.stableOffset ?? result.committedOffset) - next);
+    }
+    return round;
+  }
+}
+
+function sizeOf(result: FetchResult): number {
+  return result instanceof WalrusError ? 0 : result.batches.length;
+}

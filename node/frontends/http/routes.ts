@@ -1,0 +1,32 @@
+/** Every route of the HTTP API. */
+import { anything } from '../../../protocol/http/schema.ts';
+import { openApiOf } from './openApi.ts';
+import type { RouteTable } from './openApi.ts';
+import { route } from './route.ts';
+import { ACCESS_ROUTES } from './routes/access.ts';
+import { CLUSTER_ROUTES } from './routes/cluster.ts';
+import { GROUP_ROUTES } from './routes/groups.ts';
+import { PRODUCE_ROUTES } from './routes/produce.ts';
+import { RECORD_ROUTES } from './routes/records.ts';
+import { SESSION_ROUTES } from './routes/session.ts';
+import { TOPIC_ROUTES } from './routes/topics.ts';
+
+const TABLE: RouteTable = {
+  Records: { ...PRODUCE_ROUTES, ...RECORD_ROUTES },
+  Topics: TOPIC_ROUTES,
+  Groups: GROUP_ROUTES,
+  Cluster: CLUSTER_ROUTES,
+  Access: { ...SESSION_ROUTES, ...ACCESS_ROUTES },
+  Reference: {
+    describeApi: route({
+      method: 'GET',
+      path: '/openapi.json',
+      summary: 'Returns the OpenAPI document.',
+      isPublic: true,
+      response: anything,
+      handle: ({ services }) => openApiOf(TABLE, services.context.softwareVersion),
+    }),
+  },
+};
+
+export const ROUTES = Object.values(TABLE).flatMap((routes) => Object.values(routes));

@@ -1,0 +1,116 @@
+/** Users, ACLs and quotas. */
+import { ruleProblem } from '../../../../base/access.ts';
+import type { ScramVerifier } from '../../../../base/access.ts';
+import { assertDefined } from '../../../../base/assert.ts';
+import { WalrusError } from '../../../../base/errors.ts';
+import { SCRAM_ITERATIONS } from '../../../../base/limits.ts';
+import { randomBytes } from '../../../../base/random.ts';
+import { USER_LIMITS } from '../../../../base/userLimits.ts';
+import { ACL, QUOTAS, USERS } from '../../../../protocol/http/access.ts';
+import {
+  checked,
+  count,
+  invalid,
+  list,
+  nullable,
+  object,
+  optional,
+} from '../../../../protocol/http/schema.ts';
+import { SCRAM_MECHANISMS, SCRAM_SALT_BYTES, makeVerifier } from '../../../../protocol/scram.ts';
+import type { ScramMechanism } from '../../../../protocol/scram.ts';
+import { USER_NAME, USER_OR_ANY } from '../names.ts';
+import { route } from '../route.ts';
+
+export const ACCESS_ROUTES = {
+  listUsers: route({
+    method: 'GET',
+    path: '/users',
+    summary: 'Lists the users that have a password.',
+    response: USERS,
+    handle: async ({ services, principal }) => ({
+      users: [...(await services.access.users(principal))].map(([name, iterations]) => ({
+        name,
+        mechanisms: Object.entries(SCRAM_MECHANISMS)
+          .filter(([, { hash }]) => iterations[hash] !== null)
+          .map(([mechanism]) => mechanism),
+      })),
+    }),
+  }),
+  putUser: route({
+    method: 'PUT',
+    path: '/users/{user}',
+    summary: 'Creates a user, or replaces the password.',
+    params: { user: USER_NAME },
+    body: object({ password: checked((text) => (text === '' ? 'it is empty' : null)) }),
+    async handle({ services, principal, options, exchange }, { user }, { password }) {
+      const editor = services.access.credentialEditor(principal, user, 'PutUser');
+      if (!exchange.isPrivate)
+        throw new WalrusError(
+          'INVALID_CONFIG',
+          'The password was sent without TLS, so choose another one and use HTTPS',
+        );
+      const math = assertDefined(services.node.scram, 'A node with an HTTP port has passwords');
+      const verifier = (mechanism: ScramMechanism): ScramVerifier =>
+        makeVerifier(math, mechanism, password, {
+          salt: randomBytes(options.random, SCRAM_SALT_BYTES),
+          iterations: SCRAM_ITERATIONS,
+        });
+      await editor.alter({ sha256: verifier('SCRAM-SHA-256'), sha512: verifier('SCRAM-SHA-512') });
+    },
+  }),
+  deleteUser: route({
+    method: 'DELETE',
+    path: '/users/{user}',
+    summary: 'Deletes a user.',
+    params: { user: USER_NAME },
+    handle: ({ services, principal }, { user }) => services.access.deleteUser(principal, user),
+  }),
+  listAcls: route({
+    method: 'GET',
+    path: '/acls',
+    summary: 'Lists all ACLs.',
+    response: object({ acls: list(ACL) }),
+    handle: async ({ services, principal }) => ({
+      acls: (await services.access.acls(principal)).rules,
+    }),
+  }),
+  alterAcls: route({
+    method: 'PATCH',
+    path: '/acls',
+    summary: 'Removes and adds ACLs atomically.',
+    body: object({ add: optional(list(ACL)), remove: optional(list(ACL)) }),
+    async handle({ services, principal }, _, { add = [], remove = [] }) {
+      const editor = services.access.aclEditor(principal);
+      const problem = [...add, ...remove].map(ruleProblem).find((each) => each !== null);
+      if (problem !== undefined) throw invalid(`an ACL is not valid: ${problem}`);
+      await editor.alter({ add, remove }, { retriesConflicts: true });
+    },
+  }),
+  listQuotas: route({
+    method: 'GET',
+    path: '/quotas',
+    summary: 'Lists the quotas that are set.',
+    response: QUOTAS,
+    handle: async ({ services, principal }) => ({
+      quotas: (await services.access.quotas(principal)).users.map(
+        ({ principal: user, limits }) => ({ user, limits }),
+      ),
+    }),
+  }),
+  alterQuotas: route({
+    method: 'PATCH',
+    path: '/quotas/{user}',
+    summary: 'Sets quotas of a user, or with `*`, the defaults. null removes one.',
+    params: { user: USER_OR_ANY },
+    body: object(
+      Object.fromEntries(
+        Object.entries(USER_LIMITS).map(([name, { help }]) => [
+          name,
+          optional(nullable(count), help),
+        ]),
+      ),
+    ),
+    handle: ({ services, principal }, { user }, changes) =>
+      services.access.quotaEditor(principal).alter({ principal: user, changes }),
+  }),
+};

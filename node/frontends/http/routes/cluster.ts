@@ -1,0 +1,108 @@
+/** The health and the traffic of the cluster. */
+import { diagnose } from '../../../../protocol/admin/doctor/diagnose.ts';
+import type { Facts } from '../../../../protocol/admin/doctor/facts.ts';
+import type { MemberStatus } from '../../../../protocol/admin/types.ts';
+import { CLUSTER, TRAFFIC } from '../../../../protocol/http/cluster.ts';
+import type { Cluster } from '../../../../protocol/http/cluster.ts';
+import { orNull } from '../../../services/admin/health.ts';
+import type { Health } from '../../../services/admin/health.ts';
+import type { Call } from '../call.ts';
+import { route } from '../route.ts';
+import { describeFirst } from './groups.ts';
+
+const MOVE_COUNT_MAX = 100;
+
+export const CLUSTER_ROUTES = {
+  describeCluster: route({
+    method: 'GET',
+    path: '/cluster',
+    summary: 'Describes health, nodes, disks and replica moves.',
+    response: CLUSTER,
+    handle: describeCluster,
+  }),
+  describeTraffic: route({
+    method: 'GET',
+    path: '/traffic',
+    summary: 'Returns the cumulative traffic counters of each node, and the size of each topic.',
+    response: TRAFFIC,
+    async handle({ services, principal }) {
+      const { nodes, latencyBoundsMs, sizes } = await services.traffic.describe(principal);
+      return {
+        nodes,
+        latencyBoundsMs,
+        sizes: sizes.map(({ topic, sizeBytes }) => ({ topic, sizeBytes })),
+      };
+    },
+  }),
+};
+
+async function describeCluster(call: Call): Promise<Cluster> {
+  const view = call.services.cluster.view(call.principal);
+  const health = await view.health();
+  const { status, facts } = health;
+  // Without a leader, these requests would only wait for one.
+  const readers = status.leader.isFresh ? await readerFacts(call) : { groups: null };
+  const moves = view
+    .placements(null)
+    .flatMap(({ topic, partition, move }) =>
+      move === undefined ? [] : { topic, partition, adding: move.adding, removing: move.removing },
+    );
+  return {
+    clusterId: status.clusterId,
+    metadataLeader: status.leader.nodeId,
+    topicCount: status.topics,
+    partitionCount: status.segments.open + status.segments.recovering,
+    findings: diagnose({ ...facts, ...readers }),
+    nodes: status.nodes.map((node) => nodeOf(node, health)),
+    moveCount: moves.length,
+    moves: moves.slice(0, MOVE_COUNT_MAX),
+  };
+}
+
+async function readerFacts(call: Call): Promise<Pick<Facts, 'groups' | 'transactions'>> {
+  const { services, principal } = call;
+  const [listed, transactions] = await Promise.all([
+    orNull(services.groups.list(principal)),
+    orNull(services.transactions.list(principal, 'all')),
+  ]);
+  const groups = await describeFirst(call, listed?.groups ?? []);
+  const nowMs = services.context.clock.wallMs();
+  return {
+    groups: groups.flatMap(({ name, offsets }) =>
+      offsets.map((each) => ({ group: name, ...each })),
+    ),
+    transactions: (transactions ?? []).flatMap((each) =>
+      each.startedAtMs === null ? [] : { ...each, ageMs: nowMs - each.startedAtMs },
+    ),
+  };
+}
+
+function nodeOf(node: MemberStatus, health: Health): Cluster['nodes'][number] {
+  const { nodeId, zone, version, clientAddress, httpAddress, ledSegments, replicas } = node;
+  const { usedBytes = null, freeBytes = null } =
+    health.usage.find((each) => each.nodeId === nodeId) ?? {};
+  return {
+    nodeId,
+    zone,
+    version,
+    clientAddress,
+    httpAddress,
+    state: stateOf(node, health),
+    isVoter: node.role === 'Voter',
+    ledSegments,
+    replicas,
+    usedBytes,
+    freeBytes,
+  };
+}
+
+function stateOf(
+  { nodeId, isDraining, isCaughtUp }: MemberStatus,
+  { facts, status }: Health,
+): Cluster['nodes'][number]['state'] {
+  if (!facts.nodes.some((each) => each.nodeId === nodeId && (each.isAlive ?? each.hasAnswered)))
+    return 'down';
+  if (facts.departures.some((each) => each.nodeId === nodeId)) return 'leaving';
+  if (isDraining) return 'draining';
+  return isCaughtUp || !status.leader.isFresh ? 'up' : 'catching up';
+}

@@ -1,0 +1,191 @@
+/** Consumer groups and their committed offsets. */
+import { WalrusError, isWalrusError } from '../../../../base/errors.ts';
+import { quoted } from '../../../../base/quoting.ts';
+import { offset as asOffset } from '../../../../base/units.ts';
+import { GROUP, GROUPS, RESET } from '../../../../protocol/http/groups.ts';
+import type { Group, Reset } from '../../../../protocol/http/groups.ts';
+import { boolean, count, object, optional, string } from '../../../../protocol/http/schema.ts';
+import type { ValueOf } from '../../../../protocol/http/schema.ts';
+import { orNull } from '../../../services/admin/health.ts';
+import type { Call } from '../call.ts';
+import { GROUP_NAME, TOPIC_NAME, partitionsOf } from '../names.ts';
+import { POSITION, isOffset, resolve } from '../records/position.ts';
+import { route } from '../route.ts';
+
+/** Describing a group asks the leaders of its partitions. */
+const DESCRIBED_COUNT_MAX = 100;
+const NAMED = { group: GROUP_NAME };
+const RESET_REQUEST = object({
+  topic: TOPIC_NAME,
+  partition: optional(count, 'Default: all.'),
+  to: POSITION,
+  dryRun: optional(boolean, 'Returns the new offsets without committing them.'),
+});
+
+export const GROUP_ROUTES = {
+  listGroups: route({
+    method: 'GET',
+    path: '/groups',
+    summary: 'Lists groups with committed offsets by name, 100 at a time, with their lag.',
+    params: {
+      search: optional(string, 'A part of the name, in any case.'),
+      skip: optional(count, 'How many groups to leave out.'),
+    },
+    response: GROUPS,
+    async handle(call, { search = '', skip = 0 }) {
+      const { groups } = await call.services.groups.list(call.principal);
+      const names = groups.filter((name) => name.toLowerCase().includes(search.toLowerCase()));
+      return {
+        total: names.length,
+        groups: (await describeFirst(call, names.slice(skip))).map(
+          ({ name, lag, members, offsets }) => ({
+            name,
+            lag,
+            memberCount: members?.length ?? null,
+            topics: [...new Set(offsets.map(({ topic }) => topic))],
+          }),
+        ),
+      };
+    },
+  }),
+  describeGroup: route({
+    method: 'GET',
+    path: '/groups/{group}',
+    summary: 'Describes the members, committed offsets and lag of a group.',
+    params: NAMED,
+    response: GROUP,
+    handle: (call, { group }) => describe(call, group),
+  }),
+  resetOffsets: route({
+    method: 'POST',
+    path: '/groups/{group}/reset',
+    summary: 'Sets or previews the committed offsets of a group without members.',
+    params: NAMED,
+    body: RESET_REQUEST,
+    response: RESET,
+    handle: (call, { group }, body) => reset(call, group, body),
+  }),
+  deleteGroup: route({
+    method: 'DELETE',
+    path: '/groups/{group}',
+    summary: 'Deletes a group without members.',
+    params: NAMED,
+    async handle(call, { group }) {
+      await checkEmpty(call, group);
+      await call.services.groups.delete(call.principal, group);
+    },
+  }),
+};
+
+/** Describes the first of some groups, as far as the principal may and the cluster can. */
+export function describeFirst(call: Call, names: readonly string[]): Promise<Group[]> {
+  return Promise.all(
+    names.slice(0, DESCRIBED_COUNT_MAX).map(async (name) => {
+      // Otherwise, the audit log would show denials of requests that nobody made.
+      const isAllowed = call.services.access.operations(call.principal, 'group', name).length > 0;
+      const described = isAllowed ? await orNull(describe(call, name)) : null;
+      return described ?? { name, lag: null, members: null, offsets: [] };
+    }),
+  );
+}
+
+async function describe({ services, principal }: Call, name: string): Promise<Group> {
+  const { positions, members } = await services.groups.describe(principal, name);
+  const isKnown = positions.every(({ lag }) => lag !== undefined);
+  return {
+    name,
+    lag: isKnown ? positions.reduce((sum, { lag = 0 }) => sum + lag, 0) : null,
+    members:
+      members?.map(({ memberId, clientName, address, reads }) => ({
+        memberId,
+        clientName,
+        address,
+        assignment: reads,
+      })) ?? null,
+    offsets: positions.map(
+      ({
+        topic,
+        partition,
+        offset,
+        isBelowStart,
+        endOffset = null,
+        lag = null,
+        behindMs,
+        unmovedMs = null,
+      }) => ({
+        topic,
+        partition,
+        offset,
+        isBelowStart,
+        highWatermark: endOffset,
+        lag,
+        behindMs: behindMs === undefined ? null : Math.round(behindMs),
+        unmovedMs,
+      }),
+    ),
+  };
+}
+
+/** A member would overwrite the change with its next commit. */
+async function checkEmpty(call: Call, group: string): Promise<void> {
+  const { members } = await describe(call, group).catch((error: unknown) => {
+    if (!isWalrusError(error, 'GROUP_NOT_FOUND')) throw error;
+    return { members: [] };
+  });
+  if (members === null)
+    throw new WalrusError(
+      'NOT_LEADER',
+      `The coordinator of group ${quoted(group)} does not respond`,
+    );
+  if (members.length > 0)
+    throw new WalrusError(
+      'CONFLICT',
+      `Group ${quoted(group)} has members: stop its consumers first`,
+    );
+}
+
+async function reset(
+  call: Call,
+  group: string,
+  request: ValueOf<typeof RESET_REQUEST>,
+): Promise<Reset> {
+  const { services, principal } = call;
+  const { topic, to } = request;
+  const found = await services.topics.view(principal, topic).find();
+  const partitions = partitionsOf(found, request.partition).map((partition) => ({
+    topic,
+    partition,
+  }));
+  const before = await services.groups.offsets(principal, { group, partitions });
+  const offsets = await Promise.all(
+    before.positions.map(async ({ partition, offset: previous = null }) => {
+      const lookup = services.fetch.offsets(principal, { topic, partition });
+      const offset = await resolve(lookup, to);
+      if (isOffset(to) && offset !== Number(to))
+        throw new WalrusError(
+          'OFFSET_OUT_OF_RANGE',
+          `Offset ${to} is outside ${topic}/${partition}: the nearest is ${offset}`,
+        );
+      return {
+        topic,
+        partition,
+        previous,
+        offset,
+        highWatermark: (await lookup.at({ type: 'latest' })).offset,
+      };
+    }),
+  );
+  if (request.dryRun === true) return { offsets };
+  await checkEmpty(call, group);
+  const positions = offsets.map(({ partition, offset }) => ({
+    topic,
+    partition,
+    offset: asOffset(offset),
+  }));
+  await services.members.commit(principal, {
+    group,
+    positions,
+    unchangedSince: before.metadataEpoch,
+  });
+  return { offsets };
+}

@@ -1,0 +1,139 @@
+/** Producing records. */
+import { WalrusError } from '../../../../base/errors.ts';
+import { KIB, MIB } from '../../../../base/units.ts';
+import { NEW_RECORD, PRODUCED } from '../../../../protocol/http/records.ts';
+import type { Produced } from '../../../../protocol/http/records.ts';
+import { count, either, list, optional, string } from '../../../../protocol/http/schema.ts';
+import { partitionOf } from '../../../../protocol/partitioner.ts';
+import { RecordBatchBuilder } from '../../../../protocol/recordBatchBuilder.ts';
+import type { NewRecord } from '../../../../protocol/recordBatchBuilder.ts';
+import { BATCH_HEADER_BYTES } from '../../../../protocol/recordBatch.ts';
+import { asWalrusError } from '../../../log/append/appender.ts';
+import { OVERLOADED_MESSAGE } from '../../../start/serverContext.ts';
+import type { Call } from '../call.ts';
+import { failureOf } from '../failures.ts';
+import { TOPIC_NAME, partitionsOf } from '../names.ts';
+import { bytesOf } from '../records/data.ts';
+import { BYTES, route } from '../route.ts';
+
+const BODY_BYTES_MAX = 8 * MIB;
+const RECORD_COUNT_MAX = 10_000;
+
+type Submitted = NewRecord & { readonly partition: number | undefined };
+
+interface Batch {
+  readonly partition: number;
+  readonly bytes: Uint8Array;
+  /** Where its records are in the request. */
+  readonly indexes: readonly number[];
+}
+
+export const PRODUCE_ROUTES = {
+  produceRecords: route({
+    method: 'POST',
+    path: '/topics/{topic}/records',
+    summary: 'Produces one record, or an array of them.',
+    params: { topic: TOPIC_NAME },
+    body: either(NEW_RECORD, list(NEW_RECORD, RECORD_COUNT_MAX)),
+    bodyBytesMax: BODY_BYTES_MAX,
+    response: PRODUCED,
+    isPartial: ({ results }) => results.some(({ error }) => error !== undefined),
+    handle(call, { topic }, body) {
+      const nowMs = now(call);
+      const records = [body]
+        .flat()
+        .map(({ key = null, value, headers = [], partition, timestampMs = nowMs }) => ({
+          key: bytesOf(key),
+          value: bytesOf(value),
+          headers: headers.map((header) => ({ key: header.key, value: bytesOf(header.value) })),
+          partition,
+          timestampMs,
+        }));
+      return produce(call, topic, records);
+    },
+  }),
+  produceValue: route({
+    method: 'POST',
+    path: '/topics/{topic}/values',
+    summary: 'Produces one record whose value is the body, byte for byte.',
+    params: { topic: TOPIC_NAME, key: optional(string), partition: optional(count) },
+    body: BYTES,
+    bodyBytesMax: BODY_BYTES_MAX,
+    response: PRODUCED,
+    handle: (call, { topic, key = null, partition }, value) =>
+      produce(call, topic, [{ key: bytesOf(key), value, partition, timestampMs: now(call) }]),
+  }),
+};
+
+function now({ services }: Call): number {
+  return Math.floor(services.context.clock.wallMs());
+}
+
+/** Builds every batch before it appends any, so that a malformed request stores nothing. */
+async function produce(
+  { services, principal, options }: Call,
+  topic: string,
+  records: readonly Submitted[],
+): Promise<Produced> {
+  const { budget, limits } = services.context;
+  const writer = services.produce.writer(principal, topic);
+  const found = await services.topics.view(principal, topic).find();
+  if (budget.isExhausted) throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
+  const { length } = found.partitions;
+  const unkeyed = options.random.uint32() % length;
+  const byPartition = Map.groupBy(
+    records.entries(),
+    ([, { partition, key }]) => partition ?? (key ? partitionOf(key, length) : unkeyed),
+  );
+  const batches = [...byPartition].flatMap(([wanted, entries]) =>
+    partitionsOf(found, wanted).flatMap((partition) =>
+      batchesOf(partition, entries, writer.batchBytesMax),
+    ),
+  );
+  const results = new Array<Produced['results'][number]>(records.length);
+  const errors: WalrusError[] = [];
+  await Promise.all(
+    batches.map(async ({ partition, bytes, indexes }) => {
+      const outcome = await writer
+        .append({
+          topic,
+          partition,
+          batches: bytes,
+          acks: 'quorum',
+          timeoutMs: limits.requestTimeoutMs,
+        })
+        .catch(asWalrusError);
+      if (outcome instanceof WalrusError) errors.push(outcome);
+      for (const [at, index] of indexes.entries()) {
+        results[index] =
+          outcome instanceof WalrusError
+            ? { partition, error: failureOf(outcome) }
+            : { partition, offset: (outcome.batches[0]?.baseOffset ?? 0) + at };
+      }
+    }),
+  );
+  const error = errors.find(({ code }) => code === 'TIMED_OUT') ?? errors[0];
+  if (error !== undefined && errors.length === batches.length) throw error;
+  return { results };
+}
+
+function batchesOf(
+  partition: number,
+  entries: readonly [number, NewRecord][],
+  bytesMax: number,
+): Batch[] {
+  const builder = new RecordBatchBuilder({
+    maxBytes: Math.max(bytesMax, 2 * BATCH_HEADER_BYTES),
+    initialBytes: KIB,
+  });
+  const batches: Batch[] = [];
+  const indexes: number[] = [];
+  const finish = (): void =>
+    void batches.push({ partition, bytes: builder.finish(), indexes: indexes.splice(0) });
+  for (const [index, record] of entries) {
+    while (!builder.append(record)) finish();
+    indexes.push(index);
+  }
+  finish();
+  return batches;
+}

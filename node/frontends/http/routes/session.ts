@@ -1,0 +1,38 @@
+/** Who the caller is, and signing in. */
+import { WalrusError } from '../../../../base/errors.ts';
+import { SESSION, TOKEN } from '../../../../protocol/http/access.ts';
+import { object, string } from '../../../../protocol/http/schema.ts';
+import { route } from '../route.ts';
+
+export const SESSION_ROUTES = {
+  describeSession: route({
+    method: 'GET',
+    path: '/session',
+    summary: 'Describes the caller and the node.',
+    isPublic: true,
+    response: SESSION,
+    handle: ({ services, principal, options, exchange }) => ({
+      user: principal.caller.user,
+      isAuthenticated: principal.authenticator.isDone,
+      isRestricted: options.enforcesAcls || options.requiresUser,
+      acceptsPasswords: exchange.isPrivate,
+      hasSchemaRegistry: options.schemaOf !== null,
+      nodeId: services.node.nodeId,
+      version: services.context.softwareVersion,
+    }),
+  }),
+  createSession: route({
+    method: 'POST',
+    path: '/session',
+    summary: 'Exchanges a password for a bearer token that every node accepts for 8 hours.',
+    isPublic: true,
+    body: object({ user: string, password: string }),
+    bodyBytesMax: 8192,
+    response: TOKEN,
+    handle({ principal: { authenticator } }, _, { user, password }) {
+      if (authenticator.isDone)
+        throw new WalrusError('MALFORMED', 'Send this request without an Authorization header');
+      return authenticator.openSession(user, password);
+    },
+  }),
+};

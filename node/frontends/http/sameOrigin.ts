@@ -1,0 +1,32 @@
+/**
+ * Keeps other web pages from using a visitor's access to a node. The Origin check stops plain
+ * cross-site requests. The Host check stops DNS rebinding, where a page points its own name at the
+ * node; an IP address cannot be rebound.
+ */
+import type { Exchange } from './exchange.ts';
+
+const HOST = /^(\[[0-9a-f:.]+\]|[^:]+)(?::\d+)?$/;
+const ALWAYS_ALLOWED = /^(localhost|\d+\.\d+\.\d+\.\d+|\[.*\])$/;
+
+/** Says why the Host header is not one of this node's; null if it is. */
+export function hostProblem(
+  header: Exchange['header'],
+  allowedHosts: readonly string[],
+): string | null {
+  const [, name] = HOST.exec(header('host')?.toLowerCase() ?? '') ?? [];
+  if (name === undefined) return 'The request has no valid Host header';
+  if (ALWAYS_ALLOWED.test(name) || allowedHosts.some((each) => each.toLowerCase() === name))
+    return null;
+  return `This node does not serve the host name ${name}: add it to the setting httpAllowedHosts`;
+}
+
+/** Says why a request is taken for another page's; null if it is not. */
+export function originProblem(header: Exchange['header']): string | null {
+  const [origin, host = '', site = 'none'] = ['origin', 'host', 'sec-fetch-site'].map((name) =>
+    header(name)?.toLowerCase(),
+  );
+  const isOwn = origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
+  return isOwn && (site === 'none' || site === 'same-origin')
+    ? null
+    : 'Requests from other web pages are not allowed';
+}

@@ -1,0 +1,74 @@
+/** Puts the HTTP API and the console on the HTTP port, behind the checks that browsers need. */
+import express from 'express';
+import type { RequestHandler, Response, Router } from 'express';
+import { WalrusError } from '../../../base/errors.ts';
+import type { Random } from '../../../base/random.ts';
+import { API_PATH, CONSOLE_PATH } from '../../../protocol/http/common.ts';
+import type { NodeSettings } from '../../config/config.ts';
+import type { HttpApiOptions } from '../../frontends/http/exchange.ts';
+import { failureOf, statusOf } from '../../frontends/http/failures.ts';
+import type { HttpApi } from '../../frontends/http/httpApi.ts';
+import { hostProblem, originProblem } from '../../frontends/http/sameOrigin.ts';
+import { exchangeOf } from './exchange.ts';
+import { fetchSchema } from './schemaRegistry.ts';
+
+const SECURITY_HEADERS = {
+  'Cache-Control': 'no-store',
+  'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'; sandbox",
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Referrer-Policy': 'same-origin',
+  'X-Content-Type-Options': 'nosniff',
+};
+
+/** The front end's options; undefined if it is off. */
+export function httpApiOptionsOf(
+  settings: NodeSettings,
+  random: Random,
+): HttpApiOptions | undefined {
+  if (!settings.httpApi) return undefined;
+  const { schemaRegistryUrl: url, schemaRegistryAuthFile: authFile } = settings;
+  return {
+    random,
+    schemaOf: url === '' ? null : (id) => fetchSchema(url, authFile, id),
+    enforcesAcls: settings.accessControl === 'on',
+    requiresPrivacy: settings.clientTls === 'required',
+    requiresUser: settings.tlsClientCertificates === 'required',
+  };
+}
+
+/** @param apiOf - Returns null while the node does not serve. */
+export function webRoutes(settings: NodeSettings, apiOf: () => HttpApi | null): Router {
+  const router = express.Router();
+  if (!settings.httpApi) {
+    const message = 'The HTTP API and the console are off: start the node with --http-api';
+    return router.use([API_PATH, CONSOLE_PATH], (_request, response) =>
+      reject(response, new WalrusError('UNKNOWN_COMMAND', message)),
+    );
+  }
+  const hosts = [settings.httpHost, settings.httpAdvertiseHost, ...settings.httpAllowedHosts];
+  const ownPagesOnly = guard((header) => hostProblem(header, hosts) ?? originProblem(header));
+  // Browsers send an Origin with every request that changes something; other clients send none.
+  router.use('/admin', (request, response, next) => {
+    if (request.get('origin') === undefined) next();
+    else ownPagesOnly(request, response, next);
+  });
+  router.use(API_PATH, ownPagesOnly, async (request, response) => {
+    const api = apiOf();
+    if (api !== null) await api.serve(exchangeOf(request, response));
+    else reject(response, new WalrusError('METADATA_UNAVAILABLE', 'The node is starting'));
+  });
+  return router;
+}
+
+function guard(problemOf: typeof originProblem): RequestHandler {
+  return (request, response, next) => {
+    response.set(SECURITY_HEADERS);
+    const problem = problemOf((name) => request.get(name));
+    if (problem === null) next();
+    else reject(response, new WalrusError('NOT_AUTHORIZED', problem));
+  };
+}
+
+function reject(response: Response, error: WalrusError): void {
+  response.status(statusOf(error, true)).json(failureOf(error));
+}

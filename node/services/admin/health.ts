@@ -1,0 +1,91 @@
+/** Gathers what `walrus doctor` checks, from inside the cluster. A failure only omits facts. */
+import { isWalrusError } from '../../../base/errors.ts';
+import type { Facts, NodeFacts } from '../../../protocol/admin/doctor/facts.ts';
+import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import { EMPTY } from '../../../protocol/client/codec.ts';
+import type { Api } from '../../../protocol/client/codec.ts';
+import type { NodeDescription } from '../../../protocol/client/describeNodes.ts';
+import { CLUSTER_STATUS, UPGRADE } from '../../../protocol/peer/admin.ts';
+import { NODE_FACTS } from '../../../protocol/peer/nodeFacts.ts';
+import { clusterView } from '../../controller/clusterView.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { clusterStatusOf } from './clusterStatus.ts';
+
+const TIMEOUT_MS = 1500;
+
+export interface Health {
+  readonly status: ClusterStatus;
+  /** Empty without a metadata leader. */
+  readonly usage: readonly NodeDescription[];
+  /** Groups and transactions have ACLs of their own. */
+  readonly facts: Omit<Facts, 'groups' | 'transactions'>;
+}
+
+/** Turns an expected failure into null. */
+export async function orNull<Result>(result: Promise<Result>): Promise<Result | null> {
+  try {
+    return await result;
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    return null;
+  }
+}
+
+/** Asks the metadata leader and each node. Without a leader, uses what this node remembers. */
+export async function healthOf(context: ServerContext): Promise<Health> {
+  const { parts } = context;
+  const address = parts.metadata.leaderAddress;
+  const ask = async <Request, Response>(
+    api: Api<Request, Response>,
+    request: Request,
+  ): Promise<Response | null> =>
+    address === null ? null : await orNull(parts.rpc.call(address, api, request, TIMEOUT_MS));
+  const [fresh, described, upgrade] = await Promise.all([
+    ask(CLUSTER_STATUS, null),
+    ask(APIS.DescribeNodes, EMPTY),
+    ask(UPGRADE, { finish: false }),
+  ]);
+  const status = fresh ?? clusterStatusOf(clusterView(parts, 'Memory'));
+  const usage = described?.nodes ?? [];
+  const facts = {
+    addresses: [],
+    clientProblem: null,
+    httpProblem: null,
+    waiting: [],
+    leaderId: status.leader.nodeId,
+    wantedVoters: status.metadataVoters,
+    nodes: await Promise.all(status.nodes.map((node) => probe(context, node, status))),
+    departures: usage.flatMap(({ nodeId, departure }) =>
+      departure === undefined
+        ? []
+        : { nodeId, copies: departure.openCopies + departure.copies, problem: departure.problem },
+    ),
+    segments: status.segments,
+    failureDomains: status.failureDomains,
+    limits: status.limits,
+    upgrade,
+  };
+  return { status, usage, facts };
+}
+
+async function probe(
+  { clock, parts }: ServerContext,
+  node: MemberStatus,
+  { leader }: ClusterStatus,
+): Promise<NodeFacts> {
+  const own = await orNull(parts.rpc.call(node.peerAddress, NODE_FACTS, null, TIMEOUT_MS));
+  const isAlive = leader.nodeId === null ? null : node.isAlive;
+  return {
+    ...node,
+    isAlive,
+    isVoter: node.role === 'Voter',
+    status: leader.isFresh ? node : null,
+    // Only a client can tell whether the advertised addresses work for it.
+    isReachable: isAlive === true || own !== null,
+    hasAnswered: own !== null,
+    isInOtherCluster: false,
+    isDiskReadOnly: null,
+    clockAheadMs: own === null ? null : own.wallMs - clock.wallMs(),
+  };
+}

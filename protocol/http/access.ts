@@ -1,0 +1,34 @@
+/** Sessions, users, ACLs and quotas in the HTTP API. */
+import { OPERATIONS, RESOURCES } from '../../base/access.ts';
+import { about, boolean, count, dictionary, list, object, oneOf, string } from './schema.ts';
+import type { ValueOf } from './schema.ts';
+
+export const SESSION = object({
+  user: string,
+  isAuthenticated: boolean,
+  isRestricted: about(boolean, 'Whether the node enforces ACLs or requires authentication.'),
+  acceptsPasswords: about(boolean, 'Whether the connection is encrypted or local.'),
+  hasSchemaRegistry: boolean,
+  nodeId: count,
+  version: string,
+});
+export type Session = ValueOf<typeof SESSION>;
+
+export const TOKEN = object({ token: string, expiresAtMs: count });
+export type Token = ValueOf<typeof TOKEN>;
+
+export const USERS = object({ users: list(object({ name: string, mechanisms: list(string) })) });
+export type Users = ValueOf<typeof USERS>;
+
+export const ACL = object({
+  principal: about(string, 'A user, or `*`.'),
+  effect: oneOf('allow', 'deny'),
+  operation: oneOf(...OPERATIONS),
+  resource: oneOf(...RESOURCES),
+  pattern: oneOf('literal', 'prefix'),
+  name: about(string, '`*` for all, and for the cluster.'),
+});
+export type Acl = ValueOf<typeof ACL>;
+
+export const QUOTAS = object({ quotas: list(object({ user: string, limits: dictionary(count) })) });
+export type Quotas = ValueOf<typeof QUOTAS>;

@@ -1,0 +1,69 @@
+/** The cluster in the HTTP API. */
+import { SEVERITIES } from '../admin/doctor/finding.ts';
+import { about, boolean, count, list, nullable, number, object, oneOf, string } from './schema.ts';
+import type { ValueOf } from './schema.ts';
+
+export const CLUSTER = object({
+  clusterId: string,
+  metadataLeader: nullable(count),
+  topicCount: count,
+  partitionCount: count,
+  findings: about(
+    list(object({ severity: oneOf(...SEVERITIES), what: string, why: string, command: string })),
+    'Those of `walrus doctor`, the most severe first.',
+  ),
+  nodes: list(
+    object({
+      nodeId: count,
+      zone: string,
+      version: string,
+      clientAddress: string,
+      httpAddress: string,
+      state: oneOf('up', 'catching up', 'draining', 'leaving', 'down'),
+      isVoter: boolean,
+      ledSegments: count,
+      replicas: count,
+      usedBytes: nullable(count),
+      freeBytes: nullable(count),
+    }),
+  ),
+  moveCount: about(count, 'Partitions with replicas that are being moved.'),
+  moves: about(
+    list(object({ topic: string, partition: count, adding: list(count), removing: list(count) })),
+    'The first 100 of them.',
+  ),
+});
+export type Cluster = ValueOf<typeof CLUSTER>;
+
+const COUNTS = {
+  bytesIn: count,
+  recordsIn: count,
+  bytesOut: count,
+  recordsOut: count,
+  produceErrors: count,
+  fetchErrors: count,
+};
+const HISTOGRAM = about(
+  list(count),
+  'Requests in each latency bucket, then those beyond the last.',
+);
+
+export const TRAFFIC = object({
+  nodes: list(
+    object({
+      nodeId: count,
+      boot: about(string, 'Changes with a restart, which resets the counters.'),
+      uptimeMs: about(count, 'The time base for rates.'),
+      totals: object(COUNTS),
+      topics: about(
+        list(object({ topic: string, topicId: count, ...COUNTS })),
+        'Only those with traffic.',
+      ),
+      produceLatency: HISTOGRAM,
+      fetchLatency: HISTOGRAM,
+    }),
+  ),
+  latencyBoundsMs: list(number),
+  sizes: list(object({ topic: string, sizeBytes: about(count, 'Of one replica.') })),
+});
+export type Traffic = ValueOf<typeof TRAFFIC>;

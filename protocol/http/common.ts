@@ -1,0 +1,13 @@
+/** What all parts of the HTTP API share (docs/http-api.md). */
+import { about, boolean, object, string } from './schema.ts';
+import type { ValueOf } from './schema.ts';
+
+export const API_PATH = '/api/v1';
+export const CONSOLE_PATH = '/console';
+
+export const FAILURE = object({
+  code: about(string, 'A Walrus error code, such as TOPIC_NOT_FOUND.'),
+  message: string,
+  retriable: boolean,
+});
+export type Failure = ValueOf<typeof FAILURE>;

@@ -1,0 +1,76 @@
+/** Records and their schemas in the HTTP API. */
+import { TIMESTAMP_MS_MAX } from '../recordBatchBuilder.ts';
+import { FAILURE } from './common.ts';
+import {
+  about,
+  anything,
+  boolean,
+  count,
+  either,
+  integer,
+  list,
+  nullable,
+  number,
+  object,
+  oneOf,
+  optional,
+  string,
+} from './schema.ts';
+import type { ValueOf } from './schema.ts';
+
+export const HEADER_COUNT_MAX = 1000;
+
+const DATA = about(
+  nullable(either(string, object({ base64: string }))),
+  'A string if the bytes are UTF-8 text, otherwise base64.',
+);
+export type Data = ValueOf<typeof DATA>;
+
+export const RECORD = object({
+  partition: count,
+  offset: count,
+  timestampMs: number,
+  key: DATA,
+  value: DATA,
+  headers: list(object({ key: string, value: DATA })),
+  sizeBytes: about(count, 'Of the whole key, value and headers.'),
+  isTruncated: optional(boolean, 'Present if `truncate` has cut something.'),
+});
+export type HttpRecord = ValueOf<typeof RECORD>;
+
+export const PAGE = object({
+  records: about(list(RECORD), 'In offset order within each partition.'),
+  cursor: about(string, 'Continues after this page.'),
+  scanned: about(count, 'How many offsets this page covers, matching or not.'),
+  remaining: about(count, 'How many offsets follow. 0 at the end of the topic.'),
+});
+export type Page = ValueOf<typeof PAGE>;
+
+const NEW_DATA = about(
+  nullable(either(string, object({ base64: optional(string), json: optional(anything) }))),
+  'Text, `{"base64": ...}`, `{"json": ...}` or null.',
+);
+export type NewData = ValueOf<typeof NEW_DATA>;
+
+export const NEW_RECORD = object({
+  key: optional(NEW_DATA),
+  value: NEW_DATA,
+  headers: optional(list(object({ key: string, value: NEW_DATA }), HEADER_COUNT_MAX)),
+  partition: optional(count, 'Default: by the key, as in Kafka; without a key, any.'),
+  timestampMs: optional(integer(0, TIMESTAMP_MS_MAX), 'Default: now.'),
+});
+
+export const PRODUCED = object({
+  results: about(
+    list(object({ partition: count, offset: optional(count), error: optional(FAILURE) })),
+    'An offset or an error for each record, in order.',
+  ),
+});
+export type Produced = ValueOf<typeof PRODUCED>;
+
+export const REGISTERED_SCHEMA = object({
+  type: oneOf('AVRO', 'PROTOBUF', 'JSON'),
+  schema: string,
+  references: about(list(string), 'The schemas that it refers to, directly or not.'),
+});
+export type RegisteredSchema = ValueOf<typeof REGISTERED_SCHEMA>;
