@@ -12,6 +12,7 @@ import type { TlsError } from '../base/tlsProblem.ts';
 import { adminTokenHeader } from '../client/io/adminToken.ts';
 import { ClientTls } from '../client/io/clientTls.ts';
 import { presentTls } from './parsing/tlsFlags.ts';
+import { presentEnvironment } from './parsing/userFlags.ts';
 
 export interface AdminRequest {
   /** `host:port`. */
@@ -40,7 +41,7 @@ export async function sendAdmin(request: AdminRequest): Promise<AdminAnswer> {
     // Who asks for TLS does not want the token to be sent without. Within this machine, nobody else
     // sees it.
     const isWithin = /^(127\.[\d.]+|\[::1\]|localhost):/.test(request.address);
-    if (!isWithin && Object.keys(adminTokenHeader()).length > 0) throw error;
+    if (!isWithin && Object.keys(adminTokenHeader(presentEnvironment())).length > 0) throw error;
     return await send(request, null);
   }
 }
@@ -51,7 +52,7 @@ async function send(request: AdminRequest, tls: ClientTls | null): Promise<Admin
   const url = `${tls === null ? 'http' : 'https'}://${address}${path}`;
   const options = {
     ...{ host, port, path, method, agent: false, signal: AbortSignal.timeout(timeoutMs) },
-    headers: { 'content-type': 'application/json', ...adminTokenHeader() },
+    headers: { 'content-type': 'application/json', ...adminTokenHeader(presentEnvironment()) },
   };
   try {
     const sent =

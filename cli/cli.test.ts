@@ -207,7 +207,8 @@ describe('the command line', () => {
     expect(of('--replicas', '1')).toEqual({ replicas: 1, ackQuorum: 1 });
     expect(of('--replicas', '5')).toEqual({ replicas: 5, ackQuorum: 3 });
     expect(of('--ack-quorum', '2')).toEqual({ replicas: 3, ackQuorum: 2 });
-    expect(() => of('--replicas', '2')).toThrow('must be 1/1, 3/2 or 5/3');
+    expect(of('--replicas', '2')).toEqual({ replicas: 3, ackQuorum: 2 });
+    expect(() => of('--replicas', '6')).toThrow('must be 1/1, 3/2 or 5/3');
     expect(() => of('--replicas', '3', '--ack-quorum', '3')).toThrow(
       'with replication factor 3 and ack quorum 3: replication factor and ack quorum must be 1/1',
     );

@@ -43,6 +43,9 @@ export interface Given {
   readonly flags: ReadonlyMap<string, readonly string[]>;
 }
 
+/** The variables of the process, or those that a context stands for. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 /** How to sign in: the options of a client. Without a user, there are none. */
 export type SignIn = Pick<ClientOptions, 'user' | 'password'>;
 

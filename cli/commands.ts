@@ -306,6 +306,28 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
       load: async () => (await import('./commands/text.ts')).metrics,
     },
   ],
+  Contexts: [
+    {
+      name: 'context set',
+      summary: "Saves a cluster's addresses and credentials files under a name.",
+      load: async () => (await import('./commands/context.ts')).contextSet,
+    },
+    {
+      name: 'context use',
+      summary: 'Makes a context the current one.',
+      load: async () => (await import('./commands/context.ts')).contextUse,
+    },
+    {
+      name: 'context list',
+      summary: 'Lists the contexts.',
+      load: async () => (await import('./commands/context.ts')).contextList,
+    },
+    {
+      name: 'context delete',
+      summary: 'Deletes a context.',
+      load: async () => (await import('./commands/context.ts')).contextDelete,
+    },
+  ],
   Shell: [
     {
       name: 'repl',

@@ -3,7 +3,7 @@ import process from 'node:process';
 import { SOFTWARE_VERSION } from '../base/version.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import { loadCommand } from './command.ts';
-import type { Command, CommandContext, Given, SignIn } from './command.ts';
+import type { Command, CommandContext, Environment, Given, SignIn } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { commandHelp, overview } from './output/help.ts';
 import { EXIT, Output, exitCodeOf } from './output/output.ts';
@@ -11,7 +11,8 @@ import type { Streams } from './output/output.ts';
 import { findCommand, groupOf, parseArguments, unknownCommand } from './parsing/parse.ts';
 import { firstReachable } from './reachable.ts';
 import { setPresentTls, tlsOf } from './parsing/tlsFlags.ts';
-import { signInOf } from './parsing/userFlags.ts';
+import { UsageError } from './parsing/usageError.ts';
+import { setPresentEnvironment, signInOf } from './parsing/userFlags.ts';
 import { DEFAULT_ADDRESSES, addressesOf } from './parsing/values.ts';
 
 /**
@@ -22,6 +23,9 @@ const FIRST_CONTACT_MS = 3000;
 
 const VERSION_WORDS = ['--version', '-v', '-V', 'version'];
 
+/** Commands that find no cluster by a context. */
+const WITHOUT_CONTEXT = /^(dev|node|operator|dump|(kube|context) .*)$/;
+
 export interface DispatchOptions {
   readonly streams: Streams;
   readonly signal: AbortSignal;
@@ -30,6 +34,8 @@ export interface DispatchOptions {
   readonly tls?: TlsOptions | null;
   /** Used if the line names no user. */
   readonly signIn?: SignIn;
+  /** That of the prompt. */
+  readonly env?: Environment;
   /** Whether the line was typed at the prompt of `walrus repl`. */
   readonly isAtPrompt?: boolean;
 }
@@ -66,11 +72,13 @@ async function run(
     options.streams.out(commandHelp(command));
     return EXIT.ok;
   }
-  const addresses = presentAddresses(given, options.addresses);
-  const tls = tlsOf(given.flags, process.env) ?? options.tls ?? null;
-  setPresentTls(tls);
   const isAtPrompt = options.isAtPrompt === true;
-  const signIn = signInOf(given, isAtPrompt) ?? options.signIn ?? {};
+  // A line with its own context takes nothing from the prompt.
+  const inherited = given.flags.has('context') ? { isAtPrompt } : options;
+  const env = await environmentFor(command, given, inherited);
+  const { addresses, tls, signIn } = contactOf(given, env, inherited);
+  setPresentTls(tls);
+  setPresentEnvironment(env);
   let client: Client | null = null;
   const context: CommandContext = {
     ...given,
@@ -82,7 +90,7 @@ async function run(
     isAtPrompt,
     commands: COMMANDS,
     runLine: (line, signal) =>
-      dispatch(line, { ...options, addresses, tls, signIn, signal, isAtPrompt: true }),
+      dispatch(line, { ...options, env, addresses, tls, signIn, signal, isAtPrompt: true }),
     client: async () => (client ??= await connected(context)),
   };
   try {
@@ -114,14 +122,37 @@ async function connected({
   });
 }
 
-/** The nodes that the line names, else those of the prompt, else those of the environment. */
-function presentAddresses(
-  { flags }: Given,
-  otherwise: readonly string[] | undefined,
-): readonly string[] {
-  const named = flags.get('addr');
-  if (named === undefined && otherwise !== undefined) return otherwise;
-  return addressesOf(named, process.env['WALRUS_ADDR']);
+async function environmentFor(
+  { name }: Command,
+  given: Given,
+  { env, addresses }: Partial<DispatchOptions>,
+): Promise<Environment> {
+  if (WITHOUT_CONTEXT.test(name)) {
+    if (given.flags.has('context')) throw new UsageError(`${name} does not use --context`);
+    return process.env;
+  }
+  if (addresses !== undefined) return env ?? process.env;
+  return (await import('./contexts.ts')).environmentOf(given);
+}
+
+/** What the line names, else what the prompt has, else what the environment says. */
+function contactOf(
+  given: Given,
+  env: Environment,
+  inherited: Partial<DispatchOptions>,
+): Pick<CommandContext, 'addresses' | 'tls' | 'signIn'> {
+  const { flags } = given;
+  const kept = <T>(value: T | undefined, flag: RegExp): T | undefined =>
+    [...flags.keys()].some((name) => flag.test(name)) ? undefined : value;
+  return {
+    addresses:
+      kept(inherited.addresses, /^addr$/) ?? addressesOf(flags.get('addr'), env['WALRUS_ADDR']),
+    tls: kept(inherited.tls, /^tls/) ?? tlsOf(flags, env),
+    signIn:
+      kept(inherited.signIn, /^(user|password-file)$/) ??
+      signInOf(given, inherited.isAtPrompt === true, env) ??
+      {},
+  };
 }
 
 /** `-h` means `--help` only if it is the only word. Elsewhere, it may be a value. */

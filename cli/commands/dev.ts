@@ -1,6 +1,7 @@
 /** `walrus dev` (`npm start`): a cluster of real node processes on this machine. */
 import type { CommandBody } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
+import { NO_CONTEXT, chosenContext } from '../contexts.ts';
 import { DevCluster } from '../dev/devCluster.ts';
 import { checkPorts, choosePorts } from '../dev/ports.ts';
 
@@ -35,6 +36,10 @@ export const dev: CommandBody = {
     const count = integerOf(context, 'nodes') ?? 3;
     const basePort = integerOf(context, 'base-port');
     checkPorts(count, basePort);
+    const chosen = chosenContext(context);
+    if (chosen !== NO_CONTEXT) {
+      context.output.warn(`other commands use the context ${chosen}, not this cluster`);
+    }
     const cluster = new DevCluster({
       choosePorts: () => choosePorts(count, basePort, (text) => context.output.note(text)),
       dataDir: textOf(context, 'data-dir') ?? '.walrus',

@@ -3,12 +3,14 @@ import fs from 'node:fs';
 import { sizeAdvice } from '../../base/frameLimit.ts';
 import { causeCodeOf } from '../../base/lastingFailure.ts';
 import { WalrusError, isWalrusError } from '../../client/index.ts';
-import type { Acks, Producer, ProducerCounts } from '../../client/index.ts';
+import type { Acks, Compression, Producer, ProducerCounts } from '../../client/index.ts';
 import type { CommandBody, CommandContext, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import { giveUpWhenStuck } from '../giveUpWhenStuck.ts';
 import { STDIN_FILE, checkFiles, chunksOf, inputName } from '../input/inputFiles.ts';
-import { inputRemarks } from '../input/inputRemarks.ts';
+import { bareReturnRemark, hasBareReturn, inputRemarks } from '../input/inputRemarks.ts';
+import { JSON_EXPANSION_MAX } from '../input/jsonRecord.ts';
+import { givenHeaders, senderOf } from '../input/recordSender.ts';
 import { EXIT } from '../output/output.ts';
 import { partitionHint, unknownFlag } from '../parsing/parse.ts';
 import { ProgressLine } from '../output/progress.ts';
@@ -35,6 +37,25 @@ export const produce: CommandBody = {
     },
   ],
   flags: {
+    format: {
+      kind: 'text',
+      value: 'FORMAT',
+      description: 'Whether a line is a value, or a record as `consume --json` writes it.',
+      choices: ['value', 'json'],
+      default: 'value',
+    },
+    header: {
+      kind: 'text',
+      value: 'NAME=VALUE',
+      description: 'Adds a header to every record. Repeatable.',
+    },
+    compression: {
+      kind: 'text',
+      value: 'CODEC',
+      description: 'Compresses the batches.',
+      choices: ['none', 'gzip', 'snappy', 'lz4', 'zstd'],
+      default: 'none',
+    },
     delimiter: {
       kind: 'text',
       value: 'TEXT',
@@ -80,10 +101,11 @@ export const produce: CommandBody = {
     },
   },
   notes: [
+    '`walrus consume a --json | walrus produce b --format json` copies keys, values, headers and timestamps. A line needs `value` (null is a tombstone) or `valueBase64`. `topic`, `partition` and `offset` are ignored: the key or `--partition` decides. An invalid line ends the command.',
     'On Ctrl-C or SIGTERM, stops reading, flushes complete records and exits with 130. If the flush makes no progress for 8 s, it reports the unacknowledged count and exits with 4.',
     'In `walrus repl`, FILE is required, because commands use standard input.',
     'Records must be slightly smaller than `maxFrameBytes` (default 1 MiB, at most 64 MiB). Raise the limit with `walrus topic alter --max-record-bytes`; from 8 MiB, also set `walrus node --max-frame-bytes` on every node. An oversized record fails immediately, with the count of acknowledged records.',
-    "Records are stored byte for byte. The command warns about three cases. For Windows line endings, use `--delimiter '\\r\\n'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
+    "Records are stored byte for byte. The command warns about these cases. For Windows line endings, use `--delimiter '\\r\\n'`, and for bare CR `--delimiter '\\r'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
     'Data after the last delimiter is also a record. `consume` appends a delimiter to every record; use `consume --no-final-delimiter` if the file did not end with one.',
     '`produce --keep-delimiter` and `consume --format raw` reproduce any file. Use a single partition to preserve the order.',
   ],
@@ -128,6 +150,7 @@ async function open(context: CommandContext): Promise<Producer> {
     topic: argumentOf(context, 0),
     acks: (textOf(context, 'acks') ?? 'quorum') as Acks,
     ...(partition === undefined ? {} : { partition }),
+    compression: (textOf(context, 'compression') ?? 'none') as Compression,
     lingerMs: integerOf(context, 'linger-ms') ?? 5,
     deliveryTimeoutMs: integerOf(context, 'delivery-timeout-ms') ?? 120_000,
   });
@@ -170,6 +193,8 @@ function withCounts(failure: unknown, counts: ProducerCounts): unknown {
 
 /** Flags that have no effect when a file is one record. */
 const CUTTING_FLAGS = ['delimiter', 'keep-delimiter', 'key-separator'];
+/** The same when the input is JSON. */
+const VALUE_FLAGS = ['whole-files', 'keep-delimiter', 'key-separator', 'null-marker'];
 
 /** Checks everything before anything is sent. */
 function checkInput(context: CommandContext): void {
@@ -183,7 +208,7 @@ function checkInput(context: CommandContext): void {
     throw new UsageError(`There is no file ${partition}${partitionHint(produce, partition)}`);
   }
   checkFiles(files);
-  checkNullMarker(context);
+  checkRecordFlags(context);
   if (context.isAtPrompt && (files.length === 0 || files.includes(STDIN_FILE))) {
     throw new UsageError(
       'produce needs a FILE here, because the prompt reads commands; to append one record, use put',
@@ -196,7 +221,16 @@ function checkInput(context: CommandContext): void {
   throw new UsageError(`--${unused} has no meaning with --whole-files: leave one of them out`);
 }
 
-function checkNullMarker(given: Given): void {
+function isJsonInput(given: Given): boolean {
+  return textOf(given, 'format') === 'json';
+}
+
+function checkRecordFlags(given: Given): void {
+  givenHeaders(given);
+  const unused = VALUE_FLAGS.find((flag) => isJsonInput(given) && isGiven(given, flag));
+  if (unused !== undefined) {
+    throw new UsageError(`--${unused} has no meaning with --format json: leave one of them out`);
+  }
   if (!isGiven(given, 'null-marker') || isGiven(given, 'key-separator')) return;
   throw new UsageError('--null-marker needs --key-separator: a tombstone deletes a key');
 }
@@ -227,7 +261,7 @@ async function sendWhole({ context, producer, file }: Sending): Promise<void> {
     chunks.push(Buffer.from(chunk));
   }
   if (context.signal.aborted) return; // it may be incomplete
-  await producer.sendValue(Buffer.concat(chunks, sizeBytes));
+  await senderOf(context, producer)(Buffer.concat(chunks, sizeBytes), 0, sizeBytes);
 }
 
 function fileTooLarge(file: string, maxRecordBytes: number): WalrusError {
@@ -238,49 +272,62 @@ function fileTooLarge(file: string, maxRecordBytes: number): WalrusError {
   return new WalrusError('TOO_LARGE', message, { details: { maxRecordBytes, name } });
 }
 
-type SendRange = (bytes: Buffer, start: number, length: number) => Promise<void> | undefined;
-
-function senderOf(given: Given, producer: Producer): SendRange {
-  const separatorText = textOf(given, 'key-separator');
-  if (separatorText === undefined) {
-    return (bytes, start, length) => producer.sendRange(bytes, start, length);
-  }
-  const separator = delimiterBytes(separatorText);
-  const markerText = textOf(given, 'null-marker');
-  const nullMarker = markerText === undefined ? null : Buffer.from(markerText);
-  return (bytes, start, length) => {
-    const record = bytes.subarray(start, start + length);
-    const at = record.indexOf(separator);
-    if (at < 0) return producer.sendValue(record);
-    const value = record.subarray(at + separator.length);
-    return producer.send({
-      key: record.subarray(0, at),
-      value: nullMarker?.equals(value) === true ? null : value,
-    });
-  };
-}
-
 /** Sends each record of a file. */
-async function sendRecords({ context, producer, file }: Sending): Promise<void> {
-  const send = senderOf(context, producer);
+async function sendRecords(sending: Sending): Promise<void> {
+  const { context, producer, file } = sending;
   const cutter = new RecordCutter({
     delimiter: delimiterBytes(textOf(context, 'delimiter') ?? '\\n'),
     keepsDelimiter: isGiven(context, 'keep-delimiter'),
     maxRecordBytes: producer.maxValueBytes,
+    expansionMax: isJsonInput(context) ? JSON_EXPANSION_MAX : 1,
     name: inputName(file),
   });
-  for await (const chunk of untilAborted(chunksOf(file), context.signal)) {
+  const send = lineSender(sending, cutter);
+  for await (const chunk of watchedChunks(sending, cutter)) {
     cutter.push(chunk);
     while (cutter.next()) {
-      if (cutter.number === 1) lookAtFirst(context, cutter, file);
-      const room = send(cutter.bytes, cutter.start, cutter.length);
+      const room = send();
       if (room !== undefined) await room;
     }
   }
   if (context.signal.aborted) return; // the rest may be the beginning of a record only
-  if (!cutter.last()) return;
-  if (cutter.number === 1) lookAtFirst(context, cutter, file);
-  await send(cutter.bytes, cutter.start, cutter.length);
+  if (cutter.last()) await send();
+}
+
+/** Reads a file, and warns if only bare CRs divide it, also if it then fails for its size. */
+async function* watchedChunks(
+  { context, file }: Sending,
+  cutter: RecordCutter,
+): AsyncGenerator<Uint8Array> {
+  const isDefault = !isGiven(context, 'delimiter') && !isGiven(context, 'keep-delimiter');
+  let isSeen = false;
+  try {
+    for await (const chunk of untilAborted(chunksOf(file), context.signal)) {
+      isSeen ||= isDefault && cutter.number === 0 && hasBareReturn(chunk);
+      yield chunk;
+    }
+  } finally {
+    if (isSeen && cutter.number <= 1) context.output.warn(bareReturnRemark(inputName(file)));
+  }
+}
+
+/** Returns a function that sends the cutter's present record. */
+function lineSender(
+  { context, producer, file }: Sending,
+  cutter: RecordCutter,
+): () => Promise<void> | undefined {
+  const send = senderOf(context, producer);
+  return () => {
+    if (cutter.number === 1 && !isJsonInput(context)) lookAtFirst(context, cutter, file);
+    try {
+      return send(cutter.bytes, cutter.start, cutter.length);
+    } catch (cause) {
+      // The producer also throws the failures of earlier records.
+      if (!isWalrusError(cause) || producer.counts.failedRecords > 0) throw cause;
+      const message = `Line ${cutter.number} of ${inputName(file)}: ${cause.message}`;
+      throw new WalrusError(cause.code, message, { details: cause.details, cause });
+    }
+  };
 }
 
 /** Prints remarks about an unusual file, and removes a byte-order mark if the records have keys. */
@@ -292,6 +339,7 @@ function lookAtFirst(context: CommandContext, cutter: RecordCutter, file: string
     name: inputName(file),
     delimiter: delimiter === undefined ? undefined : delimiterBytes(delimiter),
     hasKeys,
+    hasFormat: isGiven(context, 'format'),
   };
   // With --keep-delimiter, the user wants the bytes unchanged.
   const remarks = isGiven(context, 'keep-delimiter') ? [] : inputRemarks(first, input);

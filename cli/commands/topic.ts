@@ -32,7 +32,8 @@ export const topicCreate: CommandBody = {
       alias: 'replicas',
       kind: 'integer',
       value: 'R',
-      description: 'Number of replicas, on separate disks: 1, 3 or 5.',
+      description:
+        'Number of replicas, on separate disks: 1 to 5. A majority needs an odd number, so 2 and 4 are rounded up.',
       default: '1, rising to 3 once the cluster has three nodes',
     },
     'ack-quorum': {
@@ -85,7 +86,11 @@ export function replicationOf(
   const ackQuorum = integerOf(given, 'ack-quorum');
   if (replicas === undefined && ackQuorum === undefined) return null;
   for (const [count, quorum] of ACK_QUORUMS) {
-    if ((replicas ?? count) === count && (ackQuorum ?? quorum) === quorum) {
+    if (
+      replicas !== 0 &&
+      [undefined, count - 1, count].includes(replicas) &&
+      (ackQuorum ?? quorum) === quorum
+    ) {
       return { replicas: count, ackQuorum: quorum };
     }
   }
@@ -99,10 +104,20 @@ export function replicationOf(
   );
 }
 
+/** Beyond this many partitions, their leaders are counted. */
+const LISTED_LEADERS_MAX = 8;
+
+function leadersCell(leaders: readonly string[]): string {
+  if (leaders.length <= LISTED_LEADERS_MAX) return leaders.join(',');
+  const byNode = Object.entries(Object.groupBy(leaders, String));
+  return byNode.map(([node, led = []]) => `${node}x${led.length}`).join(',');
+}
+
 export const topicList: CommandBody = {
   args: [],
   flags: {},
   notes: [
+    `LEADERS lists the leader of each partition. Above ${LISTED_LEADERS_MAX} partitions it counts them: \`2x30\` means that node 2 leads 30.`,
     'SIZE covers one replica of every partition, including open segments whose leader responds. It is `-` on release 0.1.0.',
   ],
   async run(context) {
@@ -115,7 +130,7 @@ export const topicList: CommandBody = {
       topic.name,
       String(topic.partitions.length),
       `${topic.replicas}/${topic.ackQuorum}`,
-      topic.partitions.map(({ leader }) => leader ?? '-').join(','),
+      leadersCell(topic.partitions.map(({ leader }) => String(leader ?? '-'))),
       sizeCell(topic.sizeBytes),
     ]);
     const head = ['TOPIC', 'PARTITIONS', 'REPLICAS', 'LEADERS', 'SIZE'];

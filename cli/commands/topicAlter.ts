@@ -20,7 +20,7 @@ export const topicAlter: CommandBody = {
       kind: 'text',
       value: 'R',
       description:
-        '1, 3, 5, or `default` to follow the cluster. Existing records are copied in the background.',
+        '1 to 5 (2 and 4 are rounded up), or `default` to follow the cluster. Existing records are copied in the background.',
     },
     ...SETTING_FLAGS,
     defaults: {
@@ -70,8 +70,8 @@ export const topicAlter: CommandBody = {
 function layoutOf(context: CommandContext): Pick<TopicChanges, 'partitions' | 'replicationFactor'> {
   const partitions = integerOf(context, 'partitions');
   const factor = textOf(context, 'replication-factor');
-  if (factor !== undefined && !['1', '3', '5', 'default'].includes(factor)) {
-    throw new UsageError('--replication-factor must be 1, 3, 5 or default');
+  if (factor !== undefined && !/^([1-5]|default)$/.test(factor)) {
+    throw new UsageError('--replication-factor must be 1 to 5, or default');
   }
   return {
     ...(partitions !== undefined && { partitions }),

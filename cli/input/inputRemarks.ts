@@ -5,6 +5,10 @@
 import { encodingOf } from './textEncoding.ts';
 
 const CARRIAGE_RETURN = 0x0d;
+const LINE_FEED = 0x0a;
+/** How a line of `consume --json` begins, within so many bytes. */
+const JSON_RECORD = /^\{"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/;
+const JSON_RECORD_BYTES = 400;
 
 export interface InputDescription {
   /** The name of the file. */
@@ -13,6 +17,8 @@ export interface InputDescription {
   readonly delimiter: Uint8Array | undefined;
   /** Whether a byte-order mark is removed, because the records have keys. */
   readonly hasKeys: boolean;
+  /** Whether the format was given. */
+  readonly hasFormat?: boolean;
 }
 
 /** @returns sentences for the user, each with what to do. */
@@ -27,7 +33,7 @@ export function inputRemarks(first: Uint8Array, input: InputDescription): string
       `${name} is in ${encoding}, so its records would be cut in the middle of characters: convert it first, with iconv -f ${from} -t UTF-8`,
     ];
   }
-  const remarks: string[] = [];
+  const remarks = formatRemarks(first, input);
   if (markBytes > 0 && !hasKeys) {
     remarks.push(
       `${name} begins with a byte-order mark, which stays in its first record: tail -c +${markBytes + 1} leaves it out`,
@@ -40,4 +46,23 @@ export function inputRemarks(first: Uint8Array, input: InputDescription): string
     );
   }
   return remarks;
+}
+
+function formatRemarks(first: Uint8Array, { name, hasFormat }: InputDescription): string[] {
+  const start = String.fromCharCode(...first.subarray(0, JSON_RECORD_BYTES));
+  if (hasFormat === true || !JSON_RECORD.test(start)) return [];
+  return [
+    `${name} looks like the output of consume --json, but each line is sent as a value: --format json restores the records`,
+  ];
+}
+
+/** Whether the first CR is followed by text. A zero would mean UTF-16, or no text at all. */
+export function hasBareReturn(chunk: Uint8Array): boolean {
+  const at = chunk.indexOf(CARRIAGE_RETURN);
+  return at >= 0 && ![undefined, 0, LINE_FEED].includes(chunk[at + 1]);
+}
+
+/** For a file that only bare CRs divide. */
+export function bareReturnRemark(name: string): string {
+  return `${name} has bare CR line ends, so its lines make one record: --delimiter '\\r' splits them`;
 }

@@ -14,6 +14,8 @@ export interface RecordCutterOptions {
   /** Leaves the delimiter at the end of each record. */
   readonly keepsDelimiter: boolean;
   readonly maxRecordBytes: number;
+  /** By what factor the input of a record may be longer than the record. Default 1. */
+  readonly expansionMax?: number;
   /** The name of the file, for messages. */
   readonly name: string;
 }
@@ -89,8 +91,8 @@ export class RecordCutter {
   }
 
   #checkSize(sizeBytes: number, number: number): void {
-    const { maxRecordBytes, name } = this.#options;
-    if (sizeBytes <= maxRecordBytes) return;
+    const { maxRecordBytes, name, expansionMax = 1 } = this.#options;
+    if (sizeBytes <= maxRecordBytes * expansionMax) return;
     const noun = this.#delimiter.at(-1) === LINE_FEED ? 'Line' : 'Record';
     const message =
       `${noun} ${number} of ${name} is larger than the ${maxRecordBytes} bytes that the nodes accept: ` +

@@ -38,7 +38,14 @@ export const GLOBAL_FLAGS: Readonly<Record<string, FlagSpec>> = {
     alias: 'bootstrap-server',
     value: 'HOST:PORT[,HOST:PORT]',
     description: 'Nodes to connect to.',
-    default: '$WALRUS_ADDR, or the nodes of `walrus dev`: 127.0.0.1:9091, 9092 and 9093',
+    default:
+      '$WALRUS_ADDR, the context, or the nodes of `walrus dev`: 127.0.0.1:9091, 9092 and 9093',
+  },
+  context: {
+    kind: 'text',
+    value: 'NAME',
+    description: 'Connects with the flags that `walrus context set` has saved.',
+    default: '$WALRUS_CONTEXT, or the current context',
   },
   ...TLS_FLAGS,
   ...USER_FLAGS,

@@ -62,7 +62,8 @@ export function tlsOf(
   return Object.fromEntries(options) as TlsOptions;
 }
 
-function variableOf(flag: string): string {
+/** The variable that gives a flag its default. */
+export function variableOf(flag: string): string {
   return `WALRUS_${flag.replaceAll('-', '_').toUpperCase()}`;
 }
 

@@ -1,6 +1,6 @@
 /** The flags with which every command signs in. What reads the password is loaded when needed. */
 import process from 'node:process';
-import type { FlagSpec, Given, SignIn } from '../command.ts';
+import type { Environment, FlagSpec, Given, SignIn } from '../command.ts';
 import { textOf } from '../command.ts';
 import { UsageError } from './usageError.ts';
 
@@ -24,8 +24,8 @@ export const USER_FLAGS: Readonly<Record<string, FlagSpec>> = {
  * @returns null if no user is named.
  * @throws {UsageError} for a password without a user.
  */
-export function signInOf(given: Given, isAtPrompt: boolean): SignIn | null {
-  const user = textOf(given, 'user') ?? process.env['WALRUS_USER'] ?? '';
+export function signInOf(given: Given, isAtPrompt: boolean, env: Environment): SignIn | null {
+  const user = textOf(given, 'user') ?? env['WALRUS_USER'] ?? '';
   const file = textOf(given, 'password-file');
   if (user === '') {
     if (file === undefined) return null;
@@ -34,7 +34,7 @@ export function signInOf(given: Given, isAtPrompt: boolean): SignIn | null {
   let known: Promise<string> | null = null;
   return {
     user,
-    password: () => (known ??= passwordOf(user, file, isAtPrompt)),
+    password: () => (known ??= passwordOf(user, file, isAtPrompt, env)),
   };
 }
 
@@ -43,18 +43,30 @@ async function passwordOf(
   user: string,
   file: string | undefined,
   isAtPrompt: boolean,
+  env: Environment,
 ): Promise<string> {
   const { onlyLine, passwordIn, unseen } = await import('../input/newPassword.ts');
   if (file !== undefined) return passwordIn(file, isAtPrompt);
-  const given = process.env['WALRUS_PASSWORD'] ?? '';
+  const given = env['WALRUS_PASSWORD'] ?? '';
   if (given !== '') return onlyLine(given, '$WALRUS_PASSWORD');
-  const usual = process.env['WALRUS_PASSWORD_FILE'] ?? '';
+  const usual = env['WALRUS_PASSWORD_FILE'] ?? '';
   if (usual !== '') return passwordIn(usual, isAtPrompt);
   if (!process.stdin.isTTY || isAtPrompt) {
-    throw new UsageError(
-      `The password of ${user} is needed: give --password-file, or set WALRUS_PASSWORD`,
-    );
+    const otherwise = env === process.env ? ', or set WALRUS_PASSWORD' : '';
+    throw new UsageError(`The password of ${user} is needed: give --password-file${otherwise}`);
   }
   const say = (text: string): void => void process.stderr.write(text);
   return await unseen({ input: process.stdin, say }, (ask) => ask(`Password of ${user}: `));
+}
+
+/** Of the command that runs. Set by the dispatcher. */
+let present: Environment = process.env;
+
+export function setPresentEnvironment(env: Environment): void {
+  present = env;
+}
+
+/** Where the command that runs finds its admin token. */
+export function presentEnvironment(): Environment {
+  return present;
 }

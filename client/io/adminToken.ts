@@ -9,9 +9,9 @@ import { WalrusError, messageOf } from '../../base/errors.ts';
  * @returns nothing if neither $WALRUS_ADMIN_TOKEN nor $WALRUS_ADMIN_TOKEN_FILE is set.
  * @throws {WalrusError} INVALID_CONFIG when the file cannot be read.
  */
-export function adminTokenHeader(): Readonly<Record<string, string>> {
-  const token = process.env['WALRUS_ADMIN_TOKEN'] ?? '';
-  const file = process.env['WALRUS_ADMIN_TOKEN_FILE'] ?? '';
+export function adminTokenHeader(env = process.env): Readonly<Record<string, string>> {
+  const token = env['WALRUS_ADMIN_TOKEN'] ?? '';
+  const file = env['WALRUS_ADMIN_TOKEN_FILE'] ?? '';
   if (token === '' && file === '') return {};
   // Not Authorization: a proxy, such as the API server of Kubernetes, keeps that for itself.
   return { 'x-walrus-admin-token': token === '' ? tokenIn(file) : token };

@@ -108,7 +108,7 @@ test(
       ['state nope', 3, 'TOPIC_NOT_FOUND'],
       ['put nope x', 3, 'TOPIC_NOT_FOUND'],
       ['register a*b', 2, 'INVALID_TOPIC_NAME'],
-      ['topic create t --replicas 2', 2, 'INVALID_REPLICATION'],
+      ['topic create t --replicas 6', 2, 'INVALID_REPLICATION'],
       ['produce t package.json --whole-files --delimiter x', 2, 'INVALID_CONFIG'],
       ['node --config /no/such/file', 2, 'INVALID_CONFIG'],
       ['topic list --addr ,', 2, 'INVALID_CONFIG'],

@@ -93,6 +93,8 @@ test('every command of the tour prints what the README says', () => {
   for (const { command, output } of steps.slice(1)) {
     const env = {
       ...process.env,
+      // Not the developer's own contexts.
+      XDG_CONFIG_HOME: folder,
       PATH: `${folder}${path.delimiter}${process.env['PATH'] ?? ''}`,
       WALRUS_ADDR: `127.0.0.1:${basePort + 1}`,
     };
