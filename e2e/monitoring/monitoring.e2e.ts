@@ -58,6 +58,8 @@ function filled(expr: string, uid: string): string {
     namespace: isOperator ? NAMESPACE : NODES.namespace,
     cluster: isOperator ? NAME : NODES.walrus_cluster,
     pod: '.*',
+    topic: '.*',
+    group: '.*',
     __rate_interval: '10s',
   };
   return Object.entries(values).reduce((text, [k, value]) => text.replaceAll(`$${k}`, value), expr);

@@ -83,6 +83,8 @@ const view: View = {
     namespace: values.namespace,
     cluster: values.cluster,
     pod: '.*',
+    topic: '.*',
+    group: '.*',
     __rate_interval: RATE_INTERVAL,
   },
   range: [now - Number(values.minutes) * 60, now],

@@ -109,7 +109,7 @@ const traffic: Row = {
       width: 8,
       queries: [
         {
-          expr: `sum by (pod) (${ofCluster('walrus_connections', 'protocol=~"text|binary"')})`,
+          expr: `sum by (pod) (${ofCluster('walrus_connections', 'protocol=~"text|binary|kafka"')})`,
           legend: '{{pod}}',
         },
       ],
