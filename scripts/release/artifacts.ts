@@ -9,7 +9,7 @@ export interface Release {
   readonly version: string;
 }
 
-type Artifact = 'tarball' | 'image' | 'chart' | 'manifest' | 'sbom';
+type Artifact = 'tarball' | 'client' | 'image' | 'chart' | 'manifest' | 'sbom';
 
 /** In the format of `sha256sum`. */
 export const CHECKSUMS = 'SHA256SUMS';
@@ -21,6 +21,7 @@ const PATH_COMPONENT = /^[a-z0-9]+(?:(?:\.|__?|-+)[a-z0-9]+)*$/;
 export function artifactsOf({ folder, version }: Release): Record<Artifact, string> {
   return {
     tarball: path.join(folder, `walrus-${version}.tgz`),
+    client: path.join(folder, `walrus-client-${version}.tgz`),
     image: path.join(folder, `walrus-image-${version}.tar`),
     chart: path.join(folder, `walrus-chart-${version}.tgz`),
     manifest: path.join(folder, `walrus-operator-${version}.yaml`),

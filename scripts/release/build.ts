@@ -8,6 +8,7 @@ import { buildImage } from '../image/build.ts';
 import { artifactsOf, imageName, writeChecksums } from './artifacts.ts';
 import type { Release } from './artifacts.ts';
 import { packChart, renderManifest } from './chart.ts';
+import { packClient } from './clientPackage.ts';
 import { readImage } from './image.ts';
 import { imageSbom } from './sbom.ts';
 import type { Sbom } from './sbom.ts';
@@ -30,8 +31,8 @@ export async function build(release: Release, repository: string, tools: Tools):
   const files = artifactsOf(release);
   fs.mkdirSync(folder);
 
-  log('building the npm tarball');
-  await pack(folder);
+  log('building the npm tarballs');
+  await packClient(await pack(folder), work);
 
   log(`building the image ${name}`);
   await buildImage({ root, base: thisMachine(), version, name, out: files.image });

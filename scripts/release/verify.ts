@@ -13,6 +13,7 @@ import { artifactsOf, imageName, verifyChecksums } from './artifacts.ts';
 import type { Release } from './artifacts.ts';
 import type { Tools } from './build.ts';
 import { renderManifest, repositoryOf } from './chart.ts';
+import { verifyClient } from './clientPackage.ts';
 import { readImage } from './image.ts';
 import type { NamedImage } from './image.ts';
 import { verifySbom } from './sbom.ts';
@@ -33,11 +34,15 @@ export async function verify(release: Release, { helm, work, log }: Tools): Prom
   log('verifying the chart and the install manifest');
   await verifyChart(release, image, helm);
 
-  log('verifying the npm tarball');
+  log('verifying the npm tarballs');
+  verifySameCode(files.client, image);
   verifySameCode(files.tarball, image);
   const prefix = path.join(work, 'installed');
   await installGlobally(prefix, files.tarball);
-  await verifyCommand(new User(prefix), 'bin/walrus', version);
+  await verifyCommand(new User(prefix), 'bin/walrus', version, async (addresses) => {
+    const sizeBytes = await verifyClient(files.client, path.join(work, 'application'), addresses);
+    log(`the client installs ${(sizeBytes / 1e6).toFixed(1)} MB`);
+  });
 
   log('verifying the image');
   assert.equal(image.config.Labels?.['org.opencontainers.image.version'], version);
@@ -82,14 +87,21 @@ function unpack({ files }: NamedImage, rootfs: string): void {
 }
 
 /** Starts a cluster with the command `walrus`, produces a record and consumes it. */
-async function verifyCommand(user: User, walrus: string, version: string): Promise<void> {
+async function verifyCommand(
+  user: User,
+  walrus: string,
+  version: string,
+  useCluster?: (addresses: string) => Promise<void>,
+): Promise<void> {
   assert.equal(await user.run(`${walrus} --version`), `walrus ${version}\n`);
   const cluster = user.start(`${walrus} dev`);
   try {
-    user.export('WALRUS_ADDR', await cluster.says(/cluster ready: (\S+)/));
+    const addresses = await cluster.says(/cluster ready: (\S+)/);
+    user.export('WALRUS_ADDR', addresses);
     await user.run(`${walrus} topic create greetings`);
     await user.run(`${walrus} produce greetings`, 'hello\n');
     assert.equal(await user.run(`${walrus} consume greetings`), 'hello\n');
+    await useCluster?.(addresses);
   } finally {
     await cluster.end();
   }
