@@ -9,7 +9,6 @@ import { commandHelp, overview } from './output/help.ts';
 import { EXIT, Output, exitCodeOf } from './output/output.ts';
 import type { Streams } from './output/output.ts';
 import { findCommand, groupOf, parseArguments, unknownCommand } from './parsing/parse.ts';
-import { firstReachable } from './reachable.ts';
 import { setPresentTls, tlsOf } from './parsing/tlsFlags.ts';
 import { UsageError } from './parsing/usageError.ts';
 import { setPresentEnvironment, signInOf } from './parsing/userFlags.ts';
@@ -109,6 +108,7 @@ async function connected({
   signIn,
 }: Pick<CommandContext, 'addresses' | 'tls' | 'signIn'>): Promise<Client> {
   const { connect } = await import('../client/index.ts');
+  const { firstReachable } = await import('./reachable.ts');
   // Other programs use these ports too (Kafka has 9092), so they get no request unless it is
   // necessary.
   const usual = given === DEFAULT_ADDRESSES ? await firstReachable(given) : undefined;

@@ -299,3 +299,30 @@ test('a pipeline neither loses, nor repeats, nor reorders over a bad network', (
     { numRuns: effort(150, 1500) },
   );
 });
+
+test.each([
+  ['is resent reduced, under a new id', ['TOO_LARGE'], ['1:0', 'reduced', '2:0', '2:2']],
+  [
+    'is not resent if it may be stored',
+    ['TIMED_OUT', 'TOO_LARGE'],
+    ['1:0', '1:0', 'failed', '2:0'],
+  ],
+] as const)('a rejected batch %s', (_, codes, expected) => {
+  const events: string[] = [];
+  let producerId = 0;
+  const pipeline: ProducerPipeline<string, null> = new ProducerPipeline({
+    windowMax: 5,
+    send: ({ identity, baseSequence }) => events.push(`${identity.producerId}:${baseSequence}`),
+    settled: () => events.push('failed'),
+    reduce: () => {
+      events.push('reduced');
+      return 2;
+    },
+    needIdentity: () => pipeline.setIdentity({ producerId: (producerId += 1), producerEpoch: 0 }),
+    paused: () => pipeline.resume(),
+  });
+  pipeline.add('rejected', 3);
+  codes.forEach((code, at) => pipeline.failed(at + 1, new WalrusError(code, code)));
+  pipeline.add('next', 1);
+  expect(events).toEqual(expected);
+});
