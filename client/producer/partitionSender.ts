@@ -71,8 +71,8 @@ export interface OutgoingBatch {
 /** A caller that waits for one record of a batch. */
 export interface Waiter {
   readonly index: number;
-  resolve(offset: number): void;
-  reject(error: WalrusError): void;
+  readonly resolve: (offset: number) => void;
+  readonly reject: (error: WalrusError) => void;
 }
 
 const LEADERLESS = 'the cluster reports no metadata leader: too few nodes may be up for a quorum';

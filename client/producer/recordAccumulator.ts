@@ -244,7 +244,7 @@ export class RecordAccumulator {
     this.#grew(lane, before);
     if (tell === null) return;
     const index = lane.builder.count - 1;
-    lane.waiters.push({ ...tell, index });
+    lane.waiters.push({ index, resolve: tell.resolve, reject: tell.reject });
     this.#sendIfAwaited(lane);
   }
 
