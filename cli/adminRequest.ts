@@ -59,7 +59,11 @@ async function send(request: AdminRequest, tls: ClientTls | null): Promise<Admin
       tls === null ? http.request(options) : https.request({ ...options, ...tls.to(host) });
     const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
       sent.on('response', resolve).on('error', reject);
-      sent.end(content === undefined ? undefined : JSON.stringify(content));
+      const end = (): void =>
+        void sent.end(content === undefined ? undefined : JSON.stringify(content));
+      // A write during the handshake would fail with EPROTO, which hides what is wrong with TLS.
+      if (tls === null) end();
+      else sent.on('socket', (socket) => socket.once('secureConnect', end));
     });
     const body: unknown = JSON.parse(await text(response));
     return { status: response.statusCode ?? 0, date: response.headers.date ?? '', body };
