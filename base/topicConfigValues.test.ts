@@ -19,7 +19,7 @@ test.each([
   ['compression.type', 'GZIP', undefined],
   ['compression.gzip.level', '0', undefined],
   ['leader.replication.throttled.replicas', '0:1, 1:2', '0:1,1:2'],
-  ['remote.storage.enable', 'true', undefined],
+  ['remote.storage.enable', 'TRUE', 'true'],
   ['constructor', '1', undefined],
 ])('parseConfig() reads %s=%j as Kafka does', (name, text, value) => {
   expect(parseConfig(name, text).value).toBe(value);

@@ -1,5 +1,4 @@
 /** Validates the values of topic configs, wherever a user enters them. */
-import { itemsOf } from './configTypes.ts';
 import { REJECTED_CONFIGS, TOPIC_CONFIGS, isConfigName } from './topicConfigs.ts';
 
 /** Every node keeps all values in memory. */
@@ -19,12 +18,11 @@ export function parseConfig(name: string, text: string): ParsedConfig {
   if (text.length > CONFIG_LENGTH_MAX) {
     return { problem: `${name} must have at most ${CONFIG_LENGTH_MAX} characters` };
   }
-  const { type, rejects } = TOPIC_CONFIGS[name];
+  const { type } = TOPIC_CONFIGS[name];
   const value = type.parse(text.trim());
   if (value === undefined)
     return { problem: `${name} must be ${type.expected}, not ${quoted(text)}` };
-  if (rejects === undefined || !itemsOf(value).includes(rejects.value)) return { value };
-  return { problem: `${name} cannot be ${rejects.value}: ${rejects.reason}` };
+  return { value };
 }
 
 function quoted(text: string): string {

@@ -15,8 +15,6 @@ export interface TopicConfig {
   readonly broker?: string;
   /** What it does, or why it needs to do nothing. */
   readonly help: string;
-  /** A value or list item that is valid in Kafka only. */
-  readonly rejects?: { readonly value: string; readonly reason: string };
   /** Kafka does not have it, so its clients see it only where it is set. */
   readonly isExtension?: boolean;
 }
@@ -42,6 +40,18 @@ export const HONOURED_CONFIGS = {
     default: '86400000',
     broker: 'log.cleaner.delete.retention.ms',
     help: 'How long a tombstone stays after compaction has removed the older records of its key from all disks.',
+  },
+  'local.retention.bytes': {
+    type: long(-2),
+    default: '-2',
+    broker: 'log.local.retention.bytes',
+    help: 'Evicts the oldest uploaded segments of a partition from the disks beyond this size. Negative: no limit of its own.',
+  },
+  'local.retention.ms': {
+    type: long(-2),
+    default: '-2',
+    broker: 'log.local.retention.ms',
+    help: 'Evicts an uploaded segment from the disks this long after it was sealed. -2 keeps it until a disk fills up, leaves or is lost; -1 until a disk fills up.',
   },
   'max.compaction.lag.ms': {
     type: long(1),
@@ -97,6 +107,21 @@ export const HONOURED_CONFIGS = {
     broker: 'min.insync.replicas',
     help: '`acks=all` always waits for a majority of the replicas. With a higher value, it waits for that many.',
   },
+  'remote.log.copy.disable': {
+    type: BOOLEAN,
+    default: 'false',
+    help: 'Pauses uploads and evictions. What is in the object store stays readable.',
+  },
+  'remote.log.delete.on.disable': {
+    type: BOOLEAN,
+    default: 'false',
+    help: 'With `remote.storage.enable=false`, deletes what the object store has, including the records that are no longer on the disks.',
+  },
+  'remote.storage.enable': {
+    type: BOOLEAN,
+    default: 'false',
+    help: 'Uploads sealed segments to the object store, which the cluster must have. With one, the default is true.',
+  },
   'retention.bytes': {
     type: long(),
     default: '-1',
@@ -134,7 +159,7 @@ const ALWAYS_SYNCED = 'Every record is synced to disk before it is acknowledged.
 const FIXED_LEVEL = 'Affects only the size of stored batches. Nodes always use a fast level.';
 const KAFKA_FILES = "Tunes only Kafka's log files.";
 const NO_THROTTLE = 'The node setting `moveBytesPerSecond` throttles all replica moves.';
-const NO_TIERS = 'Applies only with tiered storage.';
+const NO_COPY_LAG = 'A segment is uploaded as soon as it is sealed, because backups need it.';
 
 const REPLICAS = listOf(/^(?:\*|\d+:\d+)$/, 'partition:broker pairs, or *');
 const GZIP_LEVEL: ConfigType = {
@@ -194,38 +219,18 @@ const ACCEPTED_CONFIGS = {
     help: KAFKA_FILES,
   },
   'leader.replication.throttled.replicas': { type: REPLICAS, default: '', help: NO_THROTTLE },
-  'local.retention.bytes': {
-    type: long(-2),
-    default: '-2',
-    broker: 'log.local.retention.bytes',
-    help: NO_TIERS,
-  },
-  'local.retention.ms': {
-    type: long(-2),
-    default: '-2',
-    broker: 'log.local.retention.ms',
-    help: NO_TIERS,
-  },
   preallocate: { type: BOOLEAN, default: 'false', broker: 'log.preallocate', help: KAFKA_FILES },
   'remote.copy.lag.bytes': {
     type: long(-1),
     default: '-1',
     broker: 'log.remote.copy.lag.bytes',
-    help: NO_TIERS,
+    help: NO_COPY_LAG,
   },
   'remote.copy.lag.ms': {
     type: long(-1),
     default: '0',
     broker: 'log.remote.copy.lag.ms',
-    help: NO_TIERS,
-  },
-  'remote.log.copy.disable': { type: BOOLEAN, default: 'false', help: NO_TIERS },
-  'remote.log.delete.on.disable': { type: BOOLEAN, default: 'false', help: NO_TIERS },
-  'remote.storage.enable': {
-    type: BOOLEAN,
-    default: 'false',
-    help: "All records stay on the nodes' disks.",
-    rejects: { value: 'true', reason: 'Walrus has no tiered storage' },
+    help: NO_COPY_LAG,
   },
   'segment.index.bytes': {
     type: int(4),

@@ -27,12 +27,11 @@ import { observedGeneration, readyCondition } from './statusSchema.ts';
 
 const REPLICAS = [1, 3, 5] as const;
 
-function config({ type, help, rejects }: TopicConfig): TUnsafe<string> {
-  const choices = type.choices?.filter((choice) => choice !== rejects?.value);
+function config({ type, help }: TopicConfig): TUnsafe<string> {
+  const { choices } = type;
   if (choices !== undefined) return described(help, oneOf(choices));
-  const limit = rejects === undefined ? '' : `, but not ${rejects.value}`;
   return described(
-    `${help} A string with ${type.expected}${limit}.`,
+    `${help} A string with ${type.expected}.`,
     Type.String({ maxLength: CONFIG_LENGTH_MAX }),
   );
 }

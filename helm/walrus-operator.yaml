@@ -1305,11 +1305,13 @@ spec:
                     local.retention.bytes:
                       maxLength: 4096
                       type: string
-                      description: Applies only with tiered storage. A string with an integer from -2 (64 bits).
+                      description: "Evicts the oldest uploaded segments of a partition from the disks beyond this size. Negative: no limit of
+                        its own. A string with an integer from -2 (64 bits)."
                     local.retention.ms:
                       maxLength: 4096
                       type: string
-                      description: Applies only with tiered storage. A string with an integer from -2 (64 bits).
+                      description: Evicts an uploaded segment from the disks this long after it was sealed. -2 keeps it until a disk fills up,
+                        leaves or is lost; -1 until a disk fills up. A string with an integer from -2 (64 bits).
                     max.compaction.lag.ms:
                       maxLength: 4096
                       type: string
@@ -1359,28 +1361,32 @@ spec:
                     remote.copy.lag.bytes:
                       maxLength: 4096
                       type: string
-                      description: Applies only with tiered storage. A string with an integer from -1 (64 bits).
+                      description: A segment is uploaded as soon as it is sealed, because backups need it. A string with an integer from -1
+                        (64 bits).
                     remote.copy.lag.ms:
                       maxLength: 4096
                       type: string
-                      description: Applies only with tiered storage. A string with an integer from -1 (64 bits).
+                      description: A segment is uploaded as soon as it is sealed, because backups need it. A string with an integer from -1
+                        (64 bits).
                     remote.log.copy.disable:
                       type: string
                       enum:
                         - "true"
                         - "false"
-                      description: Applies only with tiered storage.
+                      description: Pauses uploads and evictions. What is in the object store stays readable.
                     remote.log.delete.on.disable:
                       type: string
                       enum:
                         - "true"
                         - "false"
-                      description: Applies only with tiered storage.
+                      description: With `remote.storage.enable=false`, deletes what the object store has, including the records that are no
+                        longer on the disks.
                     remote.storage.enable:
                       type: string
                       enum:
+                        - "true"
                         - "false"
-                      description: All records stay on the nodes' disks.
+                      description: Uploads sealed segments to the object store, which the cluster must have. With one, the default is true.
                     segment.entries:
                       maxLength: 4096
                       type: string

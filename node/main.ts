@@ -33,6 +33,7 @@ import { RealClock } from './io/realClock.ts';
 import { RealDisk } from './io/realDisk.ts';
 import { RealRandom } from './io/realRandom.ts';
 import { limitsOf } from './io/serverLimits.ts';
+import { RealStores } from './io/store/realStores.ts';
 import { TcpNetwork } from './io/tcpNetwork.ts';
 import { NodeTls } from './io/tls/nodeTls.ts';
 import { meteredDisk } from './metrics/meteredDisk.ts';
@@ -45,6 +46,7 @@ import { ClientServer } from './frontends/clientServer.ts';
 import type { GroupLag } from './coordinators/lag/groupLag.ts';
 import { REFUSALS_COUNT_MAX } from './frontends/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
+import { leaveInOrder } from './start/orderlyStop.ts';
 import { announceListeners } from './start/ownListeners.ts';
 import { Shutdown } from './start/shutdown.ts';
 import { WalrusNode } from './walrusNode.ts';
@@ -57,8 +59,6 @@ import { httpApiOptionsOf, webRoutes } from './io/web/webRoutes.ts';
 
 export { isRestart };
 
-/** How often a stopping node checks whether other nodes lead its segments. */
-const HANDOVER_CHECK_MS = 20;
 /** How long each part of a node may take to close, after `shutdownTimeout`. */
 const CLOSE_MS_MAX = 3000;
 /** How long connections may take to end on their own. */
@@ -132,6 +132,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #transport: StreamPeerTransport;
   readonly #clientPorts: ClientPorts;
   readonly #compactor: CompactorThread;
+  readonly #stores: RealStores;
   readonly #recompressor: RecompressorThread;
   #peerAddress = '';
   #node: WalrusNode | null = null;
@@ -155,6 +156,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#logger = logger;
     this.#clock = options.clock;
     this.#tls = tls;
+    this.#stores = new RealStores(settings, this.#clock);
     this.#compactor = new CompactorThread(this.#clock);
     this.#recompressor = new RecompressorThread(this.#logger);
     this.#audit = new AuditLog(auditLoggerOf(settings, logger), this.#clock);
@@ -316,6 +318,7 @@ class NodeProcess implements RunningNode, AdminNode {
         metrics: this.#metrics,
         buffers: this.#buffers,
         compactor: this.#compactor,
+        openStore: this.#stores.open,
         heapBytes: heapBytes(),
         onFatal: (error) => this.#fail(error),
       },
@@ -408,40 +411,20 @@ class NodeProcess implements RunningNode, AdminNode {
     }
     this.#isStopping = true;
     this.#logger.log('info', 'the node is stopping');
-    if (this.#removal === null) await this.#leaveInOrder();
+    if (this.#removal === null) {
+      await this.#clientPorts.close();
+      const node = { clock: this.#clock, logger: this.#logger, server: this.#server };
+      await leaveInOrder({ ...node, parts: this.parts }, this.#settings.shutdownTimeout);
+    }
     await this.#close();
     this.#end(null);
-  }
-
-  /** Answers what is under way, and hands over what this node leads. */
-  async #leaveInOrder(): Promise<void> {
-    const clock = this.#clock;
-    const shutdown = new Shutdown(clock, this.#logger);
-    const deadlineMs = clock.monotonicMs() + this.#settings.shutdownTimeout;
-    const step = (name: string, action: () => Promise<void>): Promise<boolean> =>
-      shutdown.step(name, deadlineMs - clock.monotonicMs(), action);
-    await this.#clientPorts.close();
-    const { parts } = this;
-    parts?.drain.beginStop();
-    await step('finishing requests', async () =>
-      this.#server?.drain(deadlineMs - clock.monotonicMs()),
-    );
-    await step('handing segments over', () => this.#handOver(deadlineMs));
-    await step('handing the metadata over', async () => parts?.drain.handOverMetadata());
-  }
-
-  /** Waits until other nodes lead what this node led, if there are any. */
-  async #handOver(deadlineMs: number): Promise<void> {
-    const { parts } = this;
-    while (parts?.drain.isHandingOver === true && this.#clock.monotonicMs() < deadlineMs) {
-      await new Promise<void>((resolve) => this.#clock.setTimer(HANDOVER_CHECK_MS, resolve));
-    }
   }
 
   async #closeNode(shutdown: Shutdown): Promise<void> {
     await this.#clientPorts.close();
     this.#server?.stop();
     await shutdown.step('closing the disk', CLOSE_MS_MAX, async () => this.#node?.stop());
+    this.#stores.close();
     await shutdown.step('ending compaction', CLOSE_MS_MAX, () => this.#compactor.close());
     await shutdown.step('ending recompression', CLOSE_MS_MAX, () => this.#recompressor.close());
     await shutdown.step('closing the peer port', CLOSE_MS_MAX, () => this.#transport.stop());

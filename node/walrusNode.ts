@@ -15,25 +15,24 @@ import type { Disk } from '../base/disk.ts';
 import { WalrusError } from '../base/errors.ts';
 import type { Logger } from '../base/log.ts';
 import type { PeerTransport } from '../base/network.ts';
+import type { OpenStore } from '../base/objectStore.ts';
 import type { Random } from '../base/random.ts';
 import { encodeAppendAck, encodeAppendHeader, encodeOpen } from '../protocol/peer/append.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
 import { NODE_FACTS, NODE_HEAP } from '../protocol/peer/nodeFacts.ts';
 import { CLUSTER_INFO } from '../protocol/peer/requests.ts';
+import { remoteAccess } from './segments/tiering/remoteAccess.ts';
+import { restoreIfNew } from './start/backupRestore.ts';
 import { BootAdmission, serveBoots } from './start/bootAdmission.ts';
 import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterEntry.ts';
 import type { NodeParts } from './start/nodeParts.ts';
 import { Controller } from './controller/controller.ts';
-import { Cleaner } from './segments/compaction/cleaner.ts';
 import type { CompactorPort } from './segments/compaction/compactor.ts';
-import { Deletion } from './segments/deletion.ts';
 import { DiskSpace } from './segments/diskSpace.ts';
 import { Drain } from './segments/lead/drain.ts';
 import { Heartbeat } from './segments/heartbeat.ts';
 import { RaftMetadata } from './metadata/metadataService.ts';
 import { nodeFacts, nodeReport } from './segments/nodeReport.ts';
-import { Repair } from './segments/repair/repair.ts';
-import { Scrub } from './segments/repair/scrub.ts';
 import { serveReplicas } from './segments/replicaService.ts';
 import { SegmentManager } from './segments/lead/segmentManager.ts';
 import { transactionParts } from './segments/transactions/transactionParts.ts';
@@ -53,6 +52,7 @@ import { Bundler } from './peers/bundler.ts';
 import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
 import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
+import { upkeepParts } from './start/upkeepParts.ts';
 import { JOURNAL_LEVEL } from './state/featureLevel.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
 import type { ReplicaPlace } from './state/types.ts';
@@ -77,6 +77,7 @@ export interface World {
   readonly buffers: BufferPool;
   /** Where compaction decodes and filters records. */
   readonly compactor: CompactorPort;
+  readonly openStore: OpenStore;
   /** The limit of the heap, if there is one. */
   readonly heapBytes?: number | undefined;
   /** The node cannot continue: its disk failed, or the metadata refuses it. Called once. */
@@ -196,6 +197,9 @@ export class WalrusNode {
    */
   async start(onOpened: (parts: NodeParts) => void = () => undefined): Promise<void> {
     const isCreator = await this.#preparation.prepare();
+    const { restore } = this.#options;
+    const patient = { ...this.#world, pause: (ms: number) => this.#entry.pause(ms) };
+    if (isCreator && restore !== undefined) await restoreIfNew(this.#options, restore, patient);
     this.#checkRuns(); // otherwise, a disk would be opened that nobody closes
     this.#world.transport.dropStrangers?.();
     const parts = this.#open(isCreator);
@@ -217,7 +221,7 @@ export class WalrusNode {
     this.#checkRuns();
     this.#generationWatch.start();
     // Before the first heartbeat, so that nothing is placed on this disk, or deleted from it.
-    await restoreReplicas(parts, { ...this.#world, pause: (ms) => this.#entry.pause(ms) });
+    await restoreReplicas(parts, patient);
     this.#checkRuns();
     this.#isRegistered = true;
     parts.session.start();
@@ -227,6 +231,7 @@ export class WalrusNode {
     parts.scrub.start();
     parts.deletion.start();
     parts.cleaner.start();
+    parts.tiering.start();
     parts.host.limitMemory(this.#world.heapBytes ?? Infinity);
   }
 
@@ -259,6 +264,7 @@ export class WalrusNode {
     parts.scrub.stop();
     parts.deletion.stop();
     parts.cleaner.stop();
+    parts.tiering.stop();
     parts.drain.end();
     parts.admission.stop();
     parts.quorum.cancel();
@@ -369,36 +375,18 @@ export class WalrusNode {
     const { leaderlessMs } = timing;
     const leads = { ...core, clock, logger, session, segments, controller };
     const drain = new Drain({ ...leads, leaderlessMs });
-    const made = { rpc, host, starvation, space, session, segments, controller, drain };
+    const remote = remoteAccess({ ...this.#world, ...core, settings: this.#options.tiering });
+    const made = { rpc, host, starvation, space, session, segments, controller, drain, remote };
     const services = {
       ...core,
       ...made,
       ...transactionParts({ ...this.#world, ...core, ...made }),
     };
-    const parts = { ...services, ...this.#watchers(core), ...this.#upkeep(services) };
+    const snapshot = (): Iterable<Uint8Array> => this.#stateMachine.snapshot();
+    const upkeep = upkeepParts({ ...this.#world, ...services, snapshot }, this.#options);
+    const parts = { ...services, ...this.#watchers(core), ...upkeep };
     routePeerMessages(rpc, parts);
     return parts;
-  }
-
-  /** The background work on sealed segments. */
-  #upkeep(
-    parts: Pick<
-      NodeParts,
-      'self' | 'metadata' | 'host' | 'rpc' | 'space' | 'session' | 'segments' | 'outcomes'
-    >,
-  ): Pick<NodeParts, 'repair' | 'scrub' | 'deletion' | 'cleaner'> {
-    const { moves, scrub, compaction } = this.#options;
-    const shared = { ...this.#world, ...parts, diskId: parts.self.diskId };
-    return {
-      repair: new Repair({ ...shared, moveBytesPerSecond: moves.bytesPerSecond }),
-      scrub: new Scrub({ ...shared, settings: scrub }),
-      deletion: new Deletion(shared),
-      cleaner: new Cleaner({
-        ...shared,
-        producers: parts.segments.producers,
-        settings: compaction,
-      }),
-    };
   }
 
   #watchers(core: Pick<NodeParts, 'identity' | 'raft'>): Pick<NodeParts, 'admission' | 'quorum'> {

@@ -4,6 +4,7 @@
  */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { nodeId } from '../../base/units.ts';
+import type { BackupProgress } from '../../protocol/admin/tiering.ts';
 import type {
   BootstrapRequest,
   ClusterStatus,
@@ -35,6 +36,7 @@ import {
   SET_VOTERS,
   UPGRADE,
 } from '../../protocol/peer/admin.ts';
+import { BACK_UP } from '../../protocol/peer/tiering.ts';
 import type { GroupLag } from '../coordinators/lag/groupLag.ts';
 import { AccessAdmin } from '../services/admin/accessAdmin.ts';
 import { clusterView } from '../controller/clusterView.ts';
@@ -203,6 +205,16 @@ export class AdminApi {
     return finish
       ? await this.#tellLeader(UPGRADE, { finish })
       : await this.#askLeader(UPGRADE, { finish }, ASK_TIMEOUT_MS);
+  }
+
+  /**
+   * Begins or continues a backup, and reports the progress; callers repeat it with the ticket.
+   * @throws {WalrusError} MALFORMED; INVALID_CONFIG without an object store; reason NoLeader.
+   */
+  async backUp(body: unknown): Promise<BackupProgress> {
+    const { ticket = '' } = (body ?? {}) as { readonly ticket?: unknown };
+    if (typeof ticket !== 'string') throw new WalrusError('MALFORMED', 'ticket must be a string');
+    return await this.#askLeader(BACK_UP, { ticket }, MOVE_TIMEOUT_MS);
   }
 
   /** @throws {WalrusError} reason NoLeader. */

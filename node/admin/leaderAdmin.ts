@@ -23,6 +23,7 @@ import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import type { RaftNode } from '../raft/types.ts';
 import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
+import type { Tiering } from '../segments/tiering/tiering.ts';
 import { refusal } from '../start/refusal.ts';
 
 export interface LeaderAdminOptions extends ViewSources {
@@ -30,6 +31,7 @@ export interface LeaderAdminOptions extends ViewSources {
   readonly metadata: MetadataService;
   readonly raft: RaftNode;
   readonly controller: Controller;
+  readonly tiering: Pick<Tiering, 'status'>;
 }
 
 /** Answers the requests of other nodes, and of this one, while this node leads the metadata. */
@@ -39,7 +41,11 @@ export class LeaderAdmin {
   constructor(options: LeaderAdminOptions) {
     this.#options = options;
     const { rpc } = options;
-    rpc.handle(CLUSTER_STATUS, async () => clusterStatusOf(await this.#view()));
+    rpc.handle(CLUSTER_STATUS, async () => {
+      const status = clusterStatusOf(await this.#view());
+      const tiering = options.tiering.status;
+      return tiering === null ? status : { ...status, tiering };
+    });
     rpc.handle(CAN_RESTART, ({ nodeId }) => this.#canRestart(nodeId));
     rpc.handle(MOVE_LEADERSHIP, async (request) => ({ nodeId: await this.#move(request) }));
     rpc.handle(SET_VOTERS, (request) => this.#setVoters(request));

@@ -33,6 +33,10 @@ export function loweredSettings(
     ['maxNodeInFlightBytes', queueBytes],
     ['maxPeerQueueBytes', queueBytes],
     ['compactionMemoryBytes', queueBytes],
+    [
+      'objectStoreCacheBytes',
+      settings.objectStore + settings.restoreFrom === '' ? Infinity : Math.floor(queueBytes / 2),
+    ],
   ] as const;
   return Object.fromEntries(caps.filter(([name, cap]) => settings[name] > cap));
 }

@@ -7,6 +7,7 @@ import { ACCESS } from './settings/access.ts';
 import { LIMITS } from './settings/limits.ts';
 import { LISTENERS } from './settings/listeners.ts';
 import type { Setting } from './kinds.ts';
+import { OBJECT_STORE } from './settings/tiering.ts';
 import { TLS } from './settings/tls.ts';
 import { SPACE } from './settings/diskSpace.ts';
 import { MAINTENANCE } from './settings/maintenance.ts';
@@ -31,6 +32,7 @@ export const SECTIONS = {
   Limits: LIMITS,
   'Disk space': SPACE,
   Maintenance: MAINTENANCE,
+  'Tiered storage': OBJECT_STORE,
 } as const;
 
 /** All settings by name. */
@@ -47,6 +49,7 @@ export const SETTINGS = {
   ...LIMITS,
   ...SPACE,
   ...MAINTENANCE,
+  ...OBJECT_STORE,
 } as const;
 
 type Settings = typeof SETTINGS;

@@ -52,10 +52,9 @@ export function topicConfigsDocument(): string {
 }
 
 function rowOf(name: TopicConfigName): string {
-  const { type, default: value, broker, help, rejects } = TOPIC_CONFIGS[name];
+  const { type, default: value, broker, help } = TOPIC_CONFIGS[name];
   const alias = aliasOf(name);
   const notes = [help];
-  if (rejects !== undefined) notes.push(`**\`${rejects.value}\` is rejected**: ${rejects.reason}.`);
   if (alias !== undefined) notes.push(`Alias: \`--${TOPIC_SETTINGS[alias].flag}\`.`);
   const cells = [
     `\`${name}\``,

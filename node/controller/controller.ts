@@ -66,7 +66,7 @@ export class Controller {
   readonly topics: TopicPlacement;
   readonly #options: ControllerOptions;
   readonly #planner: Planner;
-  readonly #roller: Roller;
+  readonly roller: Roller;
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
   readonly #capacity: CapacityPoll;
@@ -90,7 +90,7 @@ export class Controller {
       holdMs: options.timing.upgradeHoldMs,
     });
     this.#planner = new Planner(metadata, this, options.random);
-    this.#roller = new Roller({ ...options, planner: this.#planner });
+    this.roller = new Roller({ ...options, planner: this.#planner });
     this.#stuckLeader = new StuckLeader({ ...options, disks: this.disks }, PASS_INTERVAL_MS);
     this.topics = new TopicPlacement({
       wallMs: () => this.#wallMs(),
@@ -108,7 +108,7 @@ export class Controller {
     this.#timeouts = new TransactionTimeouts({ ...options, wallMs: () => this.facts.wallMs() });
     this.#retention = new RetentionRounds({
       ...options,
-      roller: this.#roller,
+      roller: this.roller,
       wallMs: () => this.facts.wallMs(),
     });
     this.mover = this.#newMover();
@@ -148,7 +148,7 @@ export class Controller {
       ...options,
       sessions: this.sessions,
       spaceOf: (id) => this.facts.of(id),
-      roller: this.#roller,
+      roller: this.roller,
       settings: options.moves,
       propose: (command) => this.#proposeQuietly(command),
     });
@@ -186,7 +186,7 @@ export class Controller {
     this.sessions.begin(this.#options.metadata.metadata, raftPeers);
     this.#recoveries.begin();
     this.#planner.begin();
-    this.#roller.begin();
+    this.roller.begin();
     this.mover.begin();
     this.facts.begin();
     this.disks.begin();
@@ -202,7 +202,7 @@ export class Controller {
     for (const { id, hasAnswered } of status.progress) if (hasAnswered) this.sessions.answered(id);
     this.sessions.committed(status.commitIndex);
     this.#recoveries.pass(this.#wallMs());
-    this.#roller.pass(this.#planner.candidates(), this.sessions.damagedCopies());
+    this.roller.pass(this.#planner.candidates(), this.sessions.damagedCopies());
     void this.#changeMembership();
     this.#planCopies();
     this.#factors.pass();

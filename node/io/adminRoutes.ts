@@ -66,6 +66,10 @@ export function adminRoutes(api: AdminApi, gate?: RequestHandler): Router {
     '/upgrade',
     answer(() => api.upgrade(true)),
   );
+  router.post(
+    '/backup',
+    answer(({ body }) => api.backUp(body)),
+  );
   router.use(refuse);
   return express.Router().use('/admin/v1', router);
 }

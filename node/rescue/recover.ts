@@ -16,6 +16,7 @@ import { generationName, generationNumber } from '../peers/generation.ts';
 import { serverId } from '../raft/types.ts';
 import { ProducerStates } from '../replication/producerStates.ts';
 import { newestSnapshotAt, registeredDisk, registeredPlaces, segmentAt } from '../state/queries.ts';
+import { uploadedCountOf } from '../state/tiering/remoteLog.ts';
 import type { Metadata, NodeRecord } from '../state/types.ts';
 import { openStorage } from '../storage/engine.ts';
 import type { DiskIdentity, Replica, StorageEngine } from '../storage/types.ts';
@@ -147,18 +148,21 @@ export function survivorIn(state: Metadata, { nodeId, diskId }: DiskIdentity): N
 }
 
 /**
- * Gives two segments of each partition a replica with a producer snapshot: the first, because new
- * nodes copy even an empty segment, and the newest with records, from which the next leader starts
- * (ADR 0111). Nodes drop the snapshots of older segments, and the later ones may be lost.
+ * Gives two segments of each partition a replica with a producer snapshot: the first that is not
+ * uploaded, because new nodes copy even an empty segment, and the newest with records, from which
+ * the next leader starts (ADR 0111). Nodes drop the snapshots of older segments, and the later ones
+ * may be lost.
  */
-function replicasWithSnapshots(storage: StorageEngine, state: Metadata): Replica[] {
+export function replicasWithSnapshots(storage: StorageEngine, state: Metadata): Replica[] {
   const producerSnapshot = new ProducerStates().encode();
   const partitions = [...state.topics.values()].flatMap((topic) => topic.partitions);
-  const wanted = partitions.flatMap(({ segments }) =>
-    [...new Set([0, newestSnapshotAt(state, segments)])].map((at) =>
-      segmentAt(state, segments, at),
-    ),
-  );
+  const wanted = partitions.flatMap((record) => {
+    const positions = new Set([
+      uploadedCountOf(state, record),
+      newestSnapshotAt(state, record.segments),
+    ]);
+    return [...positions].map((at) => segmentAt(state, record.segments, at));
+  });
   return wanted.map(({ segmentId, token, baseOffset }) => {
     const replica =
       storage.replica(segmentId) ??
@@ -184,7 +188,7 @@ async function copy(
 }
 
 /** Fails on a full disk, where the engine would wait for space. */
-function flush(storage: StorageEngine, clock: Clock): Promise<void> {
+export function flush(storage: StorageEngine, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
     const check = (): void => {
       if (storage.problem === null) timer = clock.setTimer(FULL_CHECK_MS, check);

@@ -11,12 +11,15 @@ import { logIndex, offset, segmentId } from '../../base/units.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import { applyCommand } from '../state/apply.ts';
 import { FEATURE_LEVEL_MAX } from '../state/featureLevel.ts';
+import { countWithoutHoles } from '../state/gaps.ts';
 import { tombstone } from '../state/handlers/deletion.ts';
 import { loseDisk } from '../state/handlers/markDiskLost.ts';
 import { openSegment } from '../state/handlers/openPlan.ts';
 import { MAX_PARTITIONS_PER_TOPIC } from '../state/limits.ts';
-import type { MutableMetadata, MutableTopic } from '../state/mutableMetadata.ts';
-import { defaultReplication, segmentAt, stagedSegments } from '../state/queries.ts';
+import type { MutableMetadata, MutablePartition, MutableTopic } from '../state/mutableMetadata.ts';
+import { defaultReplication, isMember, segmentAt, stagedSegments } from '../state/queries.ts';
+import { evictOldest } from '../state/tiering/evictions.ts';
+import { uploadedCountOf, uploadedTo } from '../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { emptyDigest, formatDigest } from '../storage/digest.ts';
 import type { DiskIdentity } from '../storage/types.ts';
@@ -29,7 +32,7 @@ const TOKEN_DIGITS = 32;
 
 /** What a rewrite depends on, besides the metadata. */
 export interface RewriteInput {
-  readonly identity: DiskIdentity;
+  readonly identity: Pick<DiskIdentity, 'nodeId' | 'diskId' | 'bootEpoch'>;
   readonly inventory: Inventory;
   /** As for `skipAhead`. */
   readonly skipped: number;
@@ -128,6 +131,7 @@ export class Rewrite {
   #rebuild(at: Partition): PartitionPlan {
     const { topic, partition } = at;
     const record = assertDefined(topic.partitions[partition], 'The partition exists');
+    const uploaded = this.#takeUploaded(record);
     const all = record.segments.map((_, index) => segmentAt(this.#state, record.segments, index));
     const { held } = this.#input.inventory;
     const found = all.map((segment) => ({
@@ -143,13 +147,35 @@ export class Rewrite {
     }
     const unknownFrom = assertDefined(found.at(-1), 'A partition has a segment').run.to;
     const nextOffset = this.#chain(at, kept, unknownFrom);
+    for (const id of [...uploaded, ...record.segments.splice(0)]) record.segments.push(id);
+    const { keptRecords, lost } = balanceOf(found, record.logStartOffset);
+    const remote = { from: record.logStartOffset, to: uploadedTo(record) };
     return {
       topic: topic.name,
       partition,
-      ...balanceOf(found, record.logStartOffset),
+      keptRecords:
+        keptRecords + countWithoutHoles(this.#state, { topic: topic.name, partition }, remote),
+      lost,
       unknownFrom,
       nextOffset,
     };
+  }
+
+  /**
+   * Takes the segments that the object store has out of a partition. They stay as they are if this
+   * disk has all of them. Otherwise they are evicted, so that none of their records is lost.
+   */
+  #takeUploaded(record: MutablePartition): SegmentId[] {
+    const count = uploadedCountOf(this.#state, record);
+    const areHere = record.segments.slice(0, count).every((id, at) => {
+      const segment = segmentAt(this.#state, record.segments, at);
+      const { to } = this.#input.inventory.held.get(id) ?? noRun(segment);
+      return isMember(segment, this.#self.diskId) && to === segment.endOffset;
+    });
+    if (areHere) return record.segments.splice(0, count);
+    evictOldest(this.#state, record, count);
+    record.compaction = undefined; // the store may have them as they were before the last pass
+    return [];
   }
 
   /** Retention must not pass a hole before it would have deleted the segments in it (F6). */

@@ -1,8 +1,10 @@
 /** Reads and replaces the metadata on the disk of a stopped node. */
 import { crc32c } from '../../base/crc32c.ts';
 import type { Disk } from '../../base/disk.ts';
-import { logIndex } from '../../base/units.ts';
+import { logIndex, term } from '../../base/units.ts';
 import type { LogIndex, Term } from '../../base/units.ts';
+import { nextBoot } from '../raft/boot/boot.ts';
+import { BootTable } from '../raft/boot/bootTable.ts';
 import { EMPTY_CONFIGURATION } from '../raft/configuration.ts';
 import { RaftLog } from '../raft/log/raftLog.ts';
 import { replay } from '../raft/log/recovery.ts';
@@ -20,6 +22,15 @@ export interface StoredMetadata {
   readonly configuration: Configuration;
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
+}
+
+/** Whether a formatted disk has begun a cluster. The log is read only if it has no snapshot. */
+export function hasMetadata(disk: Disk): boolean {
+  if (!disk.exists(RAFT_DIRECTORY)) return false;
+  return (
+    new SnapshotFiles(disk, RAFT_DIRECTORY).loadNewest() !== null ||
+    readMetadata(disk).lastIndex > 0
+  );
 }
 
 /**
@@ -45,6 +56,18 @@ export function readMetadata(disk: Disk): StoredMetadata {
     lastIndex: index,
     lastTerm: (entries.at(-1) ?? { term: baseTerm }).term,
   };
+}
+
+/** Gives a new disk what a snapshot needs beside it: a table of boots, and a first term. */
+export function beginRaftLog(disk: Disk, nonce: string): void {
+  BootTable.begin(disk, RAFT_DIRECTORY, (last) => nextBoot(last, () => nonce)).close();
+  const log = new RaftLog({ disk, directory: RAFT_DIRECTORY });
+  try {
+    log.saveHardState({ currentTerm: term(1), votedFor: null });
+    log.sync();
+  } finally {
+    log.close();
+  }
 }
 
 /**

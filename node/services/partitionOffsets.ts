@@ -8,6 +8,7 @@ import { leaderEpochOf } from '../../protocol/recordBatch.ts';
 import type { TimedOffset } from '../log/read/recordScan.ts';
 import type { PartitionName } from '../log/router.ts';
 import { partitionRecord, segmentAt, segmentContaining } from '../state/queries.ts';
+import { localStartOf, uploadedTo } from '../state/tiering/remoteLog.ts';
 import { hasPartition } from '../state/transactions.ts';
 import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
@@ -78,6 +79,16 @@ export class PartitionOffsets {
   /** The first record whose timestamp is at least this. */
   since(timestampMs: number): Promise<TimedOffset | null> {
     return this.#backend.offsets.since(this.#name, timestampMs);
+  }
+
+  /** The first offset on the disks, and the one after the last in the object store, if any. */
+  async tiers(): Promise<{ readonly localStart: Offset; readonly remoteEnd: Offset | null }> {
+    const { router } = this.#backend;
+    const record = await router.findPartition(this.#name);
+    return {
+      localStart: localStartOf(router.metadata, record),
+      remoteEnd: uploadedTo(record) || null,
+    };
   }
 
   /** The record with the largest timestamp. */

@@ -16,12 +16,15 @@ import { resolveConfig } from '../config/config.ts';
 import { timingOf } from '../config/timing.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
+import type { RestoreSource } from '../rescue/backupSource.ts';
 import type { CompactionSettings } from '../segments/compaction/cleaner.ts';
 import { inlineCompactor } from '../segments/compaction/compactor.ts';
 import type { SpaceMarks } from '../segments/diskSpace.ts';
 import type { ScrubSettings } from '../segments/repair/scrub.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
+import type { TieringSettings } from '../segments/tiering/settings.ts';
+import type { WalrusNodeOptions } from '../start/nodeOptions.ts';
 import type { ClusterConfig } from '../state/types.ts';
 import { WalrusNode } from '../walrusNode.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
@@ -33,6 +36,8 @@ import { SimNetwork } from './simNetwork.ts';
 import { SimClock, SimProcess } from './simProcess.ts';
 import { SIM_STORAGE, type SimStorage } from './simStorage.ts';
 import { isRestart } from '../start/restart.ts';
+import { SIM_TIERING } from './simStore.ts';
+import type { SimStore } from './simStore.ts';
 
 /** The times of a real node with this session timeout. */
 export function timingWith(sessionTimeout: string): NodeTiming {
@@ -73,6 +78,10 @@ export interface SimClusterOptions {
   readonly seed: number;
   readonly nodeCount: number;
   readonly compaction?: CompactionSettings;
+  /** Turns tiered storage on. */
+  readonly store?: SimStore;
+  readonly tiering?: Partial<TieringSettings>;
+  readonly restore?: RestoreSource;
   readonly storage?: SimStorage;
   readonly space?: SpaceMarks;
   /** The heap limit of a node, by its id. */
@@ -94,6 +103,17 @@ export interface SimClusterOptions {
    * valid during the call.
    */
   readonly observe?: (bytes: Uint8Array) => void;
+}
+
+function tieringOf({
+  store,
+  tiering,
+  restore,
+}: SimClusterOptions): Pick<WalrusNodeOptions, 'tiering' | 'restore'> {
+  return {
+    tiering: { ...SIM_TIERING, ...(store === undefined ? { location: '' } : tiering) },
+    restore,
+  };
 }
 
 /** Called when a process has opened its disk, before it is registered. Servers are added here. */
@@ -213,6 +233,12 @@ export class SimCluster {
       metrics: NO_METRICS,
       buffers: new BufferPool({ maxFreeBytes: 8 * MIB, spoils: true }),
       compactor: inlineCompactor(),
+      openStore: (location: string) =>
+        assertDefined(this.#options.store, 'The cluster has a store').open(
+          location,
+          this.scheduler,
+          clock,
+        ),
       heapBytes: this.#options.heapBytesOf?.(machine.nodeId),
       onFatal: (error: WalrusError) => this.#fail(machine, process, error),
     };
@@ -253,6 +279,7 @@ export class SimCluster {
       ...(this.#options.storage ?? SIM_STORAGE.usual),
       scrub: SIM_SCRUB,
       moves: SIM_MOVES,
+      ...tieringOf(this.#options),
       compaction: this.#options.compaction ?? SIM_COMPACTION,
       space: this.#options.space ?? { lowBytes: 0, fullBytes: 0 },
       raft: this.#options.raft ?? {},

@@ -1,5 +1,8 @@
 /** The options of a node, and how they follow from its settings. */
 import type { NodeId } from '../../base/units.ts';
+import type { RestoreSource } from '../rescue/backupSource.ts';
+import { OBJECT_SIZES } from '../segments/tiering/settings.ts';
+import type { TieringSettings } from '../segments/tiering/settings.ts';
 import type { NodeAddresses } from './clusterEntry.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
@@ -46,6 +49,9 @@ export interface WalrusNodeOptions {
   readonly scrub: ScrubSettings;
   readonly moves: MoveSettings;
   readonly compaction: CompactionSettings;
+  readonly tiering: TieringSettings;
+  /** For a cluster that this node creates. */
+  readonly restore?: RestoreSource | undefined;
   /** Below how much room its disk counts as nearly full, and as full. 0: the default. */
   readonly space: SpaceMarks;
   /** Whether streams that nobody reads may bypass the page cache. */
@@ -84,5 +90,23 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
       bytesPerSecond: settings.compactionBytesPerSecond,
       mapBytes: settings.compactionMemoryBytes,
     },
+    tiering: {
+      ...OBJECT_SIZES,
+      location: settings.objectStore,
+      cacheBytes: settings.objectStoreCacheBytes,
+      backupIntervalMs: settings.backupInterval,
+      backupRetentionMs: settings.backupRetention,
+      adoptsObjects: settings.adoptRestoredObjects,
+    },
+    restore: restoreSourceOf(settings),
   };
+}
+
+function restoreSourceOf({
+  restoreFrom: location,
+  restoreCluster: clusterId,
+  restoreTime,
+}: NodeSettings): RestoreSource | undefined {
+  if (location === '') return undefined;
+  return { location, clusterId, untilMs: restoreTime === '' ? null : Date.parse(restoreTime) };
 }

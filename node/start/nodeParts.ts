@@ -1,4 +1,6 @@
 /** What a node consists of once it has started. */
+import type { RemoteAccess } from '../segments/tiering/remoteAccess.ts';
+import type { Tiering } from '../segments/tiering/tiering.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 import type { TransactionParts } from '../segments/transactions/transactionParts.ts';
 import type { ReplicaPlace } from '../state/types.ts';
@@ -40,6 +42,8 @@ export interface NodeParts extends TransactionParts {
   readonly scrub: Scrub;
   readonly deletion: Deletion;
   readonly cleaner: Cleaner;
+  readonly remote: RemoteAccess;
+  readonly tiering: Tiering;
   /** How much longer to wait for nodes while any of them gets too little CPU. */
   readonly starvation: { readonly graceMs: number };
   readonly drain: Drain;

@@ -48,6 +48,7 @@ import { assertTouched } from './invariants.ts';
 import type { MutableMetadata } from './mutableMetadata.ts';
 import { done, refuse } from './result.ts';
 import { restoreReplicas, stopAwaiting } from './handlers/restoreReplicas.ts';
+import { applyTiering, isTieringCommand } from './tiering/applyTiering.ts';
 
 /**
  * Applies the command at a Raft index.
@@ -75,6 +76,7 @@ export function applyCommand(
 
 // eslint-disable-next-line complexity, max-lines-per-function -- one case a command: the length is that of the list of commands
 function dispatch(state: MutableMetadata, command: Command): ApplyResult {
+  if (isTieringCommand(command)) return applyTiering(state, command);
   switch (command.type) {
     case 'Bootstrap':
       return bootstrap(state, command);

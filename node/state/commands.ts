@@ -11,6 +11,7 @@ import type { TopicSettingChanges, TopicSettings } from '../../base/topicSetting
 import type { UserLimitChanges } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import type { ShareCommand } from './shares.ts';
+import type { TieringCommand } from './tiering/fields.ts';
 import type { StepResult, TransactionStep } from './transactionSteps.ts';
 import type {
   ClusterConfig,
@@ -321,6 +322,7 @@ export type Command =
       /** It only raises the factor, and only of a topic that follows the default. */
       readonly isAutomatic: boolean;
     }
+  | TieringCommand
   | { readonly type: 'SetZone'; readonly nodeId: NodeId; readonly zone: string }
   /** The smallest heap among the nodes, which the limits of the metadata follow. */
   | { readonly type: 'SetCapacity'; readonly heapBytes: number }

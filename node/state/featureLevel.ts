@@ -10,7 +10,7 @@
  * |     1 | release 0.1.0                                                                    |
  * |     2 | release 0.2.0: topic settings, more partitions, segment sizes, nodes that leave, users, ACLs and limits, groups with members, listeners, unread copies; snapshot 4 |
  * |     3 | the creation index of users, users with one SCRAM mechanism, stored group members, group expiry, 100,000 groups, any text as a group id (also in ACLs), negative committed offsets, committed leader epochs, host labels, further topic configs, sizes of open segments, deletion of the last segment with records, producer snapshot 2, a range of Kafka producer ids; snapshot 5 |
- * |     4 | compaction and rewritten segments, transactions and their ACLs, producer snapshot 3, replication factors that change, limits by memory, assigned zones, ACLs for DescribeConfigs, AlterConfigs and IdempotentWrite, the hole before a log start offset, disks that return after a forced recovery, the journal, bundled messages, share groups, KIP-848 groups, group configs; snapshot 6 |
+ * |     4 | compaction and rewritten segments, transactions and their ACLs, producer snapshot 3, replication factors that change, limits by memory, assigned zones, ACLs for DescribeConfigs, AlterConfigs and IdempotentWrite, the hole before a log start offset, disks that return after a forced recovery, tiered storage, the journal, bundled messages, share groups, KIP-848 groups, group configs; snapshot 6 |
  */
 import { WalrusError } from '../../base/errors.ts';
 import type { CommandType } from './commands.ts';
@@ -66,6 +66,18 @@ const COMMAND_LEVELS: { readonly [T in CommandType]?: number } = {
   SetReplication: 4,
   SetCapacity: 4,
   SetZone: 4,
+  EnableTiering: 4,
+  BeginUpload: 4,
+  FinishUpload: 4,
+  FoldExtents: 4,
+  UnfoldPage: 4,
+  NoteRemoteDamage: 4,
+  EvictSegments: 4,
+  RecallSegment: 4,
+  DropRemoteLog: 4,
+  BeginBackup: 4,
+  FinishBackup: 4,
+  ForgetBackup: 4,
   RestoreReplicas: 4,
   StopAwaiting: 4,
 };

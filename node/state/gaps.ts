@@ -7,6 +7,7 @@ import type { Offset } from '../../base/units.ts';
 import { partitionKey } from './partitionKey.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
 import { nextReadable, segmentAt } from './queries.ts';
+import { localStartOf, overlaps, remoteOf } from './tiering/remoteLog.ts';
 import type {
   GroupPosition,
   GroupPositions,
@@ -37,7 +38,7 @@ export function gapStartFor(
   start: Offset,
 ): Offset | undefined {
   const { segments } = partition;
-  let recordsEnd = lowestValidOffset(partition);
+  let recordsEnd = evictedRecordsEnd(metadata, partition, start) ?? lowestValidOffset(partition);
   for (let at = 0; at < segments.length; at += 1) {
     const { baseOffset, endOffset } = segmentAt(metadata, segments, at);
     if (baseOffset >= start || endOffset === null) break;
@@ -46,10 +47,25 @@ export function gapStartFor(
   return recordsEnd < start ? recordsEnd : undefined;
 }
 
+/** Where the records below `start` end that only the object store has; null if it has none. */
+function evictedRecordsEnd(
+  metadata: Metadata,
+  partition: PartitionRecord,
+  start: Offset,
+): Offset | null {
+  const end = remoteOf(partition).holes.reduceRight(
+    (at, { from, to }) => (from < at && at <= to ? from : at),
+    offset(Math.min(start, localStartOf(metadata, partition))),
+  );
+  return end > partition.logStartOffset ? end : null;
+}
+
 function holesOf(metadata: IndexedMetadata, { topic, partition }: Partition): LossyRange[] {
-  const topicId = metadata.topics.get(topic)?.topicId ?? 0;
+  const { topicId = 0, partitions = [] } = metadata.topics.get(topic) ?? {};
   const ids = metadata.holesByPartition.get(partitionKey({ topicId, partition })) ?? [];
-  return [...ids].flatMap((id) => metadata.segments.get(id)?.lossy ?? []);
+  const local = [...ids].flatMap((id) => metadata.segments.get(id)?.lossy ?? []);
+  const { holes } = remoteOf(partitions[partition]);
+  return [...holes.filter((hole) => !local.some((each) => overlaps(each, hole))), ...local];
 }
 
 /** Counts the offsets of a range that are in no hole. */

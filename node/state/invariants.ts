@@ -9,7 +9,8 @@
  *   never overlap.
  * - A partition whose first offsets are deleted keeps a sealed segment with records, for its
  *   snapshot of the producers.
- * - The start of a partition is between the base of its first segment and that of its last one.
+ * - The start of a partition is between the base of its first segment and that of its last one,
+ *   unless its remote log has the offsets up to the first segment.
  * - Members are on distinct nodes. Members, partial and former places are distinct disks, all of
  *   them known.
  * - No copy is dropped before the seal. Partial and former places are on REGISTERED disks, and a
@@ -33,6 +34,7 @@ import { isListed } from './mutableMetadata.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from './mutableMetadata.ts';
 import { isUnsealed, nextBaseOffset, successorOf } from './queries.ts';
 import { isWellFormed } from './shares.ts';
+import { assertRemoteLog } from './tiering/remoteLog.ts';
 import type { CopyMove, ReplicaPlace, SegmentRecord } from './types.ts';
 import { placesOf } from './segmentIndexes.ts';
 
@@ -214,7 +216,8 @@ function assertPartition(
   const first = assertDefined(segments[0], `${what} must have a segment`);
   const last = assertDefined(segments.at(-1), `${what} must have a segment`);
   const start = partition.logStartOffset;
-  assert(first.baseOffset <= start && start <= last.baseOffset, `${what} has a wrong start`);
+  assert(start <= last.baseOffset, `${what} has a wrong start`);
+  assertRemoteLog(state, partition);
   const hasSnapshot = segments.some(
     ({ baseOffset, endOffset, sizeBytes }) => (endOffset ?? 0) > baseOffset || sizeBytes !== null,
   );

@@ -16,6 +16,8 @@ import type { UserLimits } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import { AccessRules } from './accessRules.ts';
 import { type GroupConfigRecord, ShareTable } from './shares.ts';
+import { NO_TIERING } from './tiering/fields.ts';
+import type { Garbage, RemoteLog } from './tiering/fields.ts';
 import { assertTransition } from './transitions.ts';
 import { ChangeRecorder } from './change.ts';
 import type { MetadataChange } from './change.ts';
@@ -48,6 +50,7 @@ export interface MutablePartition extends PartitionRecord {
   gapStart?: Offset | undefined;
   readonly segments: SegmentId[];
   compaction?: Compaction | undefined;
+  remote?: RemoteLog | undefined;
 }
 
 export interface MutableTopic extends TopicRecord {
@@ -111,6 +114,8 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   topics = new Map<string, MutableTopic>();
   segments = new Map<SegmentId, SegmentRecord>();
   moves = new Map<SegmentId, CopyMove>();
+  tiering = NO_TIERING;
+  garbage: Garbage[] = [];
   offsets = new GroupOffsets();
   groups = this.offsets.byGroup;
   positionsRemovedAt = logIndex(0);

@@ -9,3 +9,10 @@ export interface PartitionId {
 export function partitionKey({ topicId, partition }: PartitionId): string {
   return `${topicId}/${partition}`;
 }
+
+/** A partition of one particular topic. */
+export interface PartitionIdentity {
+  readonly topic: string;
+  readonly topicId: number;
+  readonly partition: number;
+}

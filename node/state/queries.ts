@@ -10,6 +10,7 @@ import { isListed } from './mutableMetadata.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
 import type {
   DiskRecord,
+  LossyRange,
   Metadata,
   NodeRecord,
   PartitionRecord,
@@ -58,7 +59,7 @@ export function unsealedSegment(
  * The first position in `0..count` for which `isAfter` is true, or `count`. Once true, it must stay
  * true.
  */
-function firstPosition(count: number, isAfter: (position: number) => boolean): number {
+export function firstPosition(count: number, isAfter: (position: number) => boolean): number {
   let low = 0;
   let high = count;
   while (low < high) {
@@ -113,8 +114,9 @@ export function nextReadable(
   at: { readonly topic: string; readonly partition: number },
   from: Offset,
 ): Offset {
-  const { logStartOffset = from } = partitionRecord(metadata, at.topic, at.partition) ?? {};
+  const { logStartOffset = from, remote } = partitionRecord(metadata, at.topic, at.partition) ?? {};
   let next = from < logStartOffset ? logStartOffset : from;
+  if (remote !== undefined) next = behindHoles(remote.holes, next);
   for (;;) {
     const segment = segmentContaining(metadata, at, next);
     const isBefore =
@@ -122,6 +124,10 @@ export function nextReadable(
     if (isBefore || nextBaseOffset(segment) <= next) return next;
     next = nextBaseOffset(segment);
   }
+}
+
+function behindHoles(holes: readonly LossyRange[], start: Offset): Offset {
+  return holes.reduce((at, { from, to }) => (from <= at && at < to ? to : at), start);
 }
 
 /** Whether a partition may get another segment. If not, its open one keeps growing. */

@@ -8,6 +8,7 @@ import type { TopicSettings } from '../../base/topicSettings.ts';
 import type { UserLimits } from '../../base/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import type { GroupConfigRecord, ShareTable } from './shares.ts';
+import type { Garbage, RemoteLog, TieringRecord } from './tiering/fields.ts';
 
 /** The place of a copy. It is a disk, never just a node (I1). */
 export interface ReplicaPlace {
@@ -71,6 +72,8 @@ export interface PartitionRecord {
   readonly segments: readonly SegmentId[];
   /** Absent until the partition is first compacted. */
   readonly compaction?: Compaction | undefined;
+  /** Absent until its first upload to the object store. */
+  readonly remote?: RemoteLog | undefined;
 }
 
 /** How far a partition is compacted (docs/design.md, A1-A4). */
@@ -270,6 +273,9 @@ export interface Metadata {
    */
   readonly segments: ReadonlyMap<SegmentId, SegmentRecord>;
   readonly moves: ReadonlyMap<SegmentId, CopyMove>;
+  readonly tiering: TieringRecord;
+  /** The tombstones of objects since the last backup, oldest first. */
+  readonly garbage: readonly Garbage[];
   readonly groups: ReadonlyMap<string, GroupPositions>;
   /**
    * The index of the last command that removed positions. Missing positions count as changed then.

@@ -28,6 +28,7 @@
 import type { GroupMember } from '../client/describeGroup.ts';
 import type { FailureDomains } from './failureDomains.ts';
 import type { LimitUsage } from './limits.ts';
+import type { TieringStatus } from './tiering.ts';
 
 /** The phase of a node. */
 export type NodePhase =
@@ -150,6 +151,8 @@ export interface ClusterStatus {
   readonly replicasMax?: number;
   /** Absent until the metadata leader has examined every segment, and up to release 0.2.0. */
   readonly failureDomains?: FailureDomains;
+  /** Absent without an object store, and for a moment after the metadata leader has changed. */
+  readonly tiering?: TieringStatus;
   /** The usage of each metadata limit, by name. Absent up to release 0.2.0. */
   readonly limits?: Readonly<Record<string, LimitUsage>>;
   readonly segments: {

@@ -10,7 +10,7 @@ import { INTERNAL_API_KEY_MIN } from '../client/apis.ts';
 import { NODE_ID, NOTHING, apiOf } from '../client/codec.ts';
 
 /** The answer of another node, of this version or a later one. */
-function json<T>(): Field<T> {
+export function json<T>(): Field<T> {
   return field<T>(
     'text json',
     (writer, value) => void writer.text(JSON.stringify(value)),

@@ -8,6 +8,7 @@ import type { NodeFacts } from '../../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { sizeOf } from '../../state/queries.ts';
+import { isDispensable } from '../../state/tiering/remoteLog.ts';
 import { replicaBytes } from '../../storage/geometry.ts';
 import { locationOf, onFreestHosts } from './failureDomains.ts';
 import type { Location } from './failureDomains.ts';
@@ -67,6 +68,7 @@ function checkFreeSpace(
   const averageBytes = (spaceOf(leaving)?.usedBytes ?? 0) / Math.max(1, ids.size);
   const homeless = [...ids].filter((id) => {
     const segment = metadata.segments.get(id);
+    if (segment !== undefined && isDispensable(metadata, segment)) return false;
     const { ensemble = [] } = segment ?? {};
     const sizeBytes = segment === undefined ? null : sizeOf(segment);
     const others = rooms.filter(({ diskId }) => !ensemble.some((each) => each.diskId === diskId));

@@ -10,7 +10,7 @@
  * Segments go from the oldest on, so a partition never gets a gap. The open one never goes.
  * In a merged segment, the log start passes each part when it would have passed that input.
  */
-import { assert } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { offset } from '../../../base/units.ts';
 import type { CommandOf } from '../../state/commands.ts';
@@ -23,7 +23,9 @@ import {
 } from '../../state/queries.ts';
 import { partsOf } from '../../state/segmentParts.ts';
 import type { Part } from '../../state/segmentParts.ts';
+import { hasEvicted } from '../../state/tiering/remoteLog.ts';
 import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
+import { expiredExtents } from './remoteRetention.ts';
 
 /**
  * Segments that one command deletes, so that no command takes long to apply. The rest follows with
@@ -117,8 +119,26 @@ export function nextExpiry(metadata: Metadata, at: Subject, nowMs: number | null
   return (
     expiryOf(metadata, at, 'age', old) ??
     expiryOf(metadata, at, 'bytes', tooMany) ??
-    partExpiry(metadata, at, nowMs)
+    (hasEvicted(metadata, record) ? remoteExpiry : partExpiry)(metadata, at, nowMs)
   );
+}
+
+/** What is due before the first segment, in the object store. */
+function remoteExpiry(metadata: Metadata, at: Subject, nowMs: number | null): Expiry | null {
+  const {
+    topic: { name: topic, topicId, partitions },
+    partition,
+  } = at;
+  const record = assertDefined(partitions[partition], 'The partition exists');
+  const { extents, isOld } = expiredExtents(metadata, record, { ...at, nowMs });
+  const logStartOffset = extents.at(-1)?.to;
+  if (logStartOffset === undefined) return null;
+  return {
+    command: { type: 'AdvanceLogStart', topic, topicId, partition, logStartOffset },
+    reason: isOld ? 'age' : 'bytes',
+    segmentCount: extents.reduce((sum, { segmentCount }) => sum + segmentCount, 0),
+    sizeBytes: extents.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+  };
 }
 
 /** What is due within the first segment, if that is a merged one. */

@@ -21,10 +21,13 @@ export function committedReads(
     readHere(from, maxBytes) {
       const found = reader.readHere(name, from, maxBytes);
       if (found.type !== 'Batches' && found.type !== 'Elsewhere') return found;
-      const segment = assertDefined(
-        segmentContaining(parts.metadata.metadata, name, from),
-        'It was just read',
-      );
+      const segment =
+        found.type === 'Elsewhere'
+          ? found.segment
+          : assertDefined(
+              segmentContaining(parts.metadata.metadata, name, from),
+              'It was just read',
+            );
       const end = reader.watermarks.asLeader(name);
       if (end !== null && end.stableOffset < end.highWatermark && from >= end.stableOffset) {
         return { type: 'End', segment, highWatermark: end.stableOffset };

@@ -7,7 +7,8 @@ import type { Offset } from '../../../base/units.ts';
 import { UNREAD_RECORDS } from '../../../protocol/peer/lag.ts';
 import type { Unread, UnreadRequest, UnreadResponse } from '../../../protocol/peer/lag.ts';
 import { baseTimestampOf } from '../../../protocol/recordBatch.ts';
-import { nextReadable, segmentContaining } from '../../state/queries.ts';
+import { nextReadable, partitionRecord, segmentContaining } from '../../state/queries.ts';
+import { estimatedTimeOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { LogReader } from '../../log/read/logReader.ts';
@@ -79,7 +80,15 @@ export class UnreadResponder {
     const from = nextReadable(router.metadata, segment, offset);
     if (from >= endOffset || context.clock.monotonicMs() >= untilMs) return;
     const holder = segmentContaining(router.metadata, segment, from);
-    if (holder === undefined) return;
+    if (holder === undefined) {
+      // Metrics must not download records.
+      const oldestMs = estimatedTimeOf(
+        partitionRecord(router.metadata, segment.topic, segment.partition),
+        from,
+      );
+      if (oldestMs !== null) unread[index] = { endOffset, oldestMs };
+      return;
+    }
     const note = (bytes: Uint8Array): void => {
       const oldestMs = appendedAtMs(baseTimestampOf(bytes), holder, context.clock.wallMs());
       if (oldestMs !== null) unread[index] = { endOffset, oldestMs };

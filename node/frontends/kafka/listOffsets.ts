@@ -1,5 +1,6 @@
 /** ListOffsets: the beginning and the end of partitions, or records by their time. */
 import type { Offset } from '../../../base/units.ts';
+import { offset } from '../../../base/units.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { listOffsets as api } from '../../../protocol/kafka/messages/listOffsets.ts';
@@ -85,17 +86,20 @@ async function find(
   timestampMs: number,
 ): Promise<{ readonly offset: Offset; readonly timestampMs?: number } | null> {
   switch (timestampMs) {
-    case EARLIEST:
     case EARLIEST_LOCAL:
+      return { offset: (await offsets.tiers()).localStart };
+    case EARLIEST:
       return await offsets.at({ type: 'earliest' });
     case LATEST:
       return await offsets.at({ type: 'latest' });
     case NEWEST:
       return await offsets.newest();
     case LATEST_TIERED:
-    case EARLIEST_PENDING_UPLOAD:
-      await offsets.at({ type: 'earliest' }); // fails if the partition does not exist
-      return null; // all records are on local disks
+    case EARLIEST_PENDING_UPLOAD: {
+      const { remoteEnd } = await offsets.tiers();
+      if (remoteEnd === null) return null;
+      return { offset: timestampMs === LATEST_TIERED ? offset(remoteEnd - 1) : remoteEnd };
+    }
     default:
       return await offsets.since(Math.min(timestampMs, Number.MAX_SAFE_INTEGER));
   }

@@ -1,10 +1,10 @@
 /** Forwards the partitions that a fetch cannot read locally, with one request per node. */
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { within } from '../../../base/within.ts';
 import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
 import { fetchFrom, fetchInTurn } from './remoteFetch.ts';
 import type { Holder } from '../router.ts';
-import { within } from './within.ts';
 import type { Reservation } from './responseBudget.ts';
 import { NO_BATCHES, bytesOf, isBehind, isEnough, partitionAt } from './fetchState.ts';
 import type { FetchServices, PartitionRead, PartitionFetch, FetchSpec } from './fetchState.ts';

@@ -43,7 +43,11 @@ export interface FetchServices {
 }
 
 /** A result is cut short if it would not grow by waiting: a limit or a seal has ended it. */
-export type PartitionResult = FetchResult & { readonly isCutShort?: boolean };
+export type PartitionResult = FetchResult & {
+  readonly isCutShort?: boolean;
+  /** Its records are on their way from the object store. */
+  readonly isDownloading?: boolean;
+};
 
 /** The result of a local read, or the replicas to try in order. */
 export type PartitionRead = PartitionResult | { readonly holders: readonly Holder[] };
@@ -64,6 +68,11 @@ export function partitionAt(
   index: number,
 ): PartitionFetch {
   return partitions[index] as PartitionFetch;
+}
+
+/** Whether there is nothing to return but what is being downloaded. */
+export function awaitsDownload(results: readonly PartitionResult[]): boolean {
+  return results.some((each) => each.isDownloading === true) && !isEnough(results, 1);
 }
 
 /** The total size of the batches that were read. */

@@ -19,7 +19,7 @@ import { leaderWaitMs } from './highWatermarks.ts';
 import type { HighWatermarks } from './highWatermarks.ts';
 import { beforeKnownEnd } from './unconfirmedReads.ts';
 import type { Reservation } from './responseBudget.ts';
-import { bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
+import { awaitsDownload, bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
 import type { FetchServices, FetchSpec, PartitionFetch, WakeUp } from './fetchState.ts';
 import { FetchForwarder } from './fetchForwarder.ts';
 import { IdlePartitions } from './idlePartitions.ts';
@@ -31,6 +31,8 @@ import { mayWait, waitForProgress } from './longPoll.ts';
 const WAIT_MS_MAX = 60_000;
 /** The wait for a leader where the client can do without a confirmed high watermark. */
 const CONFIRM_MS_MAX = 500;
+/** How long a fetch without any record waits for the object store, whatever its `maxWaitMs`. */
+const DOWNLOAD_WAIT_MS = 1000;
 /** How often a fetch starts over. After that, the client skips the empty batches itself. */
 const GAP_COUNT_MAX = 64;
 const PARTITION_COUNT_MAX = 10_000;
@@ -140,20 +142,23 @@ export class Fetcher {
   /** @param reservation - null for a peer, which limits its own requests. */
   async #fetch(request: FetchSpec, reservation: Reservation | null): Promise<FetchResponse> {
     const { clock } = this.#services.context;
-    const deadlineMs = clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
+    const startMs = clock.monotonicMs();
+    const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX);
+    const leftOf = (ms: number): number =>
+      mayWait(reservation, request.wakeUp) ? Math.max(0, startMs + ms - clock.monotonicMs()) : 0;
     for (;;) {
       const maxBytes = await this.#reserve(request, reservation);
       if (reservation?.isOpen === false) return NO_RESPONSE;
-      const leftMs = mayWait(reservation, request.wakeUp)
-        ? Math.max(0, deadlineMs - clock.monotonicMs())
-        : 0;
+      let leftMs = leftOf(waitMs);
       const reads = this.#local.readAll(request, maxBytes, reservation);
       reservation?.keep(bytesOf(reads));
       if (reads.some((read) => 'holders' in read)) {
         return { results: await this.#forwarder.forward(request, reads, { leftMs, reservation }) };
       }
       const results = reads as FetchResult[];
-      if (leftMs <= 0 || isEnough(results, request.minBytes)) return { results };
+      if (awaitsDownload(results)) leftMs = leftOf(Math.max(waitMs, DOWNLOAD_WAIT_MS));
+      else if (isEnough(results, request.minBytes)) leftMs = 0;
+      if (leftMs <= 0) return { results };
       reservation?.keep(0);
       reservation?.buffers.release();
       await waitForProgress(this.#services, request, { leftMs, reservation });

@@ -8,6 +8,7 @@
 import { isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
+import { within } from '../../../base/within.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { SEGMENT_ENDS, STABLE_ENDS } from '../../../protocol/peer/watermarks.ts';
 import type { SegmentEnd } from '../../../protocol/peer/watermarks.ts';
@@ -16,7 +17,6 @@ import { nextBaseOffset, partitionRecord, unsealedSegment } from '../../state/qu
 import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { PartitionName, Router } from '../router.ts';
-import { within } from './within.ts';
 
 /** The longest wait for a leader. Every client waits longer for its response. */
 const LEADER_WAIT_MS = 1500;

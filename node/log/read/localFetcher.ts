@@ -3,6 +3,7 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { MIB, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { FetchPartition, FetchedPartition } from '../../../protocol/client/fetch.ts';
+import { isFound } from '../../segments/tiering/cachedObjects.ts';
 import { partitionNotFound } from './logReader.ts';
 import type { Router } from '../router.ts';
 import { endUnconfirmed } from './unconfirmedReads.ts';
@@ -93,6 +94,7 @@ export class LocalFetcher {
           at = found.to;
           break;
         case 'Elsewhere':
+          if (found.isInStore === true) return this.#fromStore(wanted, at, maxBytes);
           return this.#elsewhere(found.segment, reservation === null);
         case 'End':
           // A lagging replica must not hold its readers back.
@@ -104,6 +106,17 @@ export class LocalFetcher {
         }
       }
     }
+  }
+
+  /** Never waits, so that a slow store does not hold up the other partitions of a fetch. */
+  #fromStore(wanted: PartitionFetch, at: Offset, maxBytes: number): PartitionRead {
+    const { context, progress } = this.#services;
+    const found = context.parts.remote.reader.peek(wanted, at, maxBytes);
+    if (isFound(found))
+      return { ...this.result(wanted, found.nextOffset, found.bytes), isCutShort: true };
+    if (found instanceof WalrusError) return found;
+    progress.wakeAfter(found.wait(), wanted);
+    return { ...this.result(wanted, at, NO_BATCHES), isDownloading: true };
   }
 
   #elsewhere(segment: Parameters<Router['remoteReplicas']>[0], isPeer: boolean): PartitionRead {

@@ -13,10 +13,14 @@ import {
   isMember,
   isRewritten,
   nextBaseOffset,
+  nextReadable,
   partitionRecord,
+  registeredAddress,
+  segmentAt,
   segmentContaining,
 } from '../../state/queries.ts';
-import type { SegmentRecord } from '../../state/types.ts';
+import { isUploaded, uploadedTo } from '../../state/tiering/remoteLog.ts';
+import type { PartitionRecord, ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadResult } from '../../storage/types.ts';
 import { HighWatermarks } from './highWatermarks.ts';
 import type { PartitionName, Router } from '../router.ts';
@@ -39,8 +43,11 @@ export type LocalRead =
   | { readonly type: 'Skip'; readonly to: Offset }
   /** Retention has removed it. */
   | { readonly type: 'Removed'; readonly logStartOffset: Offset }
-  /** Only other replicas have it. */
-  | { readonly type: 'Elsewhere'; readonly segment: SegmentRecord };
+  /**
+   * Only other replicas have it, or only the object store. For an offset before all segments,
+   * `segment` is the first one.
+   */
+  | { readonly type: 'Elsewhere'; readonly segment: SegmentRecord; readonly isInStore?: true };
 
 interface ReadRange {
   readonly maxBytes: number;
@@ -78,13 +85,37 @@ export class LogReader {
     if (from < lowestValidOffset(record)) return { type: 'Removed', logStartOffset };
     if (from < logStartOffset) return { type: 'Skip', to: logStartOffset };
     const segment = segmentContaining(metadata, name, from);
-    if (segment === undefined) return { type: 'Removed', logStartOffset };
+    if (segment === undefined) return this.#evicted(segmentAt(metadata, record.segments, 0), from);
     if (segment.endOffset !== null && from >= segment.endOffset) {
       // F7: a disk that is about to return may have these records.
       if (metadata.awaitedNodes.size > 0) return { type: 'Elsewhere', segment };
       return { type: 'Skip', to: offset(Math.max(from, nextBaseOffset(segment))) };
     }
-    return this.#readSegment(segment, from, { maxBytes, buffers });
+    const read = this.#readSegment(segment, from, { maxBytes, buffers });
+    return read.type === 'Elsewhere' && this.#isOnlyInStore(record, segment)
+      ? { ...read, isInStore: true }
+      : read;
+  }
+
+  #evicted(first: SegmentRecord, from: Offset): LocalRead {
+    const to = nextReadable(this.#router.metadata, first, from);
+    return to > from
+      ? { type: 'Skip', to }
+      : { type: 'Elsewhere', segment: first, isInStore: true };
+  }
+
+  /** Whether the object store has a segment, and no other node can be expected to serve it. */
+  #isOnlyInStore(record: PartitionRecord, segment: SegmentRecord): boolean {
+    if (!isUploaded(record, segment)) return false;
+    const { self, session } = this.#context.parts;
+    const damaged = session.damagedNodes(segment.segmentId);
+    const serves = (place: ReplicaPlace): boolean =>
+      place.diskId !== self.diskId &&
+      session.aliveNodeIds.has(place.nodeId) &&
+      !damaged.includes(place.nodeId) &&
+      registeredAddress(this.#router.metadata, place) !== null;
+    // A recalled segment gets its size once a replica is complete.
+    return segment.sizeBytes === null || !segment.ensemble.some(serves);
   }
 
   /** Resolves once read-ahead has cached these offsets; null if there is nothing to wait for. */
@@ -130,12 +161,12 @@ export class LogReader {
 
   /**
    * Reads a sealed segment from its other replicas, trying each in turn, and then from the segment
-   * that has replaced it meanwhile.
+   * that has replaced it meanwhile, or from the object store.
    * @throws {WalrusError} REPLICA_UNKNOWN if none is readable.
    */
   async readElsewhere(segment: SegmentRecord, from: Offset, maxBytes: number): Promise<ReadResult> {
     const { segmentId, endOffset } = segment;
-    if (endOffset !== null) {
+    if (endOffset !== null && from >= segment.baseOffset) {
       for (const { address, diskId } of this.#router.remoteReplicas(segment)) {
         const range = { from, limit: endOffset, maxBytes };
         const read = await this.#readFromPeer(address, { segmentId, diskId, ...range });
@@ -149,8 +180,17 @@ export class LogReader {
         ? local.read
         : await this.readElsewhere(present, from, maxBytes);
     }
+    if (this.#isInStore(segment, from))
+      return await this.#context.parts.remote.reader.read(segment, from, maxBytes);
     const what = `segment ${segmentId} from offset ${from}`;
     throw new WalrusError('REPLICA_UNKNOWN', `No replica of ${what} can be read now: try again`);
+  }
+
+  #isInStore({ topic, topicId, partition }: SegmentRecord, from: Offset): boolean {
+    const known = this.#router.knownTopic(topic);
+    const record = known?.topicId === topicId ? known.partitions[partition] : undefined;
+    const present = segmentContaining(this.#router.metadata, { topic, partition }, from);
+    return present === undefined ? from < uploadedTo(record) : isUploaded(record, present);
   }
 
   async #readFromPeer(

@@ -8,6 +8,9 @@ import type {
   ListOffsetsResponse,
 } from '../../../protocol/client/listOffsets.ts';
 import type { FindTimeResponse } from '../../../protocol/peer/replicas.ts';
+import type { RemoteLog } from '../../state/tiering/fields.ts';
+import { localStartOf } from '../../state/tiering/remoteLog.ts';
+import type { PartitionRecord } from '../../state/types.ts';
 import { leaderWaitMs } from './highWatermarks.ts';
 import type { PartitionEnd } from './highWatermarks.ts';
 import type { LogReader } from './logReader.ts';
@@ -93,9 +96,26 @@ export class OffsetLookup {
       const later: TimedOffset | null = await latestOf(since, newest?.timestampMs ?? 0);
       newest = later ?? newest;
     }
+    if (partition.remote !== undefined)
+      newest = await this.#orInStore(name, partition.remote, newest);
     if (newest === null || newest.offset >= partition.logStartOffset) return newest;
     const from = { ...name, offset: partition.logStartOffset };
     return (await scanRecords(this.#services, from, () => false)).newest;
+  }
+
+  /** Prefers a record in the object store that is as late. */
+  async #orInStore(
+    name: PartitionName,
+    { extents, evictedTo }: RemoteLog,
+    newest: TimedOffset | null,
+  ): Promise<TimedOffset | null> {
+    const times = extents.filter(({ from }) => from < evictedTo).map((each) => each.maxTimestampMs);
+    // The latest record of the first extent may have been deleted.
+    for (const timeMs of times.sort((a, b) => b - a).slice(0, 2)) {
+      const found = timeMs >= (newest?.timestampMs ?? 0) ? await this.since(name, timeMs) : null;
+      if (found !== null) return found;
+    }
+    return newest;
   }
 
   /**
@@ -165,6 +185,19 @@ export class OffsetLookup {
     timestampMs: number,
   ): Promise<FindTimeResponse | null> {
     const partition = await this.#services.router.findPartition(request);
+    const localStart = localStartOf(this.#services.router.metadata, partition);
+    const found = await this.#searchDisks(request, partition, timestampMs);
+    if (partition.remote === undefined) return found;
+    // Afterwards, so that it covers what has been evicted meanwhile.
+    const earlier = await this.#times.searchStore(request, timestampMs, localStart);
+    return earlier === null ? found : { isFound: true, offset: earlier };
+  }
+
+  async #searchDisks(
+    request: ListOffsetsRequest,
+    partition: PartitionRecord,
+    timestampMs: number,
+  ): Promise<FindTimeResponse | null> {
     const segments = [...partition.segments]; // retention shortens the list
     let end = partition.logStartOffset;
     for (const segmentId of segments) {

@@ -4,12 +4,14 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
+import type { PartitionName } from '../router.ts';
 
 /** Gets the partition that has committed records, or null for a change of the metadata. */
 type Listener = (partition: number | null) => void;
 
 export class Progress {
   readonly #listeners = new Map<string, Set<Listener>>();
+  readonly #downloads = new WeakMap<Promise<void>, Set<string>>();
 
   constructor(parts: NodeParts) {
     const { metadata, host } = parts;
@@ -52,6 +54,14 @@ export class Progress {
       const timer = clock.setTimer(withinMs, finish);
       const forget = this.onMove(topic, finish);
     });
+  }
+
+  /** Wakes the readers of a partition after a download: once, however often they have looked. */
+  wakeAfter(download: Promise<void>, { topic, partition }: PartitionName): void {
+    const waiting = this.#downloads.get(download) ?? new Set();
+    const key = `${topic}/${partition}`;
+    if (!waiting.has(key)) void download.then(() => this.#wake(topic, partition));
+    this.#downloads.set(download, waiting.add(key));
   }
 
   #wake(topic: string, partition: number | null = null): void {

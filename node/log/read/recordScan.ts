@@ -77,6 +77,8 @@ async function read(
   if (!('segment' in local) || (local.type === 'End' && router.isMine(local.segment))) {
     return { bytes: new Uint8Array(0), nextOffset: wanted.offset };
   }
+  if ('isInStore' in local)
+    return await context.parts.remote.reader.read(wanted, wanted.offset, maxBytes);
   const request = { maxWaitMs: 0, minBytes: 0, maxBytes, partitions: [wanted] };
   const result = await fetchInTurn(context.parts.rpc, request, {
     holders: router.remoteReplicas(local.segment),

@@ -4,6 +4,7 @@
  */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
+import { offset } from '../../../base/units.ts';
 import { FIND_TIME } from '../../../protocol/peer/replicas.ts';
 import type { FindTimeRequest, FindTimeResponse } from '../../../protocol/peer/replicas.ts';
 import {
@@ -13,10 +14,11 @@ import {
   nextOffsetOf,
 } from '../../../protocol/recordBatch.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
-import { isMember } from '../../state/queries.ts';
+import { isMember, partitionRecord } from '../../state/queries.ts';
+import { localStartOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { LogReader } from './logReader.ts';
-import type { Router } from '../router.ts';
+import type { PartitionName, Router } from '../router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
@@ -59,6 +61,34 @@ export class TimeSearch {
     if (segment.endOffset !== null) return await this.#scan(segment, timestampMs);
     if (isLeaderOld) return null;
     throw searchUnavailable(segment);
+  }
+
+  /**
+   * Searches the records that only the object store has, or whose segments have left or entered
+   * the disks since a search of those began.
+   * @param searchedFrom - Where that search began.
+   * @throws {WalrusError} REPLICA_UNKNOWN, CORRUPT_SEGMENT
+   */
+  async searchStore(
+    name: PartitionName,
+    timestampMs: number,
+    searchedFrom: Offset,
+  ): Promise<Offset | null> {
+    const {
+      context,
+      router: { metadata },
+    } = this.#services;
+    const record = partitionRecord(metadata, name.topic, name.partition);
+    if (record === undefined) return null;
+    const range = {
+      from: record.logStartOffset,
+      to: offset(Math.max(searchedFrom, localStartOf(metadata, record))),
+    };
+    const batch =
+      range.from < range.to
+        ? await context.parts.remote.reader.findTime(name, range, timestampMs)
+        : null;
+    return batch === null ? null : offset(Math.max(range.from, firstSince(batch, 0, timestampMs)));
   }
 
   /** @throws {WalrusError} REPLICA_UNKNOWN */

@@ -2,7 +2,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { CompactionBacklog } from '../../metrics/metrics.ts';
 import { partitionKey } from '../../state/partitionKey.ts';
-import type { PartitionIdentity } from './pass.ts';
+import type { PartitionIdentity } from '../../state/partitionKey.ts';
 
 /** The pause after a failed pass. It doubles up to the maximum. */
 const RETRY_MS_MIN = 500;

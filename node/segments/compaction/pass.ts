@@ -19,6 +19,7 @@ import { endOffsetOf, isControl, someBatch } from '../../../protocol/recordBatch
 import type { MetadataService } from '../../metadata/types.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { SegmentCopier } from '../../replication/segmentCopier.ts';
+import type { PartitionIdentity } from '../../state/partitionKey.ts';
 import type { Compaction, CompactionProgress, SegmentRecord } from '../../state/types.ts';
 import { chainBatches, emptyDigest, formatDigest } from '../../storage/digest.ts';
 import type { ProducerLoader } from '../lead/producerLoader.ts';
@@ -41,13 +42,6 @@ export interface PassServices extends OutputServices {
   readonly rate: CopyRate;
   /** The memory for the key map. */
   readonly mapBytes: number;
-}
-
-/** A partition of one particular topic. */
-export interface PartitionIdentity {
-  readonly topic: string;
-  readonly topicId: number;
-  readonly partition: number;
 }
 
 export interface PassJob extends PartitionIdentity {

@@ -2,10 +2,12 @@
 import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';
 import type { CompactionConfigs } from '../../../base/cleanupPolicy.ts';
 import { UNLIMITED } from '../../../base/namedNumbers.ts';
+import { isTiered, localRetentionOf } from '../../../base/tieringConfigs.ts';
 import { MIB, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import { MAX_REWRITE_INPUTS } from '../../state/limits.ts';
 import { nextBaseOffset, segmentAt, settingsOf, sizeOf } from '../../state/queries.ts';
+import { hasEvicted, uploadedTo } from '../../state/tiering/remoteLog.ts';
 import type { Metadata, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
 import { segmentAgeMaxMs, segmentLimits } from '../lead/rollReason.ts';
 import { NOT_COMPACTED, purgeBelowOf } from './tombstones.ts';
@@ -47,6 +49,8 @@ interface GroupLimits {
   readonly offsetCount?: number;
   /** No group has offsets on both sides of it. Below it, no markers are left after the pass. */
   readonly border: number;
+  /** The same for the end of the remote log. */
+  readonly uploadedTo: Offset;
 }
 
 /** What is due in a partition, or null. */
@@ -57,6 +61,7 @@ export function planPass(
 ): PassPlan | null {
   const settings = settingsOf(metadata, topic.name);
   if (!isCompacted(settings)) return planMerges(metadata, { topic, record }, situation);
+  if (hasEvicted(metadata, record)) return null; // A2: they are being recalled
   const configs = compactionConfigsOf(settings);
   const sealed = cleanable(
     metadata,
@@ -67,12 +72,13 @@ export function planPass(
   // Retention goes by whole segments, so none may cover more time than an ordinary one.
   const expires = settings.retentionMs !== undefined && settings.retentionMs < UNLIMITED;
   const ageMs = expires ? segmentAgeMaxMs(settings, metadata.config) : Infinity;
+  const common = { ageMs, uploadedTo: uploadedTo(record) };
   const compaction = dueCompaction(record, sealed, configs, situation);
   if (compaction !== null) {
-    return { compaction, groups: groupsOf(sealed, { sizeBytes, ageMs, border: Infinity }) };
+    return { compaction, groups: groupsOf(sealed, { ...common, sizeBytes, border: Infinity }) };
   }
   const border = record.compaction?.cleanOffset ?? 0;
-  const limits = { sizeBytes: Math.min(sizeBytes, MERGED_BYTES_MAX), ageMs, border };
+  const limits = { sizeBytes: Math.min(sizeBytes, MERGED_BYTES_MAX), ...common, border };
   const groups = groupsOf(sealed, limits).flatMap(worthMerging);
   return groups.length === 0 ? null : { compaction, groups };
 }
@@ -83,13 +89,17 @@ function planMerges(
   { topic, record }: { readonly topic: TopicRecord; readonly record: PartitionRecord },
   { shareBytes, isShortOfSpace }: Situation,
 ): PassPlan | null {
-  const { retentionMs = Infinity, retentionBytes = Infinity } = settingsOf(metadata, topic.name);
+  const settings = settingsOf(metadata, topic.name);
+  const local = localRetentionOf(settings);
+  const retentionMs = Math.min(settings.retentionMs ?? Infinity, local.ageMs);
+  const retentionBytes = Math.min(settings.retentionBytes ?? Infinity, local.sizeBytes);
   const { maxSegmentBytes, maxSegmentEntries } = segmentLimits(metadata, topic.name, shareBytes);
   const groups = groupsOf(cleanable(metadata, record, Infinity), {
     sizeBytes: Math.min(maxSegmentBytes, MERGED_BYTES_MAX, RETAINED_SHARE * retentionBytes),
     ageMs: RETAINED_SHARE * retentionMs,
     offsetCount: maxSegmentEntries,
     border: 0,
+    uploadedTo: uploadedTo(record),
   }).flatMap(worthMerging);
   return groups.length === 0 || isShortOfSpace ? null : { compaction: null, groups };
 }
@@ -102,9 +112,23 @@ function cleanable(metadata: Metadata, record: PartitionRecord, sealedByMs: numb
     const segment = segmentAt(metadata, segments, at);
     if (nextBaseOffset(segment) <= logStartOffset) continue;
     if (sizeOf(segment) === null || (segment.sealedAtMs ?? 0) > sealedByMs) break;
+    if (awaitsUpload(metadata, record, segment)) break;
     found.push(segment);
   }
   return found;
+}
+
+/** C4: a record that the store lacks must not supersede one, or a restore would have neither. */
+function awaitsUpload(
+  metadata: Metadata,
+  record: PartitionRecord,
+  segment: SegmentRecord,
+): boolean {
+  return (
+    metadata.tiering.isEnabled &&
+    segment.baseOffset >= uploadedTo(record) &&
+    isTiered(settingsOf(metadata, segment.topic))
+  );
 }
 
 function dueCompaction(
@@ -166,16 +190,23 @@ function hasOffsets({ baseOffset, endOffset }: SegmentRecord): boolean {
 function mayJoin(
   group: Group,
   segment: SegmentRecord,
-  { ageMs, border, offsetCount = Infinity }: GroupLimits,
+  { ageMs, border, offsetCount = Infinity, uploadedTo: end }: GroupLimits,
 ): boolean {
   const first = group[0] ?? segment;
   return (
     group.length < MAX_REWRITE_INPUTS &&
     group.at(-1)?.lossy === null &&
+    first.baseOffset < end === segment.baseOffset < end &&
     (segment.endOffset ?? 0) - first.baseOffset <= offsetCount &&
     (segment.sealedAtMs ?? 0) - first.openedAtMs <= ageMs &&
-    (segment.baseOffset < border ||
-      (first.baseOffset >= border && first.isCompacted === segment.isCompacted))
+    isSameSide(first, segment, border)
+  );
+}
+
+function isSameSide(first: SegmentRecord, segment: SegmentRecord, border: number): boolean {
+  return (
+    segment.baseOffset < border ||
+    (first.baseOffset >= border && first.isCompacted === segment.isCompacted)
   );
 }
 

@@ -11,6 +11,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { partitionRecord, positionOf, segmentAt } from '../../state/queries.ts';
+import { isRecalled } from '../../state/tiering/remoteLog.ts';
 import type { Metadata, SegmentRecord } from '../../state/types.ts';
 
 /** Cleans up after the first change of the metadata, and then after each seal or copy. */
@@ -43,7 +44,9 @@ function cleanUpTo(metadata: Metadata, host: ReplicaHost, segmentId: SegmentId):
 
 /** Whether the replicas of a sealed segment keep their producer snapshot. */
 export function keepsSnapshot(metadata: Metadata, segment: SegmentRecord): boolean {
-  const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
+  const record = partitionRecord(metadata, segment.topic, segment.partition);
+  if (record === undefined || isRecalled(record, segment)) return false;
+  const ids = record.segments;
   const fallback = withRecordsBefore(metadata, ids, withRecordsBefore(metadata, ids, ids.length));
   return positionOf(metadata, ids, segment) >= fallback;
 }

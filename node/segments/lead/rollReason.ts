@@ -1,5 +1,6 @@
 /** Decides when a segment is full or old. Pure. */
 import { compactionConfigsOf, isCompacted } from '../../../base/cleanupPolicy.ts';
+import { TIERED_SEGMENT_MS, isTiered } from '../../../base/tieringConfigs.ts';
 import { TOPIC_SETTINGS } from '../../../base/topicSettings.ts';
 import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { MIB } from '../../../base/units.ts';
@@ -68,7 +69,7 @@ export function whyFull(
 /**
  * At what age a segment with records is closed. Only sealed segments are deleted: so no segment
  * gets older than the topic keeps its records, whatever else is set, and even if nobody writes to
- * it. The same goes for compaction and its maximum lag.
+ * it. The same goes for compaction and its maximum lag, and for uploads.
  */
 export function segmentAgeMaxMs(
   settings: TopicSettings,
@@ -76,5 +77,6 @@ export function segmentAgeMaxMs(
 ): number {
   const { segmentMs = maxSegmentAgeMs, retentionMs = Infinity } = settings;
   const lagMs = isCompacted(settings) ? compactionConfigsOf(settings).lagMsMax : Infinity;
-  return Math.min(segmentMs, retentionMs, Math.max(lagMs, TOPIC_SETTINGS.segmentMs.min));
+  const uploadMs = isTiered(settings) ? TIERED_SEGMENT_MS : Infinity;
+  return Math.min(segmentMs, retentionMs, uploadMs, Math.max(lagMs, TOPIC_SETTINGS.segmentMs.min));
 }

@@ -20,17 +20,21 @@ import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { isMember, partitionRecord, segmentsOnDisk } from '../../state/queries.ts';
 import { lacksOnlyNewReplicas } from '../../state/replicationFactor.ts';
+import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadSegmentResponse } from '../../../protocol/peer/replicas.ts';
 import { splitBatches } from '../../../protocol/recordBatch.ts';
 import { inTurns, visitEach } from '../../../base/sliced.ts';
-import { PIECE_BYTES_MAX, SegmentCopier } from '../../replication/segmentCopier.ts';
+import { PIECE_BYTES_MAX } from '../../replication/segmentCopier.ts';
 import type { CopySources, CopyTarget } from '../../replication/segmentCopier.ts';
 import type { Rebuild, ReplicaTail } from '../../storage/types.ts';
 import type { MetadataService } from '../../metadata/types.ts';
+import { keepsSnapshot } from '../lead/producerCleanup.ts';
+import type { RemoteAccess } from '../tiering/remoteAccess.ts';
 import { offerCopy } from './copyOffer.ts';
 import { CopyRate } from '../../replication/copyRate.ts';
 import type { PeerRpc } from '../../peers/types.ts';
+import { CopyWithStore } from './copyWithStore.ts';
 
 /** How many copies a node makes at once: repairs must not slow down producers. */
 const REPAIR_COUNT_MAX = 2;
@@ -56,6 +60,7 @@ export interface RepairOptions {
   readonly rpc: PeerRpc;
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
+  readonly remote: Pick<RemoteAccess, 'reader'>;
   /** For replicas that move here from another node. Replicas that are missing are made at once. */
   readonly moveBytesPerSecond: number;
 }
@@ -69,7 +74,7 @@ interface Renewal {
 
 export class Repair {
   readonly #options: RepairOptions;
-  readonly #copier: SegmentCopier;
+  readonly #copier: CopyWithStore;
   readonly #moveRate: CopyRate;
   /** Segments to look at, oldest first. */
   readonly #queue = new Set<SegmentId>();
@@ -90,7 +95,7 @@ export class Repair {
 
   constructor(options: RepairOptions) {
     this.#options = options;
-    this.#copier = new SegmentCopier(options);
+    this.#copier = new CopyWithStore(options);
     this.#moveRate = new CopyRate(options.clock, options.moveBytesPerSecond);
     options.metadata.onApplied((change) => this.#onApplied(change));
     options.host.onDamage((segmentId) => {
@@ -188,11 +193,17 @@ export class Repair {
   }
 
   /** An empty segment whose predecessors are deleted needs its snapshot everywhere (ADR 0203). */
-  #missesSnapshot({ segmentId, topic, partition, baseOffset, sizeBytes }: SegmentRecord): boolean {
+  #missesSnapshot(segment: SegmentRecord): boolean {
+    const { segmentId, topic, partition, baseOffset, sizeBytes } = segment;
     if (sizeBytes !== 0 || baseOffset === 0) return false;
-    const { host, metadata } = this.#options;
-    const isFirst = partitionRecord(metadata.metadata, topic, partition)?.segments[0] === segmentId;
-    return isFirst && (host.replica(segmentId)?.producerSnapshot.length ?? 0) === 0;
+    const { metadata } = this.#options.metadata;
+    const record = partitionRecord(metadata, topic, partition);
+    const isFirst = record?.segments[0] === segmentId || remoteOf(record).evictedTo === baseOffset;
+    return isFirst && !this.#hasSnapshot(segmentId) && keepsSnapshot(metadata, segment);
+  }
+
+  #hasSnapshot(segmentId: SegmentId): boolean {
+    return (this.#options.host.replica(segmentId)?.producerSnapshot.length ?? 0) > 0;
   }
 
   #isDamaged(segmentId: SegmentId): boolean {
@@ -293,6 +304,7 @@ export class Repair {
           else host.copy(segmentId, { epoch: null, ...piece });
         },
       },
+      this.#hasSnapshot(segmentId),
     );
     await this.#flushed();
     const digest = host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none';

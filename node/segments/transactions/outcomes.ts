@@ -23,12 +23,15 @@ import type { PeerRpc } from '../../peers/types.ts';
 import { isListed } from '../../state/mutableMetadata.ts';
 import {
   isMember,
+  partitionRecord,
   registeredAddress,
   segmentContaining,
   successorOf,
 } from '../../state/queries.ts';
+import { remoteOf, uploadedTo } from '../../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadResult } from '../../storage/types.ts';
+import type { RemoteReader } from '../tiering/remoteReader.ts';
 import type { Session } from '../types.ts';
 import { MarkerScans, SEARCH_MS_MAX } from './markerScans.ts';
 import type { MarkerScansOptions } from './markerScans.ts';
@@ -40,6 +43,7 @@ export interface OutcomesOptions extends MarkerScansOptions {
   readonly rpc: PeerRpc;
   readonly metadata: Pick<MetadataService, 'metadata'>;
   readonly session: Pick<Session, 'aliveNodeIds'>;
+  readonly remote: { readonly reader: Pick<RemoteReader, 'isCommitted'> };
 }
 
 interface PartitionName {
@@ -107,6 +111,7 @@ export class Outcomes {
     from: Offset,
   ): Promise<Decisions> {
     const { metadata } = this.#options.metadata;
+    if (this.#wasEvicted(name, batches[0])) return await this.#askStore(name, batches);
     const first = batches[0] && segmentContaining(metadata, name, baseOffsetOf(batches[0]));
     // The batches then come from a segment that it has replaced, and their markers may be gone.
     if (first === undefined || first.isCompacted) return new Map();
@@ -116,6 +121,27 @@ export class Outcomes {
     // Compaction removes no marker while an earlier segment has records of its transaction.
     const present = metadata.segments.get(first.segmentId);
     return present !== undefined && isListed(present) ? decisions : new Map();
+  }
+
+  /** After a restore, the marker may be lost although the store has the outcome. */
+  #wasEvicted({ topic, partition }: PartitionName, batch: Uint8Array | undefined): boolean {
+    const record = partitionRecord(this.#options.metadata.metadata, topic, partition);
+    return (
+      batch !== undefined &&
+      baseOffsetOf(batch) < Math.min(remoteOf(record).evictedTo, uploadedTo(record))
+    );
+  }
+
+  /** No marker follows these batches, so each producer's belong to one transaction. */
+  async #askStore(name: PartitionName, batches: readonly Uint8Array[]): Promise<Decisions> {
+    const decisions: Decisions = new Map();
+    for (const batch of batches) {
+      if (decisions.has(producerIdOf(batch))) continue;
+      const outcome = await this.#options.remote.reader.isCommitted(name, baseOffsetOf(batch));
+      if (outcome === undefined) break;
+      decisions.set(producerIdOf(batch), outcome);
+    }
+    return decisions;
   }
 
   async #follow(first: SegmentRecord, from: Offset, producerIds: number[]): Promise<Decisions> {

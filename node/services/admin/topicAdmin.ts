@@ -21,6 +21,7 @@ import { checkLevel, levelOf } from '../../state/featureLevel.ts';
 import { whyNotCreated } from '../../state/handlers/createTopic.ts';
 import { checkFactor } from '../../state/handlers/setReplication.ts';
 import type { Refusal } from '../../state/result.ts';
+import { checkTiering } from '../../state/tiering/configs.ts';
 import type { Replication } from '../../state/types.ts';
 import { callLeader } from './leaderRequests.ts';
 import { topicNotFound } from '../../log/router.ts';
@@ -90,6 +91,8 @@ export class TopicAdmin {
   ): Promise<TopicSettingChanges> {
     const mayLag = hasConfigs(changes) && this.#router.metadata.featureLevel < CONFIGS_LEVEL;
     if (mayLag) await this.#router.barrier();
+    const refusal = checkTiering(this.#router.metadata, changes);
+    if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
     return storableChanges(changes, present, this.#router.metadata.featureLevel);
   }
 

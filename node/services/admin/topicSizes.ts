@@ -1,8 +1,8 @@
 /** Measures all topics on demand. Callers share a measurement, so polling costs a bounded share. */
 import { inTurns, visitEach } from '../../../base/sliced.ts';
 import type { SegmentId } from '../../../base/units.ts';
+import { within } from '../../../base/within.ts';
 import { committedSizes } from '../../controller/retention/committedSizes.ts';
-import { within } from '../../log/read/within.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 

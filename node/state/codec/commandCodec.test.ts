@@ -94,6 +94,18 @@ describe('encodeCommand() and decodeCommand()', () => {
       UpdateShares: 76,
       DeleteShares: 77,
       AlterGroupConfigs: 78,
+      EnableTiering: 62,
+      BeginUpload: 63,
+      FinishUpload: 64,
+      FoldExtents: 65,
+      UnfoldPage: 66,
+      NoteRemoteDamage: 67,
+      EvictSegments: 68,
+      RecallSegment: 69,
+      DropRemoteLog: 70,
+      BeginBackup: 71,
+      FinishBackup: 72,
+      ForgetBackup: 73,
     });
   });
 

@@ -78,6 +78,18 @@ export const COMMAND_NUMBERS = {
   UpdateShares: 76,
   DeleteShares: 77,
   AlterGroupConfigs: 78,
+  EnableTiering: 62,
+  BeginUpload: 63,
+  FinishUpload: 64,
+  FoldExtents: 65,
+  UnfoldPage: 66,
+  NoteRemoteDamage: 67,
+  EvictSegments: 68,
+  RecallSegment: 69,
+  DropRemoteLog: 70,
+  BeginBackup: 71,
+  FinishBackup: 72,
+  ForgetBackup: 73,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

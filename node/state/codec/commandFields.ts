@@ -21,6 +21,7 @@ import type { Field } from '../../../base/fields.ts';
 import { SETTINGS, SETTING_CHANGES } from '../../../base/topicSettingFields.ts';
 import { LIMIT_CHANGES } from '../../../base/userLimitFields.ts';
 import type { CommandOf, CommandType, SealExpectation } from '../commands.ts';
+import { TIERING_COMMAND_FIELDS } from '../tiering/fields.ts';
 import {
   COMPACTION_FIELDS,
   CONFIG,
@@ -212,6 +213,7 @@ export const COMMAND_FIELDS: {
     requestedFactor: u8,
   }),
   SetReplication: struct({ topic: TOPIC, factor: u8, isAutomatic: bool }),
+  ...TIERING_COMMAND_FIELDS,
   SetZone: struct({ nodeId: NODE_ID, zone: text }),
   SetCapacity: struct({ heapBytes: u64 }),
   Transact: struct({ steps: list(STEP), nowMs: u64 }),

@@ -29,6 +29,8 @@ import type { Sliced } from '../../../base/sliced.ts';
 import { sortedRules } from '../accessRules.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { type GroupConfigRecord, type ShareProgress, shareKey } from '../shares.ts';
+import { GARBAGE, NO_TIERING, REMOTE_LOG, TIERING } from '../tiering/fields.ts';
+import type { Garbage } from '../tiering/fields.ts';
 import type { TransactionalId } from '../transactions.ts';
 import type {
   CopyMove,
@@ -86,6 +88,10 @@ const TOPIC: Field<MutableTopic> = struct({
         optional(struct({ ...COMPACTION_FIELDS, changedAt: LOG_INDEX })),
         undefined,
       ),
+      remote: {
+        ...omissible(REMOTE_LOG),
+        ...since(LEVEL_4_VERSION, optional(REMOTE_LOG), undefined),
+      },
     }),
   ),
   requestedFactor: { ...omissible(u8), ...since(LEVEL_4_VERSION, optional(u8), undefined) },
@@ -94,6 +100,7 @@ const TOPIC: Field<MutableTopic> = struct({
 const LISTENERS = struct({ nodeId: NODE_ID, addresses: LISTENER_ADDRESSES });
 const HOSTS = since(LEVEL_3_VERSION, list(struct({ nodeId: NODE_ID, host: text })), []);
 const NODE_IDS = since(LEVEL_4_VERSION, list(NODE_ID), []);
+const STORE = since(LEVEL_4_VERSION, TIERING, NO_TIERING);
 const HEAP_BYTES = since(LEVEL_4_VERSION, u64, 0);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
@@ -140,6 +147,7 @@ export function sectionSlices(state: MutableMetadata, version: number): Generato
     {
       topics: [...state.topics.values()].map(copyOfTopic),
       segments: [...state.segments.values()],
+      garbage: state.garbage.slice(),
       groups: state.offsets.snapshot(),
       moves: sortedBy([...state.moves.values()], (move) => move.segmentId),
       users: sortedBy([...state.users.values()], (user) => user.name),
@@ -160,6 +168,7 @@ type ByGroup<T> = (readonly [string, T])[];
 interface Lists {
   readonly topics: readonly MutableTopic[];
   readonly segments: readonly SegmentRecord[];
+  readonly garbage: readonly Garbage[];
   readonly groups: ByGroup<GroupPositions>;
   readonly moves: readonly CopyMove[];
   readonly users: readonly StoredUser[];
@@ -196,6 +205,7 @@ function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Ui
   const shares = yield* emptySlices(sortedInSlices(lists.shares, shareKey));
   yield* listSlices(shares, (writer, share) => SHARE_PROGRESS.write(writer, share));
   yield* groupSlices(lists.groupConfigs, (writer, each) => GROUP_CONFIG_RECORD.write(writer, each));
+  yield* listSlices(lists.garbage, (writer, each) => GARBAGE.write(writer, each));
   const ids = yield* emptySlices(
     sortedInSlices(lists.transactionalIds, (each) => each.transactionalId),
   );
@@ -285,6 +295,7 @@ function* readCoordination(reader: ByteReader, state: MutableMetadata, version: 
     state.shares.set(share, share);
   });
   yield* readEach(reader, (r) => state.groupConfigs.set(r.text(), GROUP_CONFIG_RECORD.read(r)));
+  yield* readEach(reader, (r) => state.garbage.push(GARBAGE.read(r)));
   yield* readEach(reader, (r) => state.putTransactionalId(TRANSACTIONAL_ID.read(r)));
 }
 
@@ -328,6 +339,7 @@ function writeCluster(writer: ByteWriter, state: MutableMetadata, version: numbe
   NODE_IDS.write(writer, sortedBy([...state.awaitedNodes], Number), version);
   HEAP_BYTES.write(writer, state.heapBytes, version);
   NODE_IDS.write(writer, sortedBy([...state.assignedZones], Number), version);
+  STORE.write(writer, state.tiering, version);
 }
 
 function readCluster(reader: ByteReader, state: MutableMetadata, version: number): SegmentId {
@@ -349,6 +361,7 @@ function readCluster(reader: ByteReader, state: MutableMetadata, version: number
     state.awaitedNodes = new Set(NODE_IDS.read(reader, version));
     state.setCapacity(HEAP_BYTES.read(reader, version));
     state.assignedZones = new Set(NODE_IDS.read(reader, version));
+    state.tiering = STORE.read(reader, version);
   }
   return nextSegmentId;
 }

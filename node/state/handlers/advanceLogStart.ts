@@ -4,6 +4,7 @@ import type { SegmentId } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
+import { trimRemote } from '../tiering/garbage.ts';
 import type { SegmentRecord } from '../types.ts';
 import { dropBelowStart } from './retention.ts';
 import { HOLES_LEVEL } from '../featureLevel.ts';
@@ -45,6 +46,7 @@ export function advanceLogStart(
   }
   partition.logStartOffset = logStartOffset;
   dropBelowStart(state, partition);
+  trimRemote(state, { ...command, record: partition });
   state.touchTopic(topic.name);
   return done();
 }

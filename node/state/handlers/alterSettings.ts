@@ -16,6 +16,8 @@ import { REWRITE_LEVEL } from '../featureLevel.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
+import { checkTiering, withTieringDefault } from '../tiering/configs.ts';
+import type { TopicRecord } from '../types.ts';
 import { findTopic } from './findTopic.ts';
 
 /** Changes the given settings. The others stay. */
@@ -23,16 +25,31 @@ export function alterSettings(
   state: MutableMetadata,
   { topic: identity, changes }: CommandOf<'AlterSettings'>,
 ): ApplyResult {
-  const refusal = checkSettings(changes, state.featureLevel);
+  const refusal =
+    checkSettings(changes, state.featureLevel) ??
+    checkTiering(state, changes, policyChangedFor(state, identity));
   if (refusal !== null) return refusal;
   if (identity === null) {
-    state.setTopicDefaults(changedSettings(state.topicDefaults, changes));
+    state.setTopicDefaults(
+      withTieringDefault(state, changedSettings(state.topicDefaults, changes)),
+    );
     return done();
   }
   const topic = findTopic(state, identity);
   if ('ok' in topic) return topic;
   state.putTopic({ ...topic, settings: changedSettings(topic.settings, changes) });
   return done();
+}
+
+/** The topics that a new cleanup policy would apply to. */
+function policyChangedFor(
+  { topics }: MutableMetadata,
+  identity: CommandOf<'AlterSettings'>['topic'],
+): TopicRecord[] {
+  if (identity !== null) return [topics.get(identity.name)].filter((each) => each !== undefined);
+  return [...topics.values()]
+    .filter(({ settings }) => settings['cleanup.policy'] === undefined)
+    .sort((a, b) => a.topicId - b.topicId);
 }
 
 /** Why some settings are rejected, or null. */

@@ -6,6 +6,7 @@ import { MAX_PARTITIONS_PER_TOPIC, maxPartitionsAt, maxSegmentsAt, MAX_TOPICS } 
 import type { IndexedMetadata, MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
+import { checkTiering } from '../tiering/configs.ts';
 import { isTopicName } from './names.ts';
 import type { Replication } from '../types.ts';
 import { partitionCountOf } from '../queries.ts';
@@ -22,6 +23,7 @@ export function createConfiguredTopic(
 ): ApplyResult {
   return (
     checkSettings(command.settings, state.featureLevel) ??
+    checkTiering(state, command.settings) ??
     createTopic(state, command, command.settings)
   );
 }

@@ -7,6 +7,7 @@ import type { ApplyResult, CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { stagedSegments } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
+import { dropRemote } from '../tiering/garbage.ts';
 import { tombstone } from './deletion.ts';
 import { removeShares } from './shares.ts';
 import { forgetTopic } from './transactionEnds.ts';
@@ -22,8 +23,9 @@ export function deleteTopic(
   if (topic?.topicId !== command.topicId) {
     return refuse('TOPIC_NOT_FOUND', `Cannot delete topic ${command.name}: it does not exist`);
   }
-  for (const partition of topic.partitions) {
-    for (const id of partition.segments) {
+  for (const [partition, record] of topic.partitions.entries()) {
+    dropRemote(state, { topicId: topic.topicId, partition, record });
+    for (const id of record.segments) {
       tombstone(state, assertDefined(state.segments.get(id), `Segment ${id} must be there`));
     }
   }

@@ -9,6 +9,7 @@ import { SPACE_LEVEL } from '../featureLevel.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { positionOf } from '../queries.ts';
 import { done } from '../result.ts';
+import { evictReleased } from '../tiering/evictions.ts';
 import { dropEmptyBefore } from './emptySegments.ts';
 import { dropBelowStart } from './retention.ts';
 
@@ -20,6 +21,7 @@ export function noteSizes(state: MutableMetadata, { sizes }: CommandOf<'NoteSize
     state.putSegment({ ...segment, sizeBytes });
     dropEmptyBefore(state, segment);
     if (state.featureLevel < SPACE_LEVEL) continue;
+    evictReleased(state, segment);
     const partition = state.partitionOf(segment);
     if (segment.baseOffset > partition.logStartOffset) continue;
     dropBelowStart(state, partition, positionOf(state, partition.segments, segment));

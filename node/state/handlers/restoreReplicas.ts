@@ -19,7 +19,15 @@ import {
   successorOf,
 } from '../queries.ts';
 import { done, refuse } from '../result.ts';
-import type { LossyRange, Metadata, ReplicaPlace, SegmentRecord } from '../types.ts';
+import { overlaps, remoteOf, uploadedTo } from '../tiering/remoteLog.ts';
+import type { OffsetSpan } from '../tiering/remoteLog.ts';
+import type {
+  LossyRange,
+  Metadata,
+  PartitionRecord,
+  ReplicaPlace,
+  SegmentRecord,
+} from '../types.ts';
 import type { OfferOrigin, ReplicaOffer } from '../replicaOffer.ts';
 import { placesOf } from '../segmentIndexes.ts';
 import { tombstone } from './deletion.ts';
@@ -62,19 +70,31 @@ export function restoreReplicas(
   return done();
 }
 
-/** Whether the offsets of an offer have been deleted, or compacted into another segment. */
+/** Whether the offsets of an offer are deleted, evicted, or compacted into another segment. */
 export function isExpired(metadata: Metadata, { origin, from, to }: ReplicaOffer): boolean {
   const topic = metadata.topics.get(origin?.topic ?? '');
   if (origin === null || topic?.topicId !== origin.topicId) return false;
   const holder = segmentContaining(metadata, origin, from);
   if (holder !== undefined && isRewritten(holder) && to <= (holder.endOffset ?? 0)) return true;
-  return to <= (topic.partitions[origin.partition]?.logStartOffset ?? 0);
+  return isOffDisks(topic.partitions[origin.partition], { from, to });
+}
+
+function isOffDisks(record: PartitionRecord | undefined, span: OffsetSpan): boolean {
+  const { evictedTo, holes } = remoteOf(record);
+  const isEvicted = span.to <= evictedTo && !holes.some((hole) => overlaps(hole, span));
+  return isEvicted || span.to <= (record?.logStartOffset ?? 0);
+}
+
+/** The hole after a segment, unless the object store has it already: objects never change. */
+function fillableHole(state: MutableMetadata, segment: SegmentRecord): LossyRange | null {
+  return segment.baseOffset < uploadedTo(state.partitionOf(segment)) ? null : segment.lossy;
 }
 
 /** The segment exists. The disk has more of it than the cluster, or may become a replica. */
 function addTo(state: MutableMetadata, segment: SegmentRecord, restore: Restore): void {
   const { offer, place } = restore;
-  const { lossy, ensemble, partialPlaces } = segment;
+  const { ensemble, partialPlaces } = segment;
+  const lossy = fillableHole(state, segment);
   if (offer.from !== segment.baseOffset || segment.state === 'STAGED') return;
   if (segment.state !== 'SEALED') {
     if (wasOnlyOn(state, segment, place)) {
@@ -116,9 +136,9 @@ function wasOnlyOn(
 /** Finds the hole that an offer's offsets are in, and the segment before it. */
 function holeAround(state: MutableMetadata, origin: OfferOrigin, { from, to }: ReplicaOffer) {
   const before = segmentContaining(state, origin, from);
-  if (before?.topicId !== origin.topicId || before.lossy === null) return null;
-  const { lossy: hole } = before;
-  return hole.from <= from && to <= hole.to ? { before, hole } : null;
+  if (before?.topicId !== origin.topicId) return null;
+  const hole = fillableHole(state, before);
+  return hole !== null && hole.from <= from && to <= hole.to ? { before, hole } : null;
 }
 
 /** Whether a segment can have its old id again, behind `before`. */

@@ -12,7 +12,9 @@ import { positionOf, segmentAt, settingsOf, stagedSegments } from '../queries.ts
 import { accept, done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 import { mergedParts } from '../segmentParts.ts';
-import type { SegmentRecord } from '../types.ts';
+import { uploadedTo } from '../tiering/remoteLog.ts';
+import { noteFiltered } from '../tiering/uploads.ts';
+import type { PartitionRecord, SegmentRecord } from '../types.ts';
 import { tombstone } from './deletion.ts';
 import { isDigest } from './names.ts';
 import { checkEnsemble } from './openPlan.ts';
@@ -71,7 +73,10 @@ export function commitRewrite(state: MutableMetadata, command: CommitRewrite): A
   const inputs = segments
     .slice(at, at + Math.min(command.inputs.length, MAX_REWRITE_INPUTS))
     .map((_, index) => segmentAt(state, segments, at + index));
-  const refusal = checkInputs(output, inputs, command) ?? checkOutput(state, output, command);
+  const refusal =
+    checkInputs(output, inputs, command) ??
+    checkOutput(state, output, command) ??
+    checkRemote(state.partitionOf(output), inputs, command);
   if (refusal !== null) return refusal;
   const { endOffset, lossy } = assertDefined(inputs.at(-1), 'A rewrite has an input');
   const sealedAtMs = Math.max(...inputs.map((input) => input.sealedAtMs ?? 0));
@@ -85,6 +90,7 @@ export function commitRewrite(state: MutableMetadata, command: CommitRewrite): A
     parts: isFiltered ? null : mergedParts(inputs),
   });
   segments.splice(at, inputs.length, output.segmentId);
+  noteFiltered(state.partitionOf(output), segmentAt(state, segments, at));
   for (const input of inputs) tombstone(state, input);
   state.touchTopic(output.topic);
   return done();
@@ -124,6 +130,16 @@ function checkOutput(
   }
   // Any member may be one of those that have confirmed their replica.
   return checkRegistered(state, output.ensemble);
+}
+
+/** The next upload must begin where the remote log ends. */
+function checkRemote(
+  record: PartitionRecord,
+  inputs: readonly SegmentRecord[],
+  command: CommitRewrite,
+): Refusal | null {
+  const sides = new Set(inputs.map(({ baseOffset }) => baseOffset < uploadedTo(record)));
+  return sides.size > 1 ? conflict(command, 'only some of its inputs are uploaded') : null;
 }
 
 function conflict({ segmentId }: CommitRewrite, why: string): Refusal {

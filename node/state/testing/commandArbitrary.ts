@@ -6,6 +6,7 @@ import { TOPIC_SETTING_NAMES } from '../../../base/topicSettings.ts';
 import { USER_LIMIT_NAMES } from '../../../base/userLimits.ts';
 import type { Command, CommandType } from '../commands.ts';
 import { SHARE_ARBITRARIES } from './shareCommands.ts';
+import { TIERING_ARBITRARIES } from './tieringArbitrary.ts';
 
 const HEX_DIGITS = Array.from({ length: 16 }, (_, digit) => digit.toString(16));
 const hex = (digits: number) =>
@@ -357,6 +358,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     factor: fc.nat(255),
     isAutomatic: fc.boolean(),
   }),
+  ...TIERING_ARBITRARIES,
   SetZone: fc.record({ ...typed('SetZone'), nodeId: aNode, zone: text }),
   SetCapacity: fc.record({ ...typed('SetCapacity'), heapBytes: u64 }),
   ...SHARE_ARBITRARIES,

@@ -12,6 +12,7 @@ import type { LogIndex } from '../../../base/units.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
 import type { Command, CommandOf, CommandType, OpenPlan, PositionsCommit } from '../commands.ts';
 import type { IndexedMetadata } from '../mutableMetadata.ts';
+import type { TieringCommand } from '../tiering/fields.ts';
 import type { ReplicaPlace, SegmentRecord } from '../types.ts';
 import { CONFIG, SESSION_TIMEOUT_MS, nodeRecord, userRecord } from './fixture.ts';
 import { REWRITE_MAKERS } from './rewriteCommands.ts';
@@ -405,7 +406,9 @@ const makeRules: Make = (source) => {
   return { type: 'AlterRules', remove: known, add, unchangedSince: earlierIndex(source) };
 };
 
-const MAKERS: { readonly [T in CommandType]: readonly [number, Make] } = {
+const MAKERS: {
+  readonly [T in Exclude<CommandType, TieringCommand['type']>]: readonly [number, Make];
+} = {
   Bootstrap: [
     1,
     ({ random }) => ({ type: 'Bootstrap', clusterId: randomHex(random, 16), config: CONFIG }),

@@ -1,5 +1,5 @@
 /** Bounds a wait without cancelling the work. */
-import type { Clock, Timer } from '../../../base/clock.ts';
+import type { Clock, Timer } from './clock.ts';
 
 /** @returns whether `work` finished in time. @throws What `work` throws in time. */
 export async function within(

@@ -1,0 +1,116 @@
+/** Settings for tiered storage, backup and restore. */
+import { GIB, MIB } from '../../../base/units.ts';
+import { OPTIONAL_FILE, bytes, choice, duration, text, toggle } from '../kinds.ts';
+import type { Setting } from '../kinds.ts';
+import { DAY, SECOND } from './durations.ts';
+
+const LOCATION = {
+  pattern: /^(?:s3:\/\/[\w.-]+(?:\/[^\0]*)?|(?![\w+.-]{2,}:\/)[^\0]*)$/,
+  range: 's3://bucket/prefix, a directory, or empty',
+};
+
+const TIME_RANGE = 'a time with its zone, such as 2026-03-01T12:00:00Z, or empty';
+
+function isTime(value: string): boolean {
+  const [day = ''] =
+    /^\d{4}-\d\d-\d\d(?=[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$)/.exec(value) ?? [];
+  // Date.parse takes 30 February for a day in March.
+  return (
+    day !== '' && !Number.isNaN(Date.parse(value)) && new Date(day).toISOString().startsWith(day)
+  );
+}
+
+const RESTORE_TIME: Setting<string> = {
+  default: '',
+  range: TIME_RANGE,
+  description: 'Restores the newest backup up to this time, instead of the newest of all.',
+  isList: false,
+  parse: ([value = '']) =>
+    value === '' || isTime(value)
+      ? { ok: true, value }
+      : { ok: false, problem: `it must be ${TIME_RANGE}` },
+  format: (value) => value,
+};
+
+export const OBJECT_STORE = {
+  objectStore: text({
+    default: '',
+    ...LOCATION,
+    description:
+      'Where sealed segments and backups of the metadata go. Use the same on all nodes; they must share a directory. Empty turns tiered storage off.',
+  }),
+  objectStoreEndpoint: text({
+    default: '',
+    pattern: /^(?:https?:\/\/[^\s/@?#]+(?:\/[^\s?#]*)?)?$/,
+    range: 'a URL with http or https, or empty',
+    description: 'The URL of an S3-compatible store. Empty: Amazon S3.',
+  }),
+  objectStoreRegion: text({
+    default: '',
+    pattern: /^[\w-]*$/,
+    range: 'a region, or empty',
+    description: "The bucket's region. Empty: that of `AWS_REGION`, or us-east-1.",
+  }),
+  objectStoreAddressing: choice({
+    default: 'auto',
+    values: ['auto', 'path', 'virtual'],
+    description:
+      'Whether URLs have the bucket in their path or in their host. `auto`: in the path if an endpoint is set.',
+  }),
+  objectStoreCredentials: choice({
+    default: 'keys',
+    values: ['keys', 'ambient'],
+    description:
+      "`keys` are `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. `ambient` is the AWS SDK's default chain, with profiles, workload identity and the instance's role.",
+  }),
+  objectStoreKeysDir: text({
+    default: '',
+    ...OPTIONAL_FILE,
+    description:
+      'A directory with a file for each key, such as a mounted Secret. They are read again every minute. Empty: the keys are environment variables.',
+  }),
+  objectStoreCaFile: text({
+    default: '',
+    ...OPTIONAL_FILE,
+    description: "CA certificates in PEM for the store's endpoint, besides the public ones.",
+  }),
+  objectStoreCacheBytes: bytes({
+    default: 128 * MIB,
+    min: MIB,
+    max: 16 * GIB,
+    description:
+      'The memory for records that are read from the object store. Uploads take up to half as much again. It is lowered to fit a memory limit.',
+  }),
+  backupInterval: duration({
+    default: 300 * SECOND,
+    min: SECOND,
+    max: DAY,
+    description:
+      'The pause between two backups of the metadata. The value of the metadata leader applies.',
+  }),
+  backupRetention: duration({
+    default: DAY,
+    min: SECOND,
+    max: 365 * DAY,
+    description:
+      'How long a backup can be restored, and so how long deleted records stay in the object store. The newest backup always stays, and at most 10,000 do. Below ten minutes, a late write may leave an object behind.',
+  }),
+  restoreFrom: text({
+    default: '',
+    ...LOCATION,
+    description:
+      'The `objectStore` of another cluster. A new cluster begins with its newest backup. An existing one ignores this.',
+  }),
+  restoreCluster: text({
+    default: '',
+    pattern: /^(?:[0-9a-f]{32})?$/,
+    range: 'a cluster id, or empty',
+    description: 'Whose backup to restore, if `restoreFrom` has those of several clusters.',
+  }),
+  restoreTime: RESTORE_TIME,
+  adoptRestoredObjects: toggle({
+    default: false,
+    description:
+      "Lets a restored cluster delete the original's objects as their records expire. Set it once neither the original nor its backups are needed.",
+  }),
+};

@@ -1,0 +1,84 @@
+/** Checks the objects of a simulated store against the metadata that names them. */
+import assert from 'node:assert/strict';
+import { bytesEqual } from '../../../../base/bytes.ts';
+import { decodeIndex, partKey } from '../../../segments/tiering/layout.ts';
+import { allPartitions } from '../../../segments/tiering/partitions.ts';
+import type { SimStore } from '../../../sim/simStore.ts';
+import { decodeSnapshot } from '../../../state/codec/snapshotCodec.ts';
+import { remoteOf } from '../../../state/tiering/remoteLog.ts';
+import type { Metadata } from '../../../state/types.ts';
+
+/** Somebody else's, among the cluster's. */
+const FOREIGN = 'not-ours';
+
+export class StoreChecker {
+  readonly #store: SimStore;
+  readonly #violations: string[] = [];
+  /** What each snapshot in the store names. */
+  readonly #named = new Map<string, ReadonlySet<string>>();
+  #frozen: string | null = null;
+
+  constructor(store: SimStore) {
+    this.#store = store;
+    store.onChange = (key, bytes) => this.#onChange(key, bytes);
+  }
+
+  /** Adds an object that the cluster does not know, where it keeps its snapshots. */
+  addForeign(clusterId: string): void {
+    this.#store.objects.set(`sim/${clusterId}/backups/${FOREIGN}`, new Uint8Array(1));
+  }
+
+  /** From now on, the objects of this cluster must stay as they are. */
+  freeze(clusterId: string): void {
+    this.#frozen = clusterId;
+  }
+
+  /** No change has broken a rule, and the store has all that this state or a backup names. */
+  check(metadata: Metadata): void {
+    assert.deepEqual(this.#violations, []);
+    for (const keys of [this.keysOf(metadata), ...this.#named.values()]) {
+      assert.deepEqual(
+        [...keys].filter((key) => !this.#store.objects.has(key)),
+        [],
+      );
+    }
+  }
+
+  /** The objects of this cluster's partitions that nothing names. */
+  unused(metadata: Metadata): string[] {
+    const named = this.keysOf(metadata);
+    return [...this.#store.objects.keys()].filter(
+      (key) => key.includes(`${metadata.clusterId}/topics/`) && !named.has(key),
+    );
+  }
+
+  /** The parts of all extents, those in pages too, in the order of their offsets. */
+  keysOf(metadata: Metadata): Set<string> {
+    const keys = new Set<string>();
+    for (const { at, record } of allPartitions(metadata)) {
+      const left = [...remoteOf(record).extents];
+      for (let extent = left.shift(); extent !== undefined; extent = left.shift()) {
+        const { clusterId } = metadata.tiering.ancestors[extent.lineage] ?? metadata;
+        for (let part = 0; part < extent.partCount; part += 1)
+          keys.add(`sim/${partKey(clusterId, at, extent, part)}`);
+        const page = this.#store.objects.get(`sim/${partKey(clusterId, at, extent, 0)}`);
+        if (extent.level > 0 && page !== undefined) left.unshift(...decodeIndex(page).extents);
+      }
+    }
+    return keys;
+  }
+
+  #onChange(key: string, bytes: Uint8Array | undefined): void {
+    const before = this.#store.objects.get(key);
+    if (key.endsWith(FOREIGN) || key.includes(this.#frozen ?? FOREIGN))
+      this.#violations.push(`${key} is not the cluster's`);
+    if (bytes === undefined) {
+      this.#named.delete(key);
+      if ([...this.#named.values()].some((keys) => keys.has(key)))
+        this.#violations.push(`${key} is deleted, but a backup names it`);
+      return;
+    }
+    if (before !== undefined && !bytesEqual(before, bytes)) this.#violations.push(`${key} changes`);
+    if (key.includes('/backups/')) this.#named.set(key, this.keysOf(decodeSnapshot(bytes)));
+  }
+}

@@ -1,0 +1,90 @@
+import { expect, test } from '@jest/globals';
+import { effort } from '../../base/testing/effort.ts';
+import { allFound, runTrials } from '../../base/testing/plantedTrials.ts';
+import type { TrialBugs } from '../../base/testing/plantedTrials.ts';
+import { runTiering } from './testing/tiering/tieringRun.ts';
+import { TIERING_TRIALS } from './testing/tiering/tieringTrials.ts';
+
+const TIERING = 'node/segments/tiering';
+
+const BUGS: TrialBugs = {
+  DeleteOnUnknownOutcome: {
+    file: `${TIERING}/runStep.ts`,
+    find: 'proposeOrThrow(services.metadata, await prepare(services, at, step))',
+    replace: `prepare(services, at, step).then((command) => proposeOrThrow(services.metadata, command)
+      .catch(() => services.stores.delete(0, [services.stores.keyOf(at, command.extent, 0)])))`,
+    trial: 'proposals with',
+  },
+  LateAttemptAccepted: {
+    file: 'node/state/tiering/uploads.ts',
+    find: 'attemptCount !== remote.attemptCount',
+    replace: 'false',
+    trial: 'proposals with',
+  },
+  DropBeforeFinish: {
+    file: `${TIERING}/objectWriter.ts`,
+    find: 'Promise.all(this.#puts)',
+    replace: 'null',
+    trial: 'an outage',
+  },
+  AbortsFromOtherTier: {
+    file: `${TIERING}/remoteReader.ts`,
+    find: '!aborted.has(baseOffset)',
+    replace: 'true',
+    trial: 'aborted records',
+  },
+  UnlistedObjectDeleted: {
+    file: `${TIERING}/garbageCollection.ts`,
+    find: '[keys.snapshot, keys.tombstones]',
+    replace: `(await options.openStore('sim').list(clusterId + '/backups/')).filter((key) =>
+      !tiering.backups.slice(1).some((each) => backupKeys(clusterId, each).snapshot === key))`,
+    trial: 'retention deletes',
+  },
+  DeletedUnderBackup: {
+    file: `${TIERING}/garbageCollection.ts`,
+    find: 'backups[0]',
+    replace: 'backups.at(-2)',
+    trial: 'retention deletes',
+  },
+  AttemptsShareKey: {
+    file: `${TIERING}/objectWriter.ts`,
+    find: 'randomHex(random, 8)',
+    replace: "String(from).padStart(15, '0') + Math.sign(sizeBytes)",
+    trial: 'compaction waits',
+  },
+  CorruptObjectServed: {
+    file: `${TIERING}/downloads.ts`,
+    find: 'crc32c(bytes) === crc',
+    replace: 'true',
+    trial: 'missing and corrupt',
+  },
+  CompactedBeforeUpload: {
+    file: 'node/segments/compaction/passPlan.ts',
+    find: 'awaitsUpload(metadata, record, segment)',
+    replace: 'false',
+    trial: 'compaction waits',
+  },
+  RestoreReusesOffsets: {
+    file: 'node/rescue/rewrite.ts',
+    find: "skipAhead('offset', end, skipped)",
+    replace: 'end',
+    trial: 'a restore has',
+  },
+  RestoreDeletesOriginal: {
+    file: `${TIERING}/garbageCollection.ts`,
+    find: 'settings.adoptsObjects',
+    replace: 'true',
+    trial: 'a restore has',
+  },
+};
+
+test('tiered storage keeps its promises, and each planted bug breaks one', async () => {
+  const modules = { TIERING_TRIALS: 'node/frontends/testing/tiering/tieringTrials.ts' };
+  expect(await runTrials(modules, BUGS)).toEqual(allFound(TIERING_TRIALS, BUGS));
+}, 300_000);
+
+test.each(Array.from({ length: effort(1, 100) }, (_, at) => at + 1))(
+  'faults of the nodes and the store lose no record and leak no object, with seed %d',
+  (seed) => runTiering(seed),
+  120_000,
+);

@@ -1,0 +1,110 @@
+/** Configures the AWS SDK, which is loaded with the first request. */
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import process from 'node:process';
+import { rootCertificates } from 'node:tls';
+import type * as Sdk from '@aws-sdk/client-s3';
+import { messageOf } from '../../../base/errors.ts';
+import { storeError } from '../../../base/objectStore.ts';
+import type { NodeSettings } from '../../config/settings.ts';
+import { errnoOf } from '../errno.ts';
+
+const CONNECT_TIMEOUT_MS = 5000;
+/** A connection that is silent for this long is given up. */
+const SILENCE_MS_MAX = 15_000;
+const SOCKET_COUNT_MAX = 256;
+/** The SDK renews credentials five minutes before they expire: so keys are read once a minute. */
+const KEYS_VALID_MS = 6 * 60_000;
+
+/** The node settings that say how buckets are reached. */
+export type S3Settings = Pick<
+  NodeSettings,
+  | 'objectStoreEndpoint'
+  | 'objectStoreRegion'
+  | 'objectStoreAddressing'
+  | 'objectStoreCredentials'
+  | 'objectStoreKeysDir'
+  | 'objectStoreCaFile'
+>;
+
+/** @throws {Error} if the CA cannot be read. */
+export async function connectS3(settings: S3Settings): Promise<Sdk.S3> {
+  const {
+    objectStoreEndpoint: endpoint,
+    objectStoreAddressing: addressing,
+    objectStoreCaFile: caFile,
+  } = settings;
+  const { S3 } = await import('@aws-sdk/client-s3');
+  const agent = { keepAlive: true, maxSockets: SOCKET_COUNT_MAX, timeout: SILENCE_MS_MAX };
+  const trust = caFile === '' ? {} : { ca: [...rootCertificates, await readFile(caFile, 'utf8')] };
+  const client = new S3({
+    ...(endpoint === '' ? { followRegionRedirects: true } : { endpoint }),
+    ...(settings.objectStoreCredentials === 'keys'
+      ? { credentials: () => readKeys(settings.objectStoreKeysDir) }
+      : {}),
+    region: settings.objectStoreRegion || (process.env['AWS_REGION'] ?? 'us-east-1'),
+    forcePathStyle: addressing === 'auto' ? endpoint !== '' : addressing === 'path',
+    defaultsMode: 'standard',
+    // Many other stores reject the SDK's default checksums. Content-MD5 works everywhere.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    expectContinueHeader: false,
+    requestHandler: {
+      connectionTimeout: CONNECT_TIMEOUT_MS,
+      socketTimeout: SILENCE_MS_MAX,
+      httpAgent: agent,
+      httpsAgent: { ...agent, ...trust },
+    },
+  });
+  // The signature covers Content-MD5. A second hash of each part would block the event loop.
+  client.middlewareStack.add(
+    (next) => (args) => {
+      const { headers } = args.request as { headers: Record<string, string> };
+      if ('ContentMD5' in args.input) headers['x-amz-content-sha256'] = 'UNSIGNED-PAYLOAD';
+      return next(args);
+    },
+    { step: 'build' },
+  );
+  return client;
+}
+
+interface Keys {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+  readonly expiration: Date;
+}
+
+/** From files that have the names of the environment variables, or from those. */
+async function readKeys(directory: string): Promise<Keys> {
+  const read = async (name: string): Promise<string> => {
+    try {
+      return (
+        directory === ''
+          ? (process.env[name] ?? '')
+          : await readFile(path.join(directory, name), 'utf8')
+      ).trim();
+    } catch (error) {
+      if (errnoOf(error) === 'ENOENT') return '';
+      throw storeError('AccessDenied', `The keys cannot be read: ${messageOf(error)}`, error);
+    }
+  };
+  const accessKeyId = await read('AWS_ACCESS_KEY_ID');
+  const secretAccessKey = await read('AWS_SECRET_ACCESS_KEY');
+  const sessionToken = await read('AWS_SESSION_TOKEN');
+  if (accessKeyId === '' || secretAccessKey === '') {
+    const where = directory === '' ? 'The environment' : directory;
+    const other = 'for a role or a profile, set objectStoreCredentials to ambient';
+    throw storeError(
+      'AccessDenied',
+      `${where} lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY; ${other}`,
+    );
+  }
+  const expiration = new Date(Date.now() + KEYS_VALID_MS);
+  return {
+    accessKeyId,
+    secretAccessKey,
+    expiration,
+    ...(sessionToken === '' ? {} : { sessionToken }),
+  };
+}

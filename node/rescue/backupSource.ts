@@ -1,0 +1,92 @@
+/** Finds and reads a backup. Only this lists the store: there is no metadata yet to go by. */
+import { concatBytes } from '../../base/bytes.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { ObjectStore } from '../../base/objectStore.ts';
+import { ATTEMPT_COUNT_MAX } from '../segments/tiering/downloads.ts';
+import { CLUSTERS_FOLDER, backupTimeOf, backupsFolder } from '../segments/tiering/layout.ts';
+import { decodeSnapshot } from '../state/codec/snapshotCodec.ts';
+import { isIdentifier } from '../state/handlers/names.ts';
+import type { MutableMetadata } from '../state/mutableMetadata.ts';
+
+/** Which backup a new cluster begins with. */
+export interface RestoreSource {
+  readonly location: string;
+  /** '' if the store has only one cluster. */
+  readonly clusterId: string;
+  /** The newest backup up to this time; null for the newest of all. */
+  readonly untilMs: number | null;
+}
+
+export interface LoadedBackup {
+  readonly state: MutableMetadata;
+  readonly atMs: number;
+}
+
+export interface ListedBackup {
+  readonly clusterId: string;
+  readonly key: string;
+  readonly atMs: number;
+}
+
+/** The backups of all clusters in a store, or of one; each cluster's oldest first. */
+export async function listBackups(store: ObjectStore, only = ''): Promise<ListedBackup[]> {
+  const ids =
+    only === ''
+      ? (await store.list(CLUSTERS_FOLDER)).map((key) => key.slice(CLUSTERS_FOLDER.length))
+      : [only];
+  const found: ListedBackup[] = [];
+  for (const clusterId of ids.filter(isIdentifier).sort()) {
+    for (const key of (await store.list(backupsFolder(clusterId))).toSorted()) {
+      const atMs = backupTimeOf(key);
+      if (atMs !== null) found.push({ clusterId, key, atMs });
+    }
+  }
+  return found;
+}
+
+/**
+ * A damaged snapshot is an error: only the user can decide that an earlier one will do.
+ * @throws {WalrusError} INVALID_CONFIG, UNSUPPORTED_VERSION, or a `storeError`.
+ */
+export async function loadBackup(store: ObjectStore, source: RestoreSource): Promise<LoadedBackup> {
+  const { key, atMs } = chooseBackup(await listBackups(store, source.clusterId), source);
+  for (let count = 0; count <= ATTEMPT_COUNT_MAX; count += 1) {
+    try {
+      return { state: decodeSnapshot(concatBytes((await store.get(key)) ?? [])), atMs };
+    } catch (error) {
+      if (!isWalrusError(error, 'MALFORMED')) throw error;
+    }
+  }
+  throw cannotRestore(
+    source,
+    `${key} is corrupt; for the backup before it, set restoreTime to ${timeText(atMs - 1)}`,
+  );
+}
+
+function chooseBackup(backups: readonly ListedBackup[], source: RestoreSource): ListedBackup {
+  const newest = new Map(backups.map(({ clusterId, atMs }) => [clusterId, atMs]));
+  if (newest.size > 1) {
+    const choices = [...newest].map(([id, atMs]) => `${id} (last backup ${timeText(atMs)})`);
+    throw cannotRestore(
+      source,
+      `it has several clusters; set restoreCluster to one of ${choices.join(', ')}`,
+    );
+  }
+  const chosen = backups.findLast(({ atMs }) => atMs <= (source.untilMs ?? Infinity));
+  if (chosen !== undefined) return chosen;
+  if (backups[0] !== undefined)
+    throw cannotRestore(source, `its oldest backup is from ${timeText(backups[0].atMs)}`);
+  throw cannotRestore(
+    source,
+    `it has no backup${source.clusterId && ` of cluster ${source.clusterId}`}`,
+  );
+}
+
+function timeText(atMs: number): string {
+  return new Date(atMs).toISOString();
+}
+
+/** The error of a restore that cannot work as it is configured. */
+export function cannotRestore({ location }: RestoreSource, why: string): WalrusError {
+  return new WalrusError('INVALID_CONFIG', `Cannot restore from ${location}: ${why}`);
+}

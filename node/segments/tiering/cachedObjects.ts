@@ -1,0 +1,128 @@
+/** Finds indexes and chunks in memory, without waiting. A miss begins the download. */
+import { assertDefined } from '../../../base/assert.ts';
+import { sleep } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { MIB } from '../../../base/units.ts';
+import type { PartitionIdentity } from '../../state/partitionKey.ts';
+import type { Extent } from '../../state/tiering/fields.ts';
+import { spanAt } from '../../state/tiering/remoteLog.ts';
+import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
+import { DownloadCache } from './downloadCache.ts';
+import type { Downloads, LoadedIndex, Source } from './downloads.ts';
+import type { Chunk, ChunkContent } from './layout.ts';
+import type { TieringContext } from './settings.ts';
+
+/** When to look again if the cache is full of what others wait for. */
+const FULL_RETRY_MS = 50;
+/** Indexes have their own share, so that chunks do not evict the way to them. */
+const INDEX_SHARE = 1 / 4;
+const INDEX_BYTES_MIN = MIB;
+/** A decoded index takes this many times its size. */
+const DECODED_FACTOR = 4;
+
+/** What is not in memory yet. */
+export class Pending {
+  /** Resolves when it is worth looking again. */
+  readonly wait: () => Promise<void>;
+
+  constructor(wait: () => Promise<void>) {
+    this.wait = wait;
+  }
+}
+
+export type Lookup<T> = T | Pending | WalrusError;
+
+/** Whether a lookup has its result. */
+export function isFound<T>(lookup: Lookup<T>): lookup is T {
+  return !(lookup instanceof Pending || lookup instanceof WalrusError);
+}
+
+/** The deepest extent with an offset that is known so far: a segment, if its index is found. */
+export interface Located extends Source {
+  readonly index: Lookup<LoadedIndex>;
+}
+
+export class CachedObjects {
+  readonly #downloads: Downloads;
+  readonly #indexes: DownloadCache;
+  readonly #chunks: DownloadCache;
+  readonly #full: Pending;
+
+  constructor({ clock, settings: { cacheBytes } }: TieringContext, downloads: Downloads) {
+    this.#downloads = downloads;
+    this.#indexes = new DownloadCache(clock, Math.max(INDEX_BYTES_MIN, INDEX_SHARE * cacheBytes));
+    this.#chunks = new DownloadCache(clock, (1 - INDEX_SHARE) * cacheBytes);
+    let pause: Promise<void> | null = null; // shared by all that wait
+    this.#full = new Pending(
+      () => (pause ??= sleep(clock, FULL_RETRY_MS).then(() => void (pause = null))),
+    );
+  }
+
+  get sizeBytes(): number {
+    return this.#indexes.sizeBytes + this.#chunks.sizeBytes;
+  }
+
+  /** As DownloadCache. */
+  expire(): void {
+    this.#indexes.expire();
+    this.#chunks.expire();
+  }
+
+  /** Descends through the pages. @returns undefined if these extents do not have the offset. */
+  locate(
+    at: PartitionIdentity,
+    extents: readonly Extent[],
+    from: number,
+    isAhead = false,
+  ): Located | undefined {
+    for (let extent = spanAt(extents, from); extent !== undefined;) {
+      const index = this.index({ at, extent }, isAhead);
+      if (extent.level === 0 || !isFound(index)) return { at, extent, index };
+      extent = spanAt(index.extents, from);
+    }
+    return undefined;
+  }
+
+  index(source: Source, isAhead = false): Lookup<LoadedIndex> {
+    const { extent } = source;
+    const cache = this.#indexes;
+    const key = cacheKey(source, extent);
+    const sizeBytes = DECODED_FACTOR * extent.indexBytes + this.#downloads.bodyBytesOf(extent);
+    if (cache.peek(key) === undefined && cache.admits(sizeBytes, isAhead)) {
+      cache.add(key, sizeBytes, this.#downloads.index(source));
+    }
+    return this.#take(cache, key);
+  }
+
+  chunk(source: Source, index: LoadedIndex, chunk: Chunk): Lookup<ChunkContent> {
+    if (!this.has(source, chunk)) this.load(source, index, [chunk], false);
+    return this.#take(this.#chunks, cacheKey(source, chunk));
+  }
+
+  has(source: Source, chunk: Chunk): boolean {
+    return this.#chunks.peek(cacheKey(source, chunk)) !== undefined;
+  }
+
+  /** Begins to download adjacent chunks of one part. @returns false if there is no room. */
+  load(source: Source, { body }: LoadedIndex, chunks: readonly Chunk[], isAhead: boolean): boolean {
+    const totalBytes = chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    if (!this.#chunks.admits(totalBytes, isAhead)) return false;
+    for (const [at, download] of this.#downloads.chunks(source, chunks, body).entries()) {
+      const chunk = assertDefined(chunks[at], 'Each download has its chunk');
+      this.#chunks.add(cacheKey(source, chunk), chunk.sizeBytes, download);
+    }
+    return true;
+  }
+
+  #take<T>(cache: DownloadCache, key: string): Lookup<T> {
+    const entry = cache.peek<T>(key);
+    if (entry === undefined) return this.#full;
+    if (entry.outcome === undefined) return new Pending(() => entry.ready);
+    if (isFound(entry.outcome)) cache.use(key);
+    return entry.outcome;
+  }
+}
+
+function cacheKey({ extent }: Source, { from }: OffsetSpan): string {
+  return `${extent.objectId}@${from}`;
+}

@@ -1,0 +1,161 @@
+/** Downloads indexes and chunks, verifies them, and tells the metadata about damage (C3). */
+import { assertDefined } from '../../../base/assert.ts';
+import { concatBytes } from '../../../base/bytes.ts';
+import { crc32c } from '../../../base/crc32c.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { ByteRange } from '../../../base/objectStore.ts';
+import type { PartitionIdentity } from '../../state/partitionKey.ts';
+import { partitionRecord } from '../../state/queries.ts';
+import type { Extent, RemoteDamage } from '../../state/tiering/fields.ts';
+import { remoteOf } from '../../state/tiering/remoteLog.ts';
+import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
+import { isSameSpot } from '../../state/tiering/uploads.ts';
+import { cutOut, decodeChunk, decodeIndex } from './layout.ts';
+import type { Chunk, ChunkContent, ObjectIndex } from './layout.ts';
+import type { TieringContext } from './settings.ts';
+import type { Stores } from './stores.ts';
+
+/** A wrong response may be the network's fault. After this many, it is the object's. */
+export const ATTEMPT_COUNT_MAX = 3;
+
+export interface LoadedIndex extends ObjectIndex {
+  /** The whole object of a small segment, which spares a request. Not verified yet. */
+  readonly body: Uint8Array | null;
+}
+
+/** Bytes of one part, and the offsets that depend on them. */
+type Spot = OffsetSpan & ByteRange & { readonly part: number; readonly crc: number };
+
+/** An extent of a partition. */
+export interface Source {
+  readonly at: PartitionIdentity;
+  readonly extent: Extent;
+}
+
+export class Downloads {
+  readonly #context: TieringContext;
+  readonly #stores: Stores;
+
+  constructor(context: TieringContext, stores: Stores) {
+    this.#context = context;
+    this.#stores = stores;
+  }
+
+  /** The bytes that come with an extent's index. */
+  bodyBytesOf({ partCount, indexAt }: Extent): number {
+    return partCount === 1 && indexAt <= this.#context.settings.chunkBytes ? indexAt : 0;
+  }
+
+  /** @throws {WalrusError} CORRUPT_SEGMENT, or a `storeError`. */
+  async index(source: Source): Promise<LoadedIndex> {
+    const {
+      from,
+      to,
+      partCount,
+      indexAt: position,
+      indexBytes: sizeBytes,
+      indexCrc: crc,
+    } = source.extent;
+    const spot = { from, to, part: partCount - 1, position, sizeBytes, crc };
+    const isWhole = this.bodyBytesOf(source.extent) > 0;
+    const body = isWhole
+      ? concatBytes(
+          (await this.#get(source, 0, { position: 0, sizeBytes: position + sizeBytes })) ?? [],
+        )
+      : null;
+    return { ...decodeIndex(await this.#verified(source, spot, body?.subarray(position))), body };
+  }
+
+  /**
+   * Gets adjacent chunks of one part with one request. Damage to one does not fail the others.
+   * @param body - That of the index.
+   */
+  chunks(
+    source: Source,
+    chunks: readonly Chunk[],
+    body: Uint8Array | null,
+  ): Promise<ChunkContent>[] {
+    const { part, position } = assertDefined(chunks[0], 'A download has a chunk');
+    const sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.sizeBytes, 0);
+    const response =
+      body === null ? this.#get(source, part, { position, sizeBytes }) : [body.subarray(position)];
+    return chunks.map(async (chunk) => {
+      const range = { position: chunk.position - position, sizeBytes: chunk.sizeBytes };
+      return decodeChunk(
+        chunk,
+        await this.#verified(source, chunk, cutOut((await response) ?? [], range)),
+      );
+    });
+  }
+
+  #get(
+    { at, extent }: Source,
+    part: number,
+    { position, sizeBytes }: ByteRange,
+  ): Promise<readonly Uint8Array[] | null> {
+    return this.#stores.get(extent.lineage, this.#stores.keyOf(at, extent, part), {
+      position,
+      sizeBytes,
+    });
+  }
+
+  /** @param first - What an earlier response had there. */
+  async #verified(source: Source, spot: Spot, first: Uint8Array | undefined): Promise<Uint8Array> {
+    const { at, extent } = source;
+    const { from, to, position } = spot;
+    const key = this.#stores.keyOf(at, extent, spot.part);
+    const damage = { from, to, objectId: extent.objectId, key, position };
+    let bytes = first;
+    for (let count = 0; bytes === undefined || !isRight(spot, bytes); count += 1) {
+      if (count === ATTEMPT_COUNT_MAX) {
+        await this.#note(at, damage, true);
+        throw damagedError(at, damage, bytes === undefined ? 'missing' : 'corrupt');
+      }
+      const pieces = await this.#get(source, spot.part, spot);
+      bytes = pieces === null ? undefined : concatBytes(pieces);
+    }
+    await this.#note(at, damage, false);
+    return bytes;
+  }
+
+  /** If this fails, the next reader reports it. */
+  async #note(at: PartitionIdentity, damage: RemoteDamage, isDamaged: boolean): Promise<void> {
+    const { metadata, logger } = this.#context;
+    const { topic, topicId, partition } = at;
+    const record = partitionRecord(metadata.metadata, topic, partition);
+    if (
+      record === undefined ||
+      remoteOf(record).damage.some((each) => isSameSpot(each, damage)) === isDamaged
+    )
+      return;
+    if (isDamaged)
+      logger.log('error', 'an object is missing or corrupt', { topic, partition, ...damage });
+    try {
+      await metadata.propose({
+        type: 'NoteRemoteDamage',
+        topic,
+        topicId,
+        partition,
+        damage,
+        isDamaged,
+      });
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+    }
+  }
+}
+
+function isRight({ sizeBytes, crc }: Spot, bytes: Uint8Array): boolean {
+  return bytes.length === sizeBytes && crc32c(bytes) === crc;
+}
+
+function damagedError(
+  { topic, partition }: PartitionIdentity,
+  { from, to, key }: RemoteDamage,
+  how: string,
+): WalrusError {
+  const what = `Cannot read offsets ${from} to ${to - 1} of ${topic}/${partition}`;
+  return new WalrusError('CORRUPT_SEGMENT', `${what}: the object ${key} is ${how}`, {
+    details: { topic, partition, from, to, key },
+  });
+}

@@ -1,0 +1,156 @@
+/** Reads a partition's remote log, on any node. Readers share their downloads. */
+import { assertDefined } from '../../../base/assert.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
+import { within } from '../../../base/within.ts';
+import {
+  baseOffsetOf,
+  batchSizeOf,
+  latestTimestampOf,
+  nextOffsetOf,
+  splitBatches,
+} from '../../../protocol/recordBatch.ts';
+import type { PartitionIdentity } from '../../state/partitionKey.ts';
+import { segmentContaining } from '../../state/queries.ts';
+import type { Extent } from '../../state/tiering/fields.ts';
+import { localStartOf, overlaps, remoteOf, spanAt } from '../../state/tiering/remoteLog.ts';
+import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
+import type { PartitionRecord } from '../../state/types.ts';
+import type { ReadResult } from '../../storage/types.ts';
+import { isFound } from './cachedObjects.ts';
+import type { CachedObjects, Lookup } from './cachedObjects.ts';
+import type { Source } from './downloads.ts';
+import type { Chunk, ChunkContent } from './layout.ts';
+import { Prefetcher } from './prefetcher.ts';
+import type { TieringContext } from './settings.ts';
+
+/** How long a caller waits for downloads. They continue, so its retry gets further. */
+const WAIT_MS_MAX = 3000;
+
+type Name = Pick<PartitionIdentity, 'topic' | 'partition'>;
+
+interface FoundChunk extends Source, ChunkContent {
+  readonly chunk: Chunk;
+}
+
+export class RemoteReader {
+  readonly #context: TieringContext;
+  readonly #objects: CachedObjects;
+  readonly #prefetcher: Prefetcher;
+
+  constructor(context: TieringContext, objects: CachedObjects) {
+    this.#context = context;
+    this.#objects = objects;
+    this.#prefetcher = new Prefetcher(context, objects);
+  }
+
+  /**
+   * The batch with an offset, and further ones while they fit. Nobody may change the bytes.
+   * @param from - In the remote log, and in no hole.
+   */
+  peek(name: Name, from: Offset, maxBytes: number): Lookup<ReadResult> {
+    const found = this.#chunkAt(name, from);
+    if (!isFound(found)) return found;
+    const { at, chunk, batches } = found;
+    let start = 0;
+    while (nextOffsetOf(batches, start) <= from) start += batchSizeOf(batches, start);
+    let end = start + batchSizeOf(batches, start);
+    while (end < batches.length && end + batchSizeOf(batches, end) - start <= maxBytes) {
+      end += batchSizeOf(batches, end);
+    }
+    // A single byte asks for one batch, as a probe.
+    if (start === 0 && maxBytes > 1) this.#readAhead(at, chunk);
+    const nextOffset = end < batches.length ? baseOffsetOf(batches, end) : chunk.to;
+    return { bytes: batches.subarray(start, end), nextOffset };
+  }
+
+  /** As `peek`, but waits. @throws {WalrusError} CORRUPT_SEGMENT, REPLICA_UNKNOWN */
+  read(name: Name, from: Offset, maxBytes: number): Promise<ReadResult> {
+    return this.#awaited(() => this.peek(name, from, maxBytes));
+  }
+
+  /**
+   * Whether the transaction of the batch at an offset has committed (T6).
+   * @returns undefined if that is not known now, or the batch may have been compacted away.
+   */
+  async isCommitted(name: Name, baseOffset: Offset): Promise<boolean | undefined> {
+    try {
+      const { extent, aborted } = await this.#awaited(() => this.#chunkAt(name, baseOffset));
+      return extent.isCompacted ? undefined : !aborted.has(baseOffset);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return undefined;
+    }
+  }
+
+  /**
+   * The first batch within a range that has this time or a later one, or null.
+   * @throws {WalrusError} As `read`.
+   */
+  async findTime(name: Name, range: OffsetSpan, timestampMs: number): Promise<Uint8Array | null> {
+    const { at, record } = this.#partition(name);
+    const isCandidate = (each: Extent | Chunk): boolean =>
+      overlaps(each, range) && each.maxTimestampMs >= timestampMs;
+    const isMatch = (batch: Uint8Array): boolean =>
+      nextOffsetOf(batch) > range.from && latestTimestampOf(batch) >= timestampMs;
+    const left = remoteOf(record).extents.filter(isCandidate);
+    for (let extent = left.shift(); extent !== undefined; extent = left.shift()) {
+      const source = { at, extent };
+      const index = await this.#awaited(() => this.#objects.index(source));
+      left.unshift(...index.extents.filter(isCandidate));
+      for (const chunk of index.chunks.filter(isCandidate)) {
+        const { batches } = await this.#awaited(() => this.#objects.chunk(source, index, chunk));
+        const batch = splitBatches(batches).find(isMatch);
+        if (batch !== undefined) return batch;
+      }
+    }
+    return null;
+  }
+
+  #partition({ topic, partition }: Name): {
+    at: PartitionIdentity;
+    record: PartitionRecord | undefined;
+  } {
+    const { topicId = 0, partitions = [] } =
+      this.#context.metadata.metadata.topics.get(topic) ?? {};
+    return { at: { topic, topicId, partition }, record: partitions[partition] };
+  }
+
+  #chunkAt(name: Name, from: Offset): Lookup<FoundChunk> {
+    const { at, record } = this.#partition(name);
+    const located = this.#objects.locate(at, remoteOf(record).extents, from);
+    if (located === undefined) return notInStore(name, from);
+    const { extent, index } = located;
+    if (!isFound(index)) return index;
+    const chunk = spanAt(index.chunks, from);
+    if (chunk === undefined) return notInStore(name, from);
+    const content = this.#objects.chunk(located, index, chunk);
+    return isFound(content) ? { at, extent, chunk, ...content } : content;
+  }
+
+  #readAhead(at: PartitionIdentity, chunk: Chunk): void {
+    const { metadata } = this.#context.metadata;
+    const record = assertDefined(this.#partition(at).record, 'The partition was just read');
+    const end =
+      segmentContaining(metadata, at, chunk.from)?.endOffset ?? localStartOf(metadata, record);
+    this.#prefetcher.follow(at, remoteOf(record).extents, chunk, end);
+  }
+
+  async #awaited<T>(look: () => Lookup<T>): Promise<T> {
+    const { clock } = this.#context;
+    const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX;
+    for (;;) {
+      const found = look();
+      if (isFound(found)) return found;
+      if (found instanceof WalrusError) throw found;
+      const leftMs = deadlineMs - clock.monotonicMs();
+      if (leftMs > 0 && (await within(clock, leftMs, found.wait()))) continue;
+      throw new WalrusError('REPLICA_UNKNOWN', 'The object store is slow to respond: try again');
+    }
+  }
+}
+
+function notInStore({ topic, partition }: Name, at: Offset): WalrusError {
+  const what = `Offset ${at} of ${topic}/${partition}`;
+  return new WalrusError('REPLICA_UNKNOWN', `${what} has just left the object store: try again`);
+}

@@ -1,0 +1,215 @@
+/**
+ * The stores that a node uses, and whether they work. Each cluster marks its store with one object,
+ * so a node that is given another store neither writes to it nor takes it for damaged.
+ */
+import { encodeUtf8 } from '../../../base/bytes.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import type { WalrusError } from '../../../base/errors.ts';
+import { DELETE_COUNT_MAX, storeError, storeProblemOf } from '../../../base/objectStore.ts';
+import type { ByteRange, ObjectStore, OpenStore } from '../../../base/objectStore.ts';
+import { isTiered } from '../../../base/tieringConfigs.ts';
+import type { StoreFailure } from '../../../protocol/admin/tiering.ts';
+import type { PartitionId } from '../../state/partitionKey.ts';
+import { settingsOf } from '../../state/queries.ts';
+import type { ObjectName } from '../../state/tiering/fields.ts';
+import { uploadedTo } from '../../state/tiering/remoteLog.ts';
+import type { Metadata, TopicRecord } from '../../state/types.ts';
+import { CLUSTERS_FOLDER, partKey } from './layout.ts';
+import type { TieringContext } from './settings.ts';
+
+/** The pause between two checks of the stores, and the same while one fails. */
+const PROBE_INTERVAL_MS = 10_000;
+const RETRY_INTERVAL_MS = 1000;
+/** How long a failed read from an ancestor's store is reported, unless a later one succeeds. */
+const ANCESTOR_FAILURE_MS = 3_600_000;
+const NOT_CONFIGURED =
+  'The cluster uses an object store, but this node lacks the setting objectStore';
+const MARKER = [encodeUtf8('Walrus keeps the folder with this name. Do not delete this object.\n')];
+
+/** Totals since the node has started. */
+export interface StoreTraffic {
+  uploadedBytes: number;
+  downloadedBytes: number;
+  requests: number;
+  failedRequests: number;
+}
+
+export interface StoresOptions extends TieringContext {
+  readonly openStore: OpenStore;
+}
+
+/** The objects of one cluster. */
+interface Home {
+  readonly clusterId: string;
+  readonly location: string;
+}
+
+export class Stores {
+  readonly traffic: StoreTraffic = {
+    uploadedBytes: 0,
+    downloadedBytes: 0,
+    requests: 0,
+    failedRequests: 0,
+  };
+  readonly #options: StoresOptions;
+  readonly #opened = new Map<string, ObjectStore>();
+  /** By lineage. */
+  readonly #failures = new Map<number, { readonly error: WalrusError; readonly sinceMs: number }>();
+  #isVerified = false;
+  #probedAtMs = -Infinity;
+
+  constructor(options: StoresOptions) {
+    this.#options = options;
+  }
+
+  /** The lineage of what this cluster writes. */
+  get own(): number {
+    return this.#options.metadata.metadata.tiering.ancestors.length;
+  }
+
+  /** Whether the cluster's own store has passed its last check, and taken every write since. */
+  get isWritable(): boolean {
+    return this.#isVerified && !this.#failures.has(this.own);
+  }
+
+  /** Why stores cannot be used. That of an ancestor counts only while readers need it. */
+  failures(): StoreFailure[] {
+    const { self, clock } = this.#options;
+    return [...this.#failures.values()].map(({ error, sinceMs }) => ({
+      nodeId: self.nodeId,
+      problem: storeProblemOf(error) ?? 'Failed',
+      message: error.message,
+      ageMs: Math.round(clock.monotonicMs() - sinceMs),
+    }));
+  }
+
+  keyOf(at: PartitionId, name: ObjectName, part: number): string {
+    return partKey(this.#homeOf(name.lineage).clusterId, at, name, part);
+  }
+
+  /** Only to the cluster's own store. @throws {WalrusError} A `storeError`, as all below. */
+  async put(key: string, pieces: readonly Uint8Array[]): Promise<void> {
+    await this.#request(this.own, (store) => store.put(key, pieces));
+    this.traffic.uploadedBytes += sizeOfPieces(pieces);
+  }
+
+  /** @returns null only if the object is missing from the right store. */
+  async get(
+    lineage: number,
+    key: string,
+    range?: ByteRange,
+  ): Promise<readonly Uint8Array[] | null> {
+    const pieces = await this.#request(lineage, (store) => store.get(key, range));
+    if (pieces === null && !(await this.#isMarked(lineage))) throw this.#wrongStore(lineage);
+    if (lineage !== this.own) this.#failures.delete(lineage);
+    this.traffic.downloadedBytes += sizeOfPieces(pieces ?? []);
+    return pieces;
+  }
+
+  async delete(lineage: number, keys: readonly string[]): Promise<void> {
+    for (let at = 0; at < keys.length; at += DELETE_COUNT_MAX) {
+      await this.#request(lineage, (store) => store.delete(keys.slice(at, at + DELETE_COUNT_MAX)));
+    }
+  }
+
+  /** Checks the cluster's own store if that is due. The metadata leader marks a new one. */
+  async probe(): Promise<void> {
+    const { clock, metadata, settings } = this.#options;
+    const nowMs = clock.monotonicMs();
+    this.#forgetOldFailures(nowMs);
+    const { isEnabled } = metadata.metadata.tiering;
+    const isWanted =
+      settings.location === ''
+        ? isEnabled && isInUse(metadata.metadata)
+        : isEnabled || metadata.isLeader;
+    if (!isWanted) this.#failures.delete(this.own);
+    const pauseMs = this.isWritable && isEnabled ? PROBE_INTERVAL_MS : RETRY_INTERVAL_MS;
+    if (!isWanted || nowMs - this.#probedAtMs < pauseMs) return;
+    this.#probedAtMs = nowMs;
+    await this.#check();
+  }
+
+  async #check(): Promise<void> {
+    const { metadata, logger } = this.#options;
+    const isMarked = await this.#isMarked(this.own);
+    const mayMark = (): boolean => metadata.isLeader && !hasUploads(metadata.metadata);
+    if (!isMarked && !mayMark()) throw this.#wrongStore(this.own);
+    // Writing it again shows that this node may write.
+    if (!isMarked || !this.isWritable)
+      await this.put(CLUSTERS_FOLDER + metadata.metadata.clusterId, MARKER);
+    if (this.#failures.delete(this.own)) logger.log('info', 'the object store works again');
+    this.#isVerified = true;
+    if (!metadata.metadata.tiering.isEnabled) await metadata.propose({ type: 'EnableTiering' });
+  }
+
+  #forgetOldFailures(nowMs: number): void {
+    for (const [lineage, { sinceMs }] of this.#failures) {
+      if (lineage !== this.own && nowMs - sinceMs > ANCESTOR_FAILURE_MS)
+        this.#failures.delete(lineage);
+    }
+  }
+
+  async #isMarked(lineage: number): Promise<boolean> {
+    const key = CLUSTERS_FOLDER + this.#homeOf(lineage).clusterId;
+    return (await this.#request(lineage, (store) => store.get(key))) !== null;
+  }
+
+  #wrongStore(lineage: number): WalrusError {
+    const { location, clusterId } = this.#homeOf(lineage);
+    const why = `it is not the store that cluster ${clusterId} has used, or it was emptied`;
+    const message = `${location} has no object ${CLUSTERS_FOLDER}${clusterId}: ${why}`;
+    return this.#failed(lineage, storeError('WrongStore', message));
+  }
+
+  #homeOf(lineage: number): Home {
+    const {
+      metadata: { metadata },
+      settings,
+    } = this.#options;
+    const { clusterId = metadata.clusterId, location = '' } =
+      metadata.tiering.ancestors[lineage] ?? {};
+    return { clusterId, location: location || settings.location };
+  }
+
+  async #request<T>(lineage: number, send: (store: ObjectStore) => Promise<T>): Promise<T> {
+    const { location } = this.#homeOf(lineage);
+    this.traffic.requests += 1;
+    try {
+      if (location === '') throw storeError('NotConfigured', NOT_CONFIGURED);
+      const store = this.#opened.get(location) ?? this.#options.openStore(location);
+      this.#opened.set(location, store);
+      return await send(store);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      this.traffic.failedRequests += 1;
+      throw this.#failed(lineage, error);
+    }
+  }
+
+  #failed(lineage: number, error: WalrusError): WalrusError {
+    const { clock, logger } = this.#options;
+    const known = this.#failures.get(lineage);
+    if (known === undefined)
+      logger.log('warn', 'cannot use the object store', { why: error.message });
+    this.#failures.set(lineage, { error, sinceMs: known?.sinceMs ?? clock.monotonicMs() });
+    return error;
+  }
+}
+
+function sizeOfPieces(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** A restored cluster that has not enabled its own store has only those of its ancestors. */
+function hasUploads({ topics, tiering }: Metadata): boolean {
+  const hasSome = ({ partitions }: TopicRecord): boolean =>
+    partitions.some((each) => uploadedTo(each) > 0);
+  return tiering.isEnabled && [...topics.values()].some(hasSome);
+}
+
+function isInUse(metadata: Metadata): boolean {
+  return (
+    hasUploads(metadata) ||
+    [...metadata.topics.keys()].some((name) => isTiered(settingsOf(metadata, name)))
+  );
+}

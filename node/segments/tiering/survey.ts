@@ -1,0 +1,132 @@
+/** The metadata leader's view of tiered storage: its own metadata, and each node's report. */
+import { isWalrusError } from '../../../base/errors.ts';
+import { inTurns, visitEach } from '../../../base/sliced.ts';
+import { isTiered } from '../../../base/tieringConfigs.ts';
+import type {
+  DamagedObject,
+  TieringReport,
+  TieringStatus,
+} from '../../../protocol/admin/tiering.ts';
+import { TIERING_REPORT } from '../../../protocol/peer/tiering.ts';
+import type { PeerRpc } from '../../peers/types.ts';
+import type { ReplicaHost } from '../../replication/replicaHost.ts';
+import { segmentAt, segmentsLedBy, settingsOf } from '../../state/queries.ts';
+import {
+  firstPendingAt,
+  localBytesOf,
+  pendingBytesOf,
+  remoteBytesOf,
+  remoteOf,
+} from '../../state/tiering/remoteLog.ts';
+import type { Metadata, SegmentRecord } from '../../state/types.ts';
+import { segmentAgeMaxMs } from '../lead/rollReason.ts';
+import { allPartitions, weightOfPartition } from './partitions.ts';
+import type { VisitedPartition } from './partitions.ts';
+import type { TieringContext } from './settings.ts';
+import type { Stores } from './stores.ts';
+
+const REPORT_TIMEOUT_MS = 1000;
+const LISTED_DAMAGE_MAX = 20;
+
+export interface SurveyOptions extends TieringContext {
+  readonly rpc: PeerRpc;
+  readonly host: ReplicaHost;
+  readonly stores: Stores;
+}
+
+/** What this node knows and the metadata does not. */
+export function reportOf({
+  metadata: { metadata },
+  host,
+  self,
+  clock,
+  stores,
+}: SurveyOptions): TieringReport {
+  let oldestPendingMs = 0;
+  for (const segment of segmentsLedBy(metadata, self.nodeId)) {
+    if (
+      !isTiered(settingsOf(metadata, segment.topic)) ||
+      host.committedOffset(segment) === segment.baseOffset
+    )
+      continue;
+    oldestPendingMs = Math.max(oldestPendingMs, recordAgeMs(metadata, segment, clock.wallMs()));
+  }
+  return { failures: stores.failures(), oldestPendingMs };
+}
+
+/** A segment that has been empty for longer than its age limit is closed with its first record. */
+function recordAgeMs(
+  metadata: Metadata,
+  { topic, openedAtMs, sealedAtMs }: SegmentRecord,
+  nowMs: number,
+): number {
+  const ageMaxMs = segmentAgeMaxMs(settingsOf(metadata, topic), metadata.config);
+  return Math.round(nowMs - Math.max(openedAtMs, (sealedAtMs ?? nowMs) - ageMaxMs));
+}
+
+/** Looks at every partition, and asks every node. */
+export async function survey(options: SurveyOptions): Promise<TieringStatus> {
+  const {
+    clock,
+    settings,
+    metadata: { metadata },
+  } = options;
+  const reports = await reportsOf(options);
+  const oldestPendingMs = Math.max(0, ...reports.map((report) => report.oldestPendingMs));
+  const totals = {
+    localBytes: 0,
+    remoteBytes: 0,
+    remoteSegments: 0,
+    pendingBytes: 0,
+    oldestPendingMs,
+  };
+  const damaged: DamagedObject[] = [];
+  const visit = ({
+    at: { topic, partition },
+    record,
+    settings: configs,
+  }: VisitedPartition): void => {
+    const { extents, damage } = remoteOf(record);
+    totals.localBytes += localBytesOf(metadata, record);
+    totals.remoteBytes += remoteBytesOf(record);
+    for (const { segmentCount } of extents) totals.remoteSegments += segmentCount;
+    for (const { from, to, key } of damage) damaged.push({ topic, partition, from, to, key });
+    const next = segmentAt(metadata, record.segments, firstPendingAt(metadata, record));
+    if (!isTiered(configs) || next.state !== 'SEALED') return;
+    totals.pendingBytes += pendingBytesOf(metadata, record);
+    totals.oldestPendingMs = Math.max(
+      totals.oldestPendingMs,
+      recordAgeMs(metadata, next, clock.wallMs()),
+    );
+  };
+  await inTurns(clock, visitEach(allPartitions(metadata), visit, weightOfPartition));
+  const { isEnabled, backups, ancestors } = metadata.tiering;
+  const origins = ancestors.map(({ clusterId, backupAtMs, missingRecords }) => ({
+    clusterId,
+    backupAtMs,
+    missingRecords,
+  }));
+  return {
+    isEnabled,
+    location: settings.location,
+    failures: reports.flatMap(({ failures }) => failures),
+    ...totals,
+    lastBackupAtMs: backups.findLast(({ isFinished }) => isFinished)?.atMs ?? null,
+    damagedCount: damaged.length,
+    damaged: damaged.slice(0, LISTED_DAMAGE_MAX),
+    restoredFrom: origins.at(-1) ?? null,
+  };
+}
+
+/** A node that does not respond is left out. */
+async function reportsOf({ rpc, metadata }: SurveyOptions): Promise<TieringReport[]> {
+  const requests = [...metadata.metadata.nodes.values()].map(async ({ peerAddress }) => {
+    try {
+      return [await rpc.call(peerAddress, TIERING_REPORT, null, REPORT_TIMEOUT_MS)];
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return [];
+    }
+  });
+  return (await Promise.all(requests)).flat();
+}

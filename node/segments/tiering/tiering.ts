@@ -1,0 +1,156 @@
+/**
+ * The background work of tiered storage (ADR 0250). Each job has its own loop, so that a store that
+ * hangs in one does not stop the others. Nothing runs in a cluster without a store.
+ */
+import { ClockScope } from '../../../base/clockScope.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import { storeProblemOf } from '../../../base/objectStore.ts';
+import { Semaphore } from '../../../base/semaphore.ts';
+import type { SegmentId } from '../../../base/units.ts';
+import type { StoreFailure, TieringStatus } from '../../../protocol/admin/tiering.ts';
+import { BACK_UP, TIERING_REPORT } from '../../../protocol/peer/tiering.ts';
+import { SegmentCopier } from '../../replication/segmentCopier.ts';
+import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
+import { levelOf } from '../../state/featureLevel.ts';
+import { Evictor } from './evictor.ts';
+import type { EvictorOptions } from './evictor.ts';
+import { advanceBackup } from './fullBackup.ts';
+import { collectGarbage } from './garbageCollection.ts';
+import { MetadataBackups } from './metadataBackups.ts';
+import type { MetadataBackupsOptions } from './metadataBackups.ts';
+import type { RemoteAccess } from './remoteAccess.ts';
+import { SQUEEZE_INTERVAL_MS, squeeze } from './squeeze.ts';
+import type { SqueezeOptions } from './squeeze.ts';
+import { reportOf, survey } from './survey.ts';
+import type { SurveyOptions } from './survey.ts';
+import { Uploader } from './uploader.ts';
+import type { UploaderOptions } from './uploader.ts';
+
+/** The pauses between rounds. */
+const QUICK_MS = 250;
+const SURVEY_MS = 1000;
+const COLLECTION_MS = 5000;
+/** Rounds that look at every partition pause this much longer for each segment. */
+const MS_PER_SEGMENT = 0.02;
+
+export type TieringOptions = RemoteAccess &
+  Omit<UploaderOptions, 'copier' | 'budget'> &
+  SegmentCopierOptions &
+  EvictorOptions &
+  SqueezeOptions &
+  SurveyOptions &
+  MetadataBackupsOptions;
+
+export class Tiering {
+  readonly #options: TieringOptions;
+  readonly #uploader: Uploader;
+  readonly #backups: MetadataBackups;
+  readonly #timers: ClockScope;
+  #status: TieringStatus | null = null;
+  #isRunning = false;
+
+  constructor(options: TieringOptions) {
+    this.#options = options;
+    this.#timers = new ClockScope(options.clock);
+    const budget = new Semaphore(options.settings.cacheBytes / 2);
+    this.#uploader = new Uploader({ ...options, budget, copier: new SegmentCopier(options) });
+    const backups = (this.#backups = new MetadataBackups(options));
+    const failures = (): readonly StoreFailure[] => this.#status?.failures ?? [];
+    options.rpc.handle(TIERING_REPORT, () => reportOf(options));
+    options.rpc.handle(BACK_UP, ({ ticket }) =>
+      advanceBackup({ ...options, backups, failures }, ticket),
+    );
+  }
+
+  /** null unless this node leads the metadata of a cluster with a store. */
+  get status(): TieringStatus | null {
+    return this.#options.metadata.isLeader ? this.#status : null;
+  }
+
+  /** Called once the node is registered. */
+  start(): void {
+    this.#options.metadata.onApplied((change) => this.#onApplied(change.segments));
+    this.#onApplied([]);
+  }
+
+  stop(): void {
+    this.#timers.end();
+    this.#uploader.stop();
+  }
+
+  #onApplied(changed: Iterable<SegmentId>): void {
+    const {
+      metadata: { metadata },
+      settings,
+    } = this.#options;
+    if (this.#isRunning) {
+      for (const id of changed) {
+        const segment = metadata.segments.get(id);
+        if (segment?.state === 'SEALED') this.#timers.defer(() => this.#uploader.look(segment));
+      }
+      return;
+    }
+    const { isEnabled, ancestors } = metadata.tiering;
+    const hasStore = settings.location !== '' || isEnabled || ancestors.length > 0;
+    if (hasStore && metadata.featureLevel >= levelOf('EnableTiering')) this.#begin();
+  }
+
+  #begin(): void {
+    this.#isRunning = true;
+    const options = this.#options;
+    const { stores, cache, metadata, controller } = options;
+    const evictor = new Evictor(options);
+    const scaled = (pauseMs: number) => () =>
+      pauseMs + MS_PER_SEGMENT * metadata.metadata.segments.size;
+    const withStore = (job: (nowMs: number) => Promise<void>) => async (): Promise<void> => {
+      const nowMs = metadata.isLeader ? controller.facts.wallMs() : null;
+      if (nowMs !== null && stores.isWritable && metadata.metadata.tiering.isEnabled)
+        await job(nowMs);
+    };
+    this.#repeat(
+      'probe',
+      () => QUICK_MS,
+      () => stores.probe(),
+    );
+    this.#repeat('uploads', scaled(SURVEY_MS), async () => {
+      cache.expire();
+      await this.#uploader.round();
+    });
+    this.#repeat('eviction', scaled(QUICK_MS), async () => {
+      if (metadata.isLeader) await evictor.round();
+    });
+    this.#repeat('survey', scaled(SURVEY_MS), async () => {
+      this.#status = metadata.isLeader ? await survey(options) : null;
+    });
+    this.#repeat(
+      'squeeze',
+      scaled(SQUEEZE_INTERVAL_MS),
+      withStore(() => squeeze(options)),
+    );
+    this.#repeat(
+      'backup',
+      () => QUICK_MS,
+      withStore((nowMs) => this.#backups.round(nowMs)),
+    );
+    this.#repeat(
+      'deletion',
+      () => COLLECTION_MS,
+      withStore((nowMs) => collectGarbage(options, nowMs)),
+    );
+  }
+
+  #repeat(job: string, pauseMs: () => number, round: () => Promise<void>): void {
+    const run = async (): Promise<void> => {
+      try {
+        await round();
+      } catch (error) {
+        if (!isWalrusError(error)) throw error;
+        // The stores log their failures once, not with each attempt.
+        if (storeProblemOf(error) === undefined)
+          this.#options.logger.log('info', 'tiering has to wait', { job, why: error.message });
+      }
+      this.#timers.setTimer(pauseMs(), () => void run());
+    };
+    this.#timers.setTimer(0, () => void run());
+  }
+}

@@ -1,0 +1,35 @@
+/** What a stopping node does before it closes anything. */
+import { sleep } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/log.ts';
+import type { NodeParts } from './nodeParts.ts';
+import { Shutdown } from './shutdown.ts';
+
+/** How often it checks whether other nodes lead its segments. */
+const HANDOVER_CHECK_MS = 20;
+
+interface StoppingNode {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly parts: NodeParts | null;
+  readonly server: { drain(withinMs: number): Promise<void> } | null;
+}
+
+/** Answers what is under way, and hands over what the node leads, if there are other nodes. */
+export async function leaveInOrder(
+  { clock, logger, parts, server }: StoppingNode,
+  timeoutMs: number,
+): Promise<void> {
+  const shutdown = new Shutdown(clock, logger);
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const leftMs = (): number => deadlineMs - clock.monotonicMs();
+  parts?.drain.beginStop();
+  await shutdown.step('finishing requests', leftMs(), async () => server?.drain(leftMs()));
+  await shutdown.step('handing segments over', leftMs(), async () => {
+    while (parts?.drain.isHandingOver === true && leftMs() > 0)
+      await sleep(clock, HANDOVER_CHECK_MS);
+  });
+  await shutdown.step('handing the metadata over', leftMs(), async () =>
+    parts?.drain.handOverMetadata(),
+  );
+}

@@ -1,0 +1,30 @@
+/** Assembles the background work on sealed segments. */
+import { Cleaner } from '../segments/compaction/cleaner.ts';
+import type { CleanerOptions } from '../segments/compaction/cleaner.ts';
+import { Deletion } from '../segments/deletion.ts';
+import { Repair } from '../segments/repair/repair.ts';
+import { Scrub } from '../segments/repair/scrub.ts';
+import { Tiering } from '../segments/tiering/tiering.ts';
+import type { TieringOptions } from '../segments/tiering/tiering.ts';
+import type { WalrusNodeOptions } from './nodeOptions.ts';
+import type { NodeParts } from './nodeParts.ts';
+
+type Upkeep = Pick<NodeParts, 'repair' | 'scrub' | 'deletion' | 'cleaner' | 'tiering'>;
+
+type Needed = Omit<NodeParts, keyof Upkeep | 'admission' | 'quorum'> &
+  Pick<CleanerOptions, 'clock' | 'random' | 'logger' | 'metrics' | 'buffers' | 'compactor'> &
+  Pick<TieringOptions, 'snapshot'>;
+
+export function upkeepParts(
+  parts: Needed,
+  { moves, scrub, compaction }: WalrusNodeOptions,
+): Upkeep {
+  const shared = { ...parts, diskId: parts.self.diskId };
+  return {
+    repair: new Repair({ ...shared, moveBytesPerSecond: moves.bytesPerSecond }),
+    scrub: new Scrub({ ...shared, settings: scrub }),
+    deletion: new Deletion(shared),
+    cleaner: new Cleaner({ ...shared, producers: parts.segments.producers, settings: compaction }),
+    tiering: new Tiering({ ...shared, ...parts.remote }),
+  };
+}

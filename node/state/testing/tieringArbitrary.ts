@@ -1,0 +1,59 @@
+/** Any command of tiered storage, for commandArbitrary.ts. */
+import fc from 'fast-check';
+import { toHex } from '../../../base/bytes.ts';
+import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
+import type { TieringCommand } from '../tiering/fields.ts';
+
+const hexOf = (length: number) =>
+  fc.uint8Array({ minLength: length, maxLength: length }).map((bytes) => toHex(bytes));
+const [large, small, objectId] = [fc.maxSafeNat(), fc.nat(2 ** 32 - 1), hexOf(8)];
+const [from, to, index] = [large.map(offset), large.map(offset), large.map(logIndex)];
+const aSegment = fc.integer({ min: 1 }).map(segmentId);
+const at = { topic: fc.string(), topicId: large, partition: small };
+const name = { lineage: fc.nat(65_535), from, objectId, partCount: small };
+const attempt = fc.record({ ...name, nodeId: fc.integer({ min: 1 }).map(nodeId) });
+const damage = fc.record({ from, to, objectId, key: fc.string(), position: small });
+
+export const anExtent = fc.record({
+  ...{ ...name, to, level: fc.nat(255), indexAt: small, indexBytes: small, indexCrc: small },
+  ...{ sizeBytes: large, segmentCount: large, maxTimestampMs: fc.maxSafeInteger() },
+  ...{ openedAtMs: large, sealedAtMs: large },
+  ...{ originId: aSegment, digest: hexOf(8), isCompacted: fc.boolean() },
+});
+
+const typed = <Type extends TieringCommand['type']>(type: Type) => ({ type: fc.constant(type) });
+
+export const TIERING_ARBITRARIES = {
+  EnableTiering: fc.record({ ...typed('EnableTiering') }),
+  BeginUpload: fc.record({ ...typed('BeginUpload'), ...at, attemptCount: large, attempt }),
+  FinishUpload: fc.record({
+    ...typed('FinishUpload'),
+    ...at,
+    segmentId: aSegment,
+    extent: anExtent,
+  }),
+  FoldExtents: fc.record({
+    ...typed('FoldExtents'),
+    ...at,
+    objectIds: fc.array(objectId),
+    extent: anExtent,
+  }),
+  UnfoldPage: fc.record({
+    ...typed('UnfoldPage'),
+    ...at,
+    objectId,
+    extents: fc.array(anExtent, { maxLength: 2 }),
+  }),
+  NoteRemoteDamage: fc.record({
+    ...typed('NoteRemoteDamage'),
+    ...at,
+    damage,
+    isDamaged: fc.boolean(),
+  }),
+  EvictSegments: fc.record({ ...typed('EvictSegments'), ...at, to }),
+  RecallSegment: fc.record({ ...typed('RecallSegment'), ...at, objectId, token: hexOf(16) }),
+  DropRemoteLog: fc.record({ ...typed('DropRemoteLog'), ...at }),
+  BeginBackup: fc.record({ ...typed('BeginBackup'), nowMs: large }),
+  FinishBackup: fc.record({ ...typed('FinishBackup'), index }),
+  ForgetBackup: fc.record({ ...typed('ForgetBackup'), index }),
+};
