@@ -66,7 +66,7 @@ export default {
       'cli imports client and base, the entry and settings of the node, its lock of a folder and its offline tools, the entries of the operator, and what the admin API says.',
       { path: '^cli/', pathNot: TESTS },
       {
-        path: '^protocol/(?!admin/)|^operator/(?!main\\.ts$|inspect/main\\.ts$)|^node/(?!main\\.ts$|config|io/(fileLock|stoppedNode)\\.ts$)',
+        path: '^protocol/(?!admin/)|^operator/(?!main\\.ts$|inspect/main\\.ts$)|^node/(?!main\\.ts$|config|io/(fileLock|stoppedNode|store/backups)\\.ts$)',
       },
     ),
     rule(

@@ -311,6 +311,7 @@ describe('walrus dev', () => {
     const folder = mkdtempSync(path.join(os.tmpdir(), 'walrus-cli-'));
     const taken = new WalrusError('ADDRESS_IN_USE', 'taken');
     const cluster = new DevCluster({
+      nodeFlags: [],
       choosePorts: () => Promise.reject(taken),
       dataDir: path.join(folder, 'new'),
       isFresh: false,

@@ -216,7 +216,7 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
     },
     {
       name: 'verify',
-      summary: 'Checks the replicas of sealed segments for damage.',
+      summary: 'Checks the replicas and objects of sealed segments for damage.',
       load: async () => (await import('./commands/verify.ts')).verify,
     },
     {
@@ -233,6 +233,16 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
       name: 'cluster mark-disk-lost',
       summary: 'Marks a disk as permanently lost, so that its replicas are rebuilt.',
       load: async () => (await import('./commands/cluster.ts')).clusterMarkDiskLost,
+    },
+    {
+      name: 'cluster backup',
+      summary: 'Uploads everything acknowledged so far to the object store.',
+      load: async () => (await import('./commands/clusterBackup.ts')).clusterBackup,
+    },
+    {
+      name: 'cluster restore',
+      summary: 'Starts a new cluster from a backup in an object store.',
+      load: async () => (await import('./commands/clusterRestore.ts')).clusterRestore,
     },
     {
       name: 'cluster recover',

@@ -128,3 +128,4 @@ export function connectText(address: string, options: number | TextOptions = {})
   }
   return new TextClient(systemWorld(checkTls(tls)), checked, { timeoutMs, credentials });
 }
+export type { RemoteLogDescription, VerifiedStep } from '../protocol/client/remoteLog.ts';

@@ -10,6 +10,7 @@ import { diskStates, diskText, leaderStatus } from '../output/diskStates.ts';
 import { limitsNear } from '../../protocol/admin/doctor/findings/limits.ts';
 import { EXIT } from '../output/output.ts';
 import { survivalText } from '../../protocol/admin/doctor/survival.ts';
+import { tieringLines } from '../output/tieringText.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
 const NO_LEADER = `The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters. ${LOST_QUORUM_ADVICE}.`;
@@ -24,7 +25,7 @@ export const clusterStatus: CommandBody = {
     const status = await leaderStatus(cluster.nodes);
     const disks = diskStates(status);
     const hosts = new Map(status?.nodes.map(({ nodeId, host }) => [nodeId, host]));
-    const failureDomains = status?.failureDomains;
+    const { failureDomains, tiering } = status ?? {};
     const rows = cluster.nodes.map((node) => {
       const isMember = ({ nodeId }: { nodeId: number }): boolean => nodeId === node.nodeId;
       const role = raft.voters.some(isMember) ? 'voter' : 'learner';
@@ -45,6 +46,7 @@ export const clusterStatus: CommandBody = {
     context.output.note(`cluster ${cluster.clusterId}, term ${raft.term}, ${lost} retired disks`);
     context.output.note(hasLeader ? survivalText(failureDomains) : NO_LEADER);
     for (const { what, why } of limitsNear(status ?? {})) context.output.note(`${what}. ${why}.`);
+    for (const line of tieringLines(tiering, Date.now())) context.output.note(line);
     for (const { fullReason } of disks.values()) {
       if (fullReason !== '') context.output.note(fullReason);
     }
@@ -53,7 +55,7 @@ export const clusterStatus: CommandBody = {
       host: hosts.get(node.nodeId),
       space: disks.get(node.nodeId),
     }));
-    context.output.table({ ...cluster, nodes, failureDomains }, [head, ...rows]);
+    context.output.table({ ...cluster, nodes, failureDomains, tiering }, [head, ...rows]);
     return undefined;
   },
 };

@@ -101,8 +101,7 @@ function printPlan(output: Output, plan: RecoveryPlan): void {
     `Its metadata ends at term ${lastTerm}, index ${lastIndex}. Any later changes of topics, committed offsets, users and ACLs are lost.`,
     '',
   ]);
-  const head = ['TOPIC', 'PARTITION', 'RECORDS KEPT', 'OFFSETS LOST', 'MAY BE LOST', 'NEXT OFFSET'];
-  output.table(null, [head, ...partitions.map(rowOf)]);
+  output.table(null, partitionTable(partitions));
   output.result(null, [
     '',
     ...salvaged.map(({ topic, partition, segmentId, origin, from, to }) => {
@@ -118,6 +117,12 @@ function printPlan(output: Output, plan: RecoveryPlan): void {
     ),
     '',
   ]);
+}
+
+/** What each partition keeps and loses, with a head. */
+export function partitionTable(partitions: readonly PartitionPlan[]): string[][] {
+  const head = ['TOPIC', 'PARTITION', 'RECORDS KEPT', 'OFFSETS LOST', 'MAY BE LOST', 'NEXT OFFSET'];
+  return [head, ...partitions.map(rowOf)];
 }
 
 function rowOf({

@@ -20,6 +20,16 @@ export const dev: CommandBody = {
       description: 'Client ports are P+1.., peer ports P+11.., HTTP ports P+21...',
       default: '9091.., 6001.., 9191.., or the next free ports',
     },
+    'object-store': {
+      kind: 'text',
+      value: 'LOCATION',
+      description: 'Turns on tiered storage and backups, in a directory or `s3://bucket/prefix`.',
+    },
+    'restore-from': {
+      kind: 'text',
+      value: 'LOCATION',
+      description: 'Begins a new cluster with the backup in this object store.',
+    },
     'data-dir': {
       kind: 'text',
       value: 'DIR',
@@ -43,6 +53,10 @@ export const dev: CommandBody = {
     const cluster = new DevCluster({
       choosePorts: () => choosePorts(count, basePort, (text) => context.output.note(text)),
       dataDir: textOf(context, 'data-dir') ?? '.walrus',
+      nodeFlags: ['object-store', 'restore-from'].flatMap((flag) => {
+        const value = textOf(context, flag);
+        return value === undefined ? [] : [`--${flag}`, value];
+      }),
       isFresh: isGiven(context, 'fresh'),
       output: context.output,
       signal: context.signal,

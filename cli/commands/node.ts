@@ -14,6 +14,7 @@ import type { RunningNode } from '../../node/main.ts';
 import type { CommandBody } from '../command.ts';
 import { EXIT } from '../output/output.ts';
 import { decodeText } from '../input/textEncoding.ts';
+import type { Output } from '../output/output.ts';
 
 /** How long the process may keep running after its node has stopped. */
 const EXIT_MS_MAX = 2000;
@@ -35,12 +36,8 @@ export const node: CommandBody = {
       context.output.result(SETTING_NAMES, settingsHelp());
       return undefined;
     }
-    const config = resolveConfig({ ...input, ...(await fileOf(command.configPath)) });
-    const [first] = config.errors;
-    if (first !== undefined) {
-      for (const error of config.errors) context.output.error(error);
-      return EXIT.usage;
-    }
+    const config = await nodeConfigOf(argv, context.output);
+    if (config === null) return EXIT.usage;
     if (command.shouldPrintConfig) {
       context.output.result(describeConfig(config), printConfig(config).trimEnd());
       return undefined;
@@ -55,6 +52,17 @@ export const node: CommandBody = {
     throw reason;
   },
 };
+
+/** Resolves the settings of a node. @returns null after printing what is wrong with them. */
+export async function nodeConfigOf(
+  argv: readonly string[],
+  output: Output,
+): Promise<ReturnType<typeof resolveConfig> | null> {
+  const input = { argv, env: process.env };
+  const config = resolveConfig({ ...input, ...(await fileOf(commandFlags(input).configPath)) });
+  for (const error of config.errors) output.error(error);
+  return config.errors.length === 0 ? config : null;
+}
 
 async function fileOf(
   path: string | undefined,

@@ -4,6 +4,7 @@ import type { TopicConfigUpdates, TopicConfigValues } from '../../client/index.t
 import { mapAtOnce } from '../atOnce.ts';
 import type { CommandBody, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
+import { remoteLogText } from '../output/tieringText.ts';
 import {
   SETTING_FLAGS,
   SETTING_VALUES,
@@ -118,7 +119,7 @@ export const topicList: CommandBody = {
   flags: {},
   notes: [
     `LEADERS lists the leader of each partition. Above ${LISTED_LEADERS_MAX} partitions it counts them: \`2x30\` means that node 2 leads 30.`,
-    'SIZE covers one replica of every partition, including open segments whose leader responds. It is `-` on release 0.1.0.',
+    'SIZE covers one replica of what the disks have of every partition, including open segments whose leader responds. It is `-` on release 0.1.0.',
   ],
   async run(context) {
     const { admin } = await context.client();
@@ -186,7 +187,9 @@ export const topicDescribe: CommandBody = {
     }
     const remark = frameRemark(topic.settings);
     if (remark !== null) context.output.note(remark);
-    context.output.table(topic, [head, ...rows]);
+    const remoteLogs = await admin.describeRemoteLogs(name);
+    for (const log of remoteLogs) context.output.note(`  ${remoteLogText(log)}`);
+    context.output.table({ ...topic, remoteLogs }, [head, ...rows]);
     return undefined;
   },
 };

@@ -4,11 +4,13 @@
  */
 import { sizeText } from '../../base/units.ts';
 import type { CommandBody } from '../command.ts';
-import { integerOf } from '../command.ts';
+import { integerOf, textOf } from '../command.ts';
 import { EXIT } from '../output/output.ts';
 import { ProgressLine } from '../output/progress.ts';
 import { unlessAborted } from '../input/untilAborted.ts';
 import { counted } from '../parsing/values.ts';
+import { StoreVerification, storeSummary } from '../verify/storeVerification.ts';
+import type { StoreTotals } from '../verify/storeVerification.ts';
 import { Verification } from '../verify/verification.ts';
 import type { BadCopy, Totals, Unchecked } from '../verify/verification.ts';
 
@@ -26,10 +28,17 @@ export const verify: CommandBody = {
       description: 'Read rate per node in MB/s. Higher rates may affect clients.',
       default: String(DEFAULT_RATE),
     },
+    only: {
+      kind: 'text',
+      value: 'TIER',
+      choices: ['disks', 'store'],
+      description: 'Verifies only the replicas, or only the object store.',
+    },
   },
   notes: [
     'Each node rereads its replicas from disk and checks their checksums and the segment digests in the metadata. Damaged replicas are repaired automatically.',
-    'Exits with 0 if all replicas are intact, 1 if any is damaged, and 4 if some could not be verified because a node is down or catching up.',
+    'Then the nodes download and check everything that the object store has, whatever `--rate` says. Damaged objects are uploaded again if the disks still have their records.',
+    'Exits with 0 if all replicas and objects are intact, 1 if any is damaged, and 4 if some could not be verified because a node is down or catching up.',
   ],
   endsBySignal: true,
   async run(context) {
@@ -46,19 +55,41 @@ export const verify: CommandBody = {
     });
     const { totals, unchecked } = verification;
     const startMs = performance.now();
-    const progress = new ProgressLine(output.isJson, (seconds) => progressOf(totals, seconds));
-    await unlessAborted(verification.run(context.args), signal).finally(() => progress.end());
-
+    const store = new StoreVerification(admin, signal);
+    const only = textOf(context, 'only');
+    const progress = new ProgressLine(output.isJson, (seconds) =>
+      progressOf({ ...totals, bytes: totals.bytes + store.totals.bytes }, seconds),
+    );
+    const run = async (): Promise<void> => {
+      if (only !== 'store') await verification.run(context.args);
+      if (only !== 'disks') await store.run(context.args);
+    };
+    await unlessAborted(run(), signal).finally(() => progress.end());
     const missing = [...unchecked.values()].filter(({ copies }) => copies > 0);
     const seconds = Math.round(performance.now() - startMs) / 1000;
     const isComplete = !signal.aborted;
     const result = { isComplete, ...totals, seconds, badCopies, unchecked: missing };
-    output.result(result, [...missing.map(describeMissing), ...summary(result)]);
-    if (!isComplete) return EXIT.interrupted;
-    if (badCopies.some(({ state }) => state === 'DAMAGED')) return EXIT.failure;
-    return badCopies.length + missing.length > 0 ? EXIT.unavailable : EXIT.ok;
+    const lines = only === 'store' ? [] : [...missing.map(describeMissing), ...summary(result)];
+    lines.push(...storeSummary(store.totals));
+    output.result(
+      { ...result, store: store.totals },
+      lines.length > 0 ? lines : 'nothing is uploaded',
+    );
+    return isComplete ? exitCodeOf(badCopies, missing, store.totals) : EXIT.interrupted;
   },
 };
+
+function exitCodeOf(
+  badCopies: readonly BadCopy[],
+  missing: readonly Unchecked[],
+  store: StoreTotals,
+): number {
+  if (badCopies.some(({ state }) => state === 'DAMAGED') || store.damaged.length > 0)
+    return EXIT.failure;
+  return badCopies.length + missing.length > 0 || store.problem !== null
+    ? EXIT.unavailable
+    : EXIT.ok;
+}
 
 function progressOf({ copies, bytes }: Totals, seconds: number): string {
   return `${counted(copies, 'replica')}, ${sizeText(bytes)}, ${sizeText(bytes / seconds)}/s`;

@@ -45,6 +45,8 @@ export interface DevClusterOptions {
   choosePorts(): Promise<readonly NodePorts[]>;
   readonly dataDir: string;
   readonly isFresh: boolean;
+  /** Passed on to every node. */
+  readonly nodeFlags: readonly string[];
   readonly output: Output;
   readonly signal: AbortSignal;
 }
@@ -74,6 +76,10 @@ export class DevCluster {
     const lock = lockFile(path.join(dataDir, LOCK_FILE));
     try {
       if (isFresh) await this.#deleteData();
+      if (this.#options.nodeFlags.includes('--restore-from') && existsSync(this.#createdFile))
+        output.warn(
+          `${dataDir} already has a cluster, so nothing is restored: add --fresh to replace it`,
+        );
       this.#ports = early ?? (await this.#options.choosePorts());
       this.#clusterId = await this.#readClusterId();
       this.#nodes = this.#ports.map(
@@ -149,6 +155,7 @@ export class DevCluster {
     return [
       'node',
       ...['--cluster-id', this.#clusterId],
+      ...this.#options.nodeFlags,
       ...['--node-id', String(index + 1)],
       ...['--data-dir', path.join(dataDir, `node-${index + 1}`)],
       ...['--log-file', path.join(dataDir, `node-${index + 1}.log`)],

@@ -77,8 +77,12 @@ async function transactionsOf(
 
 function redundancyOf(
   status: ClusterStatus | null,
-): Pick<Facts, 'wantedVoters' | 'failureDomains'> {
-  return { wantedVoters: status?.metadataVoters ?? null, failureDomains: status?.failureDomains };
+): Pick<Facts, 'wantedVoters' | 'failureDomains' | 'tiering'> {
+  return {
+    wantedVoters: status?.metadataVoters ?? null,
+    failureDomains: status?.failureDomains,
+    tiering: status?.tiering,
+  };
 }
 
 /** For when the node that was asked, or the metadata leader, is too old to report an upgrade. */

@@ -7,6 +7,7 @@ import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.
 import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { MetadataResponse, TopicInfo } from '../../protocol/client/metadata.ts';
 import type { MarkDiskLostResponse } from '../../protocol/client/markDiskLost.ts';
+import type { RemoteLogDescription, VerifiedStep } from '../../protocol/client/remoteLog.ts';
 import type { SealUncleanResponse } from '../../protocol/client/sealUnclean.ts';
 import type { VerifySegmentResponse } from '../../protocol/client/verifySegment.ts';
 import { APIS } from '../../protocol/client/apis.ts';
@@ -303,6 +304,19 @@ export class Admin {
    */
   sealUnclean(segmentId: number, confirmedEnd?: number): Promise<SealUncleanResponse> {
     return this.#cluster.sealUnclean(segmentId, confirmedEnd);
+  }
+
+  /** Lists the partitions of a topic of which the object store has records, and which ones. */
+  describeRemoteLogs(topic: string): Promise<readonly RemoteLogDescription[]> {
+    return this.#topics.describeRemoteLogs(topic);
+  }
+
+  /**
+   * Verifies a partition's next objects in the object store.
+   * @param from - 0, then each response's `nextOffset`, until that is null.
+   */
+  verifyRemoteLog(topic: string, partition: number, from: number): Promise<VerifiedStep> {
+    return this.#topics.verifyRemoteLog(topic, partition, from);
   }
 
   /**

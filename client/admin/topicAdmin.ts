@@ -10,6 +10,7 @@ import { createTopicWith } from '../../protocol/client/createTopic.ts';
 import type { CreateTopicResponse } from '../../protocol/client/createTopic.ts';
 import type { DescribeTopicResponse } from '../../protocol/client/describeTopic.ts';
 import type { MetadataResponse, TopicInfo } from '../../protocol/client/metadata.ts';
+import type { RemoteLogDescription, VerifiedStep } from '../../protocol/client/remoteLog.ts';
 import { startPosition } from '../consumer/startPosition.ts';
 import type { StartAt } from '../consumer/startPosition.ts';
 import { changesToSend, describedSettings, requestSettings } from './topicSettings.ts';
@@ -124,6 +125,27 @@ export class TopicAdmin {
     const segments = new Map(sizes.map(({ segmentId, sizeBytes }) => [segmentId, sizeBytes]));
     // Release 0.2.0 returns only the sealed bytes.
     return { sizeBytes: Math.max(total, sealedBytes), sealedBytes, segments };
+  }
+
+  async describeRemoteLogs(topic: string): Promise<readonly RemoteLogDescription[]> {
+    checkArgument('The topic of describeRemoteLogs()', topic, STRING);
+    try {
+      return (await this.#requests.call(APIS.DescribeRemoteLogs, { topic })).partitions;
+    } catch (error) {
+      // Earlier releases have no object store.
+      if (isWalrusError(error, 'UNKNOWN_COMMAND', 'UNSUPPORTED_VERSION')) return [];
+      throw error;
+    }
+  }
+
+  async verifyRemoteLog(topic: string, partition: number, from: number): Promise<VerifiedStep> {
+    checkPlace('verifyRemoteLog()', topic, partition);
+    checkArgument('The offset of verifyRemoteLog()', from, wholeNumber(0));
+    return await this.#requests.call(APIS.VerifyRemoteLog, {
+      topic,
+      partition,
+      from: toOffset(from),
+    });
   }
 
   async offsetAt(topic: string, partition: number, at: StartAt): Promise<Offset> {

@@ -48,6 +48,7 @@ export function snapshotOf({
       secondsUntilFull: space.secondsUntilFull(),
       pendingBytes: storage.pendingBytes,
     },
+    tiering: parts.tiering.metrics,
     compaction: parts.cleaner.backlog,
     connections: { ...counts, peer: transport.connectionCount(), http: 0 },
     peerQueueBytes: transport.queuedBytes(),

@@ -5,6 +5,7 @@ import { CLUSTER_GAUGES } from './clusterGauges.ts';
 import type { GaugeSpec } from './clusterGauges.ts';
 import { registerGroupGauges } from './groupGauges.ts';
 import type { MetricsSnapshot, MetricsSource } from '../metrics/metrics.ts';
+import { TIERING_GAUGES, registerStoreCounters } from './tieringMetrics.ts';
 
 const ROLES = ['Follower', 'PreCandidate', 'Candidate', 'Leader', 'Learner'] as const;
 
@@ -116,6 +117,7 @@ const GAUGES: readonly GaugeSpec[] = [
     read: ({ inFlightBytes }) => inFlightBytes,
   },
   ...CLUSTER_GAUGES,
+  ...TIERING_GAUGES,
 ];
 
 /** Registers the gauges. `source` is called once per scrape, however many gauges there are. */
@@ -135,6 +137,7 @@ export function registerGauges(registry: Registry, source: MetricsSource): void 
       },
     });
   }
+  registerStoreCounters(registry, () => snapshot?.tiering ?? null);
   registerGroupGauges(registry, () => snapshot?.groups ?? null);
 }
 

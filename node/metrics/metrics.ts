@@ -7,6 +7,7 @@
 import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/userLimits.ts';
 import type { TrafficReport } from '../../protocol/peer/traffic.ts';
+import type { TieringMetrics } from './tiering.ts';
 
 /** The interface that a request came in through. */
 export type Protocol = ClientProtocol | 'peer' | 'http';
@@ -122,6 +123,7 @@ export interface MetricsSnapshot {
     readonly lastApplied: number;
     readonly lastIndex: number;
   };
+  readonly tiering?: TieringMetrics | null;
   /** Segments that this node leads. */
   readonly ledSegments: number;
   readonly replicas: Readonly<Record<ReplicaState, number>>;

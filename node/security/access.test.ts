@@ -75,6 +75,8 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   DescribeGroup: { group: 'readers' },
   DecommissionNode: { nodeId: nodeId(9), isLeaving: true },
   DescribeNodes: {},
+  DescribeRemoteLogs: { topic: 'orders' },
+  VerifyRemoteLog: { topic: 'orders', partition: 0, from: offset(0) },
   VerifySegment: { segmentId: segmentId(99), diskId: DISK, from: offset(0) },
   PutUser: { ...ANN, name: 'carl' },
   DeleteUser: { name: 'carl' },

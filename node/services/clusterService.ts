@@ -8,6 +8,11 @@ import type {
   MarkDiskLostRequest,
   MarkDiskLostResponse,
 } from '../../protocol/client/markDiskLost.ts';
+import type {
+  RemoteLogDescription,
+  VerifiedStep,
+  VerifyRemoteLogRequest,
+} from '../../protocol/client/remoteLog.ts';
 import type { SealUncleanRequest, SealUncleanResponse } from '../../protocol/client/sealUnclean.ts';
 import type {
   TransferLeadershipRequest,
@@ -20,8 +25,10 @@ import type {
 import type { Quorum } from '../../protocol/peer/quorum.ts';
 import type { NodeView } from '../controller/clusterView.ts';
 import { clusterView } from '../controller/clusterView.ts';
-import { onCluster } from '../security/guard.ts';
+import { onCluster, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
+import { verifyRemote } from '../segments/tiering/verification.ts';
+import { localStartOf, remoteBytesOf, uploadedTo } from '../state/tiering/remoteLog.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskUsage } from './admin/diskUsage.ts';
 import { diskUsage } from './admin/diskUsage.ts';
@@ -101,6 +108,33 @@ export class ClusterService extends Service {
   async nodes(principal: Principal): Promise<DescribeNodesResponse> {
     this.guard.authorize(principal, 'DescribeNodes', DESCRIBE);
     return this.backend.describe.nodes(await this.backend.nodes.describe(), principal.listener);
+  }
+
+  async describeRemoteLogs(principal: Principal, topic: string): Promise<RemoteLogDescription[]> {
+    this.guard.authorize(principal, 'DescribeRemoteLogs', [onTopic('Describe', topic)]);
+    const { router } = this.backend;
+    await router.findTopic(topic);
+    return (router.knownTopic(topic)?.partitions ?? [])
+      .map((record, partition) => ({
+        partition,
+        logStartOffset: record.logStartOffset,
+        localStart: localStartOf(router.metadata, record),
+        uploadedTo: uploadedTo(record),
+        remoteBytes: remoteBytesOf(record),
+      }))
+      .filter((each) => each.uploadedTo > 0);
+  }
+
+  async verifyRemoteLog(
+    principal: Principal,
+    request: VerifyRemoteLogRequest,
+  ): Promise<VerifiedStep> {
+    this.guard.authorize(principal, 'VerifyRemoteLog', [
+      ...DESCRIBE,
+      onTopic('Describe', request.topic),
+    ]);
+    await this.backend.router.findPartition(request);
+    return await verifyRemote(this.backend.context.parts.remote, request, request.from);
   }
 
   async verifySegment(

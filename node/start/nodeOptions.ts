@@ -102,7 +102,8 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
   };
 }
 
-function restoreSourceOf({
+/** Returns the backup that a new cluster is to begin with, if any. */
+export function restoreSourceOf({
   restoreFrom: location,
   restoreCluster: clusterId,
   restoreTime,

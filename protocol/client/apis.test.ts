@@ -431,6 +431,28 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
       users: list(fc.record({ principal: text, limits: settings(count, USER_LIMIT_NAMES) })),
     }),
   ],
+  DescribeRemoteLogs: [
+    fc.record({ topic: name }),
+    fc.record({
+      partitions: fc.array(
+        fc.record({
+          partition: u32,
+          logStartOffset: anOffset,
+          localStart: anOffset,
+          uploadedTo: anOffset,
+          remoteBytes: u32,
+        }),
+      ),
+    }),
+  ],
+  VerifyRemoteLog: [
+    fc.record({ topic: name, partition: u32, from: anOffset }),
+    fc.record({
+      nextOffset: fc.option(anOffset),
+      sizeBytes: u32,
+      damage: fc.option(fc.record({ from: u32, to: u32, key: text, message: text })),
+    }),
+  ],
   VerifySegment: [
     fc.record({ segmentId: segment, diskId: hex, from: anOffset }),
     fc.record({

@@ -37,6 +37,7 @@ import { metadata } from './metadata.ts';
 import { produce } from './produce.ts';
 import { readReplicas } from './readReplicas.ts';
 import { putUser } from './putUser.ts';
+import { describeRemoteLogs, verifyRemoteLog } from './remoteLog.ts';
 import { sealUnclean } from './sealUnclean.ts';
 import * as transactions from './transactions.ts';
 import { transferLeadership } from './transferLeadership.ts';
@@ -69,6 +70,8 @@ export const APIS = {
   DecommissionNode: decommissionNode,
   DescribeNodes: describeNodes,
   VerifySegment: verifySegment,
+  DescribeRemoteLogs: describeRemoteLogs,
+  VerifyRemoteLog: verifyRemoteLog,
   AwaitTopic: awaitTopic,
   Authenticate: authenticate,
   PutUser: putUser,

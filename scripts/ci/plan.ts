@@ -32,6 +32,7 @@ export function plan(input: PlanInput): Step[] {
     local('chaos', 2, `npm run chaos -- --seed ${turn}${isFull ? '' : ' --short'}`),
     local('package', 2, 'npm run e2e:package'),
     local('release', 3, 'npm run release'),
+    local('tiering', 2, 'npm run e2e:tiering'),
     ...kafkaSteps(input),
     KUBERNETES_BUILD,
     ...suiteSteps(isFull ? kubernetesSuites : suitesOfTurn(kubernetesSuites, turn)),

@@ -104,6 +104,11 @@ const HANDLERS: Handlers = {
 
   DescribeCluster: (_, { services, principal }) => services.cluster.view(principal).describe(),
   DescribeNodes: (_, { services, principal }) => services.cluster.nodes(principal),
+  DescribeRemoteLogs: async ({ topic }, { services, principal }) => ({
+    partitions: await services.cluster.describeRemoteLogs(principal, topic),
+  }),
+  VerifyRemoteLog: (request, { services, principal }) =>
+    services.cluster.verifyRemoteLog(principal, request),
   VerifySegment: (request, { services, principal }) =>
     services.cluster.verifySegment(principal, request),
   SealUnclean: (request, { services, principal }) =>

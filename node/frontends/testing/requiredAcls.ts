@@ -7,6 +7,7 @@ import type { ApiName } from '../../../protocol/client/apis.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { TextCommand } from '../../../protocol/text.ts';
 import type { Needs } from '../../security/authorizer.ts';
+import { onTopic } from '../../security/guard.ts';
 
 type RequestOf<Name extends ApiName> = Extract<AnyRequest, { readonly name: Name }>['request'];
 
@@ -90,6 +91,8 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
 
   DescribeCluster: () => DESCRIBE_CLUSTER,
   DescribeNodes: () => DESCRIBE_CLUSTER,
+  DescribeRemoteLogs: ({ topic }) => [onTopic('Describe', topic)],
+  VerifyRemoteLog: ({ topic }) => [...DESCRIBE_CLUSTER, onTopic('Describe', topic)],
   VerifySegment: () => DESCRIBE_CLUSTER,
   ListUsers: () => DESCRIBE_CLUSTER,
   ListRules: () => DESCRIBE_CLUSTER,

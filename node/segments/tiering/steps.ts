@@ -40,8 +40,10 @@ export function nextStep(
   if (record === undefined || metadata.awaitedNodes.size > 0) return null;
   const settings = settingsOf(metadata, at.topic);
   const isRecalling = isCompacted(settings) && hasEvicted(metadata, record);
-  const writing = (): Step | null =>
-    (isRecalling ? null : fold(remoteOf(record), abilities.pageLength)) ?? upload(metadata, record);
+  const writing = (): Step | null => {
+    const extents = isRecalling ? null : foldable(remoteOf(record), abilities.pageLength);
+    return extents === null ? upload(metadata, record) : { type: 'Fold', extents };
+  };
   // Retention goes by the first extent, so that must be a single segment.
   const first = unfold(record, remoteOf(record).extents[0]);
   const written = abilities.canWrite && isTiered(settings) ? writing() : null;
@@ -59,7 +61,10 @@ function unfold(record: PartitionRecord, extent: Extent | undefined): Step | nul
  * Finds enough adjacent extents of one level for a page. The oldest of each level stay, because
  * retention would unfold them next, and so do those that may be replaced.
  */
-function fold({ extents, filteredTo, damage }: RemoteLog, pageLength: number): Step | null {
+export function foldable(
+  { extents, filteredTo, damage }: RemoteLog,
+  pageLength: number,
+): Extent[] | null {
   const isBusy = (extent: Extent): boolean =>
     extent.from < filteredTo || damage.some((each) => overlaps(each, extent));
   let [topLevel, runLength] = [-1, 0];
@@ -68,8 +73,7 @@ function fold({ extents, filteredTo, damage }: RemoteLog, pageLength: number): S
       runLength = extent.level > topLevel ? -pageLength : 0;
     topLevel = Math.max(topLevel, extent.level);
     runLength = Math.min(runLength + 1, isBusy(extent) ? 0 : pageLength);
-    if (runLength === pageLength)
-      return { type: 'Fold', extents: extents.slice(at + 1 - pageLength, at + 1) };
+    if (runLength === pageLength) return extents.slice(at + 1 - pageLength, at + 1);
   }
   return null;
 }

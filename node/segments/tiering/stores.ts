@@ -9,6 +9,7 @@ import { DELETE_COUNT_MAX, storeError, storeProblemOf } from '../../../base/obje
 import type { ByteRange, ObjectStore, OpenStore } from '../../../base/objectStore.ts';
 import { isTiered } from '../../../base/tieringConfigs.ts';
 import type { StoreFailure } from '../../../protocol/admin/tiering.ts';
+import type { StoreTraffic } from '../../metrics/tiering.ts';
 import type { PartitionId } from '../../state/partitionKey.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ObjectName } from '../../state/tiering/fields.ts';
@@ -25,14 +26,6 @@ const ANCESTOR_FAILURE_MS = 3_600_000;
 const NOT_CONFIGURED =
   'The cluster uses an object store, but this node lacks the setting objectStore';
 const MARKER = [encodeUtf8('Walrus keeps the folder with this name. Do not delete this object.\n')];
-
-/** Totals since the node has started. */
-export interface StoreTraffic {
-  uploadedBytes: number;
-  downloadedBytes: number;
-  requests: number;
-  failedRequests: number;
-}
 
 export interface StoresOptions extends TieringContext {
   readonly openStore: OpenStore;
@@ -173,12 +166,13 @@ export class Stores {
 
   async #request<T>(lineage: number, send: (store: ObjectStore) => Promise<T>): Promise<T> {
     const { location } = this.#homeOf(lineage);
-    this.traffic.requests += 1;
     try {
       if (location === '') throw storeError('NotConfigured', NOT_CONFIGURED);
       const store = this.#opened.get(location) ?? this.#options.openStore(location);
       this.#opened.set(location, store);
-      return await send(store);
+      const result = await send(store);
+      this.traffic.requests += 1;
+      return result;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.traffic.failedRequests += 1;

@@ -9,6 +9,7 @@ import { Semaphore } from '../../../base/semaphore.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { StoreFailure, TieringStatus } from '../../../protocol/admin/tiering.ts';
 import { BACK_UP, TIERING_REPORT } from '../../../protocol/peer/tiering.ts';
+import type { TieringMetrics } from '../../metrics/tiering.ts';
 import { SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
 import { levelOf } from '../../state/featureLevel.ts';
@@ -65,6 +66,19 @@ export class Tiering {
   /** null unless this node leads the metadata of a cluster with a store. */
   get status(): TieringStatus | null {
     return this.#options.metadata.isLeader ? this.#status : null;
+  }
+
+  /** null in a cluster without a store. */
+  get metrics(): TieringMetrics | null {
+    const { stores, cache } = this.#options;
+    if (!this.#isRunning) return null;
+    const isFailing = stores.failures().length > 0;
+    return {
+      traffic: stores.traffic,
+      cacheBytes: cache.sizeBytes,
+      isFailing,
+      cluster: this.status,
+    };
   }
 
   /** Called once the node is registered. */

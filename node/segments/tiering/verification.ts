@@ -2,7 +2,7 @@
 import { isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { DamagedObject } from '../../../protocol/admin/tiering.ts';
+import type { VerifiedStep } from '../../../protocol/client/remoteLog.ts';
 import type { PartitionIdentity } from '../../state/partitionKey.ts';
 import type { Extent } from '../../state/tiering/fields.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
@@ -13,14 +13,6 @@ import type { TieringContext } from './settings.ts';
 /** A step ends after this long, with the request that is under way. */
 const STEP_MS = 1000;
 const CHUNKS_PER_REQUEST = 8;
-
-export interface VerifiedStep {
-  /** Where the next step begins; null at the end of the remote log. */
-  readonly nextOffset: Offset | null;
-  readonly sizeBytes: number;
-  /** What has ended the step, if it is damage. The metadata has it too. */
-  readonly damage: (DamagedObject & { readonly message: string }) | null;
-}
 
 /**
  * Verifies from an offset on, for about a second. The first step begins at 0.
@@ -51,7 +43,7 @@ export async function verifyRemote(
     if (!isWalrusError(error, 'CORRUPT_SEGMENT')) throw error;
     const { message, details } = error;
     const range = { from: Number(details['from']), to: offset(Number(details['to'])) };
-    const damage = { topic, partition, ...range, key: String(details['key']), message };
+    const damage = { ...range, key: String(details['key']), message };
     return { nextOffset: range.to, sizeBytes, damage };
   }
 }

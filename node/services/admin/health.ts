@@ -62,6 +62,7 @@ export async function healthOf(context: ServerContext): Promise<Health> {
         : { nodeId, copies: departure.openCopies + departure.copies, problem: departure.problem },
     ),
     segments: status.segments,
+    tiering: status.tiering,
     failureDomains: status.failureDomains,
     limits: status.limits,
     upgrade,

@@ -4,6 +4,7 @@ import type { SegmentId } from '../../../base/units.ts';
 import { within } from '../../../base/within.ts';
 import { committedSizes } from '../../controller/retention/committedSizes.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
+import { isListed } from '../../state/mutableMetadata.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 
 /** A measurement is reused for a second, and for ten more per 100,000 segments. */
@@ -55,7 +56,7 @@ export class TopicSizes {
     const unsized = new Map<SegmentRecord, number>();
     const visit = (segment: SegmentRecord): void => {
       const topicId = metadata.topics.get(segment.topic)?.topicId;
-      if (topicId === undefined || segment.state === 'STAGED') return;
+      if (topicId === undefined || !isListed(segment)) return;
       if (segment.sizeBytes === null) unsized.set(segment, topicId);
       else add(topicId, segment.sizeBytes);
     };

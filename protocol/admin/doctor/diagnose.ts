@@ -30,6 +30,7 @@ import {
   segmentsUnavailable,
   segmentsUnderReplicated,
 } from './findings/records.ts';
+import { objectsDamaged, storeFailing, uploadsBehind } from './findings/tiering.ts';
 import { transactionsOld } from './findings/transactions.ts';
 
 /** Of equally severe findings, the first one is told first: fix it, and others may go with it. */
@@ -40,12 +41,15 @@ const CHECKS: readonly Check[] = [
   noLeader,
   segmentsUnavailable,
   partitionsFull,
+  objectsDamaged,
   disksFailed,
   nodesElsewhere,
   nodesDown,
   noVoterToSpare,
   segmentsRecovering,
   segmentsUnderReplicated,
+  storeFailing,
+  uploadsBehind,
   disksFull,
   disksSlow,
   domainsCritical,

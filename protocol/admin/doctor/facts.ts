@@ -69,6 +69,7 @@ export interface Facts {
   readonly departures: readonly Departure[];
   readonly segments: ClusterStatus['segments'] | null;
   readonly failureDomains?: ClusterStatus['failureDomains'];
+  readonly tiering?: ClusterStatus['tiering'];
   readonly upgrade: UpgradeStatus | null;
   readonly limits?: ClusterStatus['limits'];
   readonly groups: readonly GroupFacts[] | null;

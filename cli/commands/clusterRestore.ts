@@ -1,0 +1,89 @@
+/**
+ * `walrus cluster restore`. It takes the settings of a node, and with `--yes` becomes that node.
+ * With `--json`, it prints the report, or the list of backups.
+ */
+import { counted } from '../../base/counted.ts';
+import type { NodeSettings } from '../../node/config/settings.ts';
+import { backupsIn, holdsCluster, reportRestore } from '../../node/io/store/backups.ts';
+import type { RestoreReport } from '../../node/io/store/backups.ts';
+import { listed } from '../../protocol/admin/doctor/finding.ts';
+import type { CommandBody } from '../command.ts';
+import { EXIT } from '../output/output.ts';
+import type { Output } from '../output/output.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { partitionTable } from './clusterRecover.ts';
+import { node, nodeConfigOf } from './node.ts';
+
+const OWN_FLAGS = ['--yes', '--list', '--json'];
+
+const HELP = [
+  'Usage: walrus cluster restore --restore-from LOCATION [--list | --yes] [flags of `walrus node`]',
+  'Reports what the newest backup has and lacks. `--restore-cluster ID` and `--restore-time TIME` choose another one, and `--list` lists all. The flags that begin with `--object-store-` say how a bucket is reached.',
+  'With `--yes`, it then runs the first node of the new cluster on an empty `--data-dir`. Start the others with `walrus node --join`. The original is never written to. See docs/backup.md.',
+];
+
+export const clusterRestore: CommandBody = {
+  endsBySignal: true,
+  args: [],
+  flags: {},
+  isRaw: true,
+  hints: { REPLICA_UNKNOWN: 'see the --object-store- flags in `walrus node --help`' },
+  notes: HELP,
+  async run(context) {
+    const { output } = context;
+    const args = context.args.filter((word) => !OWN_FLAGS.includes(word));
+    if (args.some((word) => word === '--help' || word === '-h')) {
+      output.result(HELP, HELP);
+      return undefined;
+    }
+    const { settings } = (await nodeConfigOf(args, output)) ?? {};
+    if (settings === undefined) return EXIT.usage;
+    if (settings.restoreFrom === '')
+      throw new UsageError('cluster restore needs --restore-from LOCATION');
+    if (context.args.includes('--list')) {
+      const backups = await backupsIn(settings);
+      const rows = backups.map(({ clusterId, atMs }) => [clusterId, new Date(atMs).toISOString()]);
+      output.table(backups, [['CLUSTER', 'TIME'], ...rows]);
+      return undefined;
+    }
+    const isConfirmed = context.args.includes('--yes');
+    if (isConfirmed) checkFounder(settings);
+    const report = await reportRestore(settings);
+    print(output, report);
+    output.note(
+      isConfirmed
+        ? nextSteps(report, settings)
+        : 'Nothing was changed. Add --yes to start the new cluster.',
+    );
+    return isConfirmed ? await node.run({ ...context, args }) : undefined;
+  },
+};
+
+function checkFounder({ join, dataDir }: NodeSettings): void {
+  if (join.length > 0)
+    throw new UsageError('The first node of a restored cluster joins nobody: leave out --join');
+  if (!holdsCluster(dataDir)) return;
+  const advice = 'start it with `walrus node`, or choose an empty --data-dir';
+  throw new UsageError(`${dataDir} already belongs to a cluster: ${advice}`);
+}
+
+function print(output: Output, report: RestoreReport): void {
+  const { clusterId, backupAtMs, groupCount, userCount, excludedTopics, damaged, partitions } =
+    report;
+  const what = `${counted(partitions.length, 'partition')}, ${counted(groupCount, 'consumer group')}, ${counted(userCount, 'user')}`;
+  output.note(
+    `Backup of cluster ${clusterId} from ${new Date(backupAtMs).toISOString()}: ${what}. Later changes are missing.`,
+  );
+  output.table(report, partitionTable(partitions));
+  if (excludedTopics.length > 0)
+    output.warn(`these topics had opted out of uploads: ${listed(excludedTopics)}`);
+  for (const { topic, partition, from, to, key } of damaged) {
+    output.warn(`offsets ${from}-${to - 1} of ${topic}/${partition} are damaged: ${key}`);
+  }
+}
+
+function nextSteps({ nodesNeeded }: RestoreReport, { objectStore }: NodeSettings): string {
+  const store =
+    objectStore === '' ? ' Without --object-store, the new cluster is not backed up.' : '';
+  return `Starting the first node. All topics take writes once the cluster has ${counted(nodesNeeded, 'node')}: start the others with --join and the same store settings. \`walrus verify\` checks the objects.${store}`;
+}

@@ -1,0 +1,175 @@
+/** `npm run e2e:tiering`: real nodes and the command line against a real S3 server. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import process from 'node:process';
+import { messageOf } from '../../base/errors.ts';
+import { freePorts } from '../../base/testing/ports.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { Cluster } from '../chaos/cluster.ts';
+import { NodeProcess } from '../chaos/nodeProcess.ts';
+import { walrus } from '../cli/walrus.ts';
+import { createBucket, startSeaweed, writeKeys } from './seaweed.ts';
+
+const WALRUS = path.resolve(import.meta.dirname, '../../cli/walrus.mjs');
+const WITHIN_MS = 90_000;
+const RECORD_COUNT = 40_000;
+const Bucket = 'late';
+const LOCATION = `s3://${Bucket}/a b/ü`;
+
+const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-tiering-'));
+const server = await startSeaweed(path.join(directory, 's3'));
+const keysDir = writeKeys(path.join(directory, 'keys'), 'wrong');
+const access = [
+  '--object-store-endpoint',
+  server.tlsEndpoint,
+  '--object-store-ca-file',
+  server.caFile,
+  '--object-store-keys-dir',
+  keysDir,
+];
+const lines = Array.from(
+  { length: RECORD_COUNT },
+  (_, i) => `${i} ${randomBytes(500).toString('hex')}\n`,
+);
+const running: { kill(): Promise<void> }[] = [{ kill: () => server.stop() }];
+
+async function step(name: string, run: () => Promise<void>): Promise<void> {
+  const startMs = performance.now();
+  await run();
+  process.stdout.write(
+    `ok ${((performance.now() - startMs) / 1000).toFixed(1).padStart(5)} s  ${name}\n`,
+  );
+}
+
+interface Nodes {
+  readonly addresses: readonly string[];
+}
+
+async function succeeds({ addresses }: Nodes, line: string, ...more: string[]): Promise<string> {
+  const { code, out, err } = await walrus(addresses.join(), [...line.split(' '), ...more]);
+  assert.equal(code, 0, `walrus ${line}: ${err}`);
+  return out;
+}
+
+async function untilSaid({ addresses }: Nodes, line: string, wanted: RegExp): Promise<void> {
+  let said = '';
+  await waitFor(`walrus ${line} says ${String(wanted)}`, WITHIN_MS, async () => {
+    const { out, err } = await walrus(addresses.join(), line.split(' '));
+    said = out + err;
+    return wanted.test(said);
+  }).catch((cause: unknown) => assert.fail(`${messageOf(cause)}: ${said}`));
+}
+
+async function produce(nodes: Nodes, from: number, to: number): Promise<void> {
+  const file = path.join(directory, 'lines');
+  fs.writeFileSync(file, lines.slice(from, to).join(''));
+  await succeeds(nodes, 'produce log', file);
+}
+
+async function reads(nodes: Nodes, flags: string, from: number, to: number): Promise<void> {
+  assert.ok((await succeeds(nodes, `consume log ${flags}`)) === lines.slice(from, to).join(''));
+}
+
+async function objects(): Promise<string[]> {
+  const { Contents = [] } = await server.sdk.listObjectsV2({ Bucket });
+  return Contents.map(({ Key = '', ETag = '' }) => `${Key}\n${ETag}`);
+}
+
+async function original(): Promise<void> {
+  const settings = ['--object-store', LOCATION, ...access];
+  const cluster = await Cluster.start({
+    nodesCount: 3,
+    directory,
+    command: [WALRUS, 'node'],
+    settings,
+  });
+  running.push({ kill: () => cluster.end() });
+  await step('wrong keys and a missing bucket are named, and fixed without a restart', async () => {
+    await untilSaid(cluster, 'doctor', /AccessDenied[^]*credentials are wrong/);
+    writeKeys(keysDir);
+    await untilSaid(cluster, 'cluster status', /the bucket does not exist/);
+    await createBucket(server.endpoint, Bucket);
+    await untilSaid(cluster, 'cluster status', /last backup/);
+  });
+  await step('evicted records are read from the bucket', async () => {
+    await succeeds(cluster, 'topic create log --segment-bytes 10MiB --config local.retention.ms=0');
+    await produce(cluster, 0, 28_000);
+    await untilSaid(cluster, 'topic describe log', /, [1-9]\d+\.\. on the disks/);
+    await reads(cluster, '--group readers -n 1234', 0, 1234);
+    await reads(cluster, '--from 2020-01-01', 0, 28_000);
+  });
+  await step('producers and tail readers continue while the bucket hangs', async () => {
+    server.process.kill('SIGSTOP');
+    await produce(cluster, 28_000, RECORD_COUNT);
+    await reads(cluster, '--from 28000', 28_000, RECORD_COUNT);
+    assert.equal((await cluster.nodes[0]?.stop())?.code, 0);
+    server.process.kill('SIGCONT');
+  });
+  await step('a backup finishes with a node down', async () => {
+    assert.match(await succeeds(cluster, 'cluster backup'), /^backed up cluster/);
+    assert.match(await succeeds(cluster, 'verify --only store'), /verified 4\d.* MB .* no damage/);
+  });
+  await cluster.end();
+  assert.deepEqual(cluster.failures, []);
+}
+
+async function startNode(nodeId: number, command: string[]): Promise<NodeProcess> {
+  const [client = 0, peer = 0, http = 0] = await freePorts(3);
+  const node = new NodeProcess({
+    ...{ nodeId, command: [WALRUS, ...command], ports: { client, peer, http } },
+    ...{ dataDir: path.join(directory, `node-${nodeId}`), logDir: directory },
+    onUnexpectedEnd: (message) => assert.fail(message),
+  });
+  running.push(node);
+  node.start(access);
+  await waitFor(`node ${nodeId} serves`, WITHIN_MS, () => node.isReady());
+  return node;
+}
+
+async function rehearsal(): Promise<void> {
+  const before = await objects();
+  const restore = ['cluster', 'restore', '--restore-from', LOCATION];
+  const first = await startNode(11, [...restore, '--yes']);
+  await startNode(12, ['node', '--join', first.peerAddress]);
+  const copy = { addresses: [first.clientAddress] };
+  await step('a restored cluster has every record, and its group resumes', async () => {
+    assert.match(first.readLog(), /log +0 +40000 +- /);
+    await reads(copy, '--group readers', 1234, RECORD_COUNT);
+    await produce(copy, 0, 10);
+    await reads(copy, '--group readers', 0, 10);
+    assert.deepEqual(await objects(), before);
+    const again = await walrus('', [
+      ...restore,
+      '--yes',
+      '--data-dir',
+      path.join(directory, 'node-1'),
+      ...access,
+    ]);
+    assert.match(again.err, /already belongs to a cluster/);
+  });
+  await step('missing and truncated objects are reported', async () => {
+    const [missing, , truncated] = before
+      .filter((each) => each.includes('/topics/'))
+      .map((each) => each.split('\n')[0]);
+    await server.sdk.deleteObject({ Bucket, Key: missing });
+    await server.sdk.putObject({ Bucket, Key: truncated, Body: 'short' });
+    const { code, out } = await walrus(first.clientAddress, ['verify', 'log']);
+    assert.equal(code, 1);
+    assert.match(out, /is missing[^]*is corrupt/);
+    await untilSaid(copy, 'doctor', /missing or corrupt objects/);
+  });
+}
+
+try {
+  await original();
+  await rehearsal();
+} catch (error) {
+  process.stderr.write(`The logs are in ${directory}\n`);
+  throw error;
+} finally {
+  for (const each of running.toReversed()) await each.kill();
+}
+fs.rmSync(directory, { recursive: true });

@@ -1,0 +1,55 @@
+/** Looks at the backups in a store without a node, for `walrus cluster restore`. */
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { assertDefined } from '../../../base/assert.ts';
+import type { ObjectStore } from '../../../base/objectStore.ts';
+import type { NodeSettings } from '../../config/settings.ts';
+import { listBackups, loadBackup } from '../../rescue/backupSource.ts';
+import type { ListedBackup, RestoreSource } from '../../rescue/backupSource.ts';
+import { RAFT_DIRECTORY } from '../../rescue/markers.ts';
+import { OverlayDisk } from '../../rescue/overlayDisk.ts';
+import { previewRestore } from '../../rescue/restore.ts';
+import type { RestoreReport } from '../../rescue/restore.ts';
+import { hasMetadata } from '../../rescue/storedMetadata.ts';
+import { restoreSourceOf } from '../../start/nodeOptions.ts';
+import { RealClock } from '../realClock.ts';
+import { RealDisk } from '../realDisk.ts';
+import { RealStores } from './realStores.ts';
+
+export type { RestoreReport };
+
+/** The backups that the settings could restore. @throws {WalrusError} A `storeError`. */
+export function backupsIn(settings: NodeSettings): Promise<ListedBackup[]> {
+  return withStore(settings, (store, { clusterId }) => listBackups(store, clusterId));
+}
+
+/** What a node with these settings would restore. @throws {WalrusError} As `loadBackup`. */
+export function reportRestore(settings: NodeSettings): Promise<RestoreReport> {
+  return withStore(settings, async (store, source) =>
+    previewRestore(await loadBackup(store, source), Date.now()),
+  );
+}
+
+/** Whether a node would keep what this directory has, instead of restoring. */
+export function holdsCluster(directory: string): boolean {
+  if (!existsSync(path.join(directory, RAFT_DIRECTORY))) return false;
+  const disk = new OverlayDisk(new RealDisk(directory, { isReadOnly: true }));
+  try {
+    return hasMetadata(disk);
+  } finally {
+    disk.close();
+  }
+}
+
+async function withStore<T>(
+  settings: NodeSettings,
+  use: (store: ObjectStore, source: RestoreSource) => Promise<T>,
+): Promise<T> {
+  const source = assertDefined(restoreSourceOf(settings), 'The caller has checked the settings');
+  const stores = new RealStores(settings, new RealClock());
+  try {
+    return await use(stores.open(source.location), source);
+  } finally {
+    stores.close();
+  }
+}

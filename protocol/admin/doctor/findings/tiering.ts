@@ -1,0 +1,61 @@
+/** Whether the object store works, and has what it should. */
+import { ageText } from '../../../../base/ageText.ts';
+import type { StoreProblem } from '../../../../base/objectStore.ts';
+import { sizeText } from '../../../../base/units.ts';
+import type { StoreFailure } from '../../tiering.ts';
+import type { Facts } from '../facts.ts';
+import { nodesText } from '../finding.ts';
+import type { Finding } from '../finding.ts';
+
+/** A failure that is younger may be a single request's. */
+const PASSING_MS = 3000;
+/** A segment is open for 15 minutes, and a transaction may hold it back as long again. */
+const PENDING_MS_MAX = 45 * 60_000;
+
+const REMEDIES: Readonly<Record<StoreProblem, string>> = {
+  AccessDenied: 'Correct the credentials or their permissions',
+  NoSuchBucket: 'Create the bucket, or correct the setting objectStore',
+  Unreachable: 'Check the endpoint, the network and the CA',
+  Throttled: 'Requests are retried',
+  NotConfigured: 'Set objectStore on every node',
+  WrongStore: 'Correct the setting objectStore, or start over as in docs/tiered-storage.md',
+  Failed: 'Requests are retried',
+};
+
+type TieringFacts = Pick<Facts, 'tiering'>;
+
+/** One finding for each kind of failure. */
+export function storeFailing({ tiering }: TieringFacts): Finding[] {
+  const isPassing = ({ problem, ageMs }: StoreFailure): boolean =>
+    ['Unreachable', 'Throttled', 'Failed'].includes(problem) && ageMs < PASSING_MS;
+  const lasting = tiering?.failures.filter((each) => !isPassing(each)) ?? [];
+  return [...Map.groupBy(lasting, ({ problem }) => problem)].map(([problem, failures]) => ({
+    severity: 'warning',
+    what: `${nodesText(failures)} cannot use the object store (${problem})`,
+    why: `${failures[0]?.message ?? ''}. Backups stop, and evicted records cannot be read. ${REMEDIES[problem]}`,
+    command: 'walrus cluster status',
+  }));
+}
+
+/** Names the first damaged range. */
+export function objectsDamaged({ tiering }: TieringFacts): Finding[] {
+  return (tiering?.damaged ?? []).slice(0, 1).map(({ topic, partition, from, to, key }) => ({
+    severity: 'critical',
+    what: `The object store has missing or corrupt objects, such as that of ${topic}/${partition}, offsets ${from}-${to - 1}`,
+    why: `Unless the disks still have them, consumers stop there. Put ${key} back and verify the topic, or delete its records before offset ${to}`,
+    command: `walrus verify ${topic}`,
+  }));
+}
+
+/** Warns when a disaster would cost much more than usual. */
+export function uploadsBehind({ tiering }: TieringFacts): Finding[] {
+  if (tiering === undefined || tiering.oldestPendingMs < PENDING_MS_MAX) return [];
+  return [
+    {
+      severity: 'warning',
+      what: `The object store lacks records that are ${ageText(tiering.oldestPendingMs)} old, and ${sizeText(tiering.pendingBytes)} in all`,
+      why: 'No backup has them, and they cannot leave the disks. Uploads fail, or are slower than the producers',
+      command: 'walrus cluster backup',
+    },
+  ];
+}
