@@ -9,6 +9,7 @@ import { messageOf } from '../base/errors.ts';
 import { SILENT } from '../base/log.ts';
 import { installNativeCrc32c } from '../node/io/nativeCrc32c.ts';
 import { Cluster } from './cluster.ts';
+import { TIERING_ITEMS } from './items/tiering.ts';
 import { KAFKA_IDLE_PERCENT, KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
 import { THREADS } from './floor/threads.ts';
@@ -49,6 +50,7 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
   ...TEXT_GET_ITEMS,
   ...LIFE_ITEMS,
   ...MOVE_ITEMS,
+  ...TIERING_ITEMS,
   ...RETENTION_ITEMS,
   COLD,
   THREADS,
