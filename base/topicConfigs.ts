@@ -191,7 +191,7 @@ const ACCEPTED_CONFIGS = {
   'errors.deadletterqueue.group.enable': {
     type: BOOLEAN,
     default: 'false',
-    help: 'Applies only to share groups.',
+    help: 'A dead-letter topic does not need it.',
   },
   'file.delete.delay.ms': {
     type: long(0),

@@ -191,7 +191,7 @@ spec:
                       enum:
                         - "true"
                         - "false"
-                      description: Applies only to share groups.
+                      description: A dead-letter topic does not need it.
                     file.delete.delay.ms:
                       maxLength: 4096
                       type: string

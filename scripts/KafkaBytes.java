@@ -97,7 +97,7 @@ public class KafkaBytes {
     if (type == String.class) return "text" + number;
     if (type == Uuid.class) return new Uuid(number, number);
     if (type == byte[].class) return new byte[] {(byte) number};
-    if (type.getSimpleName().endsWith("Records")) {
+    if (type.isAssignableFrom(MemoryRecords.class)) {
       return MemoryRecords.readableRecords(ByteBuffer.wrap(new byte[] {1, 2, (byte) number}));
     }
     Object nested = type.getDeclaredConstructor().newInstance();

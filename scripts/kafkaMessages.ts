@@ -64,6 +64,15 @@ const APIS = [
   'DescribeTransactions',
   'ListTransactions',
   'WriteTxnMarkers',
+  'ConsumerGroupHeartbeat',
+  'ConsumerGroupDescribe',
+  'ShareGroupHeartbeat',
+  'ShareGroupDescribe',
+  'ShareFetch',
+  'ShareAcknowledge',
+  'DescribeShareGroupOffsets',
+  'AlterShareGroupOffsets',
+  'DeleteShareGroupOffsets',
 ];
 
 /** A field as Kafka defines it. */
@@ -135,7 +144,9 @@ class Declarations {
     const [from, to] = range(field.versions);
     const [nullableFrom] = range(field.nullableVersions);
     let text = this.#type(field, Math.max(from, first));
-    if (nullableFrom <= last) text = this.#use('nullable', Math.max(0, nullableFrom), text);
+    if (nullableFrom <= last && text.startsWith('struct('))
+      text = this.#use('nullableStruct', text);
+    else if (nullableFrom <= last) text = this.#use('nullable', Math.max(0, nullableFrom), text);
     const value = defaultOf(field);
     if (value !== undefined) text = this.#use('or', value, text);
     if (field.tag !== undefined) text = this.#use('tagged', field.tag, text);

@@ -16,8 +16,10 @@ import { ACL_MATRIX } from './differential/aclMatrix.ts';
 import { BROKER_DOWN } from './differential/brokerDown.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
 import { COMPACTION_SCENARIOS } from './differential/compactionScenarios.ts';
+import { CONSUMER_SCENARIOS } from './differential/consumerScenarios.ts';
 import { randomSequence } from './differential/randomSequence.ts';
 import { runDifferential } from './differential/run.ts';
+import { SHARE_SCENARIOS } from './differential/shareScenarios.ts';
 import { TIMING_SCENARIOS } from './differential/timingScenarios.ts';
 import { TRANSACTION_SCENARIOS } from './differential/transactionScenarios.ts';
 import { USER_SCENARIOS } from './differential/userScenarios.ts';
@@ -58,7 +60,7 @@ Suites, by default all:
 
   --short             the short form, as in CI
   --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, wire,
-                      timing, acl, down, compaction, transactions) or frameworks (streams, quick,
+                      timing, acl, down, compaction, transactions, consumer, share) or frameworks (streams, quick,
                       debezium, flink, mirror, franz)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
@@ -94,6 +96,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
       ...wireScenarios(extent),
       ...COMPACTION_SCENARIOS,
       ...TRANSACTION_SCENARIOS,
+      ...CONSUMER_SCENARIOS,
+      ...SHARE_SCENARIOS,
       ...TIMING_SCENARIOS,
       ...sequences,
       ACL_MATRIX,

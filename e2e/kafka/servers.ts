@@ -19,6 +19,12 @@ const KAFKA_SETTINGS = [
   'transaction.state.log.num.partitions=1',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms=1000',
   'log.cleaner.backoff.ms=1000',
+  'share.coordinator.state.topic.replication.factor=1',
+  'share.coordinator.state.topic.min.isr=1',
+  'share.coordinator.state.topic.num.partitions=1',
+  // Otherwise the timing of a heartbeat decides whether it gets the new assignment.
+  'group.consumer.assignment.interval.ms=0',
+  'group.consumer.assignor.offload.enable=false',
   'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT',
   'sasl.enabled.mechanisms=SCRAM-SHA-256',
   'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=' +

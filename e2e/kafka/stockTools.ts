@@ -4,6 +4,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { ClientProcess } from './clientProcess.ts';
+import { GROUP_TOOL_CASES } from './groupTools.ts';
 import { javaCommand } from './install.ts';
 import type { Run } from './outcome.ts';
 import { startWalrus } from './servers.ts';
@@ -24,6 +25,7 @@ const CASES: readonly (readonly [string, RegExp])[] = [
     /500 records sent/,
   ],
   [`GetOffsetShell ${SERVER} --topic t`, /t:0:500/],
+  ...GROUP_TOOL_CASES,
   [
     `${ENDLESS} --broker-list ADDRESS --report-interval-ms 500 --time -2`,
     /max lag is 0 for partition t-0 at offset 500/,

@@ -85,11 +85,25 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   ListRules: {},
   AlterUserLimits: { principal: 'carl', changes: {} },
   ListUserLimits: {},
+  Receive: { group: 'workers', topic: 'orders', maxRecords: 1, maxWaitMs: 0, mayCreate: true },
+  Acknowledge: { group: 'workers', topic: 'orders', partition: 0, acks: [] },
+  ResetQueue: { group: 'workers', topic: 'orders', starts: [] },
+  ListQueues: {},
+  DescribeQueue: { group: 'workers' },
+  AlterGroupConfigs: { group: 'workers', changes: [] },
+  DeleteQueue: { group: 'workers' },
   ReadReplicas: { topic: 'orders', zone: 'a' },
   AwaitTopic: { topic: 'orders', metadataEpoch: 0, maxWaitMs: 0 },
 };
 const CALLS = Object.entries(SAMPLES).map(([name, request]) => ({ name, request }) as AnyRequest);
-const OPEN = ['Handshake', 'Authenticate', 'InitProducer', 'ListGroups', 'ListTransactions'];
+const OPEN = [
+  'Handshake',
+  'Authenticate',
+  'InitProducer',
+  'ListGroups',
+  'ListTransactions',
+  'ListQueues',
+];
 
 const KAFKA_REFUSALS: readonly unknown[] = [
   KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED,

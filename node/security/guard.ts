@@ -78,8 +78,13 @@ export class Guard {
   }
 
   /** As `authorize`, for a request that changes something other than records and offsets. */
-  authorizeChange(principal: Principal, request: RequestName, access: Access): Audited {
-    this.authorize(principal, request, [access]);
+  authorizeChange(
+    principal: Principal,
+    request: RequestName,
+    access: Access,
+    ...further: Needs
+  ): Audited {
+    this.authorize(principal, request, [access, ...further]);
     const { user, address } = principal.caller;
     const what = principal.requestNames[request] ?? request;
     const { audit, isOff } = this.#authorizer;

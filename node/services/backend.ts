@@ -10,6 +10,10 @@ import { GroupExpiry } from '../coordinators/groups/groupExpiry.ts';
 import { Membership } from '../coordinators/groups/membership.ts';
 import { OffsetCommitter } from '../coordinators/groups/offsetCommitter.ts';
 import { GroupLag } from '../coordinators/lag/groupLag.ts';
+import { LocalShares } from '../coordinators/shares/localShares.ts';
+import { QueueRouter } from '../coordinators/shares/queueRouter.ts';
+import { ShareAdmin } from '../coordinators/shares/shareAdmin.ts';
+import { ShareSessions } from '../coordinators/shares/shareSessions.ts';
 import { Transactions } from '../coordinators/transactions/transactions.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
@@ -50,6 +54,10 @@ export class Backend {
   readonly membership: Membership;
   readonly transactions: Transactions;
   readonly lag: GroupLag;
+  readonly shares: LocalShares;
+  readonly shareSessions: ShareSessions;
+  readonly shareAdmin: ShareAdmin;
+  readonly queues: QueueRouter;
   readonly describe: DescribeService;
   readonly watch: TopicWatch;
   readonly topics: TopicAdmin;
@@ -112,6 +120,10 @@ export class Backend {
     this.traffic = new ClusterTraffic(context);
     this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context);
+    this.shares = new LocalShares(reading, this.fetcher, this.appender);
+    this.shareSessions = new ShareSessions(this.shares);
+    this.shareAdmin = new ShareAdmin(reading, this.offsets);
+    this.queues = new QueueRouter(reading, this.shares, this.shareAdmin);
   }
 
   /** Whether no append is pending. */
@@ -127,5 +139,6 @@ export class Backend {
     this.coordinator.stop();
     this.#expiry.stop();
     this.lag.stop();
+    this.shares.stop();
   }
 }

@@ -10,16 +10,18 @@ import type {
   FetchPositionsResponse,
 } from '../../protocol/client/fetchPositions.ts';
 import type { ListGroupsResponse } from '../../protocol/client/listGroups.ts';
-import { decodeMembers } from '../coordinators/groups/classic/storedMembers.ts';
+
 import { groupNotFound } from '../coordinators/groups/committedOffsets.ts';
 import type { GroupDescription } from '../coordinators/groups/group.ts';
 import { checkGroupLevel } from '../coordinators/groups/groupLevel.ts';
+import type { GroupType } from '../coordinators/groups/groupType.ts';
+import { describeStored } from '../coordinators/groups/restoreGroup.ts';
 import type { PartitionName } from '../log/router.ts';
 import type { Audited } from '../security/guard.ts';
 import { onCluster, onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { checkLevel } from '../state/featureLevel.ts';
-import { groupRecordOf, hasGroup } from '../state/groupQueries.ts';
+import { hasGroup } from '../state/groupQueries.ts';
 import type { GroupPositions } from '../state/types.ts';
 import { subscribedTopics } from './admin/subscriptions.ts';
 import { Service } from './service.ts';
@@ -30,6 +32,7 @@ const SLICE_COUNT = 5000;
 const DELETED = { offset: null, text: '', leaderEpoch: -1 };
 
 export interface ListedGroup extends Pick<GroupDescription, 'state' | 'protocolType'> {
+  readonly type: GroupType;
   readonly name: string;
 }
 
@@ -68,9 +71,16 @@ export class GroupService extends Service {
     this.guard.authorize(principal, 'ListGroups', []);
     const { context, coordinator, router } = this.backend;
     await router.barrier();
-    const { groups, coordinators, groupMembers } = router.metadata;
-    const names = [...new Set([...groups.keys(), ...coordinators.keys(), ...groupMembers.keys()])];
-    const listed = [];
+    const { groups, coordinators, groupMembers, shares } = router.metadata;
+    const names = [
+      ...new Set([
+        ...groups.keys(),
+        ...coordinators.keys(),
+        ...groupMembers.keys(),
+        ...shares.groups(),
+      ]),
+    ];
+    const listed: ListedGroup[] = [];
     for (let at = 0; at < names.length; at += SLICE_COUNT) {
       if (at > 0) await sleep(context.clock, 0);
       const nodeOf = coordinator.placement();
@@ -78,11 +88,8 @@ export class GroupService extends Service {
         .slice(at, at + SLICE_COUNT)
         .filter((name) => name !== SHARED_GROUP && nodeOf(name) === context.parts.self.nodeId);
       for (const name of this.#visible(principal, own)) {
-        const { state, protocolType } =
-          coordinator.describe(name) ??
-          decodeMembers(router.metadata.groupMembers.get(name)) ??
-          this.#empty(name);
-        listed.push({ name, state, protocolType });
+        const { state, protocolType, assigned } = this.#describe(name);
+        listed.push({ name, state, protocolType, type: assigned?.type ?? 'classic' });
       }
     }
     return listed;
@@ -139,7 +146,14 @@ export class GroupService extends Service {
         if (node === undefined) return null;
         return { nodeId: node.nodeId, address: describe.addressOf(node, principal.listener) };
       },
-      members: () => this.#load(group),
+      members: async () => {
+        const found = await this.#load(group);
+        const assigned = found?.members.flatMap(({ details }) =>
+          details ? [...details.current, ...details.target] : [],
+        );
+        this.guard.authorize(principal, 'DescribeGroup', onTopics('Describe', assigned ?? []));
+        return found;
+      },
       offsets: (topics) => this.#offsetsIn(principal, group, topics),
     };
   }
@@ -226,12 +240,18 @@ export class GroupService extends Service {
     const { coordinator, router } = this.backend;
     if (!(await coordinator.load(group))) throw notCoordinator(group);
     if (!hasGroup(router.metadata, group)) return null;
-    return coordinator.describe(group) ?? this.#empty(group);
+    return this.#describe(group);
   }
 
-  #empty(group: string): GroupDescription {
-    const { protocolType } = groupRecordOf(this.backend.router.metadata, group);
-    return { state: 'Empty', protocolType, protocol: '', members: [] };
+  #describe(group: string): GroupDescription {
+    const {
+      coordinator,
+      router: { metadata },
+    } = this.backend;
+    const loaded = coordinator.describe(group);
+    // Workers without membership may have made an empty group a share group.
+    const isOutdated = loaded?.state === 'Empty' && metadata.shares.has(group);
+    return loaded === null || isOutdated ? describeStored(metadata, group) : loaded;
   }
 }
 

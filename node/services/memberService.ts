@@ -6,6 +6,7 @@ import type {
 } from '../../protocol/client/commitPositions.ts';
 import type { HeartbeatRequest, HeartbeatResponse } from '../../protocol/client/heartbeat.ts';
 import type { JoinGroupRequest, JoinGroupResponse } from '../../protocol/client/joinGroup.ts';
+import type { HeartbeatResult, MemberHeartbeat } from '../coordinators/groups/assigned/member.ts';
 import type {
   JoinRequest,
   JoinResult,
@@ -63,6 +64,23 @@ export class MemberService extends Service {
   ): Promise<CommitPositionsResponse> {
     this.guard.authorize(principal, 'CommitPositions', toConsume(request.group, request.positions));
     return await this.backend.committed.commit(request);
+  }
+
+  /** Opens a consumer or share group for a heartbeat that subscribes to these topics. */
+  assigned(
+    principal: Principal,
+    group: string,
+    topics: readonly string[],
+  ): (request: MemberHeartbeat) => Promise<HeartbeatResult> {
+    this.guard.authorize(principal, 'Heartbeat', [onGroup('Read', group)]);
+    this.guard.authorize(
+      principal,
+      'Heartbeat',
+      topics.map((name) => onTopic('Describe', name)),
+    );
+    const mayDescribe = (topic: string): boolean =>
+      this.guard.permits(principal, onTopic('Describe', topic));
+    return (request) => this.backend.coordinator.memberHeartbeat(group, request, mayDescribe);
   }
 
   classic(principal: Principal, group: string): ClassicMembership {

@@ -28,6 +28,8 @@ const OPEN = [
   'topics.list',
   'traffic.describe',
   'groups.list',
+  'queueAdmin.list',
+  'queueAdmin.configured',
   'groups.listCoordinated',
   'transactions.list',
   'access.operations',

@@ -14,6 +14,8 @@ import { GroupService } from './groupService.ts';
 import { MemberService } from './memberService.ts';
 import { NodeInfo } from './nodeInfo.ts';
 import { ProduceService } from './produceService.ts';
+import { QueueAdminService } from './queueAdminService.ts';
+import { QueueService } from './queueService.ts';
 import { TopicService } from './topicService.ts';
 import { TrafficService } from './trafficService.ts';
 import { TransactionService } from './transactionService.ts';
@@ -26,6 +28,8 @@ export interface Services {
   readonly topics: TopicService;
   readonly members: MemberService;
   readonly groups: GroupService;
+  readonly queues: QueueService;
+  readonly queueAdmin: QueueAdminService;
   readonly transactions: TransactionService;
   readonly cluster: ClusterService;
   readonly traffic: TrafficService;
@@ -43,6 +47,8 @@ export function servicesOf(backend: Backend, { authorizer, passwords }: Security
     topics: new TopicService(backend, guard),
     members: new MemberService(backend, guard),
     groups: new GroupService(backend, guard),
+    queues: new QueueService(backend, guard),
+    queueAdmin: new QueueAdminService(backend, guard),
     transactions: new TransactionService(backend, guard),
     cluster: new ClusterService(backend, guard),
     traffic: new TrafficService(backend, guard),

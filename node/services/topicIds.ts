@@ -7,6 +7,11 @@ import type { Router } from '../log/router.ts';
 
 const HALF_DIGITS = NO_UUID.length / 2;
 
+/** Returns a topic's own id, also if it has been deleted. */
+export function topicNumberOf(id: string): number {
+  return Number.parseInt(id.slice(HALF_DIGITS), 16);
+}
+
 export class TopicIds {
   readonly #router: Router;
   /** Names by id, as of the last lookup. */
@@ -24,7 +29,7 @@ export class TopicIds {
   /** undefined if there is no such topic. */
   nameOf(id: string): string | undefined {
     if (!id.startsWith(this.#prefix())) return undefined;
-    const topicId = Number.parseInt(id.slice(HALF_DIGITS), 16);
+    const topicId = topicNumberOf(id);
     const { topics, lastApplied } = this.#router.metadata;
     const known = this.#names.get(topicId);
     if (known !== undefined && topics.get(known)?.topicId === topicId) return known;

@@ -92,6 +92,14 @@ export function maxGroupsAt(capacity: Capacity): number {
   return capacity.featureLevel >= GROUPS_LEVEL ? affordable(MAX_GROUPS, capacity, 8 * KIB) : 10_000;
 }
 
+/**
+ * The pending ranges of all share partitions. Beyond this, each delivers only a few records at
+ * once.
+ */
+export function maxShareRangesAt(capacity: Capacity): number {
+  return affordable(500_000, capacity, 4 * KIB);
+}
+
 export function maxOffsetsBytesAt(capacity: Capacity): number {
   return affordable(MAX_OFFSETS_BYTES, capacity, 16);
 }

@@ -35,6 +35,7 @@ import { listUsers } from './listUsers.ts';
 import { markDiskLost } from './markDiskLost.ts';
 import { metadata } from './metadata.ts';
 import { produce } from './produce.ts';
+import * as queues from './queues.ts';
 import { readReplicas } from './readReplicas.ts';
 import { putUser } from './putUser.ts';
 import { describeRemoteLogs, verifyRemoteLog } from './remoteLog.ts';
@@ -93,6 +94,13 @@ export const APIS = {
   DescribeTransaction: transactions.describeTransaction,
   AbortTransaction: transactions.abortTransaction,
   ReadReplicas: readReplicas,
+  Receive: queues.receive,
+  Acknowledge: queues.acknowledge,
+  ListQueues: queues.listQueues,
+  DescribeQueue: queues.describeQueue,
+  AlterGroupConfigs: queues.alterGroupConfigs,
+  ResetQueue: queues.resetQueue,
+  DeleteQueue: queues.deleteQueue,
 } as const;
 
 export type ApiName = keyof typeof APIS;

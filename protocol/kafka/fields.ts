@@ -145,6 +145,18 @@ export function nullable<Out, In>(
   };
 }
 
+/** A struct that may be null. A byte before it tells. */
+export function nullableStruct<Out, In>(inner: Field<Out, In>): Field<Out | null, In | null> {
+  return {
+    absent: null,
+    write(writer, value) {
+      writer.int8(value === null ? -1 : 1);
+      if (value !== null) inner.write(writer, value);
+    },
+    read: (reader) => (reader.int8() < 0 ? null : inner.read(reader)),
+  };
+}
+
 /** A field that does not exist in all versions. */
 export function since<Out, In>(from: number, inner: Field<Out, In>): Field<Out, In> {
   return { ...inner, from };

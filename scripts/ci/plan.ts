@@ -41,6 +41,11 @@ export function plan(input: PlanInput): Step[] {
       5,
       `npm run sim -- --fixed --count 100 --jobs 2 --seed ${turn * 1000 + 100}`,
     ),
+    background(
+      'sim/groups',
+      isFull ? 6 : 2,
+      `npm run sim:groups -- --bugs --seed ${turn * 100} --count ${isFull ? 100 : 5}`,
+    ),
     ...(isFull ? wholeSearches() : rotatingSearches(input)),
   ];
 }

@@ -72,6 +72,20 @@ export function assignPartitions(
   members: readonly Assignee[],
   countOf: (topic: string) => number,
 ): ReadonlyMap<string, Share> {
+  const owners = ownersOf(members, countOf);
+  return new Map(
+    [...balancedTargets(members, countOf)].map(([memberId, share]) => [
+      memberId,
+      share.filter((partition) => (owners.get(keyOf(partition)) ?? memberId) === memberId),
+    ]),
+  );
+}
+
+/** Returns what each member has once all moves are done, by member id. */
+export function balancedTargets(
+  members: readonly Assignee[],
+  countOf: (topic: string) => number,
+): ReadonlyMap<string, Share> {
   const targets = members.map((member) => new Target(member));
   const owners = ownersOf(members, countOf);
   const byId = new Map(targets.map((target) => [target.memberId, target]));
@@ -85,14 +99,7 @@ export function assignPartitions(
   }
   for (const partition of free) leastLoaded(targets, partition.topic).add(partition);
   balance(targets);
-  const mayRead = (memberId: string, partition: Partition): boolean =>
-    (owners.get(keyOf(partition)) ?? memberId) === memberId;
-  return new Map(
-    targets.map((target) => [
-      target.memberId,
-      target.all().filter((partition) => mayRead(target.memberId, partition)),
-    ]),
-  );
+  return new Map(targets.map((target) => [target.memberId, target.all()]));
 }
 
 function keyOf({ topic, partition }: Partition): string {

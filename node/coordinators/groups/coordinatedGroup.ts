@@ -10,7 +10,9 @@ import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import { MAX_COMMAND_PAYLOAD_BYTES } from '../../state/limits.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
+import type { AssignedGroupOptions } from './assigned/assignedGroup.ts';
 import type { Group, GroupMemory } from './group.ts';
+import { type GroupType, groupTypeOf } from './groupType.ts';
 import { restoreGroup } from './restoreGroup.ts';
 
 /** Truncates the client id in a member id, and the protocol type of an empty group. */
@@ -26,7 +28,8 @@ export interface CoordinatedGroupOptions {
 
 export class CoordinatedGroup {
   readonly #options: CoordinatedGroupOptions;
-  readonly group: Group;
+  readonly #groupOptions: AssignedGroupOptions;
+  #group: Group;
   readonly epoch: LogIndex;
   /** When it was last seen with members. */
   usedMs: number;
@@ -48,14 +51,37 @@ export class CoordinatedGroup {
     const { metadata } = parts.metadata;
     const members = metadata.groupMembers.get(name) ?? null;
     const stored = { ...groupRecordOf(metadata, name), members };
-    this.group = restoreGroup(stored, {
+    this.#groupOptions = {
+      name,
+      metadata,
       clock,
       memory,
       newMemberId: (prefix) => `${label(prefix)}-${epoch}-${(idCount += 1)}`,
       onChange: () => this.store(),
       isThrottled: (address) => quotas.isThrottled(address),
-    });
+    };
+    this.#group = restoreGroup(groupTypeOf(metadata, name), stored, this.#groupOptions);
     if (members !== null && this.group.isEmpty) this.store();
+  }
+
+  get group(): Group {
+    return this.#group;
+  }
+
+  /** Changes the type of the group, if it is empty and its stored state allows that. */
+  become(type: GroupType): void {
+    const { metadata, name } = this.#groupOptions;
+    if (!this.#group.isEmpty) return;
+    const isAllowed = type === 'share' ? !metadata.groups.has(name) : !metadata.shares.has(name);
+    const next = isAllowed ? type : groupTypeOf(metadata, name);
+    if (next === this.#group.type) return;
+    const { generation } = this.#group.stored();
+    this.#group.stop();
+    this.#group = restoreGroup(
+      next,
+      { generation, protocolType: '', members: null },
+      this.#groupOptions,
+    );
   }
 
   get isClosed(): boolean {

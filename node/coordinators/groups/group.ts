@@ -3,17 +3,24 @@
  * only on `Group`. Each type keeps its membership protocol in a folder of its own.
  */
 import type { Clock } from '../../../base/clock.ts';
+import type { PartitionName } from '../../log/router.ts';
+import type { GroupType } from './groupType.ts';
 
 /** A group's membership state on its coordinator. */
 export interface Group {
   /** Kafka's name for the group type, such as `classic`. */
-  readonly type: string;
-  readonly state: GroupState;
+  readonly type: GroupType;
+  readonly state: GroupState | 'Reconciling';
   /** Whether it has no members, not even pending ones. */
   readonly isEmpty: boolean;
   describe(): GroupDescription;
-  /** @returns null if the member may commit offsets, which also counts as a heartbeat. */
-  validateOffsetCommit(claim: GenerationClaim): GroupProblem | null;
+  /** @returns null if the member may commit offsets. */
+  validateOffsetCommit(
+    claim: GenerationClaim,
+    partitions: readonly PartitionName[],
+  ): GroupProblem | null;
+  /** Removes members. @returns the error for each. */
+  leave(claims: readonly MemberClaim[]): readonly (GroupProblem | null)[];
   /** The state from which another coordinator can restore the group. */
   stored(): StoredGroup;
   /** Fails pending requests with NOT_COORDINATOR, and releases timers and memory. */
@@ -50,6 +57,8 @@ export type Respond<T> = (response: T) => void;
 
 /** A request of a membership protocol, in the form in which the coordinator runs it. */
 export interface GroupOperation<T extends GroupResponse> {
+  /** The type that an empty group takes on for it. */
+  readonly joinsAs?: GroupType;
   run(group: Group, respond: Respond<T>): void;
   /** Builds the error response. */
   reject(problem: GroupProblem): T;
@@ -74,6 +83,12 @@ export type GroupProblem =
   /** The members have no protocol in common. */
   | 'INCONSISTENT_PROTOCOL'
   | 'FULL'
+  /** The member's epoch is outdated: in a heartbeat it must join again, in a commit retry. */
+  | 'FENCED_EPOCH'
+  | 'STALE_EPOCH'
+  /** A member that has not left has this instance id. */
+  | 'UNRELEASED_INSTANCE'
+  | 'OTHER_TYPE'
   /** The group has another coordinator now. */
   | 'NOT_COORDINATOR';
 
@@ -101,10 +116,28 @@ export interface DescribedMember {
   readonly clientAddress: string;
   readonly metadata: Uint8Array;
   readonly assignment: Uint8Array;
+  /** Absent in a classic group. */
+  readonly details?: {
+    readonly epoch: number;
+    readonly rackId: string | null;
+    readonly topics: readonly string[];
+    readonly pattern: string;
+    readonly matched: readonly string[];
+    readonly current: readonly AssignedTopic[];
+    readonly target: readonly AssignedTopic[];
+  };
+}
+
+export interface AssignedTopic {
+  readonly topic: string;
+  readonly topicId: number;
+  readonly partitions: readonly number[];
 }
 
 export interface GroupDescription {
-  readonly state: GroupState;
+  readonly state: Group['state'];
+  /** Absent in a classic group. */
+  readonly assigned?: { readonly type: 'consumer' | 'share'; readonly epoch: number };
   /** '' when nobody has joined yet. */
   readonly protocolType: string;
   /** '' until one is selected. */

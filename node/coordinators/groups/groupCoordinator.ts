@@ -14,10 +14,15 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/quoting.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, NodeId } from '../../../base/units.ts';
+import type { PartitionName } from '../../log/router.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
+import { checkLevel } from '../../state/featureLevel.ts';
 import type { Metadata } from '../../state/types.ts';
+import { memberHeartbeat } from './assigned/assignedGroup.ts';
+import { type HeartbeatResult, MEMBER_EPOCH, type MemberHeartbeat } from './assigned/member.ts';
 import type { JoinRequest, JoinResult, SyncRequest, SyncResult } from './classic/messages.ts';
+import { groupTypeOf } from './groupType.ts';
 import { OffsetCommitter, reasonOf } from './offsetCommitter.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { CoordinatedGroup } from './coordinatedGroup.ts';
@@ -48,6 +53,10 @@ const EXCLUSIONS: ReadonlySet<GroupProblem | null> = new Set([
   'UNKNOWN_MEMBER',
   'ILLEGAL_GENERATION',
   'FENCED_INSTANCE',
+  'FENCED_EPOCH',
+  'STALE_EPOCH',
+  'UNRELEASED_INSTANCE',
+  'OTHER_TYPE',
 ] as const);
 
 export class GroupCoordinator {
@@ -147,6 +156,17 @@ export class GroupCoordinator {
     return (await this.#serve(name, heartbeat(claim))).problem;
   }
 
+  /** The one request of consumer and share groups. @throws {WalrusError} As `join`. */
+  async memberHeartbeat(
+    name: string,
+    request: MemberHeartbeat,
+    mayDescribe: (topic: string) => boolean,
+  ): Promise<HeartbeatResult> {
+    checkLevel('AlterGroupConfigs', this.#metadata.featureLevel); // earlier releases cannot restore them
+    if (request.epoch === MEMBER_EPOCH.JOIN) await this.#takeOver(name);
+    return await this.#serve(name, memberHeartbeat(request, mayDescribe));
+  }
+
   /** @returns the error for each member, in request order. */
   async leave(
     name: string,
@@ -161,6 +181,7 @@ export class GroupCoordinator {
       return operation.reject('NOT_COORDINATOR');
     const loaded = this.#groups.get(name);
     if (loaded === undefined) return operation.reject(this.#notLoaded(name));
+    if (operation.joinsAs !== undefined) loaded.become(operation.joinsAs);
     const response = await new Promise<T>((resolve) => operation.run(loaded.group, resolve));
     if (!loaded.isClosed) await loaded.whenStored;
     const isConfirmed = !EXCLUSIONS.has(response.problem) || (await this.load(name));
@@ -191,12 +212,17 @@ export class GroupCoordinator {
    * Checks a member that commits offsets in a transaction, which it may also during a rebalance.
    * @returns why it may not, or an index of the metadata at which it still was a member.
    */
-  async checkMember(name: string, claim: GenerationClaim): Promise<GroupProblem | LogIndex> {
+  async checkMember(
+    name: string,
+    claim: GenerationClaim,
+    partitions: readonly PartitionName[],
+  ): Promise<GroupProblem | LogIndex> {
     let checkedAt = logIndex(0);
     const problem = await this.#untilConfirmed(name, () => {
       checkedAt = this.#metadata.lastApplied;
-      return Promise.resolve(this.#commitProblem(name, claim));
+      return Promise.resolve(this.#commitProblem(name, claim, partitions));
     });
+    if (problem === 'STALE_EPOCH') return 'ILLEGAL_GENERATION'; // producers know only this one
     return problem === null || problem === 'REBALANCING' ? checkedAt : problem;
   }
 
@@ -220,10 +246,10 @@ export class GroupCoordinator {
     claim: GenerationClaim | null,
     offsets: readonly CommittedOffset[],
   ): Promise<GroupProblem | null> {
-    let problem = this.#commitProblem(name, claim);
+    let problem = this.#commitProblem(name, claim, offsets);
     if (problem !== null) return problem;
     const outcome = await this.#committer.commit(offsets.length, () => {
-      problem = this.#commitProblem(name, claim); // the member may have been removed meanwhile
+      problem = this.#commitProblem(name, claim, offsets); // the member may have been removed meanwhile
       return problem === null ? this.#commitOf(name, offsets) : null;
     });
     const code = outcome?.rejection?.code;
@@ -246,10 +272,16 @@ export class GroupCoordinator {
    * An empty group accepts commits without a generation, from tools and from consumers that assign
    * partitions manually.
    */
-  #commitProblem(name: string, claim: GenerationClaim | null): GroupProblem | null {
+  #commitProblem(
+    name: string,
+    claim: GenerationClaim | null,
+    partitions: readonly PartitionName[],
+  ): GroupProblem | null {
     if (claim === null) return null;
     const group = this.#groups.get(name)?.group;
-    if (group !== undefined && group.state !== 'Empty') return group.validateOffsetCommit(claim);
+    if (groupTypeOf(this.#metadata, name) === 'share') return 'OTHER_TYPE';
+    if (group !== undefined && group.state !== 'Empty')
+      return group.validateOffsetCommit(claim, partitions);
     const problem = group === undefined ? this.#notLoaded(name) : 'UNKNOWN_MEMBER';
     return problem === 'UNKNOWN_MEMBER' && claim.generation < 0 ? null : problem;
   }

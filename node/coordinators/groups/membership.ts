@@ -46,6 +46,8 @@ export class Membership {
    */
   async join(request: JoinGroupRequest, clientAddress: string): Promise<JoinGroupResponse> {
     const { group } = request;
+    if (this.#router.metadata.shares.has(group))
+      throw new WalrusError('INVALID_CONFIG', `Cannot join group ${quoted(group)}: it is a queue`);
     for (const { topic, partitionsCount } of request.topics) {
       await this.#router.findPartition({ topic, partition: Math.max(0, partitionsCount - 1) });
     }
@@ -86,6 +88,7 @@ export class Membership {
     switch (problem) {
       case 'NOT_COORDINATOR':
         throw this.notCoordinator(group);
+      case 'OTHER_TYPE':
       case 'INCONSISTENT_PROTOCOL':
         throw new WalrusError(
           'INVALID_CONFIG',
@@ -97,13 +100,13 @@ export class Membership {
           'LIMIT_REACHED',
           `Cannot join group ${quoted(group)}: it has reached its member or memory limit`,
         );
-      case 'UNKNOWN_MEMBER':
-      case 'FENCED_INSTANCE':
-        return { memberId: '', joined: undefined };
+
       case 'MEMBER_ID_REQUIRED':
       case 'ILLEGAL_GENERATION':
       case 'REBALANCING':
         return { memberId, joined: undefined };
+      default:
+        return { memberId: '', joined: undefined };
     }
   }
 

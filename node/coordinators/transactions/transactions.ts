@@ -109,7 +109,7 @@ export class Transactions {
     const { coordinator, router, expiry } = this.#services;
     const offsets = given.map((each) => ({ ...each, ...this.#identify(each) }));
     for (let attempts = 1; ; attempts += 1) {
-      const checked = member && (await coordinator.checkMember(group, member));
+      const checked = member && (await coordinator.checkMember(group, member, given));
       if (typeof checked === 'string') return checked;
       const result = await this.#submit(claim, {
         type: 'Stage',

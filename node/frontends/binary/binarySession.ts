@@ -48,6 +48,8 @@ const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['nam
   'DescribeNodes',
   'ListGroups',
   'DescribeGroup',
+  'ListQueues',
+  'DescribeQueue',
   'FetchPositions',
   'ListTransactions',
   'DescribeTransaction',

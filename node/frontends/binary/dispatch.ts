@@ -102,6 +102,18 @@ const HANDLERS: Handlers = {
   DescribeGroup: ({ group }, { services, principal }) => services.groups.describe(principal, group),
   DeleteGroup: ({ group }, { services, principal }) => services.groups.delete(principal, group),
 
+  Receive: (request, { services, principal, reservation }) =>
+    services.queues.receive(principal, request, reservation),
+  Acknowledge: (request, { services, principal }) =>
+    services.queues.acknowledge(principal, request),
+  ListQueues: (_, { services, principal }) => services.queueAdmin.list(principal),
+  DescribeQueue: ({ group }, { services, principal }) =>
+    services.queueAdmin.describe(principal, group),
+  AlterGroupConfigs: (request, { services, principal }) =>
+    services.queueAdmin.configure(principal, request),
+  ResetQueue: (request, { services, principal }) => services.queueAdmin.reset(principal, request),
+  DeleteQueue: ({ group }, { services, principal }) => services.queueAdmin.delete(principal, group),
+
   DescribeCluster: (_, { services, principal }) => services.cluster.view(principal).describe(),
   DescribeNodes: (_, { services, principal }) => services.cluster.nodes(principal),
   DescribeRemoteLogs: async ({ topic }, { services, principal }) => ({

@@ -1,8 +1,10 @@
-/** AlterConfigs and IncrementalAlterConfigs, for topics and for the cluster's defaults. */
+/** AlterConfigs and IncrementalAlterConfigs, for topics, groups and the cluster's defaults. */
 import { itemsOf } from '../../../base/configTypes.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { GROUP_CONFIG_NAMES } from '../../../base/groupConfigs.ts';
 import { TOPIC_CONFIGS, TOPIC_CONFIG_NAMES, isConfigName } from '../../../base/topicConfigs.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../../base/topicSettings.ts';
+import type { GroupConfigChange } from '../../../protocol/client/queues.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import type { alterConfigs as replaceApi } from '../../../protocol/kafka/messages/alterConfigs.ts';
 import type { incrementalAlterConfigs as api } from '../../../protocol/kafka/messages/incrementalAlterConfigs.ts';
@@ -11,6 +13,7 @@ import type { KafkaCall } from './call.ts';
 import { canonicalValue, invalidConfig, ownerOf } from './configs.ts';
 import type { ConfigOwner } from './configs.ts';
 import { eachOnce } from './eachOnce.ts';
+import { checkedGroup } from './groupConfigs.ts';
 
 type Request = RequestOf<typeof api>;
 type Alteration = Request['resources'][number];
@@ -52,6 +55,16 @@ async function alter(
     async serve(resource) {
       const { resourceType, resourceName: name, configs } = resource;
       const owner = ownerOf(resource);
+      if (owner === 'group') {
+        const request = {
+          group: checkedGroup(name),
+          changes: groupChangesOf(resource, resets === RESET_ALL),
+        };
+        await call.services.queueAdmin.configure(call.principal, request, {
+          isOnlyChecked: validateOnly,
+        });
+        return { resourceType, resourceName: name };
+      }
       const editor = topics.configEditor(call.principal, owner === 'topic' ? name : undefined);
       checkAlteration(resource, owner);
       if (owner === 'topic') checkTopicName(name);
@@ -69,6 +82,19 @@ async function alter(
     }),
   });
   return { responses };
+}
+
+function groupChangesOf(resource: Alteration, resetsOthers: boolean): GroupConfigChange[] {
+  checkAlteration(resource, 'group');
+  const changes = resource.configs.map(({ name, value, configOperation }) => {
+    if (configOperation > OPERATION.DELETE)
+      throw invalidConfig(`APPEND and SUBTRACT need a list, and ${name} is not one`);
+    return { name, value: configOperation === OPERATION.SET ? value : null };
+  });
+  return [
+    ...(resetsOthers ? GROUP_CONFIG_NAMES : []).map((name) => ({ name, value: null })),
+    ...changes,
+  ];
 }
 
 function checkAlteration({ resourceName, configs }: Alteration, owner: ConfigOwner): void {

@@ -21,6 +21,9 @@ export async function listConfigResources(
     const visible = call.services.topics.list(call.principal).map(({ name }) => name);
     const resources = [
       ...visible.map((resourceName) => ({ resourceName, resourceType: RESOURCE.TOPIC })),
+      ...call.services.queueAdmin
+        .configured(call.principal)
+        .map((resourceName) => ({ resourceName, resourceType: RESOURCE.GROUP })),
       ...nodeIds.map((id) => ({
         resourceName: String(id),
         resourceType: RESOURCE.BROKER,

@@ -10,11 +10,11 @@ import type { TopicSettings } from '../../../base/topicSettings.ts';
 import { BATCH_LOG_OVERHEAD_BYTES } from '../../../protocol/recordBatch.ts';
 import type { Services } from '../../services/services.ts';
 
-export type ConfigOwner = 'topic' | 'broker';
+export type ConfigOwner = 'topic' | 'broker' | 'group';
 
 /** Kafka's numbers for resource types, config sources and config types. */
-const OWNERS: Readonly<Record<number, ConfigOwner>> = { 2: 'topic', 4: 'broker' };
-export const SOURCE = { TOPIC: 1, CLUSTER: 3, NODE: 4, BUILT_IN: 5 } as const;
+const OWNERS: Readonly<Record<number, ConfigOwner>> = { 2: 'topic', 4: 'broker', 32: 'group' };
+export const SOURCE = { TOPIC: 1, CLUSTER: 3, NODE: 4, BUILT_IN: 5, GROUP: 8 } as const;
 export const TYPE: Readonly<Record<ConfigType['name'], number>> = {
   boolean: 1,
   string: 2,
@@ -33,7 +33,7 @@ export interface Resource {
 export function ownerOf({ resourceType }: Resource): ConfigOwner {
   const owner = OWNERS[resourceType];
   if (owner !== undefined) return owner;
-  throw new WalrusError('MALFORMED', 'In Walrus, only topics and brokers have configs');
+  throw new WalrusError('MALFORMED', 'In Walrus, only topics, brokers and groups have configs');
 }
 
 export interface KafkaConfig {

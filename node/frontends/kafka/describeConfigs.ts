@@ -1,4 +1,4 @@
-/** DescribeConfigs, for topics, for brokers and for the cluster's defaults (the broker ''). */
+/** DescribeConfigs, for topics, groups, brokers and for the cluster's defaults (the broker ''). */
 import { WalrusError } from '../../../base/errors.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import type { describeConfigs as api } from '../../../protocol/kafka/messages/describeConfigs.ts';
@@ -7,6 +7,7 @@ import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { SOURCE, TYPE, configsOf, ownerOf } from './configs.ts';
 import type { KafkaConfig, Resource } from './configs.ts';
+import { configsOfGroup } from './groupConfigs.ts';
 
 export async function describeConfigs(
   { resources, includeSynonyms, includeDocumentation }: RequestOf<typeof api>,
@@ -31,11 +32,10 @@ export async function describeConfigs(
   return { results: await Promise.all(results) };
 }
 
-async function configsOfResource(
-  resource: Resource,
-  { services, principal }: KafkaCall,
-): Promise<KafkaConfig[]> {
+async function configsOfResource(resource: Resource, call: KafkaCall): Promise<KafkaConfig[]> {
+  const { services, principal } = call;
   const { resourceName: name } = resource;
+  if (ownerOf(resource) === 'group') return configsOfGroup(name, call);
   if (ownerOf(resource) === 'topic') {
     return configsOf(services, await services.topics.overrides(principal, name));
   }

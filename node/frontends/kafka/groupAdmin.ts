@@ -20,7 +20,6 @@ const FIRST_WITH_KEYS = 4;
 /** What a key names. */
 const GROUP = 0;
 const TRANSACTION = 1;
-const GROUP_TYPE = 'classic';
 
 type Found = NonNullable<ResponseOf<typeof findApi>['coordinators']>[number];
 
@@ -35,7 +34,7 @@ export function findCoordinator(
 
 function coordinatorOf(name: string, keyType: number, call: KafkaCall): Found {
   if (keyType !== GROUP && keyType !== TRANSACTION) {
-    const errorMessage = 'Walrus does not support share groups';
+    const errorMessage = 'Only groups and transactional ids have coordinators';
     return { ...NOBODY, errorCode: K.UNSUPPORTED_VERSION, errorMessage };
   }
   const isGroup = keyType === GROUP;
@@ -67,12 +66,12 @@ export async function listGroups(
     filter.length === 0 || filter.some((each) => each.toLowerCase() === value.toLowerCase());
   try {
     const groups = (await call.services.groups.listCoordinated(call.principal))
-      .filter(({ state }) => isWanted(statesFilter, state) && isWanted(typesFilter, GROUP_TYPE))
-      .map(({ name, state, protocolType }) => ({
+      .filter(({ state, type }) => isWanted(statesFilter, state) && isWanted(typesFilter, type))
+      .map(({ name, state, protocolType, type }) => ({
         groupId: name,
         protocolType,
         groupState: state,
-        groupType: GROUP_TYPE,
+        groupType: type,
       }));
     return { groups };
   } catch (error) {
@@ -100,9 +99,9 @@ async function describe(groupId: string, call: KafkaCall): Promise<Described> {
   const found = await inGroup(call, groupId, () =>
     call.services.groups.view(call.principal, groupId).members(),
   );
-  if (found === null) {
+  if (found === null || 'assigned' in found) {
     if (call.version < FIRST_WITH_NOT_FOUND) return { groupId, groupState: 'Dead' };
-    const errorMessage = `There is no group ${quoted(groupId)}`;
+    const errorMessage = `There is no ${found === null ? '' : 'classic '}group ${quoted(groupId)}`;
     return { groupId, groupState: 'Dead', errorCode: K.GROUP_ID_NOT_FOUND, errorMessage };
   }
   if ('errorCode' in found) return { groupId, ...found };
@@ -122,7 +121,12 @@ async function describe(groupId: string, call: KafkaCall): Promise<Described> {
 }
 
 /** Kafka shows a host as Java prints it: after a slash, and without the port. */
-function identityOf({ memberId, instanceId, clientId, clientAddress }: DescribedMember) {
+export function identityOf({ memberId, instanceId, clientId, clientAddress }: DescribedMember): {
+  memberId: string;
+  groupInstanceId: string | null;
+  clientId: string;
+  clientHost: string;
+} {
   const clientHost = `/${parseAddress(clientAddress)?.host ?? clientAddress}`;
   return { memberId, groupInstanceId: instanceId, clientId, clientHost };
 }

@@ -19,7 +19,7 @@ import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { KafkaSessionState } from './call.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
 import { RackRedirects } from './rackRedirects.ts';
-import { DEFERRED_FETCH, RequestMeter, isConsuming } from './metering.ts';
+import { DEFERRED_FETCH, RequestMeter, isConsuming, DEFERRED_SHARE_FETCH } from './metering.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 import type { Served } from './handlers.ts';
@@ -301,7 +301,8 @@ export class KafkaSession implements StreamHandlers {
 
   #orDeferred(received: ReceivedRequest): ReceivedRequest {
     const isDeferred = isConsuming(received.header.key) && this.#stream.throttle.defersFetch();
-    return isDeferred ? { ...received, served: DEFERRED_FETCH } : received;
+    const served = received.served.name === 'Fetch' ? DEFERRED_FETCH : DEFERRED_SHARE_FETCH;
+    return isDeferred ? { ...received, served } : received;
   }
 
   #mustWait({ header }: ReceivedRequest, isAlone: boolean): boolean {
@@ -351,7 +352,7 @@ export class KafkaSession implements StreamHandlers {
     const parts = encodeResponse(api, header, response);
     const { throttle } = this.#stream;
     const isFetch = isConsuming(header.key);
-    if (isFetch && served !== DEFERRED_FETCH)
+    if (isFetch && served !== DEFERRED_FETCH && served !== DEFERRED_SHARE_FETCH)
       throttle.fetched(parts.reduce((sum, { length }) => sum + length, 0));
     const throttleTimeMs = Math.ceil(throttle.waitMs(isFetch));
     if (throttleTimeMs === 0) return parts;

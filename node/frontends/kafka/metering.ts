@@ -8,12 +8,14 @@ import type { ClientStream } from '../clientStream.ts';
 import { fetchNothing } from './fetch.ts';
 import type { FetchRequest } from './fetchSession.ts';
 import type { Served } from './handlers.ts';
+import { shareFetch } from './shareFetch.ts';
 
 /** What a member sends to its coordinator to stay in a group. */
 const URGENT_KEYS: ReadonlySet<number> = new Set(
   [
     ...(['ApiVersions', 'Metadata', 'FindCoordinator', 'JoinGroup', 'SyncGroup'] as const),
     ...(['Heartbeat', 'LeaveGroup', 'OffsetCommit', 'OffsetFetch'] as const),
+    ...(['ConsumerGroupHeartbeat', 'ShareGroupHeartbeat'] as const),
   ].map((name) => KAFKA_APIS[name].key),
 );
 const NO_KEY = -1;
@@ -30,7 +32,7 @@ function producedBytesOf(frame: Uint8Array): number {
 
 /** Whether the response to a request with this key counts against the consume quota. */
 export function isConsuming(key: number): boolean {
-  return key === KAFKA_APIS.Fetch.key;
+  return key === KAFKA_APIS.Fetch.key || key === KAFKA_APIS.ShareFetch.key;
 }
 
 /** Serves a Fetch whose quota is used up for longer than a client would wait for a response. */
@@ -40,6 +42,15 @@ export const DEFERRED_FETCH: Served = {
   versions: [0, 0],
   isBeforeAuthentication: false,
   serve: (request, call) => Promise.resolve(fetchNothing(request as FetchRequest, call)),
+};
+
+/** The same for a ShareFetch, whose acknowledgements still count. */
+export const DEFERRED_SHARE_FETCH: Served = {
+  ...DEFERRED_FETCH,
+  name: 'ShareFetch',
+  api: KAFKA_APIS.ShareFetch,
+  serve: (request, call) =>
+    shareFetch({ ...(request as Parameters<typeof shareFetch>[0]), maxRecords: 0 }, call),
 };
 
 /** Adds up the requests of each chunk that a connection reads. */

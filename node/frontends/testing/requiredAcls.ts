@@ -89,6 +89,14 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   ],
   ListTransactions: () => NOTHING,
 
+  Receive: ({ group, topic }) => [on('group', 'Read', group), on('topic', 'Read', topic)],
+  Acknowledge: ({ group, topic }) => [on('group', 'Read', group), on('topic', 'Read', topic)],
+  ResetQueue: ({ group, topic }) => [on('group', 'Read', group), on('topic', 'Read', topic)],
+  ListQueues: () => NOTHING,
+  DescribeQueue: ({ group }) => [on('group', 'Describe', group)],
+  AlterGroupConfigs: ({ group }) => [on('group', 'AlterConfigs', group)],
+  DeleteQueue: ({ group }) => [on('group', 'Delete', group)],
+
   DescribeCluster: () => DESCRIBE_CLUSTER,
   DescribeNodes: () => DESCRIBE_CLUSTER,
   DescribeRemoteLogs: ({ topic }) => [onTopic('Describe', topic)],

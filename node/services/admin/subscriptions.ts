@@ -15,7 +15,11 @@ export function subscribedTopics(group: GroupDescription): (topic: string) => bo
       ? decodeSubscription(metadata).topics.map(({ topic }) => topic)
       : SUBSCRIPTION.read(new KafkaReader(metadata, { version: 0, isFlexible: false })).topics;
   try {
-    const topics = new Set(group.members.flatMap(({ metadata }) => topicsOf(metadata)));
+    const topics = new Set(
+      group.members.flatMap(({ metadata, details }) =>
+        details === undefined ? topicsOf(metadata) : [...details.topics, ...details.matched],
+      ),
+    );
     return (topic) => topics.has(topic);
   } catch (error) {
     if (!isWalrusError(error)) throw error;

@@ -49,6 +49,15 @@ import { txnOffsetCommit } from './txnOffsetCommit.ts';
 import { describeTransactions } from './describeTransactions.ts';
 import { listTransactions } from './listTransactions.ts';
 import { writeTxnMarkers } from './writeTxnMarkers.ts';
+import { consumerGroupHeartbeat } from './consumerGroupHeartbeat.ts';
+import { consumerGroupDescribe } from './consumerGroupDescribe.ts';
+import { shareGroupHeartbeat } from './shareGroupHeartbeat.ts';
+import { shareGroupDescribe } from './shareGroupDescribe.ts';
+import { shareFetch } from './shareFetch.ts';
+import { shareAcknowledge } from './shareAcknowledge.ts';
+import { describeShareGroupOffsets } from './describeShareGroupOffsets.ts';
+import { alterShareGroupOffsets } from './alterShareGroupOffsets.ts';
+import { deleteShareGroupOffsets } from './deleteShareGroupOffsets.ts';
 
 export const KAFKA_APIS = {
   Produce: produce,
@@ -101,6 +110,15 @@ export const KAFKA_APIS = {
   DescribeTransactions: describeTransactions,
   ListTransactions: listTransactions,
   WriteTxnMarkers: writeTxnMarkers,
+  ConsumerGroupHeartbeat: consumerGroupHeartbeat,
+  ConsumerGroupDescribe: consumerGroupDescribe,
+  ShareGroupHeartbeat: shareGroupHeartbeat,
+  ShareGroupDescribe: shareGroupDescribe,
+  ShareFetch: shareFetch,
+  ShareAcknowledge: shareAcknowledge,
+  DescribeShareGroupOffsets: describeShareGroupOffsets,
+  AlterShareGroupOffsets: alterShareGroupOffsets,
+  DeleteShareGroupOffsets: deleteShareGroupOffsets,
 } as const;
 
 export type KafkaApiName = keyof typeof KAFKA_APIS;

@@ -8,7 +8,7 @@ const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** The fixed memory overhead of a member. */
 const MEMBER_BYTES = 1024;
 /** The memory for the members of all groups of one node. */
-const MEMORY_BYTES_MAX = 64 * 1024 * 1024;
+export const MEMORY_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface Member {
   readonly id: string;

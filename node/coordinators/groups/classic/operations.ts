@@ -19,14 +19,16 @@ interface LeaveResult extends GroupResponse {
 /** JoinGroup. */
 export function joinGroup(request: JoinRequest): GroupOperation<JoinResult> {
   const { memberId } = request;
-  return operation<JoinResult>(
+  const join = operation<JoinResult>(
     (group, respond) => group.join(request, respond),
     (problem) => {
       // A new member finds no group only if the takeover has failed.
       const isMissing = memberId === '' && problem === 'UNKNOWN_MEMBER';
       return { problem: isMissing ? 'NOT_COORDINATOR' : problem, memberId };
     },
+    'INCONSISTENT_PROTOCOL',
   );
+  return { ...join, joinsAs: 'classic' };
 }
 
 /** SyncGroup. */
@@ -47,19 +49,20 @@ export function heartbeat(claim: GenerationClaim): GroupOperation<GroupResponse>
 
 /** LeaveGroup. */
 export function leaveGroup(claims: readonly MemberClaim[]): GroupOperation<LeaveResult> {
-  return operation<LeaveResult>(
-    (group, respond) => respond({ problem: null, problems: group.leave(claims) }),
-    (problem) => ({ problem, problems: claims.map(() => problem) }),
-  );
+  return {
+    run: (group, respond) => respond({ problem: null, problems: group.leave(claims) }),
+    reject: (problem) => ({ problem, problems: claims.map(() => problem) }),
+  };
 }
 
 function operation<T extends GroupResponse>(
   run: (group: ClassicGroup, respond: Respond<T>) => void,
   reject: (problem: GroupProblem) => T,
+  inOtherType: GroupProblem = 'UNKNOWN_MEMBER',
 ): GroupOperation<T> {
   return {
     run: (group, respond) =>
-      isClassic(group) ? run(group, respond) : respond(reject('INCONSISTENT_PROTOCOL')),
+      isClassic(group) ? run(group, respond) : respond(reject(inOtherType)),
     reject,
   };
 }

@@ -23,6 +23,42 @@ export const GROUP_SAMPLES: KafkaSamples = {
   LeaveGroup: { request: { groupId: 'readers' }, needs: onReaders('Read') },
   SyncGroup: { request: { groupId: 'readers' }, needs: onReaders('Read') },
   DescribeGroups: { request: { groups: ['readers'] }, needs: onReaders('Describe') },
+  ConsumerGroupHeartbeat: {
+    request: {
+      groupId: 'readers',
+      memberId: 'm',
+      memberEpoch: 1,
+      subscribedTopicNames: ['orders'],
+    },
+    needs: [...onReaders('Read'), ...onOrders('Describe')],
+  },
+  ConsumerGroupDescribe: { request: { groupIds: ['readers'] }, needs: onReaders('Describe') },
+  ShareGroupHeartbeat: {
+    request: {
+      groupId: 'readers',
+      memberId: 'm',
+      memberEpoch: 1,
+      subscribedTopicNames: ['orders'],
+    },
+    needs: [...onReaders('Read'), ...onOrders('Describe')],
+  },
+  ShareGroupDescribe: { request: { groupIds: ['readers'] }, needs: onReaders('Describe') },
+  ShareFetch: {
+    request: { groupId: 'readers', memberId: 'm', shareSessionEpoch: 1 },
+    needs: onReaders('Read'),
+  },
+  ShareAcknowledge: {
+    request: { groupId: 'readers', memberId: 'm', shareSessionEpoch: 1 },
+    needs: onReaders('Read'),
+  },
+  DescribeShareGroupOffsets: {
+    request: {
+      groups: [{ groupId: 'readers', topics: [{ topicName: 'orders', partitions: [0] }] }],
+    },
+    needs: [...onReaders('Describe'), ...onOrders('Describe')],
+  },
+  AlterShareGroupOffsets: { request: { groupId: 'readers' }, needs: onReaders('Read') },
+  DeleteShareGroupOffsets: { request: { groupId: 'readers' }, needs: onReaders('Delete') },
   ListGroups: { request: {}, needs: [] },
   DeleteGroups: { request: { groupsNames: ['readers'] }, needs: onReaders('Delete') },
   OffsetDelete: { request: { groupId: 'readers' }, needs: onReaders('Delete') },

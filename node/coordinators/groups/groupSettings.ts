@@ -1,0 +1,44 @@
+/** A group's configs as the values that apply to it. */
+import { GROUP_CONFIGS, type GroupConfigName } from '../../../base/groupConfigs.ts';
+import type { Metadata } from '../../state/types.ts';
+
+/** Returns the text of a config, or its default. */
+export function groupConfigOf(
+  { groupConfigs }: Metadata,
+  group: string,
+  name: GroupConfigName,
+): string {
+  const entry = groupConfigs.get(group)?.entries.find((each) => each.name === name);
+  return entry?.value ?? GROUP_CONFIGS[name].default;
+}
+
+export interface ShareSettings {
+  readonly lockMs: number;
+  readonly lockCountMax: number;
+  readonly deliveryCountMax: number;
+  readonly delayMs: number;
+  readonly backoffMs: number;
+  readonly backoffMsMax: number;
+  readonly isCommitted: boolean;
+  readonly mayRenew: boolean;
+  /** '' for none. */
+  readonly deadLetterTopic: string;
+  readonly copiesRecord: boolean;
+}
+
+/** Returns what the partitions of a share group go by. */
+export function shareSettingsOf(metadata: Metadata, group: string): ShareSettings {
+  const of = (name: GroupConfigName): string => groupConfigOf(metadata, group, name);
+  return {
+    lockMs: Number(of('share.record.lock.duration.ms')),
+    lockCountMax: Number(of('share.partition.max.record.locks')),
+    deliveryCountMax: Number(of('share.delivery.count.limit')),
+    delayMs: Number(of('share.delivery.delay.ms')),
+    backoffMs: Number(of('share.retry.backoff.ms')),
+    backoffMsMax: Number(of('share.retry.backoff.max.ms')),
+    isCommitted: of('share.isolation.level') === 'read_committed',
+    mayRenew: of('share.renew.acknowledge.enable') === 'true',
+    deadLetterTopic: of('errors.deadletterqueue.topic.name'),
+    copiesRecord: of('errors.deadletterqueue.copy.record.enable') === 'true',
+  };
+}

@@ -1,0 +1,232 @@
+/** The share partitions that this node leads: loads them, and serves long polls across them. */
+import type { Timer } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { quoted } from '../../../base/quoting.ts';
+import type { ShareAck, ShareDelivery } from '../../../protocol/client/queues.ts';
+import type { Appender } from '../../log/append/appender.ts';
+import type { FetchServices } from '../../log/read/fetchState.ts';
+import type { Fetcher } from '../../log/read/fetcher.ts';
+import type { Reservation } from '../../log/read/responseBudget.ts';
+import { type ShareName, shareKey } from '../../state/shares.ts';
+import { DeadLetters } from './deadLetters.ts';
+import type { Demand } from './selection.ts';
+import { ShareReads } from './shareLog.ts';
+import {
+  type LockOwner,
+  SharePartition,
+  type ShareServices,
+  shareLeaderOf,
+} from './sharePartition.ts';
+import { ShareStore } from './shareStore.ts';
+import { ShareWatch } from './shareWatch.ts';
+
+/** A long poll checks this often whether its partitions were moved, reset or deleted. */
+const CHECK_MS = 1000;
+/** Even a request that does not wait for new records waits this long for a read in progress. */
+const READ_WAIT_MS = 1000;
+/** How often partitions without workers are checked, and when they are unloaded. */
+const SWEEP_MS = 15_000;
+/** Acknowledgements in one request. */
+const ACK_COUNT_MAX = 20_000;
+
+/** How long a request waits for records. */
+export interface ShareWait {
+  readonly maxWaitMs: number;
+  /** Whether an empty result must mean that the log had nothing more. */
+  readonly confirmsEnd: boolean;
+  /** Of the client's connection, if that is on this node. */
+  readonly reservation?: Reservation;
+}
+
+export class LocalShares {
+  /** The lock ids of the Kafka sessions on this node. */
+  readonly sessionIds = new Set<string>();
+  readonly #services: ShareServices;
+  readonly #loaded = new Map<string, SharePartition>();
+  #sweepTimer: Timer | null = null;
+  #isStopped = false;
+
+  constructor({ context, progress }: FetchServices, fetcher: Fetcher, appender: Appender) {
+    this.#services = {
+      context,
+      progress,
+      reads: new ShareReads(context, fetcher),
+      store: new ShareStore(context),
+      deadLetters: new DeadLetters(context, appender),
+      hasSession: (lockId) => this.sessionIds.has(lockId),
+    };
+    context.parts.metadata.onApplied(() => this.#sweepLater());
+    this.#sweepLater();
+  }
+
+  newLockId(): string {
+    return this.#services.store.newId();
+  }
+
+  #open(name: ShareName): SharePartition | WalrusError {
+    const { parts, clock } = this.#services.context;
+    const key = shareKey(name);
+    let partition = this.#loaded.get(key);
+    if (partition?.isCurrent !== true) {
+      partition?.close();
+      const stored = parts.metadata.metadata.shares.get(name);
+      if (
+        stored === undefined ||
+        this.#isStopped ||
+        shareLeaderOf(parts, name) !== parts.self.nodeId
+      )
+        return notShareLeader(name);
+      partition = new SharePartition(this.#services, stored);
+      this.#loaded.set(key, partition);
+    }
+    partition.usedMs = clock.monotonicMs();
+    return partition;
+  }
+
+  /**
+   * Locks records, from the first partitions that have any.
+   * @returns the partitions that have records or a failure.
+   */
+  async acquire(
+    names: readonly ShareName[],
+    request: LockOwner & Demand & ShareWait,
+  ): Promise<Map<ShareName, ShareDelivery | WalrusError>> {
+    const demand = { records: request.records, bytes: request.bytes };
+    const results = new Map<ShareName, ShareDelivery | WalrusError>();
+    const writes: Promise<unknown>[] = [];
+    await this.#poll(names, request, (name, partition) => {
+      if (request.state === 'InSession' && !this.sessionIds.has(request.lockId)) return true;
+      if (partition instanceof WalrusError) {
+        results.set(name, partition);
+        return true;
+      }
+      const delivery = partition.acquire(request, demand);
+      if (delivery !== null)
+        writes.push(
+          partition
+            .store()
+            .then((isStored) => results.set(name, isStored ? delivery : notShareLeader(name))),
+        );
+      else if (partition.log.failure !== null) results.set(name, partition.log.failure);
+      return delivery !== null;
+    });
+    await Promise.all(writes);
+    return results;
+  }
+
+  /**
+   * Resolves once a record is available, or after the wait.
+   * @throws {WalrusError} NOT_LEADER
+   */
+  async whenAvailable(names: readonly ShareName[], maxWaitMs: number): Promise<void> {
+    await this.#poll(names, { maxWaitMs, confirmsEnd: false }, (_, partition) => {
+      if (partition instanceof WalrusError) throw partition;
+      return partition.hasAvailable();
+    });
+  }
+
+  /** Visits all partitions, and then those that change, until a visit returns true. */
+  async #poll(
+    names: readonly ShareName[],
+    { maxWaitMs, confirmsEnd, reservation }: ShareWait,
+    visit: (name: ShareName, partition: SharePartition | WalrusError) => boolean,
+  ): Promise<void> {
+    const { clock } = this.#services.context;
+    const startMs = clock.monotonicMs();
+    const watch = new ShareWatch(clock);
+    const unsubscribe = reservation?.onWaitsEnd(() => watch.wake());
+    const check = (name: ShareName): boolean => {
+      const partition = this.#open(name);
+      if (partition instanceof SharePartition && watch.add(name, partition) && confirmsEnd)
+        partition.log.moved();
+      return visit(name, partition);
+    };
+    try {
+      for (let due = names; reservation?.mayWait !== false && !due.map(check).includes(true);) {
+        const leftMs =
+          startMs + Math.max(maxWaitMs, watch.isReading ? READ_WAIT_MS : 0) - clock.monotonicMs();
+        if (leftMs <= 0) return;
+        due = (await watch.changed(Math.min(Math.ceil(leftMs), CHECK_MS))) ?? names;
+      }
+    } finally {
+      unsubscribe?.();
+      watch.close();
+    }
+  }
+
+  /**
+   * Applies acknowledgements in this turn, and resolves once they are stored.
+   * @returns the positions of those whose lock is gone.
+   * @throws {WalrusError} NOT_LEADER, after which the outcome is unknown; MALFORMED.
+   */
+  async acknowledge(
+    name: ShareName,
+    acks: readonly ShareAck[],
+    isAtomic: boolean,
+  ): Promise<number[]> {
+    if (
+      acks.length > ACK_COUNT_MAX ||
+      acks.reduce((sum, { count }) => sum + count, 0) > ACK_COUNT_MAX
+    ) {
+      throw new WalrusError(
+        'MALFORMED',
+        `A request can acknowledge at most ${ACK_COUNT_MAX} records of a partition`,
+      );
+    }
+    const partition = this.#open(name);
+    if (partition instanceof WalrusError) throw partition;
+    const lost = partition.acknowledge(acks, isAtomic);
+    const isApplied = await partition.store();
+    if (!isApplied) throw notShareLeader(name);
+    return lost;
+  }
+
+  /** Releases the locks of a Kafka session. */
+  endSession(group: string, lockId: string): void {
+    this.sessionIds.delete(lockId);
+    for (const name of this.#services.context.parts.metadata.metadata.shares.ofGroup(group)) {
+      const partition = this.#loaded.get(shareKey(name));
+      if (partition?.isCurrent === true)
+        partition.release(({ label }) => label === lockId, 'The consumer closed its session.');
+    }
+  }
+
+  #sweepLater(): void {
+    const { clock, parts } = this.#services.context;
+    if (this.#sweepTimer !== null || this.#isStopped || parts.metadata.metadata.shares.count === 0)
+      return;
+    this.#sweepTimer = clock.setTimer(SWEEP_MS, () => {
+      this.#sweepTimer = null;
+      this.#sweep();
+      this.#sweepLater();
+    });
+  }
+
+  /** Locks must expire, and dead letters be written, even if no worker comes after a failover. */
+  #sweep(): void {
+    const { clock, parts } = this.#services.context;
+    for (const stored of parts.metadata.metadata.shares.all()) {
+      const isBusy = stored.pending.some(({ state }) => state !== 'Waiting');
+      if (isBusy && shareLeaderOf(parts, stored) === parts.self.nodeId) this.#open(stored);
+    }
+    for (const [key, partition] of this.#loaded) {
+      if (partition.isCurrent && clock.monotonicMs() - partition.usedMs < SWEEP_MS) continue;
+      partition.close();
+      this.#loaded.delete(key);
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#sweepTimer?.cancel();
+    for (const partition of this.#loaded.values()) partition.close();
+  }
+}
+
+/** The error after which a worker looks for the leader again. */
+export function notShareLeader({ group, topic, partition }: ShareName): WalrusError {
+  return new WalrusError(
+    'NOT_LEADER',
+    `Cannot serve ${topic}/${partition} for group ${quoted(group)}: its leader is changing, try again`,
+  );
+}

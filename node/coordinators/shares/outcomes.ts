@@ -1,0 +1,88 @@
+/** What becomes of locked records: after an acknowledgement, a timeout or a failover. Pure. */
+import { REASON_LENGTH_MAX, type ShareAck } from '../../../protocol/client/queues.ts';
+import type { PendingRange } from '../../state/shares.ts';
+import type { ShareSettings } from '../groups/groupSettings.ts';
+import { type HeldRange, type ShareWindow, isLocked } from './shareWindow.ts';
+
+/** The settings and the time of a decision. */
+export interface ShareRules {
+  readonly settings: ShareSettings;
+  readonly nowMs: number;
+  readonly wallMs: number;
+}
+
+/** Returns the records after an outcome; null once they are settled. */
+export function afterOutcome(
+  range: HeldRange,
+  { outcome, reason }: Pick<ShareAck, 'outcome' | 'reason'>,
+  { settings, nowMs, wallMs }: ShareRules,
+): HeldRange | null {
+  if (outcome === 'accept') return null;
+  if (outcome === 'renew') return { ...range, dueMs: nowMs + settings.lockMs };
+  if (outcome === 'return') return returned(range);
+  if (outcome === 'reject' || range.deliveryCount >= settings.deliveryCountMax) {
+    const label = outcome === 'reject' ? 'rejected' : 'exhausted';
+    return {
+      ...range,
+      state: 'Dead',
+      label,
+      reason: reason.slice(0, REASON_LENGTH_MAX).toWellFormed(),
+    };
+  }
+  const waitMs = backoffMsOf(range, settings);
+  return {
+    ...range,
+    state: 'Waiting',
+    label: '',
+    dueMs: nowMs + waitMs,
+    retryAtMs: Math.floor(wallMs + waitMs),
+  };
+}
+
+function returned(range: HeldRange): HeldRange {
+  return {
+    ...range,
+    state: 'Waiting',
+    label: '',
+    deliveryCount: range.deliveryCount - 1,
+    dueMs: -Infinity,
+  };
+}
+
+function backoffMsOf(
+  { deliveryCount }: PendingRange,
+  { backoffMs, backoffMsMax }: ShareSettings,
+): number {
+  return Math.min(backoffMs * 2 ** (deliveryCount - 1), Math.max(backoffMs, backoffMsMax));
+}
+
+/**
+ * Takes over a stored range. A lock starts again, since renewals are not stored and clocks differ.
+ * A Kafka client does not acknowledge to another leader, so its records are returned.
+ */
+export function restoredRange(
+  stored: PendingRange,
+  { settings, nowMs, wallMs }: ShareRules,
+  hasSession: (lockId: string) => boolean,
+): HeldRange {
+  const leftMs =
+    stored.state === 'Waiting'
+      ? Math.min(stored.retryAtMs - wallMs, backoffMsOf(stored, settings))
+      : settings.lockMs;
+  const range = { ...stored, dueMs: nowMs + leftMs, reason: '' };
+  return stored.state === 'InSession' && !hasSession(stored.label) ? returned(range) : range;
+}
+
+/** Whether an acknowledgement is valid. One for settled records is: it may be a retry. */
+export function holdsLock(
+  window: ShareWindow,
+  { from, count, lockId, outcome }: ShareAck,
+): boolean {
+  const to = from + count;
+  let heldCount = 0;
+  for (const range of window.overlapping(from, to)) {
+    if (!isLocked(range) || range.label !== lockId) return false;
+    heldCount += range.count;
+  }
+  return to <= window.nextOffset && (outcome !== 'renew' || heldCount > 0);
+}

@@ -1,0 +1,225 @@
+/**
+ * Serves a whole queue through any node. A receive takes records from one leader after the other.
+ * It waits for all of them at once, but without locking: it could not cancel the slower ones.
+ */
+import { sleep } from '../../../base/clock.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { MIB, type NodeId } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import type { Api } from '../../../protocol/client/codec.ts';
+import type {
+  AcknowledgeRequest,
+  AcknowledgeResponse,
+  ReceiveRequest,
+  ReceiveResponse,
+  ShareAck,
+} from '../../../protocol/client/queues.ts';
+import {
+  ACQUIRE_SHARES,
+  AWAIT_SHARES,
+  type AcquireRequest,
+} from '../../../protocol/peer/shares.ts';
+import { asWalrusError } from '../../log/append/appender.ts';
+import type { FetchServices } from '../../log/read/fetchState.ts';
+import { orWaitsEnd } from '../../log/read/longPoll.ts';
+import type { Reservation } from '../../log/read/responseBudget.ts';
+import { within } from '../../log/read/within.ts';
+import type { Router } from '../../log/router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import type { ShareName } from '../../state/shares.ts';
+import { shareSettingsOf } from '../groups/groupSettings.ts';
+import type { LocalShares } from './localShares.ts';
+import { ShareAdmin } from './shareAdmin.ts';
+import { shareLeaderOf } from './sharePartition.ts';
+import { STORE_MS_MAX } from './shareStore.ts';
+
+const WAIT_MS_MAX = 60_000;
+const WATCH_MS = 1000;
+const RETRY_MS = 100;
+/** A request to a leader outlasts its write, unless the leader is declared dead before. */
+const CALL_MS = STORE_MS_MAX + 2000;
+const LIVENESS_CHECK_MS = 250;
+/** A response exceeds this by at most one record. */
+const RESPONSE_BYTES = MIB;
+
+/** The partitions of a queue that one node leads. */
+interface Led extends Pick<AcquireRequest, 'group' | 'topic' | 'partitions'> {
+  readonly leader: NodeId | null;
+}
+
+export class QueueRouter {
+  readonly #context: ServerContext;
+  readonly #router: Router;
+  readonly #local: LocalShares;
+  readonly #admin: ShareAdmin;
+  /** All receives of a queue share one watch for each leader. */
+  readonly #watches = new Map<string, Promise<void>>();
+  #receiveCount = 0;
+
+  /** Registers the peer request handlers. */
+  constructor({ context, router }: FetchServices, local: LocalShares, admin: ShareAdmin) {
+    this.#context = context;
+    this.#router = router;
+    this.#local = local;
+    this.#admin = admin;
+    const { rpc } = context.parts;
+    rpc.handle(ACQUIRE_SHARES, (request) => this.#acquireHere(request));
+    rpc.handle(AWAIT_SHARES, (request) =>
+      local.whenAvailable(namesOf(request), WATCH_MS).then(() => null),
+    );
+    rpc.handle(APIS.Acknowledge, async (request) => ({
+      lost: await local.acknowledge(request, request.acks, false),
+      lockDurationMs: shareSettingsOf(router.metadata, request.group).lockMs,
+    }));
+  }
+
+  /** @throws {WalrusError} As `ShareAdmin.start`; a retriable error if no leader responds. */
+  async receive(request: ReceiveRequest, reservation: Reservation): Promise<ReceiveResponse> {
+    const { group, topic, maxWaitMs } = request;
+    const { clock } = this.#context;
+    const deadlineMs = clock.monotonicMs() + Math.min(maxWaitMs, WAIT_MS_MAX);
+    const nothing = { lockId: '', lockDurationMs: 0, nodeId: 0, deliveries: [] };
+    for (let { mayCreate } = request; ; mayCreate = false) {
+      await this.#admin.start(group, topic, mayCreate ? 'walrus' : 'none');
+      if (request.maxRecords === 0 || !reservation.mayWait) return nothing;
+      const leaders = this.#leadersOf(request);
+      const result = await this.#acquireFromAny(leaders, request, reservation);
+      if (!Array.isArray(result)) return result;
+      const leftMs = deadlineMs - clock.monotonicMs();
+      const failure = result.find(
+        ({ retriable }) => !retriable || (leftMs <= 0 && result.length === leaders.length),
+      );
+      if (failure !== undefined) throw failure;
+      if (leftMs <= 0) return nothing;
+      const waits =
+        result.length > 0 ? [sleep(clock, RETRY_MS)] : leaders.map((each) => this.#watch(each));
+      await within(clock, Math.ceil(leftMs), orWaitsEnd(waits, reservation));
+    }
+  }
+
+  /**
+   * Each receive begins with another partition. The step is irrational, so no rhythm starves one.
+   */
+  #leadersOf({ group, topic }: ReceiveRequest): Led[] {
+    const count = this.#router.knownTopic(topic)?.partitions.length ?? 0;
+    this.#receiveCount += 1;
+    const first = Math.floor(((this.#receiveCount * Math.SQRT2) % 1) * count);
+    const all = Array.from({ length: count }, (_, at) => (first + at) % count);
+    const byLeader = Map.groupBy(all, (partition) =>
+      shareLeaderOf(this.#context.parts, { topic, partition }),
+    );
+    return [...byLeader].map(([leader, partitions]) => ({ group, topic, partitions, leader }));
+  }
+
+  /** @returns the first records, or else the failures. */
+  async #acquireFromAny(
+    leaders: readonly Led[],
+    { maxRecords, maxWaitMs }: ReceiveRequest,
+    reservation: Reservation,
+  ): Promise<ReceiveResponse | WalrusError[]> {
+    const maxBytes = Math.min(RESPONSE_BYTES, reservation.wantedBytesMax);
+    await reservation.take({ leastBytes: maxBytes, wantedBytes: maxBytes });
+    const failures: WalrusError[] = [];
+    for (const led of reservation.isOpen ? leaders : []) {
+      const request = { ...led, maxRecords, maxBytes, confirmsEnd: maxWaitMs === 0 };
+      const result = await this.#call(led.leader, ACQUIRE_SHARES, request).catch(asWalrusError);
+      if (result instanceof WalrusError) failures.push(result);
+      else if (result.deliveries.length > 0) {
+        reservation.noteSize(
+          result.deliveries.reduce((sum, { batches }) => sum + batches.length, 0),
+        );
+        if (!reservation.isOpen) await this.#giveBack(led, result);
+        return result;
+      }
+    }
+    reservation.keep(0);
+    return failures;
+  }
+
+  /** The worker is gone. If this fails, the locks expire. */
+  async #giveBack({ group, topic }: Led, { lockId, deliveries }: ReceiveResponse): Promise<void> {
+    for (const { partition, ranges } of deliveries) {
+      const acks = ranges.map((range): ShareAck => ({
+        ...range,
+        lockId,
+        outcome: 'return',
+        reason: '',
+      }));
+      await this.acknowledge({ group, topic, partition, acks }).catch(asWalrusError);
+    }
+  }
+
+  async #acquireHere(request: AcquireRequest): Promise<ReceiveResponse> {
+    const { group, topic, maxRecords: records, maxBytes: bytes, confirmsEnd } = request;
+    await this.#admin.start(group, topic, 'none'); // this node may not have applied the start yet
+    const lockId = this.#local.newLockId();
+    const lockDurationMs = shareSettingsOf(this.#router.metadata, group).lockMs;
+    const found = await this.#local.acquire(namesOf(request), {
+      lockId,
+      state: 'Locked',
+      records,
+      bytes,
+      confirmsEnd,
+      maxWaitMs: 0,
+    });
+    const results = [...found.values()];
+    const deliveries = results.flatMap((each) => (each instanceof WalrusError ? [] : each));
+    if (deliveries.length === 0 && results[0] instanceof WalrusError) throw results[0];
+    return { lockId, lockDurationMs, nodeId: this.#context.parts.self.nodeId, deliveries };
+  }
+
+  #watch(led: Led): Promise<void> {
+    const key = `${led.leader ?? 0}/${led.topic}/${led.group}`;
+    const run = async (): Promise<void> => {
+      const failure = await this.#call(led.leader, AWAIT_SHARES, led).catch(asWalrusError);
+      if (failure !== null) await sleep(this.#context.clock, RETRY_MS);
+      this.#watches.delete(key);
+    };
+    const watch = this.#watches.get(key) ?? run();
+    this.#watches.set(key, watch);
+    return watch;
+  }
+
+  /**
+   * Retries while the leader changes, which is safe: a lock id is used for one delivery.
+   * @throws {WalrusError} GROUP_NOT_FOUND, PARTITION_NOT_FOUND; a retriable error.
+   */
+  async acknowledge(request: AcknowledgeRequest): Promise<AcknowledgeResponse> {
+    const { clock, parts } = this.#context;
+    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX;
+    for (;;) {
+      if (this.#router.metadata.shares.get(request) === undefined) {
+        await this.#router.findPartition(request);
+        await this.#admin.start(request.group, request.topic, 'none');
+      }
+      const result = await this.#call(
+        shareLeaderOf(parts, request),
+        APIS.Acknowledge,
+        request,
+      ).catch(asWalrusError);
+      if (!(result instanceof WalrusError)) return result;
+      if (!result.retriable || clock.monotonicMs() >= deadlineMs) throw result;
+      await sleep(clock, RETRY_MS);
+    }
+  }
+
+  async #call<Request, Response>(
+    leader: NodeId | null,
+    api: Api<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const { clock, parts } = this.#context;
+    const address = leader === null ? null : this.#router.addressOf(leader);
+    if (leader !== null && address !== null) {
+      const response = parts.rpc.call(address, api, request, CALL_MS);
+      do {
+        if (await within(clock, LIVENESS_CHECK_MS, response)) return await response;
+      } while (parts.session.aliveNodeIds.has(leader) || leader === parts.self.nodeId);
+    }
+    throw new WalrusError('NOT_LEADER', 'A partition of the queue has no leader at the moment');
+  }
+}
+
+function namesOf({ group, topic, partitions }: Omit<Led, 'leader'>): ShareName[] {
+  return partitions.map((partition) => ({ group, topic, partition }));
+}

@@ -1,0 +1,177 @@
+/**
+ * Reads records for share partitions, through the ordinary fetch path. Locking is synchronous and
+ * uses only what is cached, so a slow read holds up no other partition.
+ */
+import { assertDefined } from '../../../base/assert.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { KIB, MIB, offset } from '../../../base/units.ts';
+import { asWalrusError } from '../../log/append/appender.ts';
+import type { Fetcher } from '../../log/read/fetcher.ts';
+import { ResponseBudget } from '../../log/read/responseBudget.ts';
+import type { PartitionName } from '../../log/router.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { type Chunk, chunkOf } from './chunk.ts';
+
+const READ_BYTES = 256 * KIB;
+/** Of a node, and of one share partition. The oldest chunks go first. */
+const CACHE_BYTES_MAX = 32 * MIB;
+const CHUNK_COUNT_MAX = 64;
+/** The memory of all reads in progress. */
+const READING_BYTES_MAX = 32 * MIB;
+/** The pause after a read that failed, or found nothing although the log has more. */
+const RETRY_MS = 50;
+/** The end is checked this often even without a commit here, because this replica may lag. */
+const END_CHECK_MS = 1000;
+
+/** What the share partitions of a node have in common for reading. */
+export class ShareReads {
+  readonly #fetcher: Fetcher;
+  readonly #budget: ResponseBudget;
+  /** Each chunk, and the set that has it. */
+  readonly #cached = new Map<Chunk, Set<Chunk>>();
+  #sizeBytes = 0;
+
+  constructor({ buffers }: ServerContext, fetcher: Fetcher) {
+    this.#fetcher = fetcher;
+    this.#budget = new ResponseBudget({
+      limitBytes: READING_BYTES_MAX,
+      pool: buffers,
+      requestBytes: () => 0,
+      unsentBytes: () => 0,
+      isThrottled: () => false,
+      wantedBytesMax: () => READ_BYTES,
+    });
+  }
+
+  /**
+   * @returns a chunk, which may cover no offset, and the end of what can be read.
+   * @throws {WalrusError} The failure of the read.
+   */
+  async read(
+    { topic, partition }: PartitionName,
+    from: number,
+    isCommitted: boolean,
+  ): Promise<{ readonly chunk: Chunk; readonly end: number }> {
+    const reservation = this.#budget.reservation();
+    try {
+      const partitions = [{ topic, partition, offset: offset(from) }];
+      const request = { maxWaitMs: 0, minBytes: 1, maxBytes: READ_BYTES, partitions, isCommitted };
+      const { results } = await this.#fetcher.fetch(request, reservation);
+      const result = assertDefined(results[0], 'A partition has a result');
+      if (result instanceof WalrusError) throw result;
+      const { committedOffset, stableOffset = committedOffset } = result;
+      return { chunk: chunkOf(from, result), end: isCommitted ? stableOffset : committedOffset };
+    } finally {
+      reservation.buffers.release();
+      reservation.end();
+    }
+  }
+
+  keep(chunk: Chunk, owner: Set<Chunk>): void {
+    for (const old of owner) if (owner.size >= CHUNK_COUNT_MAX) this.drop(old);
+    for (const old of this.#cached.keys()) {
+      if (this.#sizeBytes <= CACHE_BYTES_MAX) break;
+      this.drop(old);
+    }
+    this.#cached.set(chunk, owner.add(chunk));
+    this.#sizeBytes += chunk.sizeBytes;
+  }
+
+  drop(chunk: Chunk): void {
+    this.#cached.get(chunk)?.delete(chunk);
+    if (this.#cached.delete(chunk)) this.#sizeBytes -= chunk.sizeBytes;
+  }
+}
+
+/** Each has one read at a time, so that an unreadable retry does not keep new records back. */
+type Purpose = 'new' | 'retry' | 'dead';
+
+interface ShareLogOptions {
+  readonly context: ServerContext;
+  readonly reads: ShareReads;
+  readonly name: PartitionName;
+  /** Asks to be tried again at a time, which is now after a read. */
+  readonly wakeAt: (atMs: number) => void;
+}
+
+/** The cached records of one share partition. */
+export class ShareLog {
+  readonly #options: ShareLogOptions;
+  readonly #chunks = new Set<Chunk>();
+  readonly #reading = new Set<Purpose>();
+  readonly #pausedUntilMs = new Map<Purpose, number>();
+  #moveCount = 0;
+  #isCommitted = false;
+  #isClosed = false;
+  /** Why new records cannot be read, if no retry will help. */
+  failure: WalrusError | null = null;
+
+  constructor(options: ShareLogOptions) {
+    this.#options = options;
+  }
+
+  get isReading(): boolean {
+    return this.#reading.size > 0;
+  }
+
+  /** The log may have grown. */
+  moved(): void {
+    this.#moveCount += 1;
+    this.#pausedUntilMs.delete('new');
+  }
+
+  /** Returns the chunk with an offset. If there is none, it starts a read. */
+  chunkAt(from: number, purpose: Purpose): Chunk | undefined {
+    for (const chunk of this.#chunks) if (chunk.from <= from && from < chunk.to) return chunk;
+    if (this.#reading.has(purpose)) return undefined;
+    const { context, wakeAt } = this.#options;
+    const untilMs = this.#pausedUntilMs.get(purpose) ?? -Infinity;
+    if (context.clock.monotonicMs() < untilMs) wakeAt(untilMs);
+    else this.#read(from, purpose).catch((bug: unknown) => context.onBug(bug));
+    return undefined;
+  }
+
+  async #read(from: number, purpose: Purpose): Promise<void> {
+    const {
+      context: { clock },
+      reads,
+      name,
+      wakeAt,
+    } = this.#options;
+    const [moveCount, isCommitted] = [this.#moveCount, this.#isCommitted];
+    this.#reading.add(purpose);
+    const found = await reads.read(name, from, isCommitted).catch(asWalrusError);
+    this.#reading.delete(purpose);
+    if (purpose === 'new') this.failure = lastingFailureOf(found);
+    const pause = (ms: number): unknown =>
+      this.#pausedUntilMs.set(purpose, clock.monotonicMs() + ms);
+    if (found instanceof WalrusError) pause(found.retriable ? RETRY_MS : END_CHECK_MS);
+    else if (found.chunk.to > from) {
+      if (!this.#isClosed && isCommitted === this.#isCommitted)
+        reads.keep(found.chunk, this.#chunks);
+    } else if (found.end > from || purpose !== 'new') pause(RETRY_MS);
+    else if (moveCount === this.#moveCount) pause(END_CHECK_MS);
+    wakeAt(clock.monotonicMs());
+  }
+
+  /** Drops the chunks below an offset, and those of another isolation level. */
+  trim(startOffset: number, isCommitted: boolean): void {
+    for (const chunk of this.#chunks) {
+      if (chunk.to <= startOffset || isCommitted !== this.#isCommitted)
+        this.#options.reads.drop(chunk);
+    }
+    this.#isCommitted = isCommitted;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.trim(Infinity, false);
+  }
+}
+
+/** Out of range is none: retention has just passed, or the group was reset to a future offset. */
+function lastingFailureOf(found: object): WalrusError | null {
+  return isWalrusError(found) && !found.retriable && found.code !== 'OFFSET_OUT_OF_RANGE'
+    ? found
+    : null;
+}

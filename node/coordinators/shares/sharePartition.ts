@@ -1,0 +1,337 @@
+/**
+ * A share partition on its leader (ADR 0260). It changes its window at once, and a worker hears of
+ * a change only when the metadata has it (Q1). If a write does not win, the partition closes, and
+ * the next request continues from whatever is stored.
+ */
+import { type Timer, sleep } from '../../../base/clock.ts';
+import { type NodeId, offset } from '../../../base/units.ts';
+import type { ShareAck, ShareDelivery } from '../../../protocol/client/queues.ts';
+import { advertisedLeaderOf } from '../../log/advertisedLeader.ts';
+import { asWalrusError } from '../../log/append/appender.ts';
+import type { Progress } from '../../log/read/progress.ts';
+import type { PartitionName } from '../../log/router.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
+import type { ServerContext } from '../../start/serverContext.ts';
+import { maxShareRangesAt } from '../../state/limits.ts';
+import { partitionRecord, segmentContaining, unsealedSegment } from '../../state/queries.ts';
+import { type ShareName, type ShareProgress, startOffsetOf } from '../../state/shares.ts';
+import type { Metadata } from '../../state/types.ts';
+import { shareSettingsOf } from '../groups/groupSettings.ts';
+import { appendedAtMs } from '../lag/recordTime.ts';
+import { type ChunkRecord, batchesOf } from './chunk.ts';
+import { type DeadLetters, deadRecordsOf } from './deadLetters.ts';
+import { type ShareRules, afterOutcome, holdsLock, restoredRange } from './outcomes.ts';
+import { type Demand, Selection } from './selection.ts';
+import { ShareLog, type ShareReads } from './shareLog.ts';
+import type { ShareStore } from './shareStore.ts';
+import { type HeldRange, ShareWindow, isLocked } from './shareWindow.ts';
+
+/** With this many unsettled records, no new one is delivered. An update of all fits one command. */
+export const PENDING_COUNT_MAX = 12_000;
+/** The same while the metadata has as many ranges as it can afford. */
+const SCARCE_PENDING_COUNT_MAX = 10;
+const DEAD_LETTER_RETRY_MS = 1000;
+const WARNING_INTERVAL_MS = 60_000;
+/** Longer waits take several timers, since the longest delays overflow one. */
+const TIMER_MS_MAX = 3_600_000;
+
+/** What the share partitions of a node are built on. */
+export interface ShareServices {
+  readonly context: ServerContext;
+  readonly progress: Progress;
+  readonly reads: ShareReads;
+  readonly store: ShareStore;
+  readonly deadLetters: DeadLetters;
+  readonly hasSession: (lockId: string) => boolean;
+}
+
+/** Who locks records. */
+export interface LockOwner {
+  readonly lockId: string;
+  readonly state: 'Locked' | 'InSession';
+}
+
+export class SharePartition {
+  readonly name: ShareName;
+  /** Each is called whenever a record may have become available. */
+  readonly waiters = new Set<() => void>();
+  readonly log: ShareLog;
+  usedMs = 0;
+  readonly #services: ShareServices;
+  readonly #window: ShareWindow;
+  readonly #unsubscribe: () => void;
+  #stored: ShareProgress;
+  #writeId: string | null = null;
+  /** The last write, and whether it has yet to read the window. */
+  #writing = Promise.resolve(true);
+  #isWritePlanned = false;
+  #timer: Timer | null = null;
+  #timerAtMs = Infinity;
+  #isBurying = false;
+  #warnedMs = -Infinity;
+  #isClosed = false;
+
+  constructor(services: ShareServices, stored: ShareProgress) {
+    const { group, topic, partition, nextOffset, pending } = stored;
+    this.name = { group, topic, partition };
+    this.#services = services;
+    this.#stored = stored;
+    const rules = this.#rules();
+    this.#window = new ShareWindow(
+      nextOffset,
+      pending.map((each) => restoredRange(each, rules, services.hasSession)),
+    );
+    this.log = new ShareLog({ ...services, name: this.name, wakeAt: (atMs) => this.#wakeAt(atMs) });
+    this.#unsubscribe = services.progress.onMove(topic, (moved) => {
+      if (moved !== null && moved !== partition) return;
+      this.log.moved();
+      this.#wake();
+    });
+    if (pending.some(({ state }) => state === 'InSession')) void this.store();
+    this.#tick();
+  }
+
+  get #metadata(): Metadata {
+    return this.#services.context.parts.metadata.metadata;
+  }
+
+  /** Whether this node still leads, and nobody else has changed or deleted the progress. */
+  get isCurrent(): boolean {
+    const { parts } = this.#services.context;
+    const stored = this.#metadata.shares.get(this.name);
+    const isOwn = stored?.changedAt === this.#stored.changedAt || stored?.writeId === this.#writeId;
+    return !this.#isClosed && isOwn && shareLeaderOf(parts, this.name) === parts.self.nodeId;
+  }
+
+  #rules(): ShareRules {
+    const { clock } = this.#services.context;
+    return {
+      settings: shareSettingsOf(this.#metadata, this.name.group),
+      nowMs: clock.monotonicMs(),
+      wallMs: clock.wallMs(),
+    };
+  }
+
+  /** Whether `acquire` would find a record. */
+  hasAvailable(): boolean {
+    return this.#select({ records: 1, bytes: 1 }, this.#rules(), false).records.length > 0;
+  }
+
+  /** Locks available records. They may be sent only after `store`. */
+  acquire({ lockId: label, state }: LockOwner, demand: Demand): ShareDelivery | null {
+    const rules = this.#rules();
+    const { ranges, records } = this.#select(demand, rules, state === 'InSession');
+    if (records.length === 0) return null;
+    const dueMs = rules.nowMs + rules.settings.lockMs;
+    for (const { from, count, deliveryCount } of ranges) {
+      this.#window.put({
+        from,
+        count,
+        state,
+        deliveryCount,
+        label,
+        retryAtMs: 0,
+        dueMs,
+        reason: '',
+      });
+    }
+    this.#tickAt(dueMs);
+    return { partition: this.name.partition, ranges, batches: batchesOf(records) };
+  }
+
+  #select(demand: Demand, rules: ShareRules, isolatesLastAttempt: boolean): Selection {
+    this.#followRetention(rules);
+    const [window, metadata] = [this.#window, this.#metadata];
+    const isScarce = metadata.shares.rangeCount >= maxShareRangesAt(metadata);
+    const { Waiting, Locked, InSession, Dead } = window.counts;
+    const newCountMax =
+      (isScarce ? SCARCE_PENDING_COUNT_MAX : PENDING_COUNT_MAX) -
+      (Waiting + Locked + InSession + Dead);
+    const waitMsOf = (record: ChunkRecord): number => {
+      const segment = segmentContaining(metadata, this.name, offset(record.offset));
+      if (segment === undefined) return 0;
+      const atMs = appendedAtMs(record.timestampMs, segment, rules.wallMs) ?? segment.openedAtMs;
+      return atMs + rules.settings.delayMs - rules.wallMs;
+    };
+    const selection = new Selection(
+      { window, log: this.log, rules, newCountMax, isolatesLastAttempt, waitMsOf },
+      demand,
+    );
+    if (selection.hasSettledGap) void this.store();
+    this.#tickAt(selection.dueMs);
+    return selection;
+  }
+
+  /**
+   * Settles what retention has deleted. Locks and dead letters run their course.
+   * @returns the log start offset.
+   */
+  #followRetention({ settings }: ShareRules): number {
+    const window = this.#window;
+    const start =
+      partitionRecord(this.#metadata, this.name.topic, this.name.partition)?.logStartOffset ?? 0;
+    if (
+      window.nextOffset < start ||
+      window.overlapping(0, start).some(({ state }) => state === 'Waiting')
+    ) {
+      window.nextOffset = Math.max(window.nextOffset, start);
+      window.edit(0, start, (range) => (range.state === 'Waiting' ? null : range));
+      void this.store();
+    }
+    this.log.trim(startOffsetOf(window), settings.isCommitted);
+    return start;
+  }
+
+  /**
+   * Applies acknowledgements. The result may be sent only after `store`.
+   * @param isAtomic - Applies none unless all are valid.
+   * @returns the positions of those that are not.
+   */
+  acknowledge(acks: readonly ShareAck[], isAtomic: boolean): number[] {
+    const [window, rules] = [this.#window, this.#rules()];
+    const isValid = (ack: ShareAck): boolean =>
+      (ack.outcome !== 'renew' || rules.settings.mayRenew) && holdsLock(window, ack);
+    if (isAtomic && !acks.every(isValid)) return [...acks.keys()];
+    const lost: number[] = [];
+    for (const [at, ack] of acks.entries()) {
+      if (isValid(ack))
+        window.edit(ack.from, ack.from + ack.count, (range) => afterOutcome(range, ack, rules));
+      else lost.push(at);
+    }
+    this.#wake();
+    return lost;
+  }
+
+  /** Releases the locks that meet a condition. */
+  release(isOver: (range: HeldRange) => boolean, reason: string): void {
+    const acks = this.#window.pending
+      .filter((range) => isLocked(range) && isOver(range))
+      .map(({ from, count, label }): ShareAck => ({
+        from,
+        count,
+        lockId: label,
+        outcome: 'release',
+        reason,
+      }));
+    if (acks.length === 0) return;
+    this.acknowledge(acks, false);
+    void this.store();
+  }
+
+  /** @returns whether the metadata has all changes so far. That also confirms this leader. */
+  store(): Promise<boolean> {
+    if (this.#isWritePlanned) return this.#writing;
+    this.#isWritePlanned = true;
+    this.#writing = this.#writing.then(() => this.#write());
+    return this.#writing;
+  }
+
+  async #write(): Promise<boolean> {
+    const { context, store } = this.#services;
+    await new Promise<void>((resolve) => context.clock.defer(resolve));
+    this.#isWritePlanned = false;
+    if (this.#isClosed) return false;
+    this.#writeId = store.newId();
+    const changes = this.#window.changesSince(this.#stored);
+    const stored = await store.write({
+      ...this.name,
+      ...changes,
+      expectedAt: this.#stored.changedAt,
+      writeId: this.#writeId,
+    });
+    if (stored === null) this.close();
+    else this.#stored = stored;
+    return stored !== null;
+  }
+
+  #wakeAt(atMs: number): void {
+    if (atMs <= this.#services.context.clock.monotonicMs()) this.#wake();
+    else this.#tickAt(atMs);
+  }
+
+  #wake(): void {
+    for (const waiter of [...this.waiters]) waiter();
+    if (this.#window.counts.Dead === 0 || this.#isBurying || this.#isClosed) return;
+    this.#bury().catch((bug: unknown) => this.#services.context.onBug(bug));
+  }
+
+  #tickAt(atMs: number): void {
+    if (atMs >= this.#timerAtMs || this.#isClosed) return;
+    const { clock } = this.#services.context;
+    this.#timer?.cancel();
+    this.#timerAtMs = atMs;
+    this.#timer = clock.setTimer(
+      Math.min(Math.max(1, atMs - clock.monotonicMs()), TIMER_MS_MAX),
+      () => {
+        this.#timerAtMs = Infinity;
+        if (this.isCurrent) this.#tick();
+        else this.close();
+      },
+    );
+  }
+
+  #tick(): void {
+    const nowMs = this.#services.context.clock.monotonicMs();
+    this.release(({ dueMs }) => dueMs <= nowMs, 'The lock expired.');
+    this.#tickAt(
+      this.#window.pending
+        .filter(isLocked)
+        .reduce((first, { dueMs }) => Math.min(first, dueMs), Infinity),
+    );
+    this.#wake();
+  }
+
+  /** Q3: dead records are stored as such, then appended, and only then settled. */
+  async #bury(): Promise<void> {
+    const { context, deadLetters } = this.#services;
+    const rules = this.#rules();
+    const { deadLetterTopic: target, copiesRecord } = rules.settings;
+    const start = this.#followRetention(rules);
+    this.#isBurying = true;
+    const dead = deadRecordsOf(
+      this.#window,
+      this.log,
+      copiesRecord && target !== '' ? start : Infinity,
+    );
+    this.#isBurying = dead.length > 0;
+    if (dead.length === 0) return;
+    try {
+      if (target === '')
+        this.#warn('a share group skips failed records, since it has no dead-letter topic', {});
+      else if (await this.store()) await deadLetters.append(this.name, target, dead);
+      for (const each of dead) this.#window.edit(each.offset, each.offset + 1, () => null);
+      void this.store();
+    } catch (error) {
+      this.#warn('cannot write dead letters', { target, reason: asWalrusError(error).message });
+      await sleep(context.clock, DEAD_LETTER_RETRY_MS);
+    }
+    this.#isBurying = false;
+    if (this.isCurrent) this.#wake();
+    else this.close();
+  }
+
+  #warn(message: string, fields: Readonly<Record<string, string>>): void {
+    const { clock, logger } = this.#services.context;
+    if (clock.monotonicMs() - this.#warnedMs < WARNING_INTERVAL_MS) return;
+    this.#warnedMs = clock.monotonicMs();
+    logger.log('warn', message, { ...this.name, ...fields });
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#unsubscribe();
+    this.log.close();
+    this.#wake();
+  }
+}
+
+/** The node that serves a partition's share groups: its advertised leader, which rollovers keep. */
+export function shareLeaderOf(
+  { metadata, session }: NodeParts,
+  { topic, partition }: PartitionName,
+): NodeId | null {
+  const segment = unsealedSegment(metadata.metadata, topic, partition);
+  return segment === undefined ? null : advertisedLeaderOf(segment, session);
+}

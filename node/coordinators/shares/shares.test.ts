@@ -1,0 +1,243 @@
+/** Queues on a simulated cluster: their settings, and what happens to the log beneath them. */
+import { beforeAll, expect, jest, test } from '@jest/globals';
+import { offset } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import type { Api } from '../../../protocol/client/codec.ts';
+import type { ReceiveRequest, ShareAck } from '../../../protocol/client/queues.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import type { Configs } from '../../frontends/testing/configuredCluster.ts';
+import { FaultyCluster } from '../../frontends/testing/groups/faultyCluster.ts';
+import { jobsIn, simulateQueue } from '../../frontends/testing/groups/queueSimulation.ts';
+import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { onGroup, onTopic } from '../../security/guard.ts';
+import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { PENDING_COUNT_MAX } from './sharePartition.ts';
+
+jest.setTimeout(60_000);
+const world = new FaultyCluster(1);
+beforeAll(() => world.start());
+
+function call<Request, Response>(
+  api: Api<Request, Response>,
+  request: NoInfer<Request>,
+): Promise<Response> {
+  return world.wait(world.ask(api, request));
+}
+
+/** A new topic, and a group of the same name. */
+async function queue(
+  configs: Parameters<FaultyCluster['configure']>[1] = {},
+  topicConfigs: Configs = {},
+) {
+  const { name: topic } = await world.create(topicConfigs);
+  const name = { group: topic, topic };
+  await world.configure(topic, { 'share.retry.backoff.ms': 0, ...configs });
+  return {
+    name,
+    put: (...values: string[]) =>
+      world.produce(topic, keyedBatch(values.map((value) => ({ key: value.slice(0, 1), value })))),
+    take: async (request: Partial<ReceiveRequest> = {}) => {
+      const { lockId, deliveries } = await call(APIS.Receive, {
+        ...name,
+        maxRecords: 100,
+        maxWaitMs: 0,
+        mayCreate: true,
+        ...request,
+      });
+      const acksOf = (outcome: ShareAck['outcome']) =>
+        deliveries[0]!.ranges.map((range) => ({ ...range, lockId, outcome, reason: 'Why.' }));
+      return {
+        values: deliveries.flatMap(({ batches }) => jobsIn(batches)).map(({ value }) => value),
+        deliveryCount: deliveries[0]?.ranges[0]?.deliveryCount,
+        end: async (outcome: ShareAck['outcome']) =>
+          (await call(APIS.Acknowledge, { ...name, partition: 0, acks: acksOf(outcome) })).lost,
+      };
+    },
+    status: async () => (await call(APIS.DescribeQueue, name)).partitions[0],
+  };
+}
+
+test('every job is done or dead-lettered through faults', () => simulateQueue(1));
+
+test('retries back off, and then the record is a dead letter with its origin', async () => {
+  const { name: letters } = await world.create({});
+  const { name, put, take, status } = await queue({
+    'errors.deadletterqueue.topic.name': letters,
+    'share.retry.backoff.ms': 400,
+    'share.retry.backoff.max.ms': 1000,
+    'share.delivery.count.limit': 4,
+  });
+  await put('job');
+  const waits = [];
+  for (let count = 0; count < 4; count += 1) {
+    const sinceMs = world.nowMs;
+    await (await take({ maxWaitMs: 5000 })).end('release');
+    waits.push(Math.round((world.nowMs - sinceMs) / 200) * 200);
+  }
+  expect(waits).toEqual([0, 400, 800, 1000]);
+  await world.pass(200);
+  const [letter] = (await world.fetch(letters)).flatMap(jobsIn);
+  expect([letter?.value, ...Object.values(letter!.headers)]).toEqual([
+    'job',
+    name.topic,
+    '0',
+    '0',
+    name.group,
+    '4',
+    'Offset delivery count exceeded the threshold. Why.',
+  ]);
+  expect(await status()).toMatchObject({ startOffset: 1, backlog: 0 });
+});
+
+test('a record that is too large for the dead-letter topic leaves its headers there', async () => {
+  const { name: letters } = await world.create({ 'max.message.bytes': '600' });
+  const { put, take } = await queue({ 'errors.deadletterqueue.topic.name': letters });
+  await put('x'.repeat(1000), 'small');
+  await (await take()).end('reject');
+  await world.pass(200);
+  expect((await world.fetch(letters)).flatMap(jobsIn).map(({ value }) => value)).toEqual([
+    null,
+    'small',
+  ]);
+});
+
+test('a delivery delay holds records back', async () => {
+  const { put, take } = await queue({ 'share.delivery.delay.ms': 2000 });
+  await put('a');
+  expect([
+    (await take({ maxWaitMs: 1500 })).values,
+    (await take({ maxWaitMs: 1000 })).values,
+  ]).toEqual([[], ['a']]);
+});
+
+test('a lock can be renewed, expires, and is then worthless; a return is no delivery', async () => {
+  const { put, take } = await queue({ 'share.record.lock.duration.ms': 1000 });
+  await put('a');
+  await (await take()).end('return');
+  const first = await take();
+  await world.pass(700);
+  await first.end('renew');
+  expect((await take({ maxWaitMs: 700 })).values).toEqual([]);
+  const second = await take({ maxWaitMs: 700 });
+  expect([
+    second.deliveryCount,
+    await first.end('accept'),
+    await second.end('accept'),
+    await second.end('accept'),
+  ]).toEqual([2, [0], [], []]);
+});
+
+test('one slow record holds back no other, and keeps its lock through rollovers', async () => {
+  const { put, take, status } = await queue(
+    { 'share.partition.max.record.locks': 2 },
+    { 'segment.entries': '1' },
+  );
+  await put('slow');
+  const slow = await take();
+  for (const value of 'abcd') await put(value);
+  for (const value of 'abcd') {
+    const next = await take();
+    expect([next.values, await next.end('accept')]).toEqual([[value], []]);
+  }
+  expect(await status()).toMatchObject({ startOffset: 0, backlog: 1, locked: 1 });
+  expect(await slow.end('renew')).toEqual([]);
+});
+
+test('failing records stop new deliveries at the bound', async () => {
+  const { put, take, status } = await queue({
+    'share.retry.backoff.ms': 600_000,
+    'share.partition.max.record.locks': 10_000,
+  });
+  for (let count = 0; count < 13; count += 1) await put(...Array<string>(1000).fill('a'));
+  for (let next = await take(); next.values.length > 0; next = await take({ maxRecords: 10_000 }))
+    await next.end('release');
+  expect(await status()).toMatchObject({ backlog: 13_000, retrying: PENDING_COUNT_MAX });
+});
+
+test('deleted records settle, whether or not they were delivered', async () => {
+  const { name, put, take, status } = await queue();
+  await put('a', 'b', 'c');
+  await (await take({ maxRecords: 1 })).end('release');
+  await call(APIS.DeleteRecords, { ...name, partition: 0, beforeOffset: offset(2) });
+  await world.pass(100);
+  expect((await take()).values).toEqual(['c']);
+  expect(await status()).toMatchObject({ startOffset: 2, backlog: 1 });
+});
+
+test('records that are compacted away while they wait for a retry settle', async () => {
+  const { put, take, status } = await queue(
+    {},
+    { 'cleanup.policy': 'compact', 'segment.entries': '2', 'min.cleanable.dirty.ratio': '0' },
+  );
+  await put('a1', 'b1', 'c1');
+  await (await take()).end('release');
+  await put('a2', 'c2', 'a3');
+  await world.pass(31_000); // the partition is unloaded, with its cache
+  const values = [];
+  for (let next = await take(); next.values.length > 0; next = await take()) {
+    values.push(...next.values);
+    await next.end('accept');
+  }
+  expect([values.sort(), (await status())?.backlog]).toEqual([['a3', 'b1', 'c2'], 0]);
+});
+
+test('a group that starts at the end misses nothing in a new partition', async () => {
+  const { name, put, take } = await queue({ 'share.auto.offset.reset': 'latest' });
+  await put('old');
+  expect((await take()).values).toEqual([]);
+  await world.via()(KAFKA_APIS.CreatePartitions, 3, {
+    topics: [{ name: name.topic, count: 2, assignments: null }],
+  });
+  await call(APIS.Produce, {
+    ...name,
+    partition: 1,
+    acks: 'all',
+    timeoutMs: 1000,
+    batches: keyedBatch([{ key: 'k', value: 'new' }]),
+  });
+  expect((await call(APIS.DescribeQueue, name)).partitions.map(({ backlog }) => backlog)).toEqual([
+    0, 1,
+  ]);
+  expect((await take()).values).toEqual(['new']);
+});
+
+test('a reset delivers again; a deleted queue or topic leaves nothing behind', async () => {
+  const { name, put, take } = await queue();
+  await put('a', 'b');
+  const before = await take();
+  await call(APIS.ResetQueue, { ...name, starts: [{ partition: 0, offset: 1 }] });
+  expect([await before.end('accept'), await take()]).toMatchObject([
+    [0],
+    { values: ['b'], deliveryCount: 1 },
+  ]);
+  await call(APIS.DeleteQueue, name);
+  await expect(take({ mayCreate: false })).rejects.toMatchObject({ code: 'GROUP_NOT_FOUND' });
+  expect(world.metadata.groupConfigs.has(name.group)).toBe(false);
+  await take();
+  await call(APIS.DeleteTopic, { name: name.topic });
+  expect((await call(APIS.ListQueues, {})).groups).not.toContain(name.group);
+});
+
+test('a dead-letter topic needs Write, and a share fetch needs Read on its topic', async () => {
+  const node = await new SecuredNode('on').start();
+  const needs = [onGroup('AlterConfigs', 'g'), onGroup('Read', 'g'), onTopic('Describe', 'orders')];
+  const request = {
+    group: 'g',
+    changes: [{ name: 'errors.deadletterqueue.topic.name', value: 'orders' }],
+  };
+  node.allow('ann', needs);
+  expect(await node.outcome(node.binary('ann'), { name: 'AlterGroupConfigs', request })).toBe(
+    'NOT_AUTHORIZED',
+  );
+  node.allow('ann', [...needs, onTopic('Write', 'orders')]);
+  await node.wait(node.binary('ann').call(APIS.AlterGroupConfigs, request));
+  const kafka = node.kafka('ann');
+  const { topics } = await node.wait(
+    kafka.call(KAFKA_APIS.Metadata, 12, { topics: [{ name: 'orders' }] }),
+  );
+  const { responses } = await node.wait(
+    kafka.call(KAFKA_APIS.ShareFetch, 2, { groupId: 'g', memberId: 'm', maxRecords: 1, topics }),
+  );
+  expect(responses[0]?.partitions[0]?.errorCode).toBe(KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED);
+});

@@ -1,0 +1,187 @@
+/** Listing, describing, resetting and deleting share groups, and the configs of all groups. */
+import { isCompacted } from '../../base/cleanupPolicy.ts';
+import { WalrusError } from '../../base/errors.ts';
+import {
+  GROUP_CONFIG_NAMES,
+  type GroupConfigName,
+  parseGroupConfig,
+} from '../../base/groupConfigs.ts';
+import type {
+  GroupConfigChange,
+  QueueDescription,
+  QueuePartition,
+  ResetQueueRequest,
+} from '../../protocol/client/queues.ts';
+import { groupConfigOf } from '../coordinators/groups/groupSettings.ts';
+import { backlogOf, sharesWithAdded } from '../coordinators/shares/backlog.ts';
+import { noShareGroup } from '../coordinators/shares/shareAdmin.ts';
+import { onCluster, onGroup, onTopic } from '../security/guard.ts';
+import type { Principal } from '../security/principal.ts';
+import { hasGroup } from '../state/groupQueries.ts';
+import { settingsOf } from '../state/queries.ts';
+import { retryConflicts } from './admin/retryConflicts.ts';
+import { Service } from './service.ts';
+
+const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name';
+
+export class QueueAdminService extends Service {
+  /** Lists the share groups that the principal may see. */
+  async list(principal: Principal): Promise<{ readonly groups: string[] }> {
+    this.guard.authorize(principal, 'ListQueues', []);
+    await this.backend.router.barrier();
+    return { groups: this.#visible(principal, this.backend.router.metadata.shares.groups()) };
+  }
+
+  /** Lists the groups with configs that the principal may see. */
+  configured(principal: Principal): string[] {
+    this.guard.authorize(principal, 'ListQueues', []);
+    return this.#visible(principal, [...this.backend.router.metadata.groupConfigs.keys()]);
+  }
+
+  #visible(principal: Principal, groups: string[]): string[] {
+    const seesAll = this.guard.permits(principal, onCluster('Describe'));
+    return groups
+      .filter((name) => seesAll || this.guard.permits(principal, onGroup('Describe', name)))
+      .sort();
+  }
+
+  /** @throws {WalrusError} GROUP_NOT_FOUND */
+  async describe(principal: Principal, group: string): Promise<QueueDescription> {
+    const partitions = await this.partitions(principal, group);
+    const { shares, groupConfigs } = this.backend.router.metadata;
+    if (!shares.has(group) && !groupConfigs.has(group)) throw noShareGroup(group);
+    const configs = this.guard.permits(principal, onGroup('DescribeConfigs', group))
+      ? this.#configsOf(group)
+      : [];
+    return { configs: configs.filter(({ name }) => !name.startsWith('consumer.')), partitions };
+  }
+
+  /** A group's backlog, in the topics that the principal may describe. */
+  async partitions(principal: Principal, group: string): Promise<QueuePartition[]> {
+    this.guard.authorize(principal, 'DescribeQueue', [onGroup('Describe', group)]);
+    const { context, router } = this.backend;
+    await router.barrier();
+    const shares = sharesWithAdded(router.metadata, group).filter(({ topic }) =>
+      this.guard.permits(principal, onTopic('Describe', topic)),
+    );
+    return await backlogOf(context, router, shares);
+  }
+
+  /** All configs of a group, which need not exist. */
+  configs(
+    principal: Principal,
+    group: string,
+  ): { name: GroupConfigName; value: string; isDefault: boolean }[] {
+    this.guard.authorize(principal, 'DescribeQueue', [onGroup('DescribeConfigs', group)]);
+    return this.#configsOf(group);
+  }
+
+  #configsOf(group: string): ReturnType<QueueAdminService['configs']> {
+    const { metadata } = this.backend.router;
+    const own = new Set(metadata.groupConfigs.get(group)?.entries.map(({ name }) => name));
+    return GROUP_CONFIG_NAMES.map((name) => ({
+      name,
+      value: groupConfigOf(metadata, group, name),
+      isDefault: !own.has(name),
+    }));
+  }
+
+  /**
+   * Changes configs. The nodes write dead letters for whoever sets them up, so that needs Write.
+   */
+  async configure(
+    principal: Principal,
+    request: { readonly group: string; readonly changes: readonly GroupConfigChange[] },
+    { isOnlyChecked = false } = {},
+  ): Promise<void> {
+    const { group } = request;
+    const audited = this.guard.authorizeChange(
+      principal,
+      'AlterGroupConfigs',
+      onGroup('AlterConfigs', group),
+    );
+    const { router, shareAdmin } = this.backend;
+    const values = new Map(
+      request.changes.map(({ name, value }) => [name, parseGroupConfig(name, value)]),
+    );
+    const changes = [...values].map(([name, value]) => ({ name, value }));
+    const alter = async (): Promise<void> => {
+      await router.barrier();
+      this.#checkDeadLetters(principal, group, values);
+      const own = new Map(
+        router.metadata.groupConfigs.get(group)?.entries.map(({ name, value }) => [name, value]),
+      );
+      const isChanged = changes.some(({ name, value }) => (own.get(name) ?? null) !== value);
+      if (isChanged && !isOnlyChecked) await shareAdmin.configure(group, changes);
+    };
+    await (isOnlyChecked ? alter() : audited(() => retryConflicts(alter)));
+  }
+
+  #checkDeadLetters(
+    principal: Principal,
+    group: string,
+    values: ReadonlyMap<string, string | null>,
+  ): void {
+    if (![...values.keys()].some((name) => name.startsWith('errors.'))) return;
+    const { metadata } = this.backend.router;
+    const topic = values.has(DEAD_LETTER_TOPIC)
+      ? (values.get(DEAD_LETTER_TOPIC) ?? '')
+      : groupConfigOf(metadata, group, DEAD_LETTER_TOPIC);
+    if (topic === '') return;
+    this.guard.authorize(principal, 'AlterGroupConfigs', [onTopic('Write', topic)]);
+    const invalid = (why: string): WalrusError =>
+      new WalrusError('INVALID_CONFIG', `Topic ${topic} cannot take dead letters: ${why}`);
+    if (!metadata.topics.has(topic)) throw invalid('it does not exist, create it first');
+    if (isCompacted(settingsOf(metadata, topic))) throw invalid('it is compacted');
+    if (metadata.shares.ofGroup(group).some((each) => each.topic === topic))
+      throw invalid('the group consumes it');
+  }
+
+  /**
+   * Opens a group without members for setting start offsets. Each topic needs Read.
+   * A new group gets Kafka's defaults.
+   */
+  async resetter(
+    principal: Principal,
+    group: string,
+  ): Promise<(request: Omit<ResetQueueRequest, 'group'>) => Promise<void>> {
+    const audited = this.guard.authorizeChange(principal, 'ResetQueue', onGroup('Read', group));
+    const { shareAdmin } = this.backend;
+    await shareAdmin.checkEmpty(group);
+    return async (request) => {
+      this.guard.authorize(principal, 'ResetQueue', [onTopic('Read', request.topic)]);
+      await audited(() => shareAdmin.reset({ ...request, group }, 'kafka'));
+    };
+  }
+
+  /** Sets start offsets in one topic. */
+  async reset(principal: Principal, request: ResetQueueRequest): Promise<void> {
+    const audited = this.guard.authorizeChange(
+      principal,
+      'ResetQueue',
+      onGroup('Read', request.group),
+      onTopic('Read', request.topic),
+    );
+    await audited(() => this.backend.shareAdmin.reset(request, 'walrus'));
+  }
+
+  /**
+   * Opens a group without members for deleting its progress in topics, each of which needs Read.
+   */
+  async eraser(principal: Principal, group: string): Promise<(topic: string) => Promise<void>> {
+    const audited = this.guard.authorizeChange(principal, 'DeleteQueue', onGroup('Delete', group));
+    const { shareAdmin, router } = this.backend;
+    await shareAdmin.checkEmpty(group);
+    if (!hasGroup(router.metadata, group)) throw noShareGroup(group);
+    return async (topic) => {
+      this.guard.authorize(principal, 'DeleteQueue', [onTopic('Read', topic)]);
+      await audited(() => shareAdmin.deleteProgress(group, topic));
+    };
+  }
+
+  /** Deletes a share group and its configs. */
+  async delete(principal: Principal, group: string): Promise<void> {
+    const audited = this.guard.authorizeChange(principal, 'DeleteQueue', onGroup('Delete', group));
+    await audited(() => this.backend.shareAdmin.delete(group));
+  }
+}

@@ -1,0 +1,124 @@
+/** Queues, which Kafka calls share groups: receiving and acknowledging records. */
+import type { WalrusError } from '../../base/errors.ts';
+import type {
+  AcknowledgeRequest,
+  AcknowledgeResponse,
+  ReceiveRequest,
+  ReceiveResponse,
+  ShareAck,
+  ShareDelivery,
+} from '../../protocol/client/queues.ts';
+import { shareSettingsOf } from '../coordinators/groups/groupSettings.ts';
+import type { Demand } from '../coordinators/shares/selection.ts';
+import type {
+  SessionClaim,
+  SessionPartitionId,
+  SessionProblem,
+} from '../coordinators/shares/shareSessions.ts';
+import { asWalrusError } from '../log/append/appender.ts';
+import { partitionNotFound } from '../log/read/logReader.ts';
+import type { Reservation } from '../log/read/responseBudget.ts';
+import type { PartitionName } from '../log/router.ts';
+import { onGroup, onTopic } from '../security/guard.ts';
+import type { Principal } from '../security/principal.ts';
+import type { ShareName } from '../state/shares.ts';
+import { Service } from './service.ts';
+
+/** What a Kafka client can do in its share session. Each topic needs Read. */
+export interface SessionHandle {
+  readonly partitions: readonly SessionPartitionId[];
+  readonly lockDurationMs: number;
+  /** Applies all in this turn, or none. @returns whether the session held their locks. */
+  acknowledge(
+    name: PartitionName,
+    acks: readonly Omit<ShareAck, 'lockId' | 'reason'>[],
+  ): Promise<boolean>;
+  /** @returns a result for each partition; undefined where there are no records. */
+  acquire(
+    names: readonly PartitionName[],
+    wanted: Demand & { readonly maxWaitMs: number },
+  ): Promise<(ShareDelivery | WalrusError | undefined)[]>;
+  close(): void;
+}
+
+export class QueueService extends Service {
+  /** Locks records of any partition, with a long poll. */
+  async receive(
+    principal: Principal,
+    request: ReceiveRequest,
+    reservation: Reservation,
+  ): Promise<ReceiveResponse> {
+    this.guard.authorize(principal, 'Receive', [
+      onGroup('Read', request.group),
+      onTopic('Read', request.topic),
+    ]);
+    return await this.backend.queues.receive(request, reservation);
+  }
+
+  /** Resolves once the outcomes are durable. */
+  async acknowledge(
+    principal: Principal,
+    request: AcknowledgeRequest,
+  ): Promise<AcknowledgeResponse> {
+    this.guard.authorize(principal, 'Acknowledge', [
+      onGroup('Read', request.group),
+      onTopic('Read', request.topic),
+    ]);
+    return await this.backend.queues.acknowledge(request);
+  }
+
+  /** Opens or continues a session for the partitions that this node leads. */
+  session(
+    principal: Principal,
+    claim: SessionClaim,
+    reservation: Reservation,
+  ): SessionHandle | SessionProblem {
+    const { group } = claim;
+    this.guard.authorize(principal, 'Receive', [onGroup('Read', group)]);
+    const { shares, shareSessions, router } = this.backend;
+    const session = shareSessions.enter(claim, reservation);
+    if (typeof session === 'string') return session;
+    const { lockId, close } = session;
+    return {
+      partitions: [...session.partitions.values()],
+      lockDurationMs: shareSettingsOf(router.metadata, group).lockMs,
+      close,
+      acknowledge: async (name, acks) => {
+        this.guard.authorize(principal, 'Acknowledge', [onTopic('Read', name.topic)]);
+        if (!router.knowsPartition(name)) throw partitionNotFound(name);
+        const lost = await shares.acknowledge(
+          { ...name, group },
+          acks.map((each) => ({ ...each, lockId, reason: '' })),
+          true,
+        );
+        return lost.length === 0;
+      },
+      acquire: async (partitions, wanted) => {
+        const names = partitions.map((each) => ({ ...each, group }));
+        const failures = await Promise.all(
+          names.map((name) => this.#prepare(principal, name).catch(asWalrusError)),
+        );
+        const ready = names.filter((_, at) => failures[at] === null);
+        const maxWaitMs = ready.length === names.length ? wanted.maxWaitMs : 0;
+        const results = await shares.acquire(ready, {
+          ...wanted,
+          maxWaitMs,
+          lockId,
+          state: 'InSession',
+          confirmsEnd: maxWaitMs === 0,
+          reservation,
+        });
+        return names.map((name, at) => failures[at] ?? results.get(name));
+      },
+    };
+  }
+
+  async #prepare(principal: Principal, name: ShareName): Promise<null> {
+    this.guard.authorize(principal, 'Receive', [onTopic('Read', name.topic)]);
+    const { router, shareAdmin } = this.backend;
+    if (router.metadata.shares.get(name) !== undefined) return null;
+    await router.findPartition(name);
+    await shareAdmin.start(name.group, name.topic, 'kafka');
+    return null;
+  }
+}

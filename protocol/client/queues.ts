@@ -1,0 +1,146 @@
+/** The requests of queues: share groups whose workers need no membership. Any node serves them. */
+import {
+  bool,
+  bytes,
+  choice,
+  list,
+  nullable,
+  struct,
+  text,
+  u16,
+  u32,
+  u64,
+  type ValueOf,
+} from '../../base/fields.ts';
+import { apiOf, GROUP_NAME, NO_FIELDS, TOPIC_NAME } from './codec.ts';
+
+/** Longer reasons are truncated. */
+export const REASON_LENGTH_MAX = 500;
+
+export const QUEUE_NAME = { group: GROUP_NAME, topic: TOPIC_NAME } as const;
+
+const DELIVERY = struct({
+  partition: u32,
+  ranges: list(struct({ from: u64, count: u32, deliveryCount: u16 })),
+  /** Exactly the records of the ranges, in order. */
+  batches: bytes,
+});
+/** The records that one request has locked in a partition. */
+export type ShareDelivery = ValueOf<typeof DELIVERY>;
+
+const RECEIVE_REQUEST = struct({
+  ...QUEUE_NAME,
+  maxRecords: u32,
+  maxWaitMs: u32,
+  /** Without it, a queue that has been deleted is GROUP_NOT_FOUND, and does not start over. */
+  mayCreate: bool,
+});
+export type ReceiveRequest = ValueOf<typeof RECEIVE_REQUEST>;
+
+export const RECEIVE_RESPONSE = struct({
+  lockId: text,
+  lockDurationMs: u32,
+  /** The node that holds the locks, which needs no forwarding; 0 without records. */
+  nodeId: u32,
+  deliveries: list(DELIVERY),
+});
+export type ReceiveResponse = ValueOf<typeof RECEIVE_RESPONSE>;
+
+export const receive = apiOf({
+  apiKey: 57,
+  name: 'Receive',
+  request: RECEIVE_REQUEST,
+  response: RECEIVE_RESPONSE,
+});
+
+const ACKNOWLEDGEMENT = struct({
+  lockId: text,
+  from: u64,
+  count: u32,
+  /** `return` gives back a record that was not processed: the delivery does not count. */
+  outcome: choice({ accept: 1, release: 2, reject: 3, renew: 4, return: 5 }, 'an outcome'),
+  /** For the dead letter. */
+  reason: text,
+});
+export type ShareAck = ValueOf<typeof ACKNOWLEDGEMENT>;
+
+const ACKNOWLEDGE_REQUEST = struct({ ...QUEUE_NAME, partition: u32, acks: list(ACKNOWLEDGEMENT) });
+export type AcknowledgeRequest = ValueOf<typeof ACKNOWLEDGE_REQUEST>;
+
+const ACKNOWLEDGE_RESPONSE = struct({
+  lockDurationMs: u32,
+  /** The positions of the acknowledgements that had no effect, because their lock is gone. */
+  lost: list(u32),
+});
+export type AcknowledgeResponse = ValueOf<typeof ACKNOWLEDGE_RESPONSE>;
+
+export const acknowledge = apiOf({
+  apiKey: 58,
+  name: 'Acknowledge',
+  request: ACKNOWLEDGE_REQUEST,
+  response: ACKNOWLEDGE_RESPONSE,
+});
+
+export const listQueues = apiOf({
+  apiKey: 59,
+  name: 'ListQueues',
+  request: NO_FIELDS,
+  response: struct({ groups: list(text) }),
+});
+
+const QUEUE_PARTITION = struct({
+  topic: text,
+  partition: u32,
+  /** Everything below is settled. */
+  startOffset: u64,
+  /** The records that are not settled; null without a leader. The next three are part of it. */
+  backlog: nullable(u64),
+  locked: u32,
+  retrying: u32,
+  awaitingDeadLetter: u32,
+  oldestAgeMs: nullable(u64),
+});
+export type QueuePartition = ValueOf<typeof QUEUE_PARTITION>;
+
+const QUEUE_DESCRIPTION = struct({
+  configs: list(struct({ name: text, value: text, isDefault: bool })),
+  partitions: list(QUEUE_PARTITION),
+});
+export type QueueDescription = ValueOf<typeof QUEUE_DESCRIPTION>;
+
+export const describeQueue = apiOf({
+  apiKey: 60,
+  name: 'DescribeQueue',
+  request: struct({ group: GROUP_NAME }),
+  response: QUEUE_DESCRIPTION,
+});
+
+const CONFIG_CHANGE = struct({ name: text, value: nullable(text) });
+export type GroupConfigChange = ValueOf<typeof CONFIG_CHANGE>;
+
+export const alterGroupConfigs = apiOf({
+  apiKey: 61,
+  name: 'AlterGroupConfigs',
+  request: struct({ group: GROUP_NAME, changes: list(CONFIG_CHANGE) }),
+  response: NO_FIELDS,
+});
+
+const RESET_REQUEST = struct({
+  ...QUEUE_NAME,
+  starts: list(struct({ partition: u32, offset: u64 })),
+});
+export type ResetQueueRequest = ValueOf<typeof RESET_REQUEST>;
+
+export const resetQueue = apiOf({
+  apiKey: 62,
+  name: 'ResetQueue',
+  request: RESET_REQUEST,
+  response: NO_FIELDS,
+});
+
+export const deleteQueue = apiOf({
+  apiKey: 63,
+  name: 'DeleteQueue',
+  request: struct({ group: GROUP_NAME }),
+  response: NO_FIELDS,
+});

@@ -1,0 +1,34 @@
+/**
+ * How a node serves a queue whose partitions other nodes lead. Acknowledge is forwarded as it is.
+ */
+import { bool, list, struct, u32, type ValueOf } from '../../base/fields.ts';
+import { INTERNAL_API_KEY_MIN } from '../client/apis.ts';
+import { NOTHING, apiOf } from '../client/codec.ts';
+import { QUEUE_NAME, RECEIVE_RESPONSE } from '../client/queues.ts';
+
+const PARTITIONS = { ...QUEUE_NAME, partitions: list(u32) } as const;
+
+const ACQUIRE_REQUEST = struct({
+  ...PARTITIONS,
+  maxRecords: u32,
+  maxBytes: u32,
+  /** Whether an empty response must mean that the log had nothing more. */
+  confirmsEnd: bool,
+});
+export type AcquireRequest = ValueOf<typeof ACQUIRE_REQUEST>;
+
+/** AcquireShares: locks the records that are available now. */
+export const ACQUIRE_SHARES = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 75,
+  name: 'AcquireShares',
+  request: ACQUIRE_REQUEST,
+  response: RECEIVE_RESPONSE,
+});
+
+/** AwaitShares: responds once a record is available, or after a second. It locks nothing. */
+export const AWAIT_SHARES = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 76,
+  name: 'AwaitShares',
+  request: struct(PARTITIONS),
+  response: NOTHING,
+});
