@@ -5,6 +5,7 @@ import { WalrusError } from '../base/errors.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/recordRoom.ts';
 import { abortable, onAbort } from './abort.ts';
 import { Admin } from './admin/admin.ts';
+import { AdminRequests } from './admin/adminRequests.ts';
 import { settingsOf } from './clientOptions.ts';
 import type { ClientOptions } from './clientOptions.ts';
 import { timeoutMsOf, untilClosed } from './closing.ts';
@@ -22,6 +23,9 @@ import { Subscription } from './consumer/subscription.ts';
 import type { SubscriptionOptions } from './consumer/subscription.ts';
 import { Table } from './consumer/table.ts';
 import type { TableOptions } from './consumer/table.ts';
+import { Queue } from './queue/queue.ts';
+import { QueueAdmin } from './queue/queueAdmin.ts';
+import { type QueueOptions, checkQueueOptions } from './queue/queueOptions.ts';
 import type { Transaction } from './transaction/transaction.ts';
 import { Transactions } from './transaction/transactions.ts';
 import type { TransactionOptions } from './transaction/transactions.ts';
@@ -59,6 +63,8 @@ export class Client {
   /** Their transactions flush and end them. */
   readonly #transactional = new Set<Producer>();
   readonly #consumers = new Set<Reader>();
+  readonly #queues = new Set<Queue>();
+  readonly #queueAdmin: QueueAdmin;
   readonly #transactions: Transactions;
   readonly #topicFacts = new Map<string, TopicFacts>();
   #topicFactsSinceMs = -Infinity;
@@ -82,6 +88,7 @@ export class Client {
     const metadata = new MetadataCache(world, this.#pool, requestTimeoutMs);
     this.#context = { world, pool: this.#pool, metadata };
     this.admin = new Admin(world, this.#pool, requestTimeoutMs);
+    this.#queueAdmin = new QueueAdmin(new AdminRequests(world, this.#pool, requestTimeoutMs));
     this.#transactions = new Transactions(this.#context, (...args) => this.#producerIn(...args));
   }
 
@@ -198,6 +205,26 @@ export class Client {
     return this.#opened(await abortable(options, start, (late) => late.abort()));
   }
 
+  /**
+   * Creates a worker that shares a topic's records, one by one, with the others of its group.
+   * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, CONNECTION_FAILED; FEATURE_UNAVAILABLE
+   *   while a node runs an earlier version.
+   */
+  queue<Value = Buffer, Key = Buffer>(
+    options: QueueOptions<Value, Key>,
+  ): Promise<Queue<Value, Key>>;
+  queue(options: QueueOptions): Promise<Queue>;
+  async queue(options: QueueOptions): Promise<Queue> {
+    const checked = checkQueueOptions(options);
+    await abortable(checked, () => this.#context.metadata.refresh(checked.topic));
+    await abortable(checked, () => this.#queueAdmin.prepare(checked));
+    checked.signal?.throwIfAborted();
+    if (this.#isClosed || this.#closing !== null) throw closed();
+    const queue: Queue = new Queue(this.#context, checked, () => this.#queues.delete(queue));
+    this.#queues.add(queue);
+    return queue;
+  }
+
   #opened<Opened extends Reader>(consumer: Opened): Opened {
     if (this.#isClosed) {
       consumer.abort();
@@ -208,7 +235,7 @@ export class Client {
   }
 
   /**
-   * Waits for running transactions, flushes the producers, commits offsets and closes the
+   * Waits for jobs and transactions, flushes the producers, commits offsets and closes the
    * connections. If any record failed, no offsets are committed.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
    *   offsets not committed.
@@ -216,8 +243,8 @@ export class Client {
   async close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = timeoutMsOf(options);
     if (this.#isOver) return;
-    this.#isClosed = true;
-    this.#closing ??= this.#close();
+    // Running jobs may still need the client.
+    this.#closing ??= this.#queues.size === 0 ? this.#close() : this.#closeAfterJobs();
     const timer = timeoutMs === Infinity ? null : this.#hurry(timeoutMs);
     await this.#closing.finally(() => timer?.cancel());
   }
@@ -231,14 +258,22 @@ export class Client {
   /** Reduces the time for what still has to be done. */
   #hurry(timeoutMs: number): Timer {
     // `#closing` reports their failures.
-    for (const producer of this.#producers) producer.close({ timeoutMs }).catch(() => undefined);
+    const producers = this.#isClosed ? this.#producers : []; // otherwise jobs are using them
+    for (const producer of producers) producer.close({ timeoutMs }).catch(() => undefined);
     return this.#context.world.clock.setTimer(timeoutMs + LATE_MS, () => {
       this.#overdueMs = timeoutMs;
       this.abort();
     });
   }
 
+  async #closeAfterJobs(): Promise<void> {
+    await untilClosed([...this.#queues].map((queue) => queue.close())).finally(() => this.#close());
+    if (this.#overdueMs !== null)
+      throw new WalrusError('TIMED_OUT', `Jobs were still running after ${this.#overdueMs} ms`);
+  }
+
   async #close(): Promise<void> {
+    this.#isClosed = true;
     try {
       const ending = this.#transactions.ending();
       if (ending !== null) await ending;
@@ -259,7 +294,7 @@ export class Client {
     this.#isClosed = true;
     this.#isOver = true;
     for (const producer of [...this.#producers, ...this.#transactional]) producer.abort(closed());
-    for (const consumer of [...this.#consumers]) consumer.abort();
+    for (const consumer of [...this.#consumers, ...this.#queues]) consumer.abort();
     this.#unlisten();
     this.#pool.close();
   }

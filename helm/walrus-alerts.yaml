@@ -154,6 +154,14 @@ groups:
         annotations:
           summary: A consumer group of a Walrus cluster makes no progress.
           description: The group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its committed offset has not advanced.
+      - alert: WalrusDeadLettersBlocked
+        expr: max by (namespace, walrus_cluster, group, topic) (walrus_queue_pending_dead_letters) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A queue of a Walrus cluster cannot write its dead letters.
+          description: Failed records of the topic {{ $labels.topic }} wait for the dead-letter topic of the queue {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.walrus_cluster }}.
       - alert: WalrusLimitNear
         expr: max by (namespace, walrus_cluster, limit) (walrus_limit_usage_ratio) >= 0.8
         for: 5m

@@ -1275,7 +1275,7 @@ spec:
                       enum:
                         - "true"
                         - "false"
-                      description: Applies only to share groups.
+                      description: A dead-letter topic does not need it.
                     file.delete.delay.ms:
                       maxLength: 4096
                       type: string

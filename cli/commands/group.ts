@@ -184,7 +184,8 @@ export const groupReset: CommandBody = {
   },
 };
 
-function placeOf(text: string): Omit<OffsetReset, 'to'> {
+/** Reads `TOPIC[/PARTITION]`. */
+export function placeOf(text: string): { topic: string; partition?: number } {
   const [, topic, partition] = /^([^/]+)(?:\/(\d{1,9}))?$/.exec(text) ?? [];
   if (topic === undefined)
     throw new UsageError(`"${text}" is not a topic: give TOPIC or TOPIC/PARTITION`);

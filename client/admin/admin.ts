@@ -8,11 +8,13 @@ import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { MetadataResponse, TopicInfo } from '../../protocol/client/metadata.ts';
 import type { MarkDiskLostResponse } from '../../protocol/client/markDiskLost.ts';
 import type { RemoteLogDescription, VerifiedStep } from '../../protocol/client/remoteLog.ts';
+import type { QueueDescription } from '../../protocol/client/queues.ts';
 import type { SealUncleanResponse } from '../../protocol/client/sealUnclean.ts';
 import type { VerifySegmentResponse } from '../../protocol/client/verifySegment.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { TransactionDescription } from '../../protocol/client/transactions.ts';
 import { NON_EMPTY_STRING, checkArgument } from '../../base/arguments.ts';
+import { QueueAdmin, type QueueChanges } from '../queue/queueAdmin.ts';
 import type { OffsetReset } from './offsetReset.ts';
 import type { AclChanges, NewUser } from './access.ts';
 import type { ConnectionPool } from '../net/pool.ts';
@@ -33,6 +35,7 @@ import type { GroupStatus, LimitedUser } from '../aliases.ts';
 export class Admin {
   readonly #topics: TopicAdmin;
   readonly #groups: GroupAdmin;
+  readonly #queues: QueueAdmin;
   readonly #security: SecurityAdmin;
   readonly #cluster: ClusterAdmin;
   readonly #requests: AdminRequests;
@@ -42,6 +45,7 @@ export class Admin {
     this.#requests = requests;
     this.#topics = new TopicAdmin(requests);
     this.#groups = new GroupAdmin(requests);
+    this.#queues = new QueueAdmin(requests);
     this.#security = new SecurityAdmin(requests);
     this.#cluster = new ClusterAdmin(requests);
   }
@@ -193,6 +197,40 @@ export class Admin {
    */
   deleteGroup(group: string): Promise<void> {
     return this.#groups.deleteGroup(group);
+  }
+
+  /** Lists the queues, including the share groups of Kafka clients. */
+  listQueues(): Promise<readonly string[]> {
+    return this.#queues.list();
+  }
+
+  /**
+   * Returns a queue's configs, and its backlog in each partition.
+   * @throws {WalrusError} GROUP_NOT_FOUND
+   */
+  describeQueue(group: string): Promise<QueueDescription> {
+    return this.#queues.describe(group);
+  }
+
+  /** Changes the configs of a queue, which need not exist yet. */
+  alterQueue(group: string, changes: QueueChanges): Promise<void> {
+    return this.#queues.alter(group, changes);
+  }
+
+  /** Makes a queue start over at a position of a topic. Stop its workers first. */
+  resetQueue(
+    group: string,
+    reset: OffsetReset & { readonly topic: string },
+  ): Promise<readonly Position[]> {
+    return this.#queues.reset(group, reset);
+  }
+
+  /**
+   * Deletes a queue's progress and configs.
+   * @throws {WalrusError} GROUP_NOT_FOUND
+   */
+  deleteQueue(group: string): Promise<void> {
+    return this.#queues.delete(group);
   }
 
   /**

@@ -25,7 +25,6 @@ const CASES: readonly (readonly [string, RegExp])[] = [
     /500 records sent/,
   ],
   [`GetOffsetShell ${SERVER} --topic t`, /t:0:500/],
-  ...GROUP_TOOL_CASES,
   [
     `${ENDLESS} --broker-list ADDRESS --report-interval-ms 500 --time -2`,
     /max lag is 0 for partition t-0 at offset 500/,
@@ -47,6 +46,7 @@ const CASES: readonly (readonly [string, RegExp])[] = [
     `${REASSIGN} --verify --reassignment-json-file PLAN`,
     /Clearing topic-level throttles(?![^]*Error)/,
   ],
+  ...GROUP_TOOL_CASES,
 ];
 
 /** Plans a move to other nodes. Another number of replicas would change the replication factor. */

@@ -293,6 +293,22 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     },
   },
   {
+    alert: 'WalrusDeadLettersBlocked',
+    fires: {
+      series: {
+        [of(1, 'walrus_queue_pending_dead_letters', 'group="workers", topic="jobs"')]: '3x30',
+      },
+      at: '12m',
+      labels: { ...CLUSTER, group: 'workers', topic: 'jobs' },
+    },
+    silent: {
+      series: {
+        [of(1, 'walrus_queue_pending_dead_letters', 'group="workers", topic="jobs"')]: '3x5 0 3x20',
+      },
+      at: '12m',
+    },
+  },
+  {
     alert: 'WalrusLimitNear',
     fires: {
       series: { [of(1, 'walrus_limit_usage_ratio', 'limit="segments"')]: '0.8x30' },

@@ -1,12 +1,12 @@
 /** The gauges of consumer groups. Their values are worked out in the background. */
 import { Gauge } from 'prom-client';
 import type { Registry } from 'prom-client';
-import type { GroupLagReport, GroupTopicLag } from '../metrics/metrics.ts';
+import type { GroupLagReport, GroupTopicLag, QueueBacklog } from '../metrics/metrics.ts';
 
-interface GroupGauge {
+interface GroupGauge<Row = GroupTopicLag> {
   readonly name: string;
   readonly help: string;
-  readonly read: (lag: GroupTopicLag) => number | null;
+  readonly read: (row: Row) => number | null;
 }
 
 const GAUGES: readonly GroupGauge[] = [
@@ -27,9 +27,35 @@ const GAUGES: readonly GroupGauge[] = [
   },
 ];
 
-/** @param source - The report to show; null if this node has none. */
-export function registerGroupGauges(registry: Registry, source: () => GroupLagReport | null): void {
-  for (const { name, help, read } of GAUGES) {
+const QUEUE_GAUGES: readonly GroupGauge<QueueBacklog>[] = [
+  {
+    name: 'walrus_queue_backlog_records',
+    help: 'Records that a queue has not finished, reported by the metadata leader only',
+    read: ({ backlog }) => backlog,
+  },
+  {
+    name: 'walrus_queue_oldest_record_age_seconds',
+    help: 'Age of the oldest record that a queue has not finished, reported by the metadata leader only',
+    read: ({ oldestAgeMs }) => (oldestAgeMs === null ? null : oldestAgeMs / 1000),
+  },
+  {
+    name: 'walrus_queue_locked_records',
+    help: 'Records that the workers of a queue hold, reported by the metadata leader only',
+    read: ({ locked }) => locked,
+  },
+  {
+    name: 'walrus_queue_pending_dead_letters',
+    help: 'Failed records that are not in the dead-letter topic yet, reported by the metadata leader only',
+    read: ({ awaitingDeadLetter }) => awaitingDeadLetter,
+  },
+];
+
+function registerByGroup<Row extends GroupTopicLag | QueueBacklog>(
+  registry: Registry,
+  gauges: readonly GroupGauge<Row>[],
+  rows: () => readonly Row[] | undefined,
+): void {
+  for (const { name, help, read } of gauges) {
     new Gauge({
       name,
       help,
@@ -37,13 +63,19 @@ export function registerGroupGauges(registry: Registry, source: () => GroupLagRe
       registers: [registry],
       collect(): void {
         this.reset();
-        for (const lag of source()?.groups ?? []) {
+        for (const lag of rows() ?? []) {
           const value = read(lag);
           if (value !== null) this.set({ group: lag.group, topic: lag.topic }, value);
         }
       },
     });
   }
+}
+
+/** @param source - The report to show; null if this node has none. */
+export function registerGroupGauges(registry: Registry, source: () => GroupLagReport | null): void {
+  registerByGroup(registry, GAUGES, () => source()?.groups);
+  registerByGroup(registry, QUEUE_GAUGES, () => source()?.queues);
   new Gauge({
     name: 'walrus_groups_left_out',
     help: 'Groups without these metrics because there are more than groupMetricsMax, reported by the metadata leader only',

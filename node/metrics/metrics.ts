@@ -99,7 +99,19 @@ export interface GroupTopicLag {
   readonly stalledMs: number;
 }
 
+/** The unfinished records of a queue in one topic. null: unknown. */
+export interface QueueBacklog {
+  readonly group: string;
+  readonly topic: string;
+  readonly backlog: number | null;
+  readonly locked: number;
+  readonly awaitingDeadLetter: number;
+  readonly oldestAgeMs: number | null;
+}
+
 export interface GroupLagReport {
+  /** Absent without queues. */
+  readonly queues?: readonly QueueBacklog[];
   readonly groups: readonly GroupTopicLag[];
   /** Groups that are not in the report, because it has room for so many only. */
   readonly leftOut: number;

@@ -98,6 +98,17 @@ describe.each([
       for (const to of stage.machines)
         await stage.call(KAFKA_APIS.OffsetCommit, { groupId, topics }, { to });
     }
+    const receive = (maxRecords: number) =>
+      cluster.settled(
+        binary(stage).call(APIS.Receive, {
+          group: 'workers',
+          topic: TOPIC,
+          maxRecords,
+          maxWaitMs: 2000,
+          mayCreate: true,
+        }),
+      );
+    await receive(1);
     await cluster.run(1000);
     await lose(stage);
     await cluster.run(5000);
@@ -113,6 +124,13 @@ describe.each([
     await cluster.run(2 * REPORT_INTERVAL_MS);
     const { report } = clients.servers.get(metadataLeader(cluster)!)!.groupLag;
     expect(report!.groups.map(({ records }) => records)).toEqual([3, 1]);
+    expect(report!.queues).toMatchObject([{ group: 'workers', backlog: OLD_RECORDS + 1 }]);
+    const received = [await receive(10), await receive(10)].flatMap(({ deliveries }) => deliveries);
+    expect(received.flatMap(({ ranges }) => ranges)).toContainEqual({
+      from: next,
+      count: 1,
+      deliveryCount: 1,
+    });
 
     const topics = [{ name: TOPIC, partitions: [{ offset: next }] }];
     await stage.call(KAFKA_APIS.DeleteRecords, { topics });

@@ -13,7 +13,7 @@ export interface PendingRange {
   /** InSession: locked, but only while its Kafka session lasts. Dead: owed a dead letter. */
   readonly state: 'Waiting' | 'Locked' | 'InSession' | 'Dead';
   readonly deliveryCount: number;
-  /** The owner of a lock, or the reason for a dead letter. */
+  /** The id of a lock, or how the last one ended. */
   readonly label: string;
   /** While Waiting: the end of the backoff, in ms since 1970. */
   readonly retryAtMs: number;

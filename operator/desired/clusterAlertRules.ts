@@ -196,6 +196,15 @@ export const CLUSTER_RULES: readonly Rule[] = [
     description: `The group {{ $labels.group }} of ${OF} has had records to read in the topic {{ $labels.topic }} for {{ $value | humanizeDuration }}, and its committed offset has not advanced.`,
   },
   {
+    alert: 'WalrusDeadLettersBlocked',
+    severity: 'warning',
+    for: '10m',
+    expr: (select) =>
+      `max by (${CLUSTER}, group, topic) (${select('walrus_queue_pending_dead_letters')}) > 0`,
+    summary: 'A queue of a Walrus cluster cannot write its dead letters.',
+    description: `Failed records of the topic {{ $labels.topic }} wait for the dead-letter topic of the queue {{ $labels.group }} of ${OF}.`,
+  },
+  {
     alert: 'WalrusLimitNear',
     severity: 'warning',
     for: '5m',

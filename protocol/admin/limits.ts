@@ -74,6 +74,12 @@ export const LIMITS = {
     remedy: 'stop consumers that you do not need',
     command: 'walrus group list',
   },
+  share_partitions: {
+    unit: 'partitions of queues',
+    effect: 'no new queue can start',
+    remedy: `delete unused queues (\`walrus queue delete\`), or ${MORE_MEMORY}`,
+    command: 'walrus queue list',
+  },
   transactional_ids: {
     unit: 'transactional ids',
     effect: 'producers with a new id cannot start',

@@ -102,6 +102,25 @@ const QUEUE_PARTITION = struct({
 });
 export type QueuePartition = ValueOf<typeof QUEUE_PARTITION>;
 
+/**
+ * Sums partitions up. The backlog is unknown if any is: a part of it would mislead an autoscaler.
+ */
+export function totalBacklogOf(
+  partitions: readonly QueuePartition[],
+): Omit<QueuePartition, 'topic' | 'partition' | 'startOffset'> {
+  const sum = (name: Exclude<keyof QueuePartition, 'topic'>): number =>
+    partitions.reduce((total, each) => total + (each[name] ?? 0), 0);
+  const ages = partitions.flatMap(({ oldestAgeMs }) => oldestAgeMs ?? []);
+  const isKnown = partitions.length > 0 && partitions.every(({ backlog }) => backlog !== null);
+  return {
+    backlog: isKnown ? sum('backlog') : null,
+    locked: sum('locked'),
+    retrying: sum('retrying'),
+    awaitingDeadLetter: sum('awaitingDeadLetter'),
+    oldestAgeMs: ages.length === 0 ? null : ages.reduce((a, b) => Math.max(a, b)),
+  };
+}
+
 const QUEUE_DESCRIPTION = struct({
   configs: list(struct({ name: text, value: text, isDefault: bool })),
   partitions: list(QUEUE_PARTITION),

@@ -26,7 +26,7 @@ const DATA = about(
 );
 export type Data = ValueOf<typeof DATA>;
 
-export const RECORD = object({
+export const RECORD_FIELDS = {
   partition: count,
   offset: count,
   timestampMs: number,
@@ -34,6 +34,9 @@ export const RECORD = object({
   value: DATA,
   headers: list(object({ key: string, value: DATA })),
   sizeBytes: about(count, 'Of the whole key, value and headers.'),
+};
+export const RECORD = object({
+  ...RECORD_FIELDS,
   isTruncated: optional(boolean, 'Present if `truncate` has cut something.'),
 });
 export type HttpRecord = ValueOf<typeof RECORD>;

@@ -52,7 +52,7 @@ export class GroupLag {
   start(groupsMax: number): void {
     const watched = { context: this.#context, unread: this.#unread, moves: this.#moves };
     this.#moves.start();
-    this.#report = new LagReport({ ...watched, groupsMax });
+    this.#report = new LagReport({ ...watched, router: this.#router, groupsMax });
     this.#report.start();
   }
 

@@ -3,11 +3,13 @@
  * recomputes only groups with new commits and topics with new records.
  */
 import type { Offset } from '../../../base/units.ts';
+import type { Router } from '../../log/router.ts';
 import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { nextReadable } from '../../state/queries.ts';
 import type { GroupPosition, GroupPositions } from '../../state/types.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
+import { queueReportOf } from '../shares/queueReport.ts';
 import { PartitionEnds } from './partitionEnds.ts';
 import type { OffsetMoves } from './offsetMoves.ts';
 import type { PartitionOffset, UnreadRecords } from './unreadRecords.ts';
@@ -44,6 +46,7 @@ const NO_LAG: TopicLag = { records: 0, lagging: [] };
 
 export interface LagReportOptions {
   readonly context: ServerContext;
+  readonly router: Router;
   readonly unread: UnreadRecords;
   readonly moves: OffsetMoves;
   /** The maximum number of groups in the report; 0 disables it. */
@@ -120,11 +123,14 @@ export class LagReport {
     ranked.sort((a, b) => b.records - a.records);
     const shown = ranked.slice(0, this.#options.groupsMax);
     await this.#findTimes(shown.flatMap(({ lags }) => [...lags.values()]));
+    const { context, router, groupsMax } = this.#options;
+    const queueCount = router.metadata.shares.groups().length;
     this.#latest = {
+      ...(queueCount > 0 && { queues: await queueReportOf(context, router, groupsMax) }),
       groups: shown.flatMap(({ group, lags }) =>
         [...lags].map(([topic, lag]) => this.#shown(group, topic, lag)),
       ),
-      leftOut: ranked.length - shown.length,
+      leftOut: ranked.length - shown.length + Math.max(0, queueCount - groupsMax),
     };
   }
 

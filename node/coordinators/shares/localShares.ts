@@ -100,6 +100,7 @@ export class LocalShares {
         results.set(name, partition);
         return true;
       }
+      if (demand.records === 0) return true;
       const delivery = partition.acquire(request, demand);
       if (delivery !== null)
         writes.push(

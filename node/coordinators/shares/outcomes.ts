@@ -4,6 +4,9 @@ import type { PendingRange } from '../../state/shares.ts';
 import type { ShareSettings } from '../groups/groupSettings.ts';
 import { type HeldRange, type ShareWindow, isLocked } from './shareWindow.ts';
 
+/** The label of waiting records whose worker has vanished. */
+export const ABANDONED = 'abandoned';
+
 /** The settings and the time of a decision. */
 export interface ShareRules {
   readonly settings: ShareSettings;

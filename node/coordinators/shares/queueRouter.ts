@@ -5,6 +5,7 @@
 import { sleep } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { MIB, type NodeId } from '../../../base/units.ts';
+import { within } from '../../../base/within.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { Api } from '../../../protocol/client/codec.ts';
 import type {
@@ -23,7 +24,6 @@ import { asWalrusError } from '../../log/append/appender.ts';
 import type { FetchServices } from '../../log/read/fetchState.ts';
 import { orWaitsEnd } from '../../log/read/longPoll.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
-import { within } from '../../log/read/within.ts';
 import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { ShareName } from '../../state/shares.ts';

@@ -3,7 +3,7 @@
  * (Q2).
  */
 import { type ChunkRecord, recordsFrom } from './chunk.ts';
-import type { ShareRules } from './outcomes.ts';
+import { type ShareRules, ABANDONED } from './outcomes.ts';
 import type { ShareLog } from './shareLog.ts';
 import type { HeldRange, ShareWindow } from './shareWindow.ts';
 
@@ -20,11 +20,7 @@ export interface SelectionSource {
   readonly rules: ShareRules;
   /** How many more records may become pending. */
   readonly newCountMax: number;
-  /**
-   * Delivers a record's last attempt alone, so that one which kills its worker takes no other
-   * along.
-   */
-  readonly isolatesLastAttempt: boolean;
+
   /** How long the delivery delay still holds a record back. */
   readonly waitMsOf: (record: ChunkRecord) => number;
 }
@@ -64,12 +60,10 @@ export class Selection {
   }
 
   /** @returns whether all of the range was taken. */
-  #addRetry({ from, count, deliveryCount }: HeldRange): boolean {
-    const { window, log, rules, isolatesLastAttempt } = this.#source;
-    const isAlone =
-      isolatesLastAttempt &&
-      deliveryCount > 1 &&
-      deliveryCount + 1 >= rules.settings.deliveryCountMax;
+  #addRetry({ from, count, deliveryCount, label }: HeldRange): boolean {
+    const { window, log, rules } = this.#source;
+    // The last attempt goes alone, so that a record which kills its worker takes no other along.
+    const isAlone = label === ABANDONED && deliveryCount + 1 >= rules.settings.deliveryCountMax;
     if (isAlone)
       this.#demand.records = Math.min(this.#demand.records, Number(this.records.length === 0));
     for (let at = from; at < from + count;) {

@@ -22,6 +22,8 @@ const READING_BYTES_MAX = 32 * MIB;
 const RETRY_MS = 50;
 /** The end is checked this often even without a commit here, because this replica may lag. */
 const END_CHECK_MS = 1000;
+/** Every so many failed reads are logged, which a failover does not reach. */
+const LOGGED_FAILURE_COUNT = 200;
 
 /** What the share partitions of a node have in common for reading. */
 export class ShareReads {
@@ -101,6 +103,7 @@ export class ShareLog {
   readonly #reading = new Set<Purpose>();
   readonly #pausedUntilMs = new Map<Purpose, number>();
   #moveCount = 0;
+  #failureCount = 0;
   #isCommitted = false;
   #isClosed = false;
   /** Why new records cannot be read, if no retry will help. */
@@ -145,13 +148,24 @@ export class ShareLog {
     if (purpose === 'new') this.failure = lastingFailureOf(found);
     const pause = (ms: number): unknown =>
       this.#pausedUntilMs.set(purpose, clock.monotonicMs() + ms);
-    if (found instanceof WalrusError) pause(found.retriable ? RETRY_MS : END_CHECK_MS);
+    if (found instanceof WalrusError) pause(this.#pauseMsAfter(found));
     else if (found.chunk.to > from) {
       if (!this.#isClosed && isCommitted === this.#isCommitted)
         reads.keep(found.chunk, this.#chunks);
     } else if (found.end > from || purpose !== 'new') pause(RETRY_MS);
     else if (moveCount === this.#moveCount) pause(END_CHECK_MS);
     wakeAt(clock.monotonicMs());
+  }
+
+  #pauseMsAfter({ retriable, message }: WalrusError): number {
+    const { context, name } = this.#options;
+    this.#failureCount += 1;
+    if (this.#failureCount % LOGGED_FAILURE_COUNT === 0)
+      context.logger.log('warn', 'a share group cannot read its records', {
+        ...name,
+        reason: message,
+      });
+    return retriable ? RETRY_MS : END_CHECK_MS;
   }
 
   /** Drops the chunks below an offset, and those of another isolation level. */

@@ -3,6 +3,7 @@
  * a change only when the metadata has it (Q1). If a write does not win, the partition closes, and
  * the next request continues from whatever is stored.
  */
+import { assertDefined } from '../../../base/assert.ts';
 import { type Timer, sleep } from '../../../base/clock.ts';
 import { type NodeId, offset } from '../../../base/units.ts';
 import type { ShareAck, ShareDelivery } from '../../../protocol/client/queues.ts';
@@ -20,7 +21,7 @@ import { shareSettingsOf } from '../groups/groupSettings.ts';
 import { appendedAtMs } from '../lag/recordTime.ts';
 import { type ChunkRecord, batchesOf } from './chunk.ts';
 import { type DeadLetters, deadRecordsOf } from './deadLetters.ts';
-import { type ShareRules, afterOutcome, holdsLock, restoredRange } from './outcomes.ts';
+import { type ShareRules, afterOutcome, holdsLock, restoredRange, ABANDONED } from './outcomes.ts';
 import { type Demand, Selection } from './selection.ts';
 import { ShareLog, type ShareReads } from './shareLog.ts';
 import type { ShareStore } from './shareStore.ts';
@@ -114,13 +115,13 @@ export class SharePartition {
 
   /** Whether `acquire` would find a record. */
   hasAvailable(): boolean {
-    return this.#select({ records: 1, bytes: 1 }, this.#rules(), false).records.length > 0;
+    return this.#select({ records: 1, bytes: 1 }, this.#rules()).records.length > 0;
   }
 
   /** Locks available records. They may be sent only after `store`. */
   acquire({ lockId: label, state }: LockOwner, demand: Demand): ShareDelivery | null {
     const rules = this.#rules();
-    const { ranges, records } = this.#select(demand, rules, state === 'InSession');
+    const { ranges, records } = this.#select(demand, rules);
     if (records.length === 0) return null;
     const dueMs = rules.nowMs + rules.settings.lockMs;
     for (const { from, count, deliveryCount } of ranges) {
@@ -139,7 +140,7 @@ export class SharePartition {
     return { partition: this.name.partition, ranges, batches: batchesOf(records) };
   }
 
-  #select(demand: Demand, rules: ShareRules, isolatesLastAttempt: boolean): Selection {
+  #select(demand: Demand, rules: ShareRules): Selection {
     this.#followRetention(rules);
     const [window, metadata] = [this.#window, this.#metadata];
     const isScarce = metadata.shares.rangeCount >= maxShareRangesAt(metadata);
@@ -148,13 +149,16 @@ export class SharePartition {
       (isScarce ? SCARCE_PENDING_COUNT_MAX : PENDING_COUNT_MAX) -
       (Waiting + Locked + InSession + Dead);
     const waitMsOf = (record: ChunkRecord): number => {
-      const segment = segmentContaining(metadata, this.name, offset(record.offset));
-      if (segment === undefined) return 0;
+      // The metadata has no times for a segment that is only in the object store.
+      const segment = segmentContaining(metadata, this.name, offset(record.offset)) ?? {
+        openedAtMs: 0,
+        sealedAtMs: null,
+      };
       const atMs = appendedAtMs(record.timestampMs, segment, rules.wallMs) ?? segment.openedAtMs;
       return atMs + rules.settings.delayMs - rules.wallMs;
     };
     const selection = new Selection(
-      { window, log: this.log, rules, newCountMax, isolatesLastAttempt, waitMsOf },
+      { window, log: this.log, rules, newCountMax, waitMsOf },
       demand,
     );
     if (selection.hasSettledGap) void this.store();
@@ -204,17 +208,17 @@ export class SharePartition {
 
   /** Releases the locks that meet a condition. */
   release(isOver: (range: HeldRange) => boolean, reason: string): void {
-    const acks = this.#window.pending
-      .filter((range) => isLocked(range) && isOver(range))
-      .map(({ from, count, label }): ShareAck => ({
-        from,
-        count,
-        lockId: label,
-        outcome: 'release',
-        reason,
-      }));
-    if (acks.length === 0) return;
-    this.acknowledge(acks, false);
+    const over = this.#window.pending.filter((range) => isLocked(range) && isOver(range));
+    if (over.length === 0) return;
+    const rules = this.#rules();
+    for (const range of over) {
+      const next = assertDefined(
+        afterOutcome(range, { outcome: 'release', reason }, rules),
+        'A release settles nothing',
+      );
+      this.#window.put(next.state === 'Waiting' ? { ...next, label: ABANDONED } : next);
+    }
+    this.#wake();
     void this.store();
   }
 

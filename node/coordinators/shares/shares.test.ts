@@ -8,8 +8,9 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { Configs } from '../../frontends/testing/configuredCluster.ts';
 import { FaultyCluster } from '../../frontends/testing/groups/faultyCluster.ts';
-import { jobsIn, simulateQueue } from '../../frontends/testing/groups/queueSimulation.ts';
+import { jobsIn } from '../../frontends/testing/groups/queueSimulation.ts';
 import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { EVICTED, TieredCluster } from '../../frontends/testing/tiering/tieredCluster.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
 import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
 import { PENDING_COUNT_MAX } from './sharePartition.ts';
@@ -57,8 +58,6 @@ async function queue(
     status: async () => (await call(APIS.DescribeQueue, name)).partitions[0],
   };
 }
-
-test('every job is done or dead-lettered through faults', () => simulateQueue(1));
 
 test('retries back off, and then the record is a dead letter with its origin', async () => {
   const { name: letters } = await world.create({});
@@ -126,6 +125,17 @@ test('a lock can be renewed, expires, and is then worthless; a return is no deli
     await second.end('accept'),
     await second.end('accept'),
   ]).toEqual([2, [0], [], []]);
+});
+
+test('the last attempts of records whose worker has vanished go one by one', async () => {
+  const { put, take } = await queue({
+    'share.record.lock.duration.ms': 1000,
+    'share.delivery.count.limit': 2,
+  });
+  await put('a', 'b');
+  await take();
+  await world.pass(1100);
+  expect([(await take()).values, (await take()).values]).toEqual([['a'], ['b']]);
 });
 
 test('one slow record holds back no other, and keeps its lock through rollovers', async () => {
@@ -240,4 +250,40 @@ test('a dead-letter topic needs Write, and a share fetch needs Read on its topic
     kafka.call(KAFKA_APIS.ShareFetch, 2, { groupId: 'g', memberId: 'm', maxRecords: 1, topics }),
   );
   expect(responses[0]?.partitions[0]?.errorCode).toBe(KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED);
+});
+
+test('records that are only in the object store are delivered, also after a restore', async () => {
+  const first = await new TieredCluster().start();
+  const topic = await first.topic(EVICTED);
+  const receive = async (at: TieredCluster, maxRecords: number) => {
+    const { deliveries } = await at.wait(
+      at
+        .binary()
+        .call(APIS.Receive, { group: 'g', topic, maxRecords, maxWaitMs: 5000, mayCreate: true }),
+    );
+    return deliveries.flatMap(({ batches }) => jobsIn(batches)).map((job): number => job.offset);
+  };
+  await first.fill(topic, 12);
+  await first.until(() => first.localStart(topic) >= 4);
+  expect(await receive(first, 1)).toEqual([0]);
+  await first.backUp();
+  const second = await first.restored();
+  await second.fill(topic, 1);
+  const offsets = [];
+  for (let next = await receive(second, 20); next.length > 0; next = await receive(second, 20))
+    offsets.push(...next);
+  expect(offsets).toEqual([
+    1,
+    2,
+    3,
+    4,
+    5,
+    6,
+    7,
+    8,
+    9,
+    10,
+    11,
+    second.written.get(topic)![0]!.offset,
+  ]);
 });

@@ -7,6 +7,7 @@ import { ACCESS_ROUTES } from './routes/access.ts';
 import { CLUSTER_ROUTES } from './routes/cluster.ts';
 import { GROUP_ROUTES } from './routes/groups.ts';
 import { PRODUCE_ROUTES } from './routes/produce.ts';
+import { QUEUE_ROUTES } from './routes/queues.ts';
 import { RECORD_ROUTES } from './routes/records.ts';
 import { SESSION_ROUTES } from './routes/session.ts';
 import { TOPIC_ROUTES } from './routes/topics.ts';
@@ -15,6 +16,7 @@ const TABLE: RouteTable = {
   Records: { ...PRODUCE_ROUTES, ...RECORD_ROUTES },
   Topics: TOPIC_ROUTES,
   Groups: GROUP_ROUTES,
+  Queues: QUEUE_ROUTES,
   Cluster: CLUSTER_ROUTES,
   Access: { ...SESSION_ROUTES, ...ACCESS_ROUTES },
   Reference: {

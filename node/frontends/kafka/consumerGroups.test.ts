@@ -5,7 +5,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { SentBy } from '../../../protocol/kafka/testing/clientFrames.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
-import { simulateConsumers } from '../testing/groups/consumerSimulation.ts';
+
 import { SecuredNode } from '../testing/securedNode.ts';
 
 type Heartbeat = SentBy<typeof KAFKA_APIS.ConsumerGroupHeartbeat>;
@@ -29,12 +29,6 @@ async function start(user = 'root') {
     (await beat(memberId, request)).assignment?.topicPartitions.length;
   return { node, other, beat, countOf };
 }
-
-test(
-  'members come and go through faults, with one owner for each partition',
-  () => simulateConsumers(1),
-  60_000,
-);
 
 test('a pattern follows new topics, as far as the member may describe them', async () => {
   const { node, countOf } = await start('ann');

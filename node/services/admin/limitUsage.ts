@@ -37,6 +37,7 @@ export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, Limit
     group_offsets: largestGroup(metadata),
     active_groups: { used: metadata.coordinators.size, max: maxGroupsAt(metadata) },
     member_bytes: { used: metadata.membersBytes, max: MAX_MEMBERS_BYTES },
+    share_partitions: { used: metadata.shares.count, max: maxGroupsAt(metadata) },
     transactional_ids: {
       used: metadata.transactions.byId.size,
       max: maxTransactionalIdsAt(metadata),

@@ -200,6 +200,31 @@ const groups: Row = {
       ],
       thresholds: thresholds(300, 900),
     }),
+    graph({
+      title: 'Queue backlog',
+      description: 'Unfinished records of the ten longest queues.',
+      unit: 'short',
+      width: 12,
+      queries: [
+        {
+          expr: `topk(10, sum by (group) (${ofCluster('walrus_queue_backlog_records')}))`,
+          legend: '{{group}}',
+        },
+      ],
+    }),
+    graph({
+      title: 'Oldest job',
+      description:
+        'The age of the oldest unfinished record, for the ten queues with the oldest ones.',
+      unit: 's',
+      width: 12,
+      queries: [
+        {
+          expr: `topk(10, max by (group) (${ofCluster('walrus_queue_oldest_record_age_seconds')}))`,
+          legend: '{{group}}',
+        },
+      ],
+    }),
   ],
 };
 

@@ -6,8 +6,8 @@
 import { AssertionError } from 'node:assert';
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
-import { plant } from '../base/testing/plant.ts';
-import { GROUP_SIMULATION_BUGS } from '../node/frontends/testing/groups/bugs.ts';
+import { plant } from '../../../../base/testing/plant.ts';
+import { GROUP_SIMULATION_BUGS } from './bugs.ts';
 
 /** A planted bug must be found within this many seeds. */
 const HUNT_COUNT = 100;
@@ -23,9 +23,8 @@ const { values } = parseArgs({
 const bug = GROUP_SIMULATION_BUGS[values.bug ?? ''];
 if (values.bug !== undefined && bug === undefined) throw new Error(`There is no bug ${values.bug}`);
 const checkPlanted = plant(bug === undefined ? [] : [bug]);
-const { simulateQueue } = await import('../node/frontends/testing/groups/queueSimulation.ts');
-const { simulateConsumers } =
-  await import('../node/frontends/testing/groups/consumerSimulation.ts');
+const { simulateQueue } = await import('./queueSimulation.ts');
+const { simulateConsumers } = await import('./consumerSimulation.ts');
 const SIMULATIONS = { queue: simulateQueue, consumer: simulateConsumers };
 checkPlanted();
 

@@ -1,0 +1,202 @@
+/**
+ * `walrus queue ...`. With `--json`: the names, `{ configs, partitions }`, the new offsets,
+ * `{ redriven, skipped }` or `{ group, isDeleted }`.
+ */
+import { ageText } from '../../base/ageText.ts';
+import { counted } from '../../base/counted.ts';
+import { GROUP_CONFIGS } from '../../base/groupConfigs.ts';
+import { ALL_TIME_UNITS, readQuantity } from '../../base/quantity.ts';
+import { quoted } from '../../base/quoting.ts';
+import type { QueueConfigs } from '../../client/queue/queueOptions.ts';
+import { redrive } from '../../client/queue/redrive.ts';
+import {
+  type CommandBody,
+  type CommandContext,
+  type Given,
+  argumentOf,
+  integerOf,
+  isGiven,
+  textOf,
+} from '../command.ts';
+import { UsageError } from '../parsing/usageError.ts';
+import { POSITIONS, startPosition } from '../parsing/values.ts';
+import { placeOf } from './group.ts';
+
+const NAME = { name: 'QUEUE', description: "the queue's group" };
+const HINTS = { GROUP_NOT_FOUND: 'see `walrus queue list`' };
+const DRY_RUN = { 'dry-run': { kind: 'switch', description: 'Changes nothing.' } } as const;
+
+/** The flags that take a time, and their configs. */
+const TIMES = {
+  'lock-duration': 'share.record.lock.duration.ms',
+  backoff: 'share.retry.backoff.ms',
+  delay: 'share.delivery.delay.ms',
+} as const;
+
+export const queueList: CommandBody = {
+  args: [],
+  flags: {},
+  async run(context) {
+    const groups = await (await context.client()).admin.listQueues();
+    context.output.result(groups, groups.map(quoted));
+    return undefined;
+  },
+};
+
+export const queueDescribe: CommandBody = {
+  args: [NAME],
+  flags: {},
+  hints: HINTS,
+  notes: [
+    'BACKLOG counts the unfinished records. It includes those that are LOCKED by a worker, RETRYING, or FAILED and not yet in the dead-letter topic.',
+  ],
+  run: describe,
+};
+
+async function describe(context: CommandContext): Promise<undefined> {
+  const found = await (await context.client()).admin.describeQueue(argumentOf(context, 0));
+  const rows = found.partitions.map((each) => [
+    each.topic,
+    ...[
+      each.partition,
+      each.startOffset,
+      each.backlog ?? '-',
+      each.locked,
+      each.retrying,
+      each.awaitingDeadLetter,
+    ].map(String),
+    ageText(each.oldestAgeMs ?? undefined),
+  ]);
+  context.output.table(found, [
+    ['TOPIC', 'PARTITION', 'START', 'BACKLOG', 'LOCKED', 'RETRYING', 'FAILED', 'OLDEST'],
+    ...rows,
+  ]);
+  const configs = found.configs
+    .filter(({ isDefault }) => !isDefault)
+    .map(({ name, value }) => `${name}=${value}`);
+  if (!context.output.isJson && configs.length > 0) context.output.result(null, ['', ...configs]);
+}
+
+export const queueAlter: CommandBody = {
+  args: [NAME],
+  flags: {
+    'dead-letter-topic': {
+      kind: 'text',
+      value: 'TOPIC',
+      description: 'Where failed records are copied. It is created if needed.',
+    },
+    'max-deliveries': {
+      kind: 'integer',
+      value: 'N',
+      min: 1,
+      description: GROUP_CONFIGS['share.delivery.count.limit'].help,
+    },
+    ...Object.fromEntries(
+      Object.entries(TIMES).map(([flag, name]) => [
+        flag,
+        { kind: 'text', value: 'TIME', description: GROUP_CONFIGS[name].help },
+      ]),
+    ),
+    config: {
+      kind: 'list',
+      value: 'NAME=VALUE',
+      description: 'Sets a config by its name, or resets it with `default`. Can be repeated.',
+    },
+  },
+  notes: ['The queue need not exist yet. A TIME has a unit, as in `30s` or `5m`.'],
+  async run(context) {
+    const [configs, deadLetterTopic] = [configsIn(context), textOf(context, 'dead-letter-topic')];
+    if (deadLetterTopic === undefined && Object.keys(configs).length === 0)
+      throw new UsageError('queue alter needs something to change');
+    const group = argumentOf(context, 0);
+    await (
+      await context.client()
+    ).admin.alterQueue(group, {
+      configs,
+      ...(deadLetterTopic !== undefined && { deadLetterTopic }),
+    });
+    context.output.result({ group, isAltered: true }, `altered queue ${quoted(group)}`);
+    return undefined;
+  },
+};
+
+function configsIn(given: Given): QueueConfigs {
+  const configs: Record<string, string | number | null> = {};
+  for (const pair of given.flags.get('config') ?? []) {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(pair) ?? [];
+    if (name === undefined)
+      throw new UsageError(`--config must be NAME=VALUE, not ${JSON.stringify(pair)}`);
+    configs[name] = value === 'default' ? null : value;
+  }
+  for (const [flag, name] of Object.entries(TIMES)) {
+    const text = textOf(given, flag);
+    if (text === undefined) continue;
+    const ms = /^0$|[a-z]$/i.test(text) ? readQuantity(text, ALL_TIME_UNITS) : undefined;
+    if (ms === undefined)
+      throw new UsageError(`--${flag} must be a time such as 30s, not ${JSON.stringify(text)}`);
+    configs[name] = ms;
+  }
+  const limit = integerOf(given, 'max-deliveries');
+  return limit === undefined ? configs : { ...configs, 'share.delivery.count.limit': limit };
+}
+
+export const queueReset: CommandBody = {
+  args: [NAME, { name: 'TOPIC[/PARTITION]', description: 'the topic, or one partition of it' }],
+  flags: {
+    to: { kind: 'text', value: 'POSITION', description: `Required: ${POSITIONS}.` },
+    ...DRY_RUN,
+  },
+  notes: [
+    'Stop the workers first. `--to latest` purges the queue, and `--to earliest` delivers everything again. A queue that does not exist is created.',
+  ],
+  async run(context) {
+    const [to, dryRun] = [textOf(context, 'to'), isGiven(context, 'dry-run')];
+    if (to === undefined)
+      throw new UsageError('queue reset needs --to earliest, latest, an offset or a time');
+    const reset = { ...placeOf(argumentOf(context, 1)), to: startPosition(to, Date.now()), dryRun };
+    const starts = await (await context.client()).admin.resetQueue(argumentOf(context, 0), reset);
+    context.output.table(starts, [
+      ['TOPIC', 'PARTITION', 'START'],
+      ...starts.map(({ topic, partition, offset }) => [topic, partition, offset].map(String)),
+    ]);
+    if (dryRun) context.output.note('Dry run: nothing was changed');
+    return undefined;
+  },
+};
+
+export const queueRedrive: CommandBody = {
+  args: [NAME],
+  flags: DRY_RUN,
+  hints: HINTS,
+  notes: [
+    'The records are appended to their topics again, so other groups see them too. The consumer group `QUEUE.redrive` remembers which letters are done.',
+  ],
+  async run(context) {
+    const dryRun = isGiven(context, 'dry-run');
+    const result = await redrive(await context.client(), argumentOf(context, 0), { dryRun });
+    context.output.result(
+      result,
+      `${dryRun ? 'would redrive' : 'redrove'} ${counted(result.redriven, 'record')}`,
+    );
+    if (result.skipped > 0)
+      context.output.warn(
+        `skipped ${counted(result.skipped, 'letter')} whose record or topic is gone`,
+      );
+    return undefined;
+  },
+};
+
+export const queueDelete: CommandBody = {
+  args: [NAME],
+  flags: {},
+  hints: HINTS,
+  notes: [
+    'Its topics stay. A worker that starts afterwards creates the queue again, and processes all their records.',
+  ],
+  async run(context) {
+    const group = argumentOf(context, 0);
+    await (await context.client()).admin.deleteQueue(group);
+    context.output.result({ group, isDeleted: true }, `deleted queue ${quoted(group)}`);
+    return undefined;
+  },
+};

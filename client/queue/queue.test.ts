@@ -1,0 +1,130 @@
+/** The library's queue worker against a simulated cluster. */
+import { beforeAll, expect, jest, test } from '@jest/globals';
+import { sleep } from '../../base/clock.ts';
+import { FaultyCluster } from '../../node/frontends/testing/groups/faultyCluster.ts';
+import { jobsIn } from '../../node/frontends/testing/groups/queueSimulation.ts';
+import { keyedBatch } from '../../node/segments/compaction/testing/keyedBatches.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import { DEAD_LETTER_HEADER } from '../../protocol/deadLetter.ts';
+import { onAbort } from '../abort.ts';
+import { json, utf8 } from '../serializers.ts';
+import type { QueueOptions } from './queueOptions.ts';
+import { redrive } from './redrive.ts';
+
+jest.setTimeout(60_000);
+const world = new FaultyCluster(2);
+beforeAll(() => world.start());
+
+/** A new topic with these values, and a client. */
+async function setUp(...values: string[]) {
+  const { name: topic } = await world.create({});
+  await world.produce(topic, keyedBatch(values.map((value) => ({ key: 'k', value }))));
+  const client = world.library({});
+  const open = (options: Partial<QueueOptions<unknown>> = {}) =>
+    world.wait(
+      client.queue<unknown>({ topic, group: topic, valueDeserializer: utf8(), ...options }),
+    );
+  const status = async () =>
+    (await world.wait(world.ask(APIS.DescribeQueue, { group: topic }))).partitions[0];
+  return { client, topic, open, status };
+}
+
+test.each([true, false])(
+  'failed jobs become dead letters, and are redriven once (copied: %s)',
+  async (isCopied) => {
+    const { client, topic, open } = await setUp('"good"', '"throws"', '"rejects"', 'no json');
+    const deadLetterTopic = `${topic}.dead`;
+    const configs = {
+      'share.delivery.count.limit': 2,
+      'share.retry.backoff.ms': 10,
+      'errors.deadletterqueue.copy.record.enable': isCopied,
+    };
+    const seen: string[] = [];
+    const running = (await open({ valueDeserializer: json(), deadLetterTopic, configs })).run(
+      ({ value, deliveryCount, reject }) => {
+        seen.push(`${String(value)} ${deliveryCount}`);
+        if (value === 'throws') throw new Error('Broken.');
+        if (value === 'rejects') reject('Hopeless.');
+      },
+    );
+    await world.pass(1000);
+    expect(seen.splice(0).sort()).toEqual(['good 1', 'rejects 1', 'throws 1', 'throws 2']);
+    const messages = (await world.fetch(deadLetterTopic))
+      .flatMap(jobsIn)
+      .map(({ headers }) => headers[DEAD_LETTER_HEADER.message]);
+    expect(messages.sort().join()).toMatch(/Broken.*Cannot deserialize.*Hopeless/);
+    for (const dryRun of [true, false, false]) {
+      expect(await world.wait(redrive(client, topic, { dryRun }))).toEqual({
+        redriven: 3,
+        skipped: 0,
+      });
+      await world.pass(1000);
+      expect(seen.splice(0).sort()).toEqual(dryRun ? [] : ['rejects 1', 'throws 1', 'throws 2']);
+    }
+    await world.wait(Promise.all([client.close(), running]));
+  },
+);
+
+test('long jobs keep their locks, and closing waits for them but takes no more', async () => {
+  const { client, topic, open, status } = await setUp('a', 'b', 'c');
+  const onError = jest.fn();
+  const queue = await open({
+    concurrency: 2,
+    onError,
+    configs: { 'share.record.lock.duration.ms': 1000 },
+  });
+  const running = queue.run(async () => {
+    await sleep(world.clock, 3000);
+    await (await client.producer({ topic })).send({ value: 'a follow-up' });
+  });
+  await world.pass(1500);
+  expect(await status()).toMatchObject({ locked: 2 });
+  await world.wait(Promise.all([client.close(), running]));
+  expect([await status(), onError.mock.calls]).toMatchObject([
+    { startOffset: 2, backlog: 3, locked: 0 },
+    [],
+  ]);
+});
+
+test('a worker that gets stuck gives back what it has prefetched', async () => {
+  const { client, open, status } = await setUp(...Array<string>(50).fill('a'));
+  let signal: AbortSignal | undefined;
+  const running = (await open()).run(async (job) => {
+    ({ signal } = job);
+    if (job.offset === 20) await sleep(world.clock, 5000);
+  });
+  await world.pass(1500);
+  const { locked, retrying } = (await status())!;
+  expect([locked, retrying > 0, signal?.aborted]).toEqual([1, true, false]);
+  client.abort();
+  await running;
+  expect(signal?.aborted).toBe(true);
+});
+
+test('a lost lock aborts its job, and a deleted queue ends its worker', async () => {
+  const { client, topic, open } = await setUp('a');
+  const queue = await open({ configs: { 'share.record.lock.duration.ms': 1000 } });
+  const onLost = jest.fn();
+  const running = queue
+    .run(({ signal }) => new Promise((resolve) => onAbort(signal, resolve)).then(onLost))
+    .catch((error: unknown) => error);
+  await world.pass(100);
+  await world.wait(client.admin.resetQueue(topic, { topic, to: 'latest' }));
+  await world.pass(600);
+  expect(onLost.mock.calls).toMatchObject([[{ code: 'FENCED' }]]);
+  await world.wait(client.admin.deleteQueue(topic));
+  expect(await world.wait(running)).toMatchObject({ code: 'GROUP_NOT_FOUND' });
+  client.abort();
+});
+
+test('no job runs twice while nodes fail', async () => {
+  const { client, open, status } = await setUp(...Array<string>(200).fill('a'));
+  const offsets: number[] = [];
+  const running = (await open({ concurrency: 4 })).run(({ offset }) =>
+    world.idle(100, 300).then(() => offsets.push(offset)),
+  );
+  await world.suffer();
+  await world.cluster.runUntil(() => offsets.length >= 200, 60_000);
+  await world.wait(Promise.all([client.close(), running]));
+  expect([offsets.length, new Set(offsets).size, (await status())?.backlog]).toEqual([200, 200, 0]);
+});

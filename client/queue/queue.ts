@@ -1,0 +1,248 @@
+/**
+ * A worker of a queue: receives jobs, runs a handler for each, and renews their locks meanwhile.
+ */
+import { FUNCTION, checkArgument } from '../../base/arguments.ts';
+import { type Timer, sleep } from '../../base/clock.ts';
+import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import { onAbort } from '../abort.ts';
+import { closed } from '../net/pool.ts';
+import type { SenderContext } from '../producer/partitionSender.ts';
+import { type ClientWorld, backOffMs } from '../world.ts';
+import { Acknowledger } from './acknowledger.ts';
+import { type Claim, ClaimedJob, type Job, claimsOf } from './job.ts';
+import { QueueLink } from './queueLink.ts';
+import type { QueueOptions } from './queueOptions.ts';
+
+/** Also how long `close` may wait for a poll. */
+const POLL_MS = 1000;
+const TICK_MS = 100;
+/** A worker fetches ahead as many jobs as it ends in one tick, so slow handlers hoard nothing. */
+const PREFETCH_COUNT_MAX = 500;
+/** A prefetched job that has not started by then goes back to the other workers. */
+const PREFETCHED_MS_MAX = 500;
+/** A lock is renewed after this part of its duration. */
+const RENEWAL_RATIO = 1 / 3;
+
+/** Returning accepts the job, and throwing releases it for another attempt. */
+export type JobHandler<Value = Buffer, Key = Buffer> = (job: Job<Value, Key>) => unknown;
+
+export class Queue<Value = Buffer, Key = Buffer> {
+  readonly #world: ClientWorld;
+  readonly #options: QueueOptions<Value, Key>;
+  readonly #link: QueueLink;
+  readonly #acks: Acknowledger;
+  readonly #running = new Set<Claim>();
+  readonly #prefetched: Claim[] = [];
+  readonly #ended = Promise.withResolvers<undefined>();
+  readonly #cleanups: (() => void)[];
+  /** How many jobs ended in this tick, and in the one before. */
+  #endedCounts: [number, number] = [0, 0];
+  #wake: (() => void) | null = null;
+  #timer: Timer | null = null;
+  #state: 'New' | 'Running' | 'Closing' | 'Ended' = 'New';
+  #failure: Error | null = null;
+
+  /** Created by `client.queue`. */
+  constructor(context: SenderContext, options: QueueOptions<Value, Key>, onEnd: () => void) {
+    this.#world = context.world;
+    this.#options = options;
+    this.#link = new QueueLink(context);
+    this.#acks = new Acknowledger({
+      ...options,
+      world: context.world,
+      link: this.#link,
+      onLost: (claim) => this.#lose(claim),
+      onFailure: (error) => this.#onFailure(error),
+    });
+    this.#ended.promise.catch(() => undefined); // `run` and `close` report it
+    this.#cleanups = [onEnd];
+    this.#cleanups.push(onAbort(options.signal, (reason) => this.#end(reason)));
+  }
+
+  /**
+   * Runs a handler for each job, until the worker is closed. It outlasts outages of any length.
+   * @throws {WalrusError} TOPIC_NOT_FOUND or GROUP_NOT_FOUND after a deletion, NOT_AUTHORIZED.
+   */
+  async run(handler: JobHandler<Value, Key>): Promise<void> {
+    checkArgument('The argument of run()', handler, FUNCTION);
+    if (this.#state === 'Running')
+      throw new WalrusError('INVALID_CONFIG', 'This worker already runs a handler');
+    if (this.#state === 'New') {
+      this.#state = 'Running';
+      this.#tick();
+      void this.#work(handler);
+    }
+    await this.#ended.promise;
+  }
+
+  /**
+   * Takes no more jobs, and waits for the running ones. So a handler must not await it.
+   * @throws {WalrusError} if their outcomes could not be stored.
+   */
+  async close(): Promise<void> {
+    if (this.#state === 'Ended') return;
+    if (this.#state === 'New') this.#end(null);
+    else this.#stop();
+    await this.#ended.promise;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Ends at once. The running jobs are delivered again when their locks expire. */
+  abort(): void {
+    this.#end(null);
+  }
+
+  async #work(handler: JobHandler<Value, Key>): Promise<void> {
+    await this.#receive(handler).catch((error: unknown) => this.#fail(error));
+    this.#giveBack(Infinity);
+    while (this.#running.size > 0) await this.#changed();
+    await this.#acks.flush();
+    this.#end(this.#failure);
+  }
+
+  async #receive(handler: JobHandler<Value, Key>): Promise<void> {
+    const { group, topic, concurrency = 1 } = this.#options;
+    const { clock } = this.#world;
+    for (let failures = 0; this.#state === 'Running';) {
+      const aheadCount = Math.min(Math.max(...this.#endedCounts), PREFETCH_COUNT_MAX);
+      const maxRecords = concurrency - this.#running.size + aheadCount - this.#prefetched.length;
+      if (maxRecords <= aheadCount / 2) {
+        await this.#changed();
+        continue;
+      }
+      const response = await this.#link.send(APIS.Receive, {
+        group,
+        topic,
+        maxRecords,
+        maxWaitMs: POLL_MS,
+        mayCreate: false,
+      });
+      failures = response instanceof WalrusError ? failures + 1 : 0;
+      if (response instanceof WalrusError) {
+        if (!response.retriable) throw response;
+        this.#report(response);
+        await sleep(clock, backOffMs(this.#world, failures));
+      } else if (response.deliveries.length > 0) {
+        this.#link.prefer(response.nodeId);
+        this.#acks.lockDurationMs = response.lockDurationMs;
+        this.#prefetched.push(...claimsOf(topic, response, clock.monotonicMs()));
+        for (
+          let free = Math.min(concurrency - this.#running.size, this.#prefetched.length);
+          free > 0;
+          free -= 1
+        )
+          void this.#runJobs(handler);
+      }
+    }
+  }
+
+  #changed(): Promise<void> {
+    return new Promise((resolve) => (this.#wake = resolve));
+  }
+
+  /** Runs prefetched jobs one after the other. */
+  async #runJobs(handler: JobHandler<Value, Key>): Promise<void> {
+    while (this.#state === 'Running') {
+      const claim = this.#prefetched.shift();
+      if (claim === undefined) return;
+      this.#running.add(claim);
+      const startMs = this.#world.clock.monotonicMs();
+      let failure: string | null = null;
+      try {
+        await handler(this.#jobOf(claim));
+      } catch (error) {
+        failure = messageOf(error);
+        this.#report(error, claim);
+      }
+      claim.hasEnded = true;
+      if (claim.rejection !== null) this.#acks.add(claim, 'reject', claim.rejection);
+      else this.#acks.add(claim, failure === null ? 'accept' : 'release', failure ?? '');
+      if (this.#world.clock.monotonicMs() - startMs < TICK_MS) this.#endedCounts[0] += 1;
+      // A handler that only computes would keep outcomes and timers waiting for the whole prefetch.
+      else await sleep(this.#world.clock, 0);
+      this.#running.delete(claim);
+      this.#wake?.();
+      this.#wake = null;
+    }
+  }
+
+  #jobOf(claim: Claim): Job<Value, Key> {
+    try {
+      return new ClaimedJob(claim, this.#options);
+    } catch (cause) {
+      claim.rejection = `Cannot deserialize the record: ${messageOf(cause)}`;
+      throw new WalrusError('MALFORMED', claim.rejection, { cause });
+    }
+  }
+
+  #tick(): void {
+    const nowMs = this.#world.clock.monotonicMs();
+    const { lockDurationMs } = this.#acks;
+    this.#timer = this.#world.clock.setTimer(TICK_MS, () => this.#tick());
+    this.#endedCounts = [0, this.#endedCounts[0]];
+    this.#giveBack(nowMs - PREFETCHED_MS_MAX);
+    for (const claim of this.#running) {
+      if (claim.isLost || claim.hasEnded) continue;
+      if (nowMs - claim.lockedMs >= lockDurationMs) this.#lose(claim);
+      else if (nowMs - claim.renewedMs >= RENEWAL_RATIO * lockDurationMs) {
+        claim.renewedMs = nowMs;
+        this.#acks.add(claim, 'renew');
+      }
+    }
+  }
+
+  /** Returns the prefetched jobs that arrived before a time. */
+  #giveBack(beforeMs: number): void {
+    const count = this.#prefetched.findLastIndex(({ lockedMs }) => lockedMs < beforeMs) + 1;
+    for (const claim of this.#prefetched.splice(0, count)) this.#acks.add(claim, 'return');
+  }
+
+  #lose(claim: Claim): void {
+    if (claim.isLost) return;
+    claim.isLost = true;
+    const { topic, partition, offset } = claim.record;
+    const error = new WalrusError(
+      'FENCED',
+      `The lock on offset ${offset} of ${topic}/${partition} is lost: the job may run again`,
+    );
+    claim.controller.abort(error);
+    this.#report(error, claim);
+  }
+
+  #report(error: unknown, claim?: Claim): void {
+    try {
+      if (this.#state !== 'Ended') this.#options.onError?.(error, claim?.place);
+    } catch (thrown) {
+      this.#fail(thrown);
+    }
+  }
+
+  #onFailure(error: unknown): void {
+    if (this.#state === 'Running' && isWalrusError(error) && error.retriable) this.#report(error);
+    else this.#fail(error);
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= error as Error;
+    this.#stop();
+  }
+
+  #stop(): void {
+    if (this.#state === 'Running') this.#state = 'Closing';
+    this.#wake?.();
+  }
+
+  #end(failure: Error | null): void {
+    this.#state = 'Ended';
+    this.#timer?.cancel();
+    this.#acks.stop();
+    for (const { controller } of this.#running) controller.abort(failure ?? closed());
+    for (const cleanup of this.#cleanups.splice(0)) cleanup();
+    if (failure === null) this.#ended.resolve(undefined);
+    else this.#ended.reject(failure);
+  }
+}

@@ -1,0 +1,128 @@
+/** Admin calls for queues. `Admin` documents them. */
+import {
+  NON_EMPTY_STRING,
+  OBJECT,
+  type OptionsOf,
+  checkArgument,
+  checkOptions,
+} from '../../base/arguments.ts';
+import { sleep } from '../../base/clock.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import { type GroupConfigName, parseGroupConfig } from '../../base/groupConfigs.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { Position } from '../../protocol/client/fetchPositions.ts';
+import type { QueueDescription } from '../../protocol/client/queues.ts';
+import { checkGroupName } from '../../protocol/topicName.ts';
+import { type AdminRequests, explainVersion } from '../admin/adminRequests.ts';
+import { type OffsetReset, OffsetResetter } from '../admin/offsetReset.ts';
+import { TopicAdmin } from '../admin/topicAdmin.ts';
+import type { QueueConfigs, QueueOptions } from './queueOptions.ts';
+
+/** What `alterQueue` changes. */
+export type QueueChanges = Pick<QueueOptions, 'deadLetterTopic' | 'configs'>;
+
+const CHANGES: OptionsOf<QueueChanges> = {
+  call: 'alterQueue()',
+  main: 'configs',
+  kinds: { deadLetterTopic: NON_EMPTY_STRING, configs: OBJECT },
+};
+const LEVEL_RETRY_MS = 200;
+
+export class QueueAdmin {
+  readonly #requests: AdminRequests;
+
+  constructor(requests: AdminRequests) {
+    this.#requests = requests;
+  }
+
+  async list(): Promise<readonly string[]> {
+    return (await this.#requests.callNew(APIS.ListQueues, {})).groups;
+  }
+
+  async describe(group: string): Promise<QueueDescription> {
+    checkGroupName(group);
+    return await this.#requests.callNew(APIS.DescribeQueue, { group });
+  }
+
+  async alter(group: string, given: QueueChanges): Promise<void> {
+    checkGroupName(group);
+    await this.#configure(group, checkOptions(CHANGES, given));
+  }
+
+  async #configure(group: string, { deadLetterTopic, configs }: QueueChanges): Promise<void> {
+    const letters =
+      deadLetterTopic === undefined
+        ? {}
+        : {
+            'errors.deadletterqueue.topic.name': deadLetterTopic,
+            'errors.deadletterqueue.copy.record.enable': true,
+          };
+    const changes = Object.entries<QueueConfigs[GroupConfigName]>({ ...letters, ...configs })
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => ({
+        name,
+        value: parseGroupConfig(name, value === null ? null : String(value)),
+      }));
+    if (deadLetterTopic !== undefined) await this.#ensureTopic(deadLetterTopic);
+    if (changes.length > 0)
+      await this.#requests.callNew(APIS.AlterGroupConfigs, { group, changes });
+  }
+
+  /** Looks first, so that an existing topic needs no permission to create it. */
+  async #ensureTopic(name: string): Promise<void> {
+    const { topics } = await this.#requests.call(APIS.Metadata, { topics: [name] });
+    if (topics.length === 0)
+      await new TopicAdmin(this.#requests).createTopic({ name, ifNotExists: true });
+  }
+
+  /**
+   * Configures and starts a worker's queue. A new cluster reaches its feature level in a moment.
+   */
+  async prepare({ group, topic, ...changes }: QueueOptions): Promise<void> {
+    const {
+      world: { clock },
+      timeoutMs,
+    } = this.#requests;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    for (;;) {
+      try {
+        await this.#configure(group, changes);
+        await this.#requests.callNew(APIS.Receive, {
+          group,
+          topic,
+          maxRecords: 0,
+          maxWaitMs: 0,
+          mayCreate: true,
+        });
+        return;
+      } catch (error) {
+        if (!isWalrusError(error, 'FEATURE_UNAVAILABLE') || clock.monotonicMs() >= deadlineMs)
+          throw error;
+      }
+      await sleep(clock, LEVEL_RETRY_MS);
+    }
+  }
+
+  async reset(
+    group: string,
+    reset: OffsetReset & { readonly topic: string },
+  ): Promise<readonly Position[]> {
+    checkGroupName(group);
+    checkArgument('Option "topic" of resetQueue()', reset.topic, NON_EMPTY_STRING);
+    const found = await new OffsetResetter(this.#requests, group, this.#requests.timeoutMs).reset({
+      ...reset,
+      dryRun: true,
+    });
+    const starts = found.map(({ partition, offset = 0 }) => ({ partition, offset }));
+    if (!reset.dryRun)
+      await this.#requests.callNew(APIS.ResetQueue, { group, topic: reset.topic, starts });
+    return found;
+  }
+
+  async delete(group: string): Promise<void> {
+    checkGroupName(group);
+    await this.#requests
+      .delete(APIS.DeleteQueue, { group }, 'GROUP_NOT_FOUND')
+      .catch(explainVersion);
+  }
+}

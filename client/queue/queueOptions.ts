@@ -1,0 +1,65 @@
+/** The options of a queue's worker, with their checks. */
+import {
+  FUNCTION,
+  NON_EMPTY_STRING,
+  OBJECT,
+  type OptionsOf,
+  checkOptions,
+  required,
+  wholeNumber,
+} from '../../base/arguments.ts';
+import { WalrusError } from '../../base/errors.ts';
+import type { GroupConfigName } from '../../base/groupConfigs.ts';
+import { checkGroupName } from '../../protocol/topicName.ts';
+import { type AbortOptions, SIGNAL } from '../abort.ts';
+import { DESERIALIZER, type Deserializers } from '../serializers.ts';
+import type { JobPlace } from './job.ts';
+
+/** Configs of a queue under their Kafka names. null restores the default. */
+export type QueueConfigs = {
+  readonly [Name in GroupConfigName]?: string | number | boolean | null;
+};
+
+export interface QueueOptions<Value = Buffer, Key = Buffer>
+  extends Deserializers<Value, Key>, AbortOptions {
+  readonly topic: string;
+  /** Workers with the same group share the topic's records. */
+  readonly group: string;
+  /** How many jobs run at once. Default: 1. */
+  readonly concurrency?: number;
+  /** Sets the group's dead-letter topic, and creates it if needed. */
+  readonly deadLetterTopic?: string;
+  /** Sets configs of the group, and so of all its workers. */
+  readonly configs?: QueueConfigs;
+  /** Hears of what the worker survives: failed jobs, lost locks and failed requests. */
+  readonly onError?: (error: unknown, job?: JobPlace) => void;
+}
+
+const CONCURRENCY_MAX = 10_000;
+
+const OPTIONS: OptionsOf<QueueOptions<unknown, unknown>> = {
+  call: 'queue()',
+  main: 'topic',
+  kinds: {
+    topic: required(NON_EMPTY_STRING),
+    group: required(NON_EMPTY_STRING),
+    concurrency: wholeNumber(1, CONCURRENCY_MAX),
+    deadLetterTopic: NON_EMPTY_STRING,
+    configs: OBJECT,
+    onError: FUNCTION,
+    keyDeserializer: DESERIALIZER,
+    valueDeserializer: DESERIALIZER,
+    signal: SIGNAL,
+  },
+};
+
+/** @throws {WalrusError} INVALID_CONFIG */
+export function checkQueueOptions(options: QueueOptions): QueueOptions {
+  const checked = checkOptions<QueueOptions>(OPTIONS, options);
+  checkGroupName(checked.group);
+  if (checked.deadLetterTopic !== checked.topic) return checked;
+  throw new WalrusError(
+    'INVALID_CONFIG',
+    `Topic ${checked.topic} cannot take its own dead letters`,
+  );
+}

@@ -1,0 +1,52 @@
+/** `walrus queue` against a real node. */
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { expect, test } from '@jest/globals';
+import { connect } from '../../client/index.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { Cluster } from '../chaos/cluster.ts';
+import { walrus } from './walrus.ts';
+
+const LIMIT_MS = 120_000;
+
+test(
+  'a queue is altered, described, redriven, purged and deleted',
+  async () => {
+    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-queues-'));
+    const command = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
+    const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings: [] });
+    const client = await connect({ addresses: cluster.addresses });
+    const run = async (line: string): Promise<string> => {
+      const { out, err } = await walrus(cluster.addresses.join(), ['queue', ...line.split(' ')]);
+      return out + err;
+    };
+    try {
+      await client.admin.createTopic({ name: 'jobs' });
+      await cluster.append('jobs', 'bad');
+      const queue = await client.queue({ topic: 'jobs', group: 'workers' });
+      expect(await run('alter workers --dead-letter-topic dead --backoff 2s --delay 0')).toBe(
+        'altered queue workers\n',
+      );
+      const running = queue.run((job) => job.reject());
+      await waitFor(
+        'the job has failed',
+        LIMIT_MS,
+        async () => (await client.admin.describeQueue('workers')).partitions[0]?.backlog === 0,
+      );
+      await Promise.all([queue.close(), running]);
+      expect(await run('redrive workers')).toBe('redrove 1 record\n');
+      expect(await run('describe workers')).toMatch(/jobs +0 +1 +1 +0 +0 +0 [^]*backoff.ms=2000/);
+      expect(await run('reset workers jobs --to latest')).toMatch(/jobs +0 +2/);
+      expect([await run('list'), await run('delete workers')]).toEqual([
+        'workers\n',
+        'deleted queue workers\n',
+      ]);
+    } finally {
+      client.abort();
+      await cluster.end();
+      fs.rmSync(directory, { recursive: true, force: true });
+    }
+  },
+  LIMIT_MS,
+);

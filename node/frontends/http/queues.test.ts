@@ -1,0 +1,24 @@
+/** Receiving and acknowledging over HTTP. */
+import { expect, test } from '@jest/globals';
+import type { HttpReceived } from '../../../protocol/http/queues.ts';
+import { HttpCluster } from '../testing/httpCluster.ts';
+
+test('a receipt works through any node, and for one delivery', async () => {
+  const http = await new HttpCluster('off', { nodeCount: 2 }).start();
+  const receive = async () =>
+    (await http.ok<HttpReceived>('POST /queues/q/receive', { topic: 'orders', waitMs: 2000 }))
+      .records;
+  const acknowledge = ([record]: HttpReceived['records'], outcome?: string) =>
+    http.send('POST /queues/q/acknowledge', { receipts: [record?.receipt], outcome }, { node: 1 });
+  await http.ok('POST /topics/orders/records', { value: 'job' });
+  const first = await receive();
+  await acknowledge(first, 'release');
+  const second = await receive();
+  expect(second).toMatchObject([{ value: 'job', deliveryCount: 2 }]);
+  expect(await acknowledge(first)).toEqual({ status: 207, body: { lost: [first[0]?.receipt] } });
+  expect(await acknowledge(second)).toEqual({ status: 200, body: { lost: [] } });
+  expect([await receive(), await http.ok('GET /queues')]).toMatchObject([
+    [],
+    { queues: [{ name: 'q', backlog: 0 }] },
+  ]);
+});

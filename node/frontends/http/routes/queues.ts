@@ -1,0 +1,179 @@
+/** Queues: receiving and acknowledging records, and administration. */
+import { assertDefined } from '../../../../base/assert.ts';
+import { REASON_LENGTH_MAX, totalBacklogOf } from '../../../../protocol/client/queues.ts';
+import {
+  ACKNOWLEDGED,
+  type HttpReceived,
+  QUEUE,
+  QUEUES,
+  RECEIVED,
+} from '../../../../protocol/http/queues.ts';
+import {
+  checked,
+  count,
+  dictionary,
+  integer,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  string,
+  type ValueOf,
+} from '../../../../protocol/http/schema.ts';
+import { splitBatches } from '../../../../protocol/recordBatch.ts';
+import { RecordIterator } from '../../../../protocol/recordIterator.ts';
+import type { Call } from '../call.ts';
+import { GROUP_NAME, TOPIC_NAME } from '../names.ts';
+import { recordOf } from '../records/data.ts';
+import { route } from '../route.ts';
+
+const RECORD_COUNT_MAX = 500;
+const WAIT_MS_MAX = 30_000;
+const LISTED_COUNT_MAX = 100;
+/** Topic, partition, offset and lock id. */
+const RECEIPT = /^([\w.-]{1,249}):(\d{1,9}):(\d{1,15}):([\w-]{1,64})$/;
+const NAMED = { queue: GROUP_NAME };
+
+const RECEIVE = object({
+  topic: TOPIC_NAME,
+  limit: optional(integer(1, RECORD_COUNT_MAX), 'The most records. Default: 1.'),
+  waitMs: optional(integer(0, WAIT_MS_MAX), 'How long to wait for a record. Default: 0.'),
+});
+
+const ACKNOWLEDGE = object({
+  receipts: list(
+    checked((text) => (RECEIPT.test(text) ? null : 'it is no receipt')),
+    RECORD_COUNT_MAX,
+  ),
+  outcome: optional(oneOf('accept', 'release', 'reject', 'renew'), 'Default: accept.'),
+  reason: optional(string, 'For the dead letter.'),
+});
+
+export const QUEUE_ROUTES = {
+  receiveRecords: route({
+    method: 'POST',
+    path: '/queues/{queue}/receive',
+    summary: 'Locks and returns records of a topic. The first call creates the queue.',
+    params: NAMED,
+    body: RECEIVE,
+    response: RECEIVED,
+    handle: (call, { queue }, body) => receive(call, queue, body),
+  }),
+  acknowledgeRecords: route({
+    method: 'POST',
+    path: '/queues/{queue}/acknowledge',
+    summary: 'Accepts, releases or rejects records, or renews their locks.',
+    params: NAMED,
+    body: ACKNOWLEDGE,
+    response: ACKNOWLEDGED,
+    isPartial: ({ lost }) => lost.length > 0,
+    handle: (call, { queue }, body) => acknowledge(call, queue, body),
+  }),
+  listQueues: route({
+    method: 'GET',
+    path: '/queues',
+    summary: 'Lists queues by name, 100 at a time, with their backlog.',
+    params: {
+      search: optional(string, 'A part of the name, in any case.'),
+      skip: optional(count, 'How many queues to leave out.'),
+    },
+    response: QUEUES,
+    async handle({ services, principal }, { search = '', skip = 0 }) {
+      const { groups } = await services.queueAdmin.list(principal);
+      const names = groups.filter((name) => name.toLowerCase().includes(search.toLowerCase()));
+      const queues = names.slice(skip, skip + LISTED_COUNT_MAX).map(async (name) => {
+        const isAllowed = services.access.operations(principal, 'group', name).includes('Describe');
+        const partitions = isAllowed ? await services.queueAdmin.partitions(principal, name) : [];
+        return {
+          name,
+          topics: [...new Set(partitions.map(({ topic }) => topic))],
+          ...totalBacklogOf(partitions),
+        };
+      });
+      return { total: names.length, queues: await Promise.all(queues) };
+    },
+  }),
+  describeQueue: route({
+    method: 'GET',
+    path: '/queues/{queue}',
+    summary: 'Describes the backlog and the configs of a queue.',
+    params: NAMED,
+    response: QUEUE,
+    async handle({ services, principal }, { queue }) {
+      const found = await services.queueAdmin.describe(principal, queue);
+      return { name: queue, ...totalBacklogOf(found.partitions), ...found };
+    },
+  }),
+  alterQueue: route({
+    method: 'PATCH',
+    path: '/queues/{queue}',
+    summary: 'Sets configs of a queue, which need not exist yet. null restores a default.',
+    params: NAMED,
+    body: object({ configs: dictionary(nullable(string)) }),
+    handle: ({ services, principal }, { queue }, { configs }) =>
+      services.queueAdmin.configure(principal, {
+        group: queue,
+        changes: Object.entries(configs).map(([name, value]) => ({ name, value })),
+      }),
+  }),
+  deleteQueue: route({
+    method: 'DELETE',
+    path: '/queues/{queue}',
+    summary: 'Deletes the progress and the configs of a queue.',
+    params: NAMED,
+    handle: ({ services, principal }, { queue }) => services.queueAdmin.delete(principal, queue),
+  }),
+};
+
+async function receive(
+  { services, principal, budget }: Call,
+  group: string,
+  { topic, limit = 1, waitMs = 0 }: ValueOf<typeof RECEIVE>,
+): Promise<HttpReceived> {
+  const reservation = budget.reservation();
+  const request = { group, topic, maxRecords: limit, maxWaitMs: waitMs, mayCreate: true };
+  const { lockId, lockDurationMs, deliveries } = await services.queues
+    .receive(principal, request, reservation)
+    .finally(() => reservation.end());
+  const records = [];
+  for (const { partition, ranges, batches } of deliveries) {
+    for (const batch of splitBatches(batches)) {
+      for (const each = new RecordIterator(batch); each.next();) {
+        const deliveryCount =
+          ranges.findLast(({ from }) => from <= each.offset)?.deliveryCount ?? 1;
+        records.push({
+          ...recordOf(each, partition),
+          deliveryCount,
+          receipt: [topic, partition, each.offset, lockId].join(':'),
+        });
+      }
+    }
+  }
+  return records.length === 0 ? { records } : { records, lockDurationMs };
+}
+
+async function acknowledge(
+  { services, principal }: Call,
+  group: string,
+  { receipts, outcome = 'accept', reason = '' }: ValueOf<typeof ACKNOWLEDGE>,
+): Promise<ValueOf<typeof ACKNOWLEDGED>> {
+  const common = { count: 1, outcome, reason: reason.slice(0, REASON_LENGTH_MAX).toWellFormed() };
+  const all = receipts.map((receipt) => {
+    const [topic = '', partition, from, lockId = ''] = receipt.split(':');
+    return { ...common, receipt, topic, partition: Number(partition), from: Number(from), lockId };
+  });
+  const lost = [
+    ...Map.groupBy(all, ({ topic, partition }) => `${topic}/${partition}`).values(),
+  ].map(async (acks) => {
+    const { topic, partition } = assertDefined(acks[0], 'A partition has a receipt');
+    const response = await services.queues.acknowledge(principal, {
+      group,
+      topic,
+      partition,
+      acks,
+    });
+    return response.lost.flatMap((at) => acks[at]?.receipt ?? []);
+  });
+  return { lost: (await Promise.all(lost)).flat() };
+}

@@ -1,0 +1,51 @@
+/** Queues in the HTTP API. */
+import { RECORD_FIELDS } from './records.ts';
+import {
+  about,
+  boolean,
+  count,
+  list,
+  nullable,
+  object,
+  optional,
+  string,
+  type ValueOf,
+} from './schema.ts';
+
+const BACKLOG = {
+  backlog: about(nullable(count), 'Unfinished records. null while a partition has no leader.'),
+  locked: count,
+  retrying: count,
+  awaitingDeadLetter: count,
+  oldestAgeMs: nullable(count),
+};
+
+export const QUEUE = object({
+  name: string,
+  ...BACKLOG,
+  partitions: list(object({ topic: string, partition: count, startOffset: count, ...BACKLOG })),
+  configs: list(object({ name: string, value: string, isDefault: boolean })),
+});
+export type HttpQueue = ValueOf<typeof QUEUE>;
+
+export const QUEUES = object({
+  total: count,
+  queues: list(object({ name: string, topics: list(string), ...BACKLOG })),
+});
+export type HttpQueues = ValueOf<typeof QUEUES>;
+
+export const RECEIVED = object({
+  records: list(
+    object({
+      ...RECORD_FIELDS,
+      deliveryCount: count,
+      receipt: about(string, 'Acknowledges this delivery, through any node.'),
+    }),
+  ),
+  lockDurationMs: optional(count, 'Absent without records.'),
+});
+export type HttpReceived = ValueOf<typeof RECEIVED>;
+
+export const ACKNOWLEDGED = object({
+  lost: about(list(string), 'The receipts that had no effect, because their lock is gone.'),
+});
