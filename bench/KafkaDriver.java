@@ -18,6 +18,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -39,6 +40,7 @@ import org.apache.kafka.common.utils.internals.Exit;
  * transact NAME=VALUE...   producers that each commit one record at a time
  * fill NAME=VALUE...       writes many keys, every tenth twice, and closes the segment
  * compact NAME=VALUE...    turns compaction on for that topic, and waits for its end
+ * join, drain, leave       share consumers start, acknowledge so many records, and close
  * </pre>
  *
  * Names with a point are settings of Kafka's client. The output of a command ends with the line
@@ -50,6 +52,7 @@ public class KafkaDriver {
   private static final int VALUES_BYTES = 8 << 20;
 
   private static volatile Throwable failure;
+  private static Workers workers;
 
   public static void main(String[] args) throws Exception {
     Exit.setExitProcedure((code, message) -> {
@@ -78,6 +81,9 @@ public class KafkaDriver {
       case "transact" -> transact(new Options(args));
       case "fill" -> fill(new Options(args));
       case "compact" -> compact(new Options(args));
+      case "join" -> workers = new Workers(new Options(args));
+      case "drain" -> workers.drain(new Options(args).number("records", 0));
+      case "leave" -> workers.consumers.forEach(KafkaShareConsumer::close);
       default -> Class.forName(name).getMethod("main", String[].class).invoke(null, (Object) args);
     }
   }
@@ -111,6 +117,46 @@ public class KafkaDriver {
 
     long number(String name, long fallback) {
       return own.containsKey(name) ? Long.parseLong(own.get(name)) : fallback;
+    }
+  }
+
+  private static class Workers {
+    /** Kafka assigns a new topic with a later heartbeat. */
+    private static final long JOIN_NS = 11 * SECOND_NS;
+
+    final List<KafkaShareConsumer<byte[], byte[]>> consumers = new ArrayList<>();
+    private final AtomicLong confirmed = new AtomicLong();
+
+    Workers(Options options) throws Exception {
+      var bytes = new ByteArrayDeserializer();
+      while (consumers.size() < options.number("workers", 1)) {
+        var consumer = new KafkaShareConsumer<>(options.client, bytes, bytes);
+        consumer.setAcknowledgementCommitCallback((offsets, error) -> {
+          if (error == null) offsets.values().forEach(each -> confirmed.addAndGet(each.size()));
+        });
+        consumer.subscribe(List.of(options.own.get("topic")));
+        consumers.add(consumer);
+      }
+      long endNs = System.nanoTime() + JOIN_NS;
+      pollWhile(() -> System.nanoTime() < endNs);
+    }
+
+    /** Times the first nine tenths: the last confirmations wait for a long poll. */
+    void drain(long count) throws Exception {
+      confirmed.set(0);
+      long startNs = System.nanoTime();
+      pollWhile(() -> confirmed.get() < 0.9 * count);
+      report(confirmed.get(), startNs, null);
+      pollWhile(() -> confirmed.get() < count);
+    }
+
+    private void pollWhile(BooleanSupplier condition) throws Exception {
+      var threads = Executors.newCachedThreadPool();
+      var polls = consumers.stream().map(consumer -> Executors.callable((Runnable) () -> {
+        while (condition.getAsBoolean()) consumer.poll(Duration.ofMillis(50));
+      }));
+      for (var poll : threads.invokeAll(polls.toList())) poll.get();
+      threads.shutdown();
     }
   }
 

@@ -10,6 +10,7 @@ import { SILENT } from '../base/log.ts';
 import { installNativeCrc32c } from '../node/io/nativeCrc32c.ts';
 import { Cluster } from './cluster.ts';
 import { TIERING_ITEMS } from './items/tiering.ts';
+import { QUEUE_ITEM } from './items/queues.ts';
 import { KAFKA_IDLE_PERCENT, KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
 import { THREADS } from './floor/threads.ts';
@@ -61,6 +62,7 @@ const ITEMS: readonly BenchItem[] = [
   ...DEFAULT_ITEMS,
   ...KAFKA_ITEMS,
   ...KAFKA_FEATURE_ITEMS,
+  QUEUE_ITEM,
   ...PEER_ITEMS,
 ];
 

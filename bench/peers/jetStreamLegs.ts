@@ -21,7 +21,14 @@ interface NatsClient {
   connect(options: { readonly servers: string }): Promise<{ close(): Promise<void> }>;
   jetstream(connection: unknown): {
     publish(subject: string, payload: Uint8Array): Promise<unknown>;
+    consumers: { get(stream: string, name: string): Promise<PullConsumer> };
   };
+}
+
+export interface PullConsumer {
+  fetch(
+    options: object,
+  ): Promise<AsyncIterable<{ ack(): void; ackAck(options: object): Promise<boolean> }>>;
 }
 
 /** Publishes with the protocol itself; the connections are spread over the streams. */

@@ -70,13 +70,18 @@ export class NatsServers {
     return started;
   }
 
+  get pids(): number[] {
+    return this.#servers.map((server) => server.process.pid ?? 0);
+  }
+
   /** Does something with new streams in files, which have a copy on every server. */
   async withStreams<Result>(
     count: number,
     work: (streams: readonly Stream[]) => Promise<Result>,
+    settings: object = {},
   ): Promise<Result> {
     const streams: Stream[] = [];
-    while (streams.length < count) streams.push(await this.#createStream());
+    while (streams.length < count) streams.push(await this.#createStream(settings));
     const result = await work(streams);
     for (const { name, leaderAddress } of streams) {
       // The answer may take long for a large stream, and the next leg waits for quiet anyway.
@@ -91,10 +96,16 @@ export class NatsServers {
     fs.rmSync(this.#directory, { recursive: true });
   }
 
-  async #createStream(): Promise<Stream> {
+  async #createStream(settings: object): Promise<Stream> {
     this.#streamsCount += 1;
     const name = `bench${this.#streamsCount}`;
-    const config = { name, subjects: [name], storage: 'file', num_replicas: this.#servers.length };
+    const config = {
+      ...settings,
+      name,
+      subjects: [name],
+      storage: 'file',
+      num_replicas: this.#servers.length,
+    };
     const address = this.#servers[0]?.address ?? '';
     await this.#again(() => askJetStream(address, `STREAM.CREATE.${name}`, config));
     return await this.#again(async () => {

@@ -53,6 +53,16 @@ function program(name: string, codecs: readonly Codec[], command: Command): Kafk
   };
 }
 
+/** The same client with the protocol of KIP-848, which reads records no differently. */
+function withConsumerProtocol(client: KafkaClient): KafkaClient {
+  return {
+    ...client,
+    name: `kip848-${client.name}`,
+    codecs: [],
+    consume: (...args) => ['env', 'GROUP_PROTOCOL=consumer', ...client.consume(...args)],
+  };
+}
+
 function javaClients(folder: string): KafkaClient[] {
   const java = javaCommand(folder);
   const tool = (name: string, address: string, topic: string): Command => [
@@ -81,7 +91,7 @@ function javaClients(folder: string): KafkaClient[] {
 export function clientsOf({ kcat, java, python, node }: Installed): KafkaClient[] {
   const script = (name: string, codecs: readonly Codec[]): KafkaClient =>
     program(name, codecs, [process.execPath, path.join(PROGRAMS, `${name}.mjs`), node ?? '']);
-  return [
+  const classic = [
     ...(kcat === undefined ? [] : [KCAT]),
     ...(java === undefined ? [] : javaClients(java)),
     ...(python === undefined
@@ -95,6 +105,10 @@ export function clientsOf({ kcat, java, python, node }: Installed): KafkaClient[
     ...(node === undefined
       ? []
       : [script('kafkajs', ['none', 'gzip']), script('platformatic', CODECS)]),
+  ];
+  return [
+    ...classic,
+    ...classic.filter(({ name }) => ['java', 'confluent'].includes(name)).map(withConsumerProtocol),
   ];
 }
 

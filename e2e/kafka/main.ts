@@ -29,6 +29,7 @@ import { TRIALS, runFrameworks } from './frameworks/run.ts';
 import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
+import { runQueues, workerKindsOf } from './queues.ts';
 import { runStockTools } from './stockTools.ts';
 import type { KafkaSuite } from '../../scripts/ci/kafkaSuites.ts';
 
@@ -38,6 +39,7 @@ const SHORT = {
   groups: 200,
   rollovers: 100,
   rollingRestarts: 1,
+  jobs: 20_000,
   takesTurns: true,
 };
 const FULL = {
@@ -46,6 +48,7 @@ const FULL = {
   groups: 10_100,
   rollovers: 300,
   rollingRestarts: 3,
+  jobs: 100_000,
   takesTurns: false,
 };
 const PROBLEMS_SHOWN_MAX = 40;
@@ -56,10 +59,11 @@ Suites, by default all:
   acceptance          default clients through rollovers and a rolling restart
   tools               Kafka's cluster tools work, or print why they do not apply
   failover            clients in groups while nodes are killed
+  queues              jobs, of which 1 % fail, while workers and nodes are killed
   frameworks          Streams, Connect, Debezium, Flink and MirrorMaker while nodes are killed
 
   --short             the short form, as in CI
-  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs) or scenarios (seed, wire,
+  --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs, walrus) or scenarios (seed, wire,
                       timing, acl, down, compaction, transactions, consumer, share) or frameworks (streams, quick,
                       debezium, flink, mirror, franz)
   --seed N            the seed of the first random sequence, default: 1
@@ -109,6 +113,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
     withSelected(applicationsOf(run.installed), (all) => runAcceptance(run, all, extent)),
   tools: (run) => withSelected([{ name: 'tools' }], () => runStockTools(run)),
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
+  queues: (run) =>
+    withSelected(workerKindsOf(run.installed), (all) => runQueues(run, all, extent.jobs)),
   frameworks: (run) => withSelected(TRIALS, (all) => runFrameworks(run, all)),
 } satisfies Record<KafkaSuite, Suite>;
 

@@ -4,6 +4,7 @@ export const KAFKA_SUITES = [
   'acceptance',
   'tools',
   'failover',
+  'queues',
   'frameworks',
 ] as const;
 

@@ -41,7 +41,8 @@ public class KafkaClient {
 
   private static void consume(String address, String group, List<String> topics) throws Exception {
     Map<String, Object> options =
-        Map.of("bootstrap.servers", address, "group.id", group, "auto.offset.reset", "earliest");
+        Map.of("bootstrap.servers", address, "group.id", group, "auto.offset.reset", "earliest",
+            "group.protocol", System.getenv().getOrDefault("GROUP_PROTOCOL", "classic"));
     StringDeserializer text = new StringDeserializer();
     KafkaConsumer<String, String> consumer = new KafkaConsumer<>(options, text, text);
     Thread main = Thread.currentThread();

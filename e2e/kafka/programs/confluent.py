@@ -3,6 +3,7 @@
 groupClients.ts says how it is called.
 """
 
+import os
 import signal
 import sys
 
@@ -26,13 +27,14 @@ def produce(address, topic, codec):
 
 
 def consume(address, group, *topics):
+    protocol = os.environ.get("GROUP_PROTOCOL")
     consumer = Consumer(
         {
             "bootstrap.servers": address,
             "group.id": group,
             "auto.offset.reset": "earliest",
             "auto.commit.interval.ms": 500,
-            "session.timeout.ms": 10000,
+            **({"group.protocol": protocol} if protocol else {"session.timeout.ms": 10000}),
         }
     )
     consumer.subscribe(list(topics))
