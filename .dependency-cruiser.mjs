@@ -1,7 +1,7 @@
 // Who may import whom. `npm run check -- --only structure` runs it.
 
 /** Tests and what only tests use. */
-const TESTS = '\\.(test|e2e)\\.ts$|/testing/';
+const TESTS = '\\.(test|e2e|browser)\\.ts$|/testing/';
 /** Where the outside (files, sockets, processes) is touched. Everything else gets it passed in. */
 const OUTSIDE =
   '^(node|client|cli)/io/|^cli/|^node/main\\.ts$|^node/sim/(main|jobs)\\.ts$|^(scripts|bench|e2e|tla|operator)/';
@@ -42,6 +42,12 @@ export default {
     rule('no-missing', 'Every import leads somewhere.', {}, { couldNotResolve: true }),
     only('base-is-alone', 'base imports only itself.', '^base/', '^base/'),
     only('protocol-is-pure', 'protocol imports base.', '^protocol/', '^(protocol|base)/'),
+    only(
+      'console-uses-the-http-api',
+      'The console knows a node only by its HTTP API.',
+      '^console/',
+      '^(console|protocol/http|base)/|node_modules/',
+    ),
     only('raft-is-pure', 'raft imports only itself and base.', '^node/raft/', '^(node/raft|base)/'),
     only(
       'state-is-pure',

@@ -13,6 +13,8 @@ ARG TARGETARCH
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts --libc=glibc --cpu=$(echo ${TARGETARCH} | sed s/amd64/x64/)
+# The console's bundler runs here, so it needs the builder's architecture.
+RUN node node_modules/esbuild/install.js
 COPY . .
 RUN --mount=type=bind,from=base,target=/base node scripts/image/main.ts --base /base --rootfs /rootfs
 

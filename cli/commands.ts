@@ -299,6 +299,11 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
       load: async () => (await import('./commands/kube.ts')).kubeStatus,
     },
     {
+      name: 'kube console',
+      summary: 'Opens the web console through a port-forward.',
+      load: async () => (await import('./commands/kube.ts')).kubeConsole,
+    },
+    {
       name: 'kube bundle',
       summary: 'Collects logs, events and objects into a support bundle.',
       load: async () => (await import('./commands/kube.ts')).kubeBundle,

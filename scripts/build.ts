@@ -14,6 +14,7 @@ removeCompiled(DIST);
 const tsc = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
 execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { cwd: ROOT, stdio: 'inherit' });
 keepDeclarations(DIST, entries());
+execFileSync(process.execPath, ['scripts/console.ts'], { cwd: ROOT, stdio: 'inherit' });
 
 /** The declarations of what programs import. */
 function entries(): string[] {

@@ -32,6 +32,7 @@ export const SOURCES = [
   'node',
   'client',
   'cli',
+  'console',
   'operator',
   'crds',
   'scripts',
@@ -46,6 +47,7 @@ export const STEPS: readonly Step[] = [
   { name: 'lint', command: 'eslint', args: ['--max-warnings', '0', '.'] },
   { name: 'types', command: 'tsc', args: ['-p', 'tsconfig.json'] },
   { name: 'types-pure', command: 'tsc', args: ['-p', 'tsconfig.pure.json'] },
+  { name: 'types-web', command: 'tsc', args: ['-p', 'console/tsconfig.json'] },
   {
     name: 'structure',
     command: 'depcruise',

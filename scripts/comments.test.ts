@@ -17,7 +17,7 @@ function sources(folder = ROOT): string[] {
   return fs.readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const file = path.join(folder, entry.name);
     if (entry.isDirectory()) return LEFT_OUT.test(entry.name) ? [] : sources(file);
-    return /\.(ts|mjs)$/.test(entry.name) ? [file] : [];
+    return /\.(tsx?|mjs)$/.test(entry.name) ? [file] : [];
   });
 }
 

@@ -39,7 +39,7 @@ export const dev: CommandBody = {
     fresh: { kind: 'switch', description: 'Deletes existing data first.' },
   },
   notes: [
-    'Prints `walrus cluster ready: HOST:PORT,...` once the cluster is up, and restarts nodes that exit. Ctrl-C stops it and keeps the data.',
+    'Prints `walrus cluster ready: HOST:PORT,...` and the URL of the web console once the cluster is up, and restarts nodes that exit. Ctrl-C stops it and keeps the data.',
     'If it does not use the default ports, it prints the `export WALRUS_ADDR=...` that other commands need.',
   ],
   async run(context) {

@@ -1,6 +1,7 @@
 /** `walrus kube ...`, also as `kubectl walrus ...`. */
 import type { ArgumentSpec, CommandBody, FlagSpec, Given } from '../command.ts';
-import { textOf } from '../command.ts';
+import { integerOf, isGiven, textOf } from '../command.ts';
+import { openBrowser, portForward } from '../portForward.ts';
 
 const NAMESPACE: FlagSpec = {
   kind: 'text',
@@ -58,6 +59,40 @@ export const kubeBundle: CommandBody = {
     const asked = { name: textOf(context, 'name') ?? null, namespace: namespaceOf(context) };
     const written = await inspect.kubeBundle(asked, context.args[0] ?? null);
     context.output.result(written, `${written.file}: ${written.fileCount} files`);
+    return undefined;
+  },
+};
+
+export const kubeConsole: CommandBody = {
+  endsBySignal: true,
+  args: [NAME],
+  flags: {
+    namespace: NAMESPACE,
+    port: {
+      kind: 'integer',
+      value: 'PORT',
+      description: 'The local port.',
+      default: 'any free one',
+    },
+    'no-browser': { kind: 'switch', description: 'Only prints the URL.' },
+  },
+  notes: [
+    'Runs `kubectl port-forward` to a ready node until Ctrl-C. The cluster needs `spec.config.httpApi: true`.',
+    ACCESS,
+  ],
+  async run(context) {
+    const { output, signal } = context;
+    const inspect = await import('../../operator/inspect/main.ts');
+    const target = await inspect.kubeConsole({
+      name: context.args[0] ?? null,
+      namespace: namespaceOf(context),
+    });
+    await portForward({ ...target, localPort: integerOf(context, 'port') }, signal, (address) => {
+      const url = `${target.scheme}://${address}/console/`;
+      output.result({ url, pod: target.pod }, `console of ${target.pod}: ${url}`);
+      if (!isGiven(context, 'no-browser'))
+        openBrowser(url, () => output.note('walrus: open this URL in a browser'));
+    });
     return undefined;
   },
 };

@@ -107,6 +107,8 @@ export class DevCluster {
       if (await this.#isReady()) {
         const addresses = this.#ports.map(({ client }) => `${HOST}:${client}`);
         output.result({ addresses }, `walrus cluster ready: ${addresses.join(',')}`);
+        if (!/false/i.test(process.env['WALRUS_HTTP_API'] ?? ''))
+          output.note(`console: http://${HOST}:${this.#ports[0]?.http ?? 0}/console/`);
         // Commands in another terminal would reach whatever program uses the default ports.
         if (!areUsual(addresses)) output.note(`export WALRUS_ADDR=${addresses.join(',')}`);
         await stopped;
@@ -164,6 +166,7 @@ export class DevCluster {
       ...['--http-port', String(own.http)],
       ...['--shutdown-timeout', '3s'],
       ...((process.env['WALRUS_AUTO_CREATE_TOPICS'] ?? '') === '' ? ['--auto-create-topics'] : []),
+      ...((process.env['WALRUS_HTTP_API'] ?? '') === '' ? ['--http-api'] : []),
       ...join,
     ];
   }

@@ -66,6 +66,10 @@ export class NodeProcess {
     return `127.0.0.1:${this.ports.peer}`;
   }
 
+  get httpAddress(): string {
+    return `127.0.0.1:${this.ports.http}`;
+  }
+
   /** Whether the process is there and not stopped by a signal. */
   get isRunning(): boolean {
     return this.#child !== null && !this.#isPaused;

@@ -14,6 +14,9 @@ export async function doMainJob(
   const cluster = user.start('npx walrus dev');
   try {
     const addresses = await cluster.says(/cluster ready: (\S+)/);
+    const url = await cluster.says(/console: (\S+)/);
+    for (const file of ['', 'main.js', 'style.css'])
+      assert.equal((await fetch(url + file, { method: 'HEAD' })).status, 200);
     user.export('WALRUS_ADDR', addresses);
     await user.run('npx walrus topic create greetings');
     await user.run('npx walrus produce greetings', 'hello\nworld\n');

@@ -14,6 +14,8 @@ import type { Question } from './findCluster.ts';
 import { findingsOf } from './findings.ts';
 import type { Findings } from './findings.ts';
 import { statusText } from './statusText.ts';
+import { consoleTarget } from './consoleTarget.ts';
+import type { ConsoleTarget } from './consoleTarget.ts';
 
 const FILE_MODE = 0o600;
 const CLOCK = new RealClock();
@@ -66,6 +68,13 @@ export async function kubeBundle(
     });
     return { file, fileCount: entries.length };
   });
+}
+
+/** Finds a pod that serves the console. @throws {Error} with what to do. */
+export async function kubeConsole(asked: Asked): Promise<ConsoleTarget> {
+  return await withApi(asked, async (api, question) =>
+    consoleTarget(await findingsFor(api, question)),
+  );
 }
 
 /** Gathering takes a while, so mistakes are reported before it. */

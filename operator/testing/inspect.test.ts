@@ -25,7 +25,12 @@ let served: Served | null = null;
 
 /** As a plugin of kubectl. @returns what it prints, errors among it. */
 async function kube(...args: readonly string[]): Promise<string> {
-  const env = { ...process.env, KUBECONFIG: served?.kubeconfig ?? '' };
+  const env = {
+    ...process.env,
+    KUBECONFIG: served?.kubeconfig ?? '',
+    PATH: folder,
+    BROWSER: 'browser',
+  };
   return await new Promise((resolve) => {
     execFile(process.execPath, [PLUGIN, ...args], { env, cwd: folder }, (_, out, err) =>
       resolve(out + err),
@@ -35,7 +40,7 @@ async function kube(...args: readonly string[]): Promise<string> {
 
 beforeAll(async () => {
   world.startOperator('a');
-  world.apply(NAME, { replicas: 3 });
+  world.apply(NAME, { replicas: 3, config: { httpApi: true } });
   await world.settle(NAME, 5 * MINUTE_MS);
   const state = { waiting: { reason: 'CrashLoopBackOff' } };
   world.kubernetes.statuses.set(`${NAME}-3`, {
@@ -105,3 +110,19 @@ test(
   },
   TEST_MS_MAX,
 );
+
+test('the console is forwarded from a ready pod, and opened', async () => {
+  const script = (name: string, text: string) =>
+    fs.writeFileSync(path.join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  script('browser', 'echo "$1" >opened');
+  script(
+    'kubectl',
+    'echo "Forwarding from 127.0.0.1:7 -> 9191"; until [ -s opened ]; do /bin/sleep 0.05; done; echo "$@" >&2; exit 1',
+  );
+  expect(await kube('console', NAME)).toMatch(
+    /^console of sea-[12]: [^]*has ended: port-forward --address 127.0.0.1 -n ocean pod\/sea-[12] :9191/,
+  );
+  expect(fs.readFileSync(path.join(folder, 'opened'), 'utf8')).toBe(
+    'http://127.0.0.1:7/console/\n',
+  );
+});

@@ -31,6 +31,7 @@ export function plan(input: PlanInput): Step[] {
     local('test', isFull ? 10 : 6, `TEST_EFFORT=${effort} npm test -- ${JEST_REPORT}`),
     local('chaos', 2, `npm run chaos -- --seed ${turn}${isFull ? '' : ' --short'}`),
     local('package', 2, 'npm run e2e:package'),
+    local('console', 2, `npm run e2e:console -- ${JEST_REPORT}`),
     local('release', 3, 'npm run release'),
     local('tiering', 2, 'npm run e2e:tiering'),
     ...kafkaSteps(input),

@@ -104,7 +104,14 @@ describe('the Dockerfile', () => {
     const folders = own.map((file) => file.split(path.sep)[0] ?? '');
     const given = read('.dockerignore').split('\n');
     expect(folders).toContain('node');
-    const others = ['scripts/image', 'package-lock.json', 'tsconfig.build.json', '.npmrc'];
+    const others = [
+      'console',
+      'scripts/console.ts',
+      'scripts/image',
+      'package-lock.json',
+      'tsconfig.build.json',
+      '.npmrc',
+    ];
     for (const name of new Set([...folders, ...others])) expect(given).toContain(`!${name}`);
     const left = given.slice(given.indexOf('!scripts/image') + 1).filter((line) => line !== '');
     expect(left).toContain('**/testing');

@@ -28,10 +28,12 @@ export function readImage(file: string): NamedImage {
   return { ...image, name, digest: manifest.digest };
 }
 
-/** Returns the installed npm packages as NAME@VERSION. */
+/** Returns the npm packages that are installed, or bundled in the console, as NAME@VERSION. */
 export function packagesIn({ files }: ArchivedImage): Set<string> {
   const packages = [...files.values()]
     .filter(({ path }) => PACKAGE_JSON.test(path))
     .map(({ content }) => JSON.parse(content.toString()) as { name: string; version: string });
-  return new Set(packages.map(({ name, version }) => `${name}@${version}`));
+  const licenses = [...files.values()].find(({ path }) => path.endsWith('console/licenses.txt'));
+  const bundled = licenses?.content.toString().match(/(?<=^==> ).+/gm) ?? [];
+  return new Set([...packages.map(({ name, version }) => `${name}@${version}`), ...bundled]);
 }

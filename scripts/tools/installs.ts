@@ -14,6 +14,9 @@ export const GIT_SOURCE = `git+file://${ROOT}`;
 const WANTED = [
   ...['LICENSE', 'README.md', 'package.json', 'dist/client/index.d.ts'],
   ...['cli/walrus.mjs', 'cli/kubectl-walrus.mjs'],
+  ...['index.html', 'main.js', 'worker.js', 'style.css', 'logo.svg', 'licenses.txt'].map(
+    (name) => `dist/console/${name}`,
+  ),
 ];
 const COMPILED = /^dist\/(?!.*(?:\.test\.|\/testing\/|\/sim\/)).*\.(?:js|d\.ts)$/;
 

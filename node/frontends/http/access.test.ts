@@ -153,6 +153,10 @@ test('lists show nothing that the caller may not describe', async () => {
   }
 });
 
+test('the records of a denied producer are not even parsed', async () => {
+  expect(await statusOf('POST /topics/orders/records', Uint8Array.of(0))).toBe(401);
+});
+
 test('a tail ends when its ACL is removed', async () => {
   http.allow('ann', [topic('Read')]);
   const tail = http.open('GET /topics/orders/tail', {}, ann);

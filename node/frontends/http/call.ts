@@ -1,5 +1,5 @@
 /** One HTTP request in progress: its principal, quotas, memory and waits. */
-import { concatBytes } from '../../../base/bytes.ts';
+import { ByteWriter } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { sizeText } from '../../../base/units.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
@@ -84,16 +84,17 @@ export class Call {
     checkSize(Number(this.exchange.header('content-length') ?? 0));
     if ((this.exchange.header('content-encoding') ?? 'identity') !== 'identity')
       throw new WalrusError('MALFORMED', 'Compressed bodies are not supported');
-    const chunks = [];
+    // A list of tiny chunks would take far more memory than their bytes.
+    const body = new ByteWriter();
     for await (const chunk of this.exchange.body()) {
       checkSize(this.#bodyBytes + chunk.length);
       this.checkMemory();
       this.#bodyBytes += chunk.length;
       this.#memory.inFlightBytes += chunk.length;
-      chunks.push(chunk);
+      body.raw(chunk);
     }
     await this.charge('produceBytesPerSecond', this.#bodyBytes);
-    return concatBytes(chunks);
+    return body.finish();
   }
 
   /** @throws {WalrusError} OVERLOADED */

@@ -9,7 +9,7 @@ import { Call } from './call.ts';
 import type { Exchange, HttpApiOptions } from './exchange.ts';
 import { failureOf, statusOf } from './failures.ts';
 import { bodyOf, match } from './requests.ts';
-import type { StreamEvent } from './route.ts';
+import type { Route, StreamEvent } from './route.ts';
 import { ROUTES } from './routes.ts';
 
 /** Half of the port's connections, so that health checks and metrics still get through. */
@@ -77,12 +77,21 @@ export class HttpApi {
       await sendEvents(call, route.stream(call, params));
       return;
     }
-    const result = await route.handle(call, params, await bodyOf(call, route));
-    // Other responses may have filled the memory since. The outcome of a change is always told.
-    if (route.method === 'GET') call.checkMemory();
-    if (route.response === undefined) call.exchange.begin(204, {});
-    else await respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
+    await answer(call, route, params);
   }
+}
+
+async function answer(
+  call: Call,
+  route: Extract<Route, { handle: unknown }>,
+  params: Readonly<Record<string, unknown>>,
+): Promise<void> {
+  route.admit?.(call, params);
+  const result = await route.handle(call, params, await bodyOf(call, route));
+  // Other responses may have filled the memory since. The outcome of a change is always told.
+  if (route.method === 'GET') call.checkMemory();
+  if (route.response === undefined) call.exchange.begin(204, {});
+  else await respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
 }
 
 async function respond(call: Call, status: number, result: unknown, headers = {}): Promise<void> {

@@ -108,6 +108,32 @@ test('a search looks at keys, values and headers', async () => {
   expect(await valuesOf('found', 'search=né&in=headers')).toEqual(['3', '4']);
 });
 
+test('a read shows only committed records, and ends before an open transaction', async () => {
+  await fill('atomic', []);
+  const client = http.library({});
+  const sent = Promise.withResolvers<null>();
+  const decided = Promise.withResolvers<null>();
+  await http.wait(client.transaction(async (tx) => tx.send('atomic', { value: 'committed' })));
+  const aborted = client
+    .transaction(async (tx) => {
+      await tx.send('atomic', { value: 'aborted' });
+      sent.resolve(null);
+      await decided.promise;
+    })
+    .catch(String);
+  await http.wait(sent.promise);
+  await http.run(500);
+  expect(await http.ok('POST /topics/atomic/records', { value: 'plain' })).toMatchObject({
+    results: [{ offset: 3 }],
+  });
+  expect(await valuesOf('atomic')).toEqual(['committed']);
+  decided.reject(new Error('Abort'));
+  await http.wait(aborted);
+  await http.run(500);
+  expect(await valuesOf('atomic', 'limit=1')).toEqual(['committed', 'plain']);
+  client.abort();
+});
+
 test('each step of a search is bounded, and unread responses are', async () => {
   await fill('large', [], { replicationFactor: 1 });
   for (let i = 0; i < 19; i += 1) await http.ok('POST /topics/large/values', new Uint8Array(1e6));
@@ -175,6 +201,7 @@ test.each<[string, unknown, number]>([
   ['larger than 8', new Uint8Array(9 * MIB), 413],
   ['base64', { value: { base64: 'a-b' } }, 400],
   ['keep its digits', { value: { json: [2 ** 60] } }, 400],
+  ['JSON values', encodeUtf8('['.repeat(MIB)), 413],
   ['not JSON', encodeUtf8('{'), 400],
 ])('a bad produce stores nothing, and says: %s', async (message, body, status) => {
   expect(await http.send('POST /topics/orders/records', body)).toMatchObject({

@@ -11,6 +11,8 @@ import { BYTES } from './route.ts';
 import type { Route } from './route.ts';
 
 const BODY_BYTES_MAX = 256 * KIB;
+/** Parsing blocks the node, and takes memory, for each value. */
+const VALUE_COUNT_MAX = 250_000;
 /** URLs cannot hold the names `.` and `..` in a path. With this there, the query gives the name. */
 const PLACEHOLDER = '-';
 
@@ -75,7 +77,22 @@ export async function bodyOf(
   return body === BYTES ? bytes : body.check(parsed(decodeUtf8(bytes)), 'body');
 }
 
+function valueCountOf(json: string): number {
+  let count = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length; at += 1) {
+    const character = json[at];
+    if (character === '"') isInString = !isInString;
+    else if (character === '\\') at += 1;
+    else if (!isInString && (character === ',' || character === '[' || character === '{'))
+      count += 1;
+  }
+  return count;
+}
+
 function parsed(text: string): unknown {
+  if (text.length > VALUE_COUNT_MAX && valueCountOf(text) > VALUE_COUNT_MAX)
+    throw new WalrusError('TOO_LARGE', `The body has more than ${VALUE_COUNT_MAX} JSON values`);
   try {
     return JSON.parse(text);
   } catch (error) {

@@ -30,6 +30,8 @@ interface Declaration<Params, Body> {
 interface PlainRoute<Params, Body, Result> extends Declaration<Params, Body> {
   /** Without one, the status is 204. */
   readonly response?: Schema<Result>;
+  /** Throws for a caller who would be denied, before a large body is read. */
+  admit?(call: Call, params: ValuesOf<Params>): unknown;
   /** Whether only a part of the request has succeeded, which makes the status 207. */
   isPartial?(result: NoInfer<Result>): boolean;
   handle(

@@ -11,6 +11,7 @@ import type { HttpApi } from '../../frontends/http/httpApi.ts';
 import { hostProblem, originProblem } from '../../frontends/http/sameOrigin.ts';
 import { exchangeOf } from './exchange.ts';
 import { fetchSchema } from './schemaRegistry.ts';
+import { consoleFiles } from './consoleFiles.ts';
 
 const SECURITY_HEADERS = {
   'Cache-Control': 'no-store',
@@ -57,6 +58,13 @@ export function webRoutes(settings: NodeSettings, apiOf: () => HttpApi | null): 
     if (api !== null) await api.serve(exchangeOf(request, response));
     else reject(response, new WalrusError('METADATA_UNAVAILABLE', 'The node is starting'));
   });
+  // Other pages may link to the console: a link only reads.
+  router.use(
+    CONSOLE_PATH,
+    guard((header) => hostProblem(header, hosts)),
+    consoleFiles(),
+  );
+  router.get('/', (_request, response) => response.redirect(`${CONSOLE_PATH}/`));
   return router;
 }
 

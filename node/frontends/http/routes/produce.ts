@@ -36,6 +36,7 @@ export const PRODUCE_ROUTES = {
     params: { topic: TOPIC_NAME },
     body: either(NEW_RECORD, list(NEW_RECORD, RECORD_COUNT_MAX)),
     bodyBytesMax: BODY_BYTES_MAX,
+    admit: ({ services, principal }, { topic }) => services.produce.writer(principal, topic),
     response: PRODUCED,
     isPartial: ({ results }) => results.some(({ error }) => error !== undefined),
     handle(call, { topic }, body) {
@@ -59,6 +60,7 @@ export const PRODUCE_ROUTES = {
     params: { topic: TOPIC_NAME, key: optional(string), partition: optional(count) },
     body: BYTES,
     bodyBytesMax: BODY_BYTES_MAX,
+    admit: ({ services, principal }, { topic }) => services.produce.writer(principal, topic),
     response: PRODUCED,
     handle: (call, { topic, key = null, partition }, value) =>
       produce(call, topic, [{ key: bytesOf(key), value, partition, timestampMs: now(call) }]),

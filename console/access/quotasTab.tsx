@@ -1,0 +1,98 @@
+/** Quotas. */
+import type { ReactNode } from 'react';
+import { UNLIMITED } from '../../base/namedNumbers.ts';
+import { USER_LIMITS } from '../../base/userLimits.ts';
+import type { Quotas } from '../../protocol/http/access.ts';
+import { send, withQuery } from '../lib/api.ts';
+import { byteRate, rate, whole } from '../lib/format.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Action } from '../ui/dialog.tsx';
+import { Field, Form, numberIn } from '../ui/form.tsx';
+import type { Values } from '../ui/form.tsx';
+import { Empty, Loaded } from '../ui/layout.tsx';
+import { Filter, Table, useFilter } from '../ui/table.tsx';
+import type { Column } from '../ui/table.tsx';
+
+type Quota = Quotas['quotas'][number];
+
+const LIMITS = [
+  { name: 'produceBytesPerSecond', title: 'Produce', unit: ' (bytes/s)', format: byteRate },
+  { name: 'consumeBytesPerSecond', title: 'Consume', unit: ' (bytes/s)', format: byteRate },
+  { name: 'requestsPerSecond', title: 'Requests', unit: ' per second', format: rate },
+  { name: 'connections', title: 'Connections', unit: '', format: whole },
+] as const;
+
+/** Lists and sets quotas. */
+export function QuotasTab(): ReactNode {
+  const passes = useFilter();
+  return (
+    <Loaded resource={useResource<Quotas>('/quotas')}>
+      {({ quotas }) => (
+        <>
+          <div className="toolbar apart">
+            <Filter label="Filter quotas" />
+            <Action label="Set quota" className="primary">
+              <QuotaForm />
+            </Action>
+          </div>
+          <Table
+            rows={quotas.filter(({ user }) => passes(user))}
+            keyOf={({ user }) => user}
+            empty={<Empty title="No quotas">A quota throttles a user on each node.</Empty>}
+            columns={[
+              { title: 'User', value: ({ user }) => (user === '*' ? '* (default)' : user) },
+              ...LIMITS.map(({ name, title, format }): Column<Quota> => ({
+                title,
+                number: ({ limits }) => limits[name],
+                format: (value) => (value === UNLIMITED ? 'unlimited' : format(value)),
+              })),
+              {
+                title: '',
+                className: 'actions',
+                cell: (quota) => (
+                  <Action label="Edit" title={`Edit quota of ${quota.user}`} className="quiet">
+                    <QuotaForm {...quota} />
+                  </Action>
+                ),
+              },
+            ]}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function QuotaForm({ user, limits = {} }: Partial<Quota>): ReactNode {
+  const save = async (values: Values): Promise<string> => {
+    const changes = LIMITS.map(
+      ({ name }) => [name, numberIn(values(name)) ?? (name in limits ? null : undefined)] as const,
+    );
+    await send(
+      'PATCH',
+      withQuery('/quotas/-', { user: user ?? values('user') }),
+      Object.fromEntries(changes),
+    );
+    return 'Saved the quota';
+  };
+  return (
+    <Form submit="Save" onSubmit={save}>
+      {user === undefined && (
+        <Field label="User" name="user" required placeholder="A name, or * for the default" />
+      )}
+      <div className="pair">
+        {LIMITS.map(({ name, title, unit }) => (
+          <Field
+            key={name}
+            label={title + unit}
+            name={name}
+            type="number"
+            min={USER_LIMITS[name].min}
+            placeholder="Default"
+            defaultValue={limits[name]}
+          />
+        ))}
+      </div>
+    </Form>
+  );
+}

@@ -1,0 +1,141 @@
+/** One consumer group. */
+import type { ReactNode } from 'react';
+import type { Group } from '../../protocol/http/groups.ts';
+import { send, topicPath, withQuery } from '../lib/api.ts';
+import { age, compact, rate, sum, whole } from '../lib/format.ts';
+import { useHistory } from '../lib/history.tsx';
+import { navigate } from '../lib/location.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Chart } from '../ui/chart.tsx';
+import { Action } from '../ui/dialog.tsx';
+import { Form } from '../ui/form.tsx';
+import { Card, Header, Loaded, Notice, Stats } from '../ui/layout.tsx';
+import { Table } from '../ui/table.tsx';
+import { lagCause, nameOf, ownersOf, trendOf } from './lagCause.ts';
+import { ResetForm } from './resetForm.tsx';
+
+/** Shows the lag and its cause, the offsets and the members. */
+export function GroupPage({ name }: { name: string }): ReactNode {
+  const path = withQuery('/groups/-', { group: name });
+  const resource = useResource<Group>(path);
+  const remove = async (): Promise<string> => {
+    await send('DELETE', path);
+    navigate('/groups');
+    return `Deleted group ${name}`;
+  };
+  return (
+    <>
+      <Header title={name} parent="Groups">
+        {resource.data && (
+          <>
+            <Action label="Delete" title="Delete group" className="danger">
+              <Form submit="Delete" confirm={name} onSubmit={remove}>
+                <p>This permanently deletes the committed offsets of the group.</p>
+              </Form>
+            </Action>
+            <Action label="Reset offsets">
+              <ResetForm {...resource.data} />
+            </Action>
+          </>
+        )}
+      </Header>
+      <Loaded resource={resource}>
+        {(group) => (
+          <>
+            <Lag group={group} />
+            <Offsets {...group} />
+            <Members {...group} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function Lag({ group }: { group: Group }): ReactNode {
+  const points = useHistory(group, ({ lag, offsets }) =>
+    lag === null ? null : { lag, committed: sum(offsets, ({ offset }) => offset) },
+  );
+  const { tone, title, advice } = lagCause(group, points);
+  const trend = trendOf(points);
+  const oldestMs = group.offsets.reduce((max, { behindMs }) => Math.max(max, behindMs ?? 0), 0);
+  return (
+    <>
+      <Notice tone={tone} title={title}>
+        {advice}
+      </Notice>
+      <Stats
+        values={{
+          Lag: whole(group.lag),
+          'Oldest unread record': age(oldestMs || null),
+          Members: whole(group.members?.length),
+          Produced: rate(trend?.produced),
+          Consumed: rate(trend?.consumed),
+        }}
+      />
+      <Chart title="Lag" points={points} format={compact} lines={{ Records: ({ lag }) => lag }} />
+    </>
+  );
+}
+
+function Offsets(group: Group): ReactNode {
+  const owners = ownersOf(group);
+  return (
+    <Card
+      title="Committed offsets"
+      aside={<small>Open a partition to see its unread records</small>}
+    >
+      <Table
+        rows={group.offsets}
+        keyOf={nameOf}
+        empty={<p className="muted">Nothing is committed yet.</p>}
+        columns={[
+          {
+            title: 'Partition',
+            value: nameOf,
+            cell: (each) => (
+              <a
+                className="row"
+                href={`#${topicPath(each.topic)}?partition=${each.partition}&from=${each.offset}`}
+              >
+                {nameOf(each)}
+              </a>
+            ),
+          },
+          { title: 'Consumer', value: (each) => owners.get(nameOf(each)) ?? '–' },
+          { title: 'Committed', number: (each) => each.offset },
+          { title: 'High watermark', number: (each) => each.highWatermark },
+          { title: 'Lag', number: (each) => each.lag },
+          { title: 'Oldest unread', number: (each) => each.behindMs, format: age },
+          { title: 'Unchanged for', number: (each) => each.unmovedMs, format: age },
+        ]}
+      />
+    </Card>
+  );
+}
+
+function Members({ members }: Group): ReactNode {
+  return (
+    <Card title="Members">
+      <Table
+        rows={members ?? []}
+        keyOf={({ memberId }) => memberId}
+        empty={
+          <p className="muted">
+            {members === null ? 'The coordinator does not respond.' : 'No consumer has joined.'}
+          </p>
+        }
+        columns={[
+          { title: 'Client', value: (member) => member.clientName },
+          { title: 'Address', value: (member) => member.address },
+          { title: 'Member id', value: (member) => member.memberId },
+          {
+            title: 'Assignment',
+            className: 'prose',
+            value: ({ assignment }) => assignment.map(nameOf).join(', ') || 'None',
+          },
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,39 @@
+import { expect, test } from '@jest/globals';
+import { lagCause } from './lagCause.ts';
+
+const OFFSET = {
+  topic: 't',
+  partition: 0,
+  offset: 7,
+  highWatermark: 107,
+  lag: 100,
+  behindMs: 60_000,
+  unmovedMs: 0,
+  isBelowStart: false,
+};
+const MEMBER = { memberId: 'm', clientName: 'app', address: 'a:1', assignment: [OFFSET] };
+
+test.each<[string, object, (typeof MEMBER)[], [number, number]]>([
+  ['missed records', { isBelowStart: true }, [MEMBER], [0, 0]],
+  ['No consumer is running', {}, [], [0, 0]],
+  [
+    't/0 has been stuck at offset 7 for 40s. Its consumer app',
+    { unmovedMs: 40_000 },
+    [MEMBER],
+    [0, 0],
+  ],
+  ['No member is assigned', { unmovedMs: 40_000 }, [{ ...MEMBER, assignment: [] }], [0, 0]],
+  ['keeps up', { unmovedMs: 40_000, behindMs: 500 }, [MEMBER], [0, 0]],
+  ['commit nothing', { unmovedMs: null }, [MEMBER], [100, 0]],
+  ['it needs 10s', {}, [], [200, 100]],
+  ['arrive at 15/s and are read at 5/s', {}, [MEMBER], [0, 50]],
+])('the cause is "%s"', (text, offset, members, [earlierLag, committed]) => {
+  const { title, advice } = lagCause(
+    { name: 'g', lag: 100, members, offsets: [{ ...OFFSET, ...offset }] },
+    [
+      { atMs: 0, lag: earlierLag, committed: 0 },
+      { atMs: 10_000, lag: 100, committed },
+    ],
+  );
+  expect(`${title} ${advice}`).toContain(text);
+});

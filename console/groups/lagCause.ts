@@ -1,0 +1,148 @@
+/** Says why a group lags, from its state and its recent history. */
+import type { Group } from '../../protocol/http/groups.ts';
+import { age, plural, rate, sum } from '../lib/format.ts';
+
+/** Several commit intervals of the usual clients. */
+const STUCK_MS = 30_000;
+/** Offsets are committed every 5 s by default, so less time than this says nothing. */
+const NORMAL_MS = 10_000;
+const TREND_MS = 60_000;
+const SKEW_SHARE = 0.8;
+
+type Offset = Group['offsets'][number];
+
+export interface LagPoint {
+  readonly atMs: number;
+  readonly lag: number;
+  /** The sum of the committed offsets. */
+  readonly committed: number;
+}
+
+interface Cause {
+  readonly tone: 'good' | 'info' | 'warning' | 'critical';
+  readonly title: string;
+  readonly advice: string;
+}
+
+/** `orders/3`. */
+export function nameOf({ topic, partition }: Pick<Offset, 'topic' | 'partition'>): string {
+  return `${topic}/${partition}`;
+}
+
+/** The member that reads each partition, by `nameOf`. */
+export function ownersOf({ members }: Group): ReadonlyMap<string, string> {
+  return new Map(
+    members?.flatMap(({ assignment, clientName, address }) =>
+      assignment.map((each) => [nameOf(each), `${clientName} (${address})`] as const),
+    ),
+  );
+}
+
+/** Records per second in the last minute; null until there is enough history. */
+export function trendOf(
+  points: readonly LagPoint[],
+): { produced: number; consumed: number } | null {
+  const last = points.at(-1);
+  const first = points.find(({ atMs }) => atMs >= (last?.atMs ?? 0) - TREND_MS);
+  if (first === undefined || last === undefined || last.atMs - first.atMs < NORMAL_MS) return null;
+  const seconds = (last.atMs - first.atMs) / 1000;
+  const consumed = (last.committed - first.committed) / seconds;
+  return {
+    consumed: Math.max(0, consumed),
+    produced: Math.max(0, consumed + (last.lag - first.lag) / seconds),
+  };
+}
+
+/** Returns the most specific explanation. */
+export function lagCause(group: Group, points: readonly LagPoint[]): Cause {
+  const { lag, offsets, members } = group;
+  const lost = offsets.find(({ isBelowStart }) => isBelowStart);
+  if (lost !== undefined)
+    return {
+      tone: 'critical',
+      title: 'The group has missed records.',
+      advice: `Records of ${nameOf(lost)} were deleted before it read them. Consume faster, or raise the retention.`,
+    };
+  if (lag === null)
+    return {
+      tone: 'warning',
+      title: 'The lag is unknown.',
+      advice: 'The leader of a partition does not respond. Check the overview.',
+    };
+  if (lag === 0) return { tone: 'good', title: 'The group is up to date.', advice: '' };
+  const behind = offsets
+    .filter((each) => each.lag !== 0)
+    .sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
+  // Consumers that assign partitions themselves commit without being members.
+  const isMoving = points
+    .slice(-5)
+    .some((point, at, recent) => point.committed > (recent[at - 1] ?? point).committed);
+  if (members?.length === 0 && !isMoving)
+    return {
+      tone: 'warning',
+      title: 'No consumer is running.',
+      advice: `The group has no members, and ${plural(lag, 'unread record')}. Start a consumer, or reset the offsets to skip them.`,
+    };
+  return stalled(group, behind) ?? slow(group, behind, points);
+}
+
+function stalled(group: Group, behind: readonly Offset[]): Cause | null {
+  const stuck = behind.find(
+    ({ unmovedMs, behindMs }) => Math.min(unmovedMs ?? 0, behindMs ?? 0) > STUCK_MS,
+  );
+  if (stuck === undefined) return null;
+  const owner = ownersOf(group).get(nameOf(stuck));
+  return {
+    tone: 'warning',
+    title: `${nameOf(stuck)} has been stuck at offset ${stuck.offset} for ${age(stuck.unmovedMs)}.`,
+    advice:
+      owner === undefined
+        ? 'No member is assigned to it. Check the subscriptions.'
+        : `Its consumer ${owner} is connected, but commits nothing. It may fail on that record, or wait for an open transaction.`,
+  };
+}
+
+function slow(group: Group, behind: readonly Offset[], points: readonly LagPoint[]): Cause {
+  const { offsets } = group;
+  if (behind.every(({ behindMs }) => (behindMs ?? Infinity) < NORMAL_MS))
+    return {
+      tone: 'good',
+      title: 'The group keeps up.',
+      advice: 'Its unread records are only seconds old.',
+    };
+  const lag = sum(behind, (each) => each.lag);
+  const hot = behind.find((each) => offsets.length > 1 && (each.lag ?? 0) > SKEW_SHARE * lag);
+  const skew =
+    hot && `Most of the lag is in ${nameOf(hot)}: look for a hot key or one slow consumer.`;
+  const trend = trendOf(points);
+  if (trend === null)
+    return {
+      tone: 'info',
+      title: 'The group is behind.',
+      advice: skew ?? 'Measuring how fast it reads…',
+    };
+  const { produced, consumed } = trend;
+  if (consumed === 0)
+    return {
+      tone: 'warning',
+      title: 'The consumers commit nothing.',
+      advice: 'They may hang, or fail on the next record. Open a partition below to see it.',
+    };
+  if (consumed > produced)
+    return {
+      tone: 'info',
+      title: 'The group is catching up.',
+      advice: `At this rate, it needs ${age((1000 * lag) / (consumed - produced))}.`,
+    };
+  return {
+    tone: 'warning',
+    title: 'The consumers are too slow.',
+    advice: `Records arrive at ${rate(produced)} and are read at ${rate(consumed)}. ${skew ?? remedyOf(group)}`,
+  };
+}
+
+function remedyOf({ members, offsets }: Group): string {
+  return (members?.length ?? 0) < offsets.length
+    ? `Add consumers: up to ${offsets.length} can share the work.`
+    : 'Every partition has its own consumer, so speed them up or add partitions.';
+}

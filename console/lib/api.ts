@@ -1,0 +1,99 @@
+/** Requests to the HTTP API. Credentials are added here and nowhere else. */
+import { API_PATH } from '../../protocol/http/common.ts';
+import type { Failure } from '../../protocol/http/common.ts';
+import { Store } from './store.ts';
+
+const TOKEN_KEY = 'walrus.token';
+const TIMEOUT_MS = 30_000;
+
+export type Query = Readonly<Record<string, string | number | undefined>>;
+
+/** Empty for an anonymous user. */
+export const token = new Store(sessionStorage.getItem(TOKEN_KEY) ?? '');
+token.subscribe(() => sessionStorage.setItem(TOKEN_KEY, token.get()));
+/** Whether the last request reached the node. */
+export const isConnected = new Store(true);
+/** Counts the changes made from this page, after each of which everything is loaded again. */
+export const changeCount = new Store(0);
+
+export class ApiError extends Error {
+  readonly code: string;
+  readonly retriable: boolean;
+
+  constructor({ code, message, retriable }: Failure) {
+    super(message);
+    this.code = code;
+    this.retriable = retriable;
+  }
+}
+
+/** Anything but an error of the API is a broken connection. */
+export function asApiError(error: unknown): ApiError {
+  return error instanceof ApiError
+    ? error
+    : new ApiError({
+        code: 'CONNECTION_FAILED',
+        message: 'The node does not respond',
+        retriable: true,
+      });
+}
+
+/** Appends the parameters that are not empty. */
+export function withQuery(path: string, query: Query): string {
+  const given = Object.entries(query).filter(([, value = '']) => value !== '');
+  return given.length === 0
+    ? path
+    : `${path}?${new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()}`;
+}
+
+/** The path of a topic, in the API and in the console. */
+export function topicPath(topic: string): string {
+  return `/topics/${encodeURIComponent(topic)}`;
+}
+
+/** Sends a request. @throws {ApiError} unless it succeeds. */
+export async function request(
+  path: string,
+  init: RequestInit & { signal: AbortSignal },
+): Promise<Response> {
+  const sent = token.get();
+  const headers = {
+    'Content-Type': 'application/json',
+    ...(sent !== '' && { Authorization: `Bearer ${sent}` }),
+  };
+  const response = await fetch(API_PATH + path, { ...init, headers }).catch((error: unknown) => {
+    if (!(error instanceof DOMException && error.name === 'AbortError')) isConnected.set(false);
+    throw asApiError(error);
+  });
+  isConnected.set(true);
+  if (response.ok) return response;
+  const error = new ApiError((await response.json().catch(asApiError)) as Failure);
+  if (error.code === 'AUTHENTICATION_FAILED' && sent === token.get()) token.set('');
+  throw error;
+}
+
+/** Reads a resource. */
+export async function get<Result>(path: string, signal?: AbortSignal): Promise<Result> {
+  const signals = [AbortSignal.timeout(TIMEOUT_MS), ...(signal ? [signal] : [])];
+  return (await (await request(path, { signal: AbortSignal.any(signals) })).json()) as Result;
+}
+
+/** Changes something. */
+export async function send<Result = undefined>(
+  method: string,
+  path: string,
+  body: object = {},
+): Promise<Result> {
+  const response = await request(path, {
+    method,
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
+  changeCount.set(changeCount.get() + 1);
+  return (response.status === 204 ? undefined : await response.json()) as Result;
+}
+
+/** Resolves after a delay. */
+export function sleep(delayMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, delayMs));
+}

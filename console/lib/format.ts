@@ -1,0 +1,46 @@
+/** Numbers and times for people. */
+import { ageText } from '../../base/ageText.ts';
+
+const UNKNOWN = '–';
+const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
+const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
+export type Format = (value: number | null | undefined) => string;
+
+function format(text: (value: number) => string): Format {
+  return (value) => (value === null || value === undefined ? UNKNOWN : text(value));
+}
+
+export const whole = format((value) => WHOLE.format(value));
+export const compact = format((value) => COMPACT.format(value));
+export const age = format(ageText);
+export const latency = format((ms) =>
+  ms < 1000 ? `${compact(ms)} ms` : `${compact(ms / 1000)} s`,
+);
+export const size = format((bytes) => {
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), UNITS.length - 1);
+  return `${Number((bytes / 1024 ** power).toPrecision(3))} ${UNITS[power] ?? ''}`;
+});
+export const byteRate = format((bytes) => `${size(bytes)}/s`);
+export const rate = format((count) => `${compact(count)}/s`);
+
+/** Local time, to the millisecond. */
+export const time = format((ms) =>
+  ms < 0
+    ? UNKNOWN
+    : new Date(ms - new Date(ms).getTimezoneOffset() * 60_000)
+        .toISOString()
+        .replace('T', ' ')
+        .slice(0, -1),
+);
+
+/** `1 record`, `1,000 records`. */
+export function plural(count: number, noun: string): string {
+  return `${whole(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Adds a number of each item. */
+export function sum<Item>(items: readonly Item[], numberOf: (item: Item) => number | null): number {
+  return items.reduce((total, item) => total + (numberOf(item) ?? 0), 0);
+}

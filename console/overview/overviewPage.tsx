@@ -1,0 +1,171 @@
+/** Health, traffic, nodes and replica moves. */
+import { useEffect } from 'react';
+import type { ReactNode } from 'react';
+import type { Cluster } from '../../protocol/http/cluster.ts';
+import { topicPath } from '../lib/api.ts';
+import { byteRate, latency, plural, rate, size, sum, whole } from '../lib/format.ts';
+import { useTraffic } from '../lib/history.tsx';
+import { knownNodes } from '../lib/session.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Chart } from '../ui/chart.tsx';
+import { Badge, Card, Header, Loaded, Notice, Stats, prose } from '../ui/layout.tsx';
+import { Table } from '../ui/table.tsx';
+
+/** The first page. */
+export function OverviewPage(): ReactNode {
+  const resource = useResource<Cluster>('/cluster');
+  useEffect(() => knownNodes.set(resource.data?.nodes ?? []), [resource.data]);
+  return (
+    <>
+      <Header title="Overview">
+        {resource.data && <small>Cluster {resource.data.clusterId}</small>}
+      </Header>
+      <Loaded resource={resource}>
+        {(cluster) => (
+          <>
+            {resource.error === undefined && <Findings {...cluster} />}
+            <Load {...cluster} />
+            <Zones {...cluster} />
+            <Moves {...cluster} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function Findings({ findings }: Cluster): ReactNode {
+  return (
+    <>
+      {findings.every(({ severity }) => severity === 'notice') && (
+        <Notice tone="good" title="The cluster is healthy.">
+          Nodes, disks, replicas and groups pass the checks of <code>walrus doctor</code>.
+        </Notice>
+      )}
+      {findings.map(({ severity, what, why, command }) => (
+        <Notice key={what} tone={severity === 'notice' ? 'info' : severity} title={`${what}.`}>
+          {prose(why)}.<pre>{command}</pre>
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+function Load({ nodes, topicCount, partitionCount }: Cluster): ReactNode {
+  const { samples, sizes } = useTraffic();
+  const totals = samples.at(-1)?.totals;
+  return (
+    <>
+      <Stats
+        values={{
+          'Nodes up': `${nodes.filter(({ state }) => state !== 'down').length} of ${nodes.length}`,
+          Topics: whole(topicCount),
+          Partitions: whole(partitionCount),
+          'Size of topics': size(sum([...sizes.values()], (bytes) => bytes)),
+          'Records in': rate(totals?.recordsIn),
+          'Records out': rate(totals?.recordsOut),
+        }}
+      />
+      <div className="columns">
+        <Chart
+          title="Throughput"
+          points={samples}
+          format={byteRate}
+          lines={{ In: (each) => each.totals.bytesIn, Out: (each) => each.totals.bytesOut }}
+        />
+        <Chart
+          title="Produce latency"
+          points={samples}
+          format={latency}
+          lines={{ p50: (each) => each.p50Ms, p99: (each) => each.p99Ms }}
+        />
+      </div>
+    </>
+  );
+}
+
+function Zones({ nodes, metadataLeader }: Cluster): ReactNode {
+  const zones = Map.groupBy(
+    nodes.toSorted((a, b) => a.zone.localeCompare(b.zone) || a.nodeId - b.nodeId),
+    ({ zone }) => zone,
+  );
+  const unnamed = zones.size === 1 ? 'Nodes' : 'No zone';
+  return (
+    <div className="columns">
+      {[...zones].map(([zone, members]) => (
+        <Card key={zone} title={zone === '' ? unnamed : `Zone ${zone}`}>
+          <div className="columns">
+            {members.map((node) => (
+              <Node key={node.nodeId} node={node} isLeader={node.nodeId === metadataLeader} />
+            ))}
+          </div>
+        </Card>
+      ))}
+    </div>
+  );
+}
+
+function Node({
+  node,
+  isLeader,
+}: {
+  node: Cluster['nodes'][number];
+  isLeader: boolean;
+}): ReactNode {
+  const { nodeId, state, usedBytes, freeBytes } = node;
+  return (
+    <article className="node" aria-label={`Node ${nodeId}`}>
+      <div className="toolbar">
+        <strong className="grow">Node {nodeId}</strong>
+        {isLeader && <Badge tone="info">metadata leader</Badge>}
+        <Badge tone={state === 'up' ? 'good' : state === 'down' ? 'critical' : 'warning'}>
+          {state}
+        </Badge>
+      </div>
+      <small>
+        {node.clientAddress} · {node.version}
+      </small>
+      <span>
+        Leads {plural(node.ledSegments, 'partition')}, holds {plural(node.replicas, 'replica')}
+      </span>
+      <progress
+        aria-label="Disk usage"
+        value={usedBytes ?? 0}
+        max={(usedBytes ?? 0) + (freeBytes ?? 1)}
+      />
+      <small>
+        {usedBytes === null
+          ? 'Disk usage unknown'
+          : `${size(usedBytes)} used, ${size(freeBytes)} free`}
+      </small>
+    </article>
+  );
+}
+
+function Moves({ moves, moveCount }: Cluster): ReactNode {
+  return (
+    <Card
+      title="Moves in progress"
+      aside={moveCount > 0 && <small>{plural(moveCount, 'partition')}</small>}
+    >
+      <Table
+        rows={moves}
+        pageRows={10}
+        keyOf={({ topic, partition }) => `${topic}/${partition}`}
+        empty={<p className="muted">No replicas are moving.</p>}
+        columns={[
+          {
+            title: 'Partition',
+            cell: ({ topic, partition }) => (
+              <a href={`#${topicPath(topic)}/segments?skip=${partition}`}>
+                {topic}/{partition}
+              </a>
+            ),
+          },
+          { title: 'From node', cell: ({ removing }) => removing.join(', ') || '–' },
+          { title: 'To node', cell: ({ adding }) => adding.join(', ') || '–' },
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,147 @@
+/** One whole record. */
+import { useMemo, useState } from 'react';
+import type { ReactNode } from 'react';
+import type { Data, HttpRecord } from '../../protocol/http/records.ts';
+import { size, time } from '../lib/format.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Dialog } from '../ui/dialog.tsx';
+import { Badge, Card, Loaded, Notice } from '../ui/layout.tsx';
+import { Pager, Table } from '../ui/table.tsx';
+import { recordPath, save } from './download.tsx';
+import { useDecoded } from './useDecoded.ts';
+import { bytesOf, hexDump, hexOf, indentJson, textOf } from './views.ts';
+
+const VIEWS = ['JSON', 'Text', 'Hex'] as const;
+/** Laying out megabytes at once would freeze the page. */
+const SHOWN_LENGTH = 32_768;
+const STRING = /("[^"\\\n]*(?:\\.[^"\\\n]*)*":?)/;
+
+/** @param id - `PARTITION-OFFSET`. */
+export function RecordDialog({
+  topic,
+  id,
+  onClose,
+}: {
+  topic: string;
+  id: string;
+  onClose: () => void;
+}): ReactNode {
+  const [partition = 0, offset = 0] = id.split('-').map(Number);
+  const name = `${topic}-${partition}-${offset}`;
+  return (
+    <Dialog title={`Partition ${partition}, offset ${offset}`} className="drawer" onClose={onClose}>
+      <Loaded resource={useResource<HttpRecord>(recordPath(topic, { partition, offset }), false)}>
+        {({ timestampMs, sizeBytes, key, value, headers }) => (
+          <>
+            <p className="muted">
+              {time(timestampMs)} · {size(sizeBytes)}
+            </p>
+            <Part title="Key" topic={topic} data={key} file={`${name}-key.bin`} />
+            <Part title="Value" topic={topic} data={value} file={`${name}-value.bin`} />
+            <Card title="Headers">
+              <Table
+                rows={[...headers.entries()]}
+                keyOf={([at]) => at}
+                empty={<p className="muted">None</p>}
+                columns={[
+                  { title: 'Name', cell: ([, header]) => <code>{header.key}</code> },
+                  {
+                    title: 'Value',
+                    className: 'prose',
+                    cell: ([, { value: data }]) => (
+                      <code>
+                        {data === null || typeof data === 'string'
+                          ? String(data)
+                          : hexOf(bytesOf(data))}
+                      </code>
+                    ),
+                  },
+                ]}
+              />
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+function Part({
+  title,
+  topic,
+  data,
+  file,
+}: {
+  title: string;
+  topic: string;
+  data: Data;
+  file: string;
+}): ReactNode {
+  const decoded = useDecoded(topic, data);
+  const json = useMemo(() => indentJson(decoded?.json ?? textOf(data)), [data, decoded]);
+  const [chosen, choose] = useState<(typeof VIEWS)[number]>();
+  const view = chosen ?? (json !== null ? 'JSON' : typeof data === 'string' ? 'Text' : 'Hex');
+  const text = useMemo(
+    () => (view === 'Hex' ? hexDump(bytesOf(data)) : view === 'JSON' ? (json ?? '') : textOf(data)),
+    [view, data, json],
+  );
+  if (data === null)
+    return (
+      <Card title={title}>
+        <p className="muted">null</p>
+      </Card>
+    );
+  const aside = (
+    <>
+      {decoded !== null && <Badge tone="info">{decoded.label}</Badge>}
+      <span className="switch">
+        {VIEWS.map((each) => (
+          <button
+            key={each}
+            aria-pressed={each === view}
+            disabled={each === 'JSON' && json === null}
+            onClick={() => choose(each)}
+          >
+            {each}
+          </button>
+        ))}
+      </span>
+      <button onClick={() => save(file, [bytesOf(data)])}>Download</button>
+    </>
+  );
+  return (
+    <Card title={title} aside={aside}>
+      {decoded?.problem !== undefined && (
+        <Notice tone="warning" title="Cannot decode it.">
+          {decoded.problem}
+        </Notice>
+      )}
+      <Content key={view} text={text} isJson={view === 'JSON'} />
+    </Card>
+  );
+}
+
+function Content({ text, isJson }: { text: string; isJson: boolean }): ReactNode {
+  const [skip, setSkip] = useState(0);
+  const content = useMemo(() => {
+    const shown = text.slice(skip, skip + SHOWN_LENGTH);
+    if (!isJson || text.length > SHOWN_LENGTH) return shown;
+    return shown.split(STRING).map((part, at) =>
+      at % 2 === 0 ? (
+        part
+      ) : (
+        <span key={at} className={part.endsWith(':') ? 'name' : 'string'}>
+          {part}
+        </span>
+      ),
+    );
+  }, [text, isJson, skip]);
+  return (
+    <>
+      <pre className="content" tabIndex={0}>
+        {content}
+      </pre>
+      <Pager skip={skip} step={SHOWN_LENGTH} total={text.length} onChange={setSkip} />
+    </>
+  );
+}

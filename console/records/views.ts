@@ -1,0 +1,51 @@
+/** Renders keys and values as text. */
+import { decodeUtf8Lossy, encodeUtf8 } from '../../base/bytes.ts';
+import type { Data } from '../../protocol/http/records.ts';
+
+const ROW_BYTES = 16;
+const INDENT_DEPTH_MAX = 20;
+const STRUCTURE = /"[^"\\]*(?:\\[^][^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
+
+/** The bytes of a key or value. */
+export function bytesOf(data: Data): Uint8Array<ArrayBuffer> {
+  if (data === null || typeof data === 'string') return encodeUtf8(data ?? '');
+  const binary = atob(data.base64);
+  return new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
+}
+
+/** A key or value as text, with replacement characters where it is none. */
+export function textOf(data: Data): string {
+  return typeof data === 'string' ? data : decodeUtf8Lossy(bytesOf(data));
+}
+
+/** `00 ff 10`. */
+export function hexOf(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
+}
+
+/** Offsets, hex and ASCII, as `hexdump -C` prints them. */
+export function hexDump(bytes: Uint8Array): string {
+  return Array.from({ length: Math.ceil(bytes.length / ROW_BYTES) }, (_, index) => {
+    const at = index * ROW_BYTES;
+    const row = bytes.subarray(at, at + ROW_BYTES);
+    return `${at.toString(16).padStart(8, '0')}  ${hexOf(row).padEnd(3 * ROW_BYTES)} ${String.fromCharCode(...row).replace(/[^ -~]/g, '.')}`;
+  }).join('\n');
+}
+
+/** Indents JSON. Only white space changes, so long numbers keep their digits. null if not JSON. */
+export function indentJson(text: string): string | null {
+  try {
+    JSON.parse(text);
+  } catch {
+    return null;
+  }
+  let depth = 0;
+  const lineBreak = (step: number): string =>
+    `\n${'  '.repeat(Math.min((depth += step), INDENT_DEPTH_MAX))}`;
+  return text.replace(STRUCTURE, (token) => {
+    if (token === '{' || token === '[') return token + lineBreak(1);
+    if (token === '}' || token === ']') return lineBreak(-1) + token;
+    if (token === ',') return token + lineBreak(0);
+    return token === ':' ? ': ' : token.trim();
+  });
+}

@@ -1,0 +1,35 @@
+/** The pages of the navigation. */
+import type { ComponentType } from 'react';
+import { AccessPage } from '../access/accessPage.tsx';
+import { GroupPage } from '../groups/groupPage.tsx';
+import { GroupsPage } from '../groups/groupsPage.tsx';
+import { OverviewPage } from '../overview/overviewPage.tsx';
+import { TopicPage } from '../topics/topicPage.tsx';
+import { TopicsPage } from '../topics/topicsPage.tsx';
+
+interface Page {
+  /** In lower case, also its path. `g` and its first letter go there. */
+  readonly title: string;
+  /** An SVG path, 24 units wide. */
+  readonly icon: string;
+  readonly Main: ComponentType;
+  /** For `#/PATH/NAME`. */
+  readonly Detail?: ComponentType<{ name: string }>;
+}
+
+export const PAGES: readonly Page[] = [
+  { title: 'Overview', icon: 'M3 12h4l3-7 4 14 3-7h4', Main: OverviewPage },
+  {
+    title: 'Topics',
+    icon: 'M4 5h16v5H4zM4 14h16v5H4zM10 5v5M14 14v5',
+    Main: TopicsPage,
+    Detail: TopicPage,
+  },
+  {
+    title: 'Groups',
+    icon: 'M3 12h7M15 6h-5v12h5M15 3h6v6h-6zM15 15h6v6h-6z',
+    Main: GroupsPage,
+    Detail: GroupPage,
+  },
+  { title: 'Access', icon: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3', Main: AccessPage },
+];

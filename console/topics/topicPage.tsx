@@ -1,0 +1,184 @@
+/** One topic, with a tab for each aspect. */
+import type { ComponentType, ReactNode } from 'react';
+import type { Topic } from '../../protocol/http/topics.ts';
+import { send, topicPath } from '../lib/api.ts';
+import { byteRate, rate, size, sum, whole } from '../lib/format.ts';
+import { useTraffic } from '../lib/history.tsx';
+import { navigate, usePlace } from '../lib/location.ts';
+import { NO_RATES } from '../lib/rates.ts';
+import type { Rates, Sample } from '../lib/rates.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Produce } from '../records/produce.tsx';
+import { RecordsTab } from '../records/recordsTab.tsx';
+import { Chart } from '../ui/chart.tsx';
+import { Action } from '../ui/dialog.tsx';
+import { Field, Form } from '../ui/form.tsx';
+import type { Values } from '../ui/form.tsx';
+import { Badge, Header, Loaded, Stats, Tabs } from '../ui/layout.tsx';
+import { Table } from '../ui/table.tsx';
+import { ConfigsTab } from './configsTab.tsx';
+import { SegmentsTab } from './segmentsTab.tsx';
+
+const TABS: Readonly<Record<string, ComponentType<Topic>>> = {
+  Records: RecordsTab,
+  Partitions: PartitionsTab,
+  Segments: SegmentsTab,
+  Configs: ConfigsTab,
+};
+
+/** Offers only the actions that the ACLs allow. */
+export function TopicPage({ name }: { name: string }): ReactNode {
+  const resource = useResource<Topic>(topicPath(name));
+  const [, , tab = 'records'] = usePlace().parts;
+  const Tab =
+    Object.entries(TABS).find(([title]) => title.toLowerCase() === tab)?.[1] ?? RecordsTab;
+  const { data } = resource;
+  return (
+    <>
+      <Header title={name} parent="Topics">
+        {data?.operations.includes('Delete') && <Delete {...data} />}
+        {data?.operations.includes('Alter') && <Edit {...data} />}
+        {data?.operations.includes('Write') && <Produce {...data} />}
+      </Header>
+      <Loaded resource={resource}>
+        {(topic) => (
+          <>
+            <Figures {...topic} />
+            <Tabs base={topicPath(name)} names={Object.keys(TABS)} current={tab} />
+            <Tab {...topic} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function spanOf({ logStartOffset, highWatermark }: Topic['partitions'][number]): number | null {
+  return highWatermark === null ? null : highWatermark - logStartOffset;
+}
+
+function Figures({ name, partitions, replicationFactor }: Topic): ReactNode {
+  const { samples, sizes } = useTraffic();
+  const latest = samples.at(-1);
+  const rates = latest && (latest.topics.get(name) ?? NO_RATES);
+  const isKnown = partitions.every(({ highWatermark }) => highWatermark !== null);
+  return (
+    <Stats
+      values={{
+        'Records (by offsets)': whole(isKnown ? sum(partitions, spanOf) : null),
+        Size: size(sizes.get(name)),
+        Partitions: whole(partitions.length),
+        'Replication factor': whole(replicationFactor),
+        'Bytes in': byteRate(rates?.bytesIn),
+        'Bytes out': byteRate(rates?.bytesOut),
+      }}
+    />
+  );
+}
+
+function PartitionsTab({ name, partitions }: Topic): ReactNode {
+  const { samples } = useTraffic();
+  const line = (counter: keyof Rates) => (sample: Sample) =>
+    sample.topics.get(name)?.[counter] ?? 0;
+  return (
+    <>
+      <div className="columns">
+        <Chart
+          title="Throughput"
+          points={samples}
+          format={byteRate}
+          lines={{ In: line('bytesIn'), Out: line('bytesOut') }}
+        />
+        <Chart
+          title="Records"
+          points={samples}
+          format={rate}
+          lines={{ In: line('recordsIn'), Out: line('recordsOut') }}
+        />
+      </div>
+      <Table
+        rows={partitions}
+        keyOf={({ partition }) => partition}
+        columns={[
+          {
+            title: 'Partition',
+            value: ({ partition }) => partition,
+            cell: ({ partition }) => (
+              <a className="row" href={`#${topicPath(name)}?partition=${partition}`}>
+                Partition {partition}
+              </a>
+            ),
+          },
+          {
+            title: 'Leader',
+            cell: ({ leader, highWatermark }) =>
+              leader === null || highWatermark === null ? (
+                <Badge tone="critical">offline</Badge>
+              ) : (
+                `Node ${leader}`
+              ),
+          },
+          {
+            title: 'Replicas on nodes',
+            cell: ({ replicas }) => replicas.toSorted((a, b) => a - b).join(', '),
+          },
+          { title: 'Log start offset', number: (each) => each.logStartOffset },
+          { title: 'High watermark', number: (each) => each.highWatermark },
+          { title: 'Records', number: spanOf },
+        ]}
+      />
+    </>
+  );
+}
+
+function Edit({ name, partitions, replicationFactor }: Topic): ReactNode {
+  const save = async (values: Values): Promise<string> => {
+    const changed = (field: string, now: number): number | undefined =>
+      Number(values(field)) === now ? undefined : Number(values(field));
+    await send('PATCH', topicPath(name), {
+      partitions: changed('partitions', partitions.length),
+      replicationFactor: changed('factor', replicationFactor),
+    });
+    return `Changed topic ${name}`;
+  };
+  return (
+    <Action label="Edit" title="Edit topic">
+      <Form submit="Save" onSubmit={save} confirm={name}>
+        <Field
+          label="Partitions"
+          name="partitions"
+          type="number"
+          required
+          min={partitions.length}
+          defaultValue={partitions.length}
+          hint="Partitions cannot be removed. Adding some changes where keys go."
+        />
+        <Field
+          label="Replication factor"
+          name="factor"
+          type="number"
+          required
+          min={1}
+          max={5}
+          defaultValue={replicationFactor}
+          hint="Replicas are copied or deleted in the background."
+        />
+      </Form>
+    </Action>
+  );
+}
+
+function Delete({ name }: Topic): ReactNode {
+  const remove = async (): Promise<string> => {
+    await send('DELETE', topicPath(name));
+    navigate('/topics');
+    return `Deleted topic ${name}`;
+  };
+  return (
+    <Action label="Delete" title="Delete topic" className="danger">
+      <Form submit="Delete" confirm={name} onSubmit={remove}>
+        <p>This permanently deletes the topic and all its records.</p>
+      </Form>
+    </Action>
+  );
+}

@@ -1,0 +1,108 @@
+/** The list of topics. */
+import type { ReactNode } from 'react';
+import type { Topics } from '../../protocol/http/topics.ts';
+import { send, topicPath } from '../lib/api.ts';
+import { byteRate, rate, size } from '../lib/format.ts';
+import { useTraffic } from '../lib/history.tsx';
+import { navigate } from '../lib/location.ts';
+import { NO_RATES } from '../lib/rates.ts';
+import type { Rates } from '../lib/rates.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Action } from '../ui/dialog.tsx';
+import { Field, Form, numberIn, pairsIn } from '../ui/form.tsx';
+import type { Values } from '../ui/form.tsx';
+import { Badge, Empty, Header, Loaded } from '../ui/layout.tsx';
+import { Filter, Table, useFilter } from '../ui/table.tsx';
+
+/** Lists, filters and creates topics. */
+export function TopicsPage(): ReactNode {
+  return (
+    <>
+      <Header title="Topics">
+        <Filter label="Filter topics" />
+        <Action label="Create topic" className="primary">
+          <Form submit="Create" onSubmit={create}>
+            <Field
+              label="Name"
+              name="name"
+              required
+              hint="Letters, digits, dots, underscores and hyphens."
+            />
+            <div className="pair">
+              <Field label="Partitions" name="partitions" type="number" min={1} defaultValue={1} />
+              <Field
+                label="Replication factor"
+                name="factor"
+                options={[['', 'Cluster default'], '1', '3', '5']}
+              />
+            </div>
+            <Field
+              label="Configs"
+              name="configs"
+              rows={3}
+              placeholder={'retention.ms=86400000\ncleanup.policy=compact'}
+              hint="Optional. One name=value on each line."
+            />
+          </Form>
+        </Action>
+      </Header>
+      <Loaded resource={useResource<Topics>('/topics')}>
+        {(data) => <TopicTable {...data} />}
+      </Loaded>
+    </>
+  );
+}
+
+async function create(values: Values): Promise<string> {
+  const name = values('name');
+  await send('POST', '/topics', {
+    name,
+    partitions: numberIn(values('partitions')),
+    replicationFactor: numberIn(values('factor')),
+    configs: Object.fromEntries(pairsIn(values('configs'))),
+  });
+  navigate(topicPath(name));
+  return `Created topic ${name}`;
+}
+
+function TopicTable({ topics }: Topics): ReactNode {
+  const { samples, sizes } = useTraffic();
+  const passes = useFilter();
+  const latest = samples.at(-1);
+  const ratesOf = (name: string): Rates | undefined =>
+    latest && (latest.topics.get(name) ?? NO_RATES);
+  if (topics.length === 0)
+    return (
+      <Empty title="No topics yet">
+        Create one here, or with <code>walrus topic create orders</code>.
+      </Empty>
+    );
+  return (
+    <Table
+      rows={topics.filter(({ name }) => passes(name))}
+      keyOf={({ name }) => name}
+      empty={<Empty title="No topic matches the filter" />}
+      columns={[
+        {
+          title: 'Name',
+          className: 'wide',
+          value: ({ name }) => name,
+          cell: ({ name, offlinePartitions }) => (
+            <>
+              <a className="row" href={`#${topicPath(name)}`}>
+                {name}
+              </a>{' '}
+              {offlinePartitions > 0 && <Badge tone="critical">{offlinePartitions} offline</Badge>}
+            </>
+          ),
+        },
+        { title: 'Partitions', number: (topic) => topic.partitionCount },
+        { title: 'Replicas', number: (topic) => topic.replicationFactor },
+        { title: 'Size', number: ({ name }) => sizes.get(name), format: size },
+        { title: 'Records in', number: ({ name }) => ratesOf(name)?.recordsIn, format: rate },
+        { title: 'Bytes in', number: ({ name }) => ratesOf(name)?.bytesIn, format: byteRate },
+        { title: 'Bytes out', number: ({ name }) => ratesOf(name)?.bytesOut, format: byteRate },
+      ]}
+    />
+  );
+}

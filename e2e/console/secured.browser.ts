@@ -1,0 +1,92 @@
+/** The console over HTTPS, with ACLs enforced. The tests build on each other. */
+import fs from 'node:fs';
+import path from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
+import { Site } from './testing/site.ts';
+
+const site = new Site();
+const auditFile = () => path.join(site.directory, 'audit');
+
+beforeAll(async () => {
+  const { cluster, directory } = site;
+  await site.api('PUT /users/root', { password: 'root-secret' });
+  for (const name of ['public', 'salaries']) await site.api('POST /topics', { name });
+  const issuer = makeCertificate({ name: 'ca' });
+  const { certFile, keyFile } = writeCertificate(
+    directory,
+    makeCertificate({ name: 'node', issuer }),
+    issuer,
+  );
+  const extra =
+    `--access-control on --super-users root --audit-file ${auditFile()} --http-tls optional --tls-cert-file ${certFile} --tls-key-file ${keyFile}`.split(
+      ' ',
+    );
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  for (const node of cluster.nodes) cluster.startNode(node, { extra });
+  await cluster.waitUntilReady();
+  site.scheme = 'https';
+});
+
+async function signIn(User: string, Password = `${User}-secret`): Promise<void> {
+  await site.fill({ User, Password });
+  await site.click('Sign in');
+}
+
+test('a wrong password and an anonymous visitor see nothing', async () => {
+  await site.open('/topics/salaries');
+  await signIn('root', 'wrong');
+  await site.page.getByRole('alert').getByText('password').waitFor();
+  await site.look('sign-in');
+  await site.click('Continue as anonymous');
+  await site.sees('You do not have access');
+});
+
+test('an administrator manages users, ACLs and quotas, and is audited', async () => {
+  await site.open('/access');
+  await signIn('root');
+  await site.act('Create user', { Name: 'ann', Password: 'ann-secret' });
+  await site.sees(/^ann$/);
+  await site.look('users');
+  await site.open('/access/acls');
+  await site.act('Add ACL', { User: 'ann', Name: 'salaries' });
+  await site.act('Remove ACL', { confirm: 'ann' });
+  await site.act('Add ACL', { User: 'ann', Name: 'pub', Pattern: 'prefix' });
+  await site.sees('pub*');
+  await site.look('acls');
+  await site.open('/access/quotas');
+  await site.act('Set quota', { User: 'ann', 'Consume (bytes/s)': '1048576' });
+  await site.sees('1 MiB/s');
+  await site.look('quotas');
+  expect(fs.readFileSync(auditFile(), 'utf8')).toMatch(/root.*PutUser.*user ann/);
+  await site.click('Sign out root');
+  await site.sees('Sign in to Walrus');
+});
+
+test('a user sees what the ACLs allow, until the user is deleted', async () => {
+  const { page } = site;
+  const asRoot = {
+    headers: { authorization: `Basic ${btoa('root:root-secret')}` },
+    failOnStatusCode: true,
+  };
+  await site.open('/topics');
+  await signIn('ann');
+  await site.sees('public');
+  expect(await page.locator('a.row').allInnerTexts()).toEqual(['public']);
+  await site.open('/topics/salaries');
+  await page.reload();
+  await site.sees('it needs Describe on topic salaries');
+  await site.look('denied');
+  await Promise.all([
+    page.waitForResponse((response) => response.ok() && response.url().includes('/tail')),
+    site.open('/topics/public?live=true'),
+  ]);
+  await page.request.post(`${site.origin(1)}/api/v1/topics/public/values`, {
+    ...asRoot,
+    data: 'hello',
+  });
+  await site.sees('hello');
+  expect(await page.locator('.header button').count()).toBe(0);
+  await page.request.delete(`${site.origin(1)}/api/v1/users/ann`, asRoot);
+  await site.sees('Sign in to Walrus');
+});

@@ -1,0 +1,41 @@
+/** Serves the console's files. A package has them; a checkout bundles them at the first request. */
+import { execFile } from 'node:child_process';
+import process from 'node:process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import express from 'express';
+import type { RequestHandler } from 'express';
+import { WRITE_MS_MAX } from '../../frontends/http/call.ts';
+
+const BUILD_MS_MAX = 120_000;
+const POLICY = [
+  ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((name) => `${name} 'none'`),
+  ...['script-src', 'style-src', 'img-src', 'connect-src'].map((name) => `${name} 'self'`),
+].join('; ');
+
+/** Nothing inline, generated or foreign may run in these pages. */
+export function consoleFiles(): RequestHandler {
+  const isCheckout = import.meta.url.endsWith('.ts');
+  const fromRoot = (name: string): string =>
+    fileURLToPath(new URL(`../../../${name}`, import.meta.url));
+  // An image's files all have one time, so validators could keep an old version after an upgrade.
+  const serve = express.static(fromRoot(isCheckout ? 'dist/console' : 'console'), {
+    cacheControl: false,
+    etag: false,
+    lastModified: false,
+  });
+  let building: Promise<unknown> | null = null;
+  return async (request, response, next) => {
+    if (isCheckout) {
+      building ??= promisify(execFile)(process.execPath, [fromRoot('scripts/console.ts')], {
+        timeout: BUILD_MS_MAX,
+      });
+      await building.catch((error: unknown) => {
+        building = null;
+        throw error;
+      });
+    }
+    response.set('Content-Security-Policy', POLICY).setTimeout(WRITE_MS_MAX);
+    serve(request, response, next);
+  };
+}
