@@ -8,10 +8,20 @@ function names(argv: string[]): string[] {
 
 describe('the steps of the check', () => {
   test('run all, some, or all but the tests', () => {
-    const all = ['format', 'lint', 'types', 'types-pure', 'structure', 'unused', 'test', 'sim'];
+    const all = [
+      'format',
+      'lint',
+      'types',
+      'types-pure',
+      'types-web',
+      'structure',
+      'unused',
+      'test',
+      'sim',
+    ];
     expect(names([])).toEqual(all);
     expect(names(['--only', 'lint', '--only', 'types'])).toEqual(['lint', 'types']);
-    expect(names(['--skip-tests', '--report', 'r.json'])).toEqual(all.slice(0, 6));
+    expect(names(['--skip-tests', '--report', 'r.json'])).toEqual(all.slice(0, 7));
   });
 
   test('are not guessed from a wrong command line', () => {

@@ -81,8 +81,8 @@ function Part({
   const json = useMemo(() => indentJson(decoded?.json ?? textOf(data)), [data, decoded]);
   const [chosen, choose] = useState<(typeof VIEWS)[number]>();
   const view = chosen ?? (json !== null ? 'JSON' : typeof data === 'string' ? 'Text' : 'Hex');
-  const text = useMemo(
-    () => (view === 'Hex' ? hexDump(bytesOf(data)) : view === 'JSON' ? (json ?? '') : textOf(data)),
+  const source = useMemo(
+    () => (view === 'Hex' ? bytesOf(data) : view === 'JSON' ? (json ?? '') : textOf(data)),
     [view, data, json],
   );
   if (data === null)
@@ -116,16 +116,17 @@ function Part({
           {decoded.problem}
         </Notice>
       )}
-      <Content key={view} text={text} isJson={view === 'JSON'} />
+      <Content key={view} source={source} isJson={view === 'JSON'} />
     </Card>
   );
 }
 
-function Content({ text, isJson }: { text: string; isJson: boolean }): ReactNode {
+function Content({ source, isJson }: { source: string | Uint8Array; isJson: boolean }): ReactNode {
   const [skip, setSkip] = useState(0);
   const content = useMemo(() => {
-    const shown = text.slice(skip, skip + SHOWN_LENGTH);
-    if (!isJson || text.length > SHOWN_LENGTH) return shown;
+    const shown = source.slice(skip, skip + SHOWN_LENGTH);
+    if (typeof shown !== 'string') return hexDump(shown, skip);
+    if (!isJson || source.length > SHOWN_LENGTH) return shown;
     return shown.split(STRING).map((part, at) =>
       at % 2 === 0 ? (
         part
@@ -135,13 +136,13 @@ function Content({ text, isJson }: { text: string; isJson: boolean }): ReactNode
         </span>
       ),
     );
-  }, [text, isJson, skip]);
+  }, [source, isJson, skip]);
   return (
     <>
       <pre className="content" tabIndex={0}>
         {content}
       </pre>
-      <Pager skip={skip} step={SHOWN_LENGTH} total={text.length} onChange={setSkip} />
+      <Pager skip={skip} step={SHOWN_LENGTH} total={source.length} onChange={setSkip} />
     </>
   );
 }

@@ -8,7 +8,7 @@ import { plural, size, time, whole } from '../lib/format.ts';
 import { linkWith, setQuery, usePlace } from '../lib/location.ts';
 import { useStore } from '../lib/store.ts';
 import { Field, valuesOf } from '../ui/form.tsx';
-import { Badge, Empty, Problem } from '../ui/layout.tsx';
+import { Badge, Empty, Problem, StaleNotice } from '../ui/layout.tsx';
 import { PositionField, positionIn } from '../ui/positionField.tsx';
 import { Table } from '../ui/table.tsx';
 import { DownloadButton } from './download.tsx';
@@ -164,7 +164,7 @@ function Results({
   );
   return (
     <>
-      {error !== null && <Problem error={error} />}
+      <StaleNotice error={error} />
       <div className="toolbar">
         <Progress scan={scan} isSearch={search !== ''} />
         {status === 'running' && <button onClick={() => scan.stop()}>Stop</button>}
@@ -197,7 +197,9 @@ function Results({
 }
 
 function Progress({ scan, isSearch }: { scan: Scan; isSearch: boolean }): ReactNode {
-  const { status, found, scanned, remaining, hasSkipped } = useStore(scan.state);
+  const { status, found, scanned, remaining, hasSkipped, error } = useStore(scan.state);
+  const badge =
+    error === null ? <Badge tone="good">live</Badge> : <Badge tone="warning">reconnecting</Badge>;
   const parts = [
     isSearch ? `Found ${whole(found)} in ${plural(scanned, 'record')}` : plural(found, 'record'),
     scan.mode === 'newest' && 'the newest of each partition',
@@ -207,7 +209,7 @@ function Progress({ scan, isSearch }: { scan: Scan; isSearch: boolean }): ReactN
   ];
   return (
     <>
-      {scan.mode === 'tail' && status === 'running' && <Badge tone="good">live</Badge>}
+      {scan.mode === 'tail' && status === 'running' && badge}
       <span className="grow muted">{parts.filter(Boolean).join(', ')}</span>
       {isSearch && remaining > 0 && (
         <progress aria-label="Search progress" value={scanned} max={scanned + remaining} />

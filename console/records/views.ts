@@ -24,11 +24,11 @@ export function hexOf(bytes: Uint8Array): string {
 }
 
 /** Offsets, hex and ASCII, as `hexdump -C` prints them. */
-export function hexDump(bytes: Uint8Array): string {
+export function hexDump(bytes: Uint8Array, start: number): string {
   return Array.from({ length: Math.ceil(bytes.length / ROW_BYTES) }, (_, index) => {
     const at = index * ROW_BYTES;
     const row = bytes.subarray(at, at + ROW_BYTES);
-    return `${at.toString(16).padStart(8, '0')}  ${hexOf(row).padEnd(3 * ROW_BYTES)} ${String.fromCharCode(...row).replace(/[^ -~]/g, '.')}`;
+    return `${(start + at).toString(16).padStart(8, '0')}  ${hexOf(row).padEnd(3 * ROW_BYTES)} ${String.fromCharCode(...row).replace(/[^ -~]/g, '.')}`;
   }).join('\n');
 }
 

@@ -92,8 +92,12 @@ function PartitionMap({ topic, partition }: { topic: string; partition: number }
   );
 }
 
-function Summary({ segments, total }: Segments): ReactNode {
-  const { length } = segments.filter(({ isUnderReplicated }) => isUnderReplicated);
+function Summary({ segments, nodes, total }: Segments): ReactNode {
+  const { length } = segments.filter(
+    (segment) =>
+      segment.isUnderReplicated ||
+      nodes.some((node) => ![null, 'leader', 'replica'].includes(roleOf(segment, node))),
+  );
   return (
     <>
       {length > 0 && <Badge tone="warning">{length} under-replicated</Badge>}

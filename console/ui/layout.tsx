@@ -144,10 +144,26 @@ export function Problem({ error }: { error: ApiError }): ReactNode {
       : error.code.endsWith('NOT_FOUND')
         ? 'Not found'
         : 'The request failed';
-  return <Empty title={title}>{error.message}</Empty>;
+  const [reason, command] = error.message.split(/; (?=walrus )/);
+  return (
+    <Empty title={title}>
+      {reason}
+      {command !== undefined && (
+        <>
+          .<br />
+          An administrator can run <code>{command}</code>
+        </>
+      )}
+    </Empty>
+  );
 }
 
-/** Shows a resource once it has loaded. The shell reports a lost connection. */
+/** Says why the data below is not current. The shell reports a lost connection. */
+export function StaleNotice({ error }: { error: ApiError | null | undefined }): ReactNode {
+  return error && error.code !== 'CONNECTION_FAILED' && <Problem error={error} />;
+}
+
+/** Shows a resource once it has loaded. */
 export function Loaded<Data>({
   resource: { data, error },
   children,
@@ -163,7 +179,7 @@ export function Loaded<Data>({
     );
   return (
     <>
-      {error !== undefined && error.code !== 'CONNECTION_FAILED' && <Problem error={error} />}
+      <StaleNotice error={error} />
       {children(data)}
     </>
   );

@@ -177,7 +177,7 @@ test('records of 1 MB are listed as previews, shown in parts, and downloaded who
   await site.sees('"id": 100000');
   await site.click('Hex');
   await site.sees('5b 7b 22 69 64');
-  expect((await site.page.content()).length).toBeLessThan(100_000);
+  expect((await site.page.content()).length).toBeLessThan(250_000);
   await site.look('large');
 });
 

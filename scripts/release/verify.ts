@@ -97,6 +97,8 @@ async function verifyCommand(
   const cluster = user.start(`${walrus} dev`);
   try {
     const addresses = await cluster.says(/cluster ready: (\S+)/);
+    const page = await fetch(await cluster.says(/console: (\S+)/));
+    assert.match(await page.text(), /<title>Walrus/);
     user.export('WALRUS_ADDR', addresses);
     await user.run(`${walrus} topic create greetings`);
     await user.run(`${walrus} produce greetings`, 'hello\n');

@@ -11,6 +11,7 @@ import { NODE_FACTS } from '../../../protocol/peer/nodeFacts.ts';
 import { clusterView } from '../../controller/clusterView.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { clusterStatusOf } from './clusterStatus.ts';
+import { within } from '../../../base/within.ts';
 
 const TIMEOUT_MS = 1500;
 
@@ -39,8 +40,12 @@ export async function healthOf(context: ServerContext): Promise<Health> {
   const ask = async <Request, Response>(
     api: Api<Request, Response>,
     request: Request,
-  ): Promise<Response | null> =>
-    address === null ? null : await orNull(parts.rpc.call(address, api, request, TIMEOUT_MS));
+  ): Promise<Response | null> => {
+    if (address === null) return null;
+    const response = orNull(parts.rpc.call(address, api, request, TIMEOUT_MS));
+    // A call to this node itself has no timeout.
+    return (await within(context.clock, TIMEOUT_MS, response)) ? await response : null;
+  };
   const [fresh, described, upgrade] = await Promise.all([
     ask(CLUSTER_STATUS, null),
     ask(APIS.DescribeNodes, EMPTY),
@@ -76,7 +81,9 @@ async function probe(
   { leader }: ClusterStatus,
 ): Promise<NodeFacts> {
   const own = await orNull(parts.rpc.call(node.peerAddress, NODE_FACTS, null, TIMEOUT_MS));
-  const isAlive = leader.nodeId === null ? null : node.isAlive;
+  // Unless the leader has just confirmed it, `node.isAlive` may date from before an outage.
+  const isHeard = leader.isFresh ? node.isAlive : own !== null;
+  const isAlive = leader.nodeId === null ? null : isHeard;
   return {
     ...node,
     isAlive,

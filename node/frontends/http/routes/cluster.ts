@@ -9,8 +9,11 @@ import type { Health } from '../../../services/admin/health.ts';
 import type { Call } from '../call.ts';
 import { route } from '../route.ts';
 import { describeFirst } from './groups.ts';
+import { within } from '../../../../base/within.ts';
 
 const MOVE_COUNT_MAX = 100;
+/** Groups and transactions need leaders, and an outage must show without waiting for those. */
+const READER_FACTS_MS_MAX = 2000;
 
 export const CLUSTER_ROUTES = {
   describeCluster: route({
@@ -38,10 +41,13 @@ export const CLUSTER_ROUTES = {
 
 async function describeCluster(call: Call): Promise<Cluster> {
   const view = call.services.cluster.view(call.principal);
-  const health = await view.health();
+  const reading = readerFacts(call);
+  const [health, hasRead] = await Promise.all([
+    view.health(),
+    within(call.services.context.clock, READER_FACTS_MS_MAX, reading),
+  ]);
   const { status, facts } = health;
-  // Without a leader, these requests would only wait for one.
-  const readers = status.leader.isFresh ? await readerFacts(call) : { groups: null };
+  const readers = hasRead ? await reading : { groups: null };
   const moves = view
     .placements(null)
     .flatMap(({ topic, partition, move }) =>
