@@ -4,6 +4,8 @@ import { AccessPage } from '../access/accessPage.tsx';
 import { GroupPage } from '../groups/groupPage.tsx';
 import { GroupsPage } from '../groups/groupsPage.tsx';
 import { OverviewPage } from '../overview/overviewPage.tsx';
+import { QueuePage } from '../queues/queuePage.tsx';
+import { QueuesPage } from '../queues/queuesPage.tsx';
 import { TopicPage } from '../topics/topicPage.tsx';
 import { TopicsPage } from '../topics/topicsPage.tsx';
 
@@ -30,6 +32,12 @@ export const PAGES: readonly Page[] = [
     icon: 'M3 12h7M15 6h-5v12h5M15 3h6v6h-6zM15 15h6v6h-6z',
     Main: GroupsPage,
     Detail: GroupPage,
+  },
+  {
+    title: 'Queues',
+    icon: 'M4 6v12M8 6v12M12 6v12M15 12h6M18 9l3 3-3 3',
+    Main: QueuesPage,
+    Detail: QueuePage,
   },
   { title: 'Access', icon: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3', Main: AccessPage },
 ];

@@ -237,6 +237,22 @@ test('compressed records are searched, and browsed from a time and from an offse
   await site.sees(/^1 record$/);
 });
 
+test('a queue shows its backlog and its dead-letter topic, and is deleted', async () => {
+  await site.api('POST /queues/packers/receive', { topic: 'orders', limit: 7, waitMs: 20_000 });
+  await site.open('/queues');
+  await site.page.getByRole('link', { name: 'packers' }).click();
+  await site.sees('Failed records are skipped');
+  await site.sees('orders/2', region('Partitions'));
+  await site.api('PATCH /queues/packers', {
+    configs: { 'errors.deadletterqueue.topic.name': 'payments' },
+  });
+  await site.sees('Failed records are kept');
+  await site.look('queue');
+  await site.act('Delete queue', { confirm: 'packers' });
+  await site.sees('Deleted queue packers');
+  expect(await site.client.admin.listQueues()).not.toContain('packers');
+});
+
 test('a group shows why it lags, and is reset only without members', async () => {
   await site.api('POST /groups/shipping/reset', { topic: 'orders', to: '-1000' });
   await site.open('/groups');

@@ -29,7 +29,12 @@ export class QueueAdminService extends Service {
   async list(principal: Principal): Promise<{ readonly groups: string[] }> {
     this.guard.authorize(principal, 'ListQueues', []);
     await this.backend.router.barrier();
-    return { groups: this.#visible(principal, this.backend.router.metadata.shares.groups()) };
+    const { shares, groupConfigs } = this.backend.router.metadata;
+    // Configs outlast a queue's topics, and must be found to be deleted.
+    const configured = [...groupConfigs]
+      .filter(([, { entries }]) => entries.some(isOfQueues))
+      .map(([group]) => group);
+    return { groups: this.#visible(principal, [...new Set([...shares.groups(), ...configured])]) };
   }
 
   /** Lists the groups with configs that the principal may see. */
@@ -53,7 +58,7 @@ export class QueueAdminService extends Service {
     const configs = this.guard.permits(principal, onGroup('DescribeConfigs', group))
       ? this.#configsOf(group)
       : [];
-    return { configs: configs.filter(({ name }) => !name.startsWith('consumer.')), partitions };
+    return { configs: configs.filter(isOfQueues), partitions };
   }
 
   /** A group's backlog, in the topics that the principal may describe. */
@@ -184,4 +189,8 @@ export class QueueAdminService extends Service {
     const audited = this.guard.authorizeChange(principal, 'DeleteQueue', onGroup('Delete', group));
     await audited(() => this.backend.shareAdmin.delete(group));
   }
+}
+
+function isOfQueues({ name }: { readonly name: string }): boolean {
+  return !name.startsWith('consumer.');
 }

@@ -212,7 +212,7 @@ test('a group that starts at the end misses nothing in a new partition', async (
   expect((await take()).values).toEqual(['new']);
 });
 
-test('a reset delivers again; a deleted queue or topic leaves nothing behind', async () => {
+test('a reset delivers again; a deleted queue leaves nothing, and a deleted topic only configs', async () => {
   const { name, put, take } = await queue();
   await put('a', 'b');
   const before = await take();
@@ -226,7 +226,8 @@ test('a reset delivers again; a deleted queue or topic leaves nothing behind', a
   expect(world.metadata.groupConfigs.has(name.group)).toBe(false);
   await take();
   await call(APIS.DeleteTopic, { name: name.topic });
-  expect((await call(APIS.ListQueues, {})).groups).not.toContain(name.group);
+  expect((await call(APIS.ListQueues, {})).groups).toContain(name.group);
+  expect((await call(APIS.DescribeQueue, name)).partitions).toEqual([]);
 });
 
 test('a dead-letter topic needs Write, and a share fetch needs Read on its topic', async () => {

@@ -37,7 +37,10 @@ export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, Limit
     group_offsets: largestGroup(metadata),
     active_groups: { used: metadata.coordinators.size, max: maxGroupsAt(metadata) },
     member_bytes: { used: metadata.membersBytes, max: MAX_MEMBERS_BYTES },
-    share_partitions: { used: metadata.shares.count, max: maxGroupsAt(metadata) },
+    share_partitions: {
+      used: Math.max(metadata.shares.count, metadata.groupConfigs.size),
+      max: maxGroupsAt(metadata),
+    },
     transactional_ids: {
       used: metadata.transactions.byId.size,
       max: maxTransactionalIdsAt(metadata),

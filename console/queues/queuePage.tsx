@@ -1,0 +1,140 @@
+/** One queue. */
+import type { ReactNode } from 'react';
+import type { HttpQueue } from '../../protocol/http/queues.ts';
+import { nameOf } from '../groups/lagCause.ts';
+import { send, topicPath, withQuery } from '../lib/api.ts';
+import { age, compact, whole } from '../lib/format.ts';
+import { useHistory } from '../lib/history.tsx';
+import { navigate } from '../lib/location.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Chart } from '../ui/chart.tsx';
+import { Action } from '../ui/dialog.tsx';
+import { Form } from '../ui/form.tsx';
+import { Card, Header, Loaded, Notice, Stats } from '../ui/layout.tsx';
+import { Table } from '../ui/table.tsx';
+import { BACKLOG_COLUMNS } from './backlogColumns.ts';
+
+/** Shows the backlog, where failed records go, and the configs. */
+export function QueuePage({ name }: { name: string }): ReactNode {
+  const path = withQuery('/queues/-', { queue: name });
+  const resource = useResource<HttpQueue>(path);
+  const remove = async (): Promise<string> => {
+    await send('DELETE', path);
+    navigate('/queues');
+    return `Deleted queue ${name}`;
+  };
+  return (
+    <>
+      <Header title={name} parent="Queues">
+        {resource.data && (
+          <Action label="Delete" title="Delete queue" className="danger">
+            <Form submit="Delete" confirm={name} onSubmit={remove}>
+              <p>
+                This deletes the progress and the configs of the queue. A worker that starts
+                afterwards may process all records again.
+              </p>
+            </Form>
+          </Action>
+        )}
+      </Header>
+      <Loaded resource={resource}>
+        {(queue) => (
+          <>
+            <DeadLetters {...queue} />
+            <Backlog queue={queue} />
+            <Partitions {...queue} />
+            <Configs {...queue} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function DeadLetters({ configs }: HttpQueue): ReactNode {
+  const topic = configs.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
+  if (topic === undefined) return null;
+  return topic === '' ? (
+    <Notice tone="warning" title="Failed records are skipped.">
+      To keep them, run <code>walrus queue alter QUEUE --dead-letter-topic TOPIC</code>.
+    </Notice>
+  ) : (
+    <Notice tone="good" title="Failed records are kept.">
+      <code>walrus queue redrive</code> tries them again.
+      <a href={`#${topicPath(topic)}`}>Open {topic}</a>
+    </Notice>
+  );
+}
+
+function Backlog({ queue }: { queue: HttpQueue }): ReactNode {
+  const points = useHistory(queue, ({ backlog, locked }) =>
+    backlog === null ? null : { backlog, locked },
+  );
+  return (
+    <>
+      <Stats
+        values={{
+          Backlog: whole(queue.backlog),
+          'Oldest record': age(queue.backlog === 0 ? null : queue.oldestAgeMs),
+          Locked: whole(queue.locked),
+          Retrying: whole(queue.retrying),
+          'Pending dead letters': whole(queue.awaitingDeadLetter),
+        }}
+      />
+      <Chart
+        title="Backlog"
+        points={points}
+        format={compact}
+        lines={{ Records: ({ backlog }) => backlog, Locked: ({ locked }) => locked }}
+      />
+    </>
+  );
+}
+
+function Partitions({ partitions }: HttpQueue): ReactNode {
+  return (
+    <Card
+      title="Partitions"
+      aside={<small>Open a partition at its oldest unfinished record</small>}
+    >
+      <Table
+        rows={partitions}
+        keyOf={nameOf}
+        empty={<p className="muted">No worker has started yet.</p>}
+        columns={[
+          {
+            title: 'Partition',
+            value: nameOf,
+            cell: (each) => (
+              <a
+                className="row"
+                href={`#${topicPath(each.topic)}?partition=${each.partition}&from=${each.startOffset}`}
+              >
+                {nameOf(each)}
+              </a>
+            ),
+          },
+          { title: 'Start offset', number: (each) => each.startOffset },
+          ...BACKLOG_COLUMNS,
+        ]}
+      />
+    </Card>
+  );
+}
+
+function Configs({ configs }: HttpQueue): ReactNode {
+  return (
+    <Card title="Configs">
+      <Table
+        rows={configs}
+        keyOf={({ name }) => name}
+        empty={<p className="muted">You may not see them.</p>}
+        columns={[
+          { title: 'Name', value: ({ name }) => name },
+          { title: 'Value', value: ({ value }) => value },
+          { title: 'Source', value: ({ isDefault }) => (isDefault ? 'default' : 'queue') },
+        ]}
+      />
+    </Card>
+  );
+}
