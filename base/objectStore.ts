@@ -20,6 +20,11 @@ export interface ByteRange {
   readonly position: number;
   /** At least 1. */
   readonly sizeBytes: number;
+  /**
+   * May be given the first pieces as they arrive, which the result then lacks. Pieces that die
+   * young cost the garbage collector far less.
+   */
+  readonly onPiece?: (piece: Uint8Array) => void;
 }
 
 /**

@@ -101,7 +101,7 @@ interface Founding {
   };
   readonly nowMs: number;
   readonly founder: Founder;
-  /** Of the backup, as `Ancestor` has it. */
+  /** Of the backup, or '' if that is the new cluster's own store. */
   readonly location: string;
 }
 

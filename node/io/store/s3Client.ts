@@ -35,6 +35,7 @@ export async function connectS3(settings: S3Settings): Promise<Sdk.S3> {
     objectStoreCaFile: caFile,
   } = settings;
   const { S3 } = await import('@aws-sdk/client-s3');
+  const ignore = (): void => undefined;
   const agent = { keepAlive: true, maxSockets: SOCKET_COUNT_MAX, timeout: SILENCE_MS_MAX };
   const trust = caFile === '' ? {} : { ca: [...rootCertificates, await readFile(caFile, 'utf8')] };
   const client = new S3({
@@ -44,6 +45,7 @@ export async function connectS3(settings: S3Settings): Promise<Sdk.S3> {
       : {}),
     region: settings.objectStoreRegion || (process.env['AWS_REGION'] ?? 'us-east-1'),
     forcePathStyle: addressing === 'auto' ? endpoint !== '' : addressing === 'path',
+    logger: { debug: ignore, info: ignore, warn: ignore, error: ignore }, // failures are thrown
     defaultsMode: 'standard',
     // Many other stores reject the SDK's default checksums. Content-MD5 works everywhere.
     requestChecksumCalculation: 'WHEN_REQUIRED',

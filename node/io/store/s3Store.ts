@@ -1,6 +1,6 @@
 /** An object store in an S3-compatible bucket. It needs no more than plain PUT, GET and DELETE. */
 import { createHash } from 'node:crypto';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type * as Sdk from '@aws-sdk/client-s3';
 import { isWalrusError } from '../../../base/errors.ts';
@@ -62,7 +62,7 @@ export class S3Store implements ObjectStore {
   async put(key: string, pieces: readonly Uint8Array[]): Promise<void> {
     const body = await bodyOf(pieces);
     await this.#request((client, options) =>
-      client.putObject({ ...this.#object(key), ...body }, options),
+      client.putObject({ ...body, ...this.#object(key) }, options),
     );
   }
 
@@ -73,7 +73,10 @@ export class S3Store implements ObjectStore {
     };
     return this.#request(async (client, options) => {
       try {
-        return await piecesOf((await client.getObject(input, options)).Body as Readable);
+        return await piecesOf(
+          (await client.getObject(input, options)).Body as Readable,
+          range?.onPiece,
+        );
       } catch (error) {
         const { name, status } = factsOf(error);
         if (name === 'NoSuchKey') return null;
@@ -178,30 +181,28 @@ function factsOf(error: unknown): { name: string; message: string; status: numbe
   };
 }
 
-/** Joins and hashes the pieces in slices, so that producers do not wait for a whole part. */
-async function bodyOf(
-  pieces: readonly Uint8Array[],
-): Promise<{ Body: Buffer; ContentMD5: string }> {
-  const Body = Buffer.allocUnsafeSlow(pieces.reduce((sum, { length }) => sum + length, 0));
+/**
+ * Hashes in slices, so that producers do not wait for a whole part. A large body is streamed, which
+ * spares a copy, but leaves retries to the caller.
+ */
+async function bodyOf(pieces: readonly Uint8Array[]): Promise<Partial<Sdk.PutObjectCommandInput>> {
+  const ContentLength = pieces.reduce((sum, { length }) => sum + length, 0);
   const hash = createHash('md5');
-  let position = 0;
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; at += SLICE_BYTES) {
-      const slice = piece.subarray(at, at + SLICE_BYTES);
-      hash.update(slice);
-      Body.set(slice, position);
-      position += slice.length;
+      hash.update(piece.subarray(at, at + SLICE_BYTES));
       await setImmediate();
     }
   }
-  return { Body, ContentMD5: hash.digest('base64') };
+  const Body = ContentLength > SLICE_BYTES ? Readable.from(pieces) : Buffer.concat(pieces);
+  return { Body, ContentLength, ContentMD5: hash.digest('base64') };
 }
 
 /** Iterating over the stream would join what it has buffered, which is a copy. */
-function piecesOf(body: Readable): Promise<Uint8Array[]> {
+function piecesOf(body: Readable, onPiece: ByteRange['onPiece']): Promise<Uint8Array[]> {
   const pieces: Uint8Array[] = [];
   return new Promise((resolve, reject) => {
-    body.on('data', (piece: Uint8Array) => pieces.push(piece));
+    body.on('data', onPiece ?? ((piece: Uint8Array) => pieces.push(piece)));
     body.on('end', () => resolve(pieces)).on('error', reject);
   });
 }

@@ -94,7 +94,7 @@ export class LocalFetcher {
           at = found.to;
           break;
         case 'Elsewhere':
-          if (found.isInStore === true) return this.#fromStore(wanted, at, maxBytes);
+          if (found.isInStore === true) return this.#fromStore(wanted, at, maxBytes, reservation);
           return this.#elsewhere(found.segment, reservation === null);
         case 'End':
           // A lagging replica must not hold its readers back.
@@ -109,9 +109,14 @@ export class LocalFetcher {
   }
 
   /** Never waits, so that a slow store does not hold up the other partitions of a fetch. */
-  #fromStore(wanted: PartitionFetch, at: Offset, maxBytes: number): PartitionRead {
+  #fromStore(
+    wanted: PartitionFetch,
+    at: Offset,
+    maxBytes: number,
+    reservation: Reservation | null,
+  ): PartitionRead {
     const { context, progress } = this.#services;
-    const found = context.parts.remote.reader.peek(wanted, at, maxBytes);
+    const found = context.parts.remote.reader.peek(wanted, at, maxBytes, reservation?.buffers);
     if (isFound(found))
       return { ...this.result(wanted, found.nextOffset, found.bytes), isCutShort: true };
     if (found instanceof WalrusError) return found;

@@ -1,5 +1,6 @@
 /** Finds indexes and chunks in memory, without waiting. A miss begins the download. */
 import { assertDefined } from '../../../base/assert.ts';
+import type { BufferPool } from '../../../base/bufferPool.ts';
 import { sleep } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { MIB } from '../../../base/units.ts';
@@ -46,10 +47,12 @@ export class CachedObjects {
   readonly #downloads: Downloads;
   readonly #indexes: DownloadCache;
   readonly #chunks: DownloadCache;
+  readonly #buffers: BufferPool;
   readonly #full: Pending;
 
-  constructor({ clock, settings: { cacheBytes } }: TieringContext, downloads: Downloads) {
+  constructor({ clock, buffers, settings: { cacheBytes } }: TieringContext, downloads: Downloads) {
     this.#downloads = downloads;
+    this.#buffers = buffers;
     this.#indexes = new DownloadCache(clock, Math.max(INDEX_BYTES_MIN, INDEX_SHARE * cacheBytes));
     this.#chunks = new DownloadCache(clock, (1 - INDEX_SHARE) * cacheBytes);
     let pause: Promise<void> | null = null; // shared by all that wait
@@ -94,8 +97,14 @@ export class CachedObjects {
     return this.#take(cache, key);
   }
 
+  /** Its batches are valid until the next download begins, or the turn ends. */
   chunk(source: Source, index: LoadedIndex, chunk: Chunk): Lookup<ChunkContent> {
     if (!this.has(source, chunk)) this.load(source, index, [chunk], false);
+    return this.cached(source, chunk);
+  }
+
+  /** The same without beginning a download. */
+  cached(source: Source, chunk: Chunk): Lookup<ChunkContent> {
     return this.#take(this.#chunks, cacheKey(source, chunk));
   }
 
@@ -107,9 +116,13 @@ export class CachedObjects {
   load(source: Source, { body }: LoadedIndex, chunks: readonly Chunk[], isAhead: boolean): boolean {
     const totalBytes = chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     if (!this.#chunks.admits(totalBytes, isAhead)) return false;
-    for (const [at, download] of this.#downloads.chunks(source, chunks, body).entries()) {
+    const taken = chunks.map(({ sizeBytes }) => this.#buffers.take(sizeBytes));
+    for (const [at, download] of this.#downloads.chunks(source, chunks, body, taken).entries()) {
       const chunk = assertDefined(chunks[at], 'Each download has its chunk');
-      this.#chunks.add(cacheKey(source, chunk), chunk.sizeBytes, download);
+      const buffer = assertDefined(taken[at], 'Each chunk has its buffer');
+      this.#chunks.add(cacheKey(source, chunk), buffer.length, download, () =>
+        this.#buffers.give(buffer),
+      );
     }
     return true;
   }

@@ -21,6 +21,8 @@ export interface CacheEntry<T> {
   outcome: T | WalrusError | undefined;
   /** Resolves once it has an outcome. */
   readonly ready: Promise<void>;
+  /** Called when it is evicted, unless it has failed. */
+  readonly release: (() => void) | undefined;
   usedAtMs: number;
 }
 
@@ -69,7 +71,12 @@ export class DownloadCache {
     return this.#heldBytes + needed < share * this.#budgetBytes;
   }
 
-  add<T>(key: string, sizeBytes: number, download: Promise<T>): CacheEntry<T> {
+  add<T>(
+    key: string,
+    sizeBytes: number,
+    download: Promise<T>,
+    release?: () => void,
+  ): CacheEntry<T> {
     const settle = (outcome: T | WalrusError): void => {
       this.#loadingCount -= 1;
       entry.outcome = outcome;
@@ -84,6 +91,7 @@ export class DownloadCache {
       sizeBytes: sizeBytes + ENTRY_BYTES,
       outcome: undefined,
       ready,
+      release,
       usedAtMs: Infinity,
     };
     this.#loadingCount += 1;
@@ -103,6 +111,7 @@ export class DownloadCache {
     for (const [key, entry] of this.#read) {
       if (this.sizeBytes <= this.#budgetBytes && this.#ageOf(entry) < IDLE_MS_MAX) return;
       this.#remove(key);
+      if (!(entry.outcome instanceof WalrusError)) entry.release?.();
     }
   }
 

@@ -10,7 +10,7 @@ import type { Extent, RemoteDamage } from '../../state/tiering/fields.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
 import { isSameSpot } from '../../state/tiering/uploads.ts';
-import { cutOut, decodeChunk, decodeIndex } from './layout.ts';
+import { decodeChunk, decodeIndex, filler } from './layout.ts';
 import type { Chunk, ChunkContent, ObjectIndex } from './layout.ts';
 import type { TieringContext } from './settings.ts';
 import type { Stores } from './stores.ts';
@@ -69,34 +69,42 @@ export class Downloads {
   /**
    * Gets adjacent chunks of one part with one request. Damage to one does not fail the others.
    * @param body - That of the index.
+   * @param buffers - One for each chunk. One whose download fails may still be written to.
    */
   chunks(
     source: Source,
     chunks: readonly Chunk[],
     body: Uint8Array | null,
+    buffers: readonly Uint8Array[],
   ): Promise<ChunkContent>[] {
     const { part, position } = assertDefined(chunks[0], 'A download has a chunk');
     const sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.sizeBytes, 0);
+    const targets = buffers.map((buffer, at) => buffer.subarray(0, chunks[at]?.sizeBytes));
+    const fill = filler(targets);
+    let end = position;
+    const onPiece = (piece: Uint8Array): void => {
+      end += piece.length;
+      fill(piece);
+    };
     const response =
-      body === null ? this.#get(source, part, { position, sizeBytes }) : [body.subarray(position)];
-    return chunks.map(async (chunk) => {
-      const range = { position: chunk.position - position, sizeBytes: chunk.sizeBytes };
-      return decodeChunk(
-        chunk,
-        await this.#verified(source, chunk, cutOut((await response) ?? [], range)),
-      );
+      body === null
+        ? this.#get(source, part, { position, sizeBytes, onPiece })
+        : Promise.resolve([body.subarray(position)]);
+    const filled = response.then((pieces) => pieces?.forEach(onPiece));
+    return chunks.map(async (chunk, at) => {
+      await filled;
+      // A reused buffer may still have the right bytes, although the object no longer does.
+      const bytes = targets[at]?.subarray(0, Math.max(0, end - chunk.position));
+      return decodeChunk(chunk, await this.#verified(source, chunk, bytes));
     });
   }
 
   #get(
     { at, extent }: Source,
     part: number,
-    { position, sizeBytes }: ByteRange,
+    range: ByteRange,
   ): Promise<readonly Uint8Array[] | null> {
-    return this.#stores.get(extent.lineage, this.#stores.keyOf(at, extent, part), {
-      position,
-      sizeBytes,
-    });
+    return this.#stores.get(extent.lineage, this.#stores.keyOf(at, extent, part), range);
   }
 
   /** @param first - What an earlier response had there. */

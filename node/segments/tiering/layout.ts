@@ -5,11 +5,11 @@
  * batches, and then the base offset of each aborted one as a u64. A page is only an index. The
  * metadata or a page has the checksum of an index, and the index has those of its chunks.
  */
-import { ByteReader, ByteWriter, concatBytes } from '../../../base/bytes.ts';
+import type { BufferSource } from '../../../base/bufferPool.ts';
+import { ByteReader, ByteWriter } from '../../../base/bytes.ts';
 import { crc32c } from '../../../base/crc32c.ts';
 import { list, struct, u32 } from '../../../base/fields.ts';
 import type { Field, ValueOf } from '../../../base/fields.ts';
-import type { ByteRange } from '../../../base/objectStore.ts';
 import { KIB } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import { OFFSET } from '../../../protocol/client/codec.ts';
@@ -114,10 +114,39 @@ function decodeVersioned<T>(format: Field<T>, reader: ByteReader): T {
 }
 
 /** Copies batches into a chunk. */
-export function encodeChunk(batches: Uint8Array, aborted: readonly Offset[]): Uint8Array {
+export function encodeChunk(
+  batches: Uint8Array,
+  aborted: readonly Offset[],
+  buffers: BufferSource,
+): Uint8Array {
   const writer = new ByteWriter(ABORTED_BYTES * (aborted.length + 1));
   for (const baseOffset of aborted) writer.u64(baseOffset);
-  return concatBytes([batches, writer.finish()]);
+  return joined([batches, writer.finish()], buffers);
+}
+
+/** As `concatBytes`, into a buffer that may be reused. */
+export function joined(pieces: readonly Uint8Array[], buffers: BufferSource): Uint8Array {
+  const sizeBytes = pieces.reduce((sum, { length }) => sum + length, 0);
+  const bytes = buffers.take(sizeBytes).subarray(0, sizeBytes);
+  pieces.forEach(filler([bytes]));
+  return bytes;
+}
+
+/** Returns a function that pours pieces into one target after the other. It drops any excess. */
+export function filler(targets: readonly Uint8Array[]): (piece: Uint8Array) => void {
+  const left = [...targets];
+  return (piece) => {
+    for (
+      let rest = piece, [target] = left;
+      target !== undefined && rest.length > 0;
+      [target] = left
+    ) {
+      target.set(rest.subarray(0, target.length));
+      if (rest.length < target.length) left[0] = target.subarray(rest.length);
+      else left.shift();
+      rest = rest.subarray(target.length);
+    }
+  };
 }
 
 export interface ChunkContent {
@@ -131,19 +160,4 @@ export function decodeChunk({ abortedCount }: Chunk, bytes: Uint8Array): ChunkCo
   const reader = new ByteReader(bytes.subarray(end), 'chunk');
   const aborted = new Set(Array.from({ length: abortedCount }, () => reader.u64()));
   return { batches: bytes.subarray(0, end), aborted };
-}
-
-/** Copies a range out of pieces. It is shorter if they end early. */
-export function cutOut(
-  pieces: readonly Uint8Array[],
-  { position, sizeBytes }: ByteRange,
-): Uint8Array {
-  let at = position;
-  return concatBytes(
-    pieces.flatMap((piece) => {
-      const [from, to] = [Math.max(0, at), Math.min(piece.length, at + sizeBytes)];
-      at -= piece.length;
-      return from < to ? [piece.subarray(from, to)] : [];
-    }),
-  );
 }

@@ -3,6 +3,7 @@ import { sleep } from '../../../base/clock.ts';
 import { crc32c } from '../../../base/crc32c.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { randomHex } from '../../../base/random.ts';
+import { ResponseBuffers } from '../../../base/responseBuffers.ts';
 import type { Semaphore } from '../../../base/semaphore.ts';
 import type { Offset } from '../../../base/units.ts';
 import {
@@ -23,7 +24,7 @@ import type { TieringContext } from './settings.ts';
 import type { Stores } from './stores.ts';
 
 /** A failed part is sent again, so that it does not cost a whole segment. */
-const PUT_COUNT_MAX = 3;
+const PUT_COUNT_MAX = 5;
 const PUT_PAUSE_MS = 500;
 
 export interface WriterServices extends TieringContext {
@@ -42,6 +43,7 @@ export class ObjectWriter {
   readonly #partBytes: number;
   readonly #puts: Promise<void>[] = [];
   #pieces: Uint8Array[] = [];
+  #buffers: ResponseBuffers;
   #position = 0;
   #reservedBytes = 0;
   #failure: WalrusError | null = null;
@@ -53,6 +55,7 @@ export class ObjectWriter {
     sizeBytes: number,
   ) {
     this.#services = services;
+    this.#buffers = new ResponseBuffers(services.buffers);
     this.#at = at;
     this.#name = name;
     this.#partBytes = Math.min(sizeBytes, services.settings.partBytes);
@@ -91,7 +94,7 @@ export class ObjectWriter {
       await this.#services.budget.take(this.#partBytes);
       this.#reservedBytes = this.#partBytes;
     }
-    const bytes = encodeChunk(batches, aborted);
+    const bytes = encodeChunk(batches, aborted, this.#buffers);
     let maxTimestampMs = -1;
     for (let at = 0; at < batches.length; at += batchSizeOf(batches, at)) {
       maxTimestampMs = Math.max(maxTimestampMs, latestTimestampOf(batches, at));
@@ -132,14 +135,18 @@ export class ObjectWriter {
     const { stores, budget } = this.#services;
     const reservedBytes = this.#reservedBytes;
     const key = stores.keyOf(this.#at, this.#name, this.#puts.length);
-    this.#puts.push(this.#put(key, this.#pieces).then(() => budget.release(reservedBytes)));
+    this.#puts.push(
+      this.#put(key, this.#pieces, this.#buffers).then(() => budget.release(reservedBytes)),
+    );
+    this.#buffers = new ResponseBuffers(this.#services.buffers);
     [this.#pieces, this.#position, this.#reservedBytes] = [[], 0, 0];
   }
 
-  async #put(key: string, pieces: readonly Uint8Array[]): Promise<void> {
+  async #put(key: string, pieces: readonly Uint8Array[], buffers: ResponseBuffers): Promise<void> {
     for (let count = 1; this.#failure === null; count += 1) {
       try {
         await this.#services.stores.put(key, pieces);
+        if (count === 1) buffers.release(); // a request that has failed may still read them
         return;
       } catch (error) {
         if (!isWalrusError(error)) throw error;

@@ -1,11 +1,12 @@
 /** Reads a partition's remote log, on any node. Readers share their downloads. */
 import { assertDefined } from '../../../base/assert.ts';
+import { NEW_BUFFERS } from '../../../base/bufferPool.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
 import { within } from '../../../base/within.ts';
 import {
-  baseOffsetOf,
   batchSizeOf,
+  endOffsetOf,
   latestTimestampOf,
   nextOffsetOf,
   splitBatches,
@@ -19,8 +20,9 @@ import type { PartitionRecord } from '../../state/types.ts';
 import type { ReadResult } from '../../storage/types.ts';
 import { isFound } from './cachedObjects.ts';
 import type { CachedObjects, Lookup } from './cachedObjects.ts';
-import type { Source } from './downloads.ts';
+import type { LoadedIndex, Source } from './downloads.ts';
 import type { Chunk, ChunkContent } from './layout.ts';
+import { joined } from './layout.ts';
 import { Prefetcher } from './prefetcher.ts';
 import type { TieringContext } from './settings.ts';
 
@@ -30,6 +32,7 @@ const WAIT_MS_MAX = 3000;
 type Name = Pick<PartitionIdentity, 'topic' | 'partition'>;
 
 interface FoundChunk extends Source, ChunkContent {
+  readonly index: LoadedIndex;
   readonly chunk: Chunk;
 }
 
@@ -45,23 +48,35 @@ export class RemoteReader {
   }
 
   /**
-   * The batch with an offset, and further ones while they fit. Nobody may change the bytes.
+   * Copies the batch with an offset, and further ones of its segment while they fit and are there.
    * @param from - In the remote log, and in no hole.
    */
-  peek(name: Name, from: Offset, maxBytes: number): Lookup<ReadResult> {
-    const found = this.#chunkAt(name, from);
-    if (!isFound(found)) return found;
-    const { at, chunk, batches } = found;
-    let start = 0;
-    while (nextOffsetOf(batches, start) <= from) start += batchSizeOf(batches, start);
-    let end = start + batchSizeOf(batches, start);
-    while (end < batches.length && end + batchSizeOf(batches, end) - start <= maxBytes) {
-      end += batchSizeOf(batches, end);
-    }
+  peek(name: Name, from: Offset, maxBytes: number, buffers = NEW_BUFFERS): Lookup<ReadResult> {
+    const first = this.#chunkAt(name, from);
+    if (!isFound(first)) return first;
+    const { start, end } = fitting(first.batches, from, maxBytes);
+    const further =
+      end < first.batches.length ? [] : this.#following(first, maxBytes - (end - start));
+    const pieces = [first.batches.subarray(start, end), ...further.map(({ batches }) => batches)];
+    const bytes = joined(pieces, buffers);
     // A single byte asks for one batch, as a probe.
-    if (start === 0 && maxBytes > 1) this.#readAhead(at, chunk);
-    const nextOffset = end < batches.length ? baseOffsetOf(batches, end) : chunk.to;
-    return { bytes: batches.subarray(start, end), nextOffset };
+    const begun = start === 0 && maxBytes > 1 ? [first, ...further] : further;
+    for (const { at, chunk } of begun) this.#readAhead(at, chunk);
+    return { bytes, nextOffset: endOffsetOf(bytes) };
+  }
+
+  /** The next chunks, as far as they fit whole. It begins no download. */
+  #following(first: FoundChunk, maxBytes: number): FoundChunk[] {
+    const { index } = first;
+    const found: FoundChunk[] = [];
+    for (let leftBytes = maxBytes; ;) {
+      const chunk = spanAt(index.chunks, (found.at(-1) ?? first).chunk.to);
+      if (chunk === undefined || chunk.sizeBytes > leftBytes) return found;
+      const content = this.#objects.cached(first, chunk);
+      if (!isFound(content)) return found;
+      found.push({ ...first, chunk, ...content });
+      leftBytes -= chunk.sizeBytes;
+    }
   }
 
   /** As `peek`, but waits. @throws {WalrusError} CORRUPT_SEGMENT, REPLICA_UNKNOWN */
@@ -99,8 +114,10 @@ export class RemoteReader {
       const index = await this.#awaited(() => this.#objects.index(source));
       left.unshift(...index.extents.filter(isCandidate));
       for (const chunk of index.chunks.filter(isCandidate)) {
-        const { batches } = await this.#awaited(() => this.#objects.chunk(source, index, chunk));
-        const batch = splitBatches(batches).find(isMatch);
+        const batch = await this.#awaited(() => {
+          const content = this.#objects.chunk(source, index, chunk);
+          return isFound(content) ? splitBatches(content.batches).find(isMatch)?.slice() : content;
+        });
         if (batch !== undefined) return batch;
       }
     }
@@ -125,7 +142,7 @@ export class RemoteReader {
     const chunk = spanAt(index.chunks, from);
     if (chunk === undefined) return notInStore(name, from);
     const content = this.#objects.chunk(located, index, chunk);
-    return isFound(content) ? { at, extent, chunk, ...content } : content;
+    return isFound(content) ? { at, extent, index, chunk, ...content } : content;
   }
 
   #readAhead(at: PartitionIdentity, chunk: Chunk): void {
@@ -148,6 +165,21 @@ export class RemoteReader {
       throw new WalrusError('REPLICA_UNKNOWN', 'The object store is slow to respond: try again');
     }
   }
+}
+
+/** The positions of the batch with an offset, and of the end of those that fit with it. */
+function fitting(
+  batches: Uint8Array,
+  from: Offset,
+  maxBytes: number,
+): { start: number; end: number } {
+  let start = 0;
+  while (nextOffsetOf(batches, start) <= from) start += batchSizeOf(batches, start);
+  let end = start + batchSizeOf(batches, start);
+  while (end < batches.length && end + batchSizeOf(batches, end) - start <= maxBytes) {
+    end += batchSizeOf(batches, end);
+  }
+  return { start, end };
 }
 
 function notInStore({ topic, partition }: Name, at: Offset): WalrusError {

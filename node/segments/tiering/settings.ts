@@ -1,4 +1,5 @@
 /** How a node uses the object store. */
+import type { BufferPool } from '../../../base/bufferPool.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/log.ts';
 import type { Random } from '../../../base/random.ts';
@@ -30,6 +31,7 @@ export interface TieringContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly buffers: BufferPool;
   readonly self: ReplicaPlace;
   readonly metadata: MetadataService;
   readonly settings: TieringSettings;

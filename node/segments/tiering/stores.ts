@@ -95,7 +95,8 @@ export class Stores {
     const pieces = await this.#request(lineage, (store) => store.get(key, range));
     if (pieces === null && !(await this.#isMarked(lineage))) throw this.#wrongStore(lineage);
     if (lineage !== this.own) this.#failures.delete(lineage);
-    this.traffic.downloadedBytes += sizeOfPieces(pieces ?? []);
+    this.traffic.downloadedBytes +=
+      pieces === null ? 0 : (range?.sizeBytes ?? sizeOfPieces(pieces));
     return pieces;
   }
 

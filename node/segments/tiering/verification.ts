@@ -7,8 +7,7 @@ import type { PartitionIdentity } from '../../state/partitionKey.ts';
 import type { Extent } from '../../state/tiering/fields.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
-import type { Downloads } from './downloads.ts';
-import type { TieringContext } from './settings.ts';
+import type { RemoteAccess } from './remoteAccess.ts';
 
 /** A step ends after this long, with the request that is under way. */
 const STEP_MS = 1000;
@@ -19,10 +18,11 @@ const CHUNKS_PER_REQUEST = 8;
  * @throws {WalrusError} A `storeError`.
  */
 export async function verifyRemote(
-  { clock, metadata, downloads }: TieringContext & { readonly downloads: Downloads },
+  access: RemoteAccess,
   { topic, partition }: Pick<PartitionIdentity, 'topic' | 'partition'>,
   start: Offset,
 ): Promise<VerifiedStep> {
+  const { clock, metadata } = access;
   const { topicId = 0, partitions = [] } = metadata.metadata.topics.get(topic) ?? {};
   const record = partitions[partition];
   const from = Math.max(start, record?.logStartOffset ?? 0);
@@ -30,7 +30,7 @@ export async function verifyRemote(
   let sizeBytes = 0;
   try {
     for await (const run of verifiedRuns(
-      downloads,
+      access,
       { topic, topicId, partition },
       remoteOf(record).extents,
       from,
@@ -49,7 +49,7 @@ export async function verifyRemote(
 }
 
 async function* verifiedRuns(
-  downloads: Downloads,
+  { downloads, buffers: pool }: RemoteAccess,
   at: PartitionIdentity,
   extents: readonly Extent[],
   from: number,
@@ -64,11 +64,13 @@ async function* verifiedRuns(
       ({ part }, i) => `${part}/${Math.floor(i / CHUNKS_PER_REQUEST)}`,
     );
     for (const chunks of requests.values()) {
+      const buffers = chunks.map((chunk) => pool.take(chunk.sizeBytes));
       const results = await Promise.allSettled(
-        downloads.chunks({ at, extent }, chunks, index.body),
+        downloads.chunks({ at, extent }, chunks, index.body, buffers),
       );
       const failure = results.find((result) => result.status === 'rejected');
       if (failure !== undefined) throw failure.reason;
+      for (const buffer of buffers) pool.give(buffer);
       const sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.sizeBytes, 0);
       yield { to: chunks.at(-1)?.to ?? extent.to, sizeBytes };
     }

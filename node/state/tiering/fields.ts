@@ -104,6 +104,7 @@ const BACKUP = struct({ index: LOG_INDEX, atMs: u64, isFinished: bool });
 /** A snapshot of the metadata in the store, taken after the command at `index`. */
 export type Backup = ValueOf<typeof BACKUP>;
 
+/** A cluster that this one was restored from. */
 const ANCESTOR = struct({
   clusterId: IDENTIFIER,
   /** '' for this cluster's own store. */
@@ -112,8 +113,6 @@ const ANCESTOR = struct({
   /** The records of sealed segments that its backup lacked. */
   missingRecords: u64,
 });
-/** A cluster that this one was restored from. */
-export type Ancestor = ValueOf<typeof ANCESTOR>;
 
 export const TIERING = struct({
   /** The cluster has a store of its own. */
