@@ -33,9 +33,15 @@ export function useHistory<Data, Point>(
 interface TrafficHistory {
   readonly samples: readonly Timed<Sample>[];
   readonly sizes: ReadonlyMap<string, number>;
+  /** Of the topics that have anything in the object store. */
+  readonly remoteSizes: ReadonlyMap<string, number>;
 }
 
-const TrafficContext = createContext<TrafficHistory>({ samples: [], sizes: new Map() });
+const TrafficContext = createContext<TrafficHistory>({
+  samples: [],
+  sizes: new Map(),
+  remoteSizes: new Map(),
+});
 
 /** Polls the traffic for everything within it. */
 export function TrafficProvider({ children }: { children: ReactNode }): ReactNode {
@@ -47,7 +53,16 @@ export function TrafficProvider({ children }: { children: ReactNode }): ReactNod
     () => new Map(data?.sizes.map(({ topic, sizeBytes }) => [topic, sizeBytes])),
     [data],
   );
-  return <TrafficContext value={{ samples, sizes }}>{children}</TrafficContext>;
+  const remoteSizes = useMemo(
+    () =>
+      new Map(
+        data?.sizes
+          .filter((each) => each.remoteBytes > 0)
+          .map((each) => [each.topic, each.remoteBytes]),
+      ),
+    [data],
+  );
+  return <TrafficContext value={{ samples, sizes, remoteSizes }}>{children}</TrafficContext>;
 }
 
 /** The recent rates, and the size of each topic. */

@@ -3,7 +3,7 @@ import { useEffect } from 'react';
 import type { ReactNode } from 'react';
 import type { Cluster } from '../../protocol/http/cluster.ts';
 import { topicPath } from '../lib/api.ts';
-import { byteRate, latency, plural, rate, size, sum, whole } from '../lib/format.ts';
+import { age, byteRate, latency, plural, rate, size, sum, whole } from '../lib/format.ts';
 import { useTraffic } from '../lib/history.tsx';
 import { knownNodes } from '../lib/session.ts';
 import { useResource } from '../lib/useResource.ts';
@@ -26,6 +26,7 @@ export function OverviewPage(): ReactNode {
             {resource.error === undefined && <Findings {...cluster} />}
             <Load {...cluster} />
             <Zones {...cluster} />
+            {cluster.tiering && <ObjectStore {...cluster.tiering} />}
             <Moves {...cluster} />
           </>
         )}
@@ -61,7 +62,7 @@ function Load({ nodes, topicCount, partitionCount }: Cluster): ReactNode {
           'Nodes up': `${nodes.filter(({ state }) => state !== 'down').length} of ${nodes.length}`,
           Topics: whole(topicCount),
           Partitions: whole(partitionCount),
-          'Size of topics': size(sum([...sizes.values()], (bytes) => bytes)),
+          'Topics on disk': size(sum([...sizes.values()], (bytes) => bytes)),
           'Records in': rate(totals?.recordsIn),
           'Records out': rate(totals?.recordsOut),
         }}
@@ -139,6 +140,26 @@ function Node({
           : `${size(usedBytes)} used, ${size(freeBytes)} free`}
       </small>
     </article>
+  );
+}
+
+function ObjectStore(tiering: NonNullable<Cluster['tiering']>): ReactNode {
+  const { location, oldestPendingMs, lastBackupAtMs } = tiering;
+  return (
+    <Card title="Object store" aside={<small>{location}</small>}>
+      <Stats
+        values={{
+          Remote: size(tiering.remoteBytes),
+          'Local, sealed': size(tiering.localBytes),
+          'Waiting for upload': size(tiering.pendingBytes),
+          'Oldest not uploaded': oldestPendingMs === 0 ? 'None' : age(oldestPendingMs),
+          'Last backup':
+            lastBackupAtMs === null
+              ? 'None'
+              : `${age(Math.max(0, Date.now() - lastBackupAtMs))} ago`,
+        }}
+      />
+    </Card>
   );
 }
 

@@ -53,12 +53,12 @@ export function TopicPage({ name }: { name: string }): ReactNode {
   );
 }
 
-function spanOf({ logStartOffset, highWatermark }: Topic['partitions'][number]): number | null {
-  return highWatermark === null ? null : highWatermark - logStartOffset;
+function spanOf({ offsetCount }: Topic['partitions'][number]): number | null {
+  return offsetCount;
 }
 
 function Figures({ name, partitions, replicationFactor }: Topic): ReactNode {
-  const { samples, sizes } = useTraffic();
+  const { samples, sizes, remoteSizes } = useTraffic();
   const latest = samples.at(-1);
   const rates = latest && (latest.topics.get(name) ?? NO_RATES);
   const isKnown = partitions.every(({ highWatermark }) => highWatermark !== null);
@@ -66,7 +66,9 @@ function Figures({ name, partitions, replicationFactor }: Topic): ReactNode {
     <Stats
       values={{
         'Records (by offsets)': whole(isKnown ? sum(partitions, spanOf) : null),
-        Size: size(sizes.get(name)),
+        ...(remoteSizes.has(name)
+          ? { Local: size(sizes.get(name)), Remote: size(remoteSizes.get(name)) }
+          : { Size: size(sizes.get(name)) }),
         Partitions: whole(partitions.length),
         'Replication factor': whole(replicationFactor),
         'Bytes in': byteRate(rates?.bytesIn),

@@ -66,7 +66,7 @@ async function create(values: Values): Promise<string> {
 }
 
 function TopicTable({ topics }: Topics): ReactNode {
-  const { samples, sizes } = useTraffic();
+  const { samples, sizes, remoteSizes } = useTraffic();
   const passes = useFilter();
   const latest = samples.at(-1);
   const ratesOf = (name: string): Rates | undefined =>
@@ -98,7 +98,13 @@ function TopicTable({ topics }: Topics): ReactNode {
         },
         { title: 'Partitions', number: (topic) => topic.partitionCount },
         { title: 'Replicas', number: (topic) => topic.replicationFactor },
-        { title: 'Size', number: ({ name }) => sizes.get(name), format: size },
+        ...Object.entries(
+          remoteSizes.size === 0 ? { Size: sizes } : { Local: sizes, Remote: remoteSizes },
+        ).map(([title, bytes]) => ({
+          title,
+          number: ({ name }: { name: string }) => bytes.get(name),
+          format: size,
+        })),
         { title: 'Records in', number: ({ name }) => ratesOf(name)?.recordsIn, format: rate },
         { title: 'Bytes in', number: ({ name }) => ratesOf(name)?.bytesIn, format: byteRate },
         { title: 'Bytes out', number: ({ name }) => ratesOf(name)?.bytesOut, format: byteRate },

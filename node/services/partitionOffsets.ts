@@ -7,6 +7,7 @@ import type { StableOffsetResponse } from '../../protocol/client/transactions.ts
 import { leaderEpochOf } from '../../protocol/recordBatch.ts';
 import type { TimedOffset } from '../log/read/recordScan.ts';
 import type { PartitionName } from '../log/router.ts';
+import { countWithoutHoles, offsetBefore } from '../state/gaps.ts';
 import { partitionRecord, segmentAt, segmentContaining } from '../state/queries.ts';
 import { localStartOf, uploadedTo } from '../state/tiering/remoteLog.ts';
 import { hasPartition } from '../state/transactions.ts';
@@ -79,6 +80,16 @@ export class PartitionOffsets {
   /** The first record whose timestamp is at least this. */
   since(timestampMs: number): Promise<TimedOffset | null> {
     return this.#backend.offsets.since(this.#name, timestampMs);
+  }
+
+  /** The offsets of a range, without the holes that a recovery or a restore leaves. */
+  count(from: Offset, to: Offset): number {
+    return countWithoutHoles(this.#backend.router.metadata, this.#name, { from, to });
+  }
+
+  /** As `offsetBefore`. */
+  before(end: Offset, count: number): number {
+    return offsetBefore(this.#backend.router.metadata, this.#name, end, count);
   }
 
   /** The first offset on the disks, and the one after the last in the object store, if any. */

@@ -81,6 +81,22 @@ export function countWithoutHoles(
   return count;
 }
 
+/** Goes back from an offset by a count of offsets that are in no hole. It may end below 0. */
+export function offsetBefore(
+  metadata: IndexedMetadata,
+  at: Partition,
+  end: Offset,
+  count: number,
+): number {
+  const holes = holesOf(metadata, at)
+    .filter(({ to }) => to <= end)
+    .sort((a, b) => b.from - a.from);
+  return holes.reduce(
+    (found, { from, to }) => (found < to ? found - (to - from) : found),
+    end - count,
+  );
+}
+
 /**
  * A group's committed offsets as Kafka's clients see them: one in a hole counts as its end. They
  * commit only after a record, and their tools subtract the offset from the high watermark.

@@ -27,6 +27,19 @@ export const CLUSTER = object({
       freeBytes: nullable(count),
     }),
   ),
+  tiering: about(
+    nullable(
+      object({
+        location: string,
+        localBytes: about(count, 'One replica of the sealed segments.'),
+        remoteBytes: count,
+        pendingBytes: about(count, 'Sealed segments that wait for their upload.'),
+        oldestPendingMs: about(count, 'The age of the oldest record that is not uploaded.'),
+        lastBackupAtMs: nullable(count),
+      }),
+    ),
+    'null without an object store.',
+  ),
   moveCount: about(count, 'Partitions with replicas that are being moved.'),
   moves: about(
     list(object({ topic: string, partition: count, adding: list(count), removing: list(count) })),
@@ -64,6 +77,12 @@ export const TRAFFIC = object({
     }),
   ),
   latencyBoundsMs: list(number),
-  sizes: list(object({ topic: string, sizeBytes: about(count, 'Of one replica.') })),
+  sizes: list(
+    object({
+      topic: string,
+      sizeBytes: about(count, 'Of one replica on the disks.'),
+      remoteBytes: about(count, 'In the object store.'),
+    }),
+  ),
 });
 export type Traffic = ValueOf<typeof TRAFFIC>;

@@ -26,6 +26,10 @@ export const TOPIC = object({
       replicas: list(count),
       logStartOffset: count,
       highWatermark: about(nullable(count), 'null while the partition is offline.'),
+      offsetCount: about(
+        nullable(count),
+        'Between the two, without the gaps of recoveries and restores.',
+      ),
     }),
   ),
 });

@@ -5,6 +5,7 @@ import { within } from '../../../base/within.ts';
 import { committedSizes } from '../../controller/retention/committedSizes.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { isListed } from '../../state/mutableMetadata.ts';
+import { remoteBytesOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 
 /** A measurement is reused for a second, and for ten more per 100,000 segments. */
@@ -18,6 +19,8 @@ export interface TopicSize {
   readonly topicId: number;
   /** Of one replica, including open segments. */
   readonly sizeBytes: number;
+  /** In the object store. */
+  readonly remoteBytes: number;
 }
 
 export class TopicSizes {
@@ -39,10 +42,11 @@ export class TopicSizes {
     await (this.#byTopicId === null
       ? this.#measuring
       : within(clock, WAIT_MS_MAX, this.#measuring));
-    return [...parts.metadata.metadata.topics.values()].map(({ name, topicId }) => ({
+    return [...parts.metadata.metadata.topics.values()].map(({ name, topicId, partitions }) => ({
       topic: name,
       topicId,
       sizeBytes: this.#byTopicId?.get(topicId) ?? 0,
+      remoteBytes: partitions.reduce((sum, record) => sum + remoteBytesOf(record), 0),
     }));
   }
 

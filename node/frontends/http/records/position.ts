@@ -38,6 +38,6 @@ export async function resolve(offsets: PartitionOffsets, position: string): Prom
   if (position === 'earliest') return start;
   const wanted = isOffset(position)
     ? Math.min(Number(position), (await offsets.at({ type: 'latest' })).offset)
-    : (await offsets.stable()) + Number(position);
+    : offsets.before(await offsets.stable(), -Number(position));
   return offset(Math.max(start, wanted));
 }

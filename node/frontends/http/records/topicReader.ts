@@ -9,6 +9,7 @@ import { KIB, MIB, offset } from '../../../../base/units.ts';
 import type { FetchResult } from '../../../../protocol/client/fetch.ts';
 import type { Page } from '../../../../protocol/http/records.ts';
 import { invalid } from '../../../../protocol/http/schema.ts';
+import type { PartitionOffsets } from '../../../services/partitionOffsets.ts';
 import type { Call } from '../call.ts';
 import { partitionsOf } from '../names.ts';
 import { formatCursor, parseCursor } from './cursor.ts';
@@ -40,6 +41,7 @@ export class TopicReader {
   readonly #call: Call;
   readonly #request: ReadRequest;
   readonly #cursor: Cursor;
+  readonly #offsets: PartitionOffsets[] = [];
 
   private constructor(call: Call, request: ReadRequest, cursor: Cursor) {
     this.#call = call;
@@ -140,6 +142,12 @@ export class TopicReader {
     }
   }
 
+  #offsetsAt(at: number): PartitionOffsets {
+    const { services, principal } = this.#call;
+    const name = { topic: this.#request.topic, partition: this.#cursor.partition ?? at };
+    return (this.#offsets[at] ??= services.fetch.offsets(principal, name));
+  }
+
   async #collect(
     page: PageBuilder,
     order: readonly number[],
@@ -164,8 +172,9 @@ export class TopicReader {
       );
       cursor.offsets[at] = next;
       if (next > from) cursor.turn = (at + 1) % order.length;
-      round.scanned += next - from;
-      round.remaining += Math.max(0, (result.stableOffset ?? result.committedOffset) - next);
+      const offsets = this.#offsetsAt(at);
+      round.scanned += offsets.count(offset(from), offset(next));
+      round.remaining += offsets.count(offset(next), result.stableOffset ?? result.committedOffset);
     }
     return round;
   }

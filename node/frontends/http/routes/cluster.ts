@@ -1,6 +1,7 @@
 /** The health and the traffic of the cluster. */
 import { diagnose } from '../../../../protocol/admin/doctor/diagnose.ts';
 import type { Facts } from '../../../../protocol/admin/doctor/facts.ts';
+import type { TieringStatus } from '../../../../protocol/admin/tiering.ts';
 import type { MemberStatus } from '../../../../protocol/admin/types.ts';
 import { CLUSTER, TRAFFIC } from '../../../../protocol/http/cluster.ts';
 import type { Cluster } from '../../../../protocol/http/cluster.ts';
@@ -33,7 +34,11 @@ export const CLUSTER_ROUTES = {
       return {
         nodes,
         latencyBoundsMs,
-        sizes: sizes.map(({ topic, sizeBytes }) => ({ topic, sizeBytes })),
+        sizes: sizes.map(({ topic, sizeBytes, remoteBytes }) => ({
+          topic,
+          sizeBytes,
+          remoteBytes,
+        })),
       };
     },
   }),
@@ -60,9 +65,16 @@ async function describeCluster(call: Call): Promise<Cluster> {
     partitionCount: status.segments.open + status.segments.recovering,
     findings: diagnose({ ...facts, ...readers }),
     nodes: status.nodes.map((node) => nodeOf(node, health)),
+    tiering: status.tiering === undefined ? null : tieringOf(status.tiering),
     moveCount: moves.length,
     moves: moves.slice(0, MOVE_COUNT_MAX),
   };
+}
+
+function tieringOf(status: TieringStatus): Cluster['tiering'] {
+  const { location, localBytes, remoteBytes, pendingBytes, oldestPendingMs, lastBackupAtMs } =
+    status;
+  return { location, localBytes, remoteBytes, pendingBytes, oldestPendingMs, lastBackupAtMs };
 }
 
 async function readerFacts(call: Call): Promise<Pick<Facts, 'groups' | 'transactions'>> {

@@ -170,18 +170,15 @@ async function describeTopic({ services, principal }: Call, topic: string): Prom
   const found = await view.find();
   const partitions = (view.layout()?.partitions ?? []).map(
     async ({ partition, leader, advertisedLeader, replicaNodes, logStartOffset }) => {
-      const end =
-        advertisedLeader === null
-          ? null
-          : await orNull(
-              services.fetch.offsets(principal, { topic, partition }).at({ type: 'latest' }),
-            );
+      const offsets = services.fetch.offsets(principal, { topic, partition });
+      const end = advertisedLeader === null ? null : await orNull(offsets.at({ type: 'latest' }));
       return {
         partition,
         leader: leader ?? null,
         replicas: replicaNodes,
         logStartOffset,
         highWatermark: end?.offset ?? null,
+        offsetCount: end && offsets.count(logStartOffset, end.offset),
       };
     },
   );

@@ -1,0 +1,24 @@
+/** The console of a cluster with an object store. */
+import path from 'node:path';
+import { test } from '@jest/globals';
+import { Site } from './testing/site.ts';
+
+const site = new Site((directory) => ['--object-store', path.join(directory, 'bucket')]);
+
+test('local and remote bytes are shown', async () => {
+  const configs = { 'segment.entries': '1', 'local.retention.ms': '0' };
+  await site.api('POST /topics', { name: 'log', configs });
+  for (const key of ['first', 'second', 'third']) {
+    await site.api('POST /topics/log/records', [{ key, value: 'v'.repeat(100_000) }]);
+  }
+  await site.open('/');
+  const store = site.page.getByRole('region', { name: 'Object store' });
+  await site.sees(/Remote\s*(29\d|30\d).*Local, sealed\s*(9\d|10\d)/, store);
+  await store.scrollIntoViewIfNeeded();
+  await site.look('tiering');
+  await site.open('/topics');
+  await site.sees('Remote', site.page.getByRole('table'));
+  await site.open('/topics/log');
+  await site.sees('first');
+  await site.look('tiered-topic');
+});

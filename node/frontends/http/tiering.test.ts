@@ -1,0 +1,28 @@
+/** The HTTP API of a restored cluster: its records are in the object store, before a hole. */
+import { expect, test } from '@jest/globals';
+import type { Traffic } from '../../../protocol/http/cluster.ts';
+import type { Page } from '../../../protocol/http/records.ts';
+import type { Topic } from '../../../protocol/http/topics.ts';
+import { remoteBytesOf } from '../../state/tiering/remoteLog.ts';
+import { HttpCluster } from '../testing/httpCluster.ts';
+import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
+
+test('reads, counts and relative positions cross the hole of a restore', async () => {
+  const original = await new TieredCluster({ nodeCount: 1 }).start();
+  await original.fill('orders', 5);
+  await original.backUp();
+  const restore = { location: 'sim', clusterId: '', untilMs: null };
+  const http = await new HttpCluster('off', { seed: 2, store: original.store, restore }).start();
+  await http.ok('POST /topics/orders/records', [{ key: 'new', value: '' }]);
+  const read = async (query: string) => {
+    const page = await http.ok<Page>(`GET /topics/orders/records?${query}`);
+    return [page.records.map(({ key }) => key), page.scanned, page.remaining];
+  };
+  expect(await read('from=-3')).toEqual([['k3', 'k4', 'new'], 3, 0]);
+  expect(await read('from=-1')).toEqual([['new'], 1, 0]);
+  expect(await read('from=2020-01-01T00:00Z&limit=1')).toEqual([['k0'], 1, 5]);
+  expect((await http.ok<Topic>('GET /topics/orders')).partitions[0]?.offsetCount).toBe(6);
+  expect((await http.ok<Traffic>('GET /traffic')).sizes[0]?.remoteBytes).toBe(
+    remoteBytesOf(original.partition('orders')),
+  );
+});
