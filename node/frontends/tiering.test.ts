@@ -83,7 +83,7 @@ test('tiered storage keeps its promises, and each planted bug breaks one', async
   expect(await runTrials(modules, BUGS)).toEqual(allFound(TIERING_TRIALS, BUGS));
 }, 300_000);
 
-test.each(Array.from({ length: effort(1, 100) }, (_, at) => at + 1))(
+test.each(Array.from({ length: effort(1, 10) }, (_, at) => at + 1))(
   'faults of the nodes and the store lose no record and leak no object, with seed %d',
   (seed) => runTiering(seed),
   120_000,

@@ -6,6 +6,8 @@ export interface StoreFailure {
   readonly nodeId: number;
   readonly problem: StoreProblem;
   readonly message: string;
+  /** Set if uploads continue: only deletions fail, or reads of a restored backup. */
+  readonly only?: 'Deletions' | 'Restored';
   /** For how long. */
   readonly ageMs: number;
 }

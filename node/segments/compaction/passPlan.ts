@@ -73,9 +73,10 @@ export function planPass(
   const expires = settings.retentionMs !== undefined && settings.retentionMs < UNLIMITED;
   const ageMs = expires ? segmentAgeMaxMs(settings, metadata.config) : Infinity;
   const common = { ageMs, uploadedTo: uploadedTo(record) };
-  const compaction = dueCompaction(record, sealed, configs, situation);
+  const ready = sealed.filter((segment) => !awaitsUpload(metadata, record, segment));
+  const compaction = dueCompaction(record, ready, configs, situation);
   if (compaction !== null) {
-    return { compaction, groups: groupsOf(sealed, { ...common, sizeBytes, border: Infinity }) };
+    return { compaction, groups: groupsOf(ready, { ...common, sizeBytes, border: Infinity }) };
   }
   const border = record.compaction?.cleanOffset ?? 0;
   const limits = { sizeBytes: Math.min(sizeBytes, MERGED_BYTES_MAX), ...common, border };
@@ -112,7 +113,6 @@ function cleanable(metadata: Metadata, record: PartitionRecord, sealedByMs: numb
     const segment = segmentAt(metadata, segments, at);
     if (nextBaseOffset(segment) <= logStartOffset) continue;
     if (sizeOf(segment) === null || (segment.sealedAtMs ?? 0) > sealedByMs) break;
-    if (awaitsUpload(metadata, record, segment)) break;
     found.push(segment);
   }
   return found;

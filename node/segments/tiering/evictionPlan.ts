@@ -2,6 +2,7 @@
  * Decides which uploaded segments leave the disks (C1). Pure.
  *
  * - By local retention, which counts as total retention does (S5).
+ * - All of them while the cluster approaches its limit of segments.
  * - Instead of being copied, when one of their disks leaves or is lost.
  * - The oldest of the whole cluster first, while one of their disks is short of space.
  */
@@ -11,6 +12,7 @@ import { localRetentionOf } from '../../../base/tieringConfigs.ts';
 import type { LocalRetention } from '../../../base/tieringConfigs.ts';
 import type { NodeFacts } from '../../../protocol/peer/nodeFacts.ts';
 import type { CommandOf } from '../../state/commands.ts';
+import { maxSegmentsAt } from '../../state/limits.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { partitionKey } from '../../state/partitionKey.ts';
 import { nextBaseOffset, registeredAddress } from '../../state/queries.ts';
@@ -24,6 +26,9 @@ import type { VisitedPartition } from './partitions.ts';
 const FREE_SHARE = 0.3;
 /** What a disk frees at a time if its own marks ask for more. */
 const STEP_SHARE = 0.05;
+
+/** The share of the limit of segments that is left to those that cannot be evicted. */
+const SPARE_SEGMENTS_SHARE = 0.3;
 
 type Eviction = CommandOf<'EvictSegments'>;
 
@@ -61,7 +66,9 @@ export class EvictionPlan {
   add({ record, settings }: VisitedPartition): void {
     if (!mayEvict(settings)) return;
     const { isStoreHealthy } = this.#situation;
-    const retention = localRetentionOf(settings);
+    const isCrowded =
+      this.#metadata.segments.size > (1 - SPARE_SEGMENTS_SHARE) * maxSegmentsAt(this.#metadata);
+    const retention = { ...localRetentionOf(settings), ...(isCrowded && { sizeBytes: 0 }) };
     const last = isStoreHealthy ? this.#lastDue(record, retention) : null;
     if (last !== null) this.#evict(last);
     if (this.#lackingBytes.size === 0) return;

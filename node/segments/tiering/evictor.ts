@@ -42,7 +42,7 @@ export class Evictor {
       isStoreHealthy: stores.isWritable,
     });
     // The disks may have the only records, whatever the metadata says.
-    const isLost = stores.failures().some(({ problem }) => LOST_STORE.includes(problem));
+    const isLost = LOST_STORE.some((problem) => problem === stores.failures.own);
     const drops: Command[] = [];
     const visit = (each: VisitedPartition): void => {
       if (uploadedTo(each.record) === 0) return;

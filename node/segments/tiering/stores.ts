@@ -5,10 +5,9 @@
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { WalrusError } from '../../../base/errors.ts';
-import { DELETE_COUNT_MAX, storeError, storeProblemOf } from '../../../base/objectStore.ts';
+import { DELETE_COUNT_MAX, storeError } from '../../../base/objectStore.ts';
 import type { ByteRange, ObjectStore, OpenStore } from '../../../base/objectStore.ts';
 import { isTiered } from '../../../base/tieringConfigs.ts';
-import type { StoreFailure } from '../../../protocol/admin/tiering.ts';
 import type { StoreTraffic } from '../../metrics/tiering.ts';
 import type { PartitionId } from '../../state/partitionKey.ts';
 import { settingsOf } from '../../state/queries.ts';
@@ -17,12 +16,12 @@ import { uploadedTo } from '../../state/tiering/remoteLog.ts';
 import type { Metadata, TopicRecord } from '../../state/types.ts';
 import { CLUSTERS_FOLDER, partKey } from './layout.ts';
 import type { TieringContext } from './settings.ts';
+import { StoreFailures } from './storeFailures.ts';
+import type { FailureScope } from './storeFailures.ts';
 
 /** The pause between two checks of the stores, and the same while one fails. */
 const PROBE_INTERVAL_MS = 10_000;
 const RETRY_INTERVAL_MS = 1000;
-/** How long a failed read from an ancestor's store is reported, unless a later one succeeds. */
-const ANCESTOR_FAILURE_MS = 3_600_000;
 const NOT_CONFIGURED =
   'The cluster uses an object store, but this node lacks the setting objectStore';
 const MARKER = [encodeUtf8('Walrus keeps the folder with this name. Do not delete this object.\n')];
@@ -44,15 +43,15 @@ export class Stores {
     requests: 0,
     failedRequests: 0,
   };
+  readonly failures: StoreFailures;
   readonly #options: StoresOptions;
   readonly #opened = new Map<string, ObjectStore>();
-  /** By lineage. */
-  readonly #failures = new Map<number, { readonly error: WalrusError; readonly sinceMs: number }>();
   #isVerified = false;
   #probedAtMs = -Infinity;
 
   constructor(options: StoresOptions) {
     this.#options = options;
+    this.failures = new StoreFailures(options);
   }
 
   /** The lineage of what this cluster writes. */
@@ -62,18 +61,7 @@ export class Stores {
 
   /** Whether the cluster's own store has passed its last check, and taken every write since. */
   get isWritable(): boolean {
-    return this.#isVerified && !this.#failures.has(this.own);
-  }
-
-  /** Why stores cannot be used. That of an ancestor counts only while readers need it. */
-  failures(): StoreFailure[] {
-    const { self, clock } = this.#options;
-    return [...this.#failures.values()].map(({ error, sinceMs }) => ({
-      nodeId: self.nodeId,
-      problem: storeProblemOf(error) ?? 'Failed',
-      message: error.message,
-      ageMs: Math.round(clock.monotonicMs() - sinceMs),
-    }));
+    return this.#isVerified && this.failures.own === null;
   }
 
   keyOf(at: PartitionId, name: ObjectName, part: number): string {
@@ -94,7 +82,7 @@ export class Stores {
   ): Promise<readonly Uint8Array[] | null> {
     const pieces = await this.#request(lineage, (store) => store.get(key, range));
     if (pieces === null && !(await this.#isMarked(lineage))) throw this.#wrongStore(lineage);
-    if (lineage !== this.own) this.#failures.delete(lineage);
+    if (lineage !== this.own) this.failures.clear('Restored');
     this.traffic.downloadedBytes +=
       pieces === null ? 0 : (range?.sizeBytes ?? sizeOfPieces(pieces));
     return pieces;
@@ -102,7 +90,12 @@ export class Stores {
 
   async delete(lineage: number, keys: readonly string[]): Promise<void> {
     for (let at = 0; at < keys.length; at += DELETE_COUNT_MAX) {
-      await this.#request(lineage, (store) => store.delete(keys.slice(at, at + DELETE_COUNT_MAX)));
+      await this.#request(
+        lineage,
+        (store) => store.delete(keys.slice(at, at + DELETE_COUNT_MAX)),
+        'Deletions',
+      );
+      this.failures.clear('Deletions');
     }
   }
 
@@ -110,13 +103,12 @@ export class Stores {
   async probe(): Promise<void> {
     const { clock, metadata, settings } = this.#options;
     const nowMs = clock.monotonicMs();
-    this.#forgetOldFailures(nowMs);
     const { isEnabled } = metadata.metadata.tiering;
     const isWanted =
       settings.location === ''
         ? isEnabled && isInUse(metadata.metadata)
         : isEnabled || metadata.isLeader;
-    if (!isWanted) this.#failures.delete(this.own);
+    if (!isWanted) this.failures.clear('Own');
     const pauseMs = this.isWritable && isEnabled ? PROBE_INTERVAL_MS : RETRY_INTERVAL_MS;
     if (!isWanted || nowMs - this.#probedAtMs < pauseMs) return;
     this.#probedAtMs = nowMs;
@@ -131,16 +123,9 @@ export class Stores {
     // Writing it again shows that this node may write.
     if (!isMarked || !this.isWritable)
       await this.put(CLUSTERS_FOLDER + metadata.metadata.clusterId, MARKER);
-    if (this.#failures.delete(this.own)) logger.log('info', 'the object store works again');
+    if (this.failures.clear('Own')) logger.log('info', 'the object store works again');
     this.#isVerified = true;
     if (!metadata.metadata.tiering.isEnabled) await metadata.propose({ type: 'EnableTiering' });
-  }
-
-  #forgetOldFailures(nowMs: number): void {
-    for (const [lineage, { sinceMs }] of this.#failures) {
-      if (lineage !== this.own && nowMs - sinceMs > ANCESTOR_FAILURE_MS)
-        this.#failures.delete(lineage);
-    }
   }
 
   async #isMarked(lineage: number): Promise<boolean> {
@@ -152,7 +137,7 @@ export class Stores {
     const { location, clusterId } = this.#homeOf(lineage);
     const why = `it is not the store that cluster ${clusterId} has used, or it was emptied`;
     const message = `${location} has no object ${CLUSTERS_FOLDER}${clusterId}: ${why}`;
-    return this.#failed(lineage, storeError('WrongStore', message));
+    return this.failures.note(this.#scopeOf(lineage), storeError('WrongStore', message));
   }
 
   #homeOf(lineage: number): Home {
@@ -165,7 +150,11 @@ export class Stores {
     return { clusterId, location: location || settings.location };
   }
 
-  async #request<T>(lineage: number, send: (store: ObjectStore) => Promise<T>): Promise<T> {
+  async #request<T>(
+    lineage: number,
+    send: (store: ObjectStore) => Promise<T>,
+    scope = this.#scopeOf(lineage),
+  ): Promise<T> {
     const { location } = this.#homeOf(lineage);
     try {
       if (location === '') throw storeError('NotConfigured', NOT_CONFIGURED);
@@ -177,17 +166,12 @@ export class Stores {
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.traffic.failedRequests += 1;
-      throw this.#failed(lineage, error);
+      throw this.failures.note(scope, error);
     }
   }
 
-  #failed(lineage: number, error: WalrusError): WalrusError {
-    const { clock, logger } = this.#options;
-    const known = this.#failures.get(lineage);
-    if (known === undefined)
-      logger.log('warn', 'cannot use the object store', { why: error.message });
-    this.#failures.set(lineage, { error, sinceMs: known?.sinceMs ?? clock.monotonicMs() });
-    return error;
+  #scopeOf(lineage: number): FailureScope {
+    return lineage === this.own ? 'Own' : 'Restored';
   }
 }
 

@@ -51,7 +51,7 @@ export function reportOf({
       continue;
     oldestPendingMs = Math.max(oldestPendingMs, recordAgeMs(metadata, segment, clock.wallMs()));
   }
-  return { failures: stores.failures(), oldestPendingMs };
+  return { failures: stores.failures.list(), oldestPendingMs };
 }
 
 /** A segment that has been empty for longer than its age limit is closed with its first record. */

@@ -56,7 +56,8 @@ export class Tiering {
     const budget = new Semaphore(options.settings.cacheBytes / 2);
     this.#uploader = new Uploader({ ...options, budget, copier: new SegmentCopier(options) });
     const backups = (this.#backups = new MetadataBackups(options));
-    const failures = (): readonly StoreFailure[] => this.#status?.failures ?? [];
+    const failures = (): readonly StoreFailure[] =>
+      this.#status?.failures.filter(({ only }) => only === undefined) ?? [];
     options.rpc.handle(TIERING_REPORT, () => reportOf(options));
     options.rpc.handle(BACK_UP, ({ ticket }) =>
       advanceBackup({ ...options, backups, failures }, ticket),
@@ -72,7 +73,7 @@ export class Tiering {
   get metrics(): TieringMetrics | null {
     const { stores, cache } = this.#options;
     if (!this.#isRunning) return null;
-    const isFailing = stores.failures().length > 0;
+    const isFailing = stores.failures.list().length > 0;
     return {
       traffic: stores.traffic,
       cacheBytes: cache.sizeBytes,

@@ -28,7 +28,8 @@ export function checkTiering(
   topics: Iterable<TopicRecord> = [],
 ): Refusal | null {
   if (changes['remote.storage.enable'] === 'true' && !metadata.tiering.isEnabled) {
-    const why = 'the cluster has no object store (node setting objectStore)';
+    const why =
+      'the cluster has no object store (node setting objectStore), or has not reached it yet';
     return refuse('INVALID_CONFIG', `remote.storage.enable cannot be true: ${why}`);
   }
   for (const { name, partitions } of isCompacted(changes) ? topics : []) {

@@ -276,6 +276,34 @@ async function decommission(): Promise<void> {
   await world.checkLog(topic);
 }
 
+async function replacedDisk(): Promise<void> {
+  const { world, topic } = await uploaded();
+  const machine = world.machine(2);
+  world.cluster.kill(machine);
+  machine.disk.wipe();
+  machine.replaceDisk = true;
+  world.cluster.start(machine);
+  await world.until(
+    () => world.localStart(topic) === 20 && world.metadata.underReplicated.size === 0,
+  );
+  await world.checkLog(topic);
+}
+
+async function manySegments(): Promise<void> {
+  const world = await new TieredCluster({ nodeCount: 1, heapBytesOf: () => 160 * KIB }).start();
+  const topic = await world.topic({ 'segment.ms': '1000' });
+  world.store.faults = { ...CALM_STORE, outage: 'Unreachable' };
+  for (let count = 0; count < 24; count += 1)
+    await world.fill(topic, 1).then(() => world.run(2000));
+  assert.ok(world.partition(topic).segments.length < 16);
+  world.store.faults = CALM_STORE;
+  await world.alter(topic, { 'segment.entries': '1' });
+  for (let count = 0; count < 48; count += 1) await world.fill(topic, 1).then(() => world.run(500));
+  await world.backUp();
+  assert.ok(world.metadata.segments.size < 30);
+  await world.checkLog(topic);
+}
+
 async function onlyReplicaDown(): Promise<void> {
   const { world, topic } = await uploaded({}, { replicationFactor: 1 });
   const { leader } = segmentAt(world.metadata, world.partition(topic).segments, 0);
@@ -371,6 +399,8 @@ export const TIERING_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
   'a disk takes more than its capacity': () => fullDisks(2 * MIB),
   'a disk that one open segment fills does so too': () => fullDisks(GIB),
   'a decommission evicts what it need not copy': decommission,
+  'so does the replacement of a disk': replacedDisk,
+  'segments are merged during an outage, and evicted near their limit': manySegments,
   'the store serves a segment whose only replica is down': onlyReplicaDown,
   'a restore has the records, offsets and users, and can be restored itself': restore,
   'an interrupted restore starts over': interruptedRestore,

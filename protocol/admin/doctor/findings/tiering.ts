@@ -22,6 +22,12 @@ const REMEDIES: Readonly<Record<StoreProblem, string>> = {
   Failed: 'Requests are retried',
 };
 
+const EFFECTS = {
+  All: 'Backups stop, and evicted records cannot be read',
+  Deletions: 'Expired objects are not deleted',
+  Restored: 'Restored records cannot be read',
+};
+
 type TieringFacts = Pick<Facts, 'tiering'>;
 
 /** One finding for each kind of failure. */
@@ -32,7 +38,7 @@ export function storeFailing({ tiering }: TieringFacts): Finding[] {
   return [...Map.groupBy(lasting, ({ problem }) => problem)].map(([problem, failures]) => ({
     severity: 'warning',
     what: `${nodesText(failures)} cannot use the object store (${problem})`,
-    why: `${failures[0]?.message ?? ''}. Backups stop, and evicted records cannot be read. ${REMEDIES[problem]}`,
+    why: `${failures[0]?.message ?? ''}. ${EFFECTS[failures[0]?.only ?? 'All']}. ${REMEDIES[problem]}`,
     command: 'walrus cluster status',
   }));
 }
