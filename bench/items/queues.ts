@@ -1,6 +1,6 @@
 /**
  * Sixteen workers empty one partition of 100 B records, with three replicas and at most 2,000
- * records in flight. Only confirmed acknowledgements count, and each side has a warm-up round.
+ * records in flight. Only confirmed acknowledgements count, and each side warms up first.
  */
 import { connect } from '../../client/index.ts';
 import { KAFKA_CACHED } from '../kafkaBrokers.ts';
@@ -16,6 +16,8 @@ const RECORD_BYTES = 100;
 /** A round's records for each second of `--seconds`. */
 const RECORDS_PER_SECOND = 300_000;
 const JETSTREAM_RECORDS_PER_SECOND = 5000;
+/** A JVM needs this many times `--seconds` to compile its code. */
+const WARM_UP_LEGS = 15;
 const DRAIN_MS_MAX = 600_000;
 
 async function figuresOf(
@@ -29,12 +31,14 @@ async function figuresOf(
   );
   const cpuMs = (): number => pids.reduce((sum, pid) => sum + processorMs(pid), 0);
   const [rates, costs]: [number[], number[]] = [[], []];
-  for (let round = 0; round <= context.rounds; round += 1) {
+  const warmAtMs = performance.now() + 1000 * WARM_UP_LEGS * context.seconds;
+  while (rates.length < context.rounds) {
+    const isWarm = performance.now() >= warmAtMs;
     await queue.fill(count);
     const beforeMs = cpuMs();
     const rate = await queue.drain(count);
     context.say(`${name}: ${Math.round(rate)} records/s`);
-    if (round === 0) continue;
+    if (!isWarm) continue;
     rates.push(rate);
     costs.push((1000 * (cpuMs() - beforeMs)) / count);
   }

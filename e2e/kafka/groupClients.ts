@@ -53,7 +53,7 @@ function program(name: string, codecs: readonly Codec[], command: Command): Kafk
   };
 }
 
-/** The same client with the protocol of KIP-848, which reads records no differently. */
+/** The same client with the protocol of KIP-848 and a pattern. Codecs need no second test. */
 function withConsumerProtocol(client: KafkaClient): KafkaClient {
   return {
     ...client,

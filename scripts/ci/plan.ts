@@ -62,7 +62,11 @@ function kafkaSteps({ isFull, turn }: PlanInput): Step[] {
   return KAFKA_SUITES.filter(isDue).map((suite) =>
     suite === KAFKA_NIGHTLY
       ? { ...local(`kafka/${suite}`, 12, `npm run e2e:kafka -- ${suite}`), needs: 'go' }
-      : local(`kafka/${suite}`, isFull ? 6 : 2, `npm run e2e:kafka -- ${suite}${extent}`),
+      : local(
+          `kafka/${suite}`,
+          isFull ? 6 : suite === 'failover' ? 3 : 2,
+          `npm run e2e:kafka -- ${suite}${extent}`,
+        ),
   );
 }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.WakeupException;
@@ -47,7 +48,8 @@ public class KafkaClient {
     KafkaConsumer<String, String> consumer = new KafkaConsumer<>(options, text, text);
     Thread main = Thread.currentThread();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(consumer, main)));
-    consumer.subscribe(topics);
+    if (options.get("group.protocol").equals("classic")) consumer.subscribe(topics);
+    else consumer.subscribe(new SubscriptionPattern(String.join("|", topics)));
     try {
       while (true) consumer.poll(Duration.ofSeconds(1)).forEach(KafkaClient::print);
     } catch (WakeupException end) {

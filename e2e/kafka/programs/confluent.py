@@ -37,7 +37,7 @@ def consume(address, group, *topics):
             **({"group.protocol": protocol} if protocol else {"session.timeout.ms": 10000}),
         }
     )
-    consumer.subscribe(list(topics))
+    consumer.subscribe([f"^{topic}" if protocol else topic for topic in topics])
     is_ending = []
     signal.signal(signal.SIGTERM, lambda *_: is_ending.append(True))
     while not is_ending:

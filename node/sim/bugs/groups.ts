@@ -15,8 +15,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/groups/assignor.ts',
-        find: '(owners.get(keyOf(partition)) ?? memberId) === memberId;',
-        replace: '(owners.get(keyOf(partition)) ?? memberId) !== undefined;',
+        find: '(owners.get(keyOf(partition)) ?? memberId) === memberId',
+        replace: '(owners.get(keyOf(partition)) ?? memberId) !== undefined',
       },
     ],
   },
