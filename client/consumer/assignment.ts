@@ -122,7 +122,7 @@ export class Assignment {
   /** Returns no more records. */
   stop(): void {
     this.#isStopped = true;
-    this.reading.ahead.stop();
+    this.reading.stop();
   }
 
   /** Gives all partitions up. @throws The error of `onRevoked`, or of the commit. */

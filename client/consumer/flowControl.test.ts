@@ -93,6 +93,15 @@ scenario('a seek inside the loop is what the group commits', async (client) => {
   expect(() => member.pause([{ topic, partitions: [0] }] as never)).toThrow('a list like');
 });
 
+scenario('stop() ends the loop in the middle of a batch, and commits no more', async (client) => {
+  const topic = await node.topic(client, ['a', 'b', 'c']);
+  const member = await client.subscribe({ group: topic, topics: [topic] });
+  const seen: number[] = [];
+  for await (const { offset } of member) if (seen.push(offset) === 1) member.stop();
+  await member.close();
+  expect([seen, await committed(client, topic)]).toEqual([[0], [1]]);
+});
+
 scenario('a paused member keeps its place, and gets later partitions paused', async (client) => {
   const topic = await node.topic(client, ['a'], ['x']);
   const options = { group: topic, topics: [topic] };

@@ -67,6 +67,7 @@ export class Reading {
   #current: Cursor | null = null;
   /** The program is busy with them, and will ask for more. */
   #isInLoop = false;
+  #isStopped = false;
   /** Called once, when that changes. */
   readonly #onTurn: (() => void)[] = [];
 
@@ -159,6 +160,12 @@ export class Reading {
     this.ahead.changed();
   }
 
+  /** Ends the loop after the current record, also in the middle of a batch. */
+  stop(): void {
+    this.#isStopped = true;
+    this.ahead.stop();
+  }
+
   /** Returns nothing more: the loop throws this error. */
   fail(error: Error): void {
     for (const { read } of this.cursors) this.ahead.discard(read);
@@ -203,7 +210,8 @@ export class Reading {
       if (handed === null) return;
       const { batch, cursor, read } = handed;
       const records = batch.toRecords();
-      const pull = () => (read.isOver || pauses.blocks(read) ? null : records.next());
+      const pull = () =>
+        this.#isStopped || read.isOver || pauses.blocks(read) ? null : records.next();
       let position = batch.firstOffset;
       try {
         let next = pull();
