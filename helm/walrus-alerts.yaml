@@ -186,6 +186,30 @@ groups:
         annotations:
           summary: Log compaction on a Walrus node is behind.
           description: A partition has been due for compaction on {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) for {{ $value | humanizeDuration }}. Compacted topics grow, and take longer to load.
+      - alert: WalrusObjectStoreFailing
+        expr: sum by (namespace, walrus_cluster) (walrus_object_store_failing) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Walrus nodes cannot use the object store.
+          description: "{{ $value }} nodes of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} cannot use the object store. Backups stop, disks fill, and evicted records cannot be read."
+      - alert: WalrusObjectsDamaged
+        expr: max by (namespace, walrus_cluster) (walrus_tiering_damaged_ranges) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Objects of a Walrus cluster are missing or corrupt.
+          description: "{{ $value }} offset ranges of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} have missing or corrupt objects. Consumers stop there, and backups lack them."
+      - alert: WalrusUploadsBehind
+        expr: max by (namespace, walrus_cluster) (walrus_tiering_oldest_pending_seconds) > 2700
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Uploads of a Walrus cluster are behind.
+          description: The object store of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} lacks records that are {{ $value | humanizeDuration }} old. No backup has them.
       - alert: WalrusCertificateExpires
         expr: walrus_tls_certificate_expires_in_seconds < 1209600 and walrus_tls_certificate_expires_in_seconds < 0.2 * walrus_tls_certificate_lifetime_seconds
         for: 5m

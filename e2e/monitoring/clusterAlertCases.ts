@@ -342,6 +342,36 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     silent: { series: { [of(2, 'walrus_compaction_delay_seconds')]: '0+60x30' }, at: '20m' },
   },
   {
+    alert: 'WalrusObjectStoreFailing',
+    fires: {
+      series: { [of(2, 'walrus_object_store_failing')]: '1x30' },
+      at: '7m',
+      labels: CLUSTER,
+      value: '1',
+    },
+    silent: { series: { [of(2, 'walrus_object_store_failing')]: '1x3 0 1x9' }, at: '7m' },
+  },
+  {
+    alert: 'WalrusObjectsDamaged',
+    fires: {
+      series: { [of(2, 'walrus_tiering_damaged_ranges')]: '2x30' },
+      at: '7m',
+      labels: CLUSTER,
+      value: '2',
+    },
+    silent: { series: { [of(2, 'walrus_tiering_damaged_ranges')]: '0x5 1x2 0x9' }, at: '7m' },
+  },
+  {
+    alert: 'WalrusUploadsBehind',
+    fires: {
+      series: { [of(2, 'walrus_tiering_oldest_pending_seconds')]: '3600x30' },
+      at: '7m',
+      labels: CLUSTER,
+      value: '1h 0m 0s',
+    },
+    silent: { series: { [of(2, 'walrus_tiering_oldest_pending_seconds')]: '1800x30' }, at: '7m' },
+  },
+  {
     alert: 'WalrusCertificateExpires',
     fires: {
       series: {

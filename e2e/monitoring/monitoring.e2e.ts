@@ -86,7 +86,7 @@ describe('monitoring', () => {
       nodesCount: 3,
       directory: path.join(folder, 'nodes'),
       command: ['cli/main.ts', 'node'],
-      settings: ['--log-level', 'warn'],
+      settings: ['--log-level', 'warn', '--object-store', path.join(folder, 'bucket')],
     });
     load = await Load.start(nodes.addresses);
     prometheus = await PrometheusProcess.start(path.join(folder, 'prometheus'), targets());

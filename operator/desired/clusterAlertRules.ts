@@ -230,6 +230,33 @@ export const CLUSTER_RULES: readonly Rule[] = [
     description: `A partition has been due for compaction on {{ $labels.pod }} (${OF}) for {{ $value | humanizeDuration }}. Compacted topics grow, and take longer to load.`,
   },
   {
+    alert: 'WalrusObjectStoreFailing',
+    severity: 'warning',
+    for: '5m',
+    // Not by pod: until a new store has worked once, only the metadata leader tries it.
+    expr: (select) => `sum by (${CLUSTER}) (${select('walrus_object_store_failing')}) > 0`,
+    summary: 'Walrus nodes cannot use the object store.',
+    description: `{{ $value }} nodes of ${OF} cannot use the object store. Backups stop, disks fill, and evicted records cannot be read.`,
+  },
+  {
+    alert: 'WalrusObjectsDamaged',
+    severity: 'critical',
+    for: '5m',
+    expr: (select) => `max by (${CLUSTER}) (${select('walrus_tiering_damaged_ranges')}) > 0`,
+    summary: 'Objects of a Walrus cluster are missing or corrupt.',
+    description: `{{ $value }} offset ranges of ${OF} have missing or corrupt objects. Consumers stop there, and backups lack them.`,
+  },
+  {
+    alert: 'WalrusUploadsBehind',
+    severity: 'warning',
+    for: '5m',
+    // A segment is open for 15 minutes, and a transaction may hold it back as long again.
+    expr: (select) =>
+      `max by (${CLUSTER}) (${select('walrus_tiering_oldest_pending_seconds')}) > 2700`,
+    summary: 'Uploads of a Walrus cluster are behind.',
+    description: `The object store of ${OF} lacks records that are {{ $value | humanizeDuration }} old. No backup has them.`,
+  },
+  {
     alert: 'WalrusCertificateExpires',
     severity: 'warning',
     for: '5m',

@@ -3,6 +3,7 @@ import { OPERATOR } from './operator.ts';
 import { OVERVIEW } from './overview.ts';
 import type { Dashboard } from './panel.ts';
 import { STORAGE } from './storage.ts';
+import { TIERING } from './tiering.ts';
 import { TOPICS } from './topics.ts';
 
-export const DASHBOARDS: readonly Dashboard[] = [OVERVIEW, TOPICS, STORAGE, OPERATOR];
+export const DASHBOARDS: readonly Dashboard[] = [OVERVIEW, TOPICS, STORAGE, TIERING, OPERATOR];
