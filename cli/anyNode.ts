@@ -10,6 +10,9 @@ import type { Admin } from '../client/index.ts';
 const LEADERLESS_MS_MAX = 5000;
 const ASK_AGAIN_MS = 100;
 
+/** A client that knows them, or the HTTP address of the only one to ask. */
+type Nodes = Pick<Admin, 'describeCluster'> | string;
+
 /**
  * Asks the nodes that are up until one answers, even if the metadata leader changes.
  * @param ask - Asks one node. It reads everything that it depends on, such as the epoch, again each
@@ -17,7 +20,7 @@ const ASK_AGAIN_MS = 100;
  * @throws {WalrusError} The refusal of the node.
  */
 export async function askAnyNode<Answer>(
-  admin: Pick<Admin, 'describeCluster'>,
+  admin: Nodes,
   ask: (httpAddress: string) => Promise<Answer>,
 ): Promise<Answer> {
   const deadlineMs = performance.now() + LEADERLESS_MS_MAX;
@@ -33,9 +36,10 @@ export async function askAnyNode<Answer>(
 
 /** Asks all nodes, one after the other. */
 async function askEach<Answer>(
-  admin: Pick<Admin, 'describeCluster'>,
+  admin: Nodes,
   ask: (httpAddress: string) => Promise<Answer>,
 ): Promise<Answer> {
+  if (typeof admin === 'string') return await ask(admin);
   let failure = new WalrusError('METADATA_UNAVAILABLE', 'No node is known to be up');
   const { nodes } = await admin.describeCluster();
   for (const { httpAddress } of nodes.filter(({ isAlive }) => isAlive)) {

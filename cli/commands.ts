@@ -304,6 +304,11 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
       load: async () => (await import('./commands/kube.ts')).kubeConsole,
     },
     {
+      name: 'kube backup',
+      summary: 'Backs a WalrusCluster up to its bucket now.',
+      load: async () => (await import('./commands/kube.ts')).kubeBackup,
+    },
+    {
       name: 'kube bundle',
       summary: 'Collects logs, events and objects into a support bundle.',
       load: async () => (await import('./commands/kube.ts')).kubeBundle,

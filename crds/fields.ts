@@ -39,7 +39,7 @@ interface Form {
 }
 
 /** A text of a form. */
-function formed({ pattern, words, ...rest }: Form): TUnsafe<string> {
+export function formed({ pattern, words, ...rest }: Form): TUnsafe<string> {
   const rules: readonly Rule[] = [{ rule: matching('self', pattern), message: `must be ${words}` }];
   return Type.Unsafe({ type: 'string', ...rest, 'x-kubernetes-validations': rules });
 }

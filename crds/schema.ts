@@ -28,6 +28,7 @@ import type { Rule } from './fields.ts';
 import { listeners } from './listenerSchema.ts';
 import { security } from './securitySchema.ts';
 import { CONFIG_RULES, amount, amountSetting, numberSetting } from './nodeSettings.ts';
+import { OBJECT_STORE_RULES, objectStore, restore } from './objectStoreSchema.ts';
 import { HTTP_API_FIELDS } from './httpApiSchema.ts';
 
 const SECOND = 1000;
@@ -329,6 +330,8 @@ export const spec = object(
       ),
     ),
     storage: described("The nodes' volumes.", defaulted(storage)),
+    objectStore: Type.Optional(described('The bucket: see docs/tiered-storage.md.', objectStore)),
+    restore: Type.Optional(described('The backup to begin with: see docs/backup.md.', restore)),
     listeners: Type.Optional(described('How clients reach the nodes.', listeners)),
     config: Type.Optional(described('Node settings. A change triggers a rolling restart.', config)),
     placement: described('Where the nodes run.', defaulted(placement)),
@@ -411,5 +414,6 @@ export const spec = object(
       message: 'metadataVoters cannot be higher than replicas',
     },
     ...AT_THE_BEGINNING.map(takenOnce),
+    ...OBJECT_STORE_RULES,
   ],
 );

@@ -2,6 +2,7 @@
 import { Type } from '@sinclair/typebox';
 import type { Static, TSchema, TUnsafe } from '@sinclair/typebox';
 import { described, listOf, object, oneOf } from './fields.ts';
+import { objectStoreStatus, restoredFrom } from './objectStoreSchema.ts';
 
 const condition = object({
   type: described(
@@ -145,6 +146,13 @@ export const status = object({
       listOf(listener, 16),
     ),
   ),
+  objectStore: Type.Optional(
+    described(
+      'Tiered storage and backups. Updated at most once a minute, and kept while the nodes are down.',
+      objectStoreStatus,
+    ),
+  ),
+  restoredFrom: Type.Optional(described('The backup that the cluster began with.', restoredFrom)),
   operation: Type.Optional(
     described('The operation in progress. Informational: do not parse it.', operation),
   ),

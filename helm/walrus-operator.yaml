@@ -94,6 +94,10 @@ spec:
                     && (!(has(self.config) && has(self.config.maxSegmentAge)) || self.config.maxSegmentAge ==
                     oldSelf.config.maxSegmentAge)
                   message: maxSegmentAge cannot be changed after the cluster is created
+                - rule: "!has(self.restore) || has(self.objectStore)"
+                  message: restore needs objectStore, for the endpoint and the credentials
+                - rule: "!has(self.objectStore) || has(self.objectStore.location) || has(self.restore)"
+                  message: objectStore needs a location, unless it is only for a restore
               type: object
               properties:
                 replicas:
@@ -201,6 +205,180 @@ spec:
                       type: boolean
                       description: "Lets the operator replace volumes that have the wrong StorageClass or cannot be expanded, one node at a
                         time. Default: false; the ConfigurationValid condition lists such volumes."
+                objectStore:
+                  x-kubernetes-validations:
+                    - rule: has(self.secretName) != has(self.workloadIdentity)
+                      message: set either secretName or workloadIdentity
+                    - rule: "!has(self.egress) || size(self.egress) > 0"
+                      message: egress must list the store
+                  type: object
+                  description: "The bucket: see docs/tiered-storage.md."
+                  properties:
+                    location:
+                      type: string
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^s3://[-A-Za-z0-9_.]+(/[-A-Za-z0-9_.=/]*)?$')
+                          message: must be s3://BUCKET or s3://BUCKET/PREFIX, of letters, digits and - _ . = /
+                      description: "Where segments and backups go: s3://BUCKET/PREFIX. Omit it to rehearse a restore without uploads."
+                    endpoint:
+                      type: string
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?://([-A-Za-z0-9_.]+|\[[0-9a-fA-F:]+\])(:[1-9][0-9]{0,4})?(/[-A-Za-z0-9_.~/]*)?$')
+                          message: must be a URL, such as https://s3.example.com:9000
+                      description: "The URL of an S3-compatible store. Default: Amazon S3."
+                    region:
+                      type: string
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[-A-Za-z0-9_]+$')
+                          message: must be a region, such as eu-west-1
+                      description: "The bucket's region. Default: the one that the platform injects, or us-east-1."
+                    addressing:
+                      type: string
+                      enum:
+                        - auto
+                        - path
+                        - virtual
+                      description: "Whether URLs have the bucket in their path or in their host. Default: auto, the path if an endpoint is
+                        set."
+                    secretName:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: "must be an object name: lower-case letters, digits, hyphens and dots"
+                      description: A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. New keys in it
+                        need no restart.
+                    workloadIdentity:
+                      x-kubernetes-validations:
+                        - rule: "!has(self.audience) || has(self.roleArn)"
+                          message: audience needs roleArn
+                      type: object
+                      description: Authenticate as the pods' ServiceAccount instead of with keys. The role of the host is never used.
+                      properties:
+                        serviceAccountName:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: "must be an object name: lower-case letters, digits, hyphens and dots"
+                          description: "Your own ServiceAccount for the pods, such as one that is annotated with a role. Default: the operator's
+                            NAME-node."
+                        roleArn:
+                          minLength: 1
+                          maxLength: 2048
+                          type: string
+                          description: The role to assume with a token of the ServiceAccount. Omit it if the platform injects the credentials, as
+                            EKS does.
+                        audience:
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                          description: "The audience of that token. Default: sts.amazonaws.com."
+                        stsEndpoint:
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https?://([-A-Za-z0-9_.]+|\[[0-9a-fA-F:]+\])(:[1-9][0-9]{0,4})?(/[-A-Za-z0-9_.~/]*)?$')
+                              message: must be a URL, such as https://s3.example.com:9000
+                          description: "The URL of the token service. Default: Amazon's."
+                    caSecretName:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: "must be an object name: lower-case letters, digits, hyphens and dots"
+                      description: A Secret whose ca.crt has the private CA of the endpoint.
+                    egress:
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: "With networkPolicy, the nodes may connect only to each other, to DNS and to these destinations: the store,
+                        and any token service or schema registry. Default: the policy has no egress rules."
+                      items:
+                        x-kubernetes-validations:
+                          - rule: has(self.cidr) != has(self.namespaceName)
+                            message: set either cidr or namespaceName
+                        type: object
+                        properties:
+                          cidr:
+                            type: string
+                            maxLength: 43
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)/[0-9]{1,3}$')
+                                message: must be a CIDR range, such as 192.0.2.0/24
+                            description: A range of addresses.
+                          namespaceName:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                message: "must be a namespace name: lower-case letters, digits and hyphens"
+                            description: The pods of this namespace.
+                          port:
+                            minimum: 1
+                            maximum: 65535
+                            type: integer
+                            description: "The TCP port; behind a Service, its targetPort. Default: the port of the endpoint."
+                    cacheBytes:
+                      type: string
+                      maxLength: 16
+                      description: "The memory per node for downloads. It is lowered to fit the memory limit. From 1MiB to 16GiB. Default:
+                        128MiB."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
+                            1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1048576.0 && v <=
+                            17179869184.0)"
+                          message: must be a size in 1MiB..16GiB (units KiB, MiB, GiB)
+                    backupInterval:
+                      type: string
+                      maxLength: 16
+                      description: "The pause between two backups of the metadata. From 1s to 1d. Default: 5m."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
+                            3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
+                            1000.0 && v <= 86400000.0)"
+                          message: must be a time in 1s..1d (units ms, s, m, h, d)
+                    backupRetention:
+                      type: string
+                      maxLength: 16
+                      description: "How long a backup can be restored, and deleted records stay in the store. From 1s to 365d. Default: 1d."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
+                            3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
+                            1000.0 && v <= 31536000000.0)"
+                          message: must be a time in 1s..365d (units ms, s, m, h, d)
+                    adoptRestoredObjects:
+                      type: boolean
+                      description: "Lets a restored cluster delete the original's objects as their records expire. Set it once neither the
+                        original nor its backups are needed. Default: false."
+                restore:
+                  type: object
+                  description: "The backup to begin with: see docs/backup.md."
+                  required:
+                    - from
+                  properties:
+                    from:
+                      type: string
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^s3://[-A-Za-z0-9_.]+(/[-A-Za-z0-9_.=/]*)?$')
+                          message: must be s3://BUCKET or s3://BUCKET/PREFIX, of letters, digits and - _ . = /
+                      description: The original's objectStore.location. It is reached with this cluster's objectStore.
+                    clusterId:
+                      type: string
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f]{32}$')
+                          message: "must be a cluster id: 32 hex digits"
+                      description: The original's status.clusterId, if the location has backups of several clusters.
+                    time:
+                      maxLength: 40
+                      format: date-time
+                      type: string
+                      description: "Restores the newest backup up to this time, such as 2026-03-01T12:00:00Z. Default: the newest of all."
                 listeners:
                   x-kubernetes-validations:
                     - rule: "!has(self.external) || self.external.all(one, self.external.exists_one(other, other.port == one.port))"
@@ -1009,6 +1187,55 @@ spec:
                         maxLength: 1024
                         type: string
                         description: Comma-separated bootstrap servers.
+                objectStore:
+                  type: object
+                  description: Tiered storage and backups. Updated at most once a minute, and kept while the nodes are down.
+                  required:
+                    - localBytes
+                    - remoteBytes
+                    - pendingBytes
+                    - oldestPendingSeconds
+                    - updateTime
+                  properties:
+                    localBytes:
+                      type: integer
+                      description: Sealed segments on the disks, counting one replica.
+                    remoteBytes:
+                      type: integer
+                      description: Retained segments in the store.
+                    pendingBytes:
+                      type: integer
+                      description: Sealed segments that wait for their upload.
+                    oldestPendingSeconds:
+                      type: integer
+                      description: The age of the oldest record that is not uploaded; 0 if the store has all.
+                    lastBackupTime:
+                      format: date-time
+                      type: string
+                      description: When the metadata was last backed up.
+                    updateTime:
+                      format: date-time
+                      type: string
+                      description: When these figures last changed.
+                restoredFrom:
+                  type: object
+                  description: The backup that the cluster began with.
+                  required:
+                    - clusterId
+                    - backupTime
+                    - missingRecords
+                  properties:
+                    clusterId:
+                      maxLength: 32
+                      type: string
+                      description: The id of the original cluster.
+                    backupTime:
+                      format: date-time
+                      type: string
+                      description: The time of the backup.
+                    missingRecords:
+                      type: integer
+                      description: Records of sealed segments that the backup lacked. What open segments had is not known.
                 operation:
                   type: object
                   description: "The operation in progress. Informational: do not parse it."

@@ -4,17 +4,19 @@
  */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseAddress } from '../../base/address.ts';
 import { counted } from '../../base/counted.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { sizeText } from '../../base/units.ts';
-import type { Admin } from '../../client/admin/admin.ts';
 import { listed } from '../../protocol/admin/doctor/finding.ts';
 import type { BackupProgress } from '../../protocol/admin/tiering.ts';
 import { askAdmin } from '../adminPort.ts';
 import { askAnyNode } from '../anyNode.ts';
 import type { CommandBody } from '../command.ts';
+import { textOf } from '../command.ts';
 import { EXIT } from '../output/output.ts';
 import { ProgressLine } from '../output/progress.ts';
+import { UsageError } from '../parsing/usageError.ts';
 
 const POLL_MS = 300;
 /** The pause between two lines of progress where there is no terminal. */
@@ -26,16 +28,24 @@ const STALLED_MS_MAX = 20 * 60_000;
 
 export const clusterBackup: CommandBody = {
   args: [],
-  flags: {},
+  flags: {
+    http: {
+      kind: 'text',
+      value: 'HOST:PORT',
+      description: 'Uses only this HTTP port, and no client port.',
+      default: 'that of any node',
+    },
+  },
   hints: { REPLICA_UNKNOWN: 'see `walrus doctor`', TIMED_OUT: 'see `walrus doctor`' },
   notes: [
     'Closes the open segments, and waits until the object store has every record that was acknowledged before, and a snapshot of the metadata. Producers continue. It is safe to interrupt and rerun. See docs/backup.md.',
   ],
   async run(context) {
     const { output } = context;
+    const ask = await askerOf(context);
     let [text, notedMs] = ['', -Infinity];
     const line = new ProgressLine(output.isJson, () => text);
-    const progress = await backUp((await context.client()).admin, (news) => {
+    const progress = await backUp(ask, (news) => {
       text = news;
       if (process.stderr.isTTY || performance.now() - notedMs < NOTE_INTERVAL_MS) return;
       notedMs = performance.now();
@@ -56,13 +66,20 @@ export const clusterBackup: CommandBody = {
   },
 };
 
-async function backUp(admin: Admin, show: (text: string) => void): Promise<BackupProgress> {
+type Ask = (request: object) => Promise<unknown>;
+
+async function askerOf(context: Parameters<CommandBody['run']>[0]): Promise<Ask> {
+  const http = textOf(context, 'http');
+  if (http !== undefined && parseAddress(http) === undefined)
+    throw new UsageError(`"${http}" is not an address: give HOST:PORT, the port is usually 9191`);
+  const nodes = http ?? (await context.client()).admin;
+  return (request) => askAnyNode(nodes, (address) => askAdmin(address, 'POST', '/backup', request));
+}
+
+async function backUp(ask: Ask, show: (text: string) => void): Promise<BackupProgress> {
   let [ticket, lastText, changedMs] = ['', '', performance.now()];
   for (;;) {
-    const request = { ticket };
-    const progress = (await askAnyNode(admin, (address) =>
-      askAdmin(address, 'POST', '/backup', request),
-    )) as BackupProgress;
+    const progress = (await ask({ ticket })) as BackupProgress;
     const { stage, pendingSegments, pendingBytes, failures } = progress;
     if (stage === 'Done') return progress;
     const text =

@@ -1,7 +1,9 @@
 /** `walrus kube ...`, also as `kubectl walrus ...`. */
+import { spawn } from 'node:child_process';
 import type { ArgumentSpec, CommandBody, FlagSpec, Given } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
 import { openBrowser, portForward } from '../portForward.ts';
+import { EXIT } from '../output/output.ts';
 
 const NAMESPACE: FlagSpec = {
   kind: 'text',
@@ -29,6 +31,28 @@ export const kubeStatus: CommandBody = {
     const { value, lines } = await inspect.kubeStatus(asked);
     context.output.result(value, lines);
     return undefined;
+  },
+};
+
+/** Its output and exit codes are those of `walrus cluster backup`. */
+export const kubeBackup: CommandBody = {
+  args: [NAME],
+  flags: { namespace: NAMESPACE },
+  notes: ['Runs `walrus cluster backup` in a ready pod, with `kubectl exec`.', ACCESS],
+  async run(context) {
+    const inspect = await import('../../operator/inspect/main.ts');
+    const asked = { name: context.args[0] ?? null, namespace: namespaceOf(context) };
+    const args = [
+      ...(await inspect.kubeBackup(asked)),
+      ...(context.output.isJson ? ['--json'] : []),
+    ];
+    return await new Promise((resolve, reject) => {
+      spawn('kubectl', args, { signal: context.signal, stdio: ['ignore', 'inherit', 'inherit'] })
+        .on('error', ({ message }) => reject(new Error(`Cannot run kubectl: ${message}`)))
+        .on('close', (code) =>
+          resolve(Object.values(EXIT).find((each) => each === code) ?? EXIT.failure),
+        );
+    });
   },
 };
 

@@ -136,7 +136,7 @@ test(
     const metadata = { ...METADATA, name: 'orders' };
     const spec = { cluster: 'sea', deletionPolicy: 'Delete' };
     const topic = { metadata, spec, status } as WalrusTopic;
-    deleted.note(topic, []);
+    deleted.note(topic, [], undefined);
     const { addresses } = nodes;
     await reconciler().reconcile({
       cluster: CLUSTER,

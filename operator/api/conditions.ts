@@ -125,6 +125,35 @@ export const CONDITION_REASONS = {
     NotTold:
       'The cluster has not accepted the addresses: an upgrade is not finalized, or the nodes are too old or unreachable. It advertises internal addresses while the operator retries.',
   },
+  ObjectStoreReady: {
+    NotRequested: 'spec.objectStore is not set.',
+    Uploading: 'The nodes can use the store, and know of no damage.',
+    ReadOnly: 'spec.objectStore has no location, so the cluster only reads what it has restored.',
+    Pending:
+      'No metadata leader is reachable, it has not been restarted with the store yet, or an upgrade is not finalized.',
+    SecretUnusable:
+      'A Secret of spec.objectStore is missing or lacks a key. Fix it; the pods need no restart.',
+    AccessDenied: 'The credentials are wrong or lack a permission. Correct the Secret or the role.',
+    NoSuchBucket: 'Create the bucket, or correct spec.objectStore.location.',
+    Unreachable: 'Check the endpoint, the CA and the network policies.',
+    Throttled: 'The store throttles requests. They are retried.',
+    NotConfigured:
+      'The cluster uses a store, but a node has none. Wait for the rolling restart, or put spec.objectStore back.',
+    WrongStore:
+      'The location is not the one that this cluster has used, or it was emptied: see docs/tiered-storage.md.',
+    Failed: 'The store returns another error, which the message quotes. Requests are retried.',
+    ObjectsDamaged: 'Objects are missing or corrupt. `walrus doctor` gives the remedy.',
+  },
+  Restored: {
+    NotRequested: 'spec.restore is not set.',
+    Pending:
+      'The first node is starting or reading the backup, or no metadata leader is reachable.',
+    FromBackup: 'The cluster began with the backup in status.restoredFrom.',
+    RestoreFailed:
+      'The first node cannot read the backup. Fix the cause in the message, and it tries again. No empty cluster is created while spec.restore is set.',
+    RestoreIgnored:
+      'The volumes already hold a cluster. A restore needs a WalrusCluster with new volumes.',
+  },
   SurvivesZoneLoss: SURVIVAL_REASONS,
   SurvivesHostLoss: SURVIVAL_REASONS,
   Paused: {

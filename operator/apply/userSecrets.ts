@@ -1,7 +1,7 @@
 /** The Secrets of users: those that the operator makes, and those that people give. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { API_VERSION } from '../api/walrusCluster.ts';
+import { API_VERSION, CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { USER_KIND, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
@@ -15,6 +15,8 @@ import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
 const PASSWORD_BYTES = 24;
 /** The UID of each WalrusUser, by the name of its user. */
 const UIDS_KEY = 'uids';
+/** Whose users those are. */
+const CLUSTER_KEY = 'clusterId';
 
 export interface UserPassword {
   readonly password: string;
@@ -56,7 +58,7 @@ export class UserSecrets {
     const { password: given } = user.spec;
     const secretName = given?.secretName ?? ownSecretOf(user);
     const secret = await this.#secrets.read(cluster, secretName);
-    if (given !== undefined) return givenPassword(secret, given);
+    if (given !== undefined) return givenPassword(cluster, secret, given);
     if (isForeign(secret, user)) {
       return { problem: `The Secret ${secretName} belongs to something else. Delete it` };
     }
@@ -67,7 +69,7 @@ export class UserSecrets {
     const version = hasAll(secret, texts)
       ? secret.version
       : await this.#writeOwn(cluster, user, texts);
-    return { password, secretName, version };
+    return { password, secretName, version: versionIn(cluster, version) };
   }
 
   /** @returns the version of the Secret. */
@@ -86,25 +88,44 @@ export class UserSecrets {
   async managed(cluster: WalrusCluster): Promise<ReadonlyMap<string, string> | null> {
     const secret = await this.#secrets.read(cluster, namesOf(cluster).users);
     if (secret?.isOwn === false) return null;
-    const { [UIDS_KEY]: text = '{}' } = secret?.texts ?? {};
+    const { [UIDS_KEY]: text = '{}', [CLUSTER_KEY]: id } = secret?.texts ?? {};
+    // A copy of the original's Secret has UIDs that are all gone: it would delete restored users.
+    if (isRestored(cluster) && id !== idOf(cluster)) return new Map();
     return new Map(Object.entries(JSON.parse(text) as Texts));
   }
 
   async manage(cluster: WalrusCluster, { before, after }: Change): Promise<void> {
     if (isDeepStrictEqual(before, after)) return;
-    const texts = { [UIDS_KEY]: JSON.stringify(Object.fromEntries(after)) };
+    const texts = {
+      [UIDS_KEY]: JSON.stringify(Object.fromEntries(after)),
+      [CLUSTER_KEY]: idOf(cluster),
+    };
     await this.#secrets.writeOwn(cluster, { name: namesOf(cluster).users }, texts);
   }
 }
 
+function idOf({ metadata }: WalrusCluster): string {
+  return metadata.annotations?.[CLUSTER_ID_ANNOTATION] ?? '';
+}
+
+function isRestored({ spec, status }: WalrusCluster): boolean {
+  return (spec.restore ?? status?.restoredFrom) !== undefined;
+}
+
+/** A backup may be older than a Secret, so what the original was given counts for nothing. */
+function versionIn(cluster: WalrusCluster, version: string): string {
+  return isRestored(cluster) ? `${idOf(cluster)}/${version}` : version;
+}
+
 function givenPassword(
+  cluster: WalrusCluster,
   secret: SecretTexts | null,
   { secretName, key }: NonNullable<WalrusUser['spec']['password']>,
 ): UserPassword | NoPassword {
   if (secret === null) return { problem: `The Secret ${secretName} does not exist` };
   // A file that an editor has written ends with a line feed.
   const password = (secret.texts[key] ?? '').replace(/\r?\n$/, '');
-  if (password !== '') return { password, secretName, version: secret.version };
+  if (password !== '') return { password, secretName, version: versionIn(cluster, secret.version) };
   return { problem: `The Secret ${secretName} has no password in ${key}` };
 }
 

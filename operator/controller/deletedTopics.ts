@@ -13,15 +13,26 @@ const NOTED_MAX = 10_000;
 
 export class DeletedTopics {
   readonly #byPlace = new Map<string, WalrusTopic>();
+  readonly #clusterUids = new WeakMap<WalrusTopic, string | undefined>();
 
-  /** @param others - The objects that are left. */
-  note(topic: WalrusTopic, others: Iterable<WalrusTopic>): void {
+  /**
+   * @param others - The objects that are left.
+   * @param clusterUid - Of its WalrusCluster, if that exists.
+   */
+  note(topic: WalrusTopic, others: Iterable<WalrusTopic>, clusterUid: string | undefined): void {
     const place = placeOf(topic);
     if (topic.spec.deletionPolicy !== 'Delete') return;
     for (const other of others) if (placeOf(other) === place) return;
     const [oldest] = this.#byPlace.keys();
     if (this.#byPlace.size >= NOTED_MAX && oldest !== undefined) this.#byPlace.delete(oldest);
     this.#byPlace.set(place, topic);
+    this.#clusterUids.set(topic, clusterUid);
+  }
+
+  /** Forgets those of an earlier cluster of this name: a restored one has the same topic ids. */
+  forgetEarlier(clusterKey: string, clusterUid: string | undefined): void {
+    for (const topic of this.of(clusterKey))
+      if (this.#clusterUids.get(topic) !== clusterUid) this.forget(topic);
   }
 
   /** The topic is declared again, is deleted, or its cluster is gone. */

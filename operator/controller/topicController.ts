@@ -25,7 +25,11 @@ export class TopicController extends DeclaredObjects<WalrusTopic> {
   }
 
   protected override deleted(topic: WalrusTopic): void {
-    this.#deleted.note(topic, this.all());
+    this.#deleted.note(topic, this.all(), this.#uidOf(clusterKeyOf(topic)));
+  }
+
+  #uidOf(clusterKey: string): string | undefined {
+    return this.options.clusterOf(clusterKey)?.metadata.uid;
   }
 
   /** Everything that writes belongs to this term. */
@@ -38,6 +42,7 @@ export class TopicController extends DeclaredObjects<WalrusTopic> {
 
   async #work(reconciler: TopicReconciler, key: string): Promise<number | null> {
     const topics = this.of(key);
+    this.#deleted.forgetEarlier(key, this.#uidOf(key));
     const leaving = this.#deleted.of(key);
     if (topics.length > 0 || leaving.length > 0) {
       return reconciler.reconcile({ ...this.placeOf(key), topics, leaving });

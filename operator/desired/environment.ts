@@ -12,6 +12,7 @@ import {
   podName,
 } from './names.ts';
 import { listenerVariables } from './listeners.ts';
+import { storeVariables } from './objectStore.ts';
 import { firstStage, securityVariables } from './security.ts';
 
 /**
@@ -83,6 +84,7 @@ export function environmentOf(
     WALRUS_SHUTDOWN_TIMEOUT: spec.drainTimeout,
     ...securityVariables(cluster, tls),
     ...listenerVariables(cluster),
+    ...storeVariables(cluster),
   };
   return [
     fromField('POD_NAME', 'metadata.name'),

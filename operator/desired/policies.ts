@@ -16,6 +16,7 @@ export function serviceAccount(cluster: WalrusCluster): KubernetesObject {
 
 /** A label that the API server gives every namespace. */
 const NAMESPACE_NAME = 'kubernetes.io/metadata.name';
+const DNS_PORT = 53;
 
 /**
  * One at a time. A pod that is not ready may always be evicted: keeping it would not help anybody.
@@ -45,7 +46,6 @@ export function networkPolicy(
   { operatorNamespace }: Pick<OperatorDefaults, 'operatorNamespace'>,
 ): KubernetesObject {
   const pods = { matchLabels: selectorOf(cluster) };
-  const tcp = (port: number): object => ({ protocol: 'TCP', port });
   const { namespace } = cluster.metadata;
   const { namespaces = [] } = cluster.spec.monitoring ?? {};
   const own = [
@@ -65,7 +65,7 @@ export function networkPolicy(
     {
       spec: {
         podSelector: pods,
-        policyTypes: ['Ingress'],
+        ...egressOf(cluster),
         ingress: [
           { ports: [tcp(CLIENT_PORT)], ...clientsOf(cluster, own) },
           // Clients outside are in no namespace, but a gateway in front of a ClusterIP is.
@@ -79,6 +79,32 @@ export function networkPolicy(
       },
     },
   );
+}
+
+function tcp(port: number): object {
+  return { protocol: 'TCP', port };
+}
+
+/** Only on request: the first egress rule denies everything else, also to injected sidecars. */
+function egressOf(cluster: WalrusCluster): object {
+  const { egress, endpoint = '' } = cluster.spec.objectStore ?? {};
+  if (egress === undefined) return { policyTypes: ['Ingress'] };
+  return {
+    policyTypes: ['Ingress', 'Egress'],
+    egress: [
+      { to: [{ podSelector: { matchLabels: selectorOf(cluster) } }] },
+      // To any address: a DNS cache on the host is in no namespace.
+      { ports: [{ protocol: 'UDP', port: DNS_PORT }, tcp(DNS_PORT)] },
+      ...egress.map(({ cidr, namespaceName, port = portOf(endpoint) }) => ({
+        ports: [tcp(port)],
+        to: namespaceName === undefined ? [{ ipBlock: { cidr } }] : podsIn([namespaceName]),
+      })),
+    ],
+  };
+}
+
+function portOf(url: string): number {
+  return Number(/:(\d+)(?:\/|$)/.exec(url)?.[1] ?? (url.startsWith('http:') ? 80 : 443));
 }
 
 function clientsOf({ spec }: WalrusCluster, own: readonly object[]): object {

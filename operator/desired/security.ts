@@ -15,7 +15,7 @@ const TLS = 'tls';
 const BUNDLE = 'bundle';
 const ACCESS = 'access';
 /** Only the user and the group of the node may read the files. */
-const FILE_MODE = 0o440;
+export const FILE_MODE = 0o440;
 
 /** Keys of the Secret of the operator. */
 export const TOKEN_KEY = 'token';
@@ -87,7 +87,8 @@ export function drainFlags({ clients, http }: TlsModes): readonly string[] {
   return clients === 'Disabled' && http !== 'Disabled' ? ['--tls'] : [];
 }
 
-interface Mounted {
+/** Volumes of a pod, and their mounts in its container. */
+export interface Mounted {
   readonly volumes: readonly object[];
   readonly mounts: readonly object[];
 }

@@ -21,6 +21,7 @@ import {
   selectorOf,
 } from './names.ts';
 import { child } from './object.ts';
+import { storeVolumes } from './objectStore.ts';
 import { resourcesOf } from './resources.ts';
 import { drainFlags, securityVolumes } from './security.ts';
 import type { KubernetesObject } from './types.ts';
@@ -86,7 +87,11 @@ function container(cluster: WalrusCluster, image: string, tls: PodTls): object {
       readOnlyRootFilesystem: true,
       capabilities: { drop: ['ALL'] },
     },
-    volumeMounts: [{ name: DATA, mountPath: DATA_DIR }, ...securityVolumes(cluster, tls).mounts],
+    volumeMounts: [
+      { name: DATA, mountPath: DATA_DIR },
+      ...securityVolumes(cluster, tls).mounts,
+      ...storeVolumes(cluster).mounts,
+    ],
   };
 }
 
@@ -142,9 +147,10 @@ function podSpec(cluster: WalrusCluster, image: string, tls: PodTls): object {
   const { spec } = cluster;
   const { nodeSelector, tolerations } = spec.placement;
   const drainS = Math.ceil(durationMs(spec.drainTimeout) / 1000);
-  const { volumes } = securityVolumes(cluster, tls);
+  const volumes = [...securityVolumes(cluster, tls).volumes, ...storeVolumes(cluster).volumes];
   return {
-    serviceAccountName: namesOf(cluster).serviceAccount,
+    serviceAccountName:
+      spec.objectStore?.workloadIdentity?.serviceAccountName ?? namesOf(cluster).serviceAccount,
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     // The hook drains the node. After that, the node has its own time, which it hardly needs any

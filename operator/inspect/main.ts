@@ -8,6 +8,7 @@ import { tar } from '../../base/tar.ts';
 import { RealClock } from '../../node/io/realClock.ts';
 import { connect } from '../kube/connect.ts';
 import type { KubeTextApi } from '../kube/api.ts';
+import { backupTarget } from './backupTarget.ts';
 import { bundle } from './bundle.ts';
 import { findCluster, isChoice } from './findCluster.ts';
 import type { Question } from './findCluster.ts';
@@ -41,6 +42,13 @@ export async function kubeStatus(asked: Asked): Promise<KubeStatus> {
     const value = { namespace, name, status: cluster.status ?? null, pods, events, leftOut };
     return { value, lines: statusText(findings) };
   });
+}
+
+/** Returns the arguments with which kubectl runs a backup. @throws {Error} with what to do. */
+export async function kubeBackup(asked: Asked): Promise<readonly string[]> {
+  return await withApi(asked, async (api, question) =>
+    backupTarget(await findingsFor(api, question)),
+  );
 }
 
 /**

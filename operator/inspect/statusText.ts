@@ -1,4 +1,5 @@
 /** One screen about a cluster: what runs, what is under way, and what waits for what. Pure. */
+import { sizeText } from '../../base/units.ts';
 import type { Condition } from '../api/conditions.ts';
 import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster, WalrusClusterStatus } from '../api/walrusCluster.ts';
@@ -79,8 +80,34 @@ function facts(findings: Findings, status: WalrusClusterStatus): readonly (reado
     ['survives host loss', verdict(cluster, 'SurvivesHostLoss')],
     ['nodes', `${ready}, metadata leader: ${leader ?? 'none'}`],
     ['version', `${version ?? 'several, or unknown'}${target}`],
+    ...store(findings, status),
     ...underWay(findings, status),
     ...others(cluster),
+  ];
+}
+
+function store(
+  { cluster, nowMs }: Findings,
+  { objectStore }: WalrusClusterStatus,
+): readonly (readonly string[])[] {
+  const rows = Object.entries({ 'object store': 'ObjectStoreReady', restored: 'Restored' }).flatMap(
+    ([label, type]) => {
+      const { reason = 'NotRequested', message = '' } = conditionOf(cluster, type) ?? {};
+      return reason === 'NotRequested'
+        ? []
+        : [[label, message === '' ? reason : `${reason}: ${message}`]];
+    },
+  );
+  if (objectStore === undefined) return rows;
+  const { localBytes, remoteBytes, oldestPendingSeconds: pendingS, lastBackupTime } = objectStore;
+  return [
+    ...rows,
+    ['sealed segments', `${sizeText(localBytes)} local, ${sizeText(remoteBytes)} remote`],
+    ['not uploaded', pendingS === 0 ? 'nothing' : `records up to ${ageOf(pendingS * 1000)} old`],
+    [
+      'last backup',
+      lastBackupTime === undefined ? 'none' : `${ageOf(nowMs - Date.parse(lastBackupTime))} ago`,
+    ],
   ];
 }
 

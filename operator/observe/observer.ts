@@ -21,6 +21,7 @@ import { expandableClasses } from './claimVolume.ts';
 import { hostAddresses } from './hostAddresses.ts';
 import type { ClusterAccess } from './clusterAccess.ts';
 import { readSecrets } from './security.ts';
+import { checkStoreSecrets } from './storeSecrets.ts';
 import { strandedVolumes } from './volumes.ts';
 import { Warnings } from './warnings.ts';
 import { childView, claimView, leavingOf, podView, statefulSetView } from './views.ts';
@@ -99,6 +100,7 @@ export class Observer {
       expandable: await expandableClasses(this.#options.api, cluster, claims),
       volumes: await strandedVolumes(this.#options.api, pods, claims),
       security,
+      ...(await checkStoreSecrets(this.#options.api, cluster)),
       hosts: await hostAddresses(this.#options.api, cluster, pods),
       warnings: await this.#warnings.of(cluster, { nowMs, statefulSet, pods, claims }),
       admin: await this.#admin(cluster, pods, ({ ordinal, revision }) => {

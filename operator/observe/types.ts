@@ -239,6 +239,8 @@ export interface Observed {
   readonly warnings: ReadonlyMap<string, string>;
   readonly admin: AdminView;
   readonly security: SecurityView;
+  /** What a Secret of `spec.objectStore` lacks. */
+  readonly storeSecretProblem?: string;
 }
 
 /** Of a cluster without TLS and access control. */

@@ -8,6 +8,7 @@ import { blockedByFullDisks, worstDisk } from './volumes/disks.ts';
 import { recoveryAdvice } from './volumes/forcedRecovery.ts';
 import { toldOutside } from './listeners.ts';
 import { monitored } from './monitoring.ts';
+import { objectStoreReady, restored } from './objectStore.ts';
 import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
@@ -47,6 +48,8 @@ export function conditionsOf(
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
     Monitored: found(findings, 'Monitored', 'False') ?? monitored(situation),
     ListenersReady: toldOutside(situation),
+    ObjectStoreReady: objectStoreReady(situation),
+    Restored: restored(situation),
     SurvivesZoneLoss: survival(situation, 'zone', isCycling),
     SurvivesHostLoss: survival(situation, 'host', isCycling),
     Paused: situation.observed.cluster.spec.paused

@@ -5,6 +5,7 @@ import { podName, selectorOf } from '../desired/names.ts';
 import type { Desired } from '../desired/types.ts';
 import type { Observed } from '../observe/types.ts';
 import { bootstrapServers } from './listeners.ts';
+import { storeStatusOf } from './objectStore.ts';
 import { situationOf } from './situation.ts';
 import type { Place } from './situation.ts';
 import type { Plan } from './types.ts';
@@ -28,6 +29,7 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
     ...(leader === null ? {} : { leader: podName(cluster, leader) }),
     nodes: places.map((place) => nodeStatus(observed, place)),
     ...listenersOf(observed),
+    ...storeStatusOf(observed),
     ...operationOf(cluster.status, plan, now),
     conditions: conditions(cluster.status, plan, now),
   };

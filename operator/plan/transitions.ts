@@ -85,9 +85,14 @@ function lossOf(status: Status): Condition | undefined {
 
 /** What is not being done, and why. */
 function refusals(last: Status | undefined, next: Status): readonly Event[] {
-  const bad = [find(next, 'UpgradeBlocked', 'True'), find(next, 'ConfigurationValid', 'False')];
+  const bad = [
+    find(next, 'UpgradeBlocked', 'True'),
+    ...['ConfigurationValid', 'ObjectStoreReady', 'Restored'].map((type) =>
+      find(next, type, 'False'),
+    ),
+  ];
   return bad.flatMap((condition) => {
-    if (condition === undefined) return [];
+    if (condition === undefined || condition.reason === 'NotRequested') return [];
     const { type, reason, message } = condition;
     const isKnown = last !== undefined && find(last, type)?.reason === reason;
     return isKnown ? [] : [{ type: 'Warning' as const, reason, message }];

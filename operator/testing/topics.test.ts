@@ -2,6 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import type { LogFields } from '../../base/log.ts';
+import { KIND } from '../api/walrusCluster.ts';
 import { TOPIC_KIND, TOPIC_PLURAL } from '../api/walrusTopic.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
 import { TOPICS_MISSING } from '../controller/topicController.ts';
@@ -190,4 +191,23 @@ test('without the definition of WalrusTopic, clusters are managed, and people ar
   await world.run(10 * MINUTE_MS);
   expect([...world.inCluster.keys()]).toEqual(['orders']);
   expect(world.breaches).toEqual([]);
+});
+
+test('a standby operator does not repeat a deletion in a later cluster of the same name', async () => {
+  const world = await worldWithCluster();
+  world.declare('orders', { deletionPolicy: 'Delete' });
+  const { operator } = world.startOperator('b');
+  await world.run(10_000);
+  const backup = [...world.inCluster];
+  world.undeclare('orders');
+  await world.run(2000);
+  expect(world.inCluster.size).toBe(0);
+  world.server.remove(KIND, NAMESPACE, CLUSTER);
+  await world.run(MINUTE_MS);
+  world.apply(CLUSTER, {});
+  for (const [name, topic] of backup) world.inCluster.set(name, topic);
+  await world.settle(CLUSTER, 5 * MINUTE_MS);
+  world.first?.process.kill();
+  await world.run(MINUTE_MS);
+  expect([operator.isLeading, ...world.inCluster.keys()]).toEqual([true, 'orders']);
 });

@@ -2,6 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { USER_KIND } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
+import { claimLabelsOf } from '../desired/names.ts';
 import { NAMESPACE, World } from './world.ts';
 import type { OperatorProcess } from './world.ts';
 
@@ -211,5 +212,37 @@ describe('no rule stays that the spec no longer names', () => {
     await world.run(MINUTE_MS);
     expect(world.rules).toEqual(['shop Write literal refunds']);
     expect(world.breaches).toEqual([]);
+  });
+});
+
+describe('in a restored cluster', () => {
+  const restore = { from: 's3://bucket' };
+
+  test("a copy of the original's Secrets deletes no user", async () => {
+    const world = await UserWorld.open();
+    world.apply(CLUSTER, { restore });
+    await world.settle(CLUSTER, 10 * MINUTE_MS);
+    world.inCluster.passwords.set('shop', 'old');
+    const labels = claimLabelsOf(world.clusterOf(CLUSTER));
+    const metadata = { namespace: NAMESPACE, name: 'sea-users', labels };
+    const data = { uids: btoa('{"shop":"gone"}'), clusterId: btoa('original') };
+    world.server.put({ kind: 'Secret', metadata, data });
+    world.declare('shop');
+    await world.run(MINUTE_MS);
+    expect([world.reason('shop'), world.passwords]).toEqual(['PasswordKept', { shop: 'old' }]);
+    world.undeclare('shop');
+    await world.run(MINUTE_MS);
+    expect(world.passwords).toEqual({});
+  });
+
+  test('the Secret of a WalrusUser that has outlived the original still works', async () => {
+    const world = await UserWorld.open();
+    world.declare('shop');
+    await world.run(1000);
+    const { passwords } = world;
+    world.inCluster.passwords.set('shop', 'from before the last rotation');
+    world.apply(CLUSTER, { restore });
+    await world.run(2 * MINUTE_MS);
+    expect(world.passwords).toEqual(passwords);
   });
 });

@@ -12,6 +12,14 @@ export interface StoreFailure {
   readonly ageMs: number;
 }
 
+/** A failure that is younger may be a single request's. */
+const PASSING_MS = 3000;
+
+/** Tells whether a failure is worth reporting to people. */
+export function isLasting({ problem, ageMs }: StoreFailure): boolean {
+  return !['Unreachable', 'Throttled', 'Failed'].includes(problem) || ageMs >= PASSING_MS;
+}
+
 /** Offsets whose object is missing or corrupt. */
 export interface DamagedObject {
   readonly topic: string;

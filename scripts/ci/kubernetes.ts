@@ -17,6 +17,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'cases/failures': 6,
   'cases/growing': 6,
   'cases/security': 6,
+  'cases/tiering': 8,
   'cases/upgrade': 8,
   'crd/crd': 3,
   'crd/oldest': 1,

@@ -4,6 +4,8 @@ import type { Judgement } from '../../api/conditions.ts';
 import type { Situation } from '../situation.ts';
 
 const MAKE_ROOM = 'Delete records or topics, or expand the volumes';
+const AWAIT_UPLOADS =
+  'Segments are waiting for their upload: check ObjectStoreReady, slow the producers, or expand the volumes';
 
 interface NodeDisk {
   readonly nodeId: number;
@@ -14,7 +16,7 @@ interface NodeDisk {
 export function blockedByFullDisks(situation: Situation): string | null {
   const count = situation.observed.admin.cluster?.segments.full ?? 0;
   if (count === 0) return null;
-  return `Partitions rejecting writes: ${count}. ${MAKE_ROOM}. ${reasonsOf(disksOf(situation))}`;
+  return `Partitions rejecting writes: ${count}. ${remedyOf(situation)}. ${reasonsOf(disksOf(situation))}`;
 }
 
 /** The worst disk problem that other nodes compensate for, or null. */
@@ -22,11 +24,15 @@ export function worstDisk(situation: Situation): Judgement<'Degraded'> | null {
   const disks = disksOf(situation);
   const full = disks.filter(({ disk }) => disk.space === 'Full');
   if (full.length > 0) {
-    return ['True', 'DiskFull', `Full: ${named(full)}. ${MAKE_ROOM}. ${reasonsOf(full)}`];
+    return ['True', 'DiskFull', `Full: ${named(full)}. ${remedyOf(situation)}. ${reasonsOf(full)}`];
   }
   const low = disks.filter(({ disk }) => disk.space === 'Low');
   if (low.length > 0) {
-    return ['True', 'DiskNearlyFull', `Nearly full: ${named(low)}. ${MAKE_ROOM}, or add nodes`];
+    return [
+      'True',
+      'DiskNearlyFull',
+      `Nearly full: ${named(low)}. ${remedyOf(situation)}, or add nodes`,
+    ];
   }
   const slow = disks.filter(({ disk }) => disk.isSlow);
   if (slow.length === 0) return null;
@@ -38,11 +44,15 @@ export function whyFull(situation: Situation, nodeId: number): string | null {
   const full = disksOf(situation).filter(
     (candidate) => candidate.nodeId === nodeId && candidate.disk.space === 'Full',
   );
-  return full.length === 0 ? null : `${reasonsOf(full)}. ${MAKE_ROOM}`;
+  return full.length === 0 ? null : `${reasonsOf(full)}. ${remedyOf(situation)}`;
 }
 
 export function hasFullDisk(situation: Situation): boolean {
   return disksOf(situation).some(({ disk }) => disk.space === 'Full');
+}
+
+function remedyOf({ observed }: Situation): string {
+  return (observed.admin.cluster?.tiering?.pendingBytes ?? 0) > 0 ? AWAIT_UPLOADS : MAKE_ROOM;
 }
 
 function disksOf({ observed }: Situation): readonly NodeDisk[] {

@@ -2,13 +2,11 @@
 import { ageText } from '../../../../base/ageText.ts';
 import type { StoreProblem } from '../../../../base/objectStore.ts';
 import { sizeText } from '../../../../base/units.ts';
-import type { StoreFailure } from '../../tiering.ts';
+import { isLasting } from '../../tiering.ts';
 import type { Facts } from '../facts.ts';
 import { nodesText } from '../finding.ts';
 import type { Finding } from '../finding.ts';
 
-/** A failure that is younger may be a single request's. */
-const PASSING_MS = 3000;
 /** A segment is open for 15 minutes, and a transaction may hold it back as long again. */
 const PENDING_MS_MAX = 45 * 60_000;
 
@@ -32,9 +30,7 @@ type TieringFacts = Pick<Facts, 'tiering'>;
 
 /** One finding for each kind of failure. */
 export function storeFailing({ tiering }: TieringFacts): Finding[] {
-  const isPassing = ({ problem, ageMs }: StoreFailure): boolean =>
-    ['Unreachable', 'Throttled', 'Failed'].includes(problem) && ageMs < PASSING_MS;
-  const lasting = tiering?.failures.filter((each) => !isPassing(each)) ?? [];
+  const lasting = tiering?.failures.filter(isLasting) ?? [];
   return [...Map.groupBy(lasting, ({ problem }) => problem)].map(([problem, failures]) => ({
     severity: 'warning',
     what: `${nodesText(failures)} cannot use the object store (${problem})`,

@@ -1,0 +1,72 @@
+/** What the API server takes as `spec.objectStore` and `spec.restore`, and what it refuses. */
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const STORE = { location: 's3://bucket/a/b', secretName: 'keys' };
+const CREDENTIALS = 'set either secretName or workloadIdentity';
+const DESTINATION = 'set either cidr or namespaceName';
+
+function store(fields: Fields): Fields {
+  return { objectStore: { ...STORE, ...fields } };
+}
+
+function identity(workloadIdentity: Fields): Fields {
+  return { objectStore: { location: 's3://bucket', workloadIdentity } };
+}
+
+function restore(fields: Fields): Fields {
+  return { objectStore: { secretName: 'keys' }, restore: { from: STORE.location, ...fields } };
+}
+
+export const OBJECT_STORE_CREATIONS = [
+  {
+    spec: store({
+      endpoint: 'https://[fd00::1]:9000/s3',
+      region: 'eu-west-1',
+      addressing: 'virtual',
+      caSecretName: 'ca',
+    }),
+  },
+  {
+    spec: store({
+      cacheBytes: '64MiB',
+      backupInterval: '1m',
+      backupRetention: '7d',
+      adoptRestoredObjects: true,
+    }),
+  },
+  ...['', '/data', 's3://', 'gs://bucket', 's3://bucket/$(POD_NAME)'].map((location) => ({
+    spec: store({ location }),
+    refusal: 'must be s3://BUCKET',
+  })),
+  ...['s3.example.com', 'https://key:secret@s3.example.com'].map((endpoint) => ({
+    spec: store({ endpoint }),
+    refusal: 'must be a URL',
+  })),
+  { spec: store({ backupInterval: '0s' }), refusal: 'spec.objectStore.backupInterval' },
+  { spec: { objectStore: { secretName: 'keys' } }, refusal: 'objectStore needs a location' },
+  { spec: { objectStore: { location: STORE.location } }, refusal: CREDENTIALS },
+  { spec: store({ workloadIdentity: {} }), refusal: CREDENTIALS },
+  { spec: identity({}) },
+  {
+    spec: identity({
+      serviceAccountName: 'mine',
+      roleArn: 'arn:role',
+      audience: 'store',
+      stsEndpoint: 'http://sts',
+    }),
+  },
+  { spec: identity({ audience: 'store' }), refusal: 'audience needs roleArn' },
+  { spec: store({ egress: [{ cidr: '0.0.0.0/0' }, { namespaceName: 'minio', port: 9000 }] }) },
+  { spec: store({ egress: [] }), refusal: 'egress must list the store' },
+  { spec: store({ egress: [{ port: 443 }] }), refusal: DESTINATION },
+  { spec: store({ egress: [{ cidr: '::/0', namespaceName: 'minio' }] }), refusal: DESTINATION },
+  { spec: restore({ clusterId: '0a'.repeat(16), time: '2026-03-01T12:00:00.5+01:00' }) },
+  { spec: restore({ time: '2026-03-01t12:00:00z' }) },
+  { spec: restore({ clusterId: 'walrus' }), refusal: 'must be a cluster id' },
+  ...['yesterday', '2026-02-30T12:00:00Z', '2026-03-01T12:00:00'].map((time) => ({
+    spec: restore({ time }),
+    refusal: 'spec.restore.time',
+  })),
+  { spec: { restore: { from: STORE.location } }, refusal: 'restore needs objectStore' },
+];
