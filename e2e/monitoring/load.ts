@@ -35,6 +35,9 @@ export class Load {
       load.#reading.push(load.#consume(topic));
     }
     load.#writing.push(load.#talk());
+    // Slower than the producer, so that there always is an oldest job.
+    const queue = await client.queue({ topic: 'orders', group: 'packers', concurrency: 4 });
+    load.#reading.push(queue.run(() => pause(TURN_MS)));
     return load;
   }
 
