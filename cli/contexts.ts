@@ -14,7 +14,7 @@ import { UsageError } from './parsing/usageError.ts';
 
 /** The flags that a context holds. */
 export const CONTEXT_FLAGS = [
-  ...['addr', 'user', 'password-file', 'admin-token-file'],
+  ...['addr', 'user', 'password-file', 'token-file', 'admin-token-file'],
   ...['tls', 'tls-ca-file', 'tls-cert-file', 'tls-key-file', 'tls-server-name'],
 ];
 /** In place of a name. */

@@ -144,15 +144,18 @@ function contactOf(
   const { flags } = given;
   const kept = <T>(value: T | undefined, flag: RegExp): T | undefined =>
     [...flags.keys()].some((name) => flag.test(name)) ? undefined : value;
-  return {
+  const contact = {
     addresses:
       kept(inherited.addresses, /^addr$/) ?? addressesOf(flags.get('addr'), env['WALRUS_ADDR']),
     tls: kept(inherited.tls, /^tls/) ?? tlsOf(flags, env),
     signIn:
-      kept(inherited.signIn, /^(user|password-file)$/) ??
+      kept(inherited.signIn, /^(user|password-file|token-file)$/) ??
       signInOf(given, inherited.isAtPrompt === true, env) ??
       {},
   };
+  if (contact.signIn.token !== undefined && contact.tls === null)
+    throw new UsageError('A token needs TLS: give --tls or --tls-ca-file');
+  return contact;
 }
 
 /** `-h` means `--help` only if it is the only word. Elsewhere, it may be a value. */

@@ -15,6 +15,7 @@ import { SIGNAL } from './abort.ts';
 import type { Credentials } from './net/credentials.ts';
 import { TLS } from './net/tlsOptions.ts';
 import type { TlsOptions } from './net/tlsOptions.ts';
+import type { TokenSource } from './net/tokenSignIn.ts';
 
 /** How to connect to a cluster. Times in ms. */
 export interface ClientOptions {
@@ -24,6 +25,11 @@ export interface ClientOptions {
   readonly user?: string;
   /** The password of `user`. A function is called for each new connection. */
   readonly password?: string | (() => string | Promise<string>);
+  /**
+   * Authenticates with an OIDC token instead. Needs `tls`. A function is called, and a `{ file }`
+   * read, for each new connection and again before the token expires.
+   */
+  readonly token?: TokenSource;
   /** The name of the program, for the nodes' logs. */
   readonly clientName?: string;
   /** Connection timeout per node, default 3 s. */
@@ -39,8 +45,12 @@ export interface ClientOptions {
 }
 
 /** The checked options, with all defaults. */
-type ClientSettings = Required<Omit<ClientOptions, 'user' | 'password' | 'signal'>> & {
+type ClientSettings = Required<Omit<ClientOptions, 'user' | 'password' | 'token' | 'signal'>> & {
   readonly credentials: Credentials | undefined;
+};
+
+type GivenCredentials = {
+  readonly [Name in 'user' | 'password' | 'token' | 'tls']?: ClientOptions[Name] | undefined;
 };
 
 const DEFAULTS = {
@@ -64,7 +74,7 @@ const ADDRESS: Kind = {
 /** Checked by `credentialsOf`, whose message does not have the value. */
 const ANYTHING: Kind = { wanted: 'a string or a function', accepts: () => true };
 /** The options for authentication. */
-export const CREDENTIALS = { user: NON_EMPTY_STRING, password: ANYTHING } as const;
+export const CREDENTIALS = { user: NON_EMPTY_STRING, password: ANYTHING, token: ANYTHING } as const;
 
 const OPTIONS: OptionsOf<ClientOptions> = {
   call: 'connect()',
@@ -86,29 +96,40 @@ const OPTIONS: OptionsOf<ClientOptions> = {
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function settingsOf(options: ClientOptions): ClientSettings {
-  const { user, password, ...settings } = { ...DEFAULTS, ...checkOptions(OPTIONS, options) };
+  const { user, password, token, ...settings } = { ...DEFAULTS, ...checkOptions(OPTIONS, options) };
   return {
     ...settings,
     addresses: settings.addresses.map((each) => addressOf(each) ?? each),
-    credentials: credentialsOf('connect()', { user, password }),
+    credentials: credentialsOf('connect()', { user, password, token, tls: settings.tls }),
   };
 }
 
 /**
- * Checks a user and a password, which belong together.
- * @returns undefined without a user.
+ * Checks a user and a password, which belong together, or a token.
+ * @returns undefined without either.
  * @throws {WalrusError} INVALID_CONFIG, without the password in its message.
  */
-export function credentialsOf(
-  call: string,
-  { user, password }: { readonly [Name in 'user' | 'password']?: ClientOptions[Name] | undefined },
-): Credentials | undefined {
+export function credentialsOf(call: string, given: GivenCredentials): Credentials | undefined {
+  const { user, password, token } = given;
+  if (token !== undefined) {
+    const problem = tokenProblem(given);
+    if (problem === null) return { token };
+    throw new WalrusError('INVALID_CONFIG', `${call} ${problem}`);
+  }
   const isPassword =
     typeof password === 'function' || (typeof password === 'string' && password !== '');
   if (user === undefined && password === undefined) return undefined;
   if (user !== undefined && isPassword) return { user, password };
   const message = `${call} needs both user and password (a string or a function) to authenticate`;
   throw new WalrusError('INVALID_CONFIG', message);
+}
+
+function tokenProblem({ user, password, token, tls = false }: GivenCredentials): string | null {
+  if ((user ?? password) !== undefined) return 'takes a token or a user, not both';
+  if (tls === false) return 'sends the token itself, so it needs the option tls';
+  const text = typeof token === 'object' ? (token as { file?: unknown } | null)?.file : token;
+  const isValid = typeof token === 'function' || NON_EMPTY_STRING.accepts(text);
+  return isValid ? null : 'needs a string, a function or { file } as the token';
 }
 
 /**

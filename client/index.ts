@@ -73,6 +73,7 @@ export type { Transaction } from './transaction/transaction.ts';
 export type { TransactionOptions } from './transaction/transactions.ts';
 export type { TransactionDescription } from '../protocol/client/transactions.ts';
 export type { TextClient, TextReply, TextRequest } from './textClient.ts';
+export type { TokenSource } from './net/tokenSignIn.ts';
 export type { TlsOptions } from './net/tlsOptions.ts';
 export type {
   DescribedConfig,
@@ -107,6 +108,8 @@ export interface TextOptions {
   readonly user?: string;
   /** The password of `user`, or a function that returns it. */
   readonly password?: ClientOptions['password'];
+  /** An OIDC token, in place of a user. Needs `tls`. The connection closes when it expires. */
+  readonly token?: ClientOptions['token'];
 }
 
 const TEXT_TIMEOUT_MS = 15_000;
@@ -126,7 +129,7 @@ export function connectText(address: string, options: number | TextOptions = {})
   const checked = checkAddress('The address of connectText()', address);
   const given = typeof options === 'object' ? options : { timeoutMs: options };
   const { timeoutMs = TEXT_TIMEOUT_MS, tls = false, ...who } = checkOptions(TEXT_OPTIONS, given);
-  const credentials = credentialsOf(TEXT_OPTIONS.call, who);
+  const credentials = credentialsOf(TEXT_OPTIONS.call, { ...who, tls });
   if (credentials !== undefined && tls === false) {
     const message = 'connectText() sends the password as plain text, so it needs the option tls';
     throw new WalrusError('INVALID_CONFIG', message);

@@ -1,4 +1,5 @@
 /** The text protocol: pipelined commands on one connection, answered in order. */
+import { ANY } from '../base/access.ts';
 import { STRING, checkArgument, checkObject, oneOf, toBytes } from '../base/arguments.ts';
 import { WalrusError, isWalrusError, messageOf } from '../base/errors.ts';
 import type { ByteStream } from '../base/network.ts';
@@ -14,6 +15,7 @@ import type { TextCommand, TextReply as ParsedReply } from '../protocol/text.ts'
 import { invalidTopicName, nameProblem } from '../protocol/topicName.ts';
 import { passwordOf } from './net/credentials.ts';
 import type { Credentials } from './net/credentials.ts';
+import { tokenOf } from './net/tokenSignIn.ts';
 import type { ClientWorld } from './world.ts';
 
 const REPLY_BYTES_MAX = 256 * MIB;
@@ -67,7 +69,7 @@ export class TextClient {
     this.#stream = world.network.connect(address, {
       onOpen: () => {
         if (credentials === undefined) this.#sendUnsent();
-        else void this.#signIn(credentials);
+        else void this.#signIn(world, credentials);
       },
       onData: (chunk) => {
         const problem = this.#decoder.push(chunk);
@@ -83,13 +85,17 @@ export class TextClient {
     this.#unsent = null;
   }
 
-  async #signIn({ user, password }: Credentials): Promise<void> {
+  async #signIn(world: ClientWorld, credentials: Credentials): Promise<void> {
     try {
-      if (user.includes(' ')) {
+      if ('user' in credentials && credentials.user.includes(' ')) {
         const message = 'The text protocol does not support user names with spaces';
         throw new WalrusError('AUTHENTICATION_FAILED', message);
       }
-      const command = { type: 'AUTH', user, password: await passwordOf(password) } as const;
+      const [user, password] =
+        'token' in credentials
+          ? [ANY, await tokenOf(world, credentials.token)]
+          : [credentials.user, await passwordOf(credentials.password)];
+      const command = { type: 'AUTH', user, password } as const;
       const reply = await new Promise<TextReply>((resolve, reject) => {
         this.#waiting.unshift({ resolve, reject }); // before the commands that are not sent yet
         this.#stream.write(encodeTextCommand(command));

@@ -22,6 +22,8 @@ export interface ClientWorld {
   readonly scram?: ScramMath;
   /** Needed by producers that compress. It throws if a codec is unavailable. */
   readonly loadEncoder?: (codec: Codec) => Encoder;
+  /** Needed for a token in a file. */
+  readonly readText?: (file: string) => Promise<string>;
   readonly tracer?: Tracer;
 }
 

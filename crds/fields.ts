@@ -140,12 +140,13 @@ export function namespaceName(): TUnsafe<string> {
 }
 
 /** For a kind whose objects stay in their cluster, and about what they name there. */
-export function declaredOnce(kind: string, name: string): readonly Rule[] {
-  const isSame = `has(self.${name}) == has(oldSelf.${name}) && (!has(self.${name}) || self.${name} == oldSelf.${name})`;
+export function declaredOnce(kind: string, ...names: string[]): readonly Rule[] {
+  const isSame = (name: string): string =>
+    `has(self.${name}) == has(oldSelf.${name}) && (!has(self.${name}) || self.${name} == oldSelf.${name})`;
   const words = `cannot be changed: create another ${kind}`;
   return [
     { rule: 'self.cluster == oldSelf.cluster', message: `cluster ${words}` },
-    { rule: isSame, message: `${name} ${words}` },
+    ...names.map((name) => ({ rule: isSame(name), message: `${name} ${words}` })),
   ];
 }
 

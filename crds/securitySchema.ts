@@ -14,6 +14,7 @@ import {
   oneOf,
   userName,
 } from './fields.ts';
+import { TOKEN_FIELDS } from './identitySchema.ts';
 import { amount } from './nodeSettings.ts';
 
 const MINUTE = 60_000;
@@ -72,12 +73,22 @@ const tls = object(
         listOf(hostName(), DNS_NAMES_MAX),
       ),
     ),
+    clientCertificates: Type.Optional(
+      described(
+        'Lets clients authenticate with the certificate of a WalrusUser (mTLS). Not for secretName or issuerRef.',
+        Type.Boolean(),
+      ),
+    ),
     certificateLifetime: amount(CERTIFICATE_LIFETIME),
   },
   [
     {
       rule: '!has(self.secretName) || !has(self.issuerRef)',
       message: 'secretName and issuerRef are mutually exclusive',
+    },
+    {
+      rule: '!has(self.clientCertificates) || !self.clientCertificates || !(has(self.secretName) || has(self.issuerRef))',
+      message: "clientCertificates needs the operator's own CA, not secretName or issuerRef",
     },
   ],
 );
@@ -99,6 +110,7 @@ export const security = object({
       listOf(userName(), SUPER_USERS_MAX),
     ),
   ),
+  ...TOKEN_FIELDS,
   httpNamespaces: Type.Optional(
     described(
       'With networkPolicy, opens the http port to pods in these namespaces, for the HTTP API. That port also serves the admin API.',

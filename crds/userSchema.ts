@@ -12,6 +12,7 @@ import {
   declaredOnce,
   described,
   listOf,
+  namespaceName,
   object,
   objectName,
   oneOf,
@@ -81,6 +82,23 @@ export const userSpec = object(
         userName(),
       ),
     ),
+    authentication: Type.Optional(
+      described(
+        'Certificate: the operator issues and renews one for the user certificate:NAME. Token: userName is ISSUER:SUBJECT. Default: Password.',
+        oneOf(['Password', 'Certificate', 'Token']),
+      ),
+    ),
+    serviceAccount: Type.Optional(
+      described(
+        'Makes this the user of the pods of a ServiceAccount, which authenticate with its projected token.',
+        object({
+          name: described('The name of the ServiceAccount.', objectName()),
+          namespace: Type.Optional(
+            described('Its namespace. Default: that of the WalrusUser.', namespaceName()),
+          ),
+        }),
+      ),
+    ),
     password: Type.Optional(
       described(
         'The source of the password. Default: generated and stored in the Secret named by status.secretName.',
@@ -107,15 +125,29 @@ export const userSpec = object(
       oneOf(['Delete', 'Retain'], 'Delete'),
     ),
   },
-  declaredOnce('WalrusUser', 'userName'),
+  [
+    ...declaredOnce('WalrusUser', 'userName', 'authentication', 'serviceAccount'),
+    {
+      rule: "!has(self.authentication) || self.authentication != 'Token' || (has(self.userName) && self.userName.contains(':'))",
+      message: 'the authentication Token needs a userName like ISSUER:SUBJECT',
+    },
+    {
+      rule: "!has(self.password) || !has(self.authentication) || self.authentication == 'Password'",
+      message: 'password is only for the authentication Password',
+    },
+    {
+      rule: '!has(self.serviceAccount) || !(has(self.userName) || has(self.password) || has(self.authentication))',
+      message: 'serviceAccount excludes userName, password and authentication',
+    },
+  ],
 );
 
 export const userStatus = object({
   observedGeneration,
-  userName: described('The name of the user.', Type.String({ maxLength: 253 })),
+  userName: described('The name of the user.', Type.String({ maxLength: 512 })),
   secretName: Type.Optional(
     described(
-      'The Secret with the user name, password, cluster address and, with TLS, CA certificate.',
+      'The Secret with the user name, password or client certificate, cluster address and, with TLS, CA certificate.',
       Type.String({ maxLength: 253 }),
     ),
   ),

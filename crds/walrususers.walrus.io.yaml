@@ -66,6 +66,19 @@ spec:
                   message: "cluster cannot be changed: create another WalrusUser"
                 - rule: has(self.userName) == has(oldSelf.userName) && (!has(self.userName) || self.userName == oldSelf.userName)
                   message: "userName cannot be changed: create another WalrusUser"
+                - rule: has(self.authentication) == has(oldSelf.authentication) && (!has(self.authentication) || self.authentication ==
+                    oldSelf.authentication)
+                  message: "authentication cannot be changed: create another WalrusUser"
+                - rule: has(self.serviceAccount) == has(oldSelf.serviceAccount) && (!has(self.serviceAccount) || self.serviceAccount ==
+                    oldSelf.serviceAccount)
+                  message: "serviceAccount cannot be changed: create another WalrusUser"
+                - rule: "!has(self.authentication) || self.authentication != 'Token' || (has(self.userName) &&
+                    self.userName.contains(':'))"
+                  message: the authentication Token needs a userName like ISSUER:SUBJECT
+                - rule: "!has(self.password) || !has(self.authentication) || self.authentication == 'Password'"
+                  message: password is only for the authentication Password
+                - rule: "!has(self.serviceAccount) || !(has(self.userName) || has(self.password) || has(self.authentication))"
+                  message: serviceAccount excludes userName, password and authentication
               type: object
               required:
                 - cluster
@@ -84,6 +97,34 @@ spec:
                     - rule: self.matches(r'^[^,*\s\x00-\x1f\x7f]([^,\x00-\x1f\x7f]*[^,\s\x00-\x1f\x7f])?$')
                       message: must be a user name without commas, control characters, leading or trailing spaces, or a leading *
                   description: "The name of the user, if it cannot be that of the WalrusUser. Default: the name of the WalrusUser."
+                authentication:
+                  type: string
+                  enum:
+                    - Password
+                    - Certificate
+                    - Token
+                  description: "Certificate: the operator issues and renews one for the user certificate:NAME. Token: userName is
+                    ISSUER:SUBJECT. Default: Password."
+                serviceAccount:
+                  type: object
+                  description: Makes this the user of the pods of a ServiceAccount, which authenticate with its projected token.
+                  required:
+                    - name
+                  properties:
+                    name:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: "must be an object name: lower-case letters, digits, hyphens and dots"
+                      description: The name of the ServiceAccount.
+                    namespace:
+                      type: string
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          message: "must be a namespace name: lower-case letters, digits and hyphens"
+                      description: "Its namespace. Default: that of the WalrusUser."
                 password:
                   type: object
                   description: "The source of the password. Default: generated and stored in the Secret named by status.secretName."
@@ -216,13 +257,14 @@ spec:
                   type: integer
                   description: The generation of the spec that the operator last reconciled.
                 userName:
-                  maxLength: 253
+                  maxLength: 512
                   type: string
                   description: The name of the user.
                 secretName:
                   maxLength: 253
                   type: string
-                  description: The Secret with the user name, password, cluster address and, with TLS, CA certificate.
+                  description: The Secret with the user name, password or client certificate, cluster address and, with TLS, CA
+                    certificate.
                 passwordVersion:
                   maxLength: 128
                   type: string

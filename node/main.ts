@@ -46,6 +46,7 @@ import { ClientServer } from './frontends/clientServer.ts';
 import type { GroupLag } from './coordinators/lag/groupLag.ts';
 import { REFUSALS_COUNT_MAX } from './frontends/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
+import type { TokenVerifier } from './security/tokenSession.ts';
 import { leaveInOrder } from './start/orderlyStop.ts';
 import { announceListeners } from './start/ownListeners.ts';
 import { Shutdown } from './start/shutdown.ts';
@@ -104,11 +105,19 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
   installEncoders(nativeEncoders(logger));
   // Its timers end with the node.
   const clock = new ClockScope(new RealClock());
+  const oidc = settings.oidcIssuers.length > 0 ? await import('./io/oidc/oidcVerifier.ts') : null;
+  const verifyToken = await oidc?.oidcVerifier(settings.oidcIssuers, { clock, logger });
   const tls = await NodeTls.open({ settings, clock, logger });
   const lowered = loweredSettings(settings, memoryLimitBytes());
   if (Object.keys(lowered).length > 0)
     logger.log('info', 'lowered to fit the memory limit', lowered);
-  const node = new NodeProcess({ settings: { ...settings, ...lowered }, logger, clock, tls });
+  const node = new NodeProcess({
+    settings: { ...settings, ...lowered },
+    logger,
+    clock,
+    tls,
+    verifyToken,
+  });
   await node.listen();
   return node;
 }
@@ -124,6 +133,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #clock: ClockScope;
   /** null: TLS is off. */
   readonly #tls: NodeTls | null;
+  readonly #verifyToken: TokenVerifier | undefined;
   readonly #random = new RealRandom();
   readonly #registry = new Registry();
   readonly #metrics = new PrometheusMetrics(this.#registry);
@@ -150,12 +160,14 @@ class NodeProcess implements RunningNode, AdminNode {
     readonly logger: Logger;
     readonly clock: ClockScope;
     readonly tls: NodeTls | null;
+    readonly verifyToken: TokenVerifier | undefined;
   }) {
     const { settings, logger, tls } = options;
     this.#settings = settings;
     this.#logger = logger;
     this.#clock = options.clock;
     this.#tls = tls;
+    this.#verifyToken = options.verifyToken;
     this.#stores = new RealStores(settings, this.#clock);
     this.#compactor = new CompactorThread(this.#clock);
     this.#recompressor = new RecompressorThread(this.#logger);
@@ -337,6 +349,7 @@ class NodeProcess implements RunningNode, AdminNode {
           mode: settings.accessControl,
           superUsers: settings.superUsers,
           scram: scramMathOf(crypto),
+          verifyToken: this.#verifyToken,
           random: this.#random,
           audit: this.#audit,
         },

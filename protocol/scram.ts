@@ -122,8 +122,28 @@ export function isPassword(
   password: string,
   verifier: ScramVerifier,
 ): boolean {
-  const { storedKey } = makeVerifier(math, mechanism, password, verifier);
-  return equalInConstantTime(storedKey, verifier.storedKey);
+  return isClientKey(math, mechanism, clientKeyOf(math, mechanism, password, verifier), verifier);
+}
+
+/** Derives the key that proves a password. A verifier has only its hash. */
+export function clientKeyOf(
+  math: ScramMath,
+  mechanism: ScramMechanism,
+  password: string,
+  { salt, iterations }: ScramVerifier,
+): Uint8Array {
+  const salted = math.pbkdf2(mechanism, encodeUtf8(password), { salt, iterations });
+  return keysOf(math, mechanism, salted).clientKey;
+}
+
+/** Whether a verifier was made from this key. */
+export function isClientKey(
+  math: ScramMath,
+  mechanism: ScramMechanism,
+  clientKey: Uint8Array,
+  { storedKey }: ScramVerifier,
+): boolean {
+  return equalInConstantTime(math.hash(mechanism, clientKey), storedKey);
 }
 
 /** The first message of a client, in parts. */
@@ -282,7 +302,8 @@ function keysOf(
   };
 }
 
-function xor(a: Uint8Array, b: Uint8Array): Uint8Array {
+/** Combines two keys of the same length. */
+export function xor(a: Uint8Array, b: Uint8Array): Uint8Array {
   return a.map((byte, index) => byte ^ (b[index] as number));
 }
 

@@ -27,7 +27,7 @@ export const contextSet: CommandBody = {
     },
   },
   notes: [
-    'Saves `--addr`, `--user`, `--password-file` and the TLS flags, in place of what the context had: `walrus context set prod --addr walrus.example.com:9091 --tls-ca-file ca.crt --user alice --password-file alice.txt`.',
+    'Saves `--addr`, `--user`, `--password-file`, `--token-file` and the TLS flags, in place of what the context had: `walrus context set prod --addr walrus.example.com:9091 --tls-ca-file ca.crt --user alice --password-file alice.txt`.',
     'Contexts are in `~/.config/walrus/contexts.json`, or below `$XDG_CONFIG_HOME`. The file holds paths, not secrets.',
   ],
   run(context) {

@@ -40,9 +40,16 @@ export const doctor: CommandBody = {
       admin: async () => (await context.client()).admin,
     });
     const findings = diagnose(facts);
-    const said = findings.length > 0 ? findings.map(describe) : ['Nothing is wrong.'];
+    const skipped = skippedChecks(facts);
+    const verdict =
+      skipped.length > 0 ? 'No findings, but some checks were skipped.' : 'Nothing is wrong.';
+    const said = findings.length > 0 ? findings.map(describe) : [verdict];
     if (facts.leaderId !== null) said.push(survivalText(facts.failureDomains));
-    context.output.result({ findings, facts }, [...said, lookedAt(facts)]);
+    context.output.result({ findings, skipped, facts }, [
+      ...said,
+      lookedAt(facts),
+      ...skipped.map((each) => `Skipped ${each}.`),
+    ]);
     if (findings.some(({ severity }) => severity === 'critical')) return EXIT.unavailable;
     return findings.some(({ severity }) => severity === 'warning') ? EXIT.failure : EXIT.ok;
   },
@@ -52,12 +59,20 @@ function describe({ severity, what, why, command }: Finding): string {
   return `${severity}: ${what}.\n  Why: ${why}.\n  Next: ${command}\n`;
 }
 
+function skippedChecks({ statusProblem = null, groups }: Facts): string[] {
+  const ofAdmin = 'disks, failure domains, limits and tiering, which need the admin API';
+  return [
+    ...(statusProblem === null ? [] : [`${ofAdmin}: ${statusProblem}`]),
+    ...(groups === null ? ['groups, which cannot be listed'] : []),
+  ];
+}
+
 /** So that nobody takes what was not asked for sound. */
-function lookedAt({ nodes, segments, groups, httpProblem, upgrade }: Facts): string {
+function lookedAt({ nodes, segments, groups, statusProblem, upgrade }: Facts): string {
   const { open = 0, recovering = 0, sealed = 0 } = segments ?? {};
   const parts = [
     [counted(nodes.length, 'node'), nodes.length > 0],
-    ['disks', httpProblem === null],
+    ['disks', statusProblem === null],
     [counted(open + recovering + sealed, 'segment'), segments !== null],
     [counted(new Set(groups?.map(({ group }) => group)).size, 'group'), groups !== null],
     ['versions', upgrade !== null],

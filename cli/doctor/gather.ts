@@ -53,6 +53,7 @@ export async function gatherFacts(places: Places): Promise<Facts> {
     addresses: places.addresses,
     clientProblem: described.problem,
     httpProblem: heard.problem,
+    statusProblem: heard.statusProblem,
     leaderId,
     ...redundancyOf(status),
     nodes,
@@ -144,6 +145,7 @@ function httpAddressesOf(
 
 interface Heard extends Pick<Facts, 'waiting' | 'upgrade'> {
   readonly status: ClusterStatus | null;
+  readonly statusProblem: string | null;
   /** Whose status it is; '' without one. */
   readonly httpAddress: string;
   /** Why nobody has answered; null if somebody has. */
@@ -156,10 +158,10 @@ async function askNodes(addresses: readonly string[], clusterId: string | null):
     const own = await attempt(() => askAdmin(httpAddress, 'GET', '/node') as Promise<NodeStatus>);
     const isOther = clusterId !== null && own.value !== null && own.value.clusterId !== clusterId;
     if (own.value === null || isOther) return { httpAddress, ...own, status: null };
-    const { value: status } = await attempt(
+    const { value: status, problem } = await attempt(
       () => askAdmin(httpAddress, 'GET', '/cluster') as Promise<ClusterStatus>,
     );
-    return { httpAddress, ...own, status };
+    return { httpAddress, ...own, status, problem };
   });
   const withStatus = answers.filter(({ status }) => status !== null);
   const best = withStatus.find(({ status }) => status?.leader.isFresh) ?? withStatus[0];
@@ -175,8 +177,17 @@ async function askNodes(addresses: readonly string[], clusterId: string | null):
     httpAddress: best?.httpAddress ?? '',
     upgrade: (upgrade?.value as UpgradeStatus | null | undefined) ?? null,
     waiting,
+    statusProblem: statusProblemOf(answers),
     problem: hasAnswer ? null : (answers[0]?.problem ?? 'No HTTP port is known'),
   };
+}
+
+function statusProblemOf(answers: readonly Pick<Heard, 'status' | 'problem'>[]): string | null {
+  if (answers.some(({ status }) => status !== null)) return null;
+  return (
+    answers.find(({ problem }) => problem !== null)?.problem ??
+    'No HTTP port of this cluster is known'
+  );
 }
 
 type KnownNode = Omit<

@@ -17,14 +17,22 @@ export const USER_FLAGS: Readonly<Record<string, FlagSpec>> = {
     description: 'A file with the password of that user.',
     default: '$WALRUS_PASSWORD, $WALRUS_PASSWORD_FILE, or a prompt',
   },
+  'token-file': {
+    kind: 'text',
+    value: 'FILE',
+    description: 'A file with an OIDC token, in place of a user. Needs TLS.',
+    default: '$WALRUS_TOKEN or $WALRUS_TOKEN_FILE',
+  },
 };
 
 /**
  * @param isAtPrompt - Whether standard input belongs to the prompt.
- * @returns null if no user is named.
+ * @returns null if no user or token is named.
  * @throws {UsageError} for a password without a user.
  */
 export function signInOf(given: Given, isAtPrompt: boolean, env: Environment): SignIn | null {
+  const token = tokenOf(given, env);
+  if (token !== undefined) return { token };
   const user = textOf(given, 'user') ?? env['WALRUS_USER'] ?? '';
   const file = textOf(given, 'password-file');
   if (user === '') {
@@ -36,6 +44,21 @@ export function signInOf(given: Given, isAtPrompt: boolean, env: Environment): S
     user,
     password: () => (known ??= passwordOf(user, file, isAtPrompt, env)),
   };
+}
+
+/** Flags take precedence over variables, and among variables a user does. */
+function tokenOf(given: Given, env: Environment): SignIn['token'] {
+  const file = textOf(given, 'token-file');
+  const hasUser = ['user', 'password-file'].some((flag) => given.flags.has(flag));
+  if (file !== undefined) {
+    if (hasUser) throw new UsageError('Give --token-file or --user, not both');
+    return { file };
+  }
+  const [user, token, usual] = ['USER', 'TOKEN', 'TOKEN_FILE'].map(
+    (name) => env[`WALRUS_${name}`] || undefined,
+  );
+  if (hasUser || user !== undefined) return undefined;
+  return token ?? (usual === undefined ? undefined : { file: usual });
 }
 
 /** Asks once, however many connections need it. */

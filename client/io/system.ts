@@ -1,6 +1,7 @@
 /** The real time, randomness and TCP connections of a client (world.ts). */
 import * as crypto from 'node:crypto';
 import * as dns from 'node:dns';
+import { readFile } from 'node:fs/promises';
 import * as zlib from 'node:zlib';
 import { parseAddress } from '../../base/address.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
@@ -64,6 +65,7 @@ export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
     clock,
     random: new SystemRandom(),
     loadEncoder,
+    readText: (file) => readFile(file, 'utf8'),
     tracer: CHANNEL_TRACER,
     scram: scramMathOf(crypto),
     allocate: (sizeBytes) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer),

@@ -14,6 +14,10 @@ import { OpenRequests } from '../../base/openRequests.ts';
 import { MIB } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { APIS } from '../../protocol/client/apis.ts';
+import type {
+  AuthenticateRequest,
+  AuthenticateResponse,
+} from '../../protocol/client/authenticate.ts';
 import { inVersion } from '../../protocol/client/codec.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import {
@@ -28,6 +32,7 @@ import { FRAME_HEADER_BYTES, FrameDecoder } from '../../protocol/frame.ts';
 import { signIn } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
+import { TokenSignIn } from './tokenSignIn.ts';
 
 /** The largest response: the most that a node may return for a fetch, with room for its header. */
 const RESPONSE_BYTES_MAX = 272 * MIB;
@@ -91,6 +96,7 @@ export class Connection {
   #unsent: (() => void)[] = [];
   #node: HandshakeResponse | null = null;
   #error: WalrusError | null = null;
+  #tokenSignIn: TokenSignIn | null = null;
   readonly #connectTimer: Timer;
   #nextCorrelationId = FIRST_CORRELATION_ID;
 
@@ -199,15 +205,15 @@ export class Connection {
       this.#onReady(node);
       return;
     }
-    signIn(
-      this.#world,
-      credentials,
-      node,
-      (request) =>
-        new Promise((resolve, reject) => {
-          this.#send(APIS.Authenticate, request, { timeoutMs, resolve, reject });
-        }),
-    ).then(
+    const ask = (request: AuthenticateRequest): Promise<AuthenticateResponse> =>
+      new Promise((resolve, reject) => {
+        this.#send(APIS.Authenticate, request, { timeoutMs, resolve, reject });
+      });
+    const signedIn =
+      'token' in credentials
+        ? (this.#tokenSignIn = new TokenSignIn(this.#world, credentials.token, ask)).run()
+        : signIn(this.#world, credentials, node, ask);
+    signedIn.then(
       () => this.#onReady(node),
       (error: unknown) =>
         this.#fail(
@@ -395,6 +401,7 @@ export class Connection {
     if (this.#error !== null) return;
     this.#error = error;
     this.#connectTimer.cancel();
+    this.#tokenSignIn?.stop();
     this.#decoder.stop();
     this.#stream.destroy();
     const waiting = this.#waiting.ids().flatMap((id) => this.#waiting.take(id) ?? []);

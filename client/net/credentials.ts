@@ -9,11 +9,14 @@ import type {
 import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
 import { isSignedBy, provePassword, startScram } from '../../protocol/scram.ts';
 import type { ClientWorld } from '../world.ts';
+import type { TokenSource } from './tokenSignIn.ts';
 
 const MECHANISM = 'SCRAM-SHA-256';
 const NONCE_BYTES = 18;
 
-export interface Credentials {
+export type Credentials = UserPassword | { readonly token: TokenSource };
+
+interface UserPassword {
   readonly user: string;
   /** A function is asked for each new connection. */
   readonly password: string | (() => string | Promise<string>);
@@ -26,7 +29,7 @@ export interface Credentials {
  */
 export async function signIn(
   { scram, random }: ClientWorld,
-  { user, password }: Credentials,
+  { user, password }: UserPassword,
   { apis }: HandshakeResponse,
   ask: (request: AuthenticateRequest) => Promise<AuthenticateResponse>,
 ): Promise<void> {
@@ -46,7 +49,7 @@ export async function signIn(
 }
 
 /** @throws {WalrusError} AUTHENTICATION_FAILED if the function of the program fails. */
-export async function passwordOf(password: Credentials['password']): Promise<string> {
+export async function passwordOf(password: UserPassword['password']): Promise<string> {
   try {
     const given: unknown = typeof password === 'string' ? password : await password();
     if (typeof given === 'string' && given !== '') return given;

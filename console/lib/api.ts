@@ -55,8 +55,8 @@ export function topicPath(topic: string): string {
 export async function request(
   path: string,
   init: RequestInit & { signal: AbortSignal },
+  sent = token.get(),
 ): Promise<Response> {
-  const sent = token.get();
   const headers = {
     'Content-Type': 'application/json',
     ...(sent !== '' && { Authorization: `Bearer ${sent}` }),
@@ -70,6 +70,12 @@ export async function request(
   const error = new ApiError((await response.json().catch(asApiError)) as Failure);
   if (error.code === 'AUTHENTICATION_FAILED' && sent === token.get()) token.set('');
   throw error;
+}
+
+/** Uses a token from now on. @throws {ApiError} if the node rejects it. */
+export async function adoptToken(given: string): Promise<void> {
+  await request('/session', { signal: AbortSignal.timeout(TIMEOUT_MS) }, given);
+  token.set(given);
 }
 
 /** Reads a resource. */

@@ -1,7 +1,7 @@
-/** Exchanges a password for a token. */
+/** Exchanges a password for a token, or takes an OIDC token. */
 import type { ReactNode } from 'react';
 import type { Session, Token } from '../../protocol/http/access.ts';
-import { send, token } from '../lib/api.ts';
+import { adoptToken, send, token } from '../lib/api.ts';
 import { Field, Form } from '../ui/form.tsx';
 import type { Values } from '../ui/form.tsx';
 import { Notice } from '../ui/layout.tsx';
@@ -11,6 +11,11 @@ async function signIn(values: Values): Promise<null> {
     (await send<Token>('POST', '/session', { user: values('user'), password: values('password') }))
       .token,
   );
+  return null;
+}
+
+async function signInWithToken(values: Values): Promise<null> {
+  await adoptToken(values('token').trim());
   return null;
 }
 
@@ -37,6 +42,11 @@ export function SignIn({ session, onSkip }: { session: Session; onSkip: () => vo
         <Notice tone="warning" title="This connection is not encrypted.">
           To sign in, use HTTPS or <code>kubectl walrus console</code>.
         </Notice>
+      )}
+      {session.acceptsTokens && (
+        <Form submit="Use token" onSubmit={signInWithToken}>
+          <Field label="OIDC token" name="token" type="password" required />
+        </Form>
       )}
       <button className="quiet" onClick={onSkip}>
         Continue as anonymous

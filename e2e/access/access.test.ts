@@ -5,6 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { connect, connectText } from '../../client/index.ts';
+import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
 import { loneNode } from '../chaos/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
@@ -63,14 +64,31 @@ test(
     expect(await run('acl allow ann --read --literal-group a,b* --prefixed-group c,')).toMatch(
       /^0 .*\n.* group +"a,b\*"\n.* group +"c,"\*$/,
     );
+    await run('acl allow corp:ann --read --topic orders');
+    const issuer = await new TestIssuer().start();
+    cleanups.push(() => issuer.stop());
     await node.stop();
     await start(
-      ...['--access-control', 'on', '--super-users', 'root'],
+      ...['--oidc-issuers', issuer.setting()],
+      ...['--access-control', 'on', '--super-users', 'root,corp:admin'],
       '--admin-token-file',
       tokenFile,
     );
 
     expect(await run('topic describe orders')).toMatch(/^1 .*The user anonymous is not authorized/);
+    const file = fileOf('jwt', issuer.token({ aud: 'vault' }));
+    const withToken = `--token-file ${file} --tls-ca-file ${caFile}`;
+    expect(await run(`topic list ${withToken}`)).toMatch(/^1 .*another audience/);
+    const bearer = await connect({ addresses: [address], tls: { caFile }, token: { file } });
+    cleanups.push(() => bearer.abort());
+    fileOf('jwt', `${issuer.token()}\n`);
+    expect(await bearer.admin.listTopics()).toHaveLength(1);
+    expect(await run(`put orders x ${withToken}`)).toMatch(/^1 .*corp:ann is not authorized/);
+    fileOf('jwt', issuer.token({ sub: 'admin' }));
+    const diagnosis = await run(`doctor ${withToken}`);
+    expect(diagnosis).toMatch(/^Skipped disks.*token/im);
+    expect(diagnosis).not.toMatch(/Nothing is wrong|Checked.*disks/);
+
     const signedIn = `--user ann --password-file ${passwordFile}`;
     expect(await run(`topic list ${signedIn}`)).toMatch(/^0 [^]*orders/);
     expect(await run(`topic list ${signedIn}`)).not.toContain('secret');

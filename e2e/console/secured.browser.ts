@@ -1,11 +1,13 @@
 /** The console over HTTPS, with ACLs enforced. The tests build on each other. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
+import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
 import { Site } from './testing/site.ts';
 
 const site = new Site();
+const sso = new TestIssuer();
 const auditFile = () => path.join(site.directory, 'audit');
 
 beforeAll(async () => {
@@ -22,11 +24,14 @@ beforeAll(async () => {
     `--access-control on --super-users root --audit-file ${auditFile()} --http-tls optional --tls-cert-file ${certFile} --tls-key-file ${keyFile}`.split(
       ' ',
     );
+  extra.push('--oidc-issuers', (await sso.start()).setting());
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) cluster.startNode(node, { extra });
   await cluster.waitUntilReady();
   site.scheme = 'https';
 });
+
+afterAll(() => sso.stop());
 
 async function signIn(User: string, Password = `${User}-secret`): Promise<void> {
   await site.fill({ User, Password });
@@ -89,4 +94,13 @@ test('a user sees what the ACLs allow, until the user is deleted', async () => {
   expect(await page.locator('.header button').count()).toBe(0);
   await page.request.delete(`${site.origin(1)}/api/v1/users/ann`, asRoot);
   await site.sees('Sign in to Walrus');
+});
+
+test('an OIDC token signs in, unless it has expired', async () => {
+  await site.fill({ 'OIDC token': sso.token({ exp: 1 }) });
+  await site.click('Use token');
+  await site.page.getByRole('alert').getByText('expired').waitFor();
+  await site.fill({ 'OIDC token': sso.token() });
+  await site.click('Use token');
+  await site.click('Sign out corp:ann');
 });

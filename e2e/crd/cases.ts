@@ -79,7 +79,9 @@ const NO_LABELS: readonly Fields[] = [
 const ANNOTATIONS: readonly Fields[] = [{ 'Example.com/n': 'x y, z!', a: '' }];
 const NO_ANNOTATIONS: readonly Fields[] = [{ 'bad key!': 'x' }, { 'a..b/n': 'x' }];
 
+const ISSUER = { name: 'corp', url: 'https://sso.example/realms/a', audience: 'api://walrus' };
 const SECURITIES: readonly Fields[] = [
+  { tls: { clientCertificates: true }, serviceAccountTokens: {}, oidcIssuers: [ISSUER] },
   { tls: { clients: 'Optional', nodes: 'Required', http: 'Required' }, accessControl: 'Enforced' },
   { tls: { secretName: 'mine', certificateLifetime: '10m' } },
   { tls: { issuerRef: { name: 'ours', kind: 'ClusterIssuer' }, dnsNames: ['*.example.com'] } },
@@ -96,6 +98,11 @@ const NO_SECURITIES: readonly (readonly [Fields, string])[] = [
   [{ tls: { issuerRef: {} } }, 'issuerRef.name'],
   [{ tls: { dnsNames: ['walrus:9091'] } }, 'must be a host name'],
   [{ tls: { certificateLifetime: '9m' } }, 'must be a time in 10m..730d'],
+  [{ tls: { clientCertificates: true, secretName: 'a' } }, 'clientCertificates needs'],
+  [{ serviceAccountTokens: { audience: 'a;url=b' } }, 'must be a text without'],
+  [{ oidcIssuers: [{ ...ISSUER, name: 'kubernetes' }] }, 'the names kubernetes and certificate'],
+  [{ oidcIssuers: [{ ...ISSUER, url: 'http://sso.example' }] }, 'must be an https URL'],
+  [{ oidcIssuers: [ISSUER, ISSUER] }, 'Duplicate value'],
   [{ superUsers: ['a,b'] }, 'must be a user name'],
   [{ superUsers: ['*'] }, 'must be a user name'],
   [{ clientNamespaces: ['Shop'] }, 'must be a namespace name'],

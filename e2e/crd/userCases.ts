@@ -23,6 +23,13 @@ export const USER_CREATIONS: readonly Creation[] = [
   user({ password: { key: 'password' } }, 'secretName'),
   user({ password: { secretName: 'mine', key: 'a b' } }, 'must be a key of a Secret'),
   user({ password: { secretName: 'Mine' } }, 'must be an object name'),
+  user({ authentication: 'Certificate' }),
+  user({ authentication: 'Certificate', password: { secretName: 'a' } }, 'password is only for'),
+  user({ authentication: 'Token', userName: 'corp:ann@example.com' }),
+  user({ authentication: 'Token', userName: 'ann' }, 'the authentication Token needs'),
+  user({ serviceAccount: { name: 'shop', namespace: 'apps' } }),
+  user({ serviceAccount: { name: 'shop', namespace: 'a:b' } }, 'must be a namespace name'),
+  user({ serviceAccount: { name: 'shop' }, userName: 'ann' }, 'serviceAccount excludes'),
   rule({}),
   rule({ effect: 'Deny', name: 'orders-*' }),
   rule({ resource: 'Group', name: '*' }),
@@ -46,4 +53,14 @@ export const USER_CHANGES: readonly Change[] = [
   { before: { cluster: 'sea' }, patch: { rules: [RULE] } },
   { before: { cluster: 'sea' }, patch: { cluster: 'lake' }, refusal: 'cluster cannot be changed' },
   { before: { cluster: 'sea' }, patch: { userName: 'ann' }, refusal: 'userName cannot be changed' },
+  {
+    before: { cluster: 'sea' },
+    patch: { authentication: 'Certificate' },
+    refusal: 'authentication cannot be changed',
+  },
+  {
+    before: { cluster: 'sea', serviceAccount: { name: 'a' } },
+    patch: { serviceAccount: { name: 'b' } },
+    refusal: 'serviceAccount cannot be changed',
+  },
 ];

@@ -28,6 +28,7 @@ import { runFailover } from './failover.ts';
 import { TRIALS, runFrameworks } from './frameworks/run.ts';
 import { clientsOf } from './groupClients.ts';
 import { installAll } from './install.ts';
+import { runOauth } from './oauth.ts';
 import type { Outcome, Run } from './outcome.ts';
 import { runQueues, workerKindsOf } from './queues.ts';
 import { runStockTools } from './stockTools.ts';
@@ -57,14 +58,14 @@ const USAGE = `npm run e2e:kafka -- [SUITE...] [options]: real Kafka clients aga
 Suites, by default all:
   differential        compares the results of the same scenarios on Kafka and on Walrus
   acceptance          default clients through rollovers and a rolling restart
-  tools               Kafka's cluster tools work, or print why they do not apply
+  tools               Kafka's cluster tools work, or print why they do not apply; OAUTHBEARER
   failover            clients in groups while nodes are killed
   queues              jobs, of which 1 % fail, while workers and nodes are killed
   frameworks          Streams, Connect, Debezium, Flink and MirrorMaker while nodes are killed
 
   --short             the short form, as in CI
   --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs, walrus) or scenarios (seed, wire,
-                      timing, acl, down, compaction, transactions, consumer, share) or frameworks (streams, quick,
+                      timing, acl, down, compaction, transactions, consumer, share, oauth) or frameworks (streams, quick,
                       debezium, flink, mirror, franz)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
@@ -111,7 +112,10 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   acceptance: (run) =>
     withSelected(applicationsOf(run.installed), (all) => runAcceptance(run, all, extent)),
-  tools: (run) => withSelected([{ name: 'tools' }], () => runStockTools(run)),
+  tools: async (run) => {
+    await withSelected([{ name: 'oauth' }], () => runOauth(run));
+    await withSelected([{ name: 'tools' }], () => runStockTools(run));
+  },
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
   queues: (run) =>
     withSelected(workerKindsOf(run.installed), (all) => runQueues(run, all, extent.jobs)),

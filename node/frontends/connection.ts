@@ -93,6 +93,7 @@ export class Connection implements StreamHandlers {
     // A port rejects an encrypted connection only for its certificate.
     if (caller.isEncrypted && stream.refusal) authenticator.certificateRejected(stream.refusal);
     else if (hasName && options.refusal === null) authenticator.byCertificate();
+    authenticator.session.onExpiry(() => this.finish());
     const withinMs = options.refusal === null ? SILENT_MS_MAX : REJECTED_FIRST_BYTES_MS;
     this.destroy = () => stream.destroy();
     this.#firstBytesTimer = services.context.clock.setTimer(withinMs, this.destroy);
@@ -153,6 +154,7 @@ export class Connection implements StreamHandlers {
 
   onClose(error: Error | null): void {
     this.#firstBytesTimer.cancel();
+    this.#principal.authenticator.session.end();
     this.#stream.closed();
     this.#session?.onClose(error);
     const release = (): void => this.#options.onClosed(this);

@@ -24,7 +24,7 @@ export interface AuditEvent {
   readonly what: string;
   /** What the request is about: `topic orders`. */
   readonly on?: string;
-  /** Why a certificate is rejected. */
+  /** Why a certificate or a token is rejected. */
   readonly reason?: string;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Authentication on one connection: by SCRAM in any protocol that can carry its messages, or with
- * the password itself where the connection is encrypted.
+ * a token or the password itself where the connection is encrypted.
  *
  * Guessing is slow: one attempt at a time, a pause after each failure, and few failures for a
  * connection. An unknown user name takes the same course as a wrong password.
@@ -8,7 +8,7 @@
  * Clients do not retry AUTHENTICATION_FAILED, so a password is called wrong only if it was checked
  * against the cluster's current credential. Otherwise, the error is retriable.
  */
-import { WalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { randomHex } from '../../base/random.ts';
 import type {
   AuthenticateRequest,
@@ -19,7 +19,10 @@ import type { ScramChallenge, ScramMechanism } from '../../protocol/scram.ts';
 import type { Caller } from './authorizer.ts';
 import type { AuditEvent, AuditLog } from './auditLog.ts';
 import type { Credential, Passwords } from './passwords.ts';
+import type { Security } from './security.ts';
 import { SESSION_MS, claimOf, isSigned, signToken } from './sessionTokens.ts';
+import { TokenSession } from './tokenSession.ts';
+import type { TokenVerifier } from './tokenSession.ts';
 
 const NONCE_BYTES = 18;
 /** After this time, a login continues with the users that this node knows. */
@@ -27,6 +30,8 @@ const CATCH_UP_MS_MAX = 500;
 export const FAILURE_PAUSE_MS = 1000;
 /** After so many, only a new connection can authenticate. */
 export const FAILURE_COUNT_MAX = 3;
+/** A token is checked again after this time, in case its issuer has withdrawn the key. */
+const TOKEN_SESSION_MS_MAX = 60 * 60_000;
 
 interface Attempt {
   readonly passwords: Passwords;
@@ -42,20 +47,30 @@ export class Authenticator {
   readonly #passwords: Passwords | null;
   readonly #audit: AuditLog;
   #pending: (Attempt & { readonly challenge: ScramChallenge }) | null = null;
+  readonly #verifyToken: TokenVerifier | null;
+  readonly session: TokenSession;
+  #hasOidcUser = false;
   #isBusy = false;
   #failureCount = 0;
   /** The last failure was not certain, so neither is the rejection of further attempts. */
   #isInDoubt = false;
 
-  constructor(caller: Caller, passwords: Passwords | null, audit: AuditLog) {
+  constructor(caller: Caller, { passwords, authorizer, verifyToken, clock }: Security) {
     this.#caller = caller;
     this.#passwords = passwords;
-    this.#audit = audit;
+    this.#audit = authorizer.audit;
+    this.#verifyToken = verifyToken;
+    this.session = new TokenSession(clock);
   }
 
-  /** Whether a user has authenticated with a password. */
+  /** Whether a user has authenticated with a password or a token. */
   get isDone(): boolean {
-    return this.#caller.account !== null;
+    return this.#caller.account !== null || this.#hasOidcUser;
+  }
+
+  /** Whether an OIDC issuer is configured. */
+  get acceptsTokens(): boolean {
+    return this.#verifyToken !== null;
   }
 
   /** The connection came with a certificate that names its user. */
@@ -105,7 +120,11 @@ export class Authenticator {
   ): Promise<{ token: string; expiresAtMs: number }> {
     const { passwords, credential } = await this.#checkPassword(userName, password);
     const expiresAtMs = Math.floor(passwords.clock.wallMs()) + SESSION_MS;
-    return { token: signToken(passwords.math, credential, expiresAtMs), expiresAtMs };
+    const clientKey = await passwords.clientKey(credential, password);
+    return {
+      token: signToken(passwords.math, credential, { clientKey, expiresAtMs }),
+      expiresAtMs,
+    };
   }
 
   /**
@@ -127,6 +146,45 @@ export class Authenticator {
     const latest = isRight(known) ? known : await this.#busy(attemptOf(passwords, userName, null));
     const attempt = { ...latest, means: 'token' };
     if (!isRight(attempt) || !this.#admit(attempt)) throw await this.#busy(this.#failed(attempt));
+    this.session.renew(Math.max(0, Math.min(expiresAtMs - passwords.clock.wallMs(), SESSION_MS)));
+  }
+
+  /**
+   * Authenticates with an OIDC token, or extends the session with another one of the same user.
+   * @param actsFor - SASL's authorization id.
+   * @returns the time in ms after which the connection closes, unless this is repeated.
+   * @throws {WalrusError} AUTHENTICATION_FAILED, or a retriable error.
+   */
+  async oidcToken(token: string, actsFor = ''): Promise<number> {
+    const passwords = this.#begin({ isRenewal: this.#hasOidcUser });
+    try {
+      const { user, lifetimeMs } = await this.#busy(this.#checkToken(passwords, token));
+      if (![user, user.slice(user.indexOf(':') + 1), ''].includes(actsFor))
+        throw rejected("the authorization id is not the token's user");
+      const sessionMs = Math.min(lifetimeMs, TOKEN_SESSION_MS_MAX);
+      this.#caller.user = user;
+      this.#hasOidcUser = true;
+      this.#failureCount = 0;
+      this.session.renew(sessionMs);
+      this.#record({ user, outcome: 'done', what: 'OIDC' });
+      return sessionMs;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      if (!error.retriable) this.#failureCount += 1;
+      this.#record({ outcome: 'failed', what: 'OIDC', reason: error.message });
+      throw error;
+    }
+  }
+
+  async #checkToken(passwords: Passwords, token: string): ReturnType<TokenVerifier> {
+    if (this.#verifyToken === null) throw rejected('this node trusts no OIDC issuer');
+    if (!this.#caller.isEncrypted) throw rejected('tokens need TLS');
+    const verified = await this.#verifyToken(token);
+    const { user } = verified;
+    if (passwords.hasUser(user)) throw rejected(`${user} is a user with a password`);
+    if (this.#hasOidcUser && user !== this.#caller.user)
+      throw rejected(`this connection belongs to ${this.#caller.user}, not to ${user}`);
+    return verified;
   }
 
   async #checkPassword(userName: string, password: string): Promise<Attempt> {
@@ -150,10 +208,10 @@ export class Authenticator {
   }
 
   /** @throws {WalrusError} AUTHENTICATION_FAILED if this connection may not try now. */
-  #begin(): Passwords {
+  #begin({ isRenewal = false } = {}): Passwords {
     const { user } = this.#caller;
     if (this.#passwords === null) throw rejected('this node has no passwords');
-    if (this.isDone)
+    if (this.isDone && !isRenewal)
       throw rejected(`this connection belongs to ${user}, connect again for another user`);
     if (this.#isBusy) throw rejected('the last attempt on this connection is still in progress');
     if (this.#failureCount >= FAILURE_COUNT_MAX) {

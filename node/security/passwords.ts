@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 import { bytesEqual, concatBytes } from '../../base/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { Random } from '../../base/random.ts';
-import { SCRAM_MECHANISMS, decoyVerifier, isPassword } from '../../protocol/scram.ts';
+import { SCRAM_MECHANISMS, clientKeyOf, decoyVerifier, isPassword } from '../../protocol/scram.ts';
 import type { ScramMath, ScramMechanism } from '../../protocol/scram.ts';
 import { PacedBarrier } from '../metadata/pacedBarrier.ts';
 import type { MetadataService } from '../metadata/types.ts';
@@ -108,6 +108,22 @@ export class Passwords {
     return user === undefined
       ? new Uint8Array(1)
       : concatBytes([user.sha256.serverKey, user.sha512.serverKey]);
+  }
+
+  /**
+   * Derives the client key of a password that is right, in its turn like a check.
+   * @throws {WalrusError} OVERLOADED
+   */
+  async clientKey(
+    { userName, mechanism, verifier }: Credential,
+    password: string,
+  ): Promise<Uint8Array> {
+    let key: Uint8Array = new Uint8Array(0);
+    await this.#queue.run(userName, () => {
+      key = clientKeyOf(this.math, mechanism, password, verifier);
+      return true;
+    });
+    return key;
   }
 
   /**

@@ -48,16 +48,20 @@ export class Principal {
     const caller = callerOf(peer);
     this.#security = security;
     this.caller = caller;
-    this.authenticator = new Authenticator(caller, security.passwords, security.authorizer.audit);
+    this.authenticator = new Authenticator(caller, security);
     this.quota = new ConnectionQuota(security, caller, options);
     this.listener = options.listener;
   }
 
   /**
-   * Returns why the connection must close, or null. Its user was deleted and the name is in use
-   * again, so a client that knows the new password gets in by reconnecting.
+   * Returns why the connection must close, or null. Its token has expired, or its user was deleted
+   * and the name is in use again. A client with current credentials gets in by reconnecting.
    */
   expiry(): WalrusError | null {
+    if (this.authenticator.session.hasExpired) {
+      const message = 'The token has expired: connect and authenticate again';
+      return new WalrusError('CONNECTION_FAILED', message);
+    }
     const { user, account } = this.caller;
     if (account?.isRevoked !== true || !this.#security.authorizer.isEnforced) return null;
     if (!this.#security.hasUser(user)) return null;

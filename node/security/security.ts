@@ -11,12 +11,14 @@ import type { AccessOptions } from './authorizer.ts';
 import { Authorizer } from './authorizer.ts';
 import { Passwords } from './passwords.ts';
 import { UserQuotas } from './quotas/userQuotas.ts';
+import type { TokenVerifier } from './tokenSession.ts';
 
 /** Without these options, everything is allowed and no one can authenticate. */
 export interface SecurityOptions extends AccessOptions {
   readonly scram: ScramMath;
   readonly random: Random;
   readonly audit: AuditLog;
+  readonly verifyToken?: TokenVerifier | undefined;
 }
 
 export interface Security {
@@ -25,6 +27,8 @@ export interface Security {
   readonly quotas: UserQuotas;
   /** null: password authentication is unavailable. */
   readonly passwords: Passwords | null;
+  /** null: no OIDC issuer is configured. */
+  readonly verifyToken: TokenVerifier | null;
   /** Whether the node has caught up with the ACLs since it started. */
   hasCaughtUp(): boolean;
   hasUser(name: string): boolean;
@@ -46,6 +50,7 @@ export function securityOf(
       options === undefined
         ? null
         : new Passwords({ math: options.scram, random: options.random, clock, metadata }),
+    verifyToken: options?.verifyToken ?? null,
     quotas: new UserQuotas({ clock, metrics, metadata }),
     hasCaughtUp: () => isBootRegistered(metadata.metadata, identity),
     hasUser: (name) => metadata.metadata.users.has(name),

@@ -5,7 +5,7 @@
 import type { ReadyJudgement } from './declared.ts';
 
 export const USER_REASONS = {
-  AsDeclared: 'The password, ACLs and quotas match the spec.',
+  AsDeclared: 'The credentials, ACLs and quotas match the spec.',
   PasswordKept:
     'An existing user was adopted and keeps its password, so there is no Secret. Set `spec.password` to change it.',
   InProgress: 'The operator is creating the initial ACLs and quotas.',
@@ -16,7 +16,10 @@ export const USER_REASONS = {
   ClusterPaused:
     '`spec.paused` of the WalrusCluster is set, so the operator changes nothing. Unset it, and the operator continues.',
   DeclaredTwice: 'Another WalrusUser already manages this user. Delete one of the two.',
-  Reserved: 'The operator authenticates as this user. Create the WalrusUser with another name.',
+  Reserved:
+    'The operator authenticates as this user, or the name belongs to a user who authenticates differently. Create the WalrusUser with another name.',
+  NotEnabled:
+    'The WalrusCluster does not accept this token or certificate. The message names the field to set.',
   SecretUnusable:
     'A Secret is missing, lacks the key, or has another owner. The operator retries within a minute.',
   Refused:

@@ -12,8 +12,24 @@ export type WalrusUserStatus = Static<typeof userStatus>;
 
 export type WalrusUser = DeclaredAs<typeof USER_KIND, WalrusUserSpec, WalrusUserStatus>;
 
+/** The name under which nodes trust ServiceAccount tokens. */
+export const KUBERNETES_ISSUER = 'kubernetes';
+/** A certificate cannot be revoked, so it must never name a user of another kind. */
+export const CERTIFICATE_PREFIX = 'certificate:';
+
 export function userNameOf({ metadata, spec }: WalrusUser): string {
-  return spec.userName ?? metadata.name;
+  if (spec.serviceAccount !== undefined) {
+    const { name, namespace = metadata.namespace } = spec.serviceAccount;
+    return `${KUBERNETES_ISSUER}:system:serviceaccount:${namespace}:${name}`;
+  }
+  const prefix = spec.authentication === 'Certificate' ? CERTIFICATE_PREFIX : '';
+  return prefix + (spec.userName ?? metadata.name);
+}
+
+export function authenticationOf({
+  spec,
+}: WalrusUser): NonNullable<WalrusUserSpec['authentication']> {
+  return spec.serviceAccount === undefined ? (spec.authentication ?? 'Password') : 'Token';
 }
 
 /** The Secret that the operator makes for a user without one. */

@@ -1,6 +1,6 @@
 /**
- * Makes the certificates of clusters (X.509, RFC 5280): an authority for each cluster, and one
- * certificate for its nodes. Keys, hashes and signatures are those of node:crypto.
+ * Makes the certificates of clusters (X.509, RFC 5280): an authority for each cluster, one
+ * certificate for its nodes, and those of users. The cryptography is that of node:crypto.
  */
 import {
   X509Certificate,
@@ -82,6 +82,19 @@ export function makeNodeCertificate(
     extension('alternativeName', sequence(...names)),
   ];
   return issue({ name, ...validity, extensions }, authority);
+}
+
+/** Makes a user's certificate. It is for clients only and has no hosts, so it is never a node's. */
+export function makeClientCertificate(
+  content: Validity & { name: string },
+  authority: KeyPair,
+): KeyPair {
+  const extensions = [
+    extension('constraints', sequence(), { isCritical: true }),
+    extension('keyUsage', bitString(Uint8Array.of(0x80), 7), { isCritical: true }),
+    extension('extendedKeyUsage', sequence(objectId(CLIENT))),
+  ];
+  return issue({ ...content, extensions }, authority);
 }
 
 /** @param issuer - null: it signs itself. */

@@ -65,7 +65,7 @@ export class UserSecrets {
     const known = secret?.texts['password'] ?? '';
     if (known === '' && isThere && !hadSecret(user)) return null;
     const password = known || randomBytes(PASSWORD_BYTES).toString('base64url');
-    const texts = textsOf(cluster, user, { ca, password });
+    const texts = { ...contactOf(cluster, user, ca), password };
     const version = hasAll(secret, texts)
       ? secret.version
       : await this.#writeOwn(cluster, user, texts);
@@ -129,14 +129,10 @@ function givenPassword(
   return { problem: `The Secret ${secretName} has no password in ${key}` };
 }
 
-/** What a program needs to connect as the user. */
-function textsOf(
-  cluster: WalrusCluster,
-  user: WalrusUser,
-  { ca, password }: { readonly ca: string; readonly password: string },
-): Texts {
+/** What a program needs to connect as the user, besides its credentials. */
+export function contactOf(cluster: WalrusCluster, user: WalrusUser, ca: string): Texts {
   return {
-    ...{ username: userNameOf(user), password },
+    username: userNameOf(user),
     address: `${serverNameOf(cluster)}:${CLIENT_PORT}`,
     ...(ca === '' ? {} : { 'ca.crt': ca }),
   };
@@ -147,16 +143,16 @@ function hadSecret({ status }: WalrusUser): boolean {
   return status?.secretName !== undefined;
 }
 
-function isForeign(secret: SecretTexts | null, { metadata }: WalrusUser): boolean {
+export function isForeign(secret: SecretTexts | null, { metadata }: WalrusUser): boolean {
   return secret !== null && secret.ownerUid !== metadata.uid;
 }
 
-function hasAll(secret: SecretTexts | null, texts: Texts): secret is SecretTexts {
+export function hasAll(secret: SecretTexts | null, texts: Texts): secret is SecretTexts {
   return Object.entries(texts).every(([key, text]) => secret?.texts[key] === text);
 }
 
 /** Kubernetes deletes it with its WalrusUser. */
-function secretOf(cluster: WalrusCluster, user: WalrusUser): KubernetesObject {
+export function secretOf(cluster: WalrusCluster, user: WalrusUser): KubernetesObject {
   const { name, namespace, uid } = user.metadata;
   const owner = { apiVersion: API_VERSION, kind: USER_KIND, name, uid, controller: true } as const;
   return {

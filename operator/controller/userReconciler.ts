@@ -10,8 +10,9 @@ import type { LimitedUser } from '../../client/index.ts';
 import { OPERATOR_USER } from '../api/security.ts';
 import type { UserJudgement } from '../api/userReasons.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { userNameOf } from '../api/walrusUser.ts';
+import { authenticationOf, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
+import { UserCertificates } from '../apply/userCertificates.ts';
 import { UserSecrets } from '../apply/userSecrets.ts';
 import type { UserPassword } from '../apply/userSecrets.ts';
 import { namesOf } from '../desired/names.ts';
@@ -21,6 +22,7 @@ import { assertHeld } from '../kube/lease.ts';
 import type { Term } from '../kube/lease.ts';
 import type { ConnectUsers, UserClient } from '../observe/userClient.ts';
 import { isSilence } from '../observe/topicClient.ts';
+import { missingSupport, nameConflict } from '../plan/security/identities.ts';
 import {
   afterChange,
   statusBefore,
@@ -73,11 +75,13 @@ interface Visit {
 export class UserReconciler {
   readonly #options: UserReconcilerOptions;
   readonly #secrets: UserSecrets;
+  readonly #certificates: UserCertificates;
   readonly #reports: Reports;
 
   constructor(options: UserReconcilerOptions) {
     this.#options = options;
     this.#secrets = new UserSecrets(options);
+    this.#certificates = new UserCertificates(options);
     this.#reports = new Reports(options);
   }
 
@@ -135,7 +139,7 @@ export class UserReconciler {
    */
   async #deleteGone(visit: Visit, managed: ReadonlyMap<string, string>): Promise<Known> {
     const { cluster, known, untold } = visit;
-    const holders = userHolders([...untold.values()]);
+    const holders = holdersOf(visit);
     const leaving = [...holders].filter(([, { spec }]) => spec.deletionPolicy === 'Delete');
     const wanted = new Map(leaving.map(([name, { metadata }]) => [name, metadata.uid]));
     const gone = new Map([...managed].filter(([, uid]) => !untold.has(uid)));
@@ -153,11 +157,13 @@ export class UserReconciler {
   /** @returns whether all users are as far as they can come. */
   async #keepAll(visit: Visit): Promise<boolean> {
     const users = [...visit.untold.values()];
-    const holders = userHolders(users);
+    const holders = holdersOf(visit);
     let areSettled = true;
     for (const user of users) {
       const holder = holders.get(userNameOf(user)) ?? user;
-      if (holder !== user) await this.#tell(user, ['False', 'DeclaredTwice', twice(holder)]);
+      const conflict = nameConflict(visit.cluster, user, visit.known.names);
+      if (conflict !== null) await this.#tell(user, ['False', 'Reserved', conflict]);
+      else if (holder !== user) await this.#tell(user, ['False', 'DeclaredTwice', twice(holder)]);
       else if (!(await this.#keep(visit, user))) areSettled = false;
       visit.untold.delete(user.metadata.uid);
     }
@@ -166,23 +172,10 @@ export class UserReconciler {
 
   /** @returns false if it is worth trying again soon. */
   async #keep(visit: Visit, user: WalrusUser): Promise<boolean> {
-    const { cluster, ca, known, untold } = visit;
+    const { untold } = visit;
     try {
-      const isThere = known.names.has(userNameOf(user));
-      const password = await this.#secrets.passwordOf(cluster, user, { ca, isThere });
-      if (password !== null && 'problem' in password) {
-        await this.#tell(user, ['False', 'SecretUnusable', password.problem]);
-        return true;
-      }
-      await this.#setPassword(visit, user, password);
-      const found = await this.#change(visit, user);
-      const changed = untold.get(user.metadata.uid) ?? user;
-      if (password === null) {
-        await this.#tell(changed, ['True', 'PasswordKept', KEPT], { found });
-        return true;
-      }
-      const { secretName, version: passwordVersion } = password;
-      await this.#tell(changed, ['True', 'AsDeclared', ''], { found, secretName, passwordVersion });
+      if (authenticationOf(user) === 'Password') await this.#keepWithPassword(visit, user);
+      else await this.#keepWithoutPassword(visit, user);
       return true;
     } catch (error) {
       const isOfCluster = isWalrusError(error) && !isSilence(error);
@@ -192,6 +185,42 @@ export class UserReconciler {
       // A new cluster has all features within seconds.
       return !isOfCluster || error.code !== 'FEATURE_UNAVAILABLE';
     }
+  }
+
+  async #keepWithPassword(visit: Visit, user: WalrusUser): Promise<void> {
+    const { cluster, ca, known, untold } = visit;
+    const isThere = known.names.has(userNameOf(user));
+    const password = await this.#secrets.passwordOf(cluster, user, { ca, isThere });
+    if (password !== null && 'problem' in password) {
+      await this.#tell(user, ['False', 'SecretUnusable', password.problem]);
+      return;
+    }
+    await this.#setPassword(visit, user, password);
+    const found = await this.#change(visit, user);
+    const changed = untold.get(user.metadata.uid) ?? user;
+    if (password === null) {
+      await this.#tell(changed, ['True', 'PasswordKept', KEPT], { found });
+      return;
+    }
+    const { secretName, version: passwordVersion } = password;
+    await this.#tell(changed, ['True', 'AsDeclared', ''], { found, secretName, passwordVersion });
+  }
+
+  /** ACLs come first: removing one must take effect whatever else is wrong. */
+  async #keepWithoutPassword(visit: Visit, user: WalrusUser): Promise<void> {
+    const { cluster, untold } = visit;
+    const found = await this.#change(visit, user);
+    const changed = untold.get(user.metadata.uid) ?? user;
+    const missing = missingSupport(cluster, user);
+    if (missing !== null || authenticationOf(user) === 'Token') {
+      await this.#tell(changed, missing ?? ['True', 'AsDeclared', ''], { found });
+      return;
+    }
+    const problem = await this.#certificates.keep(cluster, user, this.#options.clock.wallMs());
+    const secretName = ownSecretOf(user);
+    if (problem === null)
+      await this.#tell(changed, ['True', 'AsDeclared', ''], { found, secretName });
+    else await this.#tell(changed, ['False', 'SecretUnusable', problem], { found });
   }
 
   /** @returns what the cluster has then. */
@@ -262,6 +291,12 @@ const KEPT =
 
 function isOperator(user: WalrusUser): boolean {
   return userNameOf(user) === OPERATOR_USER;
+}
+
+/** An object never manages, or deletes, a user of another kind. */
+function holdersOf({ cluster, known, untold }: Visit): ReadonlyMap<string, WalrusUser> {
+  const users = [...untold.values()];
+  return userHolders(users.filter((user) => nameConflict(cluster, user, known.names) === null));
 }
 
 function twice(holder: WalrusUser): string {

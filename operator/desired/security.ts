@@ -7,6 +7,7 @@ import type { PodTls, TlsMode, TlsModes, TlsStage } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { listenerNames } from './listeners.ts';
 import { namesOf } from './names.ts';
+import { issuerVariables, issuerVolumes } from './tokenIssuers.ts';
 
 const TLS_DIR = '/etc/walrus/tls';
 const ACCESS_DIR = '/etc/walrus/access';
@@ -53,7 +54,11 @@ export function certificateNames(cluster: WalrusCluster): readonly string[] {
 }
 
 export function securityVariables(cluster: WalrusCluster, tls: PodTls): Variables {
-  return { ...tlsVariables(cluster, tls), ...accessVariables(cluster) };
+  return {
+    ...tlsVariables(cluster, tls),
+    ...accessVariables(cluster),
+    ...issuerVariables(cluster),
+  };
 }
 
 function tlsVariables(cluster: WalrusCluster, tls: PodTls): Variables {
@@ -66,8 +71,16 @@ function tlsVariables(cluster: WalrusCluster, tls: PodTls): Variables {
     WALRUS_TLS_KEY_FILE: `${TLS_DIR}/tls.key`,
     WALRUS_TLS_CA_FILE: `${tls.bundleName === undefined ? TLS_DIR : BUNDLE_DIR}/ca.crt`,
     ...(tls.clients === 'Disabled' ? {} : { WALRUS_TLS: 'true' }),
+    ...(acceptsCertificates(cluster, tls) ? { WALRUS_TLS_CLIENT_CERTIFICATES: 'optional' } : {}),
     WALRUS_TLS_SERVER_NAME: serverNameOf(cluster),
   };
+}
+
+/** Not while a pod still trusts a former CA, whose owner could name any user. */
+function acceptsCertificates(cluster: WalrusCluster, tls: PodTls): boolean {
+  const isAsked = cluster.spec.security?.tls?.clientCertificates === true;
+  const hasOwnCa = tls.bundleName === undefined && tls.secretName === wantedTls(cluster).secretName;
+  return isAsked && hasOwnCa && tls.clients !== 'Disabled';
 }
 
 function accessVariables(cluster: WalrusCluster): Variables {
@@ -102,6 +115,7 @@ export function securityVolumes(
     ...(secretName === '' ? [] : [mounted(TLS, secretName, TLS_DIR)]),
     ...(bundleName === undefined ? [] : [mounted(BUNDLE, bundleName, BUNDLE_DIR)]),
     ...(hasAccessControl(cluster) ? [mounted(ACCESS, namesOf(cluster).access, ACCESS_DIR)] : []),
+    ...issuerVolumes(cluster),
   ];
   return {
     volumes: parts.map(({ volume }) => volume),

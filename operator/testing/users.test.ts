@@ -1,4 +1,5 @@
 /** Whole operators and WalrusUsers: they are made, changed, adopted and deleted. */
+import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { USER_KIND } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
@@ -18,10 +19,10 @@ const WRITE = {
 class UserWorld extends World {
   first: OperatorProcess | null = null;
 
-  static async open(): Promise<UserWorld> {
+  static async open(spec: Parameters<World['apply']>[1] = {}): Promise<UserWorld> {
     const world = new UserWorld();
     world.first = world.startOperator('a');
-    world.apply(CLUSTER, {});
+    world.apply(CLUSTER, spec);
     await world.settle(CLUSTER, 5 * MINUTE_MS);
     return world;
   }
@@ -61,6 +62,11 @@ class UserWorld extends World {
   putSecret(name: string, password: string): void {
     const data = { password: Buffer.from(password).toString('base64') };
     this.server.put({ kind: 'Secret', metadata: { namespace: NAMESPACE, name }, data });
+  }
+
+  certificateIn(name: string): X509Certificate {
+    const data = this.server.find('Secret', NAMESPACE, name)?.['data'] as Record<string, string>;
+    return new X509Certificate(Buffer.from(data['tls.crt']!, 'base64'));
   }
 
   passwordIn(name: string): string {
@@ -244,5 +250,70 @@ describe('in a restored cluster', () => {
     world.apply(CLUSTER, { restore });
     await world.run(2 * MINUTE_MS);
     expect(world.passwords).toEqual(passwords);
+  });
+});
+
+describe('users without a password', () => {
+  const open = () =>
+    UserWorld.open({
+      networkPolicy: true,
+      security: {
+        accessControl: 'Enforced',
+        tls: {
+          clients: 'Required',
+          nodes: 'Required',
+          http: 'Disabled',
+          certificateLifetime: '10m',
+          clientCertificates: true,
+        },
+        serviceAccountTokens: {},
+        oidcIssuers: [{ name: 'corp', url: 'https://sso.example', audience: 'walrus' }],
+        clientNamespaces: [NAMESPACE],
+      },
+    });
+
+  test('get ACLs, and never share a name with a user who has one', async () => {
+    const world = await open();
+    world.inCluster.passwords.set('corp:old', 'kept');
+    world.declare('pod', { serviceAccount: { name: 'shop' }, rules: [WRITE] });
+    world.declare('ann', { authentication: 'Token', userName: 'corp:a@b.example', rules: [WRITE] });
+    world.declare('far', { serviceAccount: { name: 'shop', namespace: 'far' } });
+    world.declare('typo', { authentication: 'Token', userName: 'crop:ann' });
+    world.declare('old', { authentication: 'Token', userName: 'corp:old', rules: [WRITE] });
+    world.declare('new', { userName: 'certificate:new' });
+    await world.run(1000);
+    const reasons = ['pod', 'ann', 'far', 'typo', 'old', 'new'].map((name) => world.reason(name));
+    expect(reasons.join()).toBe('AsDeclared,AsDeclared,NotEnabled,NotEnabled,Reserved,Reserved');
+    expect(world.rules.toSorted()).toEqual([
+      'corp:a@b.example Write literal orders',
+      `kubernetes:system:serviceaccount:${NAMESPACE}:shop Write literal orders`,
+    ]);
+    for (const name of ['pod', 'ann', 'old']) world.undeclare(name);
+    await world.run(1000);
+    expect(world.rules).toEqual([]);
+    expect(Object.keys(world.passwords).filter((name) => name.includes(':'))).toEqual(['corp:old']);
+  });
+
+  test('get a certificate for clients only, renewed in time and after a change of CA', async () => {
+    const world = await open();
+    world.declare('shop', { authentication: 'Certificate', userName: 'walrus-operator' });
+    await world.run(1000);
+    const present = () => world.certificateIn('sea-user-shop');
+    const first = present();
+    expect([first.subject, first.keyUsage, first.subjectAltName]).toEqual([
+      'CN=certificate:walrus-operator',
+      ['1.3.6.1.5.5.7.3.2'],
+      undefined,
+    ]);
+    await world.run(3 * MINUTE_MS);
+    expect(present().serialNumber).toBe(first.serialNumber);
+    await world.run(4 * MINUTE_MS);
+    const second = present();
+    expect(Date.parse(second.validTo)).toBeGreaterThan(Date.parse(first.validTo));
+    world.server.remove('Secret', NAMESPACE, 'sea-ca');
+    await world.run(2 * MINUTE_MS);
+    expect(present().serialNumber).toBe(second.serialNumber);
+    await world.run(4 * MINUTE_MS);
+    expect(present().verify(world.certificateIn('sea-ca').publicKey)).toBe(true);
   });
 });

@@ -8,6 +8,7 @@ export const SESSION = object({
   isAuthenticated: boolean,
   isRestricted: about(boolean, 'Whether the node enforces ACLs or requires authentication.'),
   acceptsPasswords: about(boolean, 'Whether the connection is encrypted or local.'),
+  acceptsTokens: about(boolean, 'Whether OIDC tokens are accepted on this connection.'),
   hasSchemaRegistry: boolean,
   nodeId: count,
   version: string,

@@ -910,6 +910,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: "!has(self.secretName) || !has(self.issuerRef)"
                           message: secretName and issuerRef are mutually exclusive
+                        - rule: "!has(self.clientCertificates) || !self.clientCertificates || !(has(self.secretName) || has(self.issuerRef))"
+                          message: clientCertificates needs the operator's own CA, not secretName or issuerRef
                       type: object
                       description: TLS settings. A running cluster rolls from Disabled through Optional to Required, so nodes stay connected.
                       properties:
@@ -980,6 +982,9 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                                 message: must be a host name, such as walrus.example.com or *.example.com
+                        clientCertificates:
+                          type: boolean
+                          description: Lets clients authenticate with the certificate of a WalrusUser (mTLS). Not for secretName or issuerRef.
                         certificateLifetime:
                           type: string
                           maxLength: 16
@@ -1010,6 +1015,69 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[^,*\s\x00-\x1f\x7f]([^,\x00-\x1f\x7f]*[^,\s\x00-\x1f\x7f])?$')
                             message: must be a user name without commas, control characters, leading or trailing spaces, or a leading *
+                    serviceAccountTokens:
+                      type: object
+                      description: Lets pods authenticate over TLS with projected ServiceAccount tokens. Enable it with {}.
+                      properties:
+                        audience:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[^\s,;$]+$')
+                              message: must be a text without spaces, commas, semicolons or $
+                          description: "The audience of the tokens. Default: walrus.io/NAMESPACE/CLUSTER."
+                    oidcIssuers:
+                      type: array
+                      maxItems: 8
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      description: OIDC issuers whose tokens authenticate clients over TLS.
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.name != 'kubernetes' && self.name != 'certificate'
+                            message: the names kubernetes and certificate are reserved
+                        type: object
+                        required:
+                          - name
+                          - url
+                          - audience
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                message: "must be a namespace name: lower-case letters, digits and hyphens"
+                            description: "The prefix of its users: with corp, the subject ann is the user corp:ann."
+                          url:
+                            type: string
+                            maxLength: 512
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^https://[A-Za-z0-9.:-]+(/[A-Za-z0-9._~%/:@=+-]*)?$')
+                                message: must be an https URL without a query
+                            description: The issuer, exactly as in the iss claim. Its keys are found by OIDC discovery.
+                          audience:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[^\s,;$]+$')
+                                message: must be a text without spaces, commas, semicolons or $
+                            description: What the aud claim must contain.
+                          userClaim:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[^\s,;$]+$')
+                                message: must be a text without spaces, commas, semicolons or $
+                            description: "The claim that names the user. Default: sub."
+                          caConfigMapName:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                message: "must be an object name: lower-case letters, digits, hyphens and dots"
+                            description: "A ConfigMap with the issuer's CA in ca.crt. Default: public CAs."
                     httpNamespaces:
                       type: array
                       maxItems: 32

@@ -1,5 +1,6 @@
 /** The settings of a node about who may do what. */
 import { OPTIONAL_FILE, choice, names, text } from '../kinds.ts';
+import { oidcIssuers } from '../oidcIssuers.ts';
 
 export const ACCESS = {
   accessControl: choice({
@@ -13,6 +14,10 @@ export const ACCESS = {
     default: [],
     description: 'Users who bypass all ACLs.',
   }),
+  oidcIssuers: oidcIssuers(
+    'OIDC issuers whose tokens authenticate clients, as the user NAME:SUBJECT ' +
+      '(docs/single-sign-on.md).',
+  ),
   adminTokenFile: text({
     default: '',
     ...OPTIONAL_FILE,

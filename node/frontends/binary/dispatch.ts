@@ -1,4 +1,5 @@
 /** The requests of the binary protocol, and the services that handle them. */
+import { encodeUtf8 } from '../../../base/bytes.ts';
 import type { GetNextResponse } from '../../../protocol/client/getNext.ts';
 import { spokenVersions } from '../../../protocol/client/apis.ts';
 import type { HandshakeResponse } from '../../../protocol/client/handshake.ts';
@@ -6,6 +7,7 @@ import { batchRoom } from '../../../protocol/client/recordRoom.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { Claim } from '../../../protocol/client/transactions.ts';
+import { OAUTHBEARER, readBearerMessage } from '../../../protocol/oauthBearer.ts';
 import type { TransactionClaim } from '../../coordinators/transactions/transactions.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
@@ -43,7 +45,12 @@ type Handlers = {
 /** A handler without a result has an empty response. */
 const HANDLERS: Handlers = {
   Handshake: (_, { services }) => handshake(services),
-  Authenticate: (request, { principal }) => principal.authenticator.scram(request),
+  Authenticate: async (request, { principal: { authenticator } }) => {
+    if (request.mechanism !== OAUTHBEARER) return await authenticator.scram(request);
+    const { token, actsFor } = readBearerMessage(request.message);
+    const lifetimeMs = await authenticator.oidcToken(token, actsFor);
+    return { message: encodeUtf8(String(lifetimeMs)), isDone: true };
+  },
 
   InitProducer: (_, { services, principal }) => services.produce.newProducer(principal, 'strict'),
   Fetch: (request, { services, principal, reservation }) =>

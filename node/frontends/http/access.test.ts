@@ -5,6 +5,7 @@ import type { Access, Operation } from '../../../base/access.ts';
 import { SeededRandom, pick } from '../../../base/random.ts';
 import { KIB } from '../../../base/units.ts';
 import type { Token } from '../../../protocol/http/access.ts';
+import { clientKeyOf } from '../../../protocol/scram.ts';
 import { signToken } from '../../security/sessionTokens.ts';
 import { FakeExchange, HttpCluster, basic } from '../testing/httpCluster.ts';
 import { ANN, MECHANISM, math } from '../testing/securedNode.ts';
@@ -176,16 +177,23 @@ test('a token works on every node until the password changes', async () => {
 
 test('wrong, altered, expired and unencrypted credentials are rejected', async () => {
   const token = ann.headers.authorization.slice('Bearer '.length);
-  const expired = signToken(
-    math,
-    { userName: 'ann', mechanism: MECHANISM, verifier: ANN.sha256, account: null },
-    1,
-  );
+  const credential = {
+    userName: 'ann',
+    mechanism: MECHANISM,
+    verifier: ANN.sha256,
+    account: null,
+  } as const;
+  const signed = (clientKey: Uint8Array, expiresAtMs = 9e12) =>
+    bearer(signToken(math, credential, { clientKey, expiresAtMs }));
+  const clientKey = clientKeyOf(math, MECHANISM, 'right', ANN.sha256);
+  expect(await statusOf('GET /session', {}, signed(clientKey))).toBe(200);
   for (const sending of [
     basic('ann', 'wrong'),
     basic('nobody'),
     bearer('x'),
-    bearer(expired),
+    signed(clientKey, 1),
+    // What the verifier alone can make. With zeros, the proof is the bare MAC.
+    ...[ANN.sha256.storedKey, ANN.sha256.serverKey, new Uint8Array(32)].map((key) => signed(key)),
     bearer(token.replace('616e6e', '726f6f74')),
     bearer(token.replace(/\.(\d+)\./, '.9$1.')),
     { ...ann, isPrivate: false },

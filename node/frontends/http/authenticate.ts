@@ -2,6 +2,7 @@
 import { fromBase64 } from '../../../base/base64.ts';
 import { decodeUtf8 } from '../../../base/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { isSessionToken } from '../../security/sessionTokens.ts';
 import type { Call } from './call.ts';
 
 /**
@@ -33,7 +34,8 @@ async function checkCredentials(principal: Call['principal'], header: string): P
       break;
     }
     case 'bearer':
-      await principal.authenticator.sessionToken(credentials);
+      if (isSessionToken(credentials)) await principal.authenticator.sessionToken(credentials);
+      else await principal.authenticator.oidcToken(credentials);
       break;
     default:
       throw rejected('the Authorization header must be Basic or Bearer');

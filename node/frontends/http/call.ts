@@ -120,6 +120,7 @@ export class Call {
   end(): void {
     this.#memory.inFlightBytes -= this.#bodyBytes;
     this.principal.quota.end();
+    this.principal.authenticator.session.end();
   }
 
   /** @returns false if the time ran out before the work or the connection ended. */

@@ -74,6 +74,7 @@ export class HttpApi {
           `overloaded: this node already serves ${STREAM_COUNT_MAX} event streams`,
         );
       this.#streams.add(call);
+      call.principal.authenticator.session.onExpiry(() => call.abort());
       await sendEvents(call, route.stream(call, params));
       return;
     }

@@ -46,7 +46,7 @@ export const BARE_TOKEN: Served = {
   api: KAFKA_APIS.SaslAuthenticate,
   versions: [0, 0],
   isBeforeAuthentication: true,
-  serve: (token, call) => exchangeToken(token as Uint8Array, call),
+  serve: async (token, call) => (await exchangeToken(token as Uint8Array, call)).authBytes,
 };
 
 /** Takes a whole frame as a SASL token. */

@@ -1,6 +1,6 @@
 /**
- * SaslHandshake and SaslAuthenticate: authentication with SCRAM, or with the password itself where
- * the connection is encrypted.
+ * SaslHandshake and SaslAuthenticate: authentication with SCRAM, or with a token or the password
+ * itself where the connection is encrypted. Clients with a token re-authenticate (KIP-368).
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { decodeUtf8 } from '../../../base/bytes.ts';
@@ -9,6 +9,7 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { saslAuthenticate as authenticateApi } from '../../../protocol/kafka/messages/saslAuthenticate.ts';
 import type { saslHandshake as handshakeApi } from '../../../protocol/kafka/messages/saslHandshake.ts';
+import { OAUTHBEARER, readBearerMessage } from '../../../protocol/oauthBearer.ts';
 import { SCRAM_MECHANISMS } from '../../../protocol/scram.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
@@ -19,12 +20,16 @@ const MECHANISMS: readonly string[] = [...Object.keys(SCRAM_MECHANISMS), PLAIN];
 /** After version 0, the tokens follow without Kafka's headers (requests.ts). */
 export function saslHandshake(
   { mechanism }: RequestOf<typeof handshakeApi>,
-  { session }: KafkaCall,
+  { session, principal }: KafkaCall,
 ): Promise<ResponseOf<typeof handshakeApi>> {
-  const isKnown = MECHANISMS.includes(mechanism);
+  const mechanisms = [
+    ...MECHANISMS,
+    ...(principal.authenticator.acceptsTokens ? [OAUTHBEARER] : []),
+  ];
+  const isKnown = mechanisms.includes(mechanism);
   session.mechanism = isKnown ? mechanism : null;
   const errorCode = isKnown ? KAFKA_ERROR.NONE : KAFKA_ERROR.UNSUPPORTED_SASL_MECHANISM;
-  return Promise.resolve({ errorCode, mechanisms: MECHANISMS });
+  return Promise.resolve({ errorCode, mechanisms });
 }
 
 export async function saslAuthenticate(
@@ -33,7 +38,7 @@ export async function saslAuthenticate(
 ): Promise<ResponseOf<typeof authenticateApi>> {
   if (call.session.mechanism === null) return { errorCode: KAFKA_ERROR.ILLEGAL_SASL_STATE };
   try {
-    return { errorMessage: null, authBytes: await exchangeToken(authBytes, call) };
+    return { errorMessage: null, ...(await exchangeToken(authBytes, call)) };
   } catch (error) {
     // Clients take every error code here as final, but reconnect after a closed connection.
     if (isWalrusError(error) && error.retriable) throw error;
@@ -48,10 +53,16 @@ export async function saslAuthenticate(
 export async function exchangeToken(
   token: Uint8Array,
   { session, principal }: KafkaCall,
-): Promise<Uint8Array> {
+): Promise<{ authBytes: Uint8Array; sessionLifetimeMs?: number }> {
   const mechanism = assertDefined(session.mechanism, 'A handshake comes before the first token');
+  if (mechanism === OAUTHBEARER) {
+    const bearer = readBearerMessage(token);
+    const sessionLifetimeMs = await principal.authenticator.oidcToken(bearer.token, bearer.actsFor);
+    return { authBytes: new Uint8Array(0), sessionLifetimeMs };
+  }
   if (mechanism !== PLAIN) {
-    return (await principal.authenticator.scram({ mechanism, message: token })).message;
+    const { message } = await principal.authenticator.scram({ mechanism, message: token });
+    return { authBytes: message };
   }
   const [actsFor = '', user = '', password, ...rest] = decodeUtf8(token).split('\0', 4);
   if (password === undefined || rest.length > 0) {
@@ -64,5 +75,5 @@ export async function exchangeToken(
     throw new WalrusError('AUTHENTICATION_FAILED', 'Cannot authenticate on behalf of another user');
   }
   await principal.authenticator.password(user, password);
-  return new Uint8Array(0);
+  return { authBytes: new Uint8Array(0) };
 }

@@ -20,6 +20,7 @@ import type { ScramMechanism } from '../../../protocol/scram.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { Client } from '../../../client/client.ts';
 import type { ClientOptions } from '../../../client/clientOptions.ts';
+import type { TokenVerifier } from '../../security/tokenSession.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
@@ -52,6 +53,7 @@ export const ANN = userWith('ann', 'right');
 
 interface SecuredOptions extends Partial<SimClusterOptions> {
   readonly limits?: Partial<ServerLimits>;
+  readonly verifyToken?: TokenVerifier;
 }
 
 /** A cluster, by default of one node, with the users ann and bob, whose passwords are "right". */
@@ -61,7 +63,10 @@ export class SecuredNode {
   /** What the audit log got. */
   readonly audit: LogFields[] = [];
 
-  constructor(mode: AccessOptions['mode'], { limits = {}, ...options }: SecuredOptions = {}) {
+  constructor(
+    mode: AccessOptions['mode'],
+    { limits = {}, verifyToken, ...options }: SecuredOptions = {},
+  ) {
     this.cluster = new SimCluster({
       seed: 1,
       nodeCount: 1,
@@ -71,6 +76,7 @@ export class SecuredNode {
     this.clients = new SimClients(this.cluster, limits, (clock) => ({
       mode,
       superUsers: ['root'],
+      verifyToken,
       scram: math,
       random: new SeededRandom(1),
       audit: new AuditLog(

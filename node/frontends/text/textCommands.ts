@@ -1,4 +1,5 @@
 /** What the commands of the text protocol do, except for the fast path of PUT. */
+import { ANY } from '../../../base/access.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { failureText } from '../../../protocol/text.ts';
 import type { TextCommand, TextReply } from '../../../protocol/text.ts';
@@ -67,7 +68,8 @@ export class TextCommands {
     const principal = this.#principal;
     switch (command.type) {
       case 'AUTH':
-        await principal.authenticator.password(command.user, command.password);
+        if (command.user === ANY) await principal.authenticator.oidcToken(command.password);
+        else await principal.authenticator.password(command.user, command.password);
         return OK;
       case 'METRICS':
         return { type: 'JSON', text: raftMetrics(cluster.view(principal).raft()) };

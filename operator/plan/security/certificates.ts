@@ -139,12 +139,27 @@ function isChanged(hosts: readonly string[], certificate: CertificateView, times
 function isDue(
   hosts: readonly string[],
   { fromMs, untilMs, names }: CertificateView,
-  { nowMs, lifetimeMs }: Times,
+  { nowMs, lifetimeMs }: Omit<Times, 'authority'>,
 ): boolean {
   const leftMs = untilMs - nowMs;
   const isOld = leftMs < (untilMs - fromMs) * RENEWAL_SHARE || leftMs > lifetimeMs;
   const present = new Set(names.map(hostKey));
   return isOld || hosts.some((host) => !present.has(hostKey(host)));
+}
+
+/**
+ * Returns the validity of a user's next certificate; null while the present one will do. Users
+ * move to a new CA after the nodes, which all trust it by then.
+ */
+export function nextUserValidity(
+  cluster: WalrusCluster,
+  { present, ofNodes }: Readonly<Record<'present' | 'ofNodes', CertificateView>>,
+  nowMs: number,
+): Validity | null {
+  const lifetimeMs = lifetimeOf(cluster);
+  const isCurrent = present.isOfAuthority && !isDue([], present, { lifetimeMs, nowMs });
+  if (isValid(present, nowMs) && (isCurrent || !ofNodes.isOfAuthority)) return null;
+  return { fromMs: nowMs - CLOCK_SKEW_MS, untilMs: nowMs + lifetimeMs };
 }
 
 /** Whether pods may get the certificate that the spec names. */

@@ -61,6 +61,8 @@ export interface Facts {
   readonly clientProblem: string | null;
   /** Why no http port answers; null if one does. */
   readonly httpProblem: string | null;
+  /** Why the admin API does not describe the cluster, for example for lack of its token. */
+  readonly statusProblem?: string | null;
   /** The node that leads the metadata; null if there is none. */
   readonly leaderId: number | null;
   readonly wantedVoters: number | null;

@@ -16,6 +16,7 @@ export const SESSION_ROUTES = {
       isAuthenticated: principal.authenticator.isDone,
       isRestricted: options.enforcesAcls || options.requiresUser,
       acceptsPasswords: exchange.isPrivate,
+      acceptsTokens: exchange.isPrivate && principal.authenticator.acceptsTokens,
       hasSchemaRegistry: options.schemaOf !== null,
       nodeId: services.node.nodeId,
       version: services.context.softwareVersion,

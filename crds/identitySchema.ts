@@ -1,0 +1,60 @@
+/** The fields of `spec.security` for authentication with tokens. */
+import { Type } from '@sinclair/typebox';
+import type { TUnsafe } from '@sinclair/typebox';
+import { described, formed, listOf, namespaceName, object, objectName } from './fields.ts';
+
+const ISSUERS_MAX = 8;
+
+/** Commas and semicolons separate the parts of the node's setting, and the kubelet expands `$`. */
+function word(): TUnsafe<string> {
+  const words = 'a text without spaces, commas, semicolons or $';
+  return formed({ maxLength: 253, pattern: String.raw`^[^\s,;$]+$`, words });
+}
+
+const issuer = object(
+  {
+    name: described(
+      'The prefix of its users: with corp, the subject ann is the user corp:ann.',
+      namespaceName(),
+    ),
+    url: described(
+      'The issuer, exactly as in the iss claim. Its keys are found by OIDC discovery.',
+      formed({
+        maxLength: 512,
+        pattern: '^https://[A-Za-z0-9.:-]+(/[A-Za-z0-9._~%/:@=+-]*)?$',
+        words: 'an https URL without a query',
+      }),
+    ),
+    audience: described('What the aud claim must contain.', word()),
+    userClaim: Type.Optional(described('The claim that names the user. Default: sub.', word())),
+    caConfigMapName: Type.Optional(
+      described("A ConfigMap with the issuer's CA in ca.crt. Default: public CAs.", objectName()),
+    ),
+  },
+  [
+    {
+      rule: "self.name != 'kubernetes' && self.name != 'certificate'",
+      message: 'the names kubernetes and certificate are reserved',
+    },
+  ],
+);
+
+export const TOKEN_FIELDS = {
+  serviceAccountTokens: Type.Optional(
+    described(
+      'Lets pods authenticate over TLS with projected ServiceAccount tokens. Enable it with {}.',
+      object({
+        audience: Type.Optional(
+          described('The audience of the tokens. Default: walrus.io/NAMESPACE/CLUSTER.', word()),
+        ),
+      }),
+    ),
+  ),
+  oidcIssuers: Type.Optional(
+    described('OIDC issuers whose tokens authenticate clients over TLS.', {
+      ...listOf(issuer, ISSUERS_MAX),
+      'x-kubernetes-list-type': 'map',
+      'x-kubernetes-list-map-keys': ['name'],
+    }),
+  ),
+};

@@ -1,0 +1,49 @@
+/** Downloads an issuer's public keys, within bounds of time and size. Follows no redirects. */
+import { readFile } from 'node:fs/promises';
+import http from 'node:http';
+import https from 'node:https';
+import { MIB } from '../../../base/units.ts';
+import { isSafeUrl } from '../../config/oidcIssuers.ts';
+import type { OidcIssuer } from '../../config/oidcIssuers.ts';
+
+/** For discovery and keys together. */
+const FETCH_MS_MAX = 5000;
+const DOCUMENT_BYTES_MAX = MIB;
+
+/** Returns the key set (RFC 7517), unchecked. */
+export async function fetchKeys({ url, jwksUrl, caFile, tokenFile }: OidcIssuer): Promise<unknown> {
+  const token = tokenFile === '' ? '' : (await readFile(tokenFile, 'utf8')).trim();
+  const options: https.RequestOptions = {
+    agent: false,
+    signal: AbortSignal.timeout(FETCH_MS_MAX),
+    headers: { 'User-Agent': 'walrus', ...(token !== '' && { Authorization: `Bearer ${token}` }) },
+    ...(caFile !== '' && { ca: await readFile(caFile) }),
+  };
+  return await getJson(jwksUrl || (await discover(url, options)), options);
+}
+
+async function discover(url: string, options: https.RequestOptions): Promise<string> {
+  const place = `${url.replace(/\/$/, '')}/.well-known/openid-configuration`;
+  const { issuer, jwks_uri: keys } = (await getJson(place, options)) as Record<string, unknown>;
+  if (issuer !== url) throw new Error(`${place} names another issuer than ${url}`);
+  const isSafe = typeof keys === 'string' && isSafeUrl(keys);
+  if (isSafe && (keys.startsWith('https:') || url.startsWith('http:'))) return keys;
+  throw new Error(`${place} has no jwks_uri with https`);
+}
+
+async function getJson(url: string, options: https.RequestOptions): Promise<unknown> {
+  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+    (url.startsWith('https:') ? https : http).get(url, options, resolve).on('error', reject);
+  });
+  const chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > DOCUMENT_BYTES_MAX)
+      throw new Error(`${url} sends more than ${DOCUMENT_BYTES_MAX} bytes`);
+    chunks.push(chunk);
+  }
+  if (response.statusCode !== 200)
+    throw new Error(`${url} responds with status ${response.statusCode ?? 0}`);
+  return JSON.parse(Buffer.concat(chunks).toString());
+}
