@@ -1,7 +1,8 @@
 /** The fields of `spec.security` for authentication with tokens. */
 import { Type } from '@sinclair/typebox';
 import type { TUnsafe } from '@sinclair/typebox';
-import { described, formed, listOf, namespaceName, object, objectName } from './fields.ts';
+import { described, formed, namespaceName, object, objectName } from './fields.ts';
+import { keyed } from './statusSchema.ts';
 
 const ISSUERS_MAX = 8;
 
@@ -51,10 +52,9 @@ export const TOKEN_FIELDS = {
     ),
   ),
   oidcIssuers: Type.Optional(
-    described('OIDC issuers whose tokens authenticate clients over TLS.', {
-      ...listOf(issuer, ISSUERS_MAX),
-      'x-kubernetes-list-type': 'map',
-      'x-kubernetes-list-map-keys': ['name'],
-    }),
+    described(
+      'OIDC issuers whose tokens authenticate clients over TLS.',
+      keyed(issuer, 'name', ISSUERS_MAX),
+    ),
   ),
 };
