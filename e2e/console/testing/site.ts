@@ -117,13 +117,13 @@ export class Site {
     await within.getByRole('button', { name, exact: true }).last().click();
   }
 
-  /** Fills the fields of the topmost form, by label. */
+  /** Fills fields by label, each in the topmost form that has it. */
   async fill(fields: Record<string, string>): Promise<void> {
     for (const [label, value] of Object.entries(fields)) {
       const field = this.page
         .locator('form')
-        .last()
-        .getByLabel(label === 'confirm' ? /to confirm$/ : label, { exact: true });
+        .getByLabel(label === 'confirm' ? /to confirm$/ : label, { exact: true })
+        .last();
       const isChoice = await field.evaluate(
         (element: { tagName: string }) => element.tagName === 'SELECT',
       );
