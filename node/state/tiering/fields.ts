@@ -11,7 +11,7 @@ import {
   u64,
   u8,
 } from '../../../base/fields.ts';
-import type { ValueOf } from '../../../base/fields.ts';
+import type { StructOf, ValueOf } from '../../../base/fields.ts';
 import {
   DIGEST,
   I64,
@@ -33,9 +33,8 @@ const OBJECT_FIELDS = {
   partCount: u32,
 } as const;
 
-const OBJECT_NAME = struct(OBJECT_FIELDS);
 /** Names the objects of one upload, within its partition. */
-export type ObjectName = ValueOf<typeof OBJECT_NAME>;
+export type ObjectName = StructOf<typeof OBJECT_FIELDS>;
 
 export const EXTENT = struct({
   ...OBJECT_FIELDS,

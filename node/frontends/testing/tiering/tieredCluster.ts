@@ -22,7 +22,7 @@ import { SimStore } from '../../../sim/simStore.ts';
 import type { NodeParts } from '../../../start/nodeParts.ts';
 import type { Command } from '../../../state/commands.ts';
 import { countWithoutHoles } from '../../../state/gaps.ts';
-import type { MutableMetadata } from '../../../state/mutableMetadata.ts';
+import { MutableMetadata } from '../../../state/mutableMetadata.ts';
 import { partitionRecord } from '../../../state/queries.ts';
 import { localStartOf } from '../../../state/tiering/remoteLog.ts';
 import type { PartitionRecord } from '../../../state/types.ts';
@@ -117,7 +117,9 @@ export class TieredCluster extends ConfiguredCluster {
   }
 
   override get metadata(): MutableMetadata {
-    return this.parts.metadata.metadata as MutableMetadata;
+    const { metadata } = this.parts.metadata;
+    assert(metadata instanceof MutableMetadata);
+    return metadata;
   }
 
   get status(): TieringStatus | undefined {
