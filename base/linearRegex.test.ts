@@ -2,7 +2,20 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { linearRegex } from './linearRegex.ts';
 
-const ATOMS = ['a', 'b', '.', '[ab]', '[^a]', '\\d', '\\.', '(a|b1)', '(?:a*|)', '(^a|b$)'];
+const ATOMS = [
+  'a',
+  'b',
+  '.',
+  '[ab]',
+  '[^a]',
+  '\\d',
+  '\\.',
+  '(a|b1)',
+  '(?:a*|)',
+  '(^a|b$)',
+  '(\\b)',
+  '(\\B)',
+];
 const QUANTIFIERS = ['', '', '*', '+', '?', '*?', '{2}', '{1,2}', '{2,}', '|'];
 
 test('linearRegex() agrees with RegExp', () => {
@@ -21,13 +34,38 @@ test('linearRegex() takes escaped punctuation and bare braces, as RE2 does', () 
   expect(linearRegex('a\\-[\\_\\]]{x}')('a-]{x}')).toBe(true);
 });
 
+test.each([
+  ['(?i)orders-.*', 'ORDERS-eu', 'order'],
+  ['(?i:a)b', 'Ab', 'AB'],
+  ['(?i)a(?-i)b', 'Ab', 'AB'],
+  ['((?i)a|b)c', 'Bc', 'BC'],
+  ['(?sm)a$.^b', 'a\nb', 'a-b'],
+  ['\\Qshop.eu\\E.*', 'shop.eu-1', 'shop-eu-1'],
+  ['\\A(?P<team>\\pL+)-(?<id>\\d)\\z', 'ab-1', 'a1-1'],
+  ['[\\w-.]+', 'a-b.c', 'a,b'],
+  ['[][:upper:][:digit:]]+', 'A]1', 'a'],
+])('linearRegex() reads %s as RE2 does', (pattern, match, other) => {
+  expect([match, other].map(linearRegex(pattern))).toEqual([true, false]);
+});
+
 test('linearRegex() does not backtrack', () => {
   expect(linearRegex('(a+)+b')('a'.repeat(1000))).toBe(false);
 });
 
-test.each(['(a', 'a)', '*', 'a**', '[a', '\\', '\\1', '(?=a)', '\\b', 'a{2,1}', '((){99}){99}'])(
-  'linearRegex() rejects %s',
-  (pattern) => {
-    expect(() => linearRegex(pattern)).toThrow(SyntaxError);
-  },
-);
+test.each([
+  '(a',
+  'a)',
+  '*',
+  'a**',
+  '[a',
+  '\\',
+  '\\1',
+  '(?=a)',
+  '(?x)a',
+  '(?i){9}',
+  '[[:vowel:]]',
+  'a{2,1}',
+  '((){99}){99}',
+])('linearRegex() rejects %s', (pattern) => {
+  expect(() => linearRegex(pattern)).toThrow(SyntaxError);
+});
