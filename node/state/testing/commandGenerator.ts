@@ -499,7 +499,7 @@ const MAKERS: {
   Transact: [4, makeSteps],
   ...SHARE_MAKERS,
   CreateTopicWithFactor: [
-    1,
+    8,
     (source) => {
       const topic = makeTopic(source);
       return topic?.type === 'CreateTopic'
