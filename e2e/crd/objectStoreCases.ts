@@ -43,6 +43,7 @@ export const OBJECT_STORE_CREATIONS = [
     spec: store({ endpoint }),
     refusal: 'must be a URL',
   })),
+  { spec: store({ region: 'EU (Ireland)' }), refusal: 'must be a region' },
   { spec: store({ backupInterval: '0s' }), refusal: 'spec.objectStore.backupInterval' },
   { spec: { objectStore: { secretName: 'keys' } }, refusal: 'objectStore needs a location' },
   { spec: { objectStore: { location: STORE.location } }, refusal: CREDENTIALS },
