@@ -1,8 +1,7 @@
 /** Finds and reads a backup. Only this lists the store: there is no metadata yet to go by. */
-import { concatBytes } from '../../base/bytes.ts';
-import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { WalrusError } from '../../base/errors.ts';
 import type { ObjectStore } from '../../base/objectStore.ts';
-import { ATTEMPT_COUNT_MAX } from '../segments/tiering/downloads.ts';
+import { intactContent } from '../segments/tiering/intactContent.ts';
 import { CLUSTERS_FOLDER, backupTimeOf, backupsFolder } from '../segments/tiering/layout.ts';
 import { decodeSnapshot } from '../state/codec/snapshotCodec.ts';
 import { isIdentifier } from '../state/handlers/names.ts';
@@ -50,16 +49,11 @@ export async function listBackups(store: ObjectStore, only = ''): Promise<Listed
  */
 export async function loadBackup(store: ObjectStore, source: RestoreSource): Promise<LoadedBackup> {
   const { key, atMs } = chooseBackup(await listBackups(store, source.clusterId), source);
-  for (let count = 0; count <= ATTEMPT_COUNT_MAX; count += 1) {
-    try {
-      return { state: decodeSnapshot(concatBytes((await store.get(key)) ?? [])), atMs };
-    } catch (error) {
-      if (!isWalrusError(error, 'MALFORMED')) throw error;
-    }
-  }
+  const state = await intactContent(key, () => store.get(key), decodeSnapshot);
+  if (typeof state !== 'string') return { state, atMs };
   throw cannotRestore(
     source,
-    `${key} is corrupt; for the backup before it, set restoreTime to ${timeText(atMs - 1)}`,
+    `${key} is ${state}; for the backup before it, set restoreTime to ${timeText(atMs - 1)}`,
   );
 }
 

@@ -10,13 +10,12 @@ import type { Extent, RemoteDamage } from '../../state/tiering/fields.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
 import { isSameSpot } from '../../state/tiering/uploads.ts';
+import { intactContent } from './intactContent.ts';
+import type { ObjectDamage } from './intactContent.ts';
 import { decodeChunk, decodeIndex, filler } from './layout.ts';
 import type { Chunk, ChunkContent, ObjectIndex } from './layout.ts';
 import type { TieringContext } from './settings.ts';
 import type { Stores } from './stores.ts';
-
-/** A wrong response may be the network's fault. After this many, it is the object's. */
-export const ATTEMPT_COUNT_MAX = 3;
 
 export interface LoadedIndex extends ObjectIndex {
   /** The whole object of a small segment, which spares a request. Not verified yet. */
@@ -113,16 +112,16 @@ export class Downloads {
     const { from, to, position } = spot;
     const key = this.#stores.keyOf(at, extent, spot.part);
     const damage = { from, to, objectId: extent.objectId, key, position };
-    let bytes = first;
-    for (let count = 0; bytes === undefined || !isRight(spot, bytes); count += 1) {
-      if (count === ATTEMPT_COUNT_MAX) {
-        await this.#note(at, damage, true);
-        throw damagedError(at, damage, bytes === undefined ? 'missing' : 'corrupt');
-      }
-      const pieces = await this.#get(source, spot.part, spot);
-      bytes = pieces === null ? undefined : concatBytes(pieces);
-    }
-    await this.#note(at, damage, false);
+    const bytes =
+      first !== undefined && isRight(spot, first)
+        ? first
+        : await intactContent(
+            key,
+            () => this.#get(source, spot.part, spot),
+            (each) => (isRight(spot, each) ? each : null),
+          );
+    await this.#note(at, damage, typeof bytes === 'string');
+    if (typeof bytes === 'string') throw damagedError(at, damage, bytes);
     return bytes;
   }
 
@@ -160,7 +159,7 @@ function isRight({ sizeBytes, crc }: Spot, bytes: Uint8Array): boolean {
 function damagedError(
   { topic, partition }: PartitionIdentity,
   { from, to, key }: RemoteDamage,
-  how: string,
+  how: ObjectDamage,
 ): WalrusError {
   const what = `Cannot read offsets ${from} to ${to - 1} of ${topic}/${partition}`;
   return new WalrusError('CORRUPT_SEGMENT', `${what}: the object ${key} is ${how}`, {

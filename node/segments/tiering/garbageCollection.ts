@@ -3,12 +3,11 @@
  * stays names them, and by then no reader or late write is under way. Nothing else deletes objects.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { concatBytes } from '../../../base/bytes.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { MAX_BACKUPS } from '../../state/tiering/backups.ts';
 import type { Backup, Garbage, TieringRecord } from '../../state/tiering/fields.ts';
-import { ATTEMPT_COUNT_MAX } from './downloads.ts';
 import type { Downloads } from './downloads.ts';
+import { intactContent } from './intactContent.ts';
 import { backupKeys, decodeTombstones } from './layout.ts';
 import type { TieringContext } from './settings.ts';
 import type { Stores } from './stores.ts';
@@ -47,20 +46,15 @@ export async function collectGarbage(options: CollectorOptions, nowMs: number): 
   }
 }
 
-/** If the list is damaged, its objects stay for good. */
+/** If the list is damaged, its objects stay permanently. */
 async function tombstonesAt(
   { stores, logger }: CollectorOptions,
   key: string,
 ): Promise<readonly Garbage[]> {
-  for (let count = 0; count <= ATTEMPT_COUNT_MAX; count += 1) {
-    const pieces = await stores.get(stores.own, key);
-    try {
-      return pieces === null ? [] : decodeTombstones(concatBytes(pieces));
-    } catch (error) {
-      if (!isWalrusError(error, 'MALFORMED')) throw error;
-    }
-  }
-  logger.log('warn', 'cannot delete unused objects: their list is corrupt', { key });
+  const list = await intactContent(key, () => stores.get(stores.own, key), decodeTombstones);
+  if (typeof list !== 'string') return list;
+  if (list === 'corrupt')
+    logger.log('warn', 'cannot delete unused objects: their list is corrupt', { key });
   return [];
 }
 
