@@ -36,6 +36,7 @@ import { RetentionUser } from './retentionUser.ts';
 import { SimReader, readAll } from './reader.ts';
 import { ServerPorts } from './serverPort.ts';
 import { SimTextUser } from './textClient.ts';
+import { TieredRun } from './tieredRun.ts';
 import { SimClients } from './simClients.ts';
 import type { ScenarioKind } from './scenarios.ts';
 import { SIM_TIMING, SimCluster } from './simCluster.ts';
@@ -61,6 +62,8 @@ export interface RunOptions {
   readonly trace?: ((line: string) => void) | undefined;
   /** Only this scenario, often. */
   readonly focus?: ScenarioKind | undefined;
+  /** With an object store. */
+  readonly isTiered?: boolean;
 }
 
 /** Runs a seed. */
@@ -82,17 +85,20 @@ class SimRun {
   readonly #text = new TextHistory(TEXT_TOPIC);
   readonly #retention: RetentionUser | null;
   readonly #group: GroupUser | null;
+  readonly #tiered: TieredRun | null;
   readonly #safety = new StateMachineSafety();
   readonly #leaders = new Map<number, string>();
   #digest = 0;
 
-  constructor(seed: number, { trace, focus }: RunOptions) {
+  constructor(seed: number, { trace, focus, isTiered = false }: RunOptions) {
     this.#seed = seed;
     this.#random = new SeededRandom(seed);
     this.#plan = drawPlan(this.#random, focus);
+    this.#tiered = isTiered ? new TieredRun(seed) : null;
     this.#cluster = new SimCluster({
       seed: this.#random.uint32(),
       ...this.#plan,
+      ...this.#tiered?.clusterOptions,
       observe: (bytes) => (this.#digest = crc32c(bytes, this.#digest)),
       ...(this.#beginsByOperator ? { clusterId: CLUSTER_ID } : {}),
       ...(this.#beginsEarlier ? { timing: UPGRADE_TIMING } : {}),
@@ -219,6 +225,7 @@ class SimRun {
     cluster.network.faults = CALM_NETWORK;
     if (this.#beginsEarlier) await finishUpgrade(cluster, CALM_MS_MAX);
     this.#group?.calm();
+    this.#tiered?.calm();
   }
 
   async #checkLogs(partitions: readonly SimPartition[]): Promise<void> {
@@ -247,6 +254,7 @@ class SimRun {
       await this.#cluster.startAll(withinMs);
     }
     if (needsLevel(this.#plan)) await reachLevel(this.#cluster);
+    this.#tiered?.start(this.#cluster);
   }
 
   get #ofLibrary(): SimPartition[] {

@@ -5,6 +5,7 @@
 import { crc32c } from '../../../base/crc32c.ts';
 import { encodeUtf8 } from '../../../base/bytes.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
+import type { TopicRecord } from '../../state/types.ts';
 import { Violation } from '../history.ts';
 
 export class StateMachineSafety {
@@ -24,7 +25,7 @@ export class StateMachineSafety {
       const { segments, topics, nodes, disks } = parts.metadata.metadata;
       const touched = JSON.stringify([
         sorted(change.segments).map((id) => segments.get(id) ?? id),
-        sorted(change.topics).map((name) => topics.get(name) ?? name),
+        sorted(change.topics).map((name) => comparable(topics.get(name)) ?? name),
         sorted(change.nodes).map((id) => nodes.get(id) ?? id),
         sorted(change.disks).map((id) => disks.get(id) ?? id),
       ]);
@@ -39,6 +40,13 @@ export class StateMachineSafety {
       );
     });
   }
+}
+
+/** A partition gets its optional fields in any order. */
+function comparable(topic: TopicRecord | undefined): object | undefined {
+  return (
+    topic && { ...topic, partitions: topic.partitions.map(({ remote, ...rest }) => [rest, remote]) }
+  );
 }
 
 /** The order of the changes within a command does not matter. */
