@@ -57,7 +57,7 @@ export class ClientServer {
     const flusher = new Flusher();
     this.#context = context;
     this.#limit = new ConnectionLimit({ ...options, ...options.limits });
-    this.#backend = new Backend(context, (group, error) => {
+    this.#backend = new Backend(context, security.authorizer, (group, error) => {
       completePuts(context, group, error);
       flusher.flush();
     });

@@ -55,6 +55,10 @@ export class Guard {
     this.#authorizer = authorizer;
   }
 
+  get isEnforced(): boolean {
+    return this.#authorizer.isEnforced;
+  }
+
   /** Returns why a request is denied, and audits that; null if it may be served. */
   denial(principal: Principal, request: RequestName, needs: Needs): WalrusError | null {
     const what = principal.requestNames[request] ?? request;

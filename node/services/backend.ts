@@ -10,6 +10,7 @@ import { GroupExpiry } from '../coordinators/groups/groupExpiry.ts';
 import { Membership } from '../coordinators/groups/membership.ts';
 import { OffsetCommitter } from '../coordinators/groups/offsetCommitter.ts';
 import { GroupLag } from '../coordinators/lag/groupLag.ts';
+import { DeadLetters } from '../coordinators/shares/deadLetters.ts';
 import { LocalShares } from '../coordinators/shares/localShares.ts';
 import { QueueRouter } from '../coordinators/shares/queueRouter.ts';
 import { ShareAdmin } from '../coordinators/shares/shareAdmin.ts';
@@ -27,6 +28,7 @@ import { LogReader } from '../log/read/logReader.ts';
 import { OffsetLookup } from '../log/read/offsetLookup.ts';
 import { Progress } from '../log/read/progress.ts';
 import { Router } from '../log/router.ts';
+import type { Authorizer } from '../security/authorizer.ts';
 import type { ServerContext } from '../start/serverContext.ts';
 import { AccessAdmin } from './admin/accessAdmin.ts';
 import { ClusterAdmin } from './admin/clusterAdmin.ts';
@@ -72,7 +74,7 @@ export class Backend {
   readonly #expiry: GroupExpiry;
 
   /** @param answer - Reports the outcome of a batch of merged values to their writers. */
-  constructor(context: ServerContext, answer: PutServices['answer']) {
+  constructor(context: ServerContext, authorizer: Authorizer, answer: PutServices['answer']) {
     const { parts, clock } = context;
     const router = new Router(parts);
     const reading = {
@@ -120,7 +122,8 @@ export class Backend {
     this.traffic = new ClusterTraffic(context);
     this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context);
-    this.shares = new LocalShares(reading, this.fetcher, this.appender);
+    const deadLetters = new DeadLetters(context, this.appender, authorizer);
+    this.shares = new LocalShares(reading, this.fetcher, deadLetters);
     this.shareSessions = new ShareSessions(this.shares);
     this.shareAdmin = new ShareAdmin(reading, this.offsets);
     this.queues = new QueueRouter(reading, this.shares, this.shareAdmin);

@@ -12,10 +12,10 @@ import type {
   QueuePartition,
   ResetQueueRequest,
 } from '../../protocol/client/queues.ts';
-import { groupConfigOf } from '../coordinators/groups/groupSettings.ts';
+import { DEAD_LETTER_USER, groupConfigOf } from '../coordinators/groups/groupSettings.ts';
 import { backlogOf, sharesWithAdded } from '../coordinators/shares/backlog.ts';
 import { noShareGroup } from '../coordinators/shares/shareAdmin.ts';
-import { onCluster, onGroup, onTopic } from '../security/guard.ts';
+import { onCluster, onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { hasGroup } from '../state/groupQueries.ts';
 import { settingsOf } from '../state/queries.ts';
@@ -92,7 +92,8 @@ export class QueueAdminService extends Service {
   }
 
   /**
-   * Changes configs. The nodes write dead letters for whoever sets them up, so that needs Write.
+   * Changes configs. The nodes write dead letters for whoever sets them up, so that needs Write on
+   * their topic, and Read on the group's.
    */
   async configure(
     principal: Principal,
@@ -109,10 +110,10 @@ export class QueueAdminService extends Service {
     const values = new Map(
       request.changes.map(({ name, value }) => [name, parseGroupConfig(name, value)]),
     );
-    const changes = [...values].map(([name, value]) => ({ name, value }));
     const alter = async (): Promise<void> => {
       await router.barrier();
-      this.#checkDeadLetters(principal, group, values);
+      const changes = [...values].map(([name, value]) => ({ name, value }));
+      changes.push(...this.#checkDeadLetters(principal, group, values));
       const own = new Map(
         router.metadata.groupConfigs.get(group)?.entries.map(({ name, value }) => [name, value]),
       );
@@ -122,17 +123,21 @@ export class QueueAdminService extends Service {
     await (isOnlyChecked ? alter() : audited(() => retryConflicts(alter)));
   }
 
+  /** @returns the change of the user for whom the letters are written, if any. */
   #checkDeadLetters(
     principal: Principal,
     group: string,
     values: ReadonlyMap<string, string | null>,
-  ): void {
-    if (![...values.keys()].some((name) => name.startsWith('errors.'))) return;
+  ): GroupConfigChange[] {
+    const names = GROUP_CONFIG_NAMES.filter(
+      (name) => name.startsWith('errors.') && values.has(name),
+    );
+    if (names.length === 0) return [];
     const { metadata } = this.backend.router;
     const topic = values.has(DEAD_LETTER_TOPIC)
       ? (values.get(DEAD_LETTER_TOPIC) ?? '')
       : groupConfigOf(metadata, group, DEAD_LETTER_TOPIC);
-    if (topic === '') return;
+    if (topic === '') return [{ name: DEAD_LETTER_USER, value: null }];
     this.guard.authorize(principal, 'AlterGroupConfigs', [onTopic('Write', topic)]);
     const invalid = (why: string): WalrusError =>
       new WalrusError('INVALID_CONFIG', `Topic ${topic} cannot take dead letters: ${why}`);
@@ -140,6 +145,20 @@ export class QueueAdminService extends Service {
     if (isCompacted(settingsOf(metadata, topic))) throw invalid('it is compacted');
     if (metadata.shares.ofGroup(group).some((each) => each.topic === topic))
       throw invalid('the group consumes it');
+    const isChanged = names.some(
+      (name) => values.get(name) !== groupConfigOf(metadata, group, name),
+    );
+    return this.#takeOver(principal, group, isChanged);
+  }
+
+  /** Each worker repeats the configs when it starts, and may know only one of the topics. */
+  #takeOver(principal: Principal, group: string, isChanged: boolean): GroupConfigChange[] {
+    const needs = onTopics('Read', this.backend.router.metadata.shares.ofGroup(group));
+    if (isChanged) this.guard.authorize(principal, 'AlterGroupConfigs', needs);
+    else if (!needs.every((need) => this.guard.permits(principal, need))) return [];
+    return [
+      { name: DEAD_LETTER_USER, value: this.guard.isEnforced ? principal.caller.user : null },
+    ];
   }
 
   /**

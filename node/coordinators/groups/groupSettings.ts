@@ -2,6 +2,12 @@
 import { GROUP_CONFIGS, type GroupConfigName } from '../../../base/groupConfigs.ts';
 import type { Metadata } from '../../state/types.ts';
 
+/**
+ * Stored with the configs, but neither shown nor settable: the user who set up dead letters while
+ * ACLs were enforced. The nodes copy only records that this user may read.
+ */
+export const DEAD_LETTER_USER = 'errors.deadletterqueue.user';
+
 /** Returns the text of a config, or its default. */
 export function groupConfigOf(
   { groupConfigs }: Metadata,
@@ -23,6 +29,7 @@ export interface ShareSettings {
   readonly mayRenew: boolean;
   /** '' for none. */
   readonly deadLetterTopic: string;
+  readonly deadLetterUser: string | undefined;
   readonly copiesRecord: boolean;
 }
 
@@ -39,6 +46,9 @@ export function shareSettingsOf(metadata: Metadata, group: string): ShareSetting
     isCommitted: of('share.isolation.level') === 'read_committed',
     mayRenew: of('share.renew.acknowledge.enable') === 'true',
     deadLetterTopic: of('errors.deadletterqueue.topic.name'),
+    deadLetterUser: metadata.groupConfigs
+      .get(group)
+      ?.entries.find(({ name }) => name === DEAD_LETTER_USER)?.value,
     copiesRecord: of('errors.deadletterqueue.copy.record.enable') === 'true',
   };
 }

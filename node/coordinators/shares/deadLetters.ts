@@ -7,6 +7,7 @@ import { DEAD_LETTER_HEADER, DEAD_LETTER_PREFIX } from '../../../protocol/deadLe
 import { type NewRecord, RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import type { Appender } from '../../log/append/appender.ts';
+import type { Authorizer } from '../../security/authorizer.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { ShareName } from '../../state/shares.ts';
 import { type ChunkRecord, batchesOf, recordsFrom } from './chunk.ts';
@@ -55,10 +56,19 @@ export function deadRecordsOf(
 export class DeadLetters {
   readonly #context: ServerContext;
   readonly #appender: Appender;
+  readonly #authorizer: Authorizer;
 
-  constructor(context: ServerContext, appender: Appender) {
+  constructor(context: ServerContext, appender: Appender, authorizer: Authorizer) {
     this.#context = context;
     this.#appender = appender;
+    this.#authorizer = authorizer;
+  }
+
+  /** Whether the user who set up dead letters may see a topic's records in them. */
+  mayRead(user: string | undefined, topic: string): boolean {
+    if (user === undefined) return true;
+    const caller = { user, account: null, address: '', isEncrypted: true };
+    return this.#authorizer.permits(caller, { operation: 'Read', resource: 'topic', name: topic });
   }
 
   /** @throws {WalrusError} if any letter may be missing from the topic. */

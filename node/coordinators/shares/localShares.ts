@@ -3,12 +3,11 @@ import type { Timer } from '../../../base/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/quoting.ts';
 import type { ShareAck, ShareDelivery } from '../../../protocol/client/queues.ts';
-import type { Appender } from '../../log/append/appender.ts';
 import type { FetchServices } from '../../log/read/fetchState.ts';
 import type { Fetcher } from '../../log/read/fetcher.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import { type ShareName, shareKey } from '../../state/shares.ts';
-import { DeadLetters } from './deadLetters.ts';
+import type { DeadLetters } from './deadLetters.ts';
 import type { Demand } from './selection.ts';
 import { ShareReads } from './shareLog.ts';
 import {
@@ -46,13 +45,13 @@ export class LocalShares {
   #sweepTimer: Timer | null = null;
   #isStopped = false;
 
-  constructor({ context, progress }: FetchServices, fetcher: Fetcher, appender: Appender) {
+  constructor({ context, progress }: FetchServices, fetcher: Fetcher, deadLetters: DeadLetters) {
     this.#services = {
       context,
       progress,
       reads: new ShareReads(context, fetcher),
       store: new ShareStore(context),
-      deadLetters: new DeadLetters(context, appender),
+      deadLetters,
       hasSession: (lockId) => this.sessionIds.has(lockId),
     };
     context.parts.metadata.onApplied(() => this.#sweepLater());

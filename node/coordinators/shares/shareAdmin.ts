@@ -16,6 +16,7 @@ import type { Command } from '../../state/commands.ts';
 import { checkLevel } from '../../state/featureLevel.ts';
 import { hasGroup } from '../../state/groupQueries.ts';
 import type { TopicRecord } from '../../state/types.ts';
+import { DEAD_LETTER_USER } from '../groups/groupSettings.ts';
 import { mayBecome } from '../groups/groupType.ts';
 
 /** For a group that Walrus's own protocols create. Kafka's defaults would lose or invent jobs. */
@@ -157,7 +158,7 @@ export class ShareAdmin {
     await this.#propose({ type: 'DeleteGroup', group, unchangedSince: metadata.lastApplied });
     await this.configure(
       group,
-      GROUP_CONFIG_NAMES.map((name) => ({ name, value: null })),
+      [...GROUP_CONFIG_NAMES, DEAD_LETTER_USER].map((name) => ({ name, value: null })),
     );
   }
 

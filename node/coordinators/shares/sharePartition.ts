@@ -20,7 +20,7 @@ import type { Metadata } from '../../state/types.ts';
 import { shareSettingsOf } from '../groups/groupSettings.ts';
 import { appendedAtMs } from '../lag/recordTime.ts';
 import { type ChunkRecord, batchesOf } from './chunk.ts';
-import { type DeadLetters, deadRecordsOf } from './deadLetters.ts';
+import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.ts';
 import { type ShareRules, afterOutcome, holdsLock, restoredRange, ABANDONED } from './outcomes.ts';
 import { type Demand, Selection } from './selection.ts';
 import { ShareLog, type ShareReads } from './shareLog.ts';
@@ -289,7 +289,7 @@ export class SharePartition {
   async #bury(): Promise<void> {
     const { context, deadLetters } = this.#services;
     const rules = this.#rules();
-    const { deadLetterTopic: target, copiesRecord } = rules.settings;
+    const { deadLetterTopic: target, deadLetterUser, copiesRecord } = rules.settings;
     const start = this.#followRetention(rules);
     this.#isBurying = true;
     const dead = deadRecordsOf(
@@ -302,7 +302,8 @@ export class SharePartition {
     try {
       if (target === '')
         this.#warn('a share group skips failed records, since it has no dead-letter topic', {});
-      else if (await this.store()) await deadLetters.append(this.name, target, dead);
+      else if (await this.store())
+        await deadLetters.append(this.name, target, this.#shownTo(deadLetterUser, dead));
       for (const each of dead) this.#window.edit(each.offset, each.offset + 1, () => null);
       void this.store();
     } catch (error) {
@@ -312,6 +313,14 @@ export class SharePartition {
     this.#isBurying = false;
     if (this.isCurrent) this.#wake();
     else this.close();
+  }
+
+  /** Also withholds the workers' reasons, which may quote the records. */
+  #shownTo(user: string | undefined, dead: readonly DeadRecord[]): readonly DeadRecord[] {
+    if (this.#services.deadLetters.mayRead(user, this.name.topic)) return dead;
+    const reason = `The record is withheld: ${String(user)}, who set the dead-letter topic, may not read it.`;
+    this.#warn('dead letters lack their records', { reason });
+    return dead.map((each) => ({ ...each, record: undefined, range: { ...each.range, reason } }));
   }
 
   #warn(message: string, fields: Readonly<Record<string, string>>): void {
