@@ -125,7 +125,7 @@ export class Backend {
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
     this.shares = new LocalShares(reading, this.fetcher, deadLetters);
     this.shareSessions = new ShareSessions(this.shares);
-    this.shareAdmin = new ShareAdmin(reading, this.offsets);
+    this.shareAdmin = new ShareAdmin(reading, this.offsets, this.#expiry);
     this.queues = new QueueRouter(reading, this.shares, this.shareAdmin);
   }
 

@@ -35,6 +35,13 @@ export function isIdleSince(metadata: Metadata, group: string, index: LogIndex):
   return !isInUse && groupRecordOf(metadata, group).activeAt <= index && group !== SHARED_GROUP;
 }
 
+/** Lists the groups with offsets, share partitions or configs. A group may appear repeatedly. */
+export function* groupsWithState({ groups, shares, groupConfigs }: Metadata): Generator<string> {
+  yield* groups.keys();
+  yield* shares.groups();
+  yield* groupConfigs.keys();
+}
+
 /** Tells whether a limit of the cluster keeps a group from committing to a further partition. */
 export function isFullFor(metadata: Metadata, group: string): boolean {
   if (group === SHARED_GROUP && metadata.featureLevel >= GROUPS_LEVEL) return false;

@@ -273,7 +273,11 @@ function assertCoordinators(state: MutableMetadata): void {
 
 function assertGroupRecords(state: MutableMetadata): void {
   for (const [group, { idleSinceMs }] of state.groupRecords) {
-    assert(hasGroup(state, group), 'A group with a record must exist');
+    const isStamp = idleSinceMs !== null && state.groupConfigs.has(group);
+    assert(
+      hasGroup(state, group) || isStamp,
+      'A group with a record must exist, or have idle configs',
+    );
     assert(idleSinceMs === null || !state.groupMembers.has(group), 'An idle group must be empty');
   }
 }

@@ -76,7 +76,8 @@ export const LIMITS = {
   },
   share_partitions: {
     unit: 'partitions of queues',
-    effect: 'no new queue can start',
+    effect:
+      'queues idle for over seven days are deleted; without such queues, no new one can start',
     remedy: `delete unused queues (\`walrus queue delete\`), or ${MORE_MEMORY}`,
     command: 'walrus queue list',
   },

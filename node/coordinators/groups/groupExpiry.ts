@@ -1,11 +1,19 @@
 /**
  * Deletes idle groups: those past the retention, if one is set, and the longest idle ones when a
  * commit meets a limit of the cluster. A group is idle while it has neither members nor commits.
+ * Queues and group configs have no retention, but are evicted in the same way at their limits.
  */
 import type { Timer } from '../../../base/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { GROUPS_LEVEL } from '../../state/featureLevel.ts';
-import { groupRecordOf, hasGroup, isFullFor, isIdleSince } from '../../state/groupQueries.ts';
+import {
+  groupRecordOf,
+  groupsWithState,
+  hasGroup,
+  isFullFor,
+  isIdleSince,
+} from '../../state/groupQueries.ts';
+import { maxGroupsAt } from '../../state/limits.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 
 /** How often the metadata leader looks for idle groups. */
@@ -27,6 +35,7 @@ export class GroupExpiry {
   #timer: Timer | null = null;
   #evicting: Promise<void> | null = null;
   #nextEvictionMs = -Infinity;
+  #nextQueueEvictionMs = -Infinity;
 
   constructor(context: ServerContext) {
     this.#context = context;
@@ -53,11 +62,37 @@ export class GroupExpiry {
     return true;
   }
 
-  async #evict(): Promise<void> {
-    const oldest = this.#idleFor(EVICTABLE_MS)
+  /**
+   * Evicts some idle queues, after a limit has kept this group from starting or getting configs.
+   * @returns whether any is gone.
+   * @throws {WalrusError} The failure of a proposal.
+   */
+  async evictQueuesFor(group: string): Promise<boolean> {
+    const { clock, parts } = this.#context;
+    if (clock.monotonicMs() < this.#nextQueueEvictionMs) return false;
+    const { metadata } = parts.metadata;
+    const { groups, groupConfigs, shares } = metadata;
+    const lacksConfigs = groupConfigs.size >= maxGroupsAt(metadata) && !groupConfigs.has(group);
+    const full = lacksConfigs ? groupConfigs : shares;
+    const helps = (other: string): boolean =>
+      other !== group && full.has(other) && !groups.has(other);
+    if (await this.#evictOldest(helps)) return true;
+    this.#nextQueueEvictionMs = clock.monotonicMs() + EVICTION_PAUSE_MS;
+    return false;
+  }
+
+  async #evictOldest(isWanted: (group: string) => boolean): Promise<boolean> {
+    const oldest = this.#idleFor(EVICTABLE_MS, isWanted)
       .sort((a, b) => b.idleMs - a.idleMs)
       .slice(0, BATCH_COUNT);
-    if ((await this.#expire(oldest, 'limit')) > 0) return;
+    return (await this.#expire(oldest, 'limit')) > 0;
+  }
+
+  readonly #hasOffsets = (group: string): boolean =>
+    this.#context.parts.metadata.metadata.groups.has(group);
+
+  async #evict(): Promise<void> {
+    if (await this.#evictOldest(this.#hasOffsets)) return;
     this.#nextEvictionMs = this.#context.clock.monotonicMs() + EVICTION_PAUSE_MS;
   }
 
@@ -81,21 +116,22 @@ export class GroupExpiry {
     const isNewlyIdle = (group: string): boolean =>
       groupRecordOf(metadata, group).idleSinceMs === null &&
       isIdleSince(metadata, group, unchangedSince);
-    if ([...metadata.groups.keys()].some(isNewlyIdle)) {
+    if ([...groupsWithState(metadata)].some(isNewlyIdle)) {
       const nowMs = Math.floor(clock.wallMs());
       await parts.metadata.propose({ type: 'MarkIdleGroups', unchangedSince, nowMs });
     }
     const { groupRetentionMs = 0 } = limits;
-    if (groupRetentionMs > 0) await this.#expire(this.#idleFor(groupRetentionMs), 'retention');
+    if (groupRetentionMs > 0)
+      await this.#expire(this.#idleFor(groupRetentionMs, this.#hasOffsets), 'retention');
   }
 
-  #idleFor(atLeastMs: number): IdleGroup[] {
+  #idleFor(atLeastMs: number, isWanted: (group: string) => boolean): IdleGroup[] {
     const { clock, parts } = this.#context;
     const nowMs = clock.wallMs();
     const found: IdleGroup[] = [];
     for (const [group, { idleSinceMs }] of parts.metadata.metadata.groupRecords) {
       if (idleSinceMs === null || nowMs - idleSinceMs < atLeastMs) continue;
-      found.push({ group, idleMs: nowMs - idleSinceMs });
+      if (isWanted(group)) found.push({ group, idleMs: nowMs - idleSinceMs });
     }
     return found;
   }

@@ -6,6 +6,7 @@ import type { ShareAck, ShareDelivery } from '../../../protocol/client/queues.ts
 import type { FetchServices } from '../../log/read/fetchState.ts';
 import type { Fetcher } from '../../log/read/fetcher.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
+import { groupRecordOf } from '../../state/groupQueries.ts';
 import { type ShareName, shareKey } from '../../state/shares.ts';
 import type { DeadLetters } from './deadLetters.ts';
 import type { Demand } from './selection.ts';
@@ -25,6 +26,8 @@ const CHECK_MS = 1000;
 const READ_WAIT_MS = 1000;
 /** How often partitions without workers are checked, and when they are unloaded. */
 const SWEEP_MS = 15_000;
+/** Workers on a quiet topic write this often, so that their queue is not evicted as idle. */
+const KEEP_ALIVE_MS = 24 * 3_600_000;
 /** Acknowledgements in one request. */
 const ACK_COUNT_MAX = 20_000;
 
@@ -79,6 +82,9 @@ export class LocalShares {
       this.#loaded.set(key, partition);
     }
     partition.usedMs = clock.monotonicMs();
+    const { idleSinceMs } = groupRecordOf(parts.metadata.metadata, name.group);
+    if (idleSinceMs !== null && clock.wallMs() - idleSinceMs > KEEP_ALIVE_MS)
+      void partition.store();
     return partition;
   }
 

@@ -16,6 +16,7 @@ import type { Command } from '../../state/commands.ts';
 import { checkLevel } from '../../state/featureLevel.ts';
 import { hasGroup } from '../../state/groupQueries.ts';
 import type { TopicRecord } from '../../state/types.ts';
+import type { GroupExpiry } from '../groups/groupExpiry.ts';
 import { DEAD_LETTER_USER } from '../groups/groupSettings.ts';
 import { mayBecome } from '../groups/groupType.ts';
 
@@ -27,6 +28,9 @@ const QUEUE_DEFAULTS = [
   { name: 'errors.deadletterqueue.copy.record.enable', value: 'true' },
 ] satisfies { name: GroupConfigName; value: string }[];
 
+/** Rounds of eviction for one command: a topic may have more partitions than one round frees. */
+const EVICTION_COUNT_MAX = 100;
+
 /** Whose defaults a new group gets. With `none`, the group must already consume the topic. */
 export type ShareDefaults = 'kafka' | 'walrus' | 'none';
 
@@ -34,12 +38,14 @@ export class ShareAdmin {
   readonly #context: ServerContext;
   readonly #router: Router;
   readonly #offsets: OffsetLookup;
+  readonly #expiry: GroupExpiry;
   readonly #starting = new Map<string, Promise<void>>();
 
-  constructor({ context, router }: FetchServices, offsets: OffsetLookup) {
+  constructor({ context, router }: FetchServices, offsets: OffsetLookup, expiry: GroupExpiry) {
     this.#context = context;
     this.#router = router;
     this.#offsets = offsets;
+    this.#expiry = expiry;
   }
 
   /**
@@ -187,10 +193,15 @@ export class ShareAdmin {
       throw noShareGroup(group, 'a consumer group has this name');
   }
 
-  async #propose(command: Command): Promise<void> {
+  async #propose(command: Extract<Command, { group: string }>): Promise<void> {
     checkLevel(command.type, this.#router.metadata.featureLevel);
-    const result = await this.#context.parts.metadata.propose(command);
-    if (!result.ok) throw new WalrusError(result.code, result.message);
+    for (let evictions = 0; ; evictions += 1) {
+      const result = await this.#context.parts.metadata.propose(command);
+      if (result.ok) return;
+      const mayEvict = result.code === 'LIMIT_REACHED' && evictions < EVICTION_COUNT_MAX;
+      if (!mayEvict || !(await this.#expiry.evictQueuesFor(command.group)))
+        throw new WalrusError(result.code, result.message);
+    }
   }
 }
 

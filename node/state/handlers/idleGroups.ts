@@ -3,16 +3,17 @@
  * that it finds idle, and any activity removes the stamp.
  */
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { groupRecordOf, isIdleSince } from '../groupQueries.ts';
+import { groupRecordOf, groupsWithState, isIdleSince } from '../groupQueries.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done } from '../result.ts';
+import { removeShares } from './shares.ts';
 
 /** Stamps the idle groups that have no stamp. */
 export function markIdleGroups(
   state: MutableMetadata,
   { unchangedSince, nowMs }: CommandOf<'MarkIdleGroups'>,
 ): ApplyResult {
-  for (const group of state.groups.keys()) {
+  for (const group of groupsWithState(state)) {
     if (groupRecordOf(state, group).idleSinceMs !== null) continue;
     if (isIdleSince(state, group, unchangedSince)) state.updateGroup(group, { idleSinceMs: nowMs });
   }
@@ -25,7 +26,13 @@ export function expireGroups(
   { groups, unchangedSince }: CommandOf<'ExpireGroups'>,
 ): ApplyResult {
   for (const group of groups) {
-    if (isIdleSince(state, group, unchangedSince)) state.removeGroup(group);
+    if (!isIdleSince(state, group, unchangedSince)) continue;
+    if (state.groups.has(group)) state.removeGroup(group);
+    else if (groupRecordOf(state, group).idleSinceMs !== null) {
+      removeShares(state, state.shares.ofGroup(group));
+      state.groupConfigs.delete(group);
+      state.groupRecords.delete(group);
+    }
   }
   return done();
 }

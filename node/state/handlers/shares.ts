@@ -1,7 +1,7 @@
 /** The commands of share groups, and AlterGroupConfigs. */
 import { quoted } from '../../../base/quoting.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
-import { hasGroup } from '../groupQueries.ts';
+import { groupRecordOf, hasGroup } from '../groupQueries.ts';
 import { maxGroupsAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
@@ -31,6 +31,14 @@ export function removeShares(state: MutableMetadata, shares: readonly ShareName[
     state.shares.set(name, null);
     if (!hasGroup(state, name.group)) state.groupRecords.delete(name.group);
   }
+}
+
+/** Removes the stamp of an idle group. */
+function noteUse(state: MutableMetadata, group: string): void {
+  if (groupRecordOf(state, group).idleSinceMs === null) return;
+  if (hasGroup(state, group))
+    state.updateGroup(group, { activeAt: state.lastApplied, idleSinceMs: null });
+  else state.groupRecords.delete(group);
 }
 
 /** The refusal of a change that a worker has overtaken. */
@@ -67,6 +75,7 @@ function startShares(state: MutableMetadata, command: CommandOf<'StartShares'>):
       pending: [],
     });
   }
+  noteUse(state, group);
   return done();
 }
 
@@ -88,7 +97,7 @@ function whyNotStarted(
   if (newCount === 0 || state.shares.count + newCount <= max) return null;
   return refuse(
     'LIMIT_REACHED',
-    `${what}: share groups can have ${max} partitions in all; delete unused groups`,
+    `${what}: share groups can have ${max} partitions in all; delete unused ones with \`walrus queue delete\``,
   );
 }
 
@@ -105,6 +114,7 @@ function updateShare(state: MutableMetadata, update: ShareUpdate): void {
   const { writeId, nextOffset } = update;
   const next = { ...present, changedAt: state.lastApplied, writeId, nextOffset, pending };
   if (isWellFormed(next)) state.shares.set(next, next);
+  noteUse(state, update.group);
 }
 
 function alterGroupConfigs(
@@ -125,5 +135,6 @@ function alterGroupConfigs(
   else if (present === undefined && state.groupConfigs.size >= maxGroupsAt(state)) {
     return refuse('LIMIT_REACHED', `${what}: ${state.groupConfigs.size} groups have configs`);
   } else state.groupConfigs.set(group, { changedAt: state.lastApplied, entries });
+  noteUse(state, group);
   return done();
 }
