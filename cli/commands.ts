@@ -108,7 +108,7 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
     },
     {
       name: 'queue redrive',
-      summary: "Writes a queue's dead letters back to their topics.",
+      summary: "Delivers a queue's dead letters to it again.",
       load: async () => (await import('./commands/queue.ts')).queueRedrive,
     },
     {

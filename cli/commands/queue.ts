@@ -1,6 +1,6 @@
 /**
  * `walrus queue ...`. With `--json`: the names, `{ configs, partitions }`, the new offsets,
- * `{ redriven, skipped }` or `{ group, isDeleted }`.
+ * `{ redriven, appended, skipped }` or `{ group, isDeleted }`.
  */
 import { ageText } from '../../base/ageText.ts';
 import { counted } from '../../base/counted.ts';
@@ -166,18 +166,37 @@ export const queueReset: CommandBody = {
 
 export const queueRedrive: CommandBody = {
   args: [NAME],
-  flags: DRY_RUN,
-  hints: HINTS,
+  flags: {
+    'if-gone': {
+      kind: 'text',
+      value: 'ACTION',
+      description:
+        "For a record that its topic no longer has: `append` the letter's copy, which other groups see too, or `skip` it. Default: stop.",
+    },
+    ...DRY_RUN,
+  },
+  hints: {
+    ...HINTS,
+    OFFSET_OUT_OF_RANGE:
+      'continue with `--if-gone append`, which writes the copy to the topic for all its groups, or `--if-gone skip`',
+  },
   notes: [
-    'The records are appended to their topics again, so other groups see them too. The consumer group `QUEUE.redrive` remembers which letters are done.',
+    'Only this queue gets the records again. The consumer group `QUEUE.redrive` remembers which letters are done.',
   ],
   async run(context) {
     const dryRun = isGiven(context, 'dry-run');
-    const result = await redrive(await context.client(), argumentOf(context, 0), { dryRun });
+    const ifGone = textOf(context, 'if-gone');
+    if (ifGone !== undefined && ifGone !== 'append' && ifGone !== 'skip')
+      throw new UsageError(`--if-gone must be append or skip, not ${JSON.stringify(ifGone)}`);
+    const result = await redrive(await context.client(), argumentOf(context, 0), {
+      dryRun,
+      ifGone,
+    });
     context.output.result(
       result,
       `${dryRun ? 'would redrive' : 'redrove'} ${counted(result.redriven, 'record')}`,
     );
+    if (result.appended > 0) context.output.note(`${result.appended} of them by appending a copy`);
     if (result.skipped > 0)
       context.output.warn(
         `skipped ${counted(result.skipped, 'letter')} whose record or topic is gone`,

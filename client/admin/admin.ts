@@ -15,6 +15,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import type { TransactionDescription } from '../../protocol/client/transactions.ts';
 import { NON_EMPTY_STRING, checkArgument } from '../../base/arguments.ts';
 import { QueueAdmin, type QueueChanges } from '../queue/queueAdmin.ts';
+import type { RecordPlace } from '../queue/requeue.ts';
 import type { OffsetReset } from './offsetReset.ts';
 import type { AclChanges, NewUser } from './access.ts';
 import type { ConnectionPool } from '../net/pool.ts';
@@ -223,6 +224,14 @@ export class Admin {
     reset: OffsetReset & { readonly topic: string },
   ): Promise<readonly Position[]> {
     return this.#queues.reset(group, reset);
+  }
+
+  /**
+   * Delivers finished records to a queue again, as if they were new. Other groups see nothing.
+   * @throws {WalrusError} GROUP_NOT_FOUND; LIMIT_REACHED if its workers do not make space in time.
+   */
+  requeue(group: string, records: readonly RecordPlace[]): Promise<void> {
+    return this.#queues.requeue(group, records);
   }
 
   /**

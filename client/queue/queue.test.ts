@@ -1,6 +1,7 @@
 /** The library's queue worker against a simulated cluster. */
 import { beforeAll, expect, jest, test } from '@jest/globals';
 import { sleep } from '../../base/clock.ts';
+import { offset } from '../../base/units.ts';
 import { FaultyCluster } from '../../node/frontends/testing/groups/faultyCluster.ts';
 import { jobsIn } from '../../node/frontends/testing/groups/queueSimulation.ts';
 import { keyedBatch } from '../../node/segments/compaction/testing/keyedBatches.ts';
@@ -56,14 +57,60 @@ test.each([true, false])(
     for (const dryRun of [true, false, false]) {
       expect(await world.wait(redrive(client, topic, { dryRun }))).toEqual({
         redriven: 3,
+        appended: 0,
         skipped: 0,
       });
       await world.pass(1000);
       expect(seen.splice(0).sort()).toEqual(dryRun ? [] : ['rejects 1', 'throws 1', 'throws 2']);
     }
+    expect((await world.fetch(topic)).flatMap(jobsIn)).toHaveLength(4); // what other groups see
     await world.wait(Promise.all([client.close(), running]));
   },
 );
+
+/** A queue without workers, all of whose jobs have failed. */
+async function failed(...values: string[]) {
+  const made = await setUp(...values);
+  const queue = await made.open({ deadLetterTopic: `${made.topic}.dead`, concurrency: 1000 });
+  void queue.run((job) => job.reject());
+  while ((await made.status())?.backlog !== 0) await world.pass(200);
+  await world.wait(queue.close());
+  return made;
+}
+
+test.each([
+  ['append', { redriven: 2, appended: 1, skipped: 0 }],
+  ['skip', { redriven: 1, appended: 0, skipped: 1 }],
+] as const)('a redrive must be told to %s a record that is gone', async (ifGone, result) => {
+  const { client, topic, status } = await failed('a', 'b');
+  await world.wait(world.ask(APIS.DeleteRecords, { topic, partition: 0, beforeOffset: offset(1) }));
+  await world.pass(100);
+  await expect(world.wait(redrive(client, topic))).rejects.toThrow('only its dead letter is left');
+  expect(await world.wait(redrive(client, topic, { ifGone }))).toEqual(result);
+  expect((await status())?.backlog).toBe(result.redriven);
+  client.abort();
+});
+
+test('a redrive takes no other record for one of a deleted topic', async () => {
+  const { client, topic, open } = await failed('a');
+  await world.wait(client.admin.deleteTopic(topic));
+  await world.wait(client.admin.createTopic({ name: topic }));
+  await world.wait(client.producer({ topic }).then((to) => to.deliver({ key: 'k', value: 'b' })));
+  await open();
+  await expect(world.wait(redrive(client, topic))).rejects.toThrow('only its dead letter is left');
+  client.abort();
+});
+
+test('a redrive stops at a full queue, and continues without duplicates', async () => {
+  const { client, topic, open, status } = await failed(...Array<string>(12_500).fill('a'));
+  await expect(world.wait(redrive(client, topic))).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
+  let count = 0;
+  void (await open({ concurrency: 1000 })).run(() => (count += 1));
+  expect((await world.wait(redrive(client, topic))).redriven).toBe(500);
+  while ((await status())?.backlog !== 0) await world.pass(200);
+  expect(count).toBe(12_500);
+  client.abort();
+});
 
 test('long jobs keep their locks, and closing waits for them but takes no more', async () => {
   const { client, topic, open, status } = await setUp('a', 'b', 'c');
@@ -120,8 +167,8 @@ test('a lost lock aborts its job, and a deleted queue ends its worker', async ()
 test('no job runs twice while nodes fail', async () => {
   const { client, open, status } = await setUp(...Array<string>(200).fill('a'));
   const offsets: number[] = [];
-  const running = (await open({ concurrency: 4 })).run(({ offset }) =>
-    world.idle(100, 300).then(() => offsets.push(offset)),
+  const running = (await open({ concurrency: 4 })).run((job) =>
+    world.idle(100, 300).then(() => offsets.push(job.offset)),
   );
   await world.suffer();
   await world.cluster.runUntil(() => offsets.length >= 200, 60_000);

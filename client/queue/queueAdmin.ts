@@ -17,6 +17,7 @@ import { type AdminRequests, explainVersion } from '../admin/adminRequests.ts';
 import { type OffsetReset, OffsetResetter } from '../admin/offsetReset.ts';
 import { TopicAdmin } from '../admin/topicAdmin.ts';
 import type { QueueConfigs, QueueOptions } from './queueOptions.ts';
+import { type RecordPlace, requeue } from './requeue.ts';
 
 /** What `alterQueue` changes. */
 export type QueueChanges = Pick<QueueOptions, 'deadLetterTopic' | 'configs'>;
@@ -117,6 +118,11 @@ export class QueueAdmin {
     if (!reset.dryRun)
       await this.#requests.callNew(APIS.ResetQueue, { group, topic: reset.topic, starts });
     return found;
+  }
+
+  async requeue(group: string, records: readonly RecordPlace[]): Promise<void> {
+    checkGroupName(group);
+    await requeue(this.#requests, group, records);
   }
 
   async delete(group: string): Promise<void> {

@@ -1,104 +1,155 @@
-/** Writes a queue's dead letters back to the topics that they came from. */
+/**
+ * Delivers a queue's dead letters to it again. Their records are requeued where they are, because
+ * every other group of the topic would process an appended copy too.
+ */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { quoted } from '../../base/quoting.ts';
 import { DEAD_LETTER_HEADER, DEAD_LETTER_PREFIX } from '../../protocol/deadLetter.ts';
+import { MIB } from '../../base/units.ts';
 import type { Client } from '../client.ts';
 import { type ConsumedRecord, headersOf } from '../consumer/consumedBatch.ts';
 import type { Consumer } from '../consumer/consumer.ts';
-import type { Producer } from '../producer/producer.ts';
-import type { ProducerRecord } from '../producer/producerRecord.ts';
+import { REQUEUE_COUNT, type RecordPlace, byPartition } from './requeue.ts';
 
-/** After an interruption, at most so many letters are written again. */
-const COMMIT_COUNT = 1000;
+/** A round ends here, or at `REQUEUE_COUNT` letters. After an interruption, it is repeated. */
+const ROUND_BYTES_MAX = 16 * MIB;
+/** Between two originals, reading so many records is cheaper than opening another consumer. */
+const SKIP_COUNT_MAX = 1000;
+
+export interface RedriveOptions {
+  readonly dryRun?: boolean;
+  /** What becomes of a letter's copy once its topic has lost the record. Default: an error. */
+  readonly ifGone?: 'append' | 'skip' | undefined;
+}
 
 export interface RedriveResult {
   redriven: number;
-  /**
-   * Letters without a copy of their record, which is gone, or of a topic that the queue has left.
-   */
+  /** Those of `redriven` whose copy was appended. */
+  appended: number;
+  /** Letters whose record is gone, or of a topic that the queue has left. */
   skipped: number;
+}
+
+/** The place is that of the original record. */
+interface Letter extends RecordPlace {
+  readonly copy: Pick<ConsumedRecord, 'key' | 'value' | 'headers'> | null;
+}
+
+interface Redrive extends RedriveOptions {
+  readonly client: Client;
+  readonly group: string;
+  /** Those that the queue consumes. */
+  readonly topics: ReadonlySet<string>;
+  readonly letters: Consumer;
+  readonly result: RedriveResult;
 }
 
 /**
  * Redrives the letters that are there now, and that no earlier redrive has taken.
- * @throws {WalrusError} GROUP_NOT_FOUND; INVALID_CONFIG if the queue has no dead-letter topic.
+ * @throws {WalrusError} GROUP_NOT_FOUND, LIMIT_REACHED; INVALID_CONFIG if the queue has no
+ *   dead-letter topic; OFFSET_OUT_OF_RANGE if `ifGone` is needed.
  */
 export async function redrive(
   client: Client,
   group: string,
-  { dryRun = false } = {},
+  options: RedriveOptions = {},
 ): Promise<RedriveResult> {
   const { configs, partitions } = await client.admin.describeQueue(group);
   const topic =
     configs.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value ?? '';
   if (topic === '')
     throw new WalrusError('INVALID_CONFIG', `Queue ${quoted(group)} has no dead-letter topic`);
-  const producers = new Map<string, Producer>();
-  for (const name of new Set(partitions.map((each) => each.topic)))
-    producers.set(name, await client.producer({ topic: name }));
+  const topics = new Set(partitions.map((each) => each.topic));
   const letters = await client.consumer({
     topic,
     group: `${group}.redrive`,
     until: 'latest',
     autoCommit: false,
   });
-  try {
-    return await copyLetters({ client, group, dryRun, letters, producers });
-  } finally {
-    letters.abort();
-    await Promise.all([...producers.values()].map((producer) => producer.close()));
-  }
-}
-
-interface Redrive {
-  readonly client: Client;
-  readonly group: string;
-  readonly dryRun: boolean;
-  readonly letters: Consumer;
-  readonly producers: ReadonlyMap<string, Producer>;
-}
-
-async function copyLetters({
-  client,
-  group,
-  dryRun,
-  letters,
-  producers,
-}: Redrive): Promise<RedriveResult> {
-  const result = { redriven: 0, skipped: 0 };
-  const commit = async (): Promise<void> => {
-    for (const producer of producers.values()) await producer.flush();
-    if (!dryRun) await letters.commit();
-  };
-  for await (const letter of letters) {
-    const text = (name: keyof typeof DEAD_LETTER_HEADER): string =>
-      headersOf(letter)[DEAD_LETTER_HEADER[name]]?.toString() ?? '';
-    if (text('group') !== group) continue;
-    const origin = {
-      topic: text('topic'),
-      partition: Number(text('partition')),
-      offset: Number(text('offset')),
-    };
-    const producer = producers.get(origin.topic);
-    const record = producer && (copyIn(letter) ?? (await originalOf(client, origin)));
-    result[record === undefined ? 'skipped' : 'redriven'] += 1;
-    if (record === undefined || dryRun) continue;
-    await producer?.send(record);
-    if (result.redriven % COMMIT_COUNT === 0) await commit();
-  }
-  await commit();
+  const result = { redriven: 0, appended: 0, skipped: 0 };
+  await readLetters({ ...options, client, group, topics, letters, result }).finally(() =>
+    letters.abort(),
+  );
   return result;
 }
 
-function copyIn({ key, value, headers: all }: ConsumedRecord): ProducerRecord | undefined {
-  const headers = all.filter((header) => !header.key.startsWith(DEAD_LETTER_PREFIX));
-  return (key ?? value) === null && headers.length === 0 ? undefined : { key, value, headers };
+async function readLetters(run: Redrive): Promise<void> {
+  const round: Letter[] = [];
+  let sizeBytes = 0;
+  for await (const record of run.letters) {
+    const letter = letterOf(record, run.group);
+    if (letter === null) continue;
+    sizeBytes += record.value?.length ?? 0;
+    if (round.push(letter) < REQUEUE_COUNT && sizeBytes < ROUND_BYTES_MAX) continue;
+    await redriveRound(run, round.splice(0));
+    sizeBytes = 0;
+  }
+  await redriveRound(run, round);
 }
 
-async function originalOf(
+/** @returns null unless the record is a letter of this group. */
+function letterOf(record: ConsumedRecord, group: string): Letter | null {
+  const all = headersOf(record);
+  const text = (name: keyof typeof DEAD_LETTER_HEADER): string =>
+    all[DEAD_LETTER_HEADER[name]]?.toString() ?? '';
+  if (
+    text('group') !== group ||
+    !/^\d{1,9} \d{1,15}$/.test(`${text('partition')} ${text('offset')}`)
+  )
+    return null;
+  const { key, value } = record;
+  const headers = record.headers.filter((header) => !header.key.startsWith(DEAD_LETTER_PREFIX));
+  return {
+    topic: text('topic'),
+    partition: Number(text('partition')),
+    offset: Number(text('offset')),
+    copy: (key ?? value) === null && headers.length === 0 ? null : { key, value, headers },
+  };
+}
+
+async function redriveRound(run: Redrive, round: readonly Letter[]): Promise<void> {
+  const { client, ifGone, result } = run;
+  const known = round.filter(({ topic }) => run.topics.has(topic));
+  const present = new Set<Letter>();
+  for (const unread of byPartition(known)) {
+    while (unread.length > 0) await findOriginals(client, unread, present);
+  }
+  const gone = known.filter((each) => ifGone !== 'skip' && each.copy && !present.has(each));
+  if (gone[0] !== undefined && ifGone === undefined) {
+    const { topic, partition, offset } = gone[0];
+    throw new WalrusError(
+      'OFFSET_OUT_OF_RANGE',
+      `Cannot redrive offset ${offset} of ${topic}/${partition}: only its dead letter is left`,
+    );
+  }
+  result.redriven += present.size + gone.length;
+  result.appended += gone.length;
+  result.skipped += round.length - present.size - gone.length;
+  if (run.dryRun === true) return;
+  await appendCopies(client, gone);
+  await client.admin.requeue(run.group, [...present]);
+  await run.letters.commit();
+}
+
+async function appendCopies(client: Client, letters: readonly Letter[]): Promise<void> {
+  for (const [topic, some] of Map.groupBy(letters, (each) => each.topic)) {
+    const producer = await client.producer({ topic });
+    try {
+      for (const { copy } of some) if (copy !== null) await producer.send(copy);
+    } finally {
+      await producer.close();
+    }
+  }
+}
+
+/** Takes at least one letter off `unread`, and adds those whose record exists to `present`. */
+async function findOriginals(
   client: Client,
-  { topic, partition, offset }: { topic: string; partition: number; offset: number },
-): Promise<ProducerRecord | undefined> {
+  unread: [Letter, ...Letter[]],
+  present: Set<Letter>,
+): Promise<void> {
+  const [{ topic, partition, offset }] = unread;
+  const nextOffset = (): number => unread.at(0)?.offset ?? Infinity;
   let consumer: Consumer | undefined;
   try {
     consumer = await client.consumer({
@@ -106,14 +157,30 @@ async function originalOf(
       partitions: [partition],
       from: { type: 'offset', offset },
       until: 'latest',
+      isolationLevel: 'read_uncommitted',
     });
-    for await (const record of consumer)
-      return record.offset === offset ? (copyIn(record) ?? { value: null }) : undefined;
+    for await (const record of consumer) {
+      while (nextOffset() <= record.offset) {
+        unread
+          .splice(0, 1)
+          .filter((each) => isOriginal(record, each))
+          .forEach((each) => present.add(each));
+      }
+      if (nextOffset() - record.offset > SKIP_COUNT_MAX) return;
+    }
+    unread.length = 0;
   } catch (error) {
     if (!isWalrusError(error, 'OFFSET_OUT_OF_RANGE', 'PARTITION_NOT_FOUND', 'INVALID_CONFIG'))
       throw error;
+    if (nextOffset() === offset) unread.shift();
   } finally {
     consumer?.abort();
   }
-  return undefined;
+}
+
+/** A topic that was created again has other records at the same offsets. */
+function isOriginal(record: ConsumedRecord, { offset, copy }: Letter): boolean {
+  const isSame = (a: Buffer | null, b: Buffer | null): boolean => (a && b ? a.equals(b) : a === b);
+  if (record.offset !== offset) return false;
+  return copy === null || (isSame(record.key, copy.key) && isSame(record.value, copy.value));
 }

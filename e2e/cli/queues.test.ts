@@ -36,8 +36,8 @@ test(
       );
       await Promise.all([queue.close(), running]);
       expect(await run('redrive workers')).toBe('redrove 1 record\n');
-      expect(await run('describe workers')).toMatch(/jobs +0 +1 +1 +0 +0 +0 [^]*backoff.ms=2000/);
-      expect(await run('reset workers jobs --to latest')).toMatch(/jobs +0 +2/);
+      expect(await run('describe workers')).toMatch(/jobs +0 +0 +1 +0 +1 +0 [^]*backoff.ms=2000/);
+      expect(await run('reset workers jobs --to latest')).toMatch(/jobs +0 +1/);
       expect([await run('list'), await run('delete workers')]).toEqual([
         'workers\n',
         'deleted queue workers\n',

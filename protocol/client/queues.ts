@@ -17,6 +17,9 @@ import { apiOf, GROUP_NAME, NO_FIELDS, TOPIC_NAME } from './codec.ts';
 /** Longer reasons are truncated. */
 export const REASON_LENGTH_MAX = 500;
 
+/** With this many unsettled records, no new one is delivered. An update of all fits one command. */
+export const PENDING_COUNT_MAX = 12_000;
+
 export const QUEUE_NAME = { group: GROUP_NAME, topic: TOPIC_NAME } as const;
 
 const DELIVERY = struct({
@@ -57,8 +60,14 @@ const ACKNOWLEDGEMENT = struct({
   lockId: text,
   from: u64,
   count: u32,
-  /** `return` gives back a record that was not processed: the delivery does not count. */
-  outcome: choice({ accept: 1, release: 2, reject: 3, renew: 4, return: 5 }, 'an outcome'),
+  /**
+   * `return` gives back a record that was not processed: the delivery does not count. `requeue`
+   * needs no lock, and has one finished record delivered as new. It is lost while that must wait.
+   */
+  outcome: choice(
+    { accept: 1, release: 2, reject: 3, renew: 4, return: 5, requeue: 6 },
+    'an outcome',
+  ),
   /** For the dead letter. */
   reason: text,
 });

@@ -6,7 +6,11 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { type Timer, sleep } from '../../../base/clock.ts';
 import { type NodeId, offset } from '../../../base/units.ts';
-import type { ShareAck, ShareDelivery } from '../../../protocol/client/queues.ts';
+import {
+  PENDING_COUNT_MAX,
+  type ShareAck,
+  type ShareDelivery,
+} from '../../../protocol/client/queues.ts';
 import { advertisedLeaderOf } from '../../log/advertisedLeader.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { Progress } from '../../log/read/progress.ts';
@@ -27,9 +31,7 @@ import { ShareLog, type ShareReads } from './shareLog.ts';
 import type { ShareStore } from './shareStore.ts';
 import { type HeldRange, ShareWindow, isLocked } from './shareWindow.ts';
 
-/** With this many unsettled records, no new one is delivered. An update of all fits one command. */
-export const PENDING_COUNT_MAX = 12_000;
-/** The same while the metadata has as many ranges as it can afford. */
+/** Replaces `PENDING_COUNT_MAX` while the metadata has as many ranges as it can afford. */
 const SCARCE_PENDING_COUNT_MAX = 10;
 const DEAD_LETTER_RETRY_MS = 1000;
 const WARNING_INTERVAL_MS = 60_000;
@@ -140,14 +142,19 @@ export class SharePartition {
     return { partition: this.name.partition, ranges, batches: batchesOf(records) };
   }
 
+  /** How many more records may become pending. */
+  get #newCountMax(): number {
+    const isScarce = this.#metadata.shares.rangeCount >= maxShareRangesAt(this.#metadata);
+    const { Waiting, Locked, InSession, Dead } = this.#window.counts;
+    return (
+      (isScarce ? SCARCE_PENDING_COUNT_MAX : PENDING_COUNT_MAX) -
+      (Waiting + Locked + InSession + Dead)
+    );
+  }
+
   #select(demand: Demand, rules: ShareRules): Selection {
     this.#followRetention(rules);
     const [window, metadata] = [this.#window, this.#metadata];
-    const isScarce = metadata.shares.rangeCount >= maxShareRangesAt(metadata);
-    const { Waiting, Locked, InSession, Dead } = window.counts;
-    const newCountMax =
-      (isScarce ? SCARCE_PENDING_COUNT_MAX : PENDING_COUNT_MAX) -
-      (Waiting + Locked + InSession + Dead);
     const waitMsOf = (record: ChunkRecord): number => {
       // The metadata has no times for a segment that is only in the object store.
       const segment = segmentContaining(metadata, this.name, offset(record.offset)) ?? {
@@ -158,7 +165,7 @@ export class SharePartition {
       return atMs + rules.settings.delayMs - rules.wallMs;
     };
     const selection = new Selection(
-      { window, log: this.log, rules, newCountMax, waitMsOf },
+      { window, log: this.log, rules, newCountMax: this.#newCountMax, waitMsOf },
       demand,
     );
     if (selection.hasSettledGap) void this.store();
@@ -198,12 +205,34 @@ export class SharePartition {
     if (isAtomic && !acks.every(isValid)) return [...acks.keys()];
     const lost: number[] = [];
     for (const [at, ack] of acks.entries()) {
-      if (isValid(ack))
+      if (ack.outcome === 'requeue') {
+        if (!this.#requeue(ack)) lost.push(at);
+      } else if (isValid(ack))
         window.edit(ack.from, ack.from + ack.count, (range) => afterOutcome(range, ack, rules));
       else lost.push(at);
     }
     this.#wake();
     return lost;
+  }
+
+  /** @returns whether the record will be delivered. One that is dead must settle first. */
+  #requeue({ from, count }: ShareAck): boolean {
+    if (count !== 1) return false;
+    if (from >= this.#window.nextOffset) return true;
+    const [pending] = this.#window.overlapping(from, from + 1);
+    if (pending !== undefined) return pending.state !== 'Dead';
+    if (this.#newCountMax <= 0) return false;
+    this.#window.put({
+      from,
+      count,
+      state: 'Waiting',
+      deliveryCount: 0,
+      label: '',
+      retryAtMs: 0,
+      dueMs: -Infinity,
+      reason: '',
+    });
+    return true;
   }
 
   /** Releases the locks that meet a condition. */

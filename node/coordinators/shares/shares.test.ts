@@ -3,7 +3,11 @@ import { beforeAll, expect, jest, test } from '@jest/globals';
 import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { Api } from '../../../protocol/client/codec.ts';
-import type { ReceiveRequest, ShareAck } from '../../../protocol/client/queues.ts';
+import {
+  PENDING_COUNT_MAX,
+  type ReceiveRequest,
+  type ShareAck,
+} from '../../../protocol/client/queues.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { Configs } from '../../frontends/testing/configuredCluster.ts';
@@ -13,7 +17,6 @@ import { SecuredNode } from '../../frontends/testing/securedNode.ts';
 import { EVICTED, TieredCluster } from '../../frontends/testing/tiering/tieredCluster.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
 import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
-import { PENDING_COUNT_MAX } from './sharePartition.ts';
 
 jest.setTimeout(60_000);
 const world = new FaultyCluster(1);
@@ -127,6 +130,18 @@ test('a lock can be renewed, expires, and is then worthless; a return is no deli
   ]).toEqual([2, [0], [], []]);
 });
 
+test('a requeue delivers a finished record as new, and leaves a locked one alone', async () => {
+  const { put, take } = await queue();
+  await put('a');
+  const first = await take();
+  expect([await first.end('requeue'), (await take()).values]).toEqual([[], []]);
+  for (const outcome of ['accept', 'requeue', 'requeue'] as const) await first.end(outcome);
+  expect([await first.end('accept'), await take()]).toMatchObject([
+    [0],
+    { values: ['a'], deliveryCount: 1 },
+  ]);
+});
+
 test('the last attempts of records whose worker has vanished go one by one', async () => {
   const { put, take } = await queue({
     'share.record.lock.duration.ms': 1000,
@@ -159,9 +174,13 @@ test('failing records stop new deliveries at the bound', async () => {
     'share.retry.backoff.ms': 600_000,
     'share.partition.max.record.locks': 10_000,
   });
+  await put('done');
+  const done = await take();
+  await done.end('accept');
   for (let count = 0; count < 13; count += 1) await put(...Array<string>(1000).fill('a'));
   for (let next = await take(); next.values.length > 0; next = await take({ maxRecords: 10_000 }))
     await next.end('release');
+  expect(await done.end('requeue')).toEqual([0]);
   expect(await status()).toMatchObject({ backlog: 13_000, retrying: PENDING_COUNT_MAX });
 });
 
