@@ -133,6 +133,19 @@ test('long jobs keep their locks, and closing waits for them but takes no more',
   ]);
 });
 
+test('closing with a timeout aborts a stuck job', async () => {
+  const { client, open } = await setUp('a');
+  const queue = await open();
+  const onAborted = jest.fn();
+  const running = queue.run(({ signal }) => new Promise(() => onAbort(signal, onAborted)));
+  await world.pass(200);
+  await expect(world.wait(queue.close({ timeoutMs: 500 }))).rejects.toMatchObject({
+    code: 'TIMED_OUT',
+  });
+  expect(onAborted).toHaveBeenCalled();
+  await world.wait(Promise.all([client.close(), running]));
+});
+
 test('a worker that gets stuck gives back what it has prefetched', async () => {
   const { client, open, status } = await setUp(...Array<string>(50).fill('a'));
   let signal: AbortSignal | undefined;

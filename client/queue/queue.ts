@@ -4,8 +4,10 @@
 import { FUNCTION, checkArgument } from '../../base/arguments.ts';
 import { type Timer, sleep } from '../../base/clock.ts';
 import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
+import { within } from '../../base/within.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { onAbort } from '../abort.ts';
+import { type CloseOptions, timeoutMsOf } from '../closing.ts';
 import { closed } from '../net/pool.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import { type ClientWorld, backOffMs } from '../world.ts';
@@ -78,12 +80,21 @@ export class Queue<Value = Buffer, Key = Buffer> {
 
   /**
    * Takes no more jobs, and waits for the running ones. So a handler must not await it.
-   * @throws {WalrusError} if their outcomes could not be stored.
+   * @throws {WalrusError} if their outcomes could not be stored; TIMED_OUT after `timeoutMs`, which
+   *   aborts the worker.
    */
-  async close(): Promise<void> {
+  async close(options: CloseOptions = {}): Promise<void> {
+    const timeoutMs = timeoutMsOf(options);
     if (this.#state === 'Ended') return;
     if (this.#state === 'New') this.#end(null);
     else this.#stop();
+    if (
+      timeoutMs < Infinity &&
+      !(await within(this.#world.clock, timeoutMs, this.#ended.promise))
+    ) {
+      this.abort();
+      throw new WalrusError('TIMED_OUT', `The worker was still busy after ${timeoutMs} ms`);
+    }
     await this.#ended.promise;
   }
 
