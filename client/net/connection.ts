@@ -32,7 +32,7 @@ import { FRAME_HEADER_BYTES, FrameDecoder } from '../../protocol/frame.ts';
 import { signIn } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
-import { TokenSignIn } from './tokenSignIn.ts';
+import { TokenSignIn, lacksToken } from './tokenSignIn.ts';
 
 /** The largest response: the most that a node may return for a fetch, with room for its header. */
 const RESPONSE_BYTES_MAX = 272 * MIB;
@@ -380,6 +380,7 @@ export class Connection {
   }
 
   #refused(reason: WalrusError): WalrusError {
+    if (lacksToken(reason)) return reason;
     const { address } = this;
     const message = `Rejected by ${address}: ${reason.message}`;
     return new WalrusError(reason.code, message, { details: { address }, cause: reason });

@@ -11,6 +11,7 @@ import type { NodeId } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { Connection } from './connection.ts';
+import { lacksToken } from './tokenSignIn.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
 import { backOffMs } from '../world.ts';
@@ -262,7 +263,8 @@ export class ConnectionPool {
   #toTell(before: WalrusError | null, error: WalrusError, isSilent: boolean): WalrusError {
     if (!isSilent) return lastingFailure(before, error);
     if (before !== null) return before;
-    if (error.code !== 'CONNECTION_FAILED' || this.#nodes.size === 1) return error;
+    if (error.code !== 'CONNECTION_FAILED' || this.#nodes.size === 1 || lacksToken(error))
+      return error;
     const addresses = [...this.#nodes.keys()].join(', ');
     const message = `None of the nodes responds (${addresses}): ${error.message}`;
     return new WalrusError(error.code, message, { details: { addresses }, cause: error });

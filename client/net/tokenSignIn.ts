@@ -38,7 +38,7 @@ export class TokenSignIn {
     const { clock } = this.#world;
     const token = await new Promise<string>((resolve, reject) => {
       this.#after(PROVIDER_MS_MAX, () =>
-        reject(new Error(`there is no token after ${PROVIDER_MS_MAX} ms`)),
+        reject(noToken(`its function took over ${PROVIDER_MS_MAX} ms`)),
       );
       tokenOf(this.#world, this.#source).then(resolve, reject);
     });
@@ -72,8 +72,8 @@ export class TokenSignIn {
 
 /**
  * Returns the current token.
- * @throws {Error} if the function fails or the file is empty. That is worth a retry: the issuer
- *   may be down, or the file being written. AUTHENTICATION_FAILED if the file cannot be read.
+ * @throws {WalrusError} CONNECTION_FAILED if the function fails or the file is empty. That is worth
+ *   a retry: the issuer may be down, or the file being written. Otherwise AUTHENTICATION_FAILED.
  */
 export async function tokenOf(
   world: Pick<ClientWorld, 'readText'>,
@@ -84,10 +84,28 @@ export async function tokenOf(
     if (typeof source === 'function') given = await source();
     else if (typeof source === 'object') given = await world.readText?.(source.file);
   } catch (cause) {
-    const message = `there is no token: ${messageOf(cause)}`;
-    if (typeof source === 'function') throw new Error(message, { cause });
-    throw new WalrusError('AUTHENTICATION_FAILED', `Cannot authenticate: ${message}`, { cause });
+    throw noToken(messageOf(cause), { cause, isFinal: typeof source !== 'function' });
   }
-  if (typeof given === 'string' && given.trim() !== '') return given.trim();
-  throw new Error('the token is empty, or not a string');
+  if (typeof given !== 'string') throw noToken('its function must return a string');
+  const token = given.trim();
+  if (token === '') throw noToken('it is empty');
+  if (/[\s"]/.test(token))
+    throw noToken('give only the token itself, without "Bearer", quotes or JSON', {
+      isFinal: true,
+    });
+  return token;
+}
+
+function noToken(
+  why: string,
+  { cause, isFinal = false }: { cause?: unknown; isFinal?: boolean } = {},
+): WalrusError {
+  const code = isFinal ? 'AUTHENTICATION_FAILED' : 'CONNECTION_FAILED';
+  const details = { problem: 'NO_TOKEN', cause: 'AUTHENTICATION_FAILED' };
+  return new WalrusError(code, `Cannot get a token: ${why}`, { details, cause });
+}
+
+/** Whether a failure is that of the token's source, and not of a node. */
+export function lacksToken({ details }: WalrusError): boolean {
+  return details['problem'] === 'NO_TOKEN';
 }

@@ -92,6 +92,17 @@ test('the library reports a token that has expired, and sends none without TLS',
   expect(() => node.library({ token: tokenOf() })).toThrow('needs the option tls');
 });
 
+test.each([
+  ['it is empty', () => ''],
+  ['give only the token', () => `Bearer ${tokenOf()}`],
+  ['down', () => Promise.reject(new Error('down'))],
+])('the library blames no node for a missing token: %s', async (why, token) => {
+  const client = node.library({ tls: true, token, requestTimeoutMs: 1000 }, TLS);
+  await expect(node.wait(client.admin.listTopics())).rejects.toThrow(
+    new RegExp(`^Cannot get a token: ${why}`),
+  );
+});
+
 test('an event stream ends when its token expires', async () => {
   const sending = bearer(tokenOf());
   const startMs = node.nowMs;

@@ -56,19 +56,23 @@ test.each<[string, () => string, string]>([
   ['is unsigned', () => corp.token({}, { alg: 'none' }).replace(/[^.]+$/, ''), '"alg"'],
   ['lacks its signature', () => corp.token().replace(/[^.]+$/, ''), 'signature'],
   ['has a symmetric algorithm', () => corp.token({}, { alg: 'HS256' }), '"alg"'],
-  ['is from another issuer', () => corp.token({ iss: `${corp.url}/other` }), 'not trusted'],
+  [
+    'is from another issuer',
+    () => corp.token({ iss: `${corp.url}/other` }),
+    'not trusted (iss: http:',
+  ],
   [
     "has another issuer's key",
     () => mail.token({ iss: corp.url }, { kid: undefined }),
     'signature',
   ],
-  ['is for another audience', () => corp.token({ aud: 'vault' }), 'audience'],
+  ['is for another audience', () => corp.token({ aud: 'vault' }), 'audience (aud: vault)'],
   ['has no audience', () => corp.token({ aud: undefined }), 'audience'],
   ['has no subject', () => corp.token({ sub: 7 }), 'no claim sub'],
   ['has an invalid subject', () => corp.token({ sub: 'a\nb' }), 'control character'],
   ['has an unverified address', () => mail.token({ email: 'a@b', email_verified: false }), 'verif'],
   ['is too long', () => corp.token({ more: 'x'.repeat(MIB) }), 'too long'],
-  ['is no JWT', () => 'x', 'JWT'],
+  ['is no JWT', () => 'x', 'not a signed JWT'],
 ])('a token that %s is rejected', async (_, token, reason) => {
   const message: unknown = expect.stringContaining(reason);
   await expect(verify(token())).rejects.toMatchObject({ ...FINAL, message });

@@ -7,6 +7,7 @@ import { decodeJwt, errors, jwtVerify } from 'jose';
 import type { JWTPayload } from 'jose';
 import { userNameProblem } from '../../../base/access.ts';
 import { WalrusError, isWalrusError, messageOf } from '../../../base/errors.ts';
+import { quoted } from '../../../base/quoting.ts';
 import type { OidcIssuer } from '../../config/oidcIssuers.ts';
 import type { TokenVerifier } from '../../security/tokenSession.ts';
 import { IssuerKeys } from './issuerKeys.ts';
@@ -19,6 +20,7 @@ const ALGORITHMS = [
 /** How far an issuer's clock may be ahead. Expiry has no tolerance. */
 const CLOCK_SKEW_SECONDS = 60;
 const TOKEN_LENGTH_MAX = 32_768;
+const SHOWN_LENGTH_MAX = 120;
 
 type Trusted = OidcIssuer & { readonly keys: IssuerKeys };
 
@@ -66,11 +68,26 @@ async function issuerOfFile(file: string): Promise<string> {
 
 function select(trusted: readonly Trusted[], token: string): Trusted {
   if (token.length > TOKEN_LENGTH_MAX) throw new Error('it is too long');
+  if (token.split('.').length !== 3)
+    throw new Error('it is not a signed JWT; configure the issuer for JWT access tokens');
   const { iss, aud } = decodeJwt(token);
   const named = trusted.filter(({ url }) => url === iss);
   const issuer = named.find(({ audience }) => [aud].flat().includes(audience));
   if (issuer !== undefined) return issuer;
-  throw new Error(named.length === 0 ? 'its issuer is not trusted' : 'it is for another audience');
+  throw new Error(
+    named.length === 0
+      ? `its issuer is not trusted (iss: ${shown(iss)})`
+      : `it is for another audience (aud: ${shown(aud)})`,
+  );
+}
+
+/** A claim that is not verified, for a message. */
+function shown(claim: unknown): string {
+  const text = [claim]
+    .flat()
+    .filter((each) => typeof each === 'string')
+    .join(' ');
+  return quoted(text.slice(0, SHOWN_LENGTH_MAX));
 }
 
 async function verify(
