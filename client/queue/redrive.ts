@@ -126,8 +126,8 @@ async function redriveRound(run: Redrive, round: readonly Letter[]): Promise<voi
   result.appended += gone.length;
   result.skipped += round.length - present.size - gone.length;
   if (run.dryRun === true) return;
-  await appendCopies(client, gone);
   await client.admin.requeue(run.group, [...present]);
+  await appendCopies(client, gone);
   await run.letters.commit();
 }
 
@@ -135,7 +135,7 @@ async function appendCopies(client: Client, letters: readonly Letter[]): Promise
   for (const [topic, some] of Map.groupBy(letters, (each) => each.topic)) {
     const producer = await client.producer({ topic });
     try {
-      for (const { copy } of some) if (copy !== null) await producer.send(copy);
+      for (const copy of some.flatMap((each) => each.copy ?? [])) await producer.send(copy);
     } finally {
       await producer.close();
     }
