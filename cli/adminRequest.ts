@@ -1,6 +1,7 @@
 /**
  * Requests to the http port of a node, by HTTPS or HTTP. The CLI knows the address of the port, not
- * whether it has TLS: with the flags for TLS, it tries HTTPS first.
+ * whether it has TLS: with the flags for TLS, it tries HTTPS first. The port's mode may differ from
+ * that of the client port. In a node's environment, such as its pod, WALRUS_HTTP_TLS tells it.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -11,8 +12,12 @@ import { isWithoutTls, tlsProblem } from '../base/tlsProblem.ts';
 import type { TlsError } from '../base/tlsProblem.ts';
 import { adminTokenHeader } from '../client/io/adminToken.ts';
 import { ClientTls } from '../client/io/clientTls.ts';
-import { presentTls } from './parsing/tlsFlags.ts';
+import type { TlsOptions } from '../client/index.ts';
+import { presentTls, tlsOf } from './parsing/tlsFlags.ts';
 import { presentEnvironment } from './parsing/userFlags.ts';
+
+/** How every release rejects plain HTTP (node/io/tls/nodeTls.ts). */
+const HTTPS_REQUIRED = 'This port requires HTTPS';
 
 export interface AdminRequest {
   /** `host:port`. */
@@ -33,7 +38,29 @@ export interface AdminAnswer {
 /** @throws {WalrusError} CONNECTION_FAILED, TLS_FAILED */
 export async function sendAdmin(request: AdminRequest): Promise<AdminAnswer> {
   const tls = presentTls();
-  if (tls === null) return await send(request, null);
+  if (tls !== null) return await sendPreferringTls(request, tls);
+  if (httpTlsMode() !== 'required') {
+    const answer = await send(request, null);
+    if ((answer.body as { message?: unknown } | null)?.message !== HTTPS_REQUIRED) return answer;
+  }
+  const files = tlsOf(new Map([['tls', []]]), presentEnvironment()) ?? {};
+  try {
+    return await sendPreferringTls(request, files);
+  } catch (error) {
+    if (!isWalrusError(error, 'TLS_FAILED')) throw error;
+    throw advised(error, 'WALRUS_TLS_CA_FILE and WALRUS_TLS_SERVER_NAME apply to this port');
+  }
+}
+
+function httpTlsMode(): string | undefined {
+  return presentEnvironment()['WALRUS_HTTP_TLS']?.trim().toLowerCase();
+}
+
+function advised({ code, message, cause }: WalrusError, advice: string): WalrusError {
+  return new WalrusError(code, `${message}. ${advice}`, { cause });
+}
+
+async function sendPreferringTls(request: AdminRequest, tls: TlsOptions): Promise<AdminAnswer> {
   try {
     return await send(request, new ClientTls(tls));
   } catch (error) {
@@ -41,7 +68,9 @@ export async function sendAdmin(request: AdminRequest): Promise<AdminAnswer> {
     // Who asks for TLS does not want the token to be sent without. Within this machine, nobody else
     // sees it.
     const isWithin = /^(127\.[\d.]+|\[::1\]|localhost):/.test(request.address);
-    if (!isWithin && Object.keys(adminTokenHeader(presentEnvironment())).length > 0) throw error;
+    const hasToken = Object.keys(adminTokenHeader(presentEnvironment())).length > 0;
+    if (!isWithin && hasToken && httpTlsMode() !== 'off')
+      throw advised(error, 'To send the admin token unencrypted, set WALRUS_HTTP_TLS=off');
     return await send(request, null);
   }
 }

@@ -10,10 +10,22 @@ import { diskStates, diskText, leaderStatus } from '../output/diskStates.ts';
 import { limitsNear } from '../../protocol/admin/doctor/findings/limits.ts';
 import { EXIT } from '../output/output.ts';
 import { survivalText } from '../../protocol/admin/doctor/survival.ts';
+import type { Output } from '../output/output.ts';
 import { tieringLines } from '../output/tieringText.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
 const NO_LEADER = `The metadata has no leader, so it is unknown which nodes are up. A leader needs more than half of the voters. ${LOST_QUORUM_ADVICE}.`;
+
+/** Without the note, a cluster would seem to have no object store, or no problem with it. */
+async function statusOrNote(
+  output: Output,
+  nodes: Parameters<typeof leaderStatus>[0],
+): Promise<ClusterStatus | null> {
+  const status = await leaderStatus(nodes);
+  if (typeof status !== 'string') return status;
+  output.note(`Hosts, disk space and the object store are not shown. ${status}.`);
+  return null;
+}
 
 export const clusterStatus: CommandBody = {
   args: [],
@@ -22,7 +34,7 @@ export const clusterStatus: CommandBody = {
     const cluster = await (await context.client()).admin.describeCluster();
     const { raft } = cluster;
     const hasLeader = raft.leader !== undefined;
-    const status = await leaderStatus(cluster.nodes);
+    const status = await statusOrNote(context.output, cluster.nodes);
     const disks = diskStates(status);
     const hosts = new Map(status?.nodes.map(({ nodeId, host }) => [nodeId, host]));
     const { failureDomains, tiering } = status ?? {};

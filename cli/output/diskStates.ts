@@ -1,4 +1,5 @@
 /** What `walrus cluster status` says of the nodes' disks: the metadata leader knows it. */
+import { messageOf } from '../../base/errors.ts';
 import { sizeText } from '../../base/units.ts';
 import type { ClusterStatus, DiskStatus } from '../../protocol/admin/types.ts';
 import { readAdmin } from '../adminPort.ts';
@@ -9,10 +10,10 @@ const MINUTE = 60;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** The metadata leader's status, through any node; null if none can get it. */
+/** The metadata leader's status, through any node; or why none can get it. */
 export async function leaderStatus(
   nodes: readonly { readonly httpAddress: string; readonly isAlive: boolean }[],
-): Promise<ClusterStatus | null> {
+): Promise<ClusterStatus | string> {
   const asked = nodes
     .filter(({ isAlive }) => isAlive)
     .map(async ({ httpAddress }) => {
@@ -20,7 +21,9 @@ export async function leaderStatus(
       if (!status.leader.isFresh) throw new Error('This node only remembers the cluster');
       return status;
     });
-  return await Promise.any(asked).catch(() => null);
+  return await Promise.any(asked).catch((error: unknown) =>
+    messageOf((error as AggregateError).errors[0] ?? 'No node is known to be up'),
+  );
 }
 
 /** By node id; a node that nobody tells of is left out. */
