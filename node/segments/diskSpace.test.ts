@@ -4,8 +4,8 @@ import { GIB, MIB } from '../../base/units.ts';
 import { Scenario } from '../controller/testing/scenario.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { CRASH_ONLY } from '../sim/simDisk.ts';
-import { marksFor, nextLevel, usageText } from './diskSpace.ts';
-import type { SpaceLevel } from './diskSpace.ts';
+import { DiskSpace, marksFor, nextLevel, usageText } from './diskSpace.ts';
+import type { DiskSpaceOptions, SpaceLevel } from './diskSpace.ts';
 import { FillForecast, SAMPLE_COUNT_MAX, SAMPLE_MS } from './fillForecast.ts';
 
 const BY_DEFAULT = { lowBytes: 0, fullBytes: 0 };
@@ -35,6 +35,33 @@ test('nextLevel() ends a level only where there is clearly more room than where 
   );
   const [e, l, f] = ['Enough', 'Low', 'Full'];
   expect(levels).toEqual([e, l, l, l, e, l, l, f, f, f, l, l, e, f, e]);
+});
+
+test('a level that changes every second applies at once, and is logged once', () => {
+  let [seconds, roomBytes] = [0, 0];
+  const lines: string[] = [];
+  const space = new DiskSpace({
+    self: { nodeId: 1 },
+    clock: { monotonicMs: () => seconds * 1000 },
+    logger: { log: (_: string, message: string) => lines.push(`${seconds} ${message}`) },
+    storage: {
+      usage: () => ({ roomBytes, allocatedBytes: 0, freeBytes: 0 }),
+      eachReplica: () => [],
+    },
+    metadata: { metadata: {} },
+    marks: { lowBytes: 100, fullBytes: 10 },
+  } as unknown as DiskSpaceOptions);
+  for (; seconds < 200; seconds += 1) {
+    const phase = seconds < 99 ? seconds % 3 : 0;
+    roomBytes = [500, 50, 5][phase] ?? 0;
+    space.look();
+    expect(space.level).toBe(['Enough', 'Low', 'Full'][phase]);
+  }
+  expect(lines).toEqual([
+    '1 the disk is nearly full',
+    '2 the disk is full: it stores no more records',
+    '128 the disk has free space again',
+  ]);
 });
 
 describe('FillForecast', () => {

@@ -32,6 +32,9 @@ const RETURN_FACTOR = 1.5;
 /** How often the topics that fill a full disk are added up again. */
 const REASON_MS = 10_000;
 const NAMED_TOPICS_MAX = 3;
+/** How long a better level lasts before it is logged: evictions can change it every second. */
+const SETTLED_MS = 30_000;
+const SEVERITY = { Enough: 0, Low: 1, Full: 2 } as const;
 
 /** @param set - The settings; 0 means the default for this disk. */
 export function marksFor(
@@ -66,6 +69,8 @@ export class DiskSpace {
   readonly #options: DiskSpaceOptions;
   readonly #forecast = new FillForecast();
   #level: SpaceLevel = 'Enough';
+  /** The level that the log has last named, and when the disk last had it. */
+  #logged: { readonly level: SpaceLevel; readonly seenMs: number } = { level: 'Enough', seenMs: 0 };
   #capacityBytes = Infinity;
   #refusal: { readonly error: WalrusError; readonly atMs: number } | null = null;
 
@@ -89,7 +94,7 @@ export class DiskSpace {
 
   /** Looks at the disk again. Called with each heartbeat. */
   look(): StorageUsage {
-    const { clock, storage, marks, logger } = this.#options;
+    const { clock, storage, marks } = this.#options;
     const usage = storage.usage();
     const { roomBytes } = usage;
     this.#capacityBytes = usage.allocatedBytes + usage.freeBytes;
@@ -97,19 +102,25 @@ export class DiskSpace {
     const level = isStuck ? 'Full' : nextLevel(this.#level, roomBytes, marksFor(marks, usage));
     const nowMs = clock.monotonicMs();
     this.#forecast.note(nowMs, roomBytes);
-    if (level !== this.#level) {
-      this.#level = level;
-      const what =
-        level === 'Enough' ? 'the disk has free space again' : `the disk is ${NAMES[level]}`;
-      const named = level === 'Enough' ? [] : this.#fillers().slice(0, NAMED_TOPICS_MAX);
-      const topics = named.map(describeFiller).join(', ');
-      logger.log(level === 'Enough' ? 'info' : 'warn', what, { roomBytes, topics });
-    }
+    this.#level = level;
+    this.#log(roomBytes, nowMs);
     if (level !== 'Full') this.#refusal = null;
     else if (this.#refusal === null || nowMs - this.#refusal.atMs >= REASON_MS) {
       this.#refusal = { error: this.#fullError(), atMs: nowMs };
     }
     return usage;
+  }
+
+  #log(roomBytes: number, nowMs: number): void {
+    const [level, last] = [this.#level, this.#logged];
+    if (SEVERITY[level] < SEVERITY[last.level] && nowMs - last.seenMs < SETTLED_MS) return;
+    this.#logged = { level, seenMs: nowMs };
+    if (level === last.level) return;
+    const what =
+      level === 'Enough' ? 'the disk has free space again' : `the disk is ${NAMES[level]}`;
+    const named = level === 'Enough' ? [] : this.#fillers().slice(0, NAMED_TOPICS_MAX);
+    const topics = named.map(describeFiller).join(', ');
+    this.#options.logger.log(level === 'Enough' ? 'info' : 'warn', what, { roomBytes, topics });
   }
 
   /** Why this node stores no more records; null while it does. */
