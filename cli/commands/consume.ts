@@ -16,6 +16,7 @@ import type { Output } from '../output/output.ts';
 import { ProgressLine } from '../output/progress.ts';
 import { NULL_MARKER_FLAG, checkFormat, formatterOf } from '../output/recordFormat.ts';
 import type { Formatter } from '../output/recordFormat.ts';
+import { noteReadStalls } from '../output/stallNote.ts';
 import { unlessAborted } from '../input/untilAborted.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { POSITIONS, progressText, startPosition, withDateHint } from '../parsing/values.ts';
@@ -127,7 +128,8 @@ async function writeRecords(context: CommandContext): Promise<number> {
     else consumer.abort();
   });
   const consumption = new Consumption(context, consumer);
-  const isWhole = await runToEnd(context, consumption);
+  const stopNoting = noteReadStalls(context.output, () => consumer.retryCause);
+  const isWhole = await runToEnd(context, consumption).finally(stopNoting);
   const isEndless = isGiven(context, 'follow') || isGiven(context, 'subscribe');
   if (isWhole && !isEndless && !signal.aborted) await noteOpenTransactions(context);
   const isDone = isWhole && (!signal.aborted || isEndless);

@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
-import { noteStalls } from './stallNote.ts';
+import { noteReadStalls, noteStalls } from './stallNote.ts';
 
 afterEach(() => void jest.useRealTimers());
 
@@ -32,4 +32,17 @@ test('noteStalls() names each cause once, when it becomes known', () => {
     ['walrus: still waiting for an acknowledgement; `walrus doctor` may show why'],
     ['walrus: still waiting for an acknowledgement: The disk is full (DISK_FULL)'],
   ]);
+});
+
+test('noteReadStalls() names a lasting cause once, and no passing one', () => {
+  jest.useFakeTimers();
+  const note = jest.fn();
+  const cause = jest.fn<() => WalrusError | null>();
+  const stop = noteReadStalls({ note }, cause);
+  cause.mockReturnValue(null).mockReturnValueOnce(new WalrusError('NOT_LEADER', 'moved'));
+  jest.advanceTimersByTime(10_000);
+  cause.mockReturnValue(new WalrusError('CORRUPT_SEGMENT', 'missing'));
+  jest.advanceTimersByTime(60_000);
+  stop();
+  expect(note.mock.calls).toEqual([['walrus: still trying to read: missing (CORRUPT_SEGMENT)']]);
 });

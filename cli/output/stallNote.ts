@@ -1,4 +1,4 @@
-/** Tells the user when writes stall, long before they time out. */
+/** Tells the user when writes or reads stall, long before they time out. */
 import type { WalrusError } from '../../base/errors.ts';
 import { causeCodeOf } from '../../base/lastingFailure.ts';
 import type { Output } from './output.ts';
@@ -32,6 +32,28 @@ export function noteStalls(
     toldCodes.add(null).add(code);
     const why = error === null ? '; `walrus doctor` may show why' : `: ${error.message} (${code})`;
     output.note(`walrus: still waiting for an acknowledgement${why}`);
+  }, CHECK_MS).unref();
+  return () => clearInterval(timer);
+}
+
+/**
+ * Prints a note for each cause once fetches have failed for a while. Otherwise, a partition that
+ * cannot be read would look like one without new records.
+ * @returns a function that stops watching.
+ */
+export function noteReadStalls(
+  output: Pick<Output, 'note'>,
+  cause: () => WalrusError | null,
+): () => void {
+  let checks = 0;
+  const toldCodes = new Set<string>();
+  const timer = setInterval(() => {
+    const error = cause();
+    checks = error === null ? 0 : checks + 1;
+    if (error === null) toldCodes.clear();
+    if (error === null || checks < STALLED_CHECKS || toldCodes.has(error.code)) return;
+    toldCodes.add(error.code);
+    output.note(`walrus: still trying to read: ${error.message} (${error.code})`);
   }, CHECK_MS).unref();
   return () => clearInterval(timer);
 }

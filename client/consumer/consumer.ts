@@ -100,6 +100,11 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     return consumer;
   }
 
+  /** Why fetches are being retried, such as CORRUPT_SEGMENT; null if none is. */
+  get retryCause(): WalrusError | null {
+    return this.#reading.ahead.retryCause;
+  }
+
   /** The next record to return, for each partition. */
   get positions(): PartitionPosition[] {
     return this.#reading.cursors.map(({ read: { partition }, position: offset }) => ({

@@ -113,6 +113,12 @@ export class FetchAhead {
     return false;
   }
 
+  /** The most informative failure among the partitions that are retrying. */
+  get retryCause(): WalrusError | null {
+    const causes = this.#partitions.flatMap(({ failure }) => failure ?? []);
+    return causes.reduce<WalrusError | null>(lastingFailure, null);
+  }
+
   throwIfFailed(): void {
     if (this.#error !== null) throw this.#error;
   }

@@ -94,6 +94,11 @@ export class Subscription<Value = Buffer, Key = Buffer> {
     return subscription;
   }
 
+  /** Why fetches are being retried, such as CORRUPT_SEGMENT; null if none is. */
+  get retryCause(): WalrusError | null {
+    return this.#reading.ahead.retryCause;
+  }
+
   /** The current assignment, with the next offset to read in each partition. */
   get positions(): TopicPosition[] {
     return this.#reading.cursors.map(positionOf);
