@@ -1,4 +1,5 @@
 /** Finds and reads a backup. Only this lists the store: there is no metadata yet to go by. */
+import { assertDefined } from '../../base/assert.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ObjectStore } from '../../base/objectStore.ts';
 import { intactContent } from '../segments/tiering/intactContent.ts';
@@ -48,7 +49,9 @@ export async function listBackups(store: ObjectStore, only = ''): Promise<Listed
  * @throws {WalrusError} INVALID_CONFIG, UNSUPPORTED_VERSION, or a `storeError`.
  */
 export async function loadBackup(store: ObjectStore, source: RestoreSource): Promise<LoadedBackup> {
-  const { key, atMs } = chooseBackup(await listBackups(store, source.clusterId), source);
+  const backups = await listBackups(store, source.clusterId);
+  if (backups.length === 0) throw cannotRestore(source, await whyNoBackup(store, source));
+  const { key, atMs } = chooseBackup(backups, source);
   const state = await intactContent(key, () => store.get(key), decodeSnapshot);
   if (typeof state !== 'string') return { state, atMs };
   throw cannotRestore(
@@ -57,23 +60,29 @@ export async function loadBackup(store: ObjectStore, source: RestoreSource): Pro
   );
 }
 
+async function whyNoBackup(store: ObjectStore, source: RestoreSource): Promise<string> {
+  const { location, clusterId } = source;
+  const others = clusterId === '' ? [] : await listBackups(store);
+  if (others.length > 0) return `it has no backup of cluster ${clusterId}; ${choiceOf(others)}`;
+  const place = location.startsWith('s3://') ? 'it' : 'this directory';
+  return `${place} has no backup; set restoreFrom to the location that the original uploaded to, which has the folder ${CLUSTERS_FOLDER}`;
+}
+
+/** The latest first, because the end of a long message may be cut off. */
+function choiceOf(backups: readonly ListedBackup[]): string {
+  const choices = [...new Map(backups.map(({ clusterId, atMs }) => [clusterId, atMs]))]
+    .sort((a, b) => b[1] - a[1])
+    .map(([id, atMs]) => `${id} (last backup ${timeText(atMs)})`);
+  return `set restoreCluster to one of ${choices.join(', ')}`;
+}
+
 function chooseBackup(backups: readonly ListedBackup[], source: RestoreSource): ListedBackup {
-  const newest = new Map(backups.map(({ clusterId, atMs }) => [clusterId, atMs]));
-  if (newest.size > 1) {
-    const choices = [...newest].map(([id, atMs]) => `${id} (last backup ${timeText(atMs)})`);
-    throw cannotRestore(
-      source,
-      `it has several clusters; set restoreCluster to one of ${choices.join(', ')}`,
-    );
-  }
+  const oldest = assertDefined(backups[0], 'There is a backup');
+  if (backups.some(({ clusterId }) => clusterId !== oldest.clusterId))
+    throw cannotRestore(source, `it has several clusters; ${choiceOf(backups)}`);
   const chosen = backups.findLast(({ atMs }) => atMs <= (source.untilMs ?? Infinity));
   if (chosen !== undefined) return chosen;
-  if (backups[0] !== undefined)
-    throw cannotRestore(source, `its oldest backup is from ${timeText(backups[0].atMs)}`);
-  throw cannotRestore(
-    source,
-    `it has no backup${source.clusterId && ` of cluster ${source.clusterId}`}`,
-  );
+  throw cannotRestore(source, `its oldest backup is from ${timeText(oldest.atMs)}`);
 }
 
 function timeText(atMs: number): string {

@@ -7,6 +7,7 @@ import { whyStranded } from './volumes/lostDisk.ts';
 import { hostsOf, isOnSilentHost, whyHostsAreSilent } from './silentHosts.ts';
 import { waitedMs } from './situation.ts';
 import type { Situation } from './situation.ts';
+import { inSpecTerms } from './specTerms.ts';
 
 /** How long a wanted pod may be missing before that counts as trouble. */
 export const MISSING_MS = 30_000;
@@ -80,7 +81,7 @@ function whyEnded({ cluster }: Observed, { name, lastEnd, restarts, trouble }: P
   const how = reason === '' || reason === 'Error' ? '' : `, ${reason}`;
   const times = restarts === 0 ? '' : `, restarts: ${restarts}`;
   const what = `${name} has failed (exit code ${exitCode}${how}${times})`;
-  const said = words === '' ? what : `${what}: ${words}`;
+  const said = words === '' ? what : `${what}: ${inSpecTerms(words)}`;
   const previous = trouble === 'Error' ? '' : ' --previous';
   const look = `see ${kubectl(cluster, `logs ${name} -c ${NODE}${previous}`)}`;
   return `${said}; ${wayOut(words) ?? look}`;

@@ -112,3 +112,14 @@ test.each([
 ])('restored() says %s', (words, observed) => {
   expect(restored(situationOf(observed)).join(' ')).toMatch(words);
 });
+
+test.each([
+  ['restoreFrom', 'spec.restore.from'],
+  ['restoreCluster', 'spec.restore.clusterId'],
+  ['restoreTime', 'spec.restore.time'],
+])('restored() calls the setting %s %s', (setting, field) => {
+  const lastEnd = { words: `Cannot restore from s3://b: set ${setting} to x` };
+  const pods = [{ ordinal: 1, lastEnd }] as unknown as Observed['pods'];
+  const [, , message] = restored(situationOf({ ...seen(null, restoring()), pods }));
+  expect(message).toBe(`Cannot restore from s3://b: set ${field} to x`);
+});

@@ -6,6 +6,7 @@ import { nodesOf } from '../api/text.ts';
 import type { WalrusClusterStatus } from '../api/walrusCluster.ts';
 import type { Observed } from '../observe/types.ts';
 import type { Situation } from './situation.ts';
+import { inSpecTerms } from './specTerms.ts';
 
 /** Under load, the figures differ in every pass, and each write reaches every watcher. */
 const FIGURES_KEPT_MS = 60_000;
@@ -77,7 +78,11 @@ function problemOf({
     const ids = lasting
       .filter(({ problem }) => problem === first.problem)
       .map(({ nodeId }) => nodeId);
-    return ['False', first.problem, `On ${nodesOf([...new Set(ids)])}: ${first.message}`];
+    return [
+      'False',
+      first.problem,
+      `On ${nodesOf([...new Set(ids)])}: ${inSpecTerms(first.message)}`,
+    ];
   }
   if (damage === undefined) return undefined;
   const { topic, partition, from, to, key } = damage;
@@ -114,6 +119,6 @@ function unrestored({ observed, places }: Situation): Judgement<'Restored'> {
   if (cluster?.tiering !== undefined) return IGNORED;
   const { words = '' } = places[0]?.pod?.lastEnd ?? {};
   if (cluster === null && words.includes(CANNOT_RESTORE))
-    return ['False', 'RestoreFailed', observed.storeSecretProblem ?? words];
+    return ['False', 'RestoreFailed', observed.storeSecretProblem ?? inSpecTerms(words)];
   return ['Unknown', 'Pending', 'No metadata leader reports on the restore yet'];
 }

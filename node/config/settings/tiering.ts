@@ -4,8 +4,9 @@ import { OPTIONAL_FILE, bytes, choice, duration, text, toggle } from '../kinds.t
 import type { Setting } from '../kinds.ts';
 import { DAY, SECOND } from './durations.ts';
 
+/** A mistyped URL must not pass for a directory, which would be lost with its host. */
 const LOCATION = {
-  pattern: /^(?:s3:\/\/[\w.-]+(?:\/[^\0]*)?|(?![\w+.-]{2,}:\/)[^\0]*)$/,
+  pattern: /^(?:s3:\/\/[\w.-]+(?:\/[^\0]*)?|(?![\w+.-]{2,}:\/|\s*[sS]3(?::|;?\/\/))[^\0]*)$/,
   range: 's3://bucket/prefix, a directory, or empty',
 };
 
