@@ -1,4 +1,5 @@
 /** The flags for settings of topics, and how settings are shown. Pure. */
+import type { NumberKind } from '../base/namedNumbers.ts';
 import { TOPIC_CONFIG_NAMES, isConfigName } from '../base/topicConfigs.ts';
 import { parseConfig } from '../base/topicConfigValues.ts';
 import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../base/topicSettings.ts';
@@ -8,9 +9,24 @@ import { textOf } from './command.ts';
 import { PLAIN_NUMBER, numberFlags, numbersOf, showNumber } from './parsing/numberFlags.ts';
 import { UsageError } from './parsing/usageError.ts';
 
+/** Configs whose flags take units. Unlike TOPIC_SETTINGS, they are sent as text. */
+const LOCAL_RETENTION = {
+  'local.retention.ms': {
+    ...TOPIC_SETTINGS.retentionMs,
+    flag: 'local-retention',
+    help: 'Evicts an uploaded segment from the disks this long after it was sealed. It stays readable in the object store.',
+  },
+  'local.retention.bytes': {
+    ...TOPIC_SETTINGS.retentionBytes,
+    flag: 'local-retention-bytes',
+    help: 'Evicts the oldest uploaded segments of a partition from the disks beyond this size.',
+  },
+} satisfies Record<string, NumberKind>;
+
 /** Of every command that sets them. */
 export const SETTING_FLAGS: Readonly<Record<string, FlagSpec>> = {
   ...numberFlags(TOPIC_SETTINGS),
+  ...numberFlags(LOCAL_RETENTION),
   config: {
     kind: 'text',
     value: 'NAME=VALUE',
@@ -21,7 +37,7 @@ export const SETTING_FLAGS: Readonly<Record<string, FlagSpec>> = {
 
 /** For the help of these commands. */
 export const SETTING_VALUES =
-  'TIME needs a unit: 90m, 36h, 7d, 2w. SIZE accepts one (500MB, 1.5GiB), and `--retention-bytes` requires it. `default` restores the cluster default. Both retention flags accept `unlimited`.';
+  'TIME needs a unit: 90m, 36h, 7d, 2w. SIZE accepts one (500MB, 1.5GiB), and `--retention-bytes` requires it. `default` restores the cluster default. All retention flags accept `unlimited`.';
 
 /**
  * The settings that were given; null for `default`.
@@ -36,7 +52,12 @@ export function settingsOf(given: Given): TopicConfigUpdates {
       `--${flag} needs a unit: ${text}MB, ${text}GB or ${text}GiB; ${text}B for bytes`,
     );
   }
-  const configs = Object.fromEntries((given.flags.get('config') ?? []).map(configOf));
+  const local = Object.entries(numbersOf(LOCAL_RETENTION, given)).map(
+    ([name, value]) => `${name}=${value === 'unlimited' ? -1 : (value ?? 'default')}`,
+  );
+  const configs = Object.fromEntries(
+    [...local, ...(given.flags.get('config') ?? [])].map(configOf),
+  );
   return { ...(numbersOf(TOPIC_SETTINGS, given) as TopicConfigUpdates), ...configs };
 }
 

@@ -76,16 +76,19 @@ async function askerOf(context: Parameters<CommandBody['run']>[0]): Promise<Ask>
   return (request) => askAnyNode(nodes, (address) => askAdmin(address, 'POST', '/backup', request));
 }
 
+function stageText({ stage, pendingSegments, pendingBytes }: BackupProgress): string {
+  if (stage === 'Saving') return 'saving the metadata';
+  if (pendingSegments === 0) return 'waiting for the object store';
+  return `uploading: ${counted(pendingSegments, 'segment')}, ${sizeText(pendingBytes)} left`;
+}
+
 async function backUp(ask: Ask, show: (text: string) => void): Promise<BackupProgress> {
   let [ticket, lastText, changedMs] = ['', '', performance.now()];
   for (;;) {
     const progress = (await ask({ ticket })) as BackupProgress;
-    const { stage, pendingSegments, pendingBytes, failures } = progress;
+    const { stage, failures } = progress;
     if (stage === 'Done') return progress;
-    const text =
-      stage === 'Saving'
-        ? 'saving the metadata'
-        : `uploading: ${counted(pendingSegments, 'segment')}, ${sizeText(pendingBytes)} left`;
+    const text = stageText(progress);
     if (text !== lastText) changedMs = performance.now();
     [ticket, lastText] = [progress.ticket, text];
     show(text);

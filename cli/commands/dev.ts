@@ -1,9 +1,33 @@
 /** `walrus dev` (`npm start`): a cluster of real node processes on this machine. */
-import type { CommandBody } from '../command.ts';
+import type { CommandBody, FlagSpec } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
 import { NO_CONTEXT, chosenContext } from '../contexts.ts';
 import { DevCluster } from '../dev/devCluster.ts';
 import { checkPorts, choosePorts } from '../dev/ports.ts';
+
+function text(value: string, description: string): FlagSpec {
+  return { kind: 'text', value, description };
+}
+
+/** Passed on to every node, which checks them. */
+const NODE_FLAGS = {
+  'object-store': text(
+    'LOCATION',
+    'Turns on tiered storage and backups, in a directory or `s3://bucket/prefix`.',
+  ),
+  'object-store-endpoint': text('URL', 'An S3-compatible store other than Amazon S3.'),
+  'object-store-region': text('REGION', "The bucket's region."),
+  'object-store-addressing': text('STYLE', 'Where URLs have the bucket: auto, path or virtual.'),
+  'object-store-credentials': text('KIND', '`keys`, or `ambient` for a role or a profile.'),
+  'object-store-keys-dir': text('DIR', 'Has the keys as files, instead of the AWS_ variables.'),
+  'object-store-ca-file': text('FILE', 'CA certificates (PEM) for the endpoint.'),
+  'restore-from': text('LOCATION', 'Begins a new cluster with the backup in this object store.'),
+  'restore-cluster': text('ID', 'Whose backup to restore, if the store has several clusters.'),
+  'restore-time': text(
+    'TIME',
+    'Restores the newest backup up to this time, such as 2026-03-01T12:00:00Z.',
+  ),
+};
 
 export const dev: CommandBody = {
   endsBySignal: true,
@@ -20,16 +44,7 @@ export const dev: CommandBody = {
       description: 'Client ports are P+1.., peer ports P+11.., HTTP ports P+21...',
       default: '9091.., 6001.., 9191.., or the next free ports',
     },
-    'object-store': {
-      kind: 'text',
-      value: 'LOCATION',
-      description: 'Turns on tiered storage and backups, in a directory or `s3://bucket/prefix`.',
-    },
-    'restore-from': {
-      kind: 'text',
-      value: 'LOCATION',
-      description: 'Begins a new cluster with the backup in this object store.',
-    },
+    ...NODE_FLAGS,
     'data-dir': {
       kind: 'text',
       value: 'DIR',
@@ -41,6 +56,7 @@ export const dev: CommandBody = {
   notes: [
     'Prints `walrus cluster ready: HOST:PORT,...` and the URL of the web console once the cluster is up, and restarts nodes that exit. Ctrl-C stops it and keeps the data.',
     'If it does not use the default ports, it prints the `export WALRUS_ADDR=...` that other commands need.',
+    'The nodes take other settings from `WALRUS_...` variables: see docs/configuration.md.',
   ],
   async run(context) {
     const count = integerOf(context, 'nodes') ?? 3;
@@ -51,9 +67,9 @@ export const dev: CommandBody = {
       context.output.warn(`other commands use the context ${chosen}, not this cluster`);
     }
     const cluster = new DevCluster({
-      choosePorts: () => choosePorts(count, basePort, (text) => context.output.note(text)),
+      choosePorts: () => choosePorts(count, basePort, (note) => context.output.note(note)),
       dataDir: textOf(context, 'data-dir') ?? '.walrus',
-      nodeFlags: ['object-store', 'restore-from'].flatMap((flag) => {
+      nodeFlags: Object.keys(NODE_FLAGS).flatMap((flag) => {
         const value = textOf(context, flag);
         return value === undefined ? [] : [`--${flag}`, value];
       }),

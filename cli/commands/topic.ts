@@ -12,7 +12,7 @@ import {
   settingRows,
   settingsOf,
 } from '../topicSettings.ts';
-import { describeWithSizes, sizeCell, topicSizeOf } from '../output/topicSize.ts';
+import { describeWithSizes, remoteBytesOf, sizeCell, topicSizeOf } from '../output/topicSize.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { remarkOnFrames, topicOf } from './topicAlter.ts';
 
@@ -119,22 +119,32 @@ export const topicList: CommandBody = {
   flags: {},
   notes: [
     `LEADERS lists the leader of each partition. Above ${LISTED_LEADERS_MAX} partitions it counts them: \`2x30\` means that node 2 leads 30.`,
-    'SIZE covers one replica of what the disks have of every partition, including open segments whose leader responds. It is `-` on release 0.1.0.',
+    'SIZE covers one replica of what the disks have of every partition, including open segments whose leader responds. It is `-` on release 0.1.0. REMOTE is what the object store has, and appears with the first upload.',
   ],
   async run(context) {
     const { admin } = await context.client();
     const topics = await mapAtOnce(await admin.listTopics(), ASKED_AT_ONCE_MAX, async (topic) => {
       const { sealedBytes = null, sizeBytes = null } = (await topicSizeOf(admin, topic.name)) ?? {};
-      return { ...topic, sealedBytes, sizeBytes };
+      const remoteBytes = await remoteBytesOf(admin, topic.name);
+      return { ...topic, sealedBytes, sizeBytes, remoteBytes };
     });
+    const isTiered = topics.some(({ remoteBytes }) => remoteBytes !== null);
     const rows = topics.map((topic) => [
       topic.name,
       String(topic.partitions.length),
       `${topic.replicas}/${topic.ackQuorum}`,
       leadersCell(topic.partitions.map(({ leader }) => String(leader ?? '-'))),
       sizeCell(topic.sizeBytes),
+      ...(isTiered ? [sizeCell(topic.remoteBytes)] : []),
     ]);
-    const head = ['TOPIC', 'PARTITIONS', 'REPLICAS', 'LEADERS', 'SIZE'];
+    const head = [
+      'TOPIC',
+      'PARTITIONS',
+      'REPLICAS',
+      'LEADERS',
+      'SIZE',
+      ...(isTiered ? ['REMOTE'] : []),
+    ];
     context.output.table(topics, [head, ...rows]);
     return undefined;
   },

@@ -196,7 +196,7 @@ export class DevCluster {
     const { dataDir } = this.#options;
     const states = ids.map(async (id) => {
       const log = await fs.readFile(path.join(dataDir, `node-${id}.log`), 'utf8').catch(() => '');
-      return `node ${id} (${nodeState(log)})`;
+      return `node ${id} (${nodeState(log, performance.timeOrigin)})`;
     });
     return `${(await Promise.all(states)).join(', ')}; see ${path.join(dataDir, 'node-*.log')}`;
   }

@@ -11,9 +11,10 @@ test('nodeState() says in words what is wrong with a node, and nothing else of i
     nodeId: 1,
     reason,
   });
-  expect(['', info, `${error}${info}`, `${info}{"time":"20`].map(nodeState)).toEqual(
-    Array<string>(4).fill('starting'),
-  );
-  expect(nodeState(`${info}${error}`)).toBe(`the node stops because of an error: ${reason}`);
-  expect(nodeState(line({ level: 'warn', linesLost: 3 }))).toBe('starting');
+  expect(
+    ['', info, `${error}${info}`, `${info}{"time":"20`].map((log) => nodeState(log, 0)),
+  ).toEqual(Array<string>(4).fill('starting'));
+  expect(nodeState(`${info}${error}`, 0)).toBe(`the node stops because of an error: ${reason}`);
+  expect(nodeState(line({ level: 'warn', linesLost: 3 }), 0)).toBe('starting');
+  expect(nodeState(error, Date.parse('2026-12-21'))).toBe('starting');
 });

@@ -21,6 +21,17 @@ export async function topicSizeOf(
   }
 }
 
+/** What the object store has of a topic; null if it has nothing, or as for `topicSizeOf`. */
+export async function remoteBytesOf(admin: Admin, topic: string): Promise<number | null> {
+  try {
+    const logs = await admin.describeRemoteLogs(topic);
+    return logs.length === 0 ? null : logs.reduce((sum, { remoteBytes }) => sum + remoteBytes, 0);
+  } catch (error) {
+    if (isWalrusError(error, 'TOPIC_NOT_FOUND', 'NOT_AUTHORIZED')) return null;
+    throw error;
+  }
+}
+
 /** Describes a topic with the size of each segment. */
 export async function describeWithSizes(
   admin: Admin,

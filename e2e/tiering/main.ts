@@ -95,7 +95,7 @@ async function original(): Promise<void> {
     await untilSaid(cluster, 'cluster status', /last backup/);
   });
   await step('evicted records are read from the bucket', async () => {
-    await succeeds(cluster, 'topic create log --segment-bytes 10MiB --config local.retention.ms=0');
+    await succeeds(cluster, 'topic create log --segment-bytes 10MiB --local-retention 1s');
     await produce(cluster, 0, 28_000);
     await untilSaid(cluster, 'topic describe log', /, [1-9]\d+\.\. on the disks/);
     await reads(cluster, '--group readers -n 1234', 0, 1234);
@@ -137,6 +137,7 @@ async function rehearsal(): Promise<void> {
   const copy = { addresses: [first.clientAddress] };
   await step('a restored cluster has every record, and its group resumes', async () => {
     assert.match(first.readLog(), /log +0 +40000 +- /);
+    assert.match(await succeeds(copy, 'topic list'), /SIZE +REMOTE\nlog .* 0 B +4\d\.\d MB/);
     await reads(copy, '--group readers', 1234, RECORD_COUNT);
     await produce(copy, 0, 10);
     await reads(copy, '--group readers', 0, 10);
