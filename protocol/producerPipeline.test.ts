@@ -202,8 +202,18 @@ describe('a wide window', () => {
     expect(log.at(-8)).toBe('a@1:0');
   });
 
-  test('if the log refuses all, they have lost their place and their outcome is unknown', () => {
+  test('if two leaders have refused them for opposite reasons, the next round stores them', () => {
+    const { pipeline, fail, acknowledge, settled } = inDoubt();
+    for (const batch of NAMES) fail(batch, 'OUT_OF_ORDER_SEQUENCE');
+    pipeline.resume();
+    for (const batch of NAMES) acknowledge(batch);
+    expect(settled).toEqual(NAMES.map((batch) => `${batch} OK`));
+  });
+
+  test('if the log refuses all twice, they have lost their place and their outcome is unknown', () => {
     const { pipeline, fail, settled, log } = inDoubt();
+    for (const batch of NAMES) fail(batch, 'OUT_OF_ORDER_SEQUENCE');
+    pipeline.resume();
     for (const batch of NAMES) fail(batch, 'OUT_OF_ORDER_SEQUENCE');
     expect(settled).toEqual(NAMES.map((batch) => `${batch} TIMED_OUT`));
     pipeline.add('i', 1);

@@ -123,6 +123,8 @@ export class ProducerPipeline<Batch, Outcome> {
   #identity: ProducerIdentity | null = null;
   #isIdentityAsked = false;
   #mustRenew = false;
+  /** The oldest batch of the last round, if all were misplaced. */
+  #misplacedFrom: Entry<Batch> | undefined;
   #nextSequence = 0;
   #nextAttempt = 1;
   /** The most informative failure since the last pause. */
@@ -273,6 +275,16 @@ export class ProducerPipeline<Batch, Outcome> {
   }
 
   /**
+   * One round may mix the answers of two leaders: one has forgotten the oldest batches, and its
+   * successor has never had them. So it takes a second.
+   */
+  #confirmMisplaced(): void {
+    const oldest = this.#isAllMisplaced ? this.#queue[0] : undefined;
+    if (oldest !== undefined && oldest === this.#misplacedFrom) this.#mustRenew = true;
+    this.#misplacedFrom = oldest;
+  }
+
+  /**
    * Gives up batches that have waited too long, with the cause, or with TIMED_OUT if they may have
    * been stored.
    * @param isExpired - Whether the time of a batch is over.
@@ -326,7 +338,7 @@ export class ProducerPipeline<Batch, Outcome> {
   #afterSettling(): void {
     if (this.#state !== 'Settling' || this.#underWay.size > 0) return;
     this.#settleProven();
-    if (this.#isAllMisplaced) this.#mustRenew = true;
+    this.#confirmMisplaced();
     if (this.#mustRenew) this.#renew();
     // Under the same id a settled one behind an older one that is not still takes its place in the
     // log's memory.
