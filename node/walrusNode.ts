@@ -40,7 +40,6 @@ import type { Metrics } from './metrics/metrics.ts';
 import { RaftDriver } from './raft/driver/raftDriver.ts';
 import { serverId } from './raft/types.ts';
 import type { Configuration } from './raft/types.ts';
-import { isReturning } from './rescue/formerDisk.ts';
 import { RAFT_DIRECTORY } from './rescue/markers.ts';
 import { DiskGeneration } from './start/diskGeneration.ts';
 import { GenerationWatch } from './start/generationWatch.ts';
@@ -204,7 +203,8 @@ export class WalrusNode {
     this.#world.transport.dropStrangers?.();
     const parts = this.#open(isCreator);
     this.#parts = parts;
-    parts.repair.hold(isReturning(this.#world.disk));
+    // Old metadata would bring back replicas whose deletion this disk has already confirmed.
+    parts.repair.hold(true);
     onOpened(parts);
     this.#rpc.open();
     parts.admission.start();
@@ -227,6 +227,7 @@ export class WalrusNode {
     parts.session.start();
     this.#starvation.start(() => parts.metadata.metadata.nodes.values());
     parts.host.receiver.announce();
+    parts.repair.hold(false);
     parts.repair.start();
     parts.scrub.start();
     parts.deletion.start();

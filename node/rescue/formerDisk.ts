@@ -76,8 +76,3 @@ export function forgetFormerMetadata(disk: Disk): void {
   for (const path of paths(disk)) disk.remove(path);
   disk.syncDirectory(DIRECTORY);
 }
-
-/** Whether the disk has replicas of an earlier generation that it has not offered yet. */
-export function isReturning(disk: Disk): boolean {
-  return paths(disk).length > 0;
-}

@@ -209,3 +209,23 @@ describe('a damaged copy of an open segment', () => {
     }
   });
 });
+
+test('a starting node does not bring back a replica that only its old metadata has', async () => {
+  const { scenario, segment } = await withSealed(4);
+  const { cluster } = scenario;
+  const leader = scenario.metadataLeader();
+  const machine = membersOf(scenario, segment).find((each) => each !== leader)!;
+  await cluster.run(1000);
+  cluster.kill(machine);
+  cluster.network.cut(machine.address, leader.address); // so it cannot register
+  cluster.start(machine);
+  await cluster.runUntil(
+    () => machine.parts?.metadata.metadata.segments.get(segment.segmentId)?.state === 'SEALED',
+    5000,
+  );
+  const { host, repair } = machine.parts!;
+  host.delete(segment.segmentId);
+  repair.start(); // as after the installation of a snapshot
+  await cluster.run(20_000);
+  expect([machine.isServing, host.replica(segment.segmentId)?.tail]).toEqual([false, undefined]);
+});
