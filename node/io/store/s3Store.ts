@@ -17,6 +17,9 @@ const DELETES_AT_ONCE = 32;
 /** The bytes that are hashed in one turn. */
 const SLICE_BYTES = 256 * KIB;
 const RANGE_NOT_SATISFIABLE = 416;
+const SERVER_ERROR = 500;
+const MISDIRECTED =
+  "a request has failed; check the region, and that the endpoint is the S3 API's, without a bucket";
 
 const PROBLEMS: Readonly<Record<string, StoreProblem>> = {
   NoSuchBucket: 'NoSuchBucket',
@@ -161,13 +164,17 @@ export class S3Store implements ObjectStore {
     if (problem === 'AccessDenied' || problem === 'Unreachable') this.#client = null;
     const { objectStoreEndpoint: endpoint } = this.#settings;
     const where = endpoint === '' ? this.#location : `${this.#location} at ${endpoint}`;
-    const said = status === 0 ? message : `${status} ${name}: ${message}`;
-    return storeError(
-      problem,
-      `Cannot use ${where}: ${CAUSES[problem] ?? 'a request has failed'} (${said})`,
-      error,
-    );
+    const said = status === 0 ? transportProblem(name, message) : `${status} ${name}: ${message}`;
+    const cause = CAUSES[problem] ?? (status < SERVER_ERROR ? MISDIRECTED : 'a request has failed');
+    return storeError(problem, `Cannot use ${where}: ${cause} (${said})`, error);
   }
+}
+
+/** In place of what OpenSSL and the SDK say. */
+function transportProblem(name: string, message: string): string {
+  if (/wrong version number|packet length too long/.test(message))
+    return 'it has no TLS, so use http://';
+  return name === 'TimeoutError' && message.startsWith('@smithy') ? 'no response in time' : message;
 }
 
 /** `status` is 0 without a response. */

@@ -49,18 +49,21 @@ describe('S3Store', () => {
     fs.writeFileSync(path.join(directory, name), 'key\r\n');
 
   /** What a GET comes to, against a server that responds like this. */
-  async function outcome(respond: (response: http.ServerResponse) => unknown): Promise<unknown> {
+  async function outcome(
+    respond: (response: http.ServerResponse) => unknown,
+    { scheme = 'http', isVerbose = false } = {},
+  ): Promise<unknown> {
     const server = http
       .createServer((_, response) => void respond(response))
       .listen(0, '127.0.0.1');
     await once(server, 'listening');
-    const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const endpoint = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const argv = ['--object-store-endpoint', endpoint, '--object-store-keys-dir', directory];
     const store = new S3Store('s3://bucket', resolveConfig({ argv, env: {} }).settings);
     try {
       return textOf(await store.get('key', { position: 0, sizeBytes: 9 }));
     } catch (error) {
-      return storeProblemOf(error as WalrusError);
+      return isVerbose ? String(error) : storeProblemOf(error as WalrusError);
     } finally {
       store.close();
       server.close().closeAllConnections();
@@ -76,6 +79,12 @@ describe('S3Store', () => {
   ])('takes %d %s for %p', async (status, code, expected) => {
     const body = `<Error><Code>${code}</Code><Message>No</Message></Error>`;
     expect(await outcome((response) => response.writeHead(status).end(body))).toBe(expected);
+  });
+
+  test('points at a wrong endpoint', async () => {
+    const notFound = (response: http.ServerResponse): unknown => response.writeHead(404).end('No');
+    expect(await outcome(notFound, { isVerbose: true })).toContain('without a bucket');
+    expect(await outcome(notFound, { scheme: 'https', isVerbose: true })).toContain('use http://');
   });
 
   test("takes neither a proxy's 404 nor a broken download for damage", async () => {

@@ -38,6 +38,11 @@ export function isFound<T>(lookup: Lookup<T>): lookup is T {
   return !(lookup instanceof Pending || lookup instanceof WalrusError);
 }
 
+/** What a reader gets that has waited long enough. */
+export function slowStore(): WalrusError {
+  return new WalrusError('REPLICA_UNKNOWN', 'The object store is slow to respond: try again');
+}
+
 /** The deepest extent with an offset that is known so far: a segment, if its index is found. */
 export interface Located extends Source {
   readonly index: Lookup<LoadedIndex>;
@@ -130,6 +135,7 @@ export class CachedObjects {
   #take<T>(cache: DownloadCache, key: string): Lookup<T> {
     const entry = cache.peek<T>(key);
     if (entry === undefined) return this.#full;
+    if (cache.isOverdue(entry)) return slowStore();
     if (entry.outcome === undefined) return new Pending(() => entry.ready);
     if (isFound(entry.outcome)) cache.use(key);
     return entry.outcome;

@@ -9,6 +9,8 @@ import { KIB } from '../../../base/units.ts';
 const UNREAD_MS_MAX = 10_000;
 /** How long readers get a failure before the next attempt. */
 const FAILURE_MS = 1000;
+/** From then on, readers are told that a download hangs. It continues. */
+const OVERDUE_MS = 10_000;
 /** How long an unused entry stays. */
 const IDLE_MS_MAX = 60_000;
 const LOADING_COUNT_MAX = 128;
@@ -23,6 +25,7 @@ export interface CacheEntry<T> {
   readonly ready: Promise<void>;
   /** Called when it is evicted, unless it has failed. */
   readonly release: (() => void) | undefined;
+  readonly addedAtMs: number;
   usedAtMs: number;
 }
 
@@ -52,6 +55,10 @@ export class DownloadCache {
     const isOver = entry?.outcome instanceof WalrusError && this.#ageOf(entry) >= FAILURE_MS;
     if (isOver) this.#remove(key);
     return isOver ? undefined : (entry as CacheEntry<T> | undefined);
+  }
+
+  isOverdue({ outcome, addedAtMs }: CacheEntry<unknown>): boolean {
+    return outcome === undefined && this.#clock.monotonicMs() - addedAtMs >= OVERDUE_MS;
   }
 
   /** Notes that an entry was read, so that it may be evicted. */
@@ -92,6 +99,7 @@ export class DownloadCache {
       outcome: undefined,
       ready,
       release,
+      addedAtMs: this.#clock.monotonicMs(),
       usedAtMs: Infinity,
     };
     this.#loadingCount += 1;

@@ -18,7 +18,7 @@ import { localStartOf, overlaps, remoteOf, spanAt } from '../../state/tiering/re
 import type { OffsetSpan } from '../../state/tiering/remoteLog.ts';
 import type { PartitionRecord } from '../../state/types.ts';
 import type { ReadResult } from '../../storage/types.ts';
-import { isFound } from './cachedObjects.ts';
+import { isFound, slowStore } from './cachedObjects.ts';
 import type { CachedObjects, Lookup } from './cachedObjects.ts';
 import type { LoadedIndex, Source } from './downloads.ts';
 import type { Chunk, ChunkContent } from './layout.ts';
@@ -162,7 +162,7 @@ export class RemoteReader {
       if (found instanceof WalrusError) throw found;
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs > 0 && (await within(clock, leftMs, found.wait()))) continue;
-      throw new WalrusError('REPLICA_UNKNOWN', 'The object store is slow to respond: try again');
+      throw slowStore();
     }
   }
 }

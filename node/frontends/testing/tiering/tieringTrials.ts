@@ -143,7 +143,7 @@ async function outage(): Promise<void> {
 async function slowStore(): Promise<void> {
   const { world, topic } = await evicted(8);
   await world.fill('orders', 1);
-  world.store.faults = { ...CALM_STORE, delayMsMax: 30_000 };
+  world.store.faults = { ...CALM_STORE, delayMsMax: 3_000_000 };
   const topics = [topic, 'orders'].map((name) => ({
     topic: name,
     partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }],
@@ -159,6 +159,12 @@ async function slowStore(): Promise<void> {
     [0, 1],
   );
   assert.ok(world.nowMs - startMs < 50);
+  await world.run(10_000);
+  const later = await world.via()(KAFKA_APIS.Fetch, 11, { topics });
+  assert.deepEqual(
+    later.responses.map(({ partitions }) => partitions[0]!.errorCode === 0),
+    [false, true],
+  );
 }
 
 /** Proposals are applied, but their proposers time out, and each arrives again later. */
@@ -391,7 +397,7 @@ export const TIERING_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
   'aborted records stay hidden, and committed ones need no marker': transactions,
   'retention deletes objects once no backup names them': retention,
   'an outage is named, and delays neither producers nor tail readers': outage,
-  'a slow store does not hold up the other partitions of a fetch': slowStore,
+  'a slow store is reported, and holds up no other partition of a fetch': slowStore,
   'proposals with an unknown outcome lose no object': unknownOutcomes,
   'missing and corrupt objects are damage': damagedObjects,
   'replicas and objects are repaired from each other': repairsBothWays,
