@@ -102,7 +102,7 @@ function describe(copy: BadCopy): string {
   const next =
     otherCopies > 0
       ? 'the cluster repairs it from the other replicas'
-      : 'there is no other replica to repair it from';
+      : 'there is no other replica, so it is repaired only if an object store has it';
   return `${place}: damaged: ${problem}; ${next}`;
 }
 
