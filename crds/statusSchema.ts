@@ -148,7 +148,7 @@ export const status = object({
   ),
   objectStore: Type.Optional(
     described(
-      'Tiered storage and backups. Updated at most once a minute, and kept while the nodes are down.',
+      'Tiered storage and backups. Updated after each backup, otherwise at most once a minute, and kept while the nodes are down.',
       objectStoreStatus,
     ),
   ),

@@ -42,7 +42,7 @@ function restoring(fields: object = {}): object {
   return { ...STORE, restore: { from: 's3://b', ...fields } };
 }
 
-test('figures change at most once a minute, never while idle, and outlast the nodes', () => {
+test('figures change with a backup or once a minute, never while idle, and outlast the nodes', () => {
   const first = storeStatusOf({ ...seen({ restoredFrom: ORIGIN }), nowMs: 0 });
   expect(first).toMatchObject({
     objectStore: {
@@ -61,6 +61,8 @@ test('figures change at most once a minute, never while idle, and outlast the no
     first,
   ]);
   expect(at(60_000, { remoteBytes: 9 }).objectStore?.remoteBytes).toBe(9);
+  expect(at(1, { remoteBytes: 9, lastBackupAtMs: 2000 }).objectStore?.remoteBytes).toBe(9);
+  expect(storeStatusOf(seen({ isEnabled: false, remoteBytes: 0 }))).toStrictEqual({});
   expect(storeStatusOf(seen(null, {}))).toStrictEqual({});
 });
 

@@ -29,15 +29,22 @@ export function storeStatusOf(observed: Observed): StoreStatus {
   };
 }
 
-function figuresOf(tiering: TieringStatus, last: Figures | undefined, nowMs: number): Figures {
+function figuresOf(
+  tiering: TieringStatus,
+  last: Figures | undefined,
+  nowMs: number,
+): Figures | undefined {
   const { localBytes, remoteBytes, pendingBytes, oldestPendingMs, lastBackupAtMs } = tiering;
+  // Until the cluster uses the store, nothing counts as pending, as if all were uploaded.
+  if (!tiering.isEnabled && remoteBytes === 0) return undefined;
   const figures = {
     ...{ localBytes, remoteBytes, pendingBytes },
     oldestPendingSeconds: Math.ceil(oldestPendingMs / 1000),
     ...(lastBackupAtMs !== null && { lastBackupTime: new Date(lastBackupAtMs).toISOString() }),
   };
   const next = { ...figures, updateTime: new Date(nowMs).toISOString() };
-  if (last === undefined) return next;
+  // Whoever has just made a backup looks for it in the status.
+  if (last === undefined || last.lastBackupTime !== figures.lastBackupTime) return next;
   const isSame = Object.entries(figures).every(([key, value]) => Reflect.get(last, key) === value);
   // Another operator's clock may have been ahead.
   return isSame || Math.abs(nowMs - Date.parse(last.updateTime)) < FIGURES_KEPT_MS ? last : next;
