@@ -108,6 +108,22 @@ scenario('serializers give keys and values their types, and keep tombstones', as
   expect(seen).toEqual(['A1', '2', '3', 'A-']);
 });
 
+scenario('a transaction uses serializers, and aborts if one throws', async (client) => {
+  const topic = await node.topic(client, []);
+  const typed = { valueSerializer: json<{ id: number }>() };
+  await client.transaction((tx) => tx.send(topic, { key: 'a', value: { id: 1 } }, typed));
+  const failed = client.transaction(async (tx) => {
+    await tx.send(topic, { value: { id: 2 } }, typed);
+    // @ts-expect-error A value has the serializer's type.
+    await tx.send(topic, { value: { id: 3n } }, typed).catch(String);
+  });
+  await expect(failed).rejects.toThrow('Cannot serialize');
+  // @ts-expect-error An object needs a serializer.
+  const untyped = client.transaction((tx) => tx.send(topic, { value: { id: 4 } }));
+  await expect(untyped).rejects.toThrow('must be a string or bytes');
+  expect(await valuesOf(client, topic)).toEqual(['{"id":1}']);
+});
+
 scenario('a malformed record holds the position until the program seeks', async (client) => {
   const topic = await node.topic(client, ['1', '{', '3']);
   const consumer = await client.consumer({ topic, valueDeserializer: json(), until: 'latest' });

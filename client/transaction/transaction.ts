@@ -1,10 +1,22 @@
 /** The records of one transaction. */
-import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { checkOptions } from '../../base/arguments.ts';
+import type { OptionsOf } from '../../base/arguments.ts';
+import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
 import type { Claim } from '../../protocol/client/transactions.ts';
 import type { SenderTransaction } from '../producer/partitionSender.ts';
 import type { Producer } from '../producer/producer.ts';
-import type { ProducerRecord } from '../producer/producerRecord.ts';
+import { type ProducerRecord, serializedRecord } from '../producer/producerRecord.ts';
 import type { Compression } from '../../protocol/recordBatch.ts';
+import { type Data, SERIALIZER, type Serializers } from '../serializers.ts';
+
+type AnyRecord = ProducerRecord<unknown, unknown>;
+type AnySerializers = Serializers<unknown, unknown>;
+
+const SERIALIZERS: OptionsOf<AnySerializers> = {
+  call: 'send()',
+  main: 'valueSerializer',
+  kinds: { keySerializer: SERIALIZER, valueSerializer: SERIALIZER },
+};
 
 /** What the callback of `Client.transaction` gets. */
 export interface Transaction {
@@ -13,7 +25,11 @@ export interface Transaction {
    * Adds a record, and resolves when there is room for more. The commit waits until it is stored.
    * If it fails, the transaction aborts, even if the program catches the error.
    */
-  send(topic: string, record: ProducerRecord): Promise<void>;
+  send<Value = Data, Key = Data>(
+    topic: string,
+    record: NoInfer<ProducerRecord<Value, Key>>,
+    serializers?: Serializers<Value, Key>,
+  ): Promise<void>;
 }
 
 /** Creates a producer that writes in a transaction. */
@@ -38,9 +54,9 @@ export class TransactionWrites implements SenderTransaction {
     return this.#producers.size === 0;
   }
 
-  send(topic: string, record: ProducerRecord): Promise<void> {
+  send(topic: string, record: AnyRecord, serializers?: AnySerializers): Promise<void> {
     if (this.#isOver) return Promise.reject(ended());
-    const sent = this.#send(topic, record);
+    const sent = this.#send(topic, record, serializers);
     // The commit reports the failure of a call that nobody awaits.
     const watched: Promise<void> = sent
       .catch((error: unknown) => {
@@ -52,14 +68,15 @@ export class TransactionWrites implements SenderTransaction {
     return sent;
   }
 
-  async #send(topic: string, record: ProducerRecord): Promise<void> {
+  async #send(topic: string, record: AnyRecord, serializers?: AnySerializers): Promise<void> {
     this.#check();
     checkTopic(topic);
+    const data = serialize(topic, record, serializers);
     const opening = this.#producers.get(topic) ?? this.#open(topic, this);
     this.#producers.set(topic, opening);
     const producer = await opening;
     this.#check();
-    await producer.send(record);
+    await producer.send(data);
   }
 
   /** Accepts no more records, and resolves when all are stored. */
@@ -89,6 +106,17 @@ export class TransactionWrites implements SenderTransaction {
 
   #check(): void {
     if (this.#failure !== null) throw this.#failure;
+  }
+}
+
+/** Throws only WalrusErrors, which abort the transaction. */
+function serialize(topic: string, record: AnyRecord, serializers?: AnySerializers): ProducerRecord {
+  const options = { ...(serializers && checkOptions(SERIALIZERS, serializers)), topic };
+  try {
+    return serializedRecord(record, options);
+  } catch (cause) {
+    const message = `Cannot serialize a record for ${topic}: ${messageOf(cause)}`;
+    throw new WalrusError('INVALID_CONFIG', message, { cause });
   }
 }
 
