@@ -3,7 +3,7 @@
  * node, a node killed in the middle, everything back through another one. Waits for conditions,
  * never for a time.
  */
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -31,6 +31,7 @@ afterEach(async () => {
 function walrus(...args: string[]): ChildProcess {
   const child = spawn(process.execPath, [path.join(ROOT, 'cli', 'walrus.mjs'), ...args], {
     stdio: ['pipe', 'pipe', 'pipe'],
+    env: process.env,
   });
   return child;
 }
@@ -169,3 +170,21 @@ async function supervisorOf(dev: ChildProcess): Promise<number> {
   if (!isHandedOver) return pid;
   return Number((await fs.readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')).split(' ')[0]);
 }
+
+testOnLinux(
+  'a cluster with access control becomes ready',
+  async () => {
+    const dataDir = await fs.mkdtemp(path.join(os.tmpdir(), 'walrus-dev-'));
+    cleanups.push(() => fs.rm(dataDir, { recursive: true, force: true }));
+    const env = jest.replaceProperty(process, 'env', {
+      ...process.env,
+      WALRUS_ACCESS_CONTROL: 'on',
+      WALRUS_SUPER_USERS: 'admin',
+    });
+    cleanups.push(() => env.restore());
+    const base = await freeBasePort();
+    await started(base, dataDir);
+    expect((await fetch(`http://127.0.0.1:${base + 21}/api/v1/users`)).status).toBe(401);
+  },
+  LIMIT_MS,
+);

@@ -214,14 +214,18 @@ export class DevCluster {
       requestTimeoutMs: ATTEMPT_MS,
     });
     try {
-      const { nodes, raft } = await client.admin.describeCluster();
+      const { nodes, raft } = await client.admin.describeCluster().catch(async (error: unknown) => {
+        if (!isWalrusError(error, 'NOT_AUTHORIZED')) throw error;
+        // With access control on, an anonymous client sees the nodes, but not who votes.
+        return { nodes: (await client.admin.metadata()).nodes, raft: null };
+      });
       if (!isCreated) await fs.writeFile(this.#createdFile, '');
       const alive = new Set(
         nodes.filter(({ isAlive }) => isAlive).map(({ nodeId }) => Number(nodeId)),
       );
       const absent = ids.filter((id) => !alive.has(id));
       if (absent.length > 0) return await this.#describe(absent);
-      if (raft.voters.length >= votersCount) return null;
+      if (raft === null || raft.voters.length >= votersCount) return null;
       return `${votersCount} metadata voters: there are ${raft.voters.length}`;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
