@@ -12,14 +12,16 @@ export async function countSegments(
   if (topics.length > TOPICS_COUNT_MAX) return null;
   const alive = new Set(nodes.filter(({ isAlive }) => isAlive).map(({ nodeId }) => nodeId));
   const counts = { open: 0, recovering: 0, sealed: 0, underReplicated: 0, unavailable: 0 };
+  let degraded = 0;
   for (const { name, ackQuorum } of topics) {
     const { partitions } = await admin.describeTopic(name);
     for (const segment of partitions.flatMap(({ segments }) => segments)) {
       const up = segment.ensemble.filter(({ nodeId }) => alive.has(nodeId)).length;
       count(counts, segment, up >= ackQuorum);
+      if (segment.isUnderReplicated || up < segment.ensemble.length) degraded += 1;
     }
   }
-  return counts;
+  return { ...counts, degraded };
 }
 
 type Counts = { -readonly [Name in keyof ClusterStatus['segments']]: number };

@@ -161,6 +161,11 @@ export interface ClusterStatus {
     readonly sealed: number;
     /** Segments with fewer complete replicas than their topic asks for. */
     readonly underReplicated: number;
+    /**
+     * Those, and the segments with a replica on a node that is down; up to 50,000 of each node.
+     * Absent while all nodes are up, and up to release 0.3.0.
+     */
+    readonly degraded?: number;
     /** Partitions with fewer than W members up for their unsealed segment or its successor. */
     readonly unavailable: number;
     /**

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Cluster } from '../../../protocol/http/cluster.ts';
+import type { Segments, Topics } from '../../../protocol/http/topics.ts';
 import { HttpCluster } from '../testing/httpCluster.ts';
 
 test('a node that has just lost its quorum says so promptly', async () => {
@@ -16,4 +17,34 @@ test('a node that has just lost its quorum says so promptly', async () => {
     expect(nodes.map(({ state }) => state)).toEqual(['up', 'down', 'down']);
     expect(findings[0]?.what).toMatch(/is down|No node leads the metadata/);
   }
+});
+
+test('every segment that lacks a live replica counts once as under-replicated', async () => {
+  const http = await new HttpCluster('off', {
+    nodeCount: 3,
+    config: { metadataVoters: 3 },
+  }).start();
+  await http.run(3000);
+  await http.ok('POST /topics', {
+    name: 'rolled',
+    replicationFactor: 3,
+    configs: { 'segment.entries': '1' },
+  });
+  const roll = async () => {
+    for (const value of 'abc') await http.ok('POST /topics/rolled/records', { value });
+    await http.run(1000);
+  };
+  await roll();
+  http.cluster.crash(http.cluster.machines[2]!);
+  await http.run(8000);
+  await roll();
+  for (const { name } of (await http.ok<Topics>('GET /topics')).topics) {
+    if (name !== 'rolled') await http.ok(`DELETE /topics/${name}`);
+  }
+  await http.run(3000);
+  const { total } = await http.ok<Segments>('GET /topics/rolled/partitions/0/segments');
+  const { findings } = await http.ok<Cluster>('GET /cluster');
+  expect(findings.map(({ what }) => what)).toContain(
+    `${total} segments have fewer live replicas than the replication factor`,
+  );
 });

@@ -1,5 +1,5 @@
 /** The status of the cluster as JSON, from one node's view of it. Pure. */
-import type { NodeId } from '../../../base/units.ts';
+import type { NodeId, SegmentId } from '../../../base/units.ts';
 import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
 import { hasAckQuorum } from '../../controller/restartVerdict.ts';
 import type { ClusterView, MemberView } from '../../controller/clusterView.ts';
@@ -10,6 +10,9 @@ import type { SegmentRecord } from '../../state/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { votersMax } from '../../state/voterCount.ts';
 import { limitUsageOf } from './limitUsage.ts';
+
+/** How many segments of each offline disk are looked at. */
+const EXAMINED_COUNT_MAX = 50_000;
 
 export function clusterStatusOf(view: ClusterView): ClusterStatus {
   const { metadata, epoch, leaderId, isFresh, members, spread = null } = view;
@@ -74,9 +77,30 @@ function segmentCounts(view: ClusterView): ClusterStatus['segments'] {
     recovering,
     sealed: all - unsealed,
     underReplicated: metadata.underReplicated.size,
+    ...(aliveCount < view.members.size && { degraded: degradedCount(view) }),
     unavailable,
     full,
   };
+}
+
+function degradedCount({ metadata, members }: ClusterView): number {
+  const offline = [...members.values()].flatMap(({ isAlive, record }) =>
+    isAlive ? [] : replicasOn(metadata, record.diskId),
+  );
+  const { underReplicated } = metadata;
+  return underReplicated.size + new Set(offline.filter((id) => !underReplicated.has(id))).size;
+}
+
+/** Leaves out what the disk only has to delete. */
+function replicasOn({ segments, segmentsByDisk }: IndexedMetadata, diskId: string): SegmentId[] {
+  const ids: SegmentId[] = [];
+  for (const id of segmentsByDisk.get(diskId) ?? []) {
+    if (ids.push(id) === EXAMINED_COUNT_MAX) break;
+  }
+  return ids.filter((id) => {
+    const { state, ensemble = [] } = segments.get(id) ?? {};
+    return state !== 'DELETED' && ensemble.some((place) => place.diskId === diskId);
+  });
 }
 
 /** Whether fewer than W of its disks have room. */

@@ -227,7 +227,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     [
       'critical: 1 partition accepts no records | walrus segment list',
       'warning: 1 partition is waiting for a new leader | walrus segment list',
-      'warning: 2 segments have fewer replicas than the replication factor | walrus segment list',
+      'warning: 2 segments have fewer live replicas than the replication factor | walrus segment list',
     ],
   ],
   [

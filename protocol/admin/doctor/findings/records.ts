@@ -42,13 +42,13 @@ export const segmentsRecovering: Check = ({ segments }) => {
 };
 
 export const segmentsUnderReplicated: Check = ({ segments, nodes }) => {
-  const count = segments?.underReplicated ?? 0;
+  const count = segments?.degraded ?? segments?.underReplicated ?? 0;
   if (count === 0) return [];
   const up = nodes.filter(({ isAlive }) => isAlive === true).length;
   return [
     {
       severity: 'warning',
-      what: `${counted(count, 'segment has', 'segments have')} fewer replicas than the replication factor`,
+      what: `${counted(count, 'segment has', 'segments have')} fewer live replicas than the replication factor`,
       why: `Missing replicas are rebuilt automatically if enough nodes are up: ${up} of ${nodes.length} are. After a higher factor is set, they are copied at the rate of --move-bytes-per-second`,
       command: SEGMENTS,
     },
