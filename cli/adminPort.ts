@@ -43,7 +43,9 @@ export async function askForTime(
       details: { status },
     });
   }
-  throw new WalrusError(code, message, { details: { reason: reason ?? '' } });
+  const advice =
+    code === 'NOT_AUTHORIZED' ? '; this command reads the token from $WALRUS_ADMIN_TOKEN_FILE' : '';
+  throw new WalrusError(code, `${message}${advice}`, { details: { reason: reason ?? '' } });
 }
 
 /**

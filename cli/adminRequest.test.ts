@@ -9,6 +9,7 @@ import { makeCertificate, writeCertificate } from '../base/testing/certificates.
 import { freePorts } from '../base/testing/ports.ts';
 import { resolveConfig } from '../node/config/config.ts';
 import { runNode } from '../node/main.ts';
+import { askAdmin } from './adminPort.ts';
 import { sendAdmin } from './adminRequest.ts';
 import { setPresentTls } from './parsing/tlsFlags.ts';
 import { setPresentEnvironment } from './parsing/userFlags.ts';
@@ -79,3 +80,12 @@ test('without TLS flags, a port that requires HTTPS is reached and verified', as
     fs.rmSync(folder, { recursive: true });
   }
 }, 60_000);
+
+test('a denial says how to give a command the token', async () => {
+  const server = http.createServer((_, response) =>
+    response.writeHead(401).end('{"code":"NOT_AUTHORIZED","message":"No token"}'),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const asked = askAdmin(`127.0.0.1:${(server.address() as AddressInfo).port}`, 'GET', '/node');
+  await expect(asked.finally(() => server.close())).rejects.toThrow('WALRUS_ADMIN_TOKEN_FILE');
+});

@@ -3,7 +3,7 @@ import { likelyAddresses, parseAddress } from '../../base/address.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { sizeText } from '../../base/units.ts';
 import type { StartPosition } from '../../client/index.ts';
-import { momentMs } from './moment.ts';
+import { momentMs } from '../../base/moment.ts';
 import { UsageError } from './usageError.ts';
 import { counted } from '../../base/counted.ts';
 
