@@ -64,7 +64,7 @@ const BY_HEADING: Readonly<Record<string, readonly Omit<CommandEntry, 'heading'>
   'Consumer groups': [
     {
       name: 'group list',
-      summary: 'Lists the groups that have committed offsets.',
+      summary: 'Lists the groups that have members or committed offsets.',
       load: async () => (await import('./commands/group.ts')).groupList,
     },
     {

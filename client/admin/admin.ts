@@ -160,7 +160,7 @@ export class Admin {
     return this.#topics.deleteRecords(topic, partition, beforeOffset);
   }
 
-  /** Lists the consumer groups that have committed offsets. */
+  /** Lists the consumer groups that have members or committed offsets. */
   listGroups(): Promise<readonly string[]> {
     return this.#groups.listGroups();
   }

@@ -14,7 +14,7 @@ import type { ListGroupsResponse } from '../../protocol/client/listGroups.ts';
 import { groupNotFound } from '../coordinators/groups/committedOffsets.ts';
 import type { GroupDescription } from '../coordinators/groups/group.ts';
 import { checkGroupLevel } from '../coordinators/groups/groupLevel.ts';
-import type { GroupType } from '../coordinators/groups/groupType.ts';
+import { type GroupType, groupTypeOf } from '../coordinators/groups/groupType.ts';
 import { describeStored } from '../coordinators/groups/restoreGroup.ts';
 import type { PartitionName } from '../log/router.ts';
 import type { Audited } from '../security/guard.ts';
@@ -60,10 +60,15 @@ export interface GroupView {
 }
 
 export class GroupService extends Service {
-  /** Lists the groups with committed offsets that the principal may see. */
+  /** Lists the consumer groups with members or committed offsets that the principal may see. */
   async list(principal: Principal): Promise<ListGroupsResponse> {
     this.guard.authorize(principal, 'ListGroups', []);
-    return { groups: this.#visible(principal, (await this.backend.committed.list()).groups) };
+    const { groups } = await this.backend.committed.list();
+    const { metadata } = this.backend.router;
+    const joined = [...metadata.groupMembers.keys()].filter(
+      (name) => groupTypeOf(metadata, name) !== 'share',
+    );
+    return { groups: this.#visible(principal, [...new Set([...groups, ...joined])].sort()) };
   }
 
   /** Lists the groups that this node coordinates and that the principal may see. */

@@ -1,4 +1,4 @@
-/** ListGroups: the names of all groups that have positions. */
+/** ListGroups: the names of all groups that have members or committed offsets. */
 import { list, struct } from '../../base/fields.ts';
 import type { Field, ValueOf } from '../../base/fields.ts';
 import { nameProblem } from '../topicName.ts';

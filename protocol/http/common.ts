@@ -1,5 +1,5 @@
 /** What all parts of the HTTP API share (docs/http-api.md). */
-import { about, boolean, object, string } from './schema.ts';
+import { about, boolean, dictionary, either, nullable, number, object, string } from './schema.ts';
 import type { ValueOf } from './schema.ts';
 
 export const API_PATH = '/api/v1';
@@ -11,3 +11,7 @@ export const FAILURE = object({
   retriable: boolean,
 });
 export type Failure = ValueOf<typeof FAILURE>;
+
+/** New values of configs. A number or a boolean stands for its text. */
+export const CONFIG_CHANGES = dictionary(nullable(either(either(string, number), boolean)));
+export type ConfigChanges = ValueOf<typeof CONFIG_CHANGES>;

@@ -1,9 +1,9 @@
 /** Consumer groups in the HTTP API. */
-import { about, boolean, count, list, nullable, object, string } from './schema.ts';
+import { about, boolean, count, list, nullable, object, optional, string } from './schema.ts';
 import type { ValueOf } from './schema.ts';
 
 const PARTITION = { topic: string, partition: count };
-const LAG = about(nullable(count), 'Unread records; null while unknown.');
+const LAG = about(nullable(count), 'Records after the committed offsets; null while unknown.');
 
 export const GROUPS = object({
   total: about(count, 'How many groups match.'),
@@ -39,6 +39,10 @@ export const GROUP = object({
       unmovedMs: about(nullable(count), 'The time since the committed offset changed.'),
       isBelowStart: about(boolean, 'Unread records have been deleted.'),
     }),
+  ),
+  uncommitted: optional(
+    list(object({ ...PARTITION, recordCount: count })),
+    'Partitions of its topics that have records but no committed offset, and so no lag. Up to 200 are checked.',
   ),
 });
 export type Group = ValueOf<typeof GROUP>;

@@ -3,9 +3,11 @@ import { TIMESTAMP_MS_MAX } from '../recordBatchBuilder.ts';
 import { FAILURE } from './common.ts';
 import {
   about,
+  advising,
   anything,
   boolean,
   count,
+  dictionary,
   either,
   integer,
   list,
@@ -50,15 +52,24 @@ export const PAGE = object({
 export type Page = ValueOf<typeof PAGE>;
 
 const NEW_DATA = about(
-  nullable(either(string, object({ base64: optional(string), json: optional(anything) }))),
+  advising(
+    nullable(either(string, object({ base64: optional(string), json: optional(anything) }))),
+    'give a string, or wrap other JSON as {"json": ...}',
+  ),
   'Text, `{"base64": ...}`, `{"json": ...}` or null.',
 );
 export type NewData = ValueOf<typeof NEW_DATA>;
 
+const NEW_HEADERS = either(
+  list(object({ key: string, value: NEW_DATA }), HEADER_COUNT_MAX),
+  dictionary(NEW_DATA, HEADER_COUNT_MAX),
+);
+export type NewHeaders = ValueOf<typeof NEW_HEADERS>;
+
 export const NEW_RECORD = object({
   key: optional(NEW_DATA),
   value: NEW_DATA,
-  headers: optional(list(object({ key: string, value: NEW_DATA }), HEADER_COUNT_MAX)),
+  headers: optional(NEW_HEADERS),
   partition: optional(count, 'Default: by the key, as in Kafka; without a key, any.'),
   timestampMs: optional(integer(0, TIMESTAMP_MS_MAX), 'Default: now.'),
 });

@@ -1,5 +1,5 @@
 /** Shapes of JSON values. One declaration gives a type, a check and a JSON Schema. */
-import { WalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
 
 export interface Schema<Value = unknown> {
   /** JSON Schema 2020-12, as OpenAPI 3.1 uses it. */
@@ -103,6 +103,21 @@ export function about<Value>(schema: Schema<Value>, description: string): Schema
   return { ...schema, json: { ...schema.json, description } };
 }
 
+/** Adds advice to the errors of a schema. */
+export function advising<Value>(schema: Schema<Value>, advice: string): Schema<Value> {
+  return {
+    ...schema,
+    check(value, at) {
+      try {
+        return schema.check(value, at);
+      } catch (cause) {
+        if (!isWalrusError(cause)) throw cause;
+        throw new WalrusError(cause.code, `${cause.message}: ${advice}`, { cause });
+      }
+    },
+  };
+}
+
 /** A field that may be missing. */
 export function optional<Value>(
   schema: Schema<Value>,
@@ -145,16 +160,23 @@ export function list<Item>(item: Schema<Item>, maxItems?: number): Schema<readon
 }
 
 /** An object with any keys. */
-export function dictionary<Item>(item: Schema<Item>): Schema<Readonly<Record<string, Item>>> {
+export function dictionary<Item>(
+  item: Schema<Item>,
+  maxProperties?: number,
+): Schema<Readonly<Record<string, Item>>> {
   return {
-    json: { type: 'object', additionalProperties: item.json },
-    check: (value, at) =>
-      Object.fromEntries(
-        Object.entries(anyObject.check(value, at)).map(([key, each]) => [
-          key,
+    json: { type: 'object', additionalProperties: item.json, maxProperties },
+    check(value, at) {
+      const entries = Object.entries(anyObject.check(value, at));
+      if (maxProperties !== undefined && entries.length > maxProperties)
+        throw invalid(`${at} has more than ${maxProperties} items`);
+      return Object.fromEntries(
+        entries.map(([key, each]) => [
+          string.check(key, `a name in ${at}`),
           item.check(each, `${at}.${key.slice(0, SHOWN_LENGTH_MAX)}`),
         ]),
-      ),
+      );
+    },
   };
 }
 

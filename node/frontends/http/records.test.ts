@@ -80,7 +80,13 @@ test('pages have each record once, where the producer was told, and starve no pa
 
 test('a read begins at an offset, a time or before the end, and skips deleted records', async () => {
   await fill('timed', numbered(5));
-  for (const from of ['3', '-2', '1970-01-01T00:00:02.5Z'])
+  for (const from of [
+    '3',
+    '-2',
+    '1970-01-01T00:00:02.5Z',
+    '1970-01-01T09:00:03+09:00',
+    '1970-01-01%2000:00:03',
+  ])
     expect(await valuesOf('timed', `from=${from}`)).toEqual(['v3', 'v4']);
   const { cursor } = await http.ok<Page>('GET /topics/timed/records?limit=1');
   await http.wait(
@@ -106,6 +112,24 @@ test('a search looks at keys, values and headers', async () => {
   expect(await valuesOf('found', 'search=né&in=key')).toEqual(['1']);
   expect(await valuesOf('found', 'search=né&in=value')).toEqual(['né']);
   expect(await valuesOf('found', 'search=né&in=headers')).toEqual(['3', '4']);
+  expect(await valuesOf('found', 'search=NÉ')).toEqual([]);
+  expect(await valuesOf('found', 'search=nÉ&ignoreCase=true')).toEqual(['1', 'né', '3', '4']);
+});
+
+test('a body may have a byte-order mark, headers as an object, and configs as numbers', async () => {
+  await fill('lenient', [], { configs: { 'retention.ms': 86_400_000 } });
+  expect(await http.ok('GET /topics/lenient/configs')).toEqual({
+    configs: expect.arrayContaining([
+      expect.objectContaining({ name: 'retention.ms', value: '86400000' }),
+    ]),
+  });
+  await http.ok(
+    'POST /topics/lenient/records',
+    encodeUtf8('\ufeff{"value":"a","headers":{"h":"b"}}\r\n'),
+  );
+  expect(await http.ok('GET /topics/lenient/records?from=1970-01-01')).toMatchObject({
+    records: [{ value: 'a', headers: [{ key: 'h', value: 'b' }] }],
+  });
 });
 
 test('a read shows only committed records, and ends before an open transaction', async () => {
@@ -200,6 +224,12 @@ test.each<[string, unknown, number]>([
   ['Cannot batch', [{ value: 'a' }, { value: 'b'.repeat(2 * MIB) }], 413],
   ['larger than 8', new Uint8Array(9 * MIB), 413],
   ['base64', { value: { base64: 'a-b' } }, 400],
+  ['wrap other JSON', { value: { total: 1 } }, 400],
+  [
+    'more than 1000',
+    { value: '', headers: Object.fromEntries(numbered(1001).map(({ key }) => [key, ''])) },
+    400,
+  ],
   ['keep its digits', { value: { json: [2 ** 60] } }, 400],
   ['JSON values', encodeUtf8('['.repeat(MIB)), 413],
   ['not JSON', encodeUtf8('{'), 400],
@@ -233,4 +263,23 @@ test('a reset has a preview, and works for any group id', async () => {
   });
   expect((await http.send(reset, { topic: 'read', to: '6' })).status).toBe(416);
   expect(await http.ok('GET /groups/-?group=..')).toMatchObject({ name: '..', lag: 4 });
+});
+
+test('a group that has never committed is listed, with the records that await it', async () => {
+  await fill('unread', [{ value: 'a', partition: 1 }], { partitions: 2 });
+  const client = http.library({});
+  const member = await http.wait(
+    client.subscribe({ group: 'stuck', topics: ['unread'], autoCommit: false }),
+  );
+  await http.wait(member[Symbol.asyncIterator]().next());
+  expect(await http.ok('GET /groups?search=stuck')).toEqual({
+    total: 1,
+    groups: [{ name: 'stuck', lag: null, memberCount: 1, topics: ['unread'] }],
+  });
+  expect(await http.ok('GET /groups/stuck')).toMatchObject({
+    uncommitted: [{ topic: 'unread', partition: 1, recordCount: 1 }],
+  });
+  await http.wait(member.close());
+  expect(await http.wait(client.admin.listGroups())).not.toContain('stuck');
+  client.abort();
 });

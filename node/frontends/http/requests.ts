@@ -94,7 +94,7 @@ function parsed(text: string): unknown {
   if (text.length > VALUE_COUNT_MAX && valueCountOf(text) > VALUE_COUNT_MAX)
     throw new WalrusError('TOO_LARGE', `The body has more than ${VALUE_COUNT_MAX} JSON values`);
   try {
-    return JSON.parse(text);
+    return JSON.parse(text.trimStart()); // also removes a byte-order mark
   } catch (error) {
     throw invalid(`the body is not JSON: ${messageOf(error)}`);
   }

@@ -11,7 +11,7 @@ import {
   splitBatches,
 } from '../../../../protocol/recordBatch.ts';
 import { RecordIterator } from '../../../../protocol/recordIterator.ts';
-import { contains, recordOf, viewOf } from './data.ts';
+import { matcherOf, recordOf } from './data.ts';
 
 const DEFAULT_LIMIT = 100;
 /** A page ends after the record that exceeds this. */
@@ -25,6 +25,7 @@ const SLICE_RECORDS = 4096;
 export interface Selection {
   readonly limit?: number | undefined;
   readonly search?: string | undefined;
+  readonly ignoreCase?: boolean | undefined;
   readonly in?: 'key' | 'value' | 'headers' | undefined;
   readonly truncate?: number | undefined;
 }
@@ -32,14 +33,14 @@ export interface Selection {
 export class PageBuilder {
   readonly records: HttpRecord[] = [];
   readonly #selection: Selection;
-  readonly #needle: Buffer;
+  readonly #isIn: ReturnType<typeof matcherOf>;
   #keptBytes = 0;
   #scannedBytes = 0;
   #pausedAtBytes = 0;
 
   constructor(selection: Selection) {
     this.#selection = selection;
-    this.#needle = viewOf(encodeUtf8(selection.search ?? ''));
+    this.#isIn = matcherOf(selection.search ?? '', selection.ignoreCase === true);
   }
 
   /** How many more records fit. */
@@ -70,7 +71,7 @@ export class PageBuilder {
       const records = new RecordIterator(batch);
       this.#scannedBytes += records.bytes.length;
       // One search of the whole batch rules most batches out.
-      const stoppedAt = contains(records.bytes, this.#needle)
+      const stoppedAt = this.#isIn(records.bytes)
         ? yield* this.#addBatch(records, partition, from, countMax)
         : null;
       if (stoppedAt !== null) return stoppedAt;
@@ -103,12 +104,10 @@ export class PageBuilder {
     if (search === '') return true;
     const looksAt = (name: typeof part): boolean => part === undefined || part === name;
     return (
-      (looksAt('value') && contains(record.value(), this.#needle)) ||
-      (looksAt('key') && contains(record.key(), this.#needle)) ||
+      (looksAt('value') && this.#isIn(record.value())) ||
+      (looksAt('key') && this.#isIn(record.key())) ||
       (looksAt('headers') &&
-        record
-          .headers()
-          .some(({ key, value }) => key.includes(search) || contains(value, this.#needle)))
+        record.headers().some(({ key, value }) => this.#isIn(encodeUtf8(key)) || this.#isIn(value)))
     );
   }
 }

@@ -1,4 +1,5 @@
 /** A position in a partition, as people write it. */
+import { momentMs } from '../../../../base/moment.ts';
 import { offset } from '../../../../base/units.ts';
 import type { Offset } from '../../../../base/units.ts';
 import { about, checked } from '../../../../protocol/http/schema.ts';
@@ -7,21 +8,21 @@ import type { PartitionOffsets } from '../../../services/partitionOffsets.ts';
 const FORMS =
   'earliest, latest, an offset, -N for N before the end, or a time like 2026-01-31T12:00:00Z';
 const OFFSET = /^-?\d{1,15}$/;
-const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
+/** A query turns the unescaped + of a zone into a space. */
+const LOST_PLUS = /(?<=:\d\d(?:\.\d{1,9})?) (?=\d\d:?\d\d$)/;
 
 export const POSITION = about(
   checked((text) =>
-    text === 'earliest' || text === 'latest' || OFFSET.test(text) || isTime(text)
+    text === 'earliest' || text === 'latest' || OFFSET.test(text) || timeOf(text) !== null
       ? null
       : `give ${FORMS}`,
   ),
   `One of: ${FORMS}.`,
 );
 
-function isTime(text: string): boolean {
-  const [, day] = TIME.exec(text) ?? [];
-  // Date takes February 30 for a day in March.
-  return day !== undefined && Date.parse(text) >= 0 && new Date(day).toISOString().startsWith(day);
+function timeOf(text: string): number | null {
+  const timestampMs = momentMs(text.replace(LOST_PLUS, '+'));
+  return timestampMs !== null && timestampMs >= 0 ? timestampMs : null;
 }
 
 /** Whether a position is an absolute offset. */
@@ -32,8 +33,8 @@ export function isOffset(position: string): boolean {
 /** Looks a valid position up. An offset outside the partition becomes its start or its end. */
 export async function resolve(offsets: PartitionOffsets, position: string): Promise<Offset> {
   if (position === 'latest') return await offsets.stable();
-  if (isTime(position))
-    return (await offsets.at({ type: 'time', timestampMs: Date.parse(position) })).offset;
+  const timestampMs = timeOf(position);
+  if (timestampMs !== null) return (await offsets.at({ type: 'time', timestampMs })).offset;
   const { offset: start } = await offsets.at({ type: 'earliest' });
   if (position === 'earliest') return start;
   const wanted = isOffset(position)

@@ -2,6 +2,7 @@
 import { WalrusError, isWalrusError } from '../../../../base/errors.ts';
 import { quoted } from '../../../../base/quoting.ts';
 import { offset as asOffset } from '../../../../base/units.ts';
+import { within } from '../../../../base/within.ts';
 import { GROUP, GROUPS, RESET } from '../../../../protocol/http/groups.ts';
 import type { Group, Reset } from '../../../../protocol/http/groups.ts';
 import { boolean, count, object, optional, string } from '../../../../protocol/http/schema.ts';
@@ -14,6 +15,9 @@ import { route } from '../route.ts';
 
 /** Describing a group asks the leaders of its partitions. */
 const DESCRIBED_COUNT_MAX = 100;
+/** How many partitions without a committed offset are looked up, and for how long. */
+const UNCOMMITTED_COUNT_MAX = 200;
+const UNCOMMITTED_MS_MAX = 2000;
 const NAMED = { group: GROUP_NAME };
 const RESET_REQUEST = object({
   topic: TOPIC_NAME,
@@ -26,7 +30,7 @@ export const GROUP_ROUTES = {
   listGroups: route({
     method: 'GET',
     path: '/groups',
-    summary: 'Lists groups with committed offsets by name, 100 at a time, with their lag.',
+    summary: 'Lists consumer groups by name, 100 at a time, with their lag.',
     params: {
       search: optional(string, 'A part of the name, in any case.'),
       skip: optional(count, 'How many groups to leave out.'),
@@ -42,7 +46,7 @@ export const GROUP_ROUTES = {
             name,
             lag,
             memberCount: members?.length ?? null,
-            topics: [...new Set(offsets.map(({ topic }) => topic))],
+            topics: topicsOf({ members, offsets }),
           }),
         ),
       };
@@ -54,7 +58,13 @@ export const GROUP_ROUTES = {
     summary: 'Describes the members, committed offsets and lag of a group.',
     params: NAMED,
     response: GROUP,
-    handle: (call, { group }) => describe(call, group),
+    async handle(call, { group }) {
+      const described = await describe(call, group);
+      const lookup = orNull(uncommittedOf(call, described));
+      const isInTime = await within(call.services.context.clock, UNCOMMITTED_MS_MAX, lookup);
+      const uncommitted = isInTime ? await lookup : null;
+      return { ...described, ...(uncommitted && { uncommitted }) };
+    },
   }),
   resetOffsets: route({
     method: 'POST',
@@ -91,7 +101,7 @@ export function describeFirst(call: Call, names: readonly string[]): Promise<Gro
 
 async function describe({ services, principal }: Call, name: string): Promise<Group> {
   const { positions, members } = await services.groups.describe(principal, name);
-  const isKnown = positions.every(({ lag }) => lag !== undefined);
+  const isKnown = positions.length > 0 && positions.every(({ lag }) => lag !== undefined);
   return {
     name,
     lag: isKnown ? positions.reduce((sum, { lag = 0 }) => sum + lag, 0) : null,
@@ -124,6 +134,37 @@ async function describe({ services, principal }: Call, name: string): Promise<Gr
       }),
     ),
   };
+}
+
+function topicsOf({ members, offsets }: Pick<Group, 'members' | 'offsets'>): string[] {
+  const assigned = members?.flatMap(({ assignment }) => assignment) ?? [];
+  return [...new Set([...offsets, ...assigned].map(({ topic }) => topic))];
+}
+
+/** A consumer that fails on its first record never commits, so its lag alone would look fine. */
+async function uncommittedOf(
+  { services, principal }: Call,
+  group: Group,
+): Promise<Group['uncommitted']> {
+  const committed = new Set(group.offsets.map(({ topic, partition }) => `${topic}/${partition}`));
+  const partitions = await Promise.all(
+    topicsOf(group).map(async (topic) =>
+      partitionsOf(await services.topics.view(principal, topic).find(), undefined)
+        .filter((partition) => !committed.has(`${topic}/${partition}`))
+        .map((partition) => ({ topic, partition })),
+    ),
+  );
+  const counted = await Promise.all(
+    partitions
+      .flat()
+      .slice(0, UNCOMMITTED_COUNT_MAX)
+      .map(async (name) => {
+        const lookup = services.fetch.offsets(principal, name);
+        const start = await resolve(lookup, 'earliest');
+        return { ...name, recordCount: (await resolve(lookup, 'latest')) - start };
+      }),
+  );
+  return counted.filter(({ recordCount }) => recordCount > 0);
 }
 
 /** A member would overwrite the change with its next commit. */

@@ -2,7 +2,7 @@
 import { WalrusError } from '../../../../base/errors.ts';
 import { KIB, MIB } from '../../../../base/units.ts';
 import { NEW_RECORD, PRODUCED } from '../../../../protocol/http/records.ts';
-import type { Produced } from '../../../../protocol/http/records.ts';
+import type { NewHeaders, Produced } from '../../../../protocol/http/records.ts';
 import { count, either, list, optional, string } from '../../../../protocol/http/schema.ts';
 import { partitionOf } from '../../../../protocol/partitioner.ts';
 import { RecordBatchBuilder } from '../../../../protocol/recordBatchBuilder.ts';
@@ -46,7 +46,7 @@ export const PRODUCE_ROUTES = {
         .map(({ key = null, value, headers = [], partition, timestampMs = nowMs }) => ({
           key: bytesOf(key),
           value: bytesOf(value),
-          headers: headers.map((header) => ({ key: header.key, value: bytesOf(header.value) })),
+          headers: headersOf(headers),
           partition,
           timestampMs,
         }));
@@ -66,6 +66,16 @@ export const PRODUCE_ROUTES = {
       produce(call, topic, [{ key: bytesOf(key), value, partition, timestampMs: now(call) }]),
   }),
 };
+
+function isList(headers: NewHeaders): headers is Extract<NewHeaders, readonly unknown[]> {
+  return Array.isArray(headers);
+}
+
+function headersOf(headers: NewHeaders): NonNullable<NewRecord['headers']> {
+  return isList(headers)
+    ? headers.map(({ key, value }) => ({ key, value: bytesOf(value) }))
+    : Object.entries(headers).map(([key, value]) => ({ key, value: bytesOf(value) }));
+}
 
 function now({ services }: Call): number {
   return Math.floor(services.context.clock.wallMs());

@@ -1,6 +1,7 @@
 /** Queues: receiving and acknowledging records, and administration. */
 import { assertDefined } from '../../../../base/assert.ts';
 import { REASON_LENGTH_MAX, totalBacklogOf } from '../../../../protocol/client/queues.ts';
+import { CONFIG_CHANGES } from '../../../../protocol/http/common.ts';
 import {
   ACKNOWLEDGED,
   type HttpReceived,
@@ -11,10 +12,8 @@ import {
 import {
   checked,
   count,
-  dictionary,
   integer,
   list,
-  nullable,
   object,
   oneOf,
   optional,
@@ -110,11 +109,14 @@ export const QUEUE_ROUTES = {
     path: '/queues/{queue}',
     summary: 'Sets configs of a queue, which need not exist yet. null restores a default.',
     params: NAMED,
-    body: object({ configs: dictionary(nullable(string)) }),
+    body: object({ configs: CONFIG_CHANGES }),
     handle: ({ services, principal }, { queue }, { configs }) =>
       services.queueAdmin.configure(principal, {
         group: queue,
-        changes: Object.entries(configs).map(([name, value]) => ({ name, value })),
+        changes: Object.entries(configs).map(([name, value]) => ({
+          name,
+          value: value?.toString() ?? null,
+        })),
       }),
   }),
   deleteQueue: route({

@@ -3,6 +3,7 @@ import { WalrusError, isWalrusError } from '../../../../base/errors.ts';
 import { PAGE, RECORD, REGISTERED_SCHEMA } from '../../../../protocol/http/records.ts';
 import type { HttpRecord, Page } from '../../../../protocol/http/records.ts';
 import {
+  boolean,
   checked,
   count,
   integer,
@@ -41,8 +42,9 @@ const READ = {
     checked((text) =>
       text.length > SEARCH_LENGTH_MAX ? `it is longer than ${SEARCH_LENGTH_MAX} characters` : null,
     ),
-    'Only records that contain this text. Case-sensitive.',
+    'Only records that contain this text.',
   ),
+  ignoreCase: optional(boolean, 'Searches in any case. Default: false.'),
   in: optional(oneOf('key', 'value', 'headers'), 'Where to search. Default: everywhere.'),
   truncate: optional(count, 'Cuts each key and value to this many bytes, for previews.'),
 };

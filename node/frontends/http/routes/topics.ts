@@ -8,15 +8,8 @@ import {
 } from '../../../../base/topicConfigs.ts';
 import { changedSettings, textIn } from '../../../../base/topicSettings.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../../../base/topicSettings.ts';
-import {
-  count,
-  dictionary,
-  integer,
-  nullable,
-  object,
-  optional,
-  string,
-} from '../../../../protocol/http/schema.ts';
+import { CONFIG_CHANGES, type ConfigChanges } from '../../../../protocol/http/common.ts';
+import { count, integer, object, optional } from '../../../../protocol/http/schema.ts';
 import { CONFIGS, SEGMENTS, TOPIC, TOPICS } from '../../../../protocol/http/topics.ts';
 import type { Configs, Segments, Topic, Topics } from '../../../../protocol/http/topics.ts';
 import { orNull } from '../../../services/admin/health.ts';
@@ -33,10 +26,7 @@ const NAMED = { topic: TOPIC_NAME };
 const CHANGES = {
   partitions: optional(integer(1, TOPIC_PARTITIONS_MAX)),
   replicationFactor: optional(integer(1, 5)),
-  configs: optional(
-    dictionary(nullable(string)),
-    'By their Kafka names. null restores the default.',
-  ),
+  configs: optional(CONFIG_CHANGES, 'By their Kafka names. null restores the default.'),
 };
 
 export const TOPIC_ROUTES = {
@@ -206,10 +196,10 @@ function configsOf({ services }: Call, own: TopicSettings): Configs {
   return { configs };
 }
 
-function changesOf(configs: Readonly<Record<string, string | null>> = {}): TopicSettingChanges {
+function changesOf(configs: ConfigChanges = {}): TopicSettingChanges {
   return Object.fromEntries(
-    Object.entries(configs).map(([name, text]) => {
-      if (text !== null) return [name, canonicalValue(name, text)];
+    Object.entries(configs).map(([name, value]) => {
+      if (value !== null) return [name, canonicalValue(name, String(value))];
       if (!Object.hasOwn(TOPIC_CONFIGS, name))
         throw invalidConfig(`there is no topic config ${name}`);
       return [name, null];
