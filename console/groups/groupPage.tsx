@@ -44,6 +44,7 @@ export function GroupPage({ name }: { name: string }): ReactNode {
           <>
             <Lag group={group} />
             <Offsets {...group} />
+            <Uncommitted {...group} />
             <Members {...group} />
           </>
         )}
@@ -90,18 +91,7 @@ function Offsets(group: Group): ReactNode {
         keyOf={nameOf}
         empty={<p className="muted">Nothing is committed yet.</p>}
         columns={[
-          {
-            title: 'Partition',
-            value: nameOf,
-            cell: (each) => (
-              <a
-                className="row"
-                href={`#${topicPath(each.topic)}?partition=${each.partition}&from=${each.offset}`}
-              >
-                {nameOf(each)}
-              </a>
-            ),
-          },
+          { title: 'Partition', value: nameOf, cell: (each) => linkTo(each, each.offset) },
           { title: 'Consumer', value: (each) => owners.get(nameOf(each)) ?? '–' },
           { title: 'Committed', number: (each) => each.offset },
           { title: 'High watermark', number: (each) => each.highWatermark },
@@ -111,6 +101,34 @@ function Offsets(group: Group): ReactNode {
         ]}
       />
     </Card>
+  );
+}
+
+function Uncommitted(group: Group): ReactNode {
+  const { uncommitted = [] } = group;
+  if (uncommitted.length === 0) return null;
+  const owners = ownersOf(group);
+  return (
+    <Card title="No committed offset">
+      <Table
+        rows={uncommitted}
+        keyOf={nameOf}
+        empty={null}
+        columns={[
+          { title: 'Partition', value: nameOf, cell: (each) => linkTo(each, 'earliest') },
+          { title: 'Consumer', value: (each) => owners.get(nameOf(each)) ?? '–' },
+          { title: 'Records', number: (each) => each.recordCount },
+        ]}
+      />
+    </Card>
+  );
+}
+
+function linkTo(name: Parameters<typeof nameOf>[0], from: number | 'earliest'): ReactNode {
+  return (
+    <a className="row" href={`#${topicPath(name.topic)}?partition=${name.partition}&from=${from}`}>
+      {nameOf(name)}
+    </a>
   );
 }
 

@@ -16,7 +16,7 @@ export function GroupsPage(): ReactNode {
   const empty =
     filter === undefined ? (
       <Empty title="No groups yet">
-        A group appears once it commits an offset. Try{' '}
+        A group appears once a consumer joins it or commits an offset. Try{' '}
         <code>walrus consume TOPIC --group NAME</code>.
       </Empty>
     ) : (

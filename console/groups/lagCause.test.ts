@@ -37,3 +37,15 @@ test.each<[string, object, (typeof MEMBER)[], [number, number]]>([
   );
   expect(`${title} ${advice}`).toContain(text);
 });
+
+test.each([
+  ['committed nothing', null, []],
+  ['only some partitions', 0, [{ ...OFFSET, lag: 0 }]],
+  ['is behind', 100, [OFFSET]],
+])('records without a committed offset are named if the title is "%s"', (title, lag, offsets) => {
+  const uncommitted = [{ topic: 't', partition: 1, recordCount: 9 }];
+  expect(lagCause({ name: 'g', lag, members: [MEMBER], offsets, uncommitted }, [])).toMatchObject({
+    title: expect.stringContaining(title),
+    advice: expect.stringContaining('9 records in 1 partition'),
+  });
+});

@@ -55,6 +55,27 @@ export function trendOf(
 
 /** Returns the most specific explanation. */
 export function lagCause(group: Group, points: readonly LagPoint[]): Cause {
+  const { offsets, uncommitted = [] } = group;
+  const hidden = `The lag leaves out ${plural(
+    sum(uncommitted, (each) => each.recordCount),
+    'record',
+  )} in ${plural(uncommitted.length, 'partition')} without a committed offset.`;
+  if (offsets.length === 0)
+    return {
+      tone: 'info',
+      title: 'The group has committed nothing yet.',
+      advice:
+        uncommitted.length === 0
+          ? ''
+          : `${hidden} The consumers may fail on their first record, or have started at the end.`,
+    };
+  const cause = committedCause(group, points);
+  if (uncommitted.length === 0) return cause;
+  if (cause.tone !== 'good') return { ...cause, advice: `${cause.advice} ${hidden}` };
+  return { tone: 'info', title: 'The group commits in only some partitions.', advice: hidden };
+}
+
+function committedCause(group: Group, points: readonly LagPoint[]): Cause {
   const { lag, offsets, members } = group;
   const lost = offsets.find(({ isBelowStart }) => isBelowStart);
   if (lost !== undefined)

@@ -15,6 +15,11 @@ import { Table } from '../ui/table.tsx';
 export function OverviewPage(): ReactNode {
   const resource = useResource<Cluster>('/cluster');
   useEffect(() => knownNodes.set(resource.data?.nodes ?? []), [resource.data]);
+  const isDenied = resource.error?.code === 'NOT_AUTHORIZED';
+  useEffect(() => {
+    // Most users may not describe the cluster, and should not begin on an error page.
+    if (isDenied && location.hash === '') location.replace('#/topics');
+  }, [isDenied]);
   return (
     <>
       <Header title="Overview">

@@ -29,10 +29,11 @@ function scanOf(
     from = '',
     partition,
     in: part,
+    matchCase,
     live,
   }: Readonly<Record<string, string | undefined>>,
 ): Scan {
-  const query = { search, partition, in: part };
+  const query = { search, partition, in: part, ignoreCase: String(matchCase !== 'true') };
   if (live !== undefined) return new Scan(name, 'tail', query);
   if (from !== '' || search !== '') return new Scan(name, 'forward', { ...query, from });
   const each = Math.ceil(KEPT_COUNT_MAX / 2 / (partition === undefined ? partitions.length : 1));
@@ -43,6 +44,7 @@ function scanOf(
 export function RecordsTab(topic: Topic): ReactNode {
   const { record, ...query } = usePlace().query;
   const [runCount, setRunCount] = useState(0);
+  const [wasTyping, setWasTyping] = useState(false);
   const changes = useStore(changeCount);
   const request = JSON.stringify(query);
   // A tail shows a record that is produced here without starting over.
@@ -53,7 +55,15 @@ export function RecordsTab(topic: Topic): ReactNode {
   }, [scan]);
   return (
     <>
-      <Controls key={request} topic={topic} onRun={() => setRunCount(runCount + 1)} />
+      <Controls
+        key={request}
+        topic={topic}
+        hasFocus={wasTyping}
+        onRun={() => {
+          setWasTyping(document.activeElement?.matches('[type=search]') === true);
+          setRunCount(runCount + 1);
+        }}
+      />
       <Results
         key={`${request}${runCount}`}
         topic={topic.name}
@@ -67,8 +77,15 @@ export function RecordsTab(topic: Topic): ReactNode {
   );
 }
 
-function Controls({ topic, onRun }: { topic: Topic; onRun: () => void }): ReactNode {
-  const { search = '', from = '', partition, in: part, live } = usePlace().query;
+interface ControlsProps {
+  readonly topic: Topic;
+  /** Each request gets new controls, in which the user may want to continue typing. */
+  readonly hasFocus: boolean;
+  readonly onRun: () => void;
+}
+
+function Controls({ topic, hasFocus, onRun }: ControlsProps): ReactNode {
+  const { search = '', from = '', live } = usePlace().query;
   const [text, setText] = useState(search);
   const run = (form: HTMLFormElement | null, isLive: boolean): void => {
     if (form?.reportValidity() !== true) return;
@@ -76,6 +93,7 @@ function Controls({ topic, onRun }: { topic: Topic; onRun: () => void }): ReactN
     setQuery({
       search: text,
       in: values('in'),
+      matchCase: values('matchCase'),
       partition: values('partition'),
       from: positionIn(values),
       live: isLive ? 'true' : '',
@@ -94,28 +112,13 @@ function Controls({ topic, onRun }: { topic: Topic; onRun: () => void }): ReactN
       <Field
         label="Contains"
         type="search"
-        placeholder="Text in a key, value or header (case-sensitive)"
+        placeholder="Text in a key, value or header"
+        autoFocus={hasFocus}
         maxLength={250}
         value={text}
         onChange={({ target }) => setText(target.value)}
       />
-      <Field
-        label="In"
-        name="in"
-        defaultValue={part}
-        options={[
-          ['', 'Anything'],
-          ['key', 'Keys'],
-          ['value', 'Values'],
-          ['headers', 'Headers'],
-        ]}
-      />
-      <Field
-        label="Partition"
-        name="partition"
-        defaultValue={partition}
-        options={[['', 'All'], ...topic.partitions.map((each) => String(each.partition))]}
-      />
+      <Filters topic={topic} />
       {!isLive && (
         <PositionField
           label="From"
@@ -135,6 +138,40 @@ function Controls({ topic, onRun }: { topic: Topic; onRun: () => void }): ReactN
         Live tail
       </button>
     </form>
+  );
+}
+
+function Filters({ topic }: { topic: Topic }): ReactNode {
+  const { partition, in: part, matchCase } = usePlace().query;
+  return (
+    <>
+      <Field
+        label="Case"
+        name="matchCase"
+        defaultValue={matchCase}
+        options={[
+          ['', 'Any'],
+          ['true', 'Exact'],
+        ]}
+      />
+      <Field
+        label="In"
+        name="in"
+        defaultValue={part}
+        options={[
+          ['', 'Anything'],
+          ['key', 'Keys'],
+          ['value', 'Values'],
+          ['headers', 'Headers'],
+        ]}
+      />
+      <Field
+        label="Partition"
+        name="partition"
+        defaultValue={partition}
+        options={[['', 'All'], ...topic.partitions.map((each) => String(each.partition))]}
+      />
+    </>
   );
 }
 
@@ -226,12 +263,7 @@ function Nothing({ scan, isSearch }: { scan: Scan; isSearch: boolean }): ReactNo
       <Empty title="Waiting for records">New records appear here as they are committed.</Empty>
     );
   if (status === 'running') return <p className="empty loading">Reading…</p>;
-  if (isSearch)
-    return (
-      <Empty title="No record matches">
-        The search is case-sensitive. Try less text, or an earlier start.
-      </Empty>
-    );
+  if (isSearch) return <Empty title="No record matches">Try less text, or an earlier start.</Empty>;
   return <Empty title="No records here">Produce one, or choose an earlier start.</Empty>;
 }
 
@@ -245,19 +277,21 @@ function Preview({
   search: string;
 }): ReactNode {
   const decoded = useDecoded(topic, data);
+  const { matchCase } = usePlace().query;
   if (data === null) return <span className="muted">null</span>;
   const text =
     typeof data === 'string'
       ? data
       : (decoded?.json ?? hexOf(bytesOf(data).subarray(0, PREVIEW_LENGTH / 3)));
-  const at = search === '' ? -1 : text.indexOf(search);
+  const literal = search.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  const at = search === '' ? -1 : text.search(new RegExp(literal, matchCase === 'true' ? '' : 'i'));
   if (at < 0) return <code>{text.slice(0, PREVIEW_LENGTH)}</code>;
   const end = at + search.length;
   return (
     <code>
       {at > CONTEXT_LENGTH && '…'}
       {text.slice(Math.max(0, at - CONTEXT_LENGTH), at)}
-      <mark>{search}</mark>
+      <mark>{text.slice(at, end)}</mark>
       {text.slice(end, end + PREVIEW_LENGTH)}
     </code>
   );

@@ -9,6 +9,7 @@ const HELP = [
   ...PAGES.map(({ title }) => [`g ${title.charAt(0).toLowerCase()}`, `Go to ${title}`] as const),
   ['/', 'Search or filter'],
   ['j k', 'Next or previous row'],
+  ['↓', 'From the search to its results'],
   ['Enter', 'Open the row'],
   ['Esc', 'Close a dialog, or leave a field'],
 ] as const;
@@ -16,6 +17,11 @@ const HELP = [
 function moveRow(step: number): void {
   const links = [...document.querySelectorAll<HTMLElement>('a.row')];
   links[Math.max(0, links.findIndex((link) => link === document.activeElement) + step)]?.focus();
+}
+
+function actionInField(field: HTMLElement, key: string): (() => void) | undefined {
+  if (key === 'Escape') return () => field.blur();
+  return key === 'ArrowDown' && field.matches('[type=search]') ? () => moveRow(1) : undefined;
 }
 
 function listen(showHelp: () => void): () => void {
@@ -42,9 +48,8 @@ function listen(showHelp: () => void): () => void {
     )
       return;
     const isTyping = target.matches('input, textarea, select');
-    if (isTyping && event.key !== 'Escape') return;
-    const action = isTyping ? () => target.blur() : actions[prefix + event.key];
-    prefix = prefix + event.key === 'g' ? 'g' : '';
+    const action = isTyping ? actionInField(target, event.key) : actions[prefix + event.key];
+    prefix = !isTyping && prefix + event.key === 'g' ? 'g' : '';
     if (action === undefined) return;
     event.preventDefault();
     action();

@@ -204,13 +204,14 @@ test('one record is found among a million, by a search that can be stopped', asy
 
   await page.route(/cursor=/, () => undefined, { times: 1 }); // holds the second step back
   const held = page.waitForRequest(/cursor=/);
-  await page.keyboard.type('/order-987654\n');
+  await page.keyboard.type('/Order-987654\n');
   await held;
   await site.sees(/Found 0 in [\d,]+ records, [\d,]+ to go/);
   await site.click('Stop');
   await site.look('search');
   await site.click('Continue');
   await site.sees('Found 1 in 1,000,000 records');
+  expect(await page.locator('mark').innerText()).toBe('order-987654');
   await page.keyboard.type('j\n');
   await site.sees('"total": 154');
   await page.reload();
@@ -219,6 +220,25 @@ test('one record is found among a million, by a search that can be stopped', asy
   await site.open('/topics/orders/partitions');
   await site.sees('High watermark');
   await site.look('partitions');
+});
+
+test('a search is refined and opened from the keyboard, and can match the case', async () => {
+  const { keyboard } = site.page;
+  await site.open('/topics/payments');
+  await site.sees('refund');
+  await keyboard.type('/REFUND(\n');
+  await site.sees('No record matches');
+  await keyboard.press('Backspace');
+  await keyboard.press('Enter');
+  await site.sees('Found 1 in');
+  await keyboard.press('ArrowDown');
+  await keyboard.press('Enter');
+  await site.sees('refund', region('Value'));
+  await keyboard.press('Escape');
+  await site.page.locator('dialog').waitFor({ state: 'detached' });
+  await site.fill({ Case: 'Exact' });
+  await site.click('Search');
+  await site.sees('No record matches');
 });
 
 test('compressed records are searched, and browsed from a time and from an offset', async () => {
@@ -275,6 +295,14 @@ test('a group shows why it lags, and is reset only without members', async () =>
   await consumer.close();
   await site.click('Reset');
   await site.sees('The group is up to date');
+});
+
+test('a group shows the partitions in which it has not committed', async () => {
+  await site.api('POST /groups/partial/reset', { topic: 'orders', partition: 0, to: 'latest' });
+  await site.open('/groups/partial');
+  await site.sees('commits in only some partitions');
+  await site.sees('orders/2', region('No committed offset'));
+  await site.look('uncommitted');
 });
 
 test('open pages show a killed node, and its replicas healing', async () => {

@@ -74,7 +74,7 @@ test('a user sees what the ACLs allow, until the user is deleted', async () => {
     headers: { authorization: `Basic ${btoa('root:root-secret')}` },
     failOnStatusCode: true,
   };
-  await site.open('/topics');
+  await page.goto(site.origin());
   await signIn('ann');
   await site.sees('public');
   expect(await page.locator('a.row').allInnerTexts()).toEqual(['public']);
@@ -97,6 +97,7 @@ test('a user sees what the ACLs allow, until the user is deleted', async () => {
 });
 
 test('an OIDC token signs in, unless it has expired', async () => {
+  await site.open('/topics');
   await site.fill({ 'OIDC token': sso.token({ exp: 1 }) });
   await site.click('Use token');
   await site.page.getByRole('alert').getByText('expired').waitFor();
