@@ -82,6 +82,8 @@ test('without TLS flags, a port that requires HTTPS is reached and verified', as
 }, 60_000);
 
 test('a denial says how to give a command the token', async () => {
+  setPresentTls({});
+  setPresentEnvironment({});
   const server = http.createServer((_, response) =>
     response.writeHead(401).end('{"code":"NOT_AUTHORIZED","message":"No token"}'),
   );
