@@ -157,6 +157,8 @@ describe('a WalrusCluster with a bucket', () => {
     await declare();
     await sea.says('Restored', /Cannot restore from s3:\/\/no-such-bucket/);
     expect(await sea.reason('Restored')).toBe('RestoreFailed');
+    await applyCluster({ restore: { from: LOCATION, clusterId: 'a'.repeat(32) } });
+    await sea.says('Restored', new RegExp(`set spec.restore.clusterId to one of ${clusterId}`));
   });
 
   test(
@@ -218,4 +220,6 @@ test("a pod exchanges its ServiceAccount's token for keys", async () => {
   });
   await lake.becomes('ObjectStoreReady', 'Uploading');
   expect(await plugin(['backup', 'lake'])).toContain('backed up');
+  // This also needs the client port, which has no TLS.
+  expect(await lake.walrusInPod(['cluster', 'backup'])).toContain('backed up');
 });
