@@ -43,6 +43,11 @@ export function plan(input: PlanInput): Step[] {
       `npm run sim -- --fixed --count 100 --jobs 2 --seed ${turn * 1000 + 100}`,
     ),
     background(
+      'sim/tiered',
+      isFull ? 6 : 1,
+      `npm run sim -- --tiered --seed ${turn * 100} --count ${isFull ? 100 : 10}`,
+    ),
+    background(
       'sim/groups',
       isFull ? 6 : 2,
       `npm run sim:groups -- --bugs --seed ${turn * 100} --count ${isFull ? 100 : 5}`,
