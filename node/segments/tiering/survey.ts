@@ -18,7 +18,7 @@ import {
   remoteBytesOf,
   remoteOf,
 } from '../../state/tiering/remoteLog.ts';
-import type { Metadata, SegmentRecord } from '../../state/types.ts';
+import type { Metadata, PartitionRecord, SegmentRecord } from '../../state/types.ts';
 import { segmentAgeMaxMs } from '../lead/rollReason.ts';
 import { allPartitions, weightOfPartition } from './partitions.ts';
 import type { VisitedPartition } from './partitions.ts';
@@ -64,6 +64,14 @@ function recordAgeMs(
   return Math.round(nowMs - Math.max(openedAtMs, (sealedAtMs ?? nowMs) - ageMaxMs));
 }
 
+/** Passes empty segments, such as the gap of a restore. */
+function oldestPending(metadata: Metadata, record: PartitionRecord): SegmentRecord {
+  for (let at = firstPendingAt(metadata, record); ; at += 1) {
+    const segment = segmentAt(metadata, record.segments, at);
+    if (segment.endOffset !== segment.baseOffset) return segment;
+  }
+}
+
 /** Looks at every partition, and asks every node. */
 export async function survey(options: SurveyOptions): Promise<TieringStatus> {
   const {
@@ -91,7 +99,7 @@ export async function survey(options: SurveyOptions): Promise<TieringStatus> {
     totals.remoteBytes += remoteBytesOf(record);
     for (const { segmentCount } of extents) totals.remoteSegments += segmentCount;
     for (const { from, to, key } of damage) damaged.push({ topic, partition, from, to, key });
-    const next = segmentAt(metadata, record.segments, firstPendingAt(metadata, record));
+    const next = oldestPending(metadata, record);
     if (!isTiered(configs) || next.state !== 'SEALED') return;
     totals.pendingBytes += pendingBytesOf(metadata, record);
     totals.oldestPendingMs = Math.max(
@@ -111,6 +119,8 @@ export async function survey(options: SurveyOptions): Promise<TieringStatus> {
     location: settings.location,
     failures: reports.flatMap(({ failures }) => failures),
     ...totals,
+    // A rehearsal is not meant to upload.
+    ...(!isEnabled && settings.location === '' && { pendingBytes: 0, oldestPendingMs: 0 }),
     lastBackupAtMs: backups.findLast(({ isFinished }) => isFinished)?.atMs ?? null,
     damagedCount: damaged.length,
     damaged: damaged.slice(0, LISTED_DAMAGE_MAX),

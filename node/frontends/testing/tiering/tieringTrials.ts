@@ -358,6 +358,17 @@ async function restore(): Promise<void> {
   );
 }
 
+async function rehearsal(): Promise<void> {
+  const { world, topic } = await evicted(8);
+  await world.backUp();
+  const copy = await world.restored({ tiering: { location: '' } });
+  await copy.fill(topic, 6);
+  await copy.run(10_000);
+  assert.equal(copy.status?.oldestPendingMs, 0);
+  await copy.checkLog(topic, [...world.written.get(topic)!, ...copy.written.get(topic)!]);
+  assert.deepEqual(copy.store.objects, world.store.objects);
+}
+
 async function compactionWaits(): Promise<void> {
   const world = await new TieredCluster().start();
   const topic = await world.topic(COMPACTED);
@@ -409,6 +420,7 @@ export const TIERING_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
   'segments are merged during an outage, and evicted near their limit': manySegments,
   'the store serves a segment whose only replica is down': onlyReplicaDown,
   'a restore has the records, offsets and users, and can be restored itself': restore,
+  'a rehearsal changes no object, and reports no backlog': rehearsal,
   'an interrupted restore starts over': interruptedRestore,
   'compaction waits for uploads, and reaches the store': compactionWaits,
   'a forced recovery keeps what its disk has': () => forcedRecovery(3),
