@@ -5,7 +5,7 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import { SeededRandom, pick } from '../../base/random.ts';
+import { SeededRandom } from '../../base/random.ts';
 import { CONFIRM_MS_MAX } from '../coordinators/cursors/partitionCursor.ts';
 import { BankUser } from './bank/bankUser.ts';
 import { HISTORY_CHECKERS } from './checkers/index.ts';
@@ -23,7 +23,7 @@ import { GroupUser } from './groupUser.ts';
 import { History, TEXT_TOPIC, TextHistory, Violation } from './history.ts';
 import { isAnyLeaving } from './leavingScenarios.ts';
 import { LibraryUser } from './libraryUser.ts';
-import { keepLookingUp } from './lookups.ts';
+import { createTopic, keepLookingUp } from './lookups.ts';
 import { needsLevel } from './neededLevel.ts';
 import { Nemesis } from './nemesis.ts';
 import { PipeliningUser } from './pipeliningUser.ts';
@@ -294,8 +294,8 @@ class SimRun {
 
   #pipeliningUser(): PipeliningUser {
     const world = { cluster: this.#cluster, clients: this.#clients, plan: this.#plan };
-    const createTopic = (topic: string): void => this.#createTopic(topic);
-    return new PipeliningUser({ ...world, seed: this.#seed, createTopic });
+    const create = (topic: string): void => this.#createTopic(topic);
+    return new PipeliningUser({ ...world, seed: this.#seed, createTopic: create });
   }
 
   #watermarkReader(partitions: readonly SimPartition[]): WatermarkReader {
@@ -443,19 +443,7 @@ class SimRun {
   }
 
   #createTopic(topic: string): void {
-    const invokedMs = this.#cluster.scheduler.nowMs;
-    const { partitionsPerTopic: partitions } = this.#plan;
-    const newTopic = { name: topic, partitions, replicas: undefined, ackQuorum: undefined };
-    const port = this.#ports.portOf(pick(this.#random, this.#cluster.machines));
-    const isSingle = this.#plan.isFirstSingle && topic === 'topic-0';
-    const replication = isSingle ? { replicas: 1, ackQuorum: 1 } : replicationOf(this.#plan);
-    port.createTopic({ ...newTopic, ...replication }, (error) => {
-      if (error !== null) {
-        this.#cluster.scheduler.schedule(50, () => this.#createTopic(topic));
-        return;
-      }
-      const returnedMs = this.#cluster.scheduler.nowMs;
-      this.#history.metadata.push({ type: 'Create', topic, invokedMs, returnedMs, exists: true });
-    });
+    const world = { cluster: this.#cluster, random: this.#random, history: this.#history };
+    createTopic({ ...world, portOf: this.#ports.portOf }, this.#plan, topic);
   }
 }
