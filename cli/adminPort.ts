@@ -44,7 +44,9 @@ export async function askForTime(
     });
   }
   const advice =
-    code === 'NOT_AUTHORIZED' ? '; this command reads the token from $WALRUS_ADMIN_TOKEN_FILE' : '';
+    code === 'NOT_AUTHORIZED'
+      ? '; this command reads the token from $WALRUS_ADMIN_TOKEN_FILE, or with a context, from its --admin-token-file'
+      : '';
   throw new WalrusError(code, `${message}${advice}`, { details: { reason: reason ?? '' } });
 }
 

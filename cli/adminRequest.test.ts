@@ -89,5 +89,7 @@ test('a denial says how to give a command the token', async () => {
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const asked = askAdmin(`127.0.0.1:${(server.address() as AddressInfo).port}`, 'GET', '/node');
-  await expect(asked.finally(() => server.close())).rejects.toThrow('WALRUS_ADMIN_TOKEN_FILE');
+  await expect(asked.finally(() => server.close())).rejects.toThrow(
+    /WALRUS_ADMIN_TOKEN_FILE.*context/,
+  );
 });
