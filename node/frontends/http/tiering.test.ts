@@ -25,4 +25,11 @@ test('reads, counts and relative positions cross the hole of a restore', async (
   expect((await http.ok<Traffic>('GET /traffic')).sizes[0]?.remoteBytes).toBe(
     remoteBytesOf(original.partition('orders')),
   );
+  const client = http.library({});
+  const member = await http.wait(
+    client.subscribe({ group: 'new', topics: ['orders'], autoCommit: false }),
+  );
+  await http.wait(member[Symbol.asyncIterator]().next());
+  expect(await http.ok('GET /groups/new')).toMatchObject({ uncommitted: [{ recordCount: 6 }] });
+  client.abort();
 });

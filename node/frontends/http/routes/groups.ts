@@ -160,8 +160,8 @@ async function uncommittedOf(
       .slice(0, UNCOMMITTED_COUNT_MAX)
       .map(async (name) => {
         const lookup = services.fetch.offsets(principal, name);
-        const start = await resolve(lookup, 'earliest');
-        return { ...name, recordCount: (await resolve(lookup, 'latest')) - start };
+        const { offset: start } = await lookup.at({ type: 'earliest' });
+        return { ...name, recordCount: lookup.count(start, await lookup.stable()) };
       }),
   );
   return counted.filter(({ recordCount }) => recordCount > 0);
