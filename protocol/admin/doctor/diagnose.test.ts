@@ -299,6 +299,11 @@ describe('diagnose', () => {
     });
   });
 
+  test('a restore onto too few nodes is not told to start any', () => {
+    const [finding] = diagnose({ ...WELL, segments: { ...SEGMENTS, unavailable: 1 } });
+    expect(finding?.why).toContain('add nodes or lower it');
+  });
+
   test('the most severe comes first', () => {
     const nodes = [node(1, {}, { isDraining: true }), node(2, DOWN), node(3)];
     const segments = { ...SEGMENTS, unavailable: 1 };

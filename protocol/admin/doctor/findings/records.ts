@@ -15,14 +15,17 @@ const GROUPS_COUNT_MAX = 5;
 
 const SEGMENTS = 'walrus segment list';
 
-export const segmentsUnavailable: Check = ({ segments }) => {
+export const segmentsUnavailable: Check = ({ segments, nodes }) => {
   const count = segments?.unavailable ?? 0;
   if (count === 0) return [];
+  const remedy = nodes.every(({ isAlive }) => isAlive === true)
+    ? 'if the cluster has fewer nodes than their replication factor, add nodes or lower it'
+    : 'start the nodes that are down';
   return [
     {
       severity: 'critical',
       what: `${counted(count, 'partition accepts', 'partitions accept')} no records`,
-      why: 'Too few of their replicas are up for a quorum: start the nodes that are down',
+      why: `Too few of their replicas are up for a quorum: ${remedy}`,
       command: SEGMENTS,
     },
   ];
