@@ -48,7 +48,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     name: 'UnknownOutcomeResent',
     rule: 'O3',
     what: 'a batch without a producer id goes to the next leader although the last may have stored it',
-    knownSeed: 12,
+    knownSeed: 6,
     changes: [
       {
         file: SENDER,

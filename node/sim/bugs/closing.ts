@@ -41,7 +41,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a member reports its tail before it is fenced',
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 2,
+    knownSeed: 16,
     changes: [
       {
         file: HOST,
@@ -189,7 +189,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a seal is applied whatever state the segment is in',
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 4,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/handlers/sealAndOpen.ts',
@@ -238,7 +238,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a leader that could not open its segment neither retries nor reports it',
     foundBy: ['Progress'],
     seeds: 40,
-    knownSeed: 4,
+    knownSeed: 3,
     changes: [
       {
         file: MANAGER,

@@ -69,7 +69,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery ignores segments that are newer than its metadata',
     foundBy: ['SurvivorKept'],
     seeds: 100,
-    knownSeed: 12,
+    knownSeed: 32,
     changes: [
       {
         file: 'node/rescue/inventory.ts',

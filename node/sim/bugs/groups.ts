@@ -27,7 +27,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['FencedCommits', 'GroupPositions'],
     seeds: 40,
-    knownSeed: 8,
+    knownSeed: 7,
     changes: [
       {
         file: GROUP,
@@ -61,7 +61,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'lateCommits',
     foundBy: ['GroupPositions'],
     seeds: 150,
-    knownSeed: 2,
+    knownSeed: 7,
     changes: [
       {
         file: 'node/coordinators/groups/groupCoordinator.ts',
@@ -129,8 +129,8 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/state/handlers/idleGroups.ts',
-        find: 'if (isIdleSince(state, group, unchangedSince)) state.removeGroup(group);',
-        replace: 'state.removeGroup(group);',
+        find: 'if (!isIdleSince(state, group, unchangedSince)) continue;',
+        replace: '',
       },
     ],
   },

@@ -73,7 +73,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',
     foundBy: ['HighWatermark'],
     seeds: 30,
-    knownSeed: 4,
+    knownSeed: 17,
     changes: [
       {
         file: 'node/log/read/highWatermarks.ts',

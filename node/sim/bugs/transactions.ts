@@ -41,7 +41,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     what: 'a new leader does not know the last marker, and writes it again',
     foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/replication/partitionTransactions.ts',
