@@ -14,15 +14,13 @@ test.each(['shares', 'groupConfigs'] as const)(
     const { metadata } = node;
     const poll = (group: string) =>
       node.wait(
-        node
-          .binary()
-          .call(APIS.Receive, {
-            group,
-            topic: 'orders',
-            maxRecords: 1,
-            maxWaitMs: 0,
-            mayCreate: true,
-          }),
+        node.binary().call(APIS.Receive, {
+          group,
+          topic: 'orders',
+          maxRecords: 1,
+          maxWaitMs: 0,
+          mayCreate: true,
+        }),
       );
     const changes = [{ name: 'share.retry.backoff.ms', value: '1' }];
     await node.wait(node.binary().call(APIS.AlterGroupConfigs, { group: 'configs', changes }));
