@@ -40,7 +40,7 @@ export const GROUP_SIMULATION_BUGS: Readonly<
   SettledBeforeDeadLetter: {
     simulation: 'queue',
     file: `${SHARES}/sharePartition.ts`,
-    find: 'await deadLetters.append(this.name, target, dead)',
+    find: 'await deadLetters.append(this.name, target, this.#shownTo(deadLetterUser, dead))',
     replace: 'deadLetters.append(this.name, target, dead).catch(asWalrusError)',
   },
   FailoverDropsLocks: {
