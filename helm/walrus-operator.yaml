@@ -1257,7 +1257,8 @@ spec:
                         description: Comma-separated bootstrap servers.
                 objectStore:
                   type: object
-                  description: Tiered storage and backups. Updated after each backup, otherwise at most once a minute, and kept while the nodes are down.
+                  description: Tiered storage and backups. Updated after each backup, otherwise at most once a minute, and kept while the
+                    nodes are down.
                   required:
                     - localBytes
                     - remoteBytes
