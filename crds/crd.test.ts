@@ -68,6 +68,11 @@ describe('the CustomResourceDefinitions', () => {
     expect(fs.readFileSync(file, 'utf8')).toBe(referenceDocument());
   });
 
+  test('the reference has the rules and values of list items', () => {
+    expect(referenceDocument()).toContain('- `spec.listeners.external[]`: port cannot be');
+    expect(referenceDocument()).toMatch(/`rules\[\]\.operations` \| array of .*`Read`/);
+  });
+
   test('bound every list, map, number and string of a spec', () => {
     const bounds: Readonly<Record<string, readonly string[]>> = {
       array: ['maxItems'],

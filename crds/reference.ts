@@ -39,7 +39,7 @@ function valuesOf(schema: Schema): string {
   if (rule !== undefined) return rule.message.replace(/^must be /, '');
   if (values !== undefined) return values.map((value) => `\`${String(value)}\``).join(', ');
   if (minimum !== undefined && maximum !== undefined) return `${minimum} to ${maximum}`;
-  return type;
+  return schema.items?.enum === undefined ? type : `array of ${valuesOf(schema.items)}`;
 }
 
 function* rows(properties: Readonly<Record<string, Schema>>, at: string): Generator<string> {
@@ -63,6 +63,7 @@ function* rows(properties: Readonly<Record<string, Schema>>, at: string): Genera
 }
 
 function* rules(schema: Schema, at: string): Generator<string> {
+  if (schema.items !== undefined) yield* rules(schema.items, `${at}[]`);
   if (!isGroup(schema)) return; // told beside the field
   for (const { message } of rulesOf(schema)) yield `- \`${at}\`: ${message}`;
   for (const [name, property] of Object.entries(schema.properties ?? {})) {

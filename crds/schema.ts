@@ -316,7 +316,7 @@ export const spec = object(
     ),
     metadataVoters: Type.Optional(
       described(
-        'How many nodes vote on the metadata. Three voters tolerate the loss of one, five of two, and seven of three. Default: the cluster keeps its number, but at least 3. A new cluster has 5. Fewer vote while there are fewer nodes. A change restarts no pod.',
+        'How many nodes vote on the metadata. Three voters tolerate the loss of one, five of two, and seven of three. Default: the cluster keeps its number, but at least 3. A new cluster has 5, or 3 if only that survives the loss of a zone. Fewer vote while there are fewer nodes. A change restarts no pod.',
         oneOf(SETTINGS.metadataVoters.values.filter((count) => count !== 'auto')),
       ),
     ),

@@ -38,7 +38,7 @@ const rule = object(
       ),
     ),
     operations: described(
-      'The operations to allow or deny: see docs/security.md.',
+      'The operations to allow or deny: see docs/acls.md.',
       listOf(oneOf(OPERATIONS), OPERATIONS.length),
     ),
     effect: described('Deny takes precedence over Allow.', oneOf(['Allow', 'Deny'], 'Allow')),

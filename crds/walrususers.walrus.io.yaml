@@ -182,7 +182,7 @@ spec:
                         type: array
                         maxItems: 11
                         x-kubernetes-list-type: atomic
-                        description: "The operations to allow or deny: see docs/security.md."
+                        description: "The operations to allow or deny: see docs/acls.md."
                         items:
                           type: string
                           enum:

@@ -153,8 +153,8 @@ spec:
                     - 5
                     - 7
                   description: "How many nodes vote on the metadata. Three voters tolerate the loss of one, five of two, and seven of
-                    three. Default: the cluster keeps its number, but at least 3. A new cluster has 5. Fewer vote while
-                    there are fewer nodes. A change restarts no pod."
+                    three. Default: the cluster keeps its number, but at least 3. A new cluster has 5, or 3 if only that
+                    survives the loss of a zone. Fewer vote while there are fewer nodes. A change restarts no pod."
                 storage:
                   x-kubernetes-validations:
                     - rule: "!isQuantity(self.size) || !quantity(self.size).isLessThan(quantity('256Mi'))"
@@ -2802,7 +2802,7 @@ spec:
                         type: array
                         maxItems: 11
                         x-kubernetes-list-type: atomic
-                        description: "The operations to allow or deny: see docs/security.md."
+                        description: "The operations to allow or deny: see docs/acls.md."
                         items:
                           type: string
                           enum:

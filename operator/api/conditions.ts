@@ -5,7 +5,7 @@ const SURVIVAL_REASONS = {
   SingleDomain: 'All nodes share one failure domain. Hosts without a zone label count as one zone.',
   CriticalDomains:
     'Some domain is indispensable: nodes are down, there are too few domains, or replicas are still moving. Once set during a rolling restart, it stays until the restart ends or stops.',
-  NotReported: 'No metadata leader is reachable, or it runs 0.2.0 or earlier.',
+  NotReported: 'No metadata leader is reachable, or it gives no verdict yet.',
 } as const;
 
 /**
