@@ -45,6 +45,12 @@ const BUGS: TrialBugs = {
     replace: 'true',
     trial: 'a full store',
   },
+  FullStoreDropsRetainedTails: {
+    file: `${BACKUP}/lastTails.ts`,
+    find: 'if (isDeleted(metadata, span))',
+    replace: '',
+    trial: 'an upload that fills',
+  },
   CopyUnnoticed: {
     file: `${BACKUP}/ownership.ts`,
     find: 'traces.length === 0',

@@ -56,9 +56,14 @@ export class Coverage {
 
   /** Forgets what no cut after this state needs. */
   prune(metadata: Metadata): void {
+    this.keepOnly((segmentId) => isPending(metadata, segmentId));
+  }
+
+  /** Forgets the other segments, and the tails that only they need. */
+  keepOnly(isNeeded: (segmentId: SegmentId) => boolean): void {
     const lastByFirst = new Map<number, number>();
     for (const { segmentId, firstCut, lastCut } of this.#spans.values()) {
-      if (isPending(metadata, segmentId))
+      if (isNeeded(segmentId))
         lastByFirst.set(firstCut, Math.max(lastCut, lastByFirst.get(firstCut) ?? 0));
       else this.#spans.delete(segmentId);
     }

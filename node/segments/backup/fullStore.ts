@@ -1,22 +1,23 @@
 /**
  * Frees a full store. Objects usually wait for a later backup to expire, but a full store takes
- * none. So once the last backup is past its retention, it loses what the cluster no longer needs:
- * records that were deleted at least that long ago, and tails of uploaded or deleted segments.
+ * none. So once the last backup is past its retention, it loses the records that were deleted at
+ * least that long ago, and the tails that its newest point does not need.
  */
 import type { Backup } from '../../state/tiering/fields.ts';
 import { tailKey, tailsFolder } from './cutLayout.ts';
 import { mayCollect, settleTombstones } from './garbageCollection.ts';
 import type { CollectorOptions } from './garbageCollection.ts';
+import { LastTails } from './lastTails.ts';
 import { deleteGarbage } from './objectDeletion.ts';
-import { storedCoverage } from './storedCoverage.ts';
 
-/** How often per retention the log index is noted, which dates the tombstones. */
+/** How often per retention the log index is noted, which dates the deletions. */
 const MARK_COUNT = 100;
 
 export class FullStore {
   readonly #options: CollectorOptions;
   /** Since the store is full, oldest first. */
   #marks: { readonly index: number; readonly atMs: number }[] = [];
+  #tails: LastTails | null = null;
   #freedTo = 0;
 
   constructor(options: CollectorOptions) {
@@ -25,14 +26,22 @@ export class FullStore {
 
   /** On the metadata leader. @param forgetTails - Called before tails are deleted. */
   async round(nowMs: number, forgetTails: () => void): Promise<void> {
+    const { clock, stores, metadata: service } = this.#options;
+    const finished = service.metadata.tiering.backups.filter(({ isFinished }) => isFinished);
+    const last = finished.at(-1);
+    if (!this.#mark() || last === undefined) return;
+    this.#tails ??= new LastTails(clock);
+    await this.#tails.review(stores.storeOf(stores.own), service.metadata, last);
+    if (finished.length === 1) await this.#free(last, nowMs, forgetTails);
+  }
+
+  async #free(last: Backup, nowMs: number, forgetTails: () => void): Promise<void> {
     const {
       metadata: { metadata },
       logger,
     } = this.#options;
     const index = this.#expiredIndex();
-    const [last, ...later] = metadata.tiering.backups.filter(({ isFinished }) => isFinished);
-    if (last === undefined || later.length > 0 || index <= Math.max(this.#freedTo, last.index))
-      return;
+    if (index <= Math.max(this.#freedTo, last.index)) return;
     if (!(await mayCollect(this.#options, nowMs))) return;
     const garbage = metadata.garbage.filter(
       ({ isExpired, droppedAt }) => isExpired && droppedAt > this.#freedTo && droppedAt <= index,
@@ -40,9 +49,7 @@ export class FullStore {
     if (last === metadata.tiering.backups[0])
       await settleTombstones(this.#options, { backup: last, heir: null }, nowMs);
     await deleteGarbage(this.#options, garbage, nowMs);
-    // Tails have no tombstones to date them, so they wait for the last deletion of a topic.
-    const isQuiet = (metadata.tiering.deletedTopics.at(-1)?.deletedAt ?? 0) <= index;
-    const tailCount = isQuiet ? await this.#deleteTails(last, forgetTails) : 0;
+    const tailCount = await this.#deleteTails(last, index, forgetTails);
     this.#freedTo = index;
     if (garbage.length + tailCount > 0)
       logger.log('warn', 'the object store is full: deleted expired objects of the last backup', {
@@ -51,40 +58,42 @@ export class FullStore {
       });
   }
 
+  /** @returns whether the store is full, and a mark was due. */
+  #mark(): boolean {
+    const { clock, settings, stores, metadata } = this.#options;
+    if (!stores.failures.list().some(({ problem }) => problem === 'Full')) {
+      [this.#marks, this.#tails] = [[], null];
+      return false;
+    }
+    const atMs = clock.monotonicMs();
+    const sinceMs = atMs - (this.#marks.at(-1)?.atMs ?? -Infinity);
+    if (sinceMs < settings.backupRetentionMs / MARK_COUNT) return false;
+    const index = metadata.metadata.lastApplied;
+    this.#marks = [...this.#marks.slice(-MARK_COUNT), { index, atMs }];
+    return true;
+  }
+
   /** The log index of one retention ago; 0 unless the store has been full since. */
   #expiredIndex(): number {
-    const {
-      clock,
-      settings: { backupRetentionMs },
-      stores,
-      metadata,
-    } = this.#options;
-    const isFull = stores.failures.list().some(({ problem }) => problem === 'Full');
-    const atMs = clock.monotonicMs();
-    if (!isFull) this.#marks = [];
-    else if (atMs - (this.#marks.at(-1)?.atMs ?? -Infinity) >= backupRetentionMs / MARK_COUNT)
-      this.#marks = [
-        ...this.#marks.slice(-MARK_COUNT),
-        { index: metadata.metadata.lastApplied, atMs },
-      ];
+    const { backupRetentionMs } = this.#options.settings;
+    const atMs = this.#options.clock.monotonicMs();
     return this.#marks.findLast((mark) => atMs - mark.atMs >= backupRetentionMs)?.index ?? 0;
   }
 
   /** Also those of abandoned cuts. The caller makes no cut meanwhile. */
-  async #deleteTails(last: Backup, forgetTails: () => void): Promise<number> {
+  async #deleteTails(last: Backup, index: number, forgetTails: () => void): Promise<number> {
     const { stores, metadata: service } = this.#options;
     const {
       clusterId,
       tiering: { backups, claimedAtMs },
     } = service.metadata;
-    if (last.atMs <= claimedAtMs) return 0; // its coverage is not known
+    const tails = this.#tails?.neededAt(index) ?? null;
+    if (tails === null || last.atMs <= claimedAtMs) return 0; // its coverage is not known
     const store = stores.storeOf(stores.own);
     const keys: string[] = [];
     for (const folder of new Set(backups.flatMap(({ folders }) => folders)))
       keys.push(...(await store.list(tailsFolder(clusterId, folder))));
-    const coverage = await storedCoverage(store, service.metadata);
-    coverage.prune(service.metadata);
-    const needed = new Set(coverage.tails.map((tail) => tailKey(clusterId, tail)));
+    const needed = new Set(tails.map((tail) => tailKey(clusterId, tail)));
     const unneeded = keys.filter((key) => !needed.has(key));
     if (unneeded.length === 0 || !service.isLeader) return 0;
     forgetTails();

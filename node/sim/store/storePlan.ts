@@ -10,6 +10,7 @@ const SEED_MIN = 500;
 const STREAM = 0x57060;
 const STORE_PROBABILITY = 0.3;
 const CLONE_PROBABILITY = 0.25;
+const FULL_PROBABILITY = 0.1;
 
 export interface StorePlan {
   /** Of all further choices. */
@@ -19,6 +20,8 @@ export interface StorePlan {
   /** How many copies of the bucket are taken under load, and restored in the end. */
   readonly copyCount: number;
   readonly hasClone: boolean;
+  /** Soon after its first backup, the store is full until the faults end. */
+  readonly fillsUp: boolean;
 }
 
 /** These always have a store. */
@@ -47,6 +50,7 @@ export function drawStorePlan(seed: number, focus: ScenarioKind | undefined): St
     hasFaults: chance(random, 0.7),
     copyCount: 1,
     hasClone: chance(random, CLONE_PROBABILITY),
+    fillsUp: focused === undefined && chance(random, FULL_PROBABILITY),
     ...focused,
   };
 }

@@ -20,6 +20,7 @@ import type { Logs } from './administration.ts';
 import { Archivist } from './archivist.ts';
 import type { Bucket } from './bucket.ts';
 import { claimStore, cloneOf, runClone } from './clone.ts';
+import { FullStoreRule } from './fullStoreRule.ts';
 import { originalEntries } from './originalEntries.ts';
 import type { Witnesses } from './originalEntries.ts';
 import { RestoredCluster } from './restoredCluster.ts';
@@ -33,8 +34,9 @@ const LOSS_MS_MAX = 15_000;
 /** A clone's disks may be older than every backup that the store still has. */
 const CLONE_AGES_MS = [0, 0, 3000, 20_000];
 
+const FULL: SimStore['rejects'] = ({ method }) => (method === 'put' ? 'Full' : null);
 const HALF_WORKING: readonly SimStore['rejects'][] = [
-  ({ method }) => (method === 'put' ? 'Full' : null),
+  FULL,
   ({ sizeBytes }) => (sizeBytes > 1000 ? 'Failed' : null),
   ({ method }) => (method === 'delete' ? 'AccessDenied' : null),
   ({ method }) => (method === 'list' ? 'AccessDenied' : null),
@@ -52,6 +54,7 @@ export class StoreUser {
   readonly #bucket: Bucket;
   readonly #world: BankWorld;
   readonly #archivist: Archivist;
+  readonly #fullStoreRule: FullStoreRule;
   readonly #wallOffsetsMs = new Set<number>();
   readonly #copies: BucketCopy[] = [];
   /** One that ends with a cut that owes markers, which is too rare to be left to chance. */
@@ -68,6 +71,8 @@ export class StoreUser {
     this.#bucket = bucket;
     this.#world = { cluster, clients, random: new SeededRandom(plan.seed) };
     this.#archivist = new Archivist(this.#world);
+    this.#fullStoreRule = new FullStoreRule(cluster);
+    bucket.checker.mayLose = (ends) => this.#fullStoreRule.allows(ends);
     const { onChange } = bucket.store;
     bucket.store.onChange = (key, bytes) => {
       this.#sample();
@@ -110,7 +115,9 @@ export class StoreUser {
       this.#bucket.checker.addForeign(clusterId);
     }
     if (chance(random, CHANGE_PROBABILITY)) this.evict();
-    if (this.#plan.hasFaults && chance(random, CHANGE_PROBABILITY)) this.#trouble();
+    if (this.#plan.fillsUp && this.#clusterId !== '') {
+      if (chance(random, CHANGE_PROBABILITY)) this.#reject(FULL);
+    } else if (this.#plan.hasFaults && chance(random, CHANGE_PROBABILITY)) this.#trouble();
     cluster.scheduler.schedule(between(random, 0, TICK_MS_MAX), () => this.#tick());
   }
 
@@ -125,7 +132,7 @@ export class StoreUser {
     const kind = pick(random, ['none', 'none', 'flaky', 'flaky', 'outage', 'partial'] as const);
     cluster.trace(null, `nemesis: the store's fault is now ${kind}`);
     this.#heal();
-    if (kind === 'partial') store.rejects = pick(random, HALF_WORKING);
+    if (kind === 'partial') this.#reject(pick(random, HALF_WORKING));
     if (kind === 'outage')
       store.faults = {
         ...CALM_STORE,
@@ -136,13 +143,26 @@ export class StoreUser {
     store.faults = { delayMsMax, throttled: some(), lost: some(), corrupt: some(), outage: null };
   }
 
+  #reject(rejects: SimStore['rejects']): void {
+    this.#bucket.store.rejects = (request) => {
+      const problem = rejects(request);
+      if (problem === 'Full') this.#fullStoreRule.noteFull();
+      return problem;
+    };
+  }
+
+  /** Whether there is a backup, and a full store has taken nothing from any. */
+  get #isWhole(): boolean {
+    return this.#clusterId !== '' && this.#bucket.checker.trimmed.size === 0;
+  }
+
   #noteClocks(): void {
     for (const { wall } of this.#world.cluster.machines) this.#wallOffsetsMs.add(wall.offsetMs);
   }
 
   /** Reservoir sampling: each state of the bucket is as likely to be restored, however brief. */
   #sample(): void {
-    if (this.#isCalm || this.#clusterId === '') return;
+    if (this.#isCalm || !this.#isWhole) return;
     const [{ copyCount }, seen] = [this.#plan, this.#changeCount];
     const slot = seen < copyCount ? seen : between(this.#world.random, 0, seen);
     if (slot < copyCount) this.#copies[slot] = this.#copy(0);
@@ -152,7 +172,7 @@ export class StoreUser {
   #onManifest(key: string, bytes: Uint8Array): void {
     const { objects } = this.#bucket.store;
     const snapshot = key.slice(0, key.lastIndexOf('/')).replace('/cuts/', '/backups/');
-    if (this.#clusterId === '' || !objects.has(snapshot)) return;
+    if (!this.#isWhole || !objects.has(snapshot)) return;
     if (decodeChecked(MANIFEST, bytes, 'manifest').owed.some(({ isCommitted }) => isCommitted))
       this.#owing ??= { ...this.#copy(0), objects: new Map(objects).set(key, bytes) };
   }

@@ -347,6 +347,26 @@ async function fullStore(): Promise<void> {
   await (await world.restored()).checkLog(small, world.written.get(small));
 }
 
+async function filledByUpload(): Promise<void> {
+  const world = await new TieredCluster().start();
+  const topic = await world.topic(EVICTED);
+  await world.fill(topic, 3);
+  await world.nextCut();
+  const backedUp = world.written.get(topic);
+  world.store.rejects = ({ method, key }) =>
+    method === 'put' && !key.includes('/topics/') ? 'Full' : null;
+  await world.fill(topic, 2);
+  await world.until(() => world.localStart(topic) > 0);
+  world.store.rejects = ({ method }) => (method === 'put' ? 'Full' : null);
+  await world.run(30_000);
+  await (await world.restored()).checkLog(topic, backedUp);
+  await world.alter(topic, { 'retention.ms': '1000' });
+  await world.until(() => world.partition(topic).logStartOffset > 0);
+  await world.run(6000);
+  await (await world.restored()).checkLog(topic, backedUp);
+  await world.until(() => world.keysIn('tails').length === 0);
+}
+
 export const CUT_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
   'any time can be restored, with the open segments': anyTime,
   'an open transaction holds up no backup, and is aborted': openTransaction,
@@ -365,4 +385,5 @@ export const CUT_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
   'old backups are thinned, and those that stay are whole': thinning,
   'expired records are reported, and retention can be held': expiredRecords,
   'a full store loses only what has expired': fullStore,
+  'an upload that fills the store costs the last backup no tail': filledByUpload,
 };

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { bytesEqual } from '../../../../base/bytes.ts';
 import { MANIFEST, tailKey } from '../../../segments/backup/cutLayout.ts';
+import { neededSpans } from '../../../segments/backup/tailReader.ts';
 import { decodeChecked, decodeIndex, partKey, stampOf } from '../../../segments/tiering/layout.ts';
 import { allPartitions } from '../../../segments/tiering/partitions.ts';
 import type { SimStore } from '../../../sim/simStore.ts';
@@ -15,7 +16,22 @@ import type { Metadata } from '../../../state/types.ts';
 /** Somebody else's, among the cluster's. */
 const FOREIGN = 'not-ours';
 
+/** Where an object's records of one partition end. */
+export interface RecordsEnd {
+  readonly topicId: number;
+  readonly partition: number;
+  readonly to: number;
+}
+
 export class StoreChecker {
+  /** Whether a backup may lose an object with these records, as it does in a full store (C2). */
+  mayLose: (ends: readonly RecordsEnd[]) => boolean = () => false;
+  /** The snapshots that have lost such objects. */
+  readonly trimmed = new Set<string>();
+  /** By the key of a part. */
+  readonly #partEnds = new Map<string, RecordsEnd[]>();
+  /** By snapshot: what its newest cut needs of each tail. */
+  readonly #tailEnds = new Map<string, Map<string, RecordsEnd[]>>();
   readonly #store: SimStore;
   readonly #violations: string[] = [];
   /** What each snapshot in the store names, with its cuts. */
@@ -65,8 +81,11 @@ export class StoreChecker {
       const left = [...remoteOf(record).extents];
       for (let extent = left.shift(); extent !== undefined; extent = left.shift()) {
         const { clusterId } = metadata.tiering.ancestors[extent.lineage] ?? metadata;
-        for (let part = 0; part < extent.partCount; part += 1)
-          keys.add(`sim/${partKey(clusterId, at, extent, part)}`);
+        for (let part = 0; part < extent.partCount; part += 1) {
+          const key = `sim/${partKey(clusterId, at, extent, part)}`;
+          keys.add(key);
+          this.#partEnds.set(key, [{ ...at, to: extent.to }]);
+        }
         const page = this.#store.objects.get(`sim/${partKey(clusterId, at, extent, 0)}`);
         if (extent.level > 0 && page !== undefined) left.unshift(...decodeIndex(page).extents);
       }
@@ -81,16 +100,22 @@ export class StoreChecker {
       (key.includes(this.#frozen ?? FOREIGN) && !key.endsWith(`/ancestors/${this.#frozen}`))
     )
       this.#violations.push(`${key} is not the cluster's`);
-    if (bytes === undefined) {
-      this.#named.delete(key);
-      this.#states.delete(key);
-      if ([...this.#named.values()].some((keys) => keys.has(key)))
-        this.#violations.push(`${key} is deleted, but a backup names it`);
-      return;
-    }
+    if (bytes === undefined) return this.#onDeletion(key);
     if (before !== undefined && !bytesEqual(before, bytes)) this.#violations.push(`${key} changes`);
     if (key.includes('/cuts/')) this.#onManifest(key, bytes);
     else if (key.includes('/backups/') && stampOf(key) !== null) this.#onSnapshot(key, bytes);
+  }
+
+  #onDeletion(key: string): void {
+    for (const each of [this.#named, this.#states, this.#tailEnds, this.trimmed]) each.delete(key);
+    for (const [snapshot, keys] of this.#named) {
+      if (!keys.delete(key)) continue;
+      const ends = key.includes('/tails/')
+        ? (this.#tailEnds.get(snapshot)?.get(key) ?? [])
+        : this.#partEnds.get(key);
+      if (ends !== undefined && this.mayLose(ends)) this.trimmed.add(snapshot);
+      else this.#violations.push(`${key} is deleted, but a backup names it`);
+    }
   }
 
   #onSnapshot(key: string, bytes: Uint8Array): void {
@@ -107,11 +132,22 @@ export class StoreChecker {
     const snapshot = key.slice(0, key.lastIndexOf('/')).replace('/cuts/', '/backups/');
     const [state, named] = [this.#states.get(snapshot), this.#named.get(snapshot)];
     if (state === undefined || named === undefined) return;
-    const { entries, tails } = decodeChecked(MANIFEST, bytes, 'manifest');
+    const { entries, tails, spans } = decodeChecked(MANIFEST, bytes, 'manifest');
     for (const { index, command } of entries)
       if (index > state.lastApplied) applyCommand(state, index, decodeCommand(command));
     const home = key.slice(0, key.indexOf('/'));
-    for (const each of tails.map((tail) => `${home}/${tailKey(state.clusterId, tail)}`)) {
+    const ends = [...neededSpans({ state, manifest: { spans } }).values()].map((span) => {
+      const { topic, partition } = span.segment;
+      return { ...span, partition, topicId: state.topics.get(topic)!.topicId };
+    });
+    const tailEnds = new Map<string, RecordsEnd[]>();
+    this.#tailEnds.set(snapshot, tailEnds);
+    for (const tail of tails) {
+      const each = `${home}/${tailKey(state.clusterId, tail)}`;
+      tailEnds.set(
+        each,
+        ends.filter(({ firstCut, lastCut }) => firstCut <= tail.cut && tail.cut <= lastCut),
+      );
       if (!this.#store.objects.has(each)) this.#violations.push(`${key} lacks its tail ${each}`);
       named.add(each);
     }
