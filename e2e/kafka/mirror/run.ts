@@ -76,7 +76,7 @@ class Migration {
     expectEqual(
       'the findings',
       codes.filter((code) => code !== 'no-limits'),
-      ['open-transaction', 'passwords', 'acl-principal', 'acl-configs', 'access'],
+      ['open-transaction', 'passwords', 'acl-principal', 'acl-configs', 'access', 'sampled'],
     );
     expectMatch('the report', report, /"partitions":3,"offsets":300,"sizeBytes":[1-9]/);
     return codes.join(', ');
