@@ -58,7 +58,7 @@ describe('the CustomResourceDefinitions', () => {
 
   test('are in the manifests that the chart makes: run `npm run crds`', () => {
     const made = fs.readFileSync(path.join(ROOT, 'helm', 'walrus-operator.yaml'), 'utf8');
-    const documents = parseAllDocuments(made).map((document) => document.toJS() as unknown);
+    const documents = parseAllDocuments(made).flatMap((each) => (each.toJS() as unknown) ?? []);
     const definitions = DEFINITIONS.map(({ definition }) => definition);
     expect(documents.slice(0, definitions.length)).toEqual(definitions);
   });

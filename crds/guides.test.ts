@@ -24,14 +24,10 @@ function excerpt(file: string, pattern: RegExp): string {
   return pattern.exec(fs.readFileSync(file, 'utf8'))?.[1] ?? '';
 }
 
-test.each(['docs/kubernetes.md', 'helm/walrus/README.md'])(
-  '%s applies every CRD, although Helm 3 only concatenates the files',
-  (page) => {
-    const filter = excerpt(page, /helm show crds CHART(.*)\| kubectl apply/);
-    const documents = parseAllDocuments(shell(`cat helm/walrus/crds/* ${filter}`));
-    expect(documents.map(({ errors }) => errors.length)).toEqual(DEFINITIONS.map(() => 0));
-  },
-);
+test('the CRDs stay separate documents when `helm show crds` concatenates them', () => {
+  const documents = parseAllDocuments(shell('cat helm/walrus/crds/*'));
+  expect(documents.map(({ errors }) => errors.length)).toEqual(DEFINITIONS.map(() => 0));
+});
 
 test("the here-document in the chart's notes ends before the next command", () => {
   const script = excerpt('helm/walrus/templates/NOTES.txt', /Create a cluster:([^{]+)/);

@@ -1,3 +1,4 @@
+---
 # Made by `npm run crds` from crds/topicSchema.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

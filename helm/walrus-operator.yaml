@@ -1,5 +1,6 @@
 ---
 # Source: walrus/crds/walrusclusters.walrus.io.yaml
+---
 # Made by `npm run crds` from crds/schema.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -1718,6 +1719,7 @@ spec:
 
 ---
 # Source: walrus/crds/walrusmirrors.walrus.io.yaml
+---
 # Made by `npm run crds` from crds/mirrorSchema.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -2050,6 +2052,7 @@ spec:
 
 ---
 # Source: walrus/crds/walrustopics.walrus.io.yaml
+---
 # Made by `npm run crds` from crds/topicSchema.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -2618,6 +2621,7 @@ spec:
 
 ---
 # Source: walrus/crds/walrususers.walrus.io.yaml
+---
 # Made by `npm run crds` from crds/userSchema.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -28,7 +28,8 @@ const DEFINITIONS = [
 write(path.join('docs', 'kubernetes-reference.md'), referenceDocument());
 let manifests = fs.readFileSync(path.join(ROOT, MANIFESTS), 'utf8');
 for (const [name, source, definition] of DEFINITIONS) {
-  const header = `# Made by \`npm run crds\` from crds/${source}.\n`;
+  // `helm show crds` in Helm 3 joins the files without a separator.
+  const header = `---\n# Made by \`npm run crds\` from crds/${source}.\n`;
   const yaml = stringify(definition, { lineWidth: 120, aliasDuplicateObjects: false });
   for (const folder of FOLDERS) write(path.join(folder, name), header + yaml);
   const start = manifests.indexOf(header);

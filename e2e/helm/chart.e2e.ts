@@ -1,5 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs/promises';
+import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
@@ -137,6 +140,22 @@ describe('the chart', () => {
     });
     expect(pod?.spec).not.toHaveProperty('initContainers');
   });
+
+  test.each(['tls.clients=Required', 'accessControl=Enforced'])(
+    'with %s, `helm test` passes only while the Service accepts connections',
+    async (value) => {
+      const values = `--set=cluster.enabled=true,cluster.spec.security.${value}`;
+      const [pod] = await made(['walrus', CHART, values, '--show-only=templates/tests/ready.yaml']);
+      const [{ command }] = (pod?.spec as { containers: [{ command: string[] }] }).containers;
+      const server = net.createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+      await once(server, 'listening');
+      const env = { WALRUS_ADDR: `127.0.0.1:${(server.address() as net.AddressInfo).port}` };
+      const exitCode = () => spawnSync(process.execPath, command.slice(1), { env }).status;
+      const whileReady = exitCode();
+      await once(server.close(), 'close');
+      expect([whileReady, exitCode()]).toEqual([0, 1]);
+    },
+  );
 
   describe('with what others put into it', () => {
     let folder: string;

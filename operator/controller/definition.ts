@@ -14,7 +14,7 @@ import type { KubeApi } from '../kube/api.ts';
 
 const NAME = `CustomResourceDefinition ${PLURAL}.${GROUP}`;
 /** Installs and updates all definitions. */
-export const INSTALL = 'kubectl apply --server-side --force-conflicts -f helm/walrus/crds';
+export const INSTALL = 'helm show crds CHART | kubectl apply --server-side --force-conflicts -f -';
 export const DEFINITION_MISSING = `The ${NAME} is missing. Install it (${INSTALL}): the operator continues as soon as it is there`;
 /** The schema that the API server publishes. */
 export const DEFINITION_PATH = `/openapi/v3/apis/${API_VERSION}`;

@@ -232,7 +232,7 @@ export class Reconciler {
       if (!isRefusal(error)) throw error;
       const message =
         'The API server rejected the status of the cluster. Until that is fixed, no pod is restarted or added. If the ' +
-        `CustomResourceDefinition is older than this operator, apply helm/walrus/crds. The API server says: ${error.message}`;
+        `CustomResourceDefinition is older than this operator, apply the chart's CRDs. The API server says: ${error.message}`;
       await events.record(cluster, { type: 'Warning', reason: 'StatusRefused', message });
       throw error;
     }

@@ -13,7 +13,7 @@ import { World } from './world.ts';
 
 const NAME = 'sea';
 const MINUTE_MS = 60_000;
-const INSTALL = 'kubectl apply --server-side --force-conflicts -f helm/walrus/crds';
+const INSTALL = 'helm show crds CHART | kubectl apply --server-side --force-conflicts -f -';
 
 function stateOf({ isSynced, isLeading, problems }: Operator): unknown {
   return { isSynced, isLeading, problems };

@@ -24,6 +24,17 @@ spec:
       command:
         - node
         - --eval
+        {{- $security := .Values.cluster.spec.security | default dict }}
+        {{- $tls := $security.tls | default dict }}
+        {{- if or (eq (toString $tls.clients) "Required") (eq (toString $security.accessControl) "Enforced") }}
+        # The test has no credentials. The Service routes only to ready nodes.
+        - |
+          const [host, port] = process.env.WALRUS_ADDR.split(':');
+          const socket = require('node:net').connect(Number(port), host, () => {
+            console.log('A ready node accepts connections. No record is written without credentials.');
+            socket.destroy();
+          });
+        {{- else }}
         - |
           const { spawnSync } = require('node:child_process');
           const topic = 'helm-test';
@@ -36,6 +47,7 @@ spec:
             console.log('walrus', ...args);
             if (spawnSync('walrus', args, { stdio: 'inherit' }).status !== 0) process.exit(1);
           }
+        {{- end }}
       env:
         - name: WALRUS_ADDR
           value: {{ include "walrus.cluster" . }}.{{ include "walrus.clusterNamespace" . }}:9091
