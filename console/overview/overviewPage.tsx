@@ -149,7 +149,7 @@ function Node({
 }
 
 function ObjectStore(tiering: NonNullable<Cluster['tiering']>): ReactNode {
-  const { location, oldestPendingMs, lastBackupAtMs } = tiering;
+  const { location, oldestPendingMs, lastBackupAtMs, excludedTopicCount } = tiering;
   return (
     <Card title="Object store" aside={<small>{location}</small>}>
       <Stats
@@ -162,6 +162,9 @@ function ObjectStore(tiering: NonNullable<Cluster['tiering']>): ReactNode {
             lastBackupAtMs === null
               ? 'None'
               : `${age(Math.max(0, Date.now() - lastBackupAtMs))} ago`,
+          ...(excludedTopicCount > 0 && {
+            'Opted out of backups': plural(excludedTopicCount, 'topic'),
+          }),
         }}
       />
     </Card>

@@ -36,3 +36,11 @@ test('a deleted topic is restored', async () => {
   await site.open('/topics/mistake');
   await site.sees('precious');
 });
+
+test('topics that opt out of the store are counted', async () => {
+  const configs = { 'remote.storage.enable': 'false' };
+  await site.api('POST /topics', { name: 'scratch', configs });
+  await site.open('/');
+  const store = site.page.getByRole('region', { name: 'Object store' });
+  await site.sees(/Opted out of backups\s*1 topic/, store);
+});

@@ -36,6 +36,7 @@ export const CLUSTER = object({
         pendingBytes: about(count, 'Sealed segments that wait for their upload.'),
         oldestPendingMs: about(count, 'The age of the oldest record that is not uploaded.'),
         lastBackupAtMs: nullable(count),
+        excludedTopicCount: about(count, 'Topics that opt out of uploads, and so of backups.'),
       }),
     ),
     'null without an object store.',

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { Cluster } from '../../../protocol/http/cluster.ts';
 import type { Segments, Topics } from '../../../protocol/http/topics.ts';
+import { resolveConfig } from '../../config/config.ts';
+import { setupOf } from '../../start/nodeOptions.ts';
 import { HttpCluster } from '../testing/httpCluster.ts';
 
 test('a node that has just lost its quorum says so promptly', async () => {
@@ -46,5 +48,21 @@ test('every segment that lacks a live replica counts once as under-replicated', 
   const { findings } = await http.ok<Cluster>('GET /cluster');
   expect(findings.map(({ what }) => what)).toContain(
     `${total} segments have fewer live replicas than the replication factor`,
+  );
+});
+
+test('a node that is down is to be started with the seeds of the cluster', async () => {
+  const http = await new HttpCluster('off', {
+    nodeCount: 3,
+    config: { metadataVoters: 3 },
+  }).start();
+  const argv = ['--seeds', 'a:6001,b:6001,c:6001'];
+  http.options.setup = setupOf(resolveConfig({ argv, env: {} }).settings);
+  await http.run(3000);
+  http.cluster.crash(http.cluster.machines[2]!);
+  await http.run(8000);
+  const { findings } = await http.ok<Cluster>('GET /cluster');
+  expect(findings.find(({ what }) => what === 'Node 3 is down')?.command).toContain(
+    'walrus node --node-id 3 --seeds a:6001,b:6001,c:6001 ...',
   );
 });

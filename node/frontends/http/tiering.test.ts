@@ -1,6 +1,6 @@
 /** The HTTP API of a restored cluster: its records are in the object store, before a hole. */
 import { expect, test } from '@jest/globals';
-import type { Traffic } from '../../../protocol/http/cluster.ts';
+import type { Cluster, Traffic } from '../../../protocol/http/cluster.ts';
 import type { Page } from '../../../protocol/http/records.ts';
 import type { Topic } from '../../../protocol/http/topics.ts';
 import { DOWNLOAD_AFTER_MS } from '../../coordinators/lag/unreadSearch.ts';
@@ -50,4 +50,16 @@ test('aborted records in the object store are no lag for a group that stays befo
   expect(await http.ok('GET /groups/g')).toMatchObject({ lag: 21 });
   await http.run(DOWNLOAD_AFTER_MS);
   expect(await http.ok('GET /groups/g')).toMatchObject({ lag: 0 });
+});
+
+test('the cluster counts the topics that opt out of the store', async () => {
+  const { store } = new TieredCluster({ nodeCount: 1 });
+  const http = await new HttpCluster('off', { store }).start();
+  const excluded = async () => {
+    await http.run(15_000);
+    return (await http.ok<Cluster>('GET /cluster')).tiering?.excludedTopicCount;
+  };
+  expect(await excluded()).toBe(0);
+  await http.ok('POST /topics', { name: 'scratch', configs: { 'remote.storage.enable': 'false' } });
+  expect(await excluded()).toBe(1);
 });

@@ -53,6 +53,9 @@ async function describeCluster(call: Call): Promise<Cluster> {
   ]);
   const { status, facts } = health;
   const readers = hasRead ? await reading : { groups: null };
+  const nodes = facts.nodes.map((node) =>
+    node.nodeId === call.services.node.nodeId ? { ...node, setup: call.options.setup } : node,
+  );
   const moves = view
     .placements(null)
     .flatMap(({ topic, partition, move }) =>
@@ -63,7 +66,7 @@ async function describeCluster(call: Call): Promise<Cluster> {
     metadataLeader: status.leader.nodeId,
     topicCount: status.topics,
     partitionCount: status.segments.open + status.segments.recovering,
-    findings: diagnose({ ...facts, ...readers }),
+    findings: diagnose({ ...facts, ...readers, nodes }),
     nodes: status.nodes.map((node) => nodeOf(node, health)),
     tiering: status.tiering === undefined ? null : tieringOf(status.tiering),
     moveCount: moves.length,
@@ -74,7 +77,16 @@ async function describeCluster(call: Call): Promise<Cluster> {
 function tieringOf(status: TieringStatus): Cluster['tiering'] {
   const { location, localBytes, remoteBytes, pendingBytes, oldestPendingMs, backup } = status;
   const lastBackupAtMs = backup === undefined ? status.lastBackupAtMs : backup.restorableAtMs;
-  return { location, localBytes, remoteBytes, pendingBytes, oldestPendingMs, lastBackupAtMs };
+  return {
+    location,
+    localBytes,
+    remoteBytes,
+    pendingBytes,
+    oldestPendingMs,
+    lastBackupAtMs,
+    // Until the store is in use, the survey counts every topic.
+    excludedTopicCount: status.isEnabled ? (status.excludedTopicCount ?? 0) : 0,
+  };
 }
 
 async function readerFacts(
