@@ -336,6 +336,7 @@ describe('completeLine()', () => {
     ['prod', ['produce ']],
     ['topic de', ['describe ', 'delete ', 'delete-records ']],
     ['topic  describe o', ['other ']],
+    ['topic release-retention o', ['other ']],
     ['get rt', ['rtopic ']],
     ['get ', ['rtopic ', 'other ']],
     ['get rtopic ', []],

@@ -101,7 +101,8 @@ export const clusterMarkDiskLost: CommandBody = {
   args: [
     {
       name: 'DISK',
-      description: 'a disk id or unique prefix; see `walrus cluster status`',
+      description:
+        'a disk id, or a unique prefix of at least 4 digits; see `walrus cluster status`',
     },
   ],
   flags: {

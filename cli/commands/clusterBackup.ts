@@ -25,6 +25,7 @@ export const clusterBackup: CommandBody = {
   hints: { REPLICA_UNKNOWN: 'see `walrus doctor`', TIMED_OUT: 'see `walrus doctor`' },
   notes: [
     'Closes the open segments, and waits until the object store has every record that was acknowledged before, and a consistent cut. Producers and open transactions continue. It is safe to interrupt and rerun. See docs/backup.md.',
+    'Topics that opt out of uploads are left out, with a warning. Exits with 1 if objects are damaged or partitions are offline, and with 4 if the backup does not advance.',
   ],
   async run(context) {
     const { output } = context;

@@ -60,7 +60,8 @@ export const consume: CommandBody = {
     group: {
       kind: 'text',
       value: 'NAME',
-      description: "Resumes from this group's committed offsets, and commits new ones.",
+      description:
+        "Resumes from this group's committed offsets, and commits new ones. `--from` applies only to partitions without one.",
     },
     subscribe: {
       alias: 'share',

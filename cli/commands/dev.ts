@@ -42,7 +42,7 @@ export const dev: CommandBody = {
       'is the cluster already running? Use it, or start a second one with --data-dir DIR',
   },
   flags: {
-    nodes: { kind: 'integer', value: 'N', description: 'Number of nodes.', default: '3' },
+    nodes: { kind: 'integer', value: 'N', description: 'Number of nodes, up to 9.', default: '3' },
     'base-port': {
       kind: 'integer',
       value: 'P',
@@ -61,7 +61,7 @@ export const dev: CommandBody = {
   notes: [
     'Prints `walrus cluster ready: HOST:PORT,...` and the URL of the web console once the cluster is up, and restarts nodes that exit. Ctrl-C stops it and keeps the data.',
     'If it does not use the default ports, it prints the `export WALRUS_ADDR=...` that other commands need.',
-    'The nodes take other settings from `WALRUS_...` variables: see docs/configuration.md.',
+    'The nodes take other settings from `WALRUS_...` variables: see docs/configuration.md. Unlike in `walrus node`, `httpApi` and `autoCreateTopics` are on by default.',
   ],
   async run(context) {
     const count = integerOf(context, 'nodes') ?? 3;

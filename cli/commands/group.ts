@@ -222,6 +222,7 @@ async function move(
 export const groupDelete: CommandBody = {
   args: [NAME],
   flags: {},
+  notes: ['Stop its consumers first, or their next commit creates the group again.'],
   async run(context) {
     const group = argumentOf(context, 0);
     await (await context.client()).admin.deleteGroup(group);

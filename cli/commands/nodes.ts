@@ -52,7 +52,7 @@ export const nodeDecommission: CommandBody = {
     FEATURE_UNAVAILABLE: 'see `walrus cluster upgrade`',
   },
   notes: [
-    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted. The empty node then leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
+    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted, or evicted if the object store has it. The empty node then leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
     'The decommission runs in the background and survives restarts. Rerun the command to see progress, or stop it with `walrus node cancel-decommission`.',
   ],
   async run(context) {

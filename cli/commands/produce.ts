@@ -105,7 +105,7 @@ export const produce: CommandBody = {
     'On Ctrl-C or SIGTERM, stops reading, flushes complete records and exits with 130. If the flush makes no progress for 8 s, it reports the unacknowledged count and exits with 4.',
     'In `walrus repl`, FILE is required, because commands use standard input.',
     'Records must be slightly smaller than `maxFrameBytes` (default 1 MiB, at most 64 MiB). Raise the limit with `walrus topic alter --max-record-bytes`; from 8 MiB, also set `walrus node --max-frame-bytes` on every node. An oversized record fails immediately, with the count of acknowledged records.',
-    "Records are stored byte for byte. The command warns about these cases. For Windows line endings, use `--delimiter '\\r\\n'`, and for bare CR `--delimiter '\\r'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
+    "Records are stored byte for byte, with a warning about unusual line endings and encodings. For Windows line endings, use `--delimiter '\\r\\n'`, and for bare CR `--delimiter '\\r'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
     'Data after the last delimiter is also a record. `consume` appends a delimiter to every record; use `consume --no-final-delimiter` if the file did not end with one.',
     '`produce --keep-delimiter` and `consume --format raw` reproduce any file. Use a single partition to preserve the order.',
   ],

@@ -261,7 +261,7 @@ export const queueDelete: CommandBody = {
   flags: {},
   hints: HINTS,
   notes: [
-    'Its topics stay. A worker that starts afterwards creates the queue again, and processes all their records.',
+    'Its topics stay. A worker that starts afterwards creates the queue again. With the library, it then processes all their records; with a Kafka client, only new ones.',
   ],
   async run(context) {
     const group = argumentOf(context, 0);

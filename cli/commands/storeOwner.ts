@@ -32,7 +32,7 @@ export const clusterClaimStore: CommandBody = {
 
 export const clusterAdopt: CommandBody = {
   args: [
-    { name: 'cluster-id', description: "The original's id, as `walrus cluster status` shows it." },
+    { name: 'CLUSTER_ID', description: "the original's id, as `walrus cluster status` shows it" },
   ],
   flags: { yes: YES, http: HTTP_FLAG },
   notes: [`${ADOPT_EFFECT} Objects in another store are never deleted. See docs/backup.md.`],

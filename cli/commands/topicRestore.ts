@@ -23,7 +23,7 @@ import type { Ask } from './backupAdmin.ts';
 const PATH = '/topic-restores';
 
 export const topicRestore: CommandBody = {
-  args: [{ name: 'topic', description: 'Its name in the backup.', isOptional: true }],
+  args: [{ name: 'TOPIC', description: 'its name in the backup', isOptional: true }],
   flags: {
     time: {
       kind: 'text',
@@ -82,7 +82,7 @@ export const topicRestore: CommandBody = {
 };
 
 export const topicReleaseRetention: CommandBody = {
-  args: [{ name: 'topic', description: 'A restored topic.', isOptional: true }],
+  args: [{ name: 'TOPIC', description: 'a restored topic', isOptional: true }],
   flags: { all: { kind: 'switch', description: 'All restored topics.' }, http: HTTP_FLAG },
   hints: { TOPIC_NOT_FOUND: 'see `walrus topic list`' },
   notes: [

@@ -40,7 +40,7 @@ export const verify: CommandBody = {
   notes: [
     'Each node rereads its replicas from disk and checks their checksums and the segment digests in the metadata. Damaged replicas are repaired automatically.',
     'Then the nodes download and check everything that the object store has, whatever `--rate` says. Damaged objects are uploaded again if the disks still have their records.',
-    'Exits with 0 if all replicas and objects are intact, 1 if any is damaged, and 4 if some could not be verified because a node is down or catching up.',
+    'Exits with 0 if all replicas and objects are intact, 1 if any is damaged, and 4 if some could not be verified because a node is down or catching up, or the store fails.',
   ],
   endsBySignal: true,
   async run(context) {

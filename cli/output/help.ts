@@ -63,6 +63,8 @@ export function cliDocument(commands: readonly Command[]): string {
     '## Global flags',
     '',
     ...flagTable(GLOBAL_FLAGS),
+    'Commands that use the admin API, such as `doctor`, `drain` and `cluster backup`, read the [admin token](security.md#admin-token) from `$WALRUS_ADMIN_TOKEN`, `$WALRUS_ADMIN_TOKEN_FILE` or the context.',
+    '',
     '## Exit codes',
     '',
     '| code | meaning |',
