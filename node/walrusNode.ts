@@ -138,7 +138,10 @@ export class WalrusNode {
     transport.setMembership?.({
       clusterId: () => this.#peerId,
       standing: () => this.#generationWatch.standing(),
-      onMismatch: (stranger) => this.#generationWatch.meet(stranger),
+      onMismatch: (stranger) => {
+        this.seeding.meet(stranger.clusterId);
+        this.#generationWatch.meet(stranger);
+      },
     });
     const parts = (): NodeParts | null => this.#parts;
     this.seeding = new Seeding({ ...this.#options, logger, rpc: this.#rpc, entry, parts });

@@ -97,6 +97,34 @@ test('a partition opens although the survivor has dropped its producer snapshots
   expect([await ask('PUT t f'), await ask('GET t')]).toEqual(['OK', 'OK b']);
 });
 
+test.each(['', clusterId])('empty seeds with cluster id %j join a recovered node', async (id) => {
+  const seeds = ['node-1:6001', 'node-2:6001', 'node-3:6001'];
+  const cluster = new SimCluster({ seed: 1, nodeCount: 3, seeds, ...(id && { clusterId: id }) });
+  const clients = new SimClients(cluster);
+  await cluster.startAll();
+  const [early, late, survivor] = cluster.machines as [Machine, Machine, Machine];
+  const ask = (command: string) => cluster.settled(clients.text(early).ask(command));
+  for (const command of ['REGISTER t', 'PUT t a']) await ask(command);
+  await cluster.run(10_000);
+  for (const machine of [early, late]) {
+    cluster.crash(machine);
+    machine.disk.wipe();
+  }
+  cluster.start(early);
+  await cluster.run(30_000);
+  cluster.onFailed((machine) => cluster.scheduler.schedule(100, () => cluster.start(machine)));
+  const parts = assertDefined(survivor.parts, 'It runs');
+  requestRecovery(parts, { diskId: parts.self.diskId, recovery: 1 });
+  await cluster.run(5000);
+  cluster.start(late);
+  await cluster.runUntil(() => cluster.machines.every(({ isServing }) => isServing), withinMs);
+  expect([await ask('PUT t b'), await ask('GET t'), await ask('GET t')]).toEqual([
+    'OK',
+    'OK a',
+    'OK b',
+  ]);
+});
+
 test('a dump continues behind damage, and without the metadata', async () => {
   const { cluster, survivor } = await begin();
   rotBody(survivor, assertDefined(batchSpots(survivor, segmentId(1))[1], 'There are three'));

@@ -8,7 +8,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/log.ts';
 import { SEED_STATE } from '../../protocol/peer/nodeFacts.ts';
 import type { SeedState } from '../../protocol/peer/nodeFacts.ts';
-import { isOtherGeneration } from '../peers/generation.ts';
+import { splitPeerId } from '../peers/generation.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import type { ClusterEntry } from './clusterEntry.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
@@ -86,6 +86,11 @@ export class Seeding {
     }
   }
 
+  /** Called for a peer whose handshake has another cluster id or generation. */
+  meet(peerId: string): void {
+    if (splitPeerId(peerId).clusterId === this.#options.clusterId) this.#hasMetRecovered = true;
+  }
+
   /** For a registered node: if all disks have data, nobody waits, and nothing is restored. */
   warnIfNotRestored(): void {
     const { restore, logger } = this.#options;
@@ -114,7 +119,6 @@ export class Seeding {
       if (!isWalrusError(error)) throw error;
       if (!isWalrusError(error.cause, 'WRONG_CLUSTER'))
         return `Seed ${address} does not respond, and a new cluster needs all seeds: start it, or check its peer port`;
-      if (isOtherGeneration(error.cause)) this.#hasMetRecovered = true;
       return `Seed ${address} has another cluster id: correct --cluster-id, or stop that node and move its data directory aside`;
     }
   }
