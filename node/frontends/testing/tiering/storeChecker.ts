@@ -100,7 +100,10 @@ export class StoreChecker {
       (key.includes(this.#frozen ?? FOREIGN) && !key.endsWith(`/ancestors/${this.#frozen}`))
     )
       this.#violations.push(`${key} is not the cluster's`);
-    if (bytes === undefined) return this.#onDeletion(key);
+    if (bytes === undefined) {
+      this.#onDeletion(key);
+      return;
+    }
     if (before !== undefined && !bytesEqual(before, bytes)) this.#violations.push(`${key} changes`);
     if (key.includes('/cuts/')) this.#onManifest(key, bytes);
     else if (key.includes('/backups/') && stampOf(key) !== null) this.#onSnapshot(key, bytes);
@@ -136,7 +139,8 @@ export class StoreChecker {
     for (const { index, command } of entries)
       if (index > state.lastApplied) applyCommand(state, index, decodeCommand(command));
     const home = key.slice(0, key.indexOf('/'));
-    const ends = [...neededSpans({ state, manifest: { spans } }).values()].map((span) => {
+    const point = { clusterId: state.clusterId, state, manifest: { spans } };
+    const ends = [...neededSpans(point).values()].map((span) => {
       const { topic, partition } = span.segment;
       return { ...span, partition, topicId: state.topics.get(topic)!.topicId };
     });
