@@ -47,8 +47,8 @@ const BUGS: TrialBugs = {
   },
   FullStoreDropsRetainedTails: {
     file: `${BACKUP}/lastTails.ts`,
-    find: 'if (isDeleted(metadata, span))',
-    replace: '',
+    find: 'isDeleted(metadata, span)',
+    replace: 'true',
     trial: 'an upload that fills',
   },
   CopyUnnoticed: {

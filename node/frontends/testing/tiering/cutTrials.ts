@@ -359,6 +359,7 @@ async function filledByUpload(): Promise<void> {
   await world.until(() => world.localStart(topic) > 0);
   world.store.rejects = ({ method }) => (method === 'put' ? 'Full' : null);
   await world.run(30_000);
+  await assert.doesNotReject(reportOf(world));
   await (await world.restored()).checkLog(topic, backedUp);
   await world.alter(topic, { 'retention.ms': '1000' });
   await world.until(() => world.partition(topic).logStartOffset > 0);
