@@ -3,6 +3,7 @@
 /** Maps each long file to a fast one that tests the same feature. Both omit `.test.ts`. */
 export const LONG_TESTS: Readonly<Record<string, string>> = {
   // Searches over seeds, crash points and planted bugs.
+  'client/consumer/subscription': 'client/consumer/subscriptionUpgrade',
   'node/controller/downVoters': 'node/controller/membership',
   'node/controller/idleCluster': 'node/controller/cluster',
   'node/controller/liveness/falseDeath': 'node/controller/liveness/sessions',
@@ -15,6 +16,8 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'node/sim/simCluster': 'node/start/clusterEntry',
   'node/state/metadataModel': 'node/state/apply',
   'node/storage/earlierBlocks': 'node/storage/coldLog',
+  'node/storage/journal': 'node/storage/recovery',
+  'node/storage/streamWriter': 'node/storage/writePolicy',
   'operator/testing/removal': 'operator/plan/scale/scaleIn',
   'operator/testing/renewal': 'operator/testing/security',
 
@@ -23,6 +26,8 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'e2e/badInput/badInput': 'node/config/config',
   'e2e/cli/care': 'cli/verify/verification',
   'e2e/cli/cli': 'e2e/cli/produce',
+  'e2e/cli/mirrorCheck': 'client/mirror/check/check',
+  'e2e/cli/seeds': 'node/start/seededRestore',
   'e2e/cli/transactions': 'node/frontends/binary/transactions',
   'e2e/client/clientDoc': 'client/library',
   'e2e/disks/ruinedDisk': 'node/start/diskPreparation',
@@ -31,17 +36,21 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'e2e/tls/recipes': 'node/io/tls/certificates',
   'e2e/tls/tls': 'node/io/tls/tlsGate',
   'e2e/upgrade/upgrade': 'node/frontends/releasedData',
+  'operator/testing/inspect': 'operator/inspect/redact',
   'operator/testing/process': 'operator/testing/definition',
 
   // Long outages and large loads on virtual time.
   'node/controller/idlePartitions': 'node/state/handlers/emptySegments',
-  'node/coordinators/shares/plannedMoves': 'node/coordinators/shares/shares',
+  'node/coordinators/shares/plannedMoves': 'client/queue/queue',
+  'node/coordinators/shares/shares': 'client/queue/queue',
   'node/frontends/coldReplay': 'node/frontends/http/tiering',
   'node/frontends/http/capacity': 'node/frontends/http/records',
   'node/frontends/kafka/leaders': 'node/frontends/kafka/distance',
   'node/frontends/kafka/offline': 'node/frontends/kafka/logEnds',
+  'node/frontends/kafka/transactions': 'node/frontends/binary/transactions',
   'node/log/append/append': 'node/sim/simClients',
   'node/log/append/topicPolicy': 'node/sim/topicSettings',
+  'node/rescue/gaps': 'node/rescue/rescue',
   'node/rescue/survivors': 'node/rescue/rescue',
   'node/rescue/transactions': 'node/rescue/rescue',
   'node/security/quotas/groupQuotas': 'node/security/quotas/quotas',
