@@ -1,8 +1,9 @@
 /**
- * A bucket and a disk that release 0.4.0 wrote, and the records that it read from them. Nothing
+ * A bucket and a disk that each release wrote, and the records that it read from them. Nothing
  * rewrites these files. topic-1 has pages and deleted records, topic-2 committed and aborted
  * transactions, topic-3 is compacted, and the objects of a deleted topic have tombstones. The node
- * lost power while the last records of `orders` were only in its journal.
+ * lost power while the `journaled` records were only on its disk, with 0.4.0 in the journal.
+ * 0.5.0 adds cuts with tails, the restored topic-4, the mirror `copy` and a queue's failed record.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,15 +16,21 @@ import { committedPosition } from '../state/queries.ts';
 import { TieredCluster } from './testing/tiering/tieredCluster.ts';
 
 const TEST_MS_MAX = 60_000;
+const RELEASES = ['0.4.0', '0.5.0'];
 
 type Records = Record<string, string[]>;
 
+interface Released {
+  readonly wallMs: number;
+  readonly backedUp: Records;
+  readonly journaled: Records;
+}
+
 const golden = (name: string): Buffer => readFileSync(`node/frontends/testdata/${name}`);
-const { wallMs, backedUp, journaled } = JSON.parse(golden('records-0.4.0.json').toString()) as {
-  wallMs: number;
-  backedUp: Records;
-  journaled: Records;
-};
+
+function recordsOf(release: string): Released {
+  return JSON.parse(golden(`records-${release}.json`).toString()) as Released;
+}
 
 /** An archive is a JSON object of paths and their bytes in base64, compressed with Brotli. */
 function filesOf(archive: string): [string, Uint8Array][] {
@@ -37,15 +44,16 @@ function filesOf(archive: string): [string, Uint8Array][] {
   ]);
 }
 
-function withBucket(options: Partial<SimClusterOptions> = {}): TieredCluster {
+function withBucket(release: string, options: Partial<SimClusterOptions> = {}): TieredCluster {
   const world = new TieredCluster({ seed: 2, nodeCount: 1, ...options });
-  for (const [key, bytes] of filesOf('bucket-0.4.0.json.br')) world.store.objects.set(key, bytes);
-  world.machine(0).wall.offsetMs = wallMs;
+  for (const [key, bytes] of filesOf(`bucket-${release}.json.br`))
+    world.store.objects.set(key, bytes);
+  world.machine(0).wall.offsetMs = recordsOf(release).wallMs;
   return world;
 }
 
-function fillDisk(disk: SimDisk): void {
-  for (const [name, bytes] of filesOf('disk-0.4.0.json.br')) {
+function fillDisk(disk: SimDisk, release: string): void {
+  for (const [name, bytes] of filesOf(`disk-${release}.json.br`)) {
     if (name.includes('/')) disk.makeDirectory(path.dirname(name));
     const file = disk.create(name);
     file.write(bytes, 0);
@@ -64,21 +72,24 @@ async function expectServed(world: TieredCluster, expected: Records): Promise<vo
   expect([...world.metadata.users.keys()]).toEqual(['ann', 'bob']);
 }
 
-test(
-  'a backup of release 0.4.0 is restored',
-  async () => {
-    const world = withBucket({ restore: { location: 'sim', clusterId: '', untilMs: null } });
+test.each(RELEASES)(
+  'a backup of release %s is restored',
+  async (release) => {
+    const world = withBucket(release, {
+      restore: { location: 'sim', clusterId: '', untilMs: null },
+    });
     await world.cluster.startAll();
-    await expectServed(world, backedUp);
+    await expectServed(world, recordsOf(release).backedUp);
   },
   TEST_MS_MAX,
 );
 
-test(
-  'a node continues from a disk of release 0.4.0, acts on its tombstones, and backs up',
-  async () => {
-    const world = withBucket();
-    fillDisk(world.machine(0).disk);
+test.each(RELEASES)(
+  'a node continues from a disk of release %s, acts on its tombstones, and backs up',
+  async (release) => {
+    const { backedUp, journaled } = recordsOf(release);
+    const world = withBucket(release);
+    fillDisk(world.machine(0).disk, release);
     await world.cluster.startAll();
     expect(world.checker.unused(world.metadata)).not.toEqual([]);
     await expectServed(world, { ...backedUp, ...journaled });

@@ -23,6 +23,7 @@ test.each([
     last: 73,
     also: ['StartShares', 'UpdateShares', 'DeleteShares', 'AlterGroupConfigs'],
   },
+  { file: 'commands-5.txt', first: 80, last: 91, also: ['UpdateSharesAndFailures'] },
 ])('the released commands of $file are read as they were meant', ({ file, first, last, also }) => {
   const types = new Set<CommandType>();
   const withHex = (_: string, value: unknown) =>
@@ -38,21 +39,25 @@ test.each([
   expect([...types].sort()).toEqual([...released.map(([type]) => type), ...(also ?? [])].sort());
 });
 
-test.each(['snapshot-3.hex', 'snapshot-4.hex', 'snapshot-5.hex', 'snapshot-6.hex'])(
-  'the released %s is read whole',
-  (file) => {
-    const hex = linesOf(file).join('');
-    const state = decodeSnapshot(fromHex(hex));
-    expect(toHex(encodeSnapshot(state))).toBe(hex);
-    expect([state.topics.size, state.segments.size, state.nodes.size]).not.toContain(0);
-  },
-);
+test.each([
+  'snapshot-3.hex',
+  'snapshot-4.hex',
+  'snapshot-5.hex',
+  'snapshot-6.hex',
+  'snapshot-7.hex',
+])('the released %s is read whole', (file) => {
+  const hex = linesOf(file).join('');
+  const state = decodeSnapshot(fromHex(hex));
+  expect(toHex(encodeSnapshot(state))).toBe(hex);
+  expect([state.topics.size, state.segments.size, state.nodes.size]).not.toContain(0);
+});
 
 /** One entry a line: its index, its result, and its bytes in hex. */
 test.each([
   ['0.2.0', 'log-2.txt', 'snapshot-4.hex'],
   ['0.3.0', 'log-3.txt', 'snapshot-5.hex'],
   ['0.4.0', 'log-4.txt', 'snapshot-6.hex'],
+  ['0.5.0', 'log-5.txt', 'snapshot-7.hex'],
 ])('a log of release %s leads to the same results and the same snapshot', (_, log, snapshot) => {
   const machine = new MetadataStateMachine();
   for (const line of linesOf(log)) {
