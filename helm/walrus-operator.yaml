@@ -3267,9 +3267,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -3286,9 +3286,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3298,9 +3298,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -3379,9 +3379,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -3401,9 +3401,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -3422,9 +3422,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -3443,9 +3443,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.6.0
+    helm.sh/chart: walrus-0.7.0-dev
 spec:
   replicas: 2
   selector:
@@ -3489,12 +3489,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.6.0
+          image: walrus/walrus:0.7.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.6.0
+            - --image=walrus/walrus:0.7.0-dev
             - --image-repository=walrus/walrus
             - --log-level=info
             - --resync=15

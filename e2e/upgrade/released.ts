@@ -12,6 +12,7 @@ export const RELEASES = {
   '0.3.0': '6f6afce933bb87944bca76b4546031dddfcb1b79',
   '0.4.0': 'eb37fb099c69876e26df440f17f42bf757db8f6f',
   '0.5.0': 'd1bcb19b35e0bbe1d4f83120b7ace5bd38e182f5',
+  '0.6.0': '16978587542d318e4c5e32f4963f892018b29940',
 } as const;
 
 /** Whether the history has a commit: a shallow clone, or an archive, has none. */

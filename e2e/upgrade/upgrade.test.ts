@@ -122,7 +122,7 @@ async function start(commit: string): Promise<Released> {
   const folder = path.join(directory, 'released');
   const command = checkOut(commit, folder);
   const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s'];
-  if (commit === RELEASES['0.4.0'] || commit === RELEASES['0.5.0'])
+  if (commit === RELEASES['0.4.0'] || commit === RELEASES['0.5.0'] || commit === RELEASES['0.6.0'])
     settings.push('--object-store', path.join(directory, 'bucket'));
   const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
   cleanups.push(() => cluster.end());
@@ -235,6 +235,10 @@ const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void
   },
   '0.5.0': async (released) => {
     await upgradeWithKafka(released, 5);
+    await expectRestorable(released, 'ledger');
+  },
+  '0.6.0': async (released) => {
+    await upgradeWithKafka(released, 6);
     await expectRestorable(released, 'ledger');
   },
 };
