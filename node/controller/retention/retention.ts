@@ -1,6 +1,6 @@
 /**
  * What retention deletes next (S5). Pure: it goes by metadata and sizes, and never looks at
- * records or their timestamps. For the records of former mirrors, see also copiedRetention.ts.
+ * records or their timestamps.
  *
  * - By age: a sealed segment goes `retentionMs` after it was sealed.
  * - By size: the oldest sealed segment goes while those after it, the open one included, have at

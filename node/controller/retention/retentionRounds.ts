@@ -12,8 +12,6 @@ import type { PeerRpc } from '../../peers/types.ts';
 import { segmentAt, settingsOf } from '../../state/queries.ts';
 import type { Metadata, SegmentRecord, TopicRecord } from '../../state/types.ts';
 import { committedSizes } from './committedSizes.ts';
-import { CopiedRetention } from './copiedRetention.ts';
-import type { CopiedPartition } from './copiedRetention.ts';
 import { isReleaseDue, nextExpiry } from './retention.ts';
 import type { Expiry } from './retention.ts';
 import type { Roller } from '../placement/roller.ts';
@@ -53,14 +51,9 @@ export class RetentionRounds {
   /** Sizes of open segments after an earlier round. They only grow, so a stale one is safe. */
   #openBytes: ReadonlyMap<SegmentId, number> = new Map();
   #isMeasuring = false;
-  readonly #copied: CopiedRetention;
-  /** The former mirrors that the present round has found due for a check. */
-  readonly #toSearch: CopiedPartition[] = [];
-  #isSearching = false;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
-    this.#copied = new CopiedRetention(options);
   }
 
   /** Continues the round, unless what was found is still being deleted. */
@@ -90,7 +83,6 @@ export class RetentionRounds {
       }
     }
     void this.#measure(metadata, toMeasure);
-    void this.#expireCopied(this.#toSearch.splice(0));
   }
 
   /** Applies the limits to a partition, and adds its open segment to `toMeasure` if that counts. */
@@ -107,8 +99,6 @@ export class RetentionRounds {
     if (settings.retentionBytes !== undefined) toMeasure.push(open);
     else if (settings.retentionMs === undefined)
       return { segmentCount: 0, expiry: null, toSeal: null };
-    const copied = { topic, partition, retentionMs: settings.retentionMs ?? Infinity };
-    if (this.#copied.isCheckDue(copied)) this.#toSearch.push(copied);
     const openBytes = this.#openBytes.get(open.segmentId) ?? 0;
     const expiry = nextExpiry(
       metadata,
@@ -127,23 +117,6 @@ export class RetentionRounds {
     this.#isMeasuring = true;
     this.#openBytes = await committedSizes(this.#options.rpc, metadata, segments);
     this.#isMeasuring = false;
-  }
-
-  async #expireCopied(partitions: readonly CopiedPartition[]): Promise<void> {
-    if (this.#isSearching || partitions.length === 0) return;
-    const { metadata } = this.#options;
-    this.#isSearching = true;
-    try {
-      const propose = metadata.asLeader();
-      for (const each of partitions) {
-        const expiry = await this.#copied.nextExpiry(metadata.metadata, each);
-        if (expiry !== null) await this.#deleteOne(expiry, propose);
-      }
-    } catch (error) {
-      if (!isWalrusError(error, 'NOT_LEADER')) throw error;
-    } finally {
-      this.#isSearching = false;
-    }
   }
 
   #continueRound(looks: Generator<Look, void>): readonly Expiry[] {

@@ -1,19 +1,13 @@
 /** Scripted cases of group offsets, old data, and what follows a cutover. */
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../../../base/errors.ts';
 import { mirrorTroubles } from '../../../../base/cluster/mirrorTroubles.ts';
 import { offsetsAgeMs } from '../../../../base/cluster/mirrors.ts';
-import { SeededRandom } from '../../../../base/system/random.ts';
 import { failOver, recopy } from '../../../../client/mirror/failover.ts';
 import { selectionOf } from '../../../../client/mirror/selection.ts';
-import { encodeSourceBatch } from '../../../../client/testing/sourceBatches.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
-import { FIND_TIME } from '../../../../protocol/peer/replicas.ts';
-import { EVICTED, TieredCluster } from '../../../frontends/testing/tiering/tieredCluster.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../state/codec/snapshotCodec.ts';
 import { unsealedSegment } from '../../../state/queries.ts';
-import { ModelCluster } from './modelSource.ts';
-import { simSides } from './simSides.ts';
 import { ENTRY, Trial, fill } from './trial.ts';
 
 const wallMs = (trial: Trial) => trial.cluster.machines[0]!.clock!.wallMs();
@@ -186,105 +180,20 @@ test('without leader epochs in the metadata, an election passes and a truncation
   expect([worker.progress().copiedRecords, trial.mirror('a')?.state]).toEqual([5, 'Stopped']);
 });
 
-test('copied records expire by their timestamps, unless those mean nothing', async () => {
+test('copied records stay for the retention after their seal, whatever their timestamps', async () => {
   const trial = await new Trial().start();
-  const dueMs = wallMs(trial) - 600_000;
-  const retention = { 'retention.ms': '600000' };
-  const times = [dueMs + 15_000, dueMs + 30_000, dueMs + 15_000, dueMs + 500_000];
-  const topics = [
-    ['a', retention, times],
-    ['table', { ...retention, 'cleanup.policy': 'compact' }, times],
-    ['timeless', retention, [-1, 5]],
-  ] as const;
-  for (const [name, configs, all] of topics)
-    trial.model
-      .create(name, 1, configs)
-      .logs[0]!.append(all.map((timestampMs) => ({ ...ENTRY, timestampMs })));
-  const starts = () =>
-    topics.map(([name]) => trial.metadata.topics.get(name)?.partitions[0]?.logStartOffset);
+  const dueMs = wallMs(trial) - 30_000;
+  const times = [dueMs + 5000, 5, -1, dueMs + 8000];
+  trial.model
+    .create('a', 1, { 'retention.ms': '30000' })
+    .logs[0]!.append(times.map((timestampMs) => ({ ...ENTRY, timestampMs })));
+  const start = () => trial.metadata.topics.get('a')?.partitions[0]?.logStartOffset;
   await trial.work(2000);
-  expect(await trial.promote({ topics: null })).toBe('');
-  await trial.cluster.run(5000);
-  expect(starts()).toEqual([0, 0, 0]);
-  await trial.cluster.run(10_000);
-  expect(starts()).toEqual([1, 0, 0]);
-  await trial.cluster.run(15_000);
-  expect(starts()).toEqual([3, 0, 0]);
-});
-
-test.each(['no replica responds', 'the retention is raised'])(
-  'copied records stay if %s during the search for expired ones',
-  async (event) => {
-    const trial = await new Trial().start();
-    const entry = { ...ENTRY, timestampMs: wallMs(trial) - 590_000 };
-    trial.model.create('a', 1, { 'retention.ms': '600000' }).logs[0]!.append([entry]);
-    await trial.work(2000);
-    expect(await trial.promote({ topics: null })).toBe('');
-    const { rpc, metadata } = trial.cluster.machines.find(
-      ({ parts }) => parts?.metadata.isLeader,
-    )!.parts!;
-    const call = rpc.call.bind(rpc);
-    let searchCount = 0;
-    jest.spyOn(rpc, 'call').mockImplementation(async (address, api, request, ...rest) => {
-      if (
-        api.name === FIND_TIME.name &&
-        (request as typeof entry).timestampMs > entry.timestampMs
-      ) {
-        searchCount += 1;
-        if (event === 'no replica responds') throw new WalrusError('TIMED_OUT', 'No response');
-        const topic = trial.metadata.topics.get('a')!;
-        await metadata.propose({ type: 'AlterSettings', topic, changes: { retentionMs: 900_000 } });
-      }
-      return await call(address, api, request, ...rest);
-    });
-    await trial.cluster.run(15_000);
-    expect(searchCount).toBeGreaterThan(0);
-    expect(trial.metadata.topics.get('a')?.partitions[0]?.logStartOffset).toBe(0);
-  },
-);
-
-test('copied records also expire by their timestamps once only the object store has them', async () => {
-  const world = await new TieredCluster().start();
-  const { cluster, clients } = world;
-  const { destination } = simSides(
-    { cluster, clients, random: new SeededRandom(1) },
-    new ModelCluster(),
-  );
-  const source = { clusterId: 'kafka', topicId: '' };
-  const settings = { ...EVICTED, 'retention.ms': '600000' };
-  await world.wait(destination.create({ name: 'a', partitions: 1, settings, source }));
-  const at = { topic: 'a', topicId: world.metadata.topics.get('a')!.topicId, partition: 0 };
-  const dueMs = cluster.machines[0]!.clock!.wallMs() - 600_000;
-  for (const [offset, leftMs] of [30_000, 500_000, 30_000, 30_000].entries()) {
-    const records = [{ ...ENTRY, offset, timestampMs: dueMs + leftMs }];
-    const batches = encodeSourceBatch({
-      baseOffset: offset,
-      endOffset: offset + 1,
-      epoch: offset - 1,
-      records,
-      producerId: -1,
-      kind: 'plain',
-    });
-    await world.wait(destination.append(destination.anyAddress(), { ...at, batches }));
-    await world.wait(
-      destination.alter({
-        type: 'Advance',
-        ...at,
-        from: offset + 1,
-        fromEpoch: offset - 1,
-        to: offset + 1,
-        toEpoch: offset,
-      }),
-    );
-    await world.wait(destination.describe(at));
-  }
-  await world.until(() => world.localStart('a') >= 2);
-  await world.wait(destination.alter({ type: 'Promote', ...at, acceptsLosses: false }));
-  const start = () => world.metadata.topics.get('a')?.partitions[0]?.logStartOffset;
-  await cluster.run(3000);
+  expect(await trial.promote()).toBe('');
+  await trial.cluster.run(25_000);
   expect(start()).toBe(0);
-  await cluster.run(30_000);
-  expect(start()).toBe(1);
+  await trial.cluster.run(10_000);
+  expect(start()).toBe(4);
 });
 
 test('the stored offsets come in pages, each group once', async () => {
