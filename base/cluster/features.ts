@@ -90,6 +90,10 @@ export const FEATURES = {
   codedMirrorChanges: 6,
   /** Nodes probe each other, and can be degraded. */
   healthProbes: 6,
+
+  // Release 0.7.0, snapshot 9
+  /** A new form of the replication messages between nodes. */
+  replicationTables: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
