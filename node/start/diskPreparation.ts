@@ -29,6 +29,8 @@ import { mark, unmark } from './markerFiles.ts';
 import { beginRestoring, discardRestore, endRestoring, isRestoring } from './restoreIntent.ts';
 import { refusal } from './refusal.ts';
 import { formatDisk, readDiskIdentity } from '../storage/formatDisk.ts';
+import { RAFT_DIRECTORY } from '../rescue/markers.ts';
+import { EMBEDDED_CLUSTER_ID } from '../storage/geometry.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 import type { Seeding } from './seeding.ts';
 
@@ -97,6 +99,16 @@ export class DiskPreparation {
     const { disk, generation } = this.#options;
     if (isRestoring(disk)) this.#settleRestore();
     this.#identity = readDiskIdentity(disk) ?? (await this.#formatEmpty());
+    if (
+      this.#identity.clusterId === EMBEDDED_CLUSTER_ID &&
+      this.#options.clusterId !== EMBEDDED_CLUSTER_ID &&
+      !disk.exists(RAFT_DIRECTORY)
+    ) {
+      const message =
+        'Cannot open the data directory: it holds an embedded store, and was left unchanged; ' +
+        'give the node a directory of its own';
+      throw new WalrusError('WRONG_DATA_DIR', message);
+    }
     const due = generation.load(this.#options.replaceDisk);
     if (due === 'Recover') await generation.finishRecovery();
     if (due === 'Leave') {

@@ -2,9 +2,11 @@ import { describe, expect, test } from '@jest/globals';
 import { decodeUtf8, encodeUtf8 } from '../../base/binary/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { between, chance, pick, SeededRandom } from '../../base/system/random.ts';
-import { MIB, offset } from '../../base/units.ts';
+import { MIB, nodeId, offset } from '../../base/units.ts';
 import { NO_FAULTS, SimDisk, type SimDiskFaults } from '../sim/simDisk.ts';
 import { openEmbedded } from './embedded.ts';
+import { formatDisk } from './formatDisk.ts';
+import { readSuperblocks } from './superblock.ts';
 import { makeBatch } from './testing/batches.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 
@@ -83,6 +85,14 @@ describe('EmbeddedStore', () => {
     'a list with something else': [
       (topic) => topic.appendAll(['a', 5 as never]),
       'The value of a record must be',
+    ],
+    'a list with a record that is too large': [
+      (topic) => topic.appendAll(['a', new Uint8Array(3 * MIB)]),
+      'at most 2097152',
+    ],
+    'a list beyond the limit of pending writes': [
+      (topic) => topic.appendAll(Array<Uint8Array>(40).fill(new Uint8Array(MIB))),
+      'too many appends are waiting',
     ],
     'a value instead of a record': [
       (topic) => topic.pushRecord('v' as never),
@@ -184,11 +194,12 @@ describe('EmbeddedStore', () => {
     const closed = store.close();
     for (let step = 0; step < 20; step += 1) clock.step();
     await closed;
-    expect(new Set(await Promise.all(outcomes))).toEqual(new Set(['DISK_FULL']));
+    const results = await Promise.all(outcomes);
+    expect(results.join()).toMatch(/^(stored,)*(DISK_FULL,)+DISK_FULL$/);
     expect(() => [...topic.records()]).toThrow('The store is closed');
     disk.faults = NO_FAULTS;
-    // What was rejected may be there all the same; what was confirmed must be.
-    const [record] = open().topic('t').records();
+    const [record, ...rest] = open().topic('t').records();
+    expect(rest).toHaveLength(results.indexOf('DISK_FULL'));
     expect(decodeUtf8(record!.value!)).toBe('one');
   });
 
@@ -227,4 +238,81 @@ describe('EmbeddedStore', () => {
     await done;
     expect(topic.durableOffset).toBe(count + 1);
   });
+});
+
+describe('an accepted record is never dropped silently', () => {
+  const FULL = { ...NO_FAULTS, capacityBytes: 20 * MIB };
+
+  test.each(['always', 'none'] as const)('while the disk is full, with sync %s', async (sync) => {
+    const { clock, disk, open } = make(sync);
+    const store = open();
+    const random = new SeededRandom(3);
+    const topic = store.topic('t');
+    const accepted: number[][] = [];
+    for (let index = 0; index < 900; index += 1) {
+      if (index === 10) disk.faults = { ...NO_FAULTS, capacityBytes: disk.usedBytes() };
+      if (index === 700) disk.faults = NO_FAULTS;
+      const size = between(random, 1, 40_000);
+      try {
+        accepted.push([topic.push(new Uint8Array(size)), size]);
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'DISK_FULL' });
+      }
+      if (index % 10 === 0) clock.advance(100);
+    }
+    const done = Promise.all([store.flushed(), store.close()]);
+    clock.run();
+    await done;
+    expect(accepted.length).toBeLessThan(900);
+    expect([...open().topic('t').records()].map((r) => [r.offset, r.value?.length])).toEqual(
+      accepted,
+    );
+  });
+
+  test.each(['flushed', 'close'] as const)('%s() reports an ignored rejection', async (call) => {
+    const { clock, disk, open } = make('always', FULL);
+    const store = open();
+    for (let i = 0; i < 20; i += 1) void store.topic('t').append(new Uint8Array(MIB));
+    const { nextOffset } = store.topic('t');
+    void store.topic('t').append('would fit, but after a gap');
+    expect(store.topic('t').nextOffset).toBe(nextOffset);
+    clock.run();
+    disk.faults = NO_FAULTS;
+    const done = store[call]();
+    clock.run();
+    await expect(done).rejects.toMatchObject({ code: 'DISK_FULL' });
+  });
+
+  test('flushed() does not repeat a rejection that was handled', async () => {
+    const { clock, open } = make('always', FULL);
+    const store = open();
+    const appended = store.topic('t').appendAll(Array<Uint8Array>(20).fill(new Uint8Array(MIB)));
+    clock.run();
+    await expect((async () => await appended)()).rejects.toMatchObject({ code: 'DISK_FULL' });
+    const done = store.flushed();
+    clock.run();
+    await expect(done).resolves.toBeUndefined();
+  });
+
+  test('close() reports pushed records whose sync has failed', async () => {
+    const { clock, disk, open } = make();
+    const store = open();
+    store.topic('t').push('one');
+    disk.faults = { ...NO_FAULTS, syncFailureProbability: 1 };
+    clock.run();
+    await expect(store.close()).rejects.toMatchObject({ code: 'DISK_FAILED' });
+  });
+});
+
+test("openEmbedded() leaves a node's directory untouched", () => {
+  const { disk, open } = make();
+  formatDisk({ disk, random: new SeededRandom(2), clusterId: 'c1'.repeat(16), nodeId: nodeId(1) });
+  const before = [readSuperblocks(disk), disk.list('storage')];
+  expect(open).toThrow('the data directory of a Walrus node');
+  expect([readSuperblocks(disk), disk.list('storage')]).toEqual(before);
+
+  const restoring = make();
+  restoring.disk.create('cluster-restoring').close();
+  expect(restoring.open).toThrow('the data directory of a Walrus node');
+  expect(restoring.disk.list('')).toEqual(['cluster-restoring']);
 });

@@ -17,11 +17,15 @@ import { MIB, nodeId, offset, segmentId } from '../../base/units.ts';
 import { EMBEDDED_TOKEN, EmbeddedTopic, type TopicHost } from './embeddedTopic.ts';
 import { openStorage, type Engine } from './engine.ts';
 import { formatDisk, readDiskIdentity } from './formatDisk.ts';
+import { EMBEDDED_CLUSTER_ID } from './geometry.ts';
 import { PENDING_BYTES_MAX } from './groupCommit.ts';
+import { UnseenErrors } from './unseenErrors.ts';
 
 /** Without syncs, waiting records are written as soon as they have this size. */
 const UNSYNCED_BYTES_MAX = 2 * MIB;
 const NAME_BYTES_MAX = 255;
+/** What a node may have in its directory before it is formatted, or after losing its superblocks. */
+const NODE_FILES = ['raft/boots', 'cluster-creator', 'cluster-awaited', 'cluster-restoring'];
 
 export interface OpenEmbeddedOptions {
   readonly disk: Disk;
@@ -41,10 +45,16 @@ export interface OpenEmbeddedOptions {
  */
 export function openEmbedded(options: OpenEmbeddedOptions): EmbeddedStore {
   const { disk, random } = options;
-  if (!readDiskIdentity(disk)) {
-    formatDisk({ disk, random, clusterId: '0'.repeat(32), nodeId: nodeId(1) });
+  const identity = readDiskIdentity(disk);
+  const isOfCluster = identity !== null && identity.clusterId !== EMBEDDED_CLUSTER_ID;
+  if (isOfCluster || (!identity && NODE_FILES.some((path) => disk.exists(path)))) {
+    const message =
+      'Cannot open the store: this is the data directory of a Walrus node, and was left ' +
+      'unchanged; give the store a directory of its own';
+    throw new WalrusError('WRONG_DATA_DIR', message);
   }
-  const engine = openStorage(options);
+  if (!identity) formatDisk({ disk, random, clusterId: EMBEDDED_CLUSTER_ID, nodeId: nodeId(1) });
+  const engine = openStorage({ ...options, expected: { clusterId: EMBEDDED_CLUSTER_ID } });
   engine.noteRegistered(); // there is no metadata that could refuse it
   return new EmbeddedStore(options, engine);
 }
@@ -53,6 +63,12 @@ export function openEmbedded(options: OpenEmbeddedOptions): EmbeddedStore {
 interface Waiting {
   readonly promise: Promise<void>;
   readonly settle: (error: WalrusError | null) => void;
+  /** Whether a caller has the promise. A turn of `push()` calls has none. */
+  isHandedOut: boolean;
+  /** Whether `flushed()` has returned it, so that it also answers for earlier turns. */
+  coversEarlier: boolean;
+  /** Set once an append of this turn has found no space. */
+  noSpace: WalrusError | null;
 }
 
 /** All topics of one data directory. */
@@ -70,6 +86,8 @@ export class EmbeddedStore {
   #waiting: Waiting | null = null;
   readonly #inFlight = new Set<Waiting>();
   #sealError: WalrusError | null = null;
+  readonly #unseen = new UnseenErrors();
+  #isListAdmitted = false;
   #closing: Promise<void> | null = null;
 
   /** For `openEmbedded` only. */
@@ -85,7 +103,10 @@ export class EmbeddedStore {
       addOpenBytes: (bytes) => void (this.#openBytes += bytes),
       enlist: (topic) => this.#enlist(topic),
       seal: (topic) => this.#seal(topic),
-      flushed: () => this.flushed(),
+      admitList: (bytes, accept) => this.#admitList(bytes, accept),
+      reserve: (topic, batchBytes) => this.#reserve(topic, batchBytes),
+      reject: (error) => this.#reject(error),
+      flushed: () => this.#handOut().promise,
       wallMs: () => Math.floor(options.clock.wallMs()),
     };
     for (const replica of engine.replicas()) {
@@ -141,16 +162,24 @@ export class EmbeddedStore {
 
   /**
    * One promise for everything that was accepted in this turn and before. It resolves when all of
-   * it is durable, and rejects with DISK_FULL, DISK_FAILED or OVERLOADED if a part could not be
-   * stored.
+   * it is durable. It rejects if a part could not be stored, and once after an append whose
+   * rejection nobody has handled.
    */
   flushed(): Promise<void> {
-    return (this.#waiting ?? this.#beginTurn()).promise;
+    const waiting = this.#handOut();
+    waiting.coversEarlier = true;
+    return waiting.promise;
+  }
+
+  #handOut(): Waiting {
+    const waiting = this.#waiting ?? this.#beginTurn();
+    waiting.isHandedOut = true;
+    return waiting;
   }
 
   /**
-   * Flushes pending records, closes the files and releases the lock. The promise for records that
-   * could no longer be stored is rejected.
+   * Flushes pending records, closes the files and releases the lock. If records could not be stored
+   * and no other promise says so, this one rejects. The store is closed all the same.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -160,8 +189,19 @@ export class EmbeddedStore {
   async #close(): Promise<void> {
     if (this.#waiting) this.#endTurn();
     await this.engine.close();
-    const error = new WalrusError('SHUTTING_DOWN', 'The store was closed before this was durable');
-    for (const waiting of this.#inFlight) waiting.settle(error);
+    const error =
+      this.engine.problem ??
+      new WalrusError('SHUTTING_DOWN', 'The store was closed before this was durable');
+    for (const waiting of this.#inFlight) this.#settle(waiting, error);
+    const unseen = this.#unseen.take();
+    if (unseen) throw unseen;
+  }
+
+  #settle(waiting: Waiting, error: WalrusError | null): void {
+    this.#inFlight.delete(waiting);
+    if (error && !waiting.isHandedOut) this.#unseen.add(error);
+    const earlier = waiting.coversEarlier ? this.#unseen.take() : null;
+    waiting.settle(error ?? earlier);
   }
 
   /** Not part of `flushed()`, because a closure in there would cost a context for each append. */
@@ -188,22 +228,48 @@ export class EmbeddedStore {
     const sealError = this.#sealError;
     this.#sealError = null;
     this.#inFlight.add(waiting);
-    this.engine.flush((error) => {
-      this.#inFlight.delete(waiting);
-      waiting.settle(error ?? sealError);
-    });
+    this.engine.flush((error) => this.#settle(waiting, error ?? sealError));
     this.engine.commitNow();
   }
 
   #enlist(topic: EmbeddedTopic): void {
     this.#open.add(topic);
-    void this.flushed();
+    if (!this.#waiting) this.#beginTurn();
+  }
+
+  /** A smaller record might still fit, but its caller has not yet learnt of the gap before it. */
+  #reserve(topic: EmbeddedTopic, batchBytes: number): number {
+    const turn = this.#waiting ?? this.#beginTurn();
+    if (turn.noSpace) throw turn.noSpace;
+    try {
+      return topic.replica.reserve(batchBytes);
+    } catch (error) {
+      if (isWalrusError(error, 'DISK_FULL')) turn.noSpace = error;
+      this.#seal(topic);
+      throw error;
+    }
+  }
+
+  /** Rejects after this turn, or a loop that retries would never let the event loop run. */
+  #reject(error: WalrusError): Promise<void> {
+    return this.#unseen.reject(error, (reject) => this.#clock.defer(reject));
+  }
+
+  #admitList(bytes: number, accept: () => void): void {
+    this.#admit(this.#isUnsynced ? 0 : bytes); // without syncs, it is written as it is accepted
+    this.#isListAdmitted = true;
+    try {
+      accept();
+    } finally {
+      this.#isListAdmitted = false;
+    }
   }
 
   #admit(bytes: number): void {
     const { engine } = this;
     if (engine.health.state === 'READ_ONLY') throw engine.health.error;
     if (this.#isUnsynced && engine.pendingBytes > UNSYNCED_BYTES_MAX) engine.commitNow();
+    if (this.#isListAdmitted) return;
     if (engine.pendingBytes + this.#openBytes + bytes <= PENDING_BYTES_MAX) return;
     const message =
       'Cannot append: too many appends are waiting for the disk; await earlier ones first';
@@ -232,8 +298,7 @@ function newWaiting(): Waiting {
       else resolve();
     };
   });
-  // A caller that does not await the promise does not want to know. The others get the same
-  // rejection.
+  // A caller may ignore the promise: a failed disk also rejects every later one.
   promise.catch(() => undefined);
-  return { promise, settle };
+  return { promise, settle, isHandedOut: false, coversEarlier: false, noSpace: null };
 }

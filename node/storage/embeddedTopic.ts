@@ -2,12 +2,13 @@
  * One topic of an embedded store: a log of records with offsets from 0, on one segment replica.
  *
  * A record is copied into the open batch. Everything else (room, limits, checksum, the engine) is
- * done once per batch.
+ * done once per batch. A batch has its space on the disk before it accepts a record, so an offset
+ * that was returned is never given to another record.
  */
 import { BYTES, checkArgument, number, toBytes, wholeNumber } from '../../base/arguments.ts';
 import type { Kind } from '../../base/arguments.ts';
 import { assert } from '../../base/assert.ts';
-import { WalrusError } from '../../base/errors.ts';
+import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { KIB, MIB, offset, type Offset } from '../../base/units.ts';
 import { checkTimestamp, toNewRecord, wantedPartition } from '../../protocol/outgoingRecord.ts';
 import type { OutgoingRecord, WholeRecord } from '../../protocol/outgoingRecord.ts';
@@ -33,6 +34,8 @@ const BATCH_BYTES = 64 * KIB;
  * header takes in addition to its value.
  */
 const RECORD_OVERHEAD_BYTES_MAX = 64;
+const RECORD_OVERHEAD_BYTES_MIN = 7;
+const DISK_ERRORS: readonly string[] = ['DISK_FULL', 'DISK_FAILED', 'CORRUPT_SEGMENT'];
 /** The size of the buffer that an idle topic keeps. */
 const BUILDER_BYTES = KIB;
 /** The largest record, a batch of its own. */
@@ -58,6 +61,12 @@ export interface TopicHost {
   checkOpen(): void;
   /** `bytes` more are about to be accepted. @throws {WalrusError} OVERLOADED, DISK_FAILED */
   admit(bytes: number): void;
+  /** Admits a whole list, so that `accept` is not interrupted by OVERLOADED. */
+  admitList(bytes: number, accept: () => void): void;
+  /** `StoredReplica.reserve`. After DISK_FULL, the rest of the turn gets the same error. */
+  reserve(topic: EmbeddedTopic, batchBytes: number): number;
+  /** A promise that rejects. If nobody looks at it, the next `flushed()` or `close()` rejects too. */
+  reject(error: WalrusError): Promise<void>;
   /** The room that a batch has got or returned, which counts as pending. */
   addOpenBytes(bytes: number): void;
   /**
@@ -109,6 +118,8 @@ export class EmbeddedTopic {
   #firstOffset = 0;
   #batchTimeMs = 0;
   #admittedBytes = 0;
+  /** How large the open batch may become within its space on the disk. */
+  #reservedBytes = 0;
   #isDeleted = false;
 
   /** For the store only. */
@@ -132,8 +143,8 @@ export class EmbeddedTopic {
    * Accepts and copies a record, and returns its offset. It is durable when `flushed()` of the
    * store resolves.
    * @param timestampMs - In ms since 1970. Default: the time at which its batch began.
-   * @throws {WalrusError} INVALID_CONFIG, OVERLOADED, TOO_LARGE, DISK_FAILED, TOPIC_NOT_FOUND,
-   *   SHUTTING_DOWN
+   * @throws {WalrusError} INVALID_CONFIG, OVERLOADED, TOO_LARGE, DISK_FULL, DISK_FAILED,
+   *   TOPIC_NOT_FOUND, SHUTTING_DOWN
    */
   push(value: string | Uint8Array, timestampMs?: number): Offset {
     if (timestampMs !== undefined) checkTimestamp(timestampMs);
@@ -173,17 +184,16 @@ export class EmbeddedTopic {
   /** Begins a batch, or lets it grow. This work is done once for many records. */
   #makeRoom(bytes: number): void {
     this.#checkUsable();
-    if (bytes > RECORD_BYTES_MAX) {
-      const message = `Cannot append a record of ${bytes} bytes: at most ${RECORD_BYTES_MAX}`;
-      throw new WalrusError('TOO_LARGE', message);
-    }
+    checkRecordSize(bytes);
     const builder = this.#builder;
     const recordBytes = bytes + RECORD_OVERHEAD_BYTES_MAX;
-    if (builder.count > 0 && builder.sizeBytes + recordBytes > BATCH_BYTES) this.#host.seal(this);
+    const batchBytesMax = Math.min(BATCH_BYTES, this.#reservedBytes);
+    if (builder.count > 0 && builder.sizeBytes + recordBytes > batchBytesMax) this.#host.seal(this);
     const wanted = builder.sizeBytes + recordBytes;
     const size = Math.max(wanted, BUILDER_BYTES, Math.min(BATCH_BYTES, 2 * this.#admittedBytes));
     this.#host.admit(size - this.#admittedBytes);
-    this.#setAdmitted(size);
+    this.#reservedBytes = this.#host.reserve(this, wanted);
+    this.#setAdmitted(Math.min(size, this.#reservedBytes));
     if (builder.count > 0) return;
     this.#firstOffset = this.replica.tail;
     this.#batchTimeMs = this.#host.wallMs();
@@ -205,13 +215,21 @@ export class EmbeddedTopic {
    * Accepts a record, and resolves when it is durable. All appends of one turn share the promise.
    */
   append(value: string | Uint8Array, timestampMs?: number): Promise<void> {
-    this.push(value, timestampMs);
+    try {
+      this.push(value, timestampMs);
+    } catch (error) {
+      return this.#rejectIfFromDisk(error);
+    }
     return this.#host.flushed();
   }
 
   /** The same for a record with a key or headers. */
   appendRecord(record: EmbeddedNewRecord): Promise<void> {
-    this.#pushRecord('appendRecord()', record);
+    try {
+      this.#pushRecord('appendRecord()', record);
+    } catch (error) {
+      return this.#rejectIfFromDisk(error);
+    }
     return this.#host.flushed();
   }
 
@@ -219,8 +237,26 @@ export class EmbeddedTopic {
   appendAll(values: readonly (string | Uint8Array)[], timestampMs?: number): Promise<void> {
     checkArgument('The values of appendAll()', values, VALUES);
     if (timestampMs !== undefined) checkTimestamp(timestampMs);
-    for (const value of allBytes(values)) this.#push(value, timestampMs);
+    const list = allBytes(values);
+    let bytes = 0;
+    for (const { length } of list) {
+      checkRecordSize(length);
+      bytes += length + RECORD_OVERHEAD_BYTES_MIN;
+    }
+    try {
+      this.#host.admitList(bytes, () => {
+        for (const value of list) this.#push(value, timestampMs);
+      });
+    } catch (error) {
+      return this.#rejectIfFromDisk(error);
+    }
     return this.#host.flushed();
+  }
+
+  /** A call that returns a promise reports the disk's problems through it, and throws the rest. */
+  #rejectIfFromDisk(error: unknown): Promise<void> {
+    if (isWalrusError(error) && DISK_ERRORS.includes(error.code)) return this.#host.reject(error);
+    throw error;
   }
 
   /**
@@ -238,6 +274,7 @@ export class EmbeddedTopic {
     const at = this.replica.tail;
     setBaseOffset(batch, 0, at);
     this.replica.append(batch, CREDENTIALS);
+    this.#host.enlist(this);
     return at;
   }
 
@@ -296,7 +333,7 @@ export class EmbeddedTopic {
     if (builder.count === 0) return;
     const batch = builder.finishView(); // the engine stages a copy
     setBaseOffset(batch, 0, this.replica.tail);
-    this.replica.appendOwn(batch);
+    this.replica.appendReserved(batch);
   }
 
   /**
@@ -306,6 +343,12 @@ export class EmbeddedTopic {
     this.#isDeleted = true;
     this.#setAdmitted(0);
   }
+}
+
+function checkRecordSize(bytes: number): void {
+  if (bytes <= RECORD_BYTES_MAX) return;
+  const message = `Cannot append a record of ${bytes} bytes: at most ${RECORD_BYTES_MAX}`;
+  throw new WalrusError('TOO_LARGE', message);
 }
 
 /**

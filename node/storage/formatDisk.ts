@@ -21,23 +21,27 @@ export interface FormatDiskOptions {
  */
 export function formatDisk(options: FormatDiskOptions): DiskIdentity {
   const { disk } = options;
+  checkEmpty(disk); // the lock would leave a file in somebody else's directory
   const lock = disk.lock(LOCK_PATH);
   try {
-    // A crash during the format leaves a catalog without superblocks.
-    const names = disk.list(STORAGE_DIRECTORY);
-    const left = names.filter((name) => !name.endsWith('.new') && name !== 'catalog');
-    if (left.length > 0) {
-      const message =
-        `Cannot format the data directory: it holds ${left.slice(0, 3).join(', ')}; ` +
-        'give an empty directory, or delete the old data if you do not need it';
-      throw new WalrusError('WRONG_DATA_DIR', message);
-    }
+    checkEmpty(disk);
     disk.makeDirectory(STORAGE_DIRECTORY);
     Catalog.create(disk);
     return renewIdentity(options);
   } finally {
     lock.release();
   }
+}
+
+function checkEmpty(disk: Disk): void {
+  // A crash during the format leaves a catalog without superblocks.
+  const names = disk.list(STORAGE_DIRECTORY);
+  const left = names.filter((name) => !name.endsWith('.new') && name !== 'catalog');
+  if (left.length === 0) return;
+  const message =
+    `Cannot format the data directory: it holds ${left.slice(0, 3).join(', ')}; ` +
+    'keep it, and give another directory that is empty';
+  throw new WalrusError('WRONG_DATA_DIR', message);
 }
 
 /**

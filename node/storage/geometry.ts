@@ -15,6 +15,8 @@ import { KIB, MIB } from '../../base/units.ts';
 export const STORAGE_DIRECTORY = 'storage';
 /** Held by the process that uses the data directory. */
 export const LOCK_PATH = 'lock';
+/** In the superblocks of an embedded store, which belongs to no cluster. */
+export const EMBEDDED_CLUSTER_ID = '0'.repeat(32);
 export const FORMAT_VERSION = 2;
 /**
  * Marks a disk that has had a block of several chunks. Versions that do not know such blocks would

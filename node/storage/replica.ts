@@ -135,15 +135,26 @@ export class StoredReplica implements Replica {
   }
 
   /**
-   * The same for a batch that this process has just built for this tail. It is not checked again.
+   * Takes the space for a batch that this process is still building.
+   * @returns the size up to which `appendReserved` accepts it
+   * @throws {WalrusError} DISK_FULL, DISK_FAILED, CORRUPT_SEGMENT
    */
-  appendOwn(batch: Uint8Array): Offset {
+  reserve(batchBytes: number): number {
     this.#checkExists();
+    const problem = this.damage ?? this.#context.commit.problem;
+    if (problem) throw problem;
+    this.log.reserve(batchBytes);
+    return this.log.reservedBytes;
+  }
+
+  /**
+   * Appends that batch at the tail, without checking it again.
+   * @throws {WalrusError} CORRUPT_SEGMENT if a read has found damage since
+   */
+  appendReserved(batch: Uint8Array): void {
     if (this.damage) throw this.damage;
-    this.#checkSize(batch);
-    this.#context.commit.assertWritable(frameBytes(batch.length));
+    assert(batch.length <= this.log.reservedBytes, 'A batch stays within its reservation');
     this.log.push(batch);
-    return this.tail;
   }
 
   #admit(credentials: AppendCredentials): void {

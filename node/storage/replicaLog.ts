@@ -19,7 +19,7 @@ import { BLOCK_DATA_START, encodeBlockHeader, encodeMark, MARK_START } from './b
 import type { CommitMember } from './commitMember.ts';
 import { chainDigest, emptyDigest, type Digest } from './digest.ts';
 import { EarlierBlocks, firstEntry, isIndexed } from './earlierBlocks.ts';
-import { encodeFrame, frameBytes, type Frame } from './frame.ts';
+import { encodeFrame, FRAME_HEADER_BYTES, frameBytes, type Frame } from './frame.ts';
 import {
   BLOCK_SPAN,
   blockBytes,
@@ -131,6 +131,21 @@ export class ReplicaLog implements CommitMember {
     this.tail = baseOffset + span;
     this.#context.commit.enlist(this, size);
     if (this.#run && this.#run.length >= EARLY_WRITE_BYTES) this.#writeEarly(this.#run, block);
+  }
+
+  /**
+   * Takes the space for a batch ahead of `push`, which then cannot fail for lack of it.
+   * @throws {WalrusError} DISK_FULL, DISK_FAILED
+   */
+  reserve(batchBytes: number): void {
+    if (batchBytes > this.reservedBytes) this.#addBlock(frameBytes(batchBytes), false);
+  }
+
+  /** The size of the largest batch that needs no new block. */
+  get reservedBytes(): number {
+    const block = this.record.blocks.at(-1);
+    if (!block || !hasRoom(block, FRAME_HEADER_BYTES)) return 0;
+    return blockBytes(block.blockClass) - block.end - FRAME_HEADER_BYTES;
   }
 
   /** Adds an index entry for the next batch if one is due. Called before its digest is chained. */
