@@ -1,7 +1,7 @@
 /** How clients authenticate: in `spec.security`, and for each external listener. */
 import { Type } from '@sinclair/typebox';
 import { MECHANISMS } from '../base/access/logins.ts';
-import { described, formed, listOf, object, oneOf } from './fields.ts';
+import { described, formed, listOf, object, objectName, oneOf } from './fields.ts';
 
 export const TLS_MODES = ['Disabled', 'Optional', 'Required'] as const;
 const RULE = String.raw`(DEFAULT|CN|URI|(RULE|URI):((\\.|[^\\/])*/){2}[LU]?)`;
@@ -48,6 +48,12 @@ export const listenerSecurity = object(
     clientCertificates: Type.Optional(
       described('Whether clients show a certificate (mTLS).', oneOf(TLS_MODES)),
     ),
+    clientCaSecretName: Type.Optional(
+      described(
+        "A Secret whose ca.crt has the CAs for this listener's client certificates, instead of the cluster's. Unless the listener has principalMappingRules, its users' names begin with certificate-LISTENER:.",
+        objectName(),
+      ),
+    ),
     principalMappingRules,
     authentication: Type.Optional(
       described('Replaces spec.security.authentication as a whole.', authentication),
@@ -57,6 +63,10 @@ export const listenerSecurity = object(
     {
       rule: `!${isOn('self.clientCertificates')} || (has(self.tls) && self.tls in ['Required', self.clientCertificates])`,
       message: 'clientCertificates needs tls, and if Required, tls: Required',
+    },
+    {
+      rule: `!has(self.clientCaSecretName) || ${isOn('self.clientCertificates')}`,
+      message: 'clientCaSecretName needs clientCertificates',
     },
     {
       rule: `!has(self.authentication) || !has(self.authentication.mechanisms) || self.authentication.mechanisms.exists(each, each in ['SCRAM-SHA-256', 'SCRAM-SHA-512'] || (each == 'CERTIFICATE' ? ${isOn('self.clientCertificates')} : (${IS_PRIVATE})))`,
@@ -73,6 +83,7 @@ function needed(condition: string, need: string): string {
 }
 
 const HAS_CLIENT_CA = 'has(self.security.tls) && has(self.security.tls.clientCaSecretName)';
+const LACKS_OWN_CA = '!has(it.security.clientCaSecretName)';
 
 /** Rules of the whole spec. */
 export const LISTENER_NEEDS = [
@@ -85,15 +96,16 @@ export const LISTENER_NEEDS = [
   },
   {
     rule: needed(
-      isOn('it.security.clientCertificates'),
+      `${isOn('it.security.clientCertificates')} && ${LACKS_OWN_CA}`,
       `(${HAS_CLIENT_CA}) || (has(self.security.tls) && has(self.security.tls.clientCertificates) && self.security.tls.clientCertificates)`,
     ),
     message:
-      'a listener with clientCertificates needs clientCertificates or clientCaSecretName in security.tls',
+      'a listener with clientCertificates needs its own clientCaSecretName, or clientCertificates or clientCaSecretName in security.tls',
   },
   {
-    rule: needed('has(it.security.principalMappingRules)', HAS_CLIENT_CA),
-    message: 'a listener with principalMappingRules needs security.tls.clientCaSecretName',
+    rule: needed(`has(it.security.principalMappingRules) && ${LACKS_OWN_CA}`, HAS_CLIENT_CA),
+    message:
+      'a listener with principalMappingRules needs clientCaSecretName, its own or in security.tls',
   },
   {
     rule: needed(

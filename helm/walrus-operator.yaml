@@ -92,15 +92,16 @@ spec:
                     (has(self.security.tls) && self.security.tls.clients != 'Disabled'))"
                   message: "a listener with tls needs security.tls.clients: Optional or Required"
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
-                    (has(it.security.clientCertificates) && it.security.clientCertificates != 'Disabled'))) ||
-                    (has(self.security) && ((has(self.security.tls) && has(self.security.tls.clientCaSecretName)) ||
-                    (has(self.security.tls) && has(self.security.tls.clientCertificates) &&
-                    self.security.tls.clientCertificates)))"
-                  message: a listener with clientCertificates needs clientCertificates or clientCaSecretName in security.tls
+                    (has(it.security.clientCertificates) && it.security.clientCertificates != 'Disabled') &&
+                    !has(it.security.clientCaSecretName))) || (has(self.security) && ((has(self.security.tls) &&
+                    has(self.security.tls.clientCaSecretName)) || (has(self.security.tls) &&
+                    has(self.security.tls.clientCertificates) && self.security.tls.clientCertificates)))"
+                  message: a listener with clientCertificates needs its own clientCaSecretName, or clientCertificates or
+                    clientCaSecretName in security.tls
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
-                    has(it.security.principalMappingRules))) || (has(self.security) && (has(self.security.tls) &&
-                    has(self.security.tls.clientCaSecretName)))"
-                  message: a listener with principalMappingRules needs security.tls.clientCaSecretName
+                    has(it.security.principalMappingRules) && !has(it.security.clientCaSecretName))) ||
+                    (has(self.security) && (has(self.security.tls) && has(self.security.tls.clientCaSecretName)))"
+                  message: a listener with principalMappingRules needs clientCaSecretName, its own or in security.tls
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     has(it.security.authentication) && has(it.security.authentication.mechanisms) && 'OAUTHBEARER' in
                     it.security.authentication.mechanisms)) || (has(self.security) &&
@@ -617,6 +618,8 @@ spec:
                               - rule: "!(has(self.clientCertificates) && self.clientCertificates != 'Disabled') || (has(self.tls) && self.tls in
                                   ['Required', self.clientCertificates])"
                                 message: "clientCertificates needs tls, and if Required, tls: Required"
+                              - rule: "!has(self.clientCaSecretName) || (has(self.clientCertificates) && self.clientCertificates != 'Disabled')"
+                                message: clientCaSecretName needs clientCertificates
                               - rule: "!has(self.authentication) || !has(self.authentication.mechanisms) || self.authentication.mechanisms.exists(each,
                                   each in ['SCRAM-SHA-256', 'SCRAM-SHA-512'] || (each == 'CERTIFICATE' ?
                                   (has(self.clientCertificates) && self.clientCertificates != 'Disabled') :
@@ -641,6 +644,15 @@ spec:
                                   - Optional
                                   - Required
                                 description: Whether clients show a certificate (mTLS).
+                              clientCaSecretName:
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                    message: "must be an object name: lower-case letters, digits, hyphens and dots"
+                                description: A Secret whose ca.crt has the CAs for this listener's client certificates, instead of the cluster's. Unless
+                                  the listener has principalMappingRules, its users' names begin with
+                                  certificate-LISTENER:.
                               principalMappingRules:
                                 type: string
                                 maxLength: 2048

@@ -57,6 +57,16 @@ export const LOGIN_CREATIONS = [
     spec: listener(MTLS, { tls: { clients: 'Optional' } }),
     refusal: 'a listener with clientCertificates needs',
   },
+  {
+    spec: listener(
+      { ...MTLS, ...RULES, clientCaSecretName: 'partners' },
+      { tls: { clients: 'Optional' } },
+    ),
+  },
+  {
+    spec: listener({ tls: 'Required', clientCaSecretName: 'partners' }, { tls: TLS }),
+    refusal: 'clientCaSecretName needs clientCertificates',
+  },
   { spec: listener(RULES), refusal: 'a listener with principalMappingRules needs' },
   {
     spec: listener(only('SCRAM-SHA-512', 'OAUTHBEARER')),

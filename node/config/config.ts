@@ -129,17 +129,16 @@ function asksForCertificates(settings: NodeSettings): boolean {
 function missingCertificates(settings: NodeSettings): string[] {
   const { peerTls, httpTls } = settings;
   const clientTls = listenersOf(settings).find(({ tls }) => tls !== 'off')?.tls ?? 'off';
-  const asksClients = asksForCertificates(settings);
+  const lacksClientCa = listenersOf(settings).some(
+    ({ certificates, clientCaFile }) => certificates !== 'none' && clientCaFile === '',
+  );
   const users = { clientTls, peerTls, httpTls };
   const [user] = Object.entries(users).find(([, value]) => value !== 'off') ?? [];
   const needs: (readonly [string | undefined, SettingName])[] = [
     [user, 'tlsCertFile'],
     [user, 'tlsKeyFile'],
     [peerTls === 'off' ? undefined : 'peerTls', 'tlsCaFile'],
-    [
-      asksClients && settings.tlsClientCaFile === '' ? 'tlsClientCertificates' : undefined,
-      'tlsCaFile',
-    ],
+    [lacksClientCa ? 'tlsClientCertificates' : undefined, 'tlsCaFile'],
   ];
   return needs.flatMap(([name, file]) =>
     name === undefined || settings[file] !== ''

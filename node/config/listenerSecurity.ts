@@ -10,6 +10,8 @@ export interface ListenerSecurity {
   readonly tls: NodeSettings['clientTls'];
   /** `none` without TLS. */
   readonly certificates: NodeSettings['tlsClientCertificates'];
+  /** Empty: the CAs of the nodes. */
+  readonly clientCaFile: string;
   /** null: certificates name nobody. Empty: by their common name, if they have exactly one. */
   readonly mappingRules: string | null;
   readonly userPrefix: string;
@@ -36,6 +38,7 @@ function listenerOf(settings: NodeSettings, name: string | null): ListenerSecuri
     name,
     tls: own.clientTls,
     certificates,
+    clientCaFile: own.tlsClientCaFile,
     mappingRules: namesUsers ? own.tlsPrincipalMappingRules || defaultRules : null,
     userPrefix: own.tlsClientUserPrefix,
     login: {
@@ -73,6 +76,8 @@ export function listenerProblems(settings: NodeSettings): string[] {
     const found = listeners.find((each) => each.name === listener);
     if (found === undefined)
       return `${invalid}: there is no such listener, give --client-listeners ${listener}=PORT`;
+    if (name === 'tlsClientCaFile' && found.certificates === 'none')
+      return `${invalid}: it needs ${listener}.clientTls and ${listener}.tlsClientCertificates, each optional or required`;
     const isBypassed =
       name === 'tlsClientCertificates' && value === 'required' && found.tls !== 'required';
     return isBypassed ? `${invalid}: it needs ${listener}.clientTls=required` : [];

@@ -8,7 +8,7 @@ const WORDS = [
   'aclSemantics',
   'autoCreateTopics',
   'alwaysRotateLeaders',
-  ...OVERRIDABLE,
+  ...OVERRIDABLE.filter((name) => name !== 'tlsClientCaFile'),
 ] as const;
 const AMOUNTS = [
   'defaultPartitions',

@@ -66,6 +66,7 @@ export const FIELDS: readonly string[] = [
   'spec.listeners.external.security',
   'spec.listeners.external.security.tls',
   'spec.listeners.external.security.clientCertificates',
+  'spec.listeners.external.security.clientCaSecretName',
   'spec.listeners.external.security.principalMappingRules',
   'spec.listeners.external.security.authentication',
   'spec.listeners.external.security.authentication.required',

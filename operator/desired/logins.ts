@@ -9,6 +9,8 @@ import { externalListeners } from './listeners.ts';
 import type { ExternalListener } from './listeners.ts';
 
 export const MODES = { Disabled: 'off', Optional: 'optional', Required: 'required' } as const;
+/** Has the cluster's client CAs, and a directory for each listener with its own. */
+export const CLIENT_CA_DIR = '/etc/walrus/client-ca';
 
 type Security = NonNullable<ExternalListener['security']>;
 type Settings = Readonly<Record<string, string>>;
@@ -22,10 +24,12 @@ export interface Offered {
 /** A listener stays closed until its pod can give it the security that it asks for. */
 export function openListeners(cluster: WalrusCluster, offered: Offered): ExternalListener[] {
   return externalListeners(cluster).filter(({ security = {} }) => {
-    const { tls = 'Disabled', clientCertificates = 'Disabled' } = security;
+    const { tls = 'Disabled', clientCertificates = 'Disabled', clientCaSecretName } = security;
     return (
       (tls === 'Disabled' || offered.hasTls) &&
-      (clientCertificates === 'Disabled' || offered.verifiesClients)
+      (clientCertificates === 'Disabled' ||
+        offered.verifiesClients ||
+        clientCaSecretName !== undefined)
     );
   });
 }
@@ -46,7 +50,9 @@ export function loginSettings(
 ): Settings {
   const { aclSemantics, authentication, tls } = cluster.spec.security ?? {};
   const overrides = listeners.flatMap(({ name, security = {} }) =>
-    Object.entries(overridesOf(security)).map(([setting, value]) => `${name}.${setting}=${value}`),
+    Object.entries(overridesOf(name, security)).map(
+      ([setting, value]) => `${name}.${setting}=${value}`,
+    ),
   );
   return {
     ...(aclSemantics === 'Kafka' && { aclSemantics: 'kafka' }),
@@ -58,16 +64,19 @@ export function loginSettings(
   };
 }
 
-function overridesOf({
-  tls,
-  clientCertificates,
-  principalMappingRules,
-  authentication,
-}: Security): Settings {
+function overridesOf(
+  listener: string,
+  { tls, clientCaSecretName, clientCertificates, principalMappingRules, authentication }: Security,
+): Settings {
   return {
     ...(tls !== undefined && { clientTls: MODES[tls] }),
     ...(clientCertificates !== undefined && {
       tlsClientCertificates: { ...MODES, Disabled: 'none' }[clientCertificates],
+    }),
+    ...(clientCaSecretName !== undefined && {
+      tlsClientCaFile: `${CLIENT_CA_DIR}/${listener}/ca.crt`,
+      // Otherwise, this CA could name the users of another.
+      tlsClientUserPrefix: `certificate-${listener}:`,
     }),
     ...mappingSettings(principalMappingRules),
     ...authenticationSettings(authentication),

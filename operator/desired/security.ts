@@ -6,7 +6,7 @@ import { NO_TLS, OPERATOR_USER, hasAccessControl, hasTls, wantedTls } from '../a
 import type { PodTls, TlsMode, TlsModes, TlsStage } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { listenerNames } from './listeners.ts';
-import { MODES, hasMappingRules } from './logins.ts';
+import { CLIENT_CA_DIR, MODES, hasMappingRules, openListeners } from './logins.ts';
 import type { Offered } from './logins.ts';
 import { namesOf } from './names.ts';
 import { issuerVariables, issuerVolumes } from './tokenIssuers.ts';
@@ -15,7 +15,6 @@ import { CERTIFICATE_PREFIX } from '../api/walrusUser.ts';
 const TLS_DIR = '/etc/walrus/tls';
 const ACCESS_DIR = '/etc/walrus/access';
 const BUNDLE_DIR = '/etc/walrus/bundle';
-const CLIENT_CA_DIR = '/etc/walrus/client-ca';
 const CLIENT_CA = 'client-ca';
 const TLS = 'tls';
 const BUNDLE = 'bundle';
@@ -147,20 +146,37 @@ export interface Mounted {
 /** The kubelet renews the files when the Secrets change, and nodes read them again. */
 export function securityVolumes(cluster: WalrusCluster, tls: PodTls): Mounted {
   const { secretName, bundleName } = tls;
-  const clientCa = clientCaOf(cluster, tls);
-  // That Secret may also hold the key of the CA.
-  const onlyCa = { items: [{ key: 'ca.crt', path: 'ca.crt' }] };
   const parts = [
     ...(secretName === '' ? [] : [mounted(TLS, secretName, TLS_DIR)]),
     ...(bundleName === undefined ? [] : [mounted(BUNDLE, bundleName, BUNDLE_DIR)]),
     ...(hasAccessControl(cluster) ? [mounted(ACCESS, namesOf(cluster).access, ACCESS_DIR)] : []),
-    ...(clientCa === undefined ? [] : [mounted(CLIENT_CA, clientCa, CLIENT_CA_DIR, onlyCa)]),
+    ...clientCaVolume(cluster, tls),
     ...issuerVolumes(cluster),
   ];
   return {
     volumes: parts.map(({ volume }) => volume),
     mounts: parts.map(({ mount }) => mount),
   };
+}
+
+/** One volume has all client CAs, because any other name may be that of a user's volume. */
+function clientCaVolume(cluster: WalrusCluster, tls: PodTls): ReturnType<typeof mounted>[] {
+  // A Secret may also hold the key of its CA.
+  const onlyCa = (path: string): object => ({ items: [{ key: 'ca.crt', path }] });
+  const source = (name: string | undefined, path: string): object[] =>
+    name === undefined ? [] : [{ secret: { name, ...onlyCa(path) } }];
+  const shared = clientCaOf(cluster, tls);
+  const own = openListeners(cluster, offeredBy(cluster, tls)).flatMap(({ name, security }) =>
+    source(security?.clientCaSecretName, `${name}/ca.crt`),
+  );
+  // As in earlier releases, so that upgrading the operator restarts no pod.
+  if (own.length === 0)
+    return shared === undefined
+      ? []
+      : [mounted(CLIENT_CA, shared, CLIENT_CA_DIR, onlyCa('ca.crt'))];
+  const projected = { defaultMode: FILE_MODE, sources: [...source(shared, 'ca.crt'), ...own] };
+  const mount = { name: CLIENT_CA, mountPath: CLIENT_CA_DIR, readOnly: true };
+  return [{ volume: { name: CLIENT_CA, projected }, mount }];
 }
 
 /** Returns the volume of a Secret, and its read-only mount. */

@@ -6,6 +6,7 @@ import { TLS } from './tls.ts';
 export const OVERRIDABLE = [
   'clientTls',
   'tlsClientCertificates',
+  'tlsClientCaFile',
   'tlsPrincipalMappingRules',
   'tlsClientUserPrefix',
   'clientAuthentication',

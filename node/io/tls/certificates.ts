@@ -6,6 +6,7 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import tls from 'node:tls';
+import { assertDefined } from '../../../base/assert.ts';
 import { bytesEqual } from '../../../base/binary/bytes.ts';
 import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
 import type { Clock } from '../../../base/system/clock.ts';
@@ -35,9 +36,11 @@ const WARN_SHARE = 0.2;
 const WARN_MS_MAX = 14 * DAY_MS;
 const CLIENT_PURPOSE = '1.3.6.1.5.5.7.3.2';
 
-type Files = Required<TlsFiles> & { readonly clientCaFile?: string };
-/** `clientCa` is empty if clients have no CAs of their own. */
-type Material = TlsMaterial & { readonly clientCa: readonly string[] };
+type Files = Required<TlsFiles> & { readonly clientCaFiles?: readonly string[] };
+/** `clientCas` is by file. */
+type Material = TlsMaterial & {
+  readonly clientCas: ReadonlyMap<string, readonly X509Certificate[]>;
+};
 
 export interface CertificatesOptions {
   readonly files: Files;
@@ -81,10 +84,17 @@ export class Certificates {
     return optionsOf(this.#material);
   }
 
-  /** For the client port. */
-  get clientMaterial(): Certificates['material'] {
-    const { clientCa } = this.#material;
-    return { ...this.material, ...(clientCa.length > 0 && { ca: [...clientCa] }) };
+  /** For a server that trusts one of `clientCaFiles`, or with '', the CAs of the nodes. */
+  materialTrusting(clientCaFile: string): Certificates['material'] {
+    if (clientCaFile === '') return this.material;
+    return { ...this.material, ca: this.authorities(clientCaFile).map(asTrustAnchor) };
+  }
+
+  /** The CAs in one of `clientCaFiles`, or with '', those of the nodes. */
+  authorities(clientCaFile: string): readonly X509Certificate[] {
+    const { authorities, clientCas } = this.#material;
+    if (clientCaFile === '') return authorities;
+    return assertDefined(clientCas.get(clientCaFile), 'Every client CA file has been read');
   }
 
   /** For connections to other nodes. */
@@ -167,7 +177,9 @@ export class Certificates {
 }
 
 async function contentsOf(files: Files): Promise<Contents> {
-  const names = Object.values(files).filter((file) => file !== undefined && file !== '');
+  const names = Object.values(files)
+    .flat()
+    .filter((file) => file !== undefined && file !== '');
   const read = async (file: string): Promise<[string, Content]> => {
     try {
       return [file, { bytes: await readUserBytes(file) }];
@@ -193,8 +205,10 @@ function materialOf({ files, isForPeers }: CertificatesOptions, contents: Conten
     if ('bytes' in content) return content.bytes;
     throw content.error;
   };
-  const { authorities } = readTlsFiles({ caFile: files.clientCaFile }, read);
-  const material = { ...readTlsFiles(files, read), clientCa: authorities.map(asTrustAnchor) };
+  const clientCas = new Map(
+    files.clientCaFiles?.map((caFile) => [caFile, readTlsFiles({ caFile }, read).authorities]),
+  );
+  const material = { ...readTlsFiles(files, read), clientCas };
   if (!isForPeers) return material;
   const purposes = material.chain[0]?.keyUsage as readonly string[] | undefined; // undefined: all
   const problem =

@@ -65,7 +65,7 @@ async function open(pem: string, ...flags: string[]): Promise<NodeTls> {
 /** Returns the user of a certificate, or why it is rejected. */
 async function present(
   to: NodeTls,
-  gate: 'client' | 'peer',
+  gate: 'client' | 'peer' | 'partners',
   own: TestCertificate,
 ): Promise<string> {
   const accept = (stream: ByteStream): StreamHandlers => ({
@@ -74,7 +74,8 @@ async function present(
     onDrain: () => undefined,
     onClose: () => undefined,
   });
-  const { port } = await network.listen('127.0.0.1', 0, accept, to.gates[gate]);
+  const chosen = gate === 'partners' ? to.listenerGates.get(gate) : to.gates[gate];
+  const { port } = await network.listen('127.0.0.1', 0, accept, chosen);
   const files = { ca: nodeCa.certificate, cert: own.certificate, key: own.key };
   const socket = tls.connect({ port, host: '127.0.0.1', ...files });
   socket.write('hello');
@@ -128,4 +129,36 @@ test('a CA file that is empty, or would not be used, is rejected', async () => {
   await expect(open('')).rejects.toThrow('clients.crt');
   const { errors } = resolveConfig({ argv: ['--tls-client-ca-file=ca.crt'], env: {} });
   expect(errors.join()).toContain('it needs --client-tls and --tls-client-certificates');
+});
+
+/** Writes the CA file of the listener `partners`, and returns its flags. */
+function partnersTrusting({ certificate }: TestCertificate): string[] {
+  const file = path.join(directory, 'partners.crt');
+  fs.writeFileSync(file, certificate);
+  return [
+    '--client-listeners=partners=9094',
+    `--client-listener-settings=partners.tlsClientCaFile=${file}`,
+  ];
+}
+
+test("a listener's CA counts on no other port, and is reloaded", async () => {
+  const partnerCa = makeCertificate({ name: 'partners' });
+  const partner = makeCertificate({ name: 'partner', issuer: partnerCa, hosts });
+  const opened = await open(clientCa.certificate, ...partnersTrusting(partnerCa));
+  expect(await present(opened, 'partners', partner)).toBe('partner');
+  expect(await present(opened, 'client', partner)).toMatch(UNTRUSTED);
+  expect(await present(opened, 'peer', partner)).toMatch(UNTRUSTED);
+  expect(await present(opened, 'partners', shop)).toMatch(UNTRUSTED);
+  expect(await present(opened, 'partners', node)).toMatch(UNTRUSTED);
+  partnersTrusting(root);
+  reload();
+  await waitFor('the new CA counts', 30_000, async () => {
+    return (await present(opened, 'partners', printer)) === 'printer';
+  });
+  expect(await present(opened, 'client', printer)).toMatch(UNTRUSTED);
+});
+
+test("a listener's CA that would not be used is rejected", () => {
+  const { errors } = resolveConfig({ argv: partnersTrusting(root), env: {} });
+  expect(errors.join()).toContain('it needs partners.clientTls and partners.tlsClientCertificates');
 });

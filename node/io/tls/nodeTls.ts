@@ -45,6 +45,7 @@ export class NodeTls {
       const { name, tls, certificates: asked } = listener;
       const gate = this.#gate('client', tls, {
         rule: asked === 'none' ? null : clientRule(asked === 'required'),
+        clientCaFile: listener.clientCaFile,
         userOf: certificateNamer(listener, tlsReservedUsers, options.logger),
         silentMsMax: SILENT_MS_MAX,
       });
@@ -73,7 +74,7 @@ export class NodeTls {
       certFile: settings.tlsCertFile,
       keyFile: settings.tlsKeyFile,
       caFile: settings.tlsCaFile,
-      clientCaFile: settings.tlsClientCaFile,
+      clientCaFiles: listenersOf(settings).flatMap(({ clientCaFile }) => clientCaFile || []),
     };
     const isForPeers = peerTls !== 'off';
     const certificates = await Certificates.open({ files, isForPeers, clock, logger });
@@ -100,7 +101,7 @@ export class NodeTls {
   #gate(
     port: Port,
     mode: string,
-    own: Pick<TlsGateOptions, 'rule' | 'userOf' | 'silentMsMax'>,
+    own: Pick<TlsGateOptions, 'rule' | 'clientCaFile' | 'userOf' | 'silentMsMax'>,
   ): TlsGate | null {
     if (mode === 'off') return null;
     return new TlsGate({

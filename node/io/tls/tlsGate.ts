@@ -30,7 +30,9 @@ export interface TlsGateOptions {
   readonly plainRefusal: string | null;
   /** null: the other end is not asked for a certificate. */
   readonly rule: CertificateRule | null;
-  /** For a client listener: the CAs of clients count, and this names their users. */
+  /** Which CAs it trusts; by default, those of the nodes. */
+  readonly clientCaFile?: string;
+  /** Names the users of a client listener. */
   readonly userOf?: CertificateNamer;
   readonly logger: Logger;
   /** How long a connection may wait before its first bytes. */
@@ -72,15 +74,16 @@ export class TlsGate {
 
   constructor(options: TlsGateOptions) {
     this.#options = options;
-    const { certificates, rule, userOf } = options;
-    const material = userOf === undefined ? 'material' : 'clientMaterial';
+    const { certificates, rule, clientCaFile = '' } = options;
     // It never listens: connections are handed to it.
     this.#server = tls.createServer({
-      ...certificates[material],
+      ...certificates.materialTrusting(clientCaFile),
       requestCert: rule !== null,
       rejectUnauthorized: false, // the rule decides, and the other end is told why
     });
-    certificates.onChanged(() => this.#server.setSecureContext(certificates[material]));
+    certificates.onChanged(() =>
+      this.#server.setSecureContext(certificates.materialTrusting(clientCaFile)),
+    );
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket));
     this.#server.on('tlsClientError', (error, socket) => this.#onFailure(error, socket));
   }
