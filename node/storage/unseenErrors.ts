@@ -5,11 +5,11 @@
 import type { WalrusError } from '../../base/errors.ts';
 
 /** Notices a handler. `await` calls `then` on a subclass, unlike on a plain promise. */
-class WatchedPromise extends Promise<void> {
+class WatchedPromise<T> extends Promise<T> {
   onHandled: (() => void) | null = null;
 
-  override then<A = void, B = never>(
-    onResolved?: (() => A | PromiseLike<A>) | null,
+  override then<A = T, B = never>(
+    onResolved?: ((value: T) => A | PromiseLike<A>) | null,
     onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     this.onHandled?.();
@@ -31,7 +31,7 @@ export class UnseenErrors {
 
   /** Returns a promise that rejects `later`, and counts as unseen until it gets a handler. */
   reject(error: WalrusError, later: (reject: () => void) => void): Promise<void> {
-    const promise = new WatchedPromise((_, reject) => later(() => reject(error)));
+    const promise = new WatchedPromise<undefined>((_, reject) => later(() => reject(error)));
     promise.catch(() => undefined); // ignoring it must not end the process
     const onSeen = this.add(error);
     promise.onHandled = () => {
