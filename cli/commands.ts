@@ -55,7 +55,7 @@ export const COMMANDS: readonly CommandEntry[] = entriesOf({
     },
     'topic delete-records': {
       summary: 'Deletes the oldest records of a topic.',
-      load: async () => (await import('./commands/topic.ts')).topicDeleteRecords,
+      load: async () => (await import('./commands/topicDeleteRecords.ts')).topicDeleteRecords,
     },
   },
   'Produce and consume': {

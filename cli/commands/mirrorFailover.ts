@@ -1,7 +1,7 @@
 /**
  * `walrus mirror failover`. With `--json`, for each topic:
- * `{ topic, isDone, lagRecords, lagMs, reportedAtMs, offsetsAgeMs }`. Exit code 1 if a topic has
- * failed; the others are still failed over. Exit code 3 if the cluster has no mirror.
+ * `{ topic, isDone, lagRecords, lagMs, reportedAtMs, offsetsAgeMs, retention }`. Exit code 1 if a
+ * topic has failed; the others are still failed over. Exit code 3 if the cluster has no mirror.
  */
 import { ageText } from '../../base/text/ageText.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
@@ -9,8 +9,11 @@ import { offsetsText } from '../../base/cluster/mirrorTroubles.ts';
 import { MIRROR_SILENT_MS, isMirrored, offsetsAgeMs } from '../../base/cluster/mirrors.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
 import type { MirroredTopic } from '../../client/index.ts';
+import { mapAtOnce } from '../atOnce.ts';
 import { isGiven } from '../command.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
+import { DELETE_SOONER, copyRetentionOf, retentionLines } from '../mirror/copyRetention.ts';
+import type { CopyRetention } from '../mirror/copyRetention.ts';
 import { MIRROR_HINTS, namedMirrors, warnOfUncopied } from '../mirror/namedMirrors.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { OFFSET_GAP_FLAG, offsetGapOf } from './offsetGapFlag.ts';
@@ -51,13 +54,20 @@ export const mirrorFailover: CommandBody = {
     }
     if (topics.length === 0) context.output.note('every topic has already been cut over');
     else if (isGiven(context, 'yes')) return await failOverAll(context, topics, nowMs);
-    else plan(context, topics, nowMs);
+    else await plan(context, topics, nowMs);
     return undefined;
   },
 };
 
-function plan(context: CommandContext, topics: readonly MirroredTopic[], nowMs: number): never {
-  for (const each of topics) show(context, each, nowMs);
+async function plan(
+  context: CommandContext,
+  topics: readonly MirroredTopic[],
+  nowMs: number,
+): Promise<never> {
+  const retentions = await mapAtOnce(topics, TOPICS_AT_ONCE, ({ topic }) =>
+    copyRetentionOf(context, topic),
+  );
+  for (const [at, each] of topics.entries()) show(context, each, retentions[at] ?? null, nowMs);
   if (
     topics.some(
       ({ mirror }) =>
@@ -84,7 +94,8 @@ async function failOverAll(
   const work = async (): Promise<void> => {
     for (const { topic } of waiting) {
       try {
-        show(context, await admin.failOverMirror(topic, { offsetGap }), nowMs);
+        const done = await admin.failOverMirror(topic, { offsetGap });
+        show(context, done, await copyRetentionOf(context, topic), nowMs);
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         context.output.error(error, MIRROR_HINTS);
@@ -93,10 +104,16 @@ async function failOverAll(
     }
   };
   await Promise.all(Array.from({ length: TOPICS_AT_ONCE }, work));
+  context.output.note(DELETE_SOONER);
   return exitCode;
 }
 
-function show({ output }: CommandContext, { topic, mirror }: MirroredTopic, nowMs: number): void {
+function show(
+  { output }: CommandContext,
+  { topic, mirror }: MirroredTopic,
+  retention: CopyRetention | null,
+  nowMs: number,
+): void {
   const { lagRecords, lagMs, reportedAtMs } = mirror;
   const isDone = mirror.state === 'FailedOver';
   const lag =
@@ -104,7 +121,20 @@ function show({ output }: CommandContext, { topic, mirror }: MirroredTopic, nowM
       ? 'no worker has reported its lag'
       : `${ageText(Math.max(0, nowMs - reportedAtMs))} ago, its lag was ${lagRecords} (${ageText(lagMs)})`;
   output.result(
-    { topic, isDone, lagRecords, lagMs, reportedAtMs, offsetsAgeMs: offsetsAgeMs(mirror, nowMs) },
-    `${isDone ? 'failed over' : 'would fail over'} ${topic}; ${lag}; its ${offsetsText(mirror, nowMs)}`,
+    {
+      topic,
+      isDone,
+      lagRecords,
+      lagMs,
+      reportedAtMs,
+      offsetsAgeMs: offsetsAgeMs(mirror, nowMs),
+      retention,
+    },
+    [
+      `${isDone ? 'failed over' : 'would fail over'} ${topic}; ${lag}; its ${offsetsText(mirror, nowMs)}`,
+      ...retentionLines(retention),
+    ],
   );
+  if (mirror.reason !== '') output.warn(`${topic} had stopped: ${mirror.reason}`);
+  for (const loss of mirror.losses) output.warn(`${topic}: ${loss}`);
 }

@@ -1,14 +1,16 @@
 /**
  * `walrus mirror promote`. Exit codes: 1 if any topic is not promoted; 3 for a topic that is no
- * mirror. `--json`: `{topics: [{topic, isPromoted, obstacles, groups}]}`.
+ * mirror. `--json`: `{topics: [{topic, isPromoted, obstacles, groups, retention}]}`.
  */
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { promoteTopics } from '../../client/mirror/promote.ts';
 import type { Promotion } from '../../client/mirror/promotion/round.ts';
+import { mapAtOnce } from '../atOnce.ts';
 import { isGiven, textOf } from '../command.ts';
 import type { CommandBody } from '../command.ts';
 import { withBothSides } from '../mirror/bothSides.ts';
+import { DELETE_SOONER, copyRetentionOf, retentionLines } from '../mirror/copyRetention.ts';
 import { checkGroupSelection } from '../mirror/groupSelection.ts';
 import { SELECTION_FLAGS, SOURCE_FLAGS, SOURCE_HINTS } from '../mirror/sourceFlags.ts';
 import { EXIT } from '../output/output.ts';
@@ -16,6 +18,7 @@ import { UsageError } from '../parsing/usageError.ts';
 import { durationMs } from '../parsing/values.ts';
 
 const WAIT = '10s';
+const TOPICS_AT_ONCE = 16;
 
 export const mirrorPromote: CommandBody = {
   args: [{ name: 'TOPIC', description: 'The mirrored topics.', isOptional: true, isList: true }],
@@ -65,8 +68,14 @@ export const mirrorPromote: CommandBody = {
       await checkGroupSelection(context, sides);
       return await promoteTopics(sides, options);
     });
-    const topics = outcomes.map((each) => ({ ...each, isPromoted: each.obstacles.length === 0 }));
-    context.output.result({ topics }, outcomes.flatMap(linesOf));
+    const topics = await mapAtOnce(outcomes, TOPICS_AT_ONCE, async (each) => {
+      const isPromoted = each.obstacles.length === 0;
+      const retention = isPromoted ? await copyRetentionOf(context, each.topic) : null;
+      return { ...each, isPromoted, retention };
+    });
+    const lines = topics.flatMap((each) => [...linesOf(each), ...retentionLines(each.retention)]);
+    context.output.result({ topics }, lines);
+    if (topics.some((each) => each.isPromoted)) context.output.note(DELETE_SOONER);
     return topics.every((each) => each.isPromoted) ? EXIT.ok : EXIT.failure;
   },
 };

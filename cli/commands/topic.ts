@@ -3,7 +3,7 @@ import { WalrusError } from '../../client/index.ts';
 import type { TopicConfigUpdates, TopicConfigValues } from '../../client/index.ts';
 import { mapAtOnce } from '../atOnce.ts';
 import type { CommandBody, Given } from '../command.ts';
-import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
+import { argumentOf, integerOf, isGiven } from '../command.ts';
 import { remoteLogText } from '../output/tieringText.ts';
 import {
   SETTING_FLAGS,
@@ -13,10 +13,8 @@ import {
   settingsOf,
 } from '../topicSettings.ts';
 import { describeWithSizes, remoteBytesOf, sizeCell, topicSizeOf } from '../output/topicSize.ts';
-import { UsageError } from '../parsing/usageError.ts';
 import { remarkOnFrames, topicOf } from './topicAlter.ts';
 import { YES_FLAG, confirmEffects } from '../destructive/confirm.ts';
-import { recordDeletionEffects } from '../destructive/effects.ts';
 import { topicReaderEffects } from '../../base/cluster/sideEffects.ts';
 
 const ASKED_AT_ONCE_MAX = 16;
@@ -230,58 +228,6 @@ export const topicDelete: CommandBody = {
     );
     await (await context.client()).admin.deleteTopic(name);
     context.output.result({ topic: name, isDeleted: true }, `deleted topic ${name}`);
-    return undefined;
-  },
-};
-
-export const topicDeleteRecords: CommandBody = {
-  args: [NAME],
-  flags: {
-    before: {
-      kind: 'text',
-      value: 'OFFSET',
-      description: 'Required: the first offset to keep, or latest to delete all records.',
-    },
-    partition: {
-      kind: 'integer',
-      value: 'N',
-      description: 'Only this partition. Required with an offset if the topic has several.',
-    },
-    ...YES_FLAG,
-  },
-  notes: ['Takes effect immediately. Disk space is freed in whole segments, within seconds.'],
-  async run(context) {
-    const topic = argumentOf(context, 0);
-    const before = (textOf(context, 'before') ?? '').toLowerCase();
-    if (before !== 'latest' && !/^\d{1,15}$/.test(before)) {
-      throw new UsageError('topic delete-records needs --before OFFSET or --before latest');
-    }
-    const { admin } = await context.client();
-    const only = integerOf(context, 'partition');
-    const count = (await admin.describeTopic(topic)).partitions.length;
-    if (only === undefined && count > 1 && before !== 'latest') {
-      throw new UsageError(`Topic ${topic} has ${count} partitions: add --partition N`);
-    }
-    const partitions = only === undefined ? Array.from({ length: count }, (_, i) => i) : [only];
-    const starts = new Map(
-      partitions.map((each) => [each, before === 'latest' ? Infinity : Number(before)]),
-    );
-    await confirmEffects(context, 'Delete the records', (checker) =>
-      recordDeletionEffects(checker, topic, starts),
-    );
-    const results: { partition: number; logStartOffset: number }[] = [];
-    for (const partition of partitions) {
-      const at =
-        before === 'latest'
-          ? await admin.offsetAt(topic, partition, { type: 'latest' })
-          : Number(before);
-      const logStartOffset = await admin.deleteRecords(topic, partition, at);
-      results.push({ partition, logStartOffset });
-    }
-    const lines = results.map(
-      ({ partition, logStartOffset }) => `${topic}/${partition} begins at ${logStartOffset}`,
-    );
-    context.output.result({ topic, partitions: results }, lines);
     return undefined;
   },
 };

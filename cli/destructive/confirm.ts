@@ -46,7 +46,7 @@ export async function confirmEffects(
 }
 
 /** A failed check counts as an effect, since it has ruled nothing out. */
-async function effectsOrDoubt(admin: Admin, find: EffectFinder): Promise<readonly string[]> {
+export async function effectsOrDoubt(admin: Admin, find: EffectFinder): Promise<readonly string[]> {
   const timeout = AbortSignal.timeout(CHECK_MS_MAX);
   try {
     return await find(admin.withSignal(timeout));

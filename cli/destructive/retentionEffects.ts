@@ -52,7 +52,8 @@ async function configsOf(
   return [current, restoresDefault ? await admin.describeDefaultConfigs() : {}];
 }
 
-function retentionOf(
+/** What a topic keeps after these changes. */
+export function retentionOf(
   current: DescribedConfigs,
   changes: TopicConfigUpdates,
   defaults: DescribedConfigs,

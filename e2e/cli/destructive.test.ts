@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
+import { mirrorWorld } from '../../client/io/mirrorWorld.ts';
+import { Destination } from '../../client/mirror/destination.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { startNode } from './singleNode.ts';
 import type { SingleNode } from './singleNode.ts';
@@ -134,3 +136,60 @@ test('a connected user and a deny ACL need confirmation', async () => {
   await expectDeclined('acl remove anna --read', 'widen access');
   expect(await client.admin.listAcls()).toHaveLength(1);
 });
+
+test('a deletion by time shows its ranges first, and stops at the first newer record', async () => {
+  await client.admin.createTopic({ name: 'dated', partitions: 3 });
+  const producer = await client.producer({ topic: 'dated' });
+  const oldMs = Date.parse('2020-01-01');
+  for (const [partition, times] of [[oldMs, oldMs, Date.now(), oldMs], [oldMs]].entries())
+    for (const timestampMs of times) await producer.send({ partition, timestampMs, value: 'v' });
+  await producer.close();
+  await expectUnasked('group reset-offsets late dated --to earliest');
+  const starts = () =>
+    Promise.all(
+      [0, 1, 2].map((each) => client.admin.offsetAt('dated', each, { type: 'earliest' })),
+    );
+  expect(await run('topic delete-records dated --before -7d')).toEqual({
+    code: 0,
+    out:
+      'dated/0: would delete offsets 0-1; offsets 2-3 stay\n' +
+      'dated/1: would delete offsets 0-0; no record stays\n' +
+      'dated/2: would delete nothing; no record stays\n',
+    err: expect.stringMatching(/late has not read.*Add --yes/s),
+  });
+  for (const wrong of ['earliest', '7d', '2021-13-01'])
+    expect((await run(`topic delete-records dated --yes --before ${wrong}`)).code).toBe(2);
+  expect(await starts()).toEqual([0, 0, 0]);
+  expect((await run('topic delete-records dated --before 2021-01-01 --yes')).code).toBe(0);
+  expect(await starts()).toEqual([2, 1, 0]);
+});
+
+test.each([
+  ['week', { 'retention.ms': '604800000' }, /stay at least until \S+Z, and at most until/],
+  ['brief', { 'retention.ms': '1000' }, /can expire at once/],
+  ['ages', { 'retention.ms': '9000000000000000' }, /do not expire by age/],
+  ['sized', { 'retention.bytes': '1048576' }, /do not expire by age; retention.bytes/],
+  ['table', { 'retention.ms': '1', 'cleanup.policy': 'compact' }, /do not expire by age/],
+])(
+  'the failover of %s names its losses, and how long the copies stay',
+  async (name, settings, text) => {
+    const destination = new Destination(mirrorWorld(null), { addresses: [node.address] });
+    await destination.create({
+      name,
+      partitions: 1,
+      settings,
+      source: { clusterId: 'kafka', topicId: '' },
+    });
+    const { topicId, createdAtMs } = await client.admin.describeTopic(name);
+    await destination.alter({ type: 'Loss', topic: name, topicId, message: 'Some are missing' });
+    destination.close();
+    if (name === 'brief')
+      await waitFor('it is due', LIMIT_MS, () => Date.now() > createdAtMs + 1000);
+    const told = {
+      out: expect.stringMatching(text),
+      err: expect.stringContaining('Some are missing'),
+    };
+    expect(await run(`mirror failover ${name}`)).toEqual({ code: 2, ...told });
+    expect(await run(`mirror failover ${name} --yes`)).toEqual({ code: 0, ...told });
+  },
+);
