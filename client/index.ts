@@ -156,6 +156,6 @@ export function connectText(address: string, options: number | TextOptions = {})
   }
   return new TextClient(systemWorld(checkTls(tls)), checked, { timeoutMs, credentials });
 }
-export type { LostRecordsOptions } from './admin/clusterAdmin.ts';
+export type { AcceptLossOptions, LostRecordsOptions } from './admin/clusterAdmin.ts';
 export type { LostRange } from '../protocol/client/lostRecords.ts';
 export type { RemoteLogDescription, VerifiedStep } from '../protocol/client/remoteLog.ts';

@@ -94,6 +94,8 @@ export const FEATURES = {
   // Release 0.7.0, snapshot 9
   /** A new form of the replication messages between nodes. */
   replicationTables: 7,
+  /** The request AcceptLossWithGap. */
+  chosenLossGap: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

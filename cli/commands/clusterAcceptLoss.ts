@@ -2,11 +2,13 @@
  * `walrus cluster accept-loss`. Exits with 1 if `--yes` leaves a range as it was. `--json` prints
  * `{ isConfirmed, ranges }`, with a `LostRange` for each segment.
  */
+import { counted } from '../../base/text/counted.ts';
 import type { LostRange } from '../../client/index.ts';
 import { rangeText } from '../../protocol/admin/replication.ts';
 import type { CommandBody } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
 import { EXIT } from '../output/output.ts';
+import { offsetGapOf } from './offsetGapFlag.ts';
 
 const NOTHING_LOST =
   'no records are known to be lost; a disk counts as lost only after `walrus cluster mark-disk-lost`';
@@ -24,6 +26,12 @@ export const clusterAcceptLoss: CommandBody = {
       kind: 'switch',
       description: 'Does not look for the records in the backups, if those cannot be read.',
     },
+    'offset-gap': {
+      kind: 'text',
+      value: 'N',
+      description:
+        'How many offsets a partition skips if its open segment is lost. Choose more than it can have lost, or offsets are reused. The default, over 2^31, stalls Spark with `maxOffsetsPerTrigger`.',
+    },
     yes: { kind: 'switch', description: 'Applies the change. Without it, this is a dry run.' },
   },
   notes: [
@@ -31,16 +39,21 @@ export const clusterAcceptLoss: CommandBody = {
     'Open transactions in the affected partitions are aborted. See docs/disaster-recovery.md.',
   ],
   async run(context) {
+    const offsetGap = offsetGapOf(context);
     const { admin } = await context.client();
     const isConfirmed = isGiven(context, 'yes');
     const ignoreBackup = isGiven(context, 'ignore-backup');
     const listed = await admin.listLostRecords({ topic: textOf(context, 'topic'), ignoreBackup });
-    const ranges = isConfirmed ? await admin.acceptLoss(listed, { ignoreBackup }) : listed;
+    const ranges = isConfirmed
+      ? await admin.acceptLoss(listed, { ignoreBackup, offsetGap })
+      : listed;
     const lines = [
       ...ranges.map((range) => lineOf(range, isConfirmed)),
       ...(isConfirmed ? [] : NEXT_STEPS),
     ];
     context.output.result({ isConfirmed, ranges }, ranges.length === 0 ? NOTHING_LOST : lines);
+    if (!isConfirmed && ranges.some(({ to }) => to === null))
+      context.output.note(gapText(offsetGap));
     const isIncomplete = isConfirmed && ranges.some(({ obstacle }) => obstacle !== null);
     return isIncomplete ? EXIT.failure : undefined;
   },
@@ -54,4 +67,11 @@ function lineOf(range: LostRange, isConfirmed: boolean): string {
   if (obstacle !== null) return `cannot give up ${what}: ${obstacle}`;
   if (from === to) return `${isConfirmed ? 'restoring' : 'would restore'} ${what}, without a loss`;
   return `${isConfirmed ? 'gave up' : 'would give up'} ${what}`;
+}
+
+function gapText(offsetGap: number | undefined): string {
+  const skips = 'A partition that has lost its open segment skips';
+  return offsetGap === undefined
+    ? `${skips} over 2^31 offsets, so that none is reused. That stalls Spark with maxOffsetsPerTrigger: choose a smaller gap with --offset-gap N.`
+    : `${skips} ${counted(offsetGap, 'offset')}. If it has lost more, offsets are reused, and a consumer can miss new records without an error.`;
 }

@@ -37,7 +37,7 @@ import { TopicAdmin } from './topicAdmin.ts';
 import { GroupAdmin } from './groupAdmin.ts';
 import { SecurityAdmin } from './securityAdmin.ts';
 import { ClusterAdmin } from './clusterAdmin.ts';
-import type { LostRecordsOptions } from './clusterAdmin.ts';
+import type { AcceptLossOptions, LostRecordsOptions } from './clusterAdmin.ts';
 import type { TopicDescription, TopicSize } from './topicAdmin.ts';
 import type { ConsumerGroupDescription, GroupLag } from './groupAdmin.ts';
 import type { GroupStatus, LimitedUser } from '../aliases.ts';
@@ -452,11 +452,11 @@ export class Admin {
   /**
    * Gives up ranges from `listLostRecords` permanently, so that consumers skip them.
    * @returns what was given up of each. A range with an `obstacle` is unchanged.
-   * @throws {WalrusError} FEATURE_UNAVAILABLE below feature level 6.
+   * @throws {WalrusError} FEATURE_UNAVAILABLE below feature level 6, or 7 with `offsetGap`.
    */
   acceptLoss(
     ranges: readonly LostRange[],
-    options: Omit<LostRecordsOptions, 'topic'> = {},
+    options: AcceptLossOptions = {},
   ): Promise<readonly LostRange[]> {
     return this.#cluster.acceptLoss(ranges, options);
   }

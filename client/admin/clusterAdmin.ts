@@ -15,6 +15,7 @@ import {
   offset as toOffset,
   segmentId as toSegmentId,
 } from '../../base/units.ts';
+import { OFFSET_GAP } from '../../base/cluster/offsetGap.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
@@ -32,6 +33,14 @@ export interface LostRecordsOptions {
   readonly topic?: string | undefined;
   /** Counts records as lost even if the newest backup has them, or cannot be read. */
   readonly ignoreBackup?: boolean | undefined;
+}
+
+export interface AcceptLossOptions extends Omit<LostRecordsOptions, 'topic'> {
+  /**
+   * How many offsets a partition skips after a segment that was open. Offsets are reused if it has
+   * lost more. The default, over 2^31, stalls Spark with `maxOffsetsPerTrigger`.
+   */
+  readonly offsetGap?: number | undefined;
 }
 
 const LOST_RANGE: Kind = {
@@ -109,17 +118,24 @@ export class ClusterAdmin {
 
   async acceptLoss(
     listed: readonly LostRange[],
-    options: Omit<LostRecordsOptions, 'topic'>,
+    options: AcceptLossOptions,
   ): Promise<readonly LostRange[]> {
     checkArgument('The ranges of acceptLoss()', listed, listOf('ranges', LOST_RANGE));
-    const { ignoreBackup = false } = checkOptions(
-      { call: 'acceptLoss()', main: 'ignoreBackup', kinds: { ignoreBackup: BOOLEAN } },
+    const { ignoreBackup = false, offsetGap } = checkOptions<AcceptLossOptions>(
+      {
+        call: 'acceptLoss()',
+        main: 'ignoreBackup',
+        kinds: { ignoreBackup: BOOLEAN, offsetGap: OFFSET_GAP },
+      },
       options,
     );
     const results: LostRange[] = [];
     for (let at = 0; at < listed.length; at += ACCEPTED_COUNT_MAX) {
       const request = { ranges: listed.slice(at, at + ACCEPTED_COUNT_MAX), ignoreBackup };
-      results.push(...(await this.#requests.callNew(APIS.AcceptLoss, request)).ranges);
+      const { ranges } = await (offsetGap === undefined
+        ? this.#requests.callNew(APIS.AcceptLoss, request)
+        : this.#requests.callNew(APIS.AcceptLossWithGap, { ...request, offsetGap }));
+      results.push(...ranges);
     }
     return results;
   }

@@ -325,8 +325,12 @@ export class Controller {
    * operator. Only on the metadata leader.
    * @throws {WalrusError} NOT_LEADER, SEGMENT_NOT_FOUND, and those of Recovery.runUnclean.
    */
-  async sealUnclean(segmentId: SegmentId, confirmedEnd: Offset | null): Promise<UncleanEnd> {
+  async sealUnclean(
+    segmentId: SegmentId,
+    confirmedEnd: Offset | null,
+    offsetGap?: number,
+  ): Promise<UncleanEnd> {
     checkLeads(this.#options.metadata);
-    return await this.#recoveries.sealUnclean(segmentId, confirmedEnd);
+    return await this.#recoveries.sealUnclean(segmentId, confirmedEnd, offsetGap);
   }
 }

@@ -1,9 +1,12 @@
 /** Segments lose all their replicas: what returns from the store, and what is given up (S8). */
 import { expect, jest, test } from '@jest/globals';
+import { MIRROR_NOTES_MAX } from '../../base/cluster/mirrors.ts';
+import type { MirrorChange } from '../../base/cluster/mirrors.ts';
 import { offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { setBaseOffset, setPartitionLeaderEpoch } from '../../protocol/recordBatch.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
 import { keyedBatch } from '../segments/compaction/testing/keyedBatches.ts';
 import type { Machine } from '../sim/simCluster.ts';
@@ -280,4 +283,73 @@ test('a node repairs last replicas first, and what the store has last', async ()
   await world.propose({ type: 'PlanCopies', segmentId: ids[2]!, places: [self] });
   await world.cluster.run(500);
   expect([...repair.incomplete()].filter((id) => ids.includes(id))).toEqual(ids.toReversed());
+});
+
+test('a chosen gap follows a lost open segment, after the offsets that groups have read', async () => {
+  const world = await LossyCluster.of(3);
+  const topic = await world.topic(LOCAL, SINGLE);
+  await world.fill(topic, 3);
+  await world.call(APIS.CommitPositions, {
+    group: 'g',
+    unchangedSince: undefined,
+    positions: [{ topic, partition: 0, offset: offset(2) }],
+  });
+  await world.lose(world.segmentAt(topic, 0).ensemble);
+  const request = { ranges: await world.listLost(topic), ignoreBackup: false };
+  await expect(world.call(APIS.AcceptLossWithGap, { ...request, offsetGap: 0 })).rejects.toThrow(
+    'offsetGap',
+  );
+  await world.call(APIS.AcceptLossWithGap, { ...request, offsetGap: 100 });
+  await world.fill(topic, 1);
+  expect(await world.read(topic)).toMatchObject([{ offset: 102 }]);
+  checkInvariants(world.metadata);
+});
+
+test.each([
+  [0, 'Promoted'],
+  [MIRROR_NOTES_MAX, 'Stopped'],
+])('a mirror with %d other losses does not hide its lost records', async (otherCount, state) => {
+  const world = await LossyCluster.of(3);
+  const source = { clusterId: 'kafka', topicId: '' };
+  const settings = { 'remote.storage.enable': 'false' };
+  const { topicId } = await world.call(APIS.CreateMirror, {
+    name: 'copy',
+    partitions: 1,
+    settings,
+    source,
+  });
+  const at = { topic: 'copy', topicId, partition: 0 };
+  const alter = async (...changes: MirrorChange[]) =>
+    (await world.call(APIS.AlterMirrors, { changes })).rejected.map(
+      ({ change, error }) => `${change}: ${error.message}`,
+    );
+  const promote = { type: 'Promote', ...at, acceptsLosses: false } as const;
+  const batches = keyedBatch([{ key: 'k', value: 'v' }]);
+  setBaseOffset(batches, 0, offset(0));
+  setPartitionLeaderEpoch(batches, 0, -1);
+  await world.call(APIS.AppendMirrored, { ...at, timeoutMs: 5000, batches });
+  await alter({ type: 'Advance', ...at, from: 1, fromEpoch: -1, to: 1, toEpoch: 0 });
+  await world.wait(
+    world.parts.metadata.propose({
+      type: 'SetReplication',
+      topic: { name: 'copy', topicId },
+      factor: 1,
+      isAutomatic: false,
+    }),
+  );
+  await world.until(() => world.segmentAt('copy', 0).ensemble.length === 1);
+  await world.cluster.run(5000);
+  await world.lose(world.segmentAt('copy', 0).ensemble);
+  for (let count = 0; count < otherCount; count += 1)
+    await alter({ type: 'Loss', ...at, message: `loss ${count}` });
+
+  expect(await alter(promote, { ...promote, topic: 'missing' })).toEqual([
+    expect.stringMatching(/^0: .*lost with their disks here: copy\/0 offset/),
+    expect.stringMatching(/^1: .*missing/),
+  ]);
+  await world.accept(await world.listLost('copy'));
+  expect(await alter(promote)).toEqual([expect.stringContaining('has given them up')]);
+  await alter({ ...promote, acceptsLosses: true });
+  await world.cluster.run(2000);
+  expect(world.metadata.topics.get('copy')?.mirror?.state).toBe(state);
 });

@@ -72,6 +72,7 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   DeleteRecords: { ...TOPIC, beforeOffset: offset(0) },
   ListLostRecords: { topic: null, ignoreBackup: false },
   AcceptLoss: { ranges: [], ignoreBackup: false },
+  AcceptLossWithGap: { ranges: [], ignoreBackup: false, offsetGap: 1 },
   MarkDiskLost: { diskId: DISK, confirm: false },
   TransferLeadership: { nodeId: nodeId(9) },
   AlterTopic: { name: 'orders', changes: {} },
@@ -354,7 +355,8 @@ test('with access control in mode log, everything is served, and refusals are lo
     DeleteEmptyGroup: 'DeleteGroup',
   };
   expect(refused.map(({ what }) => what)).toEqual([
-    ...names.map((name) => shared[name] ?? name),
+    // It is logged as AcceptLoss, and so as a repetition.
+    ...names.filter((name) => name !== 'AcceptLossWithGap').map((name) => shared[name] ?? name),
     'PUT',
   ]);
 });

@@ -520,6 +520,10 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     fc.record({ ranges: lostRanges, ignoreBackup: fc.boolean() }),
     fc.record({ ranges: lostRanges }),
   ],
+  AcceptLossWithGap: [
+    fc.record({ ranges: lostRanges, ignoreBackup: fc.boolean(), offsetGap: count }),
+    fc.record({ ranges: lostRanges }),
+  ],
   MarkDiskLost: [
     fc.record({ diskId: hex, confirm: fc.boolean() }),
     fc.record({ nodeId: node, isLost: fc.boolean(), segments: u32, blocked: u32 }),

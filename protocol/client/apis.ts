@@ -34,7 +34,7 @@ import { listOffsets } from './listOffsets.ts';
 import { listRules } from './listRules.ts';
 import { listUserLimits } from './listUserLimits.ts';
 import { listUsers } from './listUsers.ts';
-import { acceptLoss, listLostRecords } from './lostRecords.ts';
+import { acceptLoss, acceptLossWithGap, listLostRecords } from './lostRecords.ts';
 import { markDiskLost } from './markDiskLost.ts';
 import { metadata } from './metadata.ts';
 import * as mirrors from './mirrors.ts';
@@ -120,6 +120,7 @@ export const APIS = {
   AcceptLoss: acceptLoss,
   Ping: ping,
   DeleteEmptyGroup: deleteEmptyGroup,
+  AcceptLossWithGap: acceptLossWithGap,
 } as const;
 
 export type ApiName = keyof typeof APIS;

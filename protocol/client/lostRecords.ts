@@ -1,6 +1,6 @@
 /** Records that no disk has any more: how operators list them and give them up (S8). */
 import type { WalrusError } from '../../base/errors.ts';
-import { bool, list, nullable, struct, text } from '../../base/binary/fields.ts';
+import { bool, list, nullable, struct, text, u64 } from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { OFFSET, PARTITION_NAME, SEGMENT_ID, TOPIC_NAME, apiOf } from './codec.ts';
 
@@ -34,13 +34,24 @@ export const listLostRecords = apiOf({
 });
 
 const ACCEPT_REQUEST = struct({ ranges: list(LOST_RANGE), ignoreBackup: bool });
-export type AcceptLossRequest = ValueOf<typeof ACCEPT_REQUEST>;
+export type AcceptLossRequest = ValueOf<typeof ACCEPT_REQUEST> & { readonly offsetGap?: number };
 
 /** AcceptLoss: turns listed ranges into holes, as far as they are still lost. It is repeatable. */
 export const acceptLoss = apiOf({
   apiKey: 80,
   name: 'AcceptLoss',
   request: ACCEPT_REQUEST,
+  response: RANGES,
+});
+
+/**
+ * AcceptLossWithGap: the same, with the number of offsets to skip after an unsealed segment. It is
+ * not a version of AcceptLoss, because nodes forward requests without their version.
+ */
+export const acceptLossWithGap = apiOf({
+  apiKey: 88,
+  name: 'AcceptLossWithGap',
+  request: struct({ ranges: list(LOST_RANGE), ignoreBackup: bool, offsetGap: u64 }),
   response: RANGES,
 });
 

@@ -16,7 +16,7 @@ import { Suspicion } from './suspicion.ts';
 /** Kafka's default, for a topic whose configs cannot be read. */
 const DELETE_RETENTION_MS = 86_400_000;
 const REMEDY =
-  'Keep this copy with `walrus mirror failover`, or delete the topic here to start over';
+  'This copy may be the only one: keep it with `walrus mirror failover`, or export it and delete the topic here to start over';
 const FATES = {
   Deleted: 'The topic was deleted at the source',
   Recreated: 'The topic was deleted and recreated at the source',

@@ -23,6 +23,7 @@ import type { FenceSegmentResponse } from '../../../protocol/peer/replicas.ts';
 import { SEGMENT_ENTRIES_MAX } from '../../replication/segmentLeader.ts';
 import type { OpenPlan } from '../../state/commands.ts';
 import { registeredAddress } from '../../state/queries.ts';
+import { nextOffsetAfter, readerOffsetsOf } from '../../state/readerOffsets.ts';
 import type { LossyRange, ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import { consistent, evidenceNeeded, highest } from './evidence.ts';
 import type { FenceEvidence } from './evidence.ts';
@@ -118,6 +119,7 @@ export class Recovery {
    * @param confirmedEnd - The end that the operator was shown; null: only reports what would be
    *   lost.
    * @param isAlive - As Sessions.
+   * @param offsetGap - How many offsets to skip instead, at the operator's risk.
    * @throws {WalrusError} CONFLICT unless the recovery waits and would end there, or if a live
    *   member is silent; REPLICA_UNKNOWN when no member responds.
    */
@@ -125,6 +127,7 @@ export class Recovery {
     found: SegmentRecord,
     confirmedEnd: Offset | null,
     isAlive: (nodeId: NodeId) => boolean,
+    offsetGap?: number,
   ): Promise<UncleanEnd> {
     if (found.state !== 'RECOVERING') {
       const why = `it is ${found.state}, not waiting for recovery`;
@@ -138,14 +141,26 @@ export class Recovery {
     const isWhole = believed.length >= evidenceNeeded(segment);
     const evidence = isWhole ? believed : await this.#withRemains(segment, answers);
     const { tail } = highest(evidence);
-    const lossy = isWhole
-      ? null
-      : { from: tail, to: offset(segment.baseOffset + HANDED_OUT_COUNT_MAX) };
+    const lossy = isWhole ? null : { from: tail, to: this.#holeEnd(segment, tail, offsetGap) };
     if (begun !== null && confirmedEnd !== null) {
       if (tail !== confirmedEnd) throw endsElsewhere(segment, tail, confirmedEnd);
       await this.#seal(begun, { evidence, lossy }, propose);
     }
     return { endOffset: tail, lossy };
+  }
+
+  #holeEnd(segment: SegmentRecord, tail: Offset, offsetGap: number | undefined): Offset {
+    const unused = segment.baseOffset + HANDED_OUT_COUNT_MAX;
+    if (offsetGap === undefined) return offset(unused);
+    const { metadata } = this.#options.metadata;
+    const read = readerOffsetsOf(metadata).get(`${segment.topic}/${segment.partition}`) ?? [];
+    return offset(
+      nextOffsetAfter(
+        tail,
+        read.filter((each) => each <= unused),
+        offsetGap,
+      ),
+    );
   }
 
   /** R1 */

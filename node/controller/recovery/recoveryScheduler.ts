@@ -164,7 +164,11 @@ export class RecoveryScheduler {
   }
 
   /** As Controller.sealUnclean. */
-  async sealUnclean(segmentId: SegmentId, confirmedEnd: Offset | null): Promise<UncleanEnd> {
+  async sealUnclean(
+    segmentId: SegmentId,
+    confirmedEnd: Offset | null,
+    offsetGap?: number,
+  ): Promise<UncleanEnd> {
     const segment = this.#options.metadata.metadata.segments.get(segmentId);
     if (segment === undefined) {
       throw new WalrusError('SEGMENT_NOT_FOUND', `There is no segment ${segmentId}`);
@@ -179,7 +183,12 @@ export class RecoveryScheduler {
     this.#recovering.add(segmentId);
     try {
       const { recovery, sessions } = this.#options;
-      return await recovery.runUnclean(segment, confirmedEnd, (id) => sessions.isAlive(id));
+      return await recovery.runUnclean(
+        segment,
+        confirmedEnd,
+        (id) => sessions.isAlive(id),
+        offsetGap,
+      );
     } finally {
       this.#recovering.delete(segmentId);
     }

@@ -159,6 +159,8 @@ const HANDLERS: Handlers = {
   ListLostRecords: (request, { services, principal }) =>
     services.cluster.listLostRecords(principal, request),
   AcceptLoss: (request, { services, principal }) => services.cluster.acceptLoss(principal, request),
+  AcceptLossWithGap: (request, { services, principal }) =>
+    services.cluster.acceptLoss(principal, request),
   MarkDiskLost: (request, { services, principal }) =>
     services.cluster.markDiskLost(principal, request),
   TransferLeadership: (request, { services, principal }) =>

@@ -1,6 +1,7 @@
 /** A simulated cluster that loses more disks than its topics can survive. */
 import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
+import type { Api } from '../../../protocol/client/codec.ts';
 import type { FetchResult } from '../../../protocol/client/fetch.ts';
 import type { LostRange } from '../../../protocol/client/lostRecords.ts';
 import type { Machine } from '../../sim/simCluster.ts';
@@ -41,6 +42,11 @@ export class LossyCluster extends TieredCluster {
     for (const machine of machines) this.cluster.start(machine);
     await this.until(() => machines.every(({ isServing }) => isServing));
     await this.cluster.run(SETTLE_MS);
+  }
+
+  /** Sends a request as a client does. */
+  call<Request, Response>(api: Api<Request, Response>, request: Request): Promise<Response> {
+    return this.wait(this.binary().call(api, request));
   }
 
   async listLost(topic: string | null = null): Promise<readonly LostRange[]> {

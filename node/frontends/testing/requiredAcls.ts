@@ -125,6 +125,7 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   SealUnclean: () => OPERATE_CLUSTER,
   ListLostRecords: () => OPERATE_CLUSTER,
   AcceptLoss: () => OPERATE_CLUSTER,
+  AcceptLossWithGap: () => OPERATE_CLUSTER,
   MarkDiskLost: () => OPERATE_CLUSTER,
   TransferLeadership: () => OPERATE_CLUSTER,
   DecommissionNode: () => OPERATE_CLUSTER,

@@ -2,6 +2,8 @@
  * Lists lost records, and gives them up (S8, ADR 0302). Any node accepts the requests, and passes
  * them to the metadata leader. Both steps ask the disks and the backup afresh.
  */
+import { needsLevelOf, supports } from '../../../base/cluster/features.ts';
+import { checkOffsetGap } from '../../../base/cluster/offsetGap.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
@@ -29,6 +31,7 @@ import { partitionRecord, unsealedSegment } from '../../state/queries.ts';
 import { isUploaded, remoteOf, uploadedTo } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
+import { noteMirrorLoss } from './mirrorLosses.ts';
 
 const LEADER_CALL = { timeoutMs: 30_000, isRetried: isLeaderless };
 /** Segments that a listing examines at once. */
@@ -40,6 +43,12 @@ const RETRY_MS = 300;
 /** null: the operator has chosen to do without the backup. */
 type Tails = BackupTails | null;
 
+/** What the operator has chosen for all ranges of a request. */
+interface Choices {
+  readonly tails: Tails;
+  readonly offsetGap: number | undefined;
+}
+
 export class LossAdmin {
   readonly #context: ServerContext;
 
@@ -47,6 +56,7 @@ export class LossAdmin {
     this.#context = context;
     context.parts.rpc.handle(APIS.ListLostRecords, (request) => this.#listAsLeader(request));
     context.parts.rpc.handle(APIS.AcceptLoss, (request) => this.#acceptAsLeader(request));
+    context.parts.rpc.handle(APIS.AcceptLossWithGap, (request) => this.#acceptAsLeader(request));
   }
 
   /** @throws {WalrusError} METADATA_UNAVAILABLE, TOPIC_NOT_FOUND */
@@ -54,9 +64,21 @@ export class LossAdmin {
     return callLeader(this.#context, { api: APIS.ListLostRecords, request }, LEADER_CALL);
   }
 
-  /** @throws {WalrusError} METADATA_UNAVAILABLE, FEATURE_UNAVAILABLE, MALFORMED */
-  accept(request: AcceptLossRequest): Promise<LostRanges> {
-    return callLeader(this.#context, { api: APIS.AcceptLoss, request }, LEADER_CALL);
+  /** @throws {WalrusError} METADATA_UNAVAILABLE, FEATURE_UNAVAILABLE, MALFORMED, INVALID_CONFIG */
+  async accept(request: AcceptLossRequest): Promise<LostRanges> {
+    const { offsetGap } = request;
+    if (offsetGap === undefined)
+      return await callLeader(this.#context, { api: APIS.AcceptLoss, request }, LEADER_CALL);
+    checkOffsetGap(offsetGap);
+    const { metadata } = this.#context.parts;
+    await metadata.barrier();
+    if (!supports(metadata.metadata, 'chosenLossGap'))
+      throw new WalrusError(
+        'FEATURE_UNAVAILABLE',
+        `A chosen offset gap ${needsLevelOf('chosenLossGap')}`,
+      );
+    const call = { api: APIS.AcceptLossWithGap, request: { ...request, offsetGap } };
+    return await callLeader(this.#context, call, LEADER_CALL);
   }
 
   async #begin(ignoreBackup: boolean): Promise<Tails> {
@@ -109,19 +131,25 @@ export class LossAdmin {
     );
   }
 
-  async #acceptAsLeader({ ranges, ignoreBackup }: AcceptLossRequest): Promise<LostRanges> {
+  async #acceptAsLeader({
+    ranges,
+    ignoreBackup,
+    offsetGap,
+  }: AcceptLossRequest): Promise<LostRanges> {
     if (ranges.length > ACCEPTED_COUNT_MAX)
       throw new WalrusError('MALFORMED', `A request has at most ${ACCEPTED_COUNT_MAX} ranges`);
     const tails = await this.#begin(ignoreBackup);
     checkLevel('AcceptLoss', this.#context.parts.metadata.metadata.featureLevel);
-    const results = ranges.map((range) => orObstacle(range, () => this.#retried(range, tails)));
+    const results = ranges.map((range) =>
+      orObstacle(range, () => this.#retried(range, { tails, offsetGap })),
+    );
     return { ranges: await Promise.all(results) };
   }
 
-  async #retried(listed: LostRange, tails: Tails): Promise<Offset> {
+  async #retried(listed: LostRange, choices: Choices): Promise<Offset> {
     for (let count = 1; ; count += 1) {
       try {
-        return await this.#giveUp(listed, tails);
+        return await this.#giveUp(listed, choices);
       } catch (error) {
         if (!isWalrusError(error, 'CONFLICT') || count === ATTEMPT_COUNT_MAX) throw error;
       }
@@ -130,22 +158,22 @@ export class LossAdmin {
   }
 
   /** @returns the first offset that was given up; `listed.to` if none was. */
-  async #giveUp(listed: LostRange, tails: Tails): Promise<Offset> {
+  async #giveUp(listed: LostRange, choices: Choices): Promise<Offset> {
     const { metadata } = this.#context.parts.metadata;
     const segment = metadata.segments.get(listed.segmentId);
     if (segment === undefined || !isListed(segment)) return listed.to ?? listed.from;
     if (segment.topic !== listed.topic || segment.partition !== listed.partition) throw changed();
-    const from = await this.#firstLost(segment, tails);
+    const from = await this.#firstLost(segment, choices.tails);
     if (from < listed.from) throw changed();
     if (segment.endOffset !== listed.to) {
       if (from === segment.lossy?.from) return from; // an earlier attempt has succeeded
       throw changed();
     }
-    await this.#endAt(segment, from, tails);
+    await this.#endAt(segment, from, choices);
     return from;
   }
 
-  async #endAt(segment: SegmentRecord, from: Offset, tails: Tails): Promise<void> {
+  async #endAt(segment: SegmentRecord, from: Offset, { tails, offsetGap }: Choices): Promise<void> {
     const { parts, logger } = this.#context;
     const { segmentId, topic, partition, endOffset: expectedEnd } = segment;
     if (expectedEnd === null && !isUnrecoverable(parts.metadata.metadata, segment))
@@ -158,8 +186,9 @@ export class LossAdmin {
       await this.#download(segment, tails).catch(explainBackup);
       throw new WalrusError('CONFLICT', `Segment ${segmentId} is still being copied`);
     }
-    if (expectedEnd === null) await parts.controller.sealUnclean(segmentId, endOffset);
+    if (expectedEnd === null) await parts.controller.sealUnclean(segmentId, endOffset, offsetGap);
     else {
+      if (from < expectedEnd) await noteMirrorLoss(this.#context, segment);
       const examined = remains.map(({ place }) => place);
       await parts.metadata.asLeader()({
         type: 'AcceptLoss',

@@ -1,5 +1,5 @@
 /** Creates, changes and describes mirrored topics, on any node. */
-import { assert } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import {
@@ -26,6 +26,7 @@ import { NEW_PARTITION_MIRROR } from '../../state/mirrors/fields.ts';
 import type { PartitionMirror } from '../../state/mirrors/fields.ts';
 import type { TopicRecord } from '../../state/types.ts';
 import { callLeader } from './leaderRequests.ts';
+import { lossRejection } from './mirrorLosses.ts';
 import { storableChanges } from './settingChanges.ts';
 
 const LEADER_TIMEOUT_MS = 6000;
@@ -75,12 +76,24 @@ export class MirrorAdmin {
 
   /** @throws {WalrusError} TOO_LARGE, FEATURE_UNAVAILABLE, METADATA_UNAVAILABLE, TIMED_OUT */
   async alter(changes: readonly MirrorChange[]): Promise<AlterMirrorsResponse> {
-    const { parts, clock } = this.#services.context;
     const count = changes.reduce((sum, each) => sum + offsetCountOf(each), 0);
     if (changes.length > MIRROR_CHANGES_MAX || count > MIRROR_OFFSETS_MAX) {
       const limits = `${MIRROR_CHANGES_MAX} changes with ${MIRROR_OFFSETS_MAX} offsets`;
       throw new WalrusError('TOO_LARGE', `Cannot alter mirrors: a request has up to ${limits}`);
     }
+    if (changes.every(({ type }) => type !== 'Promote')) return await this.#propose(changes);
+    const errors = await Promise.all(
+      changes.map((each) => lossRejection(this.#services.context, each)),
+    );
+    const proposed = [...changes.keys()].filter((at) => errors[at] === null);
+    const { index, rejected } = await this.#propose(changes.filter((_, at) => errors[at] === null));
+    for (const { change, error } of rejected)
+      errors[assertDefined(proposed[change], 'A rejected change was proposed')] = error;
+    return { index, rejected: errors.flatMap((error, change) => (error ? { change, error } : [])) };
+  }
+
+  async #propose(changes: readonly MirrorChange[]): Promise<AlterMirrorsResponse> {
+    const { parts, clock } = this.#services.context;
     const nowMs = Math.floor(clock.wallMs());
     const command: Command = changes.every(isLevel5Change)
       ? { type: 'AlterMirrors', changes, nowMs }

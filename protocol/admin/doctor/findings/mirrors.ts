@@ -24,7 +24,7 @@ const WORDS: Readonly<Record<(typeof KINDS)[number], readonly [what: string, rem
   Blocked: ['Mirroring is held up for', 'the worker continues once the cause is fixed'],
   Losses: [
     'Records may be missing or changed in',
-    'promote it with --accept-losses, or see docs/mirroring.md#losses: a new copy fixes only missed tombstones, and lacks what the source has deleted',
+    'promote it with --accept-losses, or see docs/mirroring.md#losses: a new copy fixes missed tombstones and records that were lost here, but lacks what the source has deleted',
   ],
   GroupConflict: ['Some group offsets are not copied for', 'until then, it cannot be promoted'],
   StaleOffsets: [
