@@ -24,6 +24,7 @@ import { checkLevel } from '../state/featureLevel.ts';
 import { hasGroup } from '../state/groupQueries.ts';
 import type { GroupPositions } from '../state/types.ts';
 import { subscribedTopics } from './admin/subscriptions.ts';
+import { committedEpochOf } from './committedEpochs.ts';
 import { Service } from './service.ts';
 import { offsetsAfterHoles } from '../state/gaps.ts';
 
@@ -177,10 +178,20 @@ export class GroupService extends Service {
     const byTopic = new Map<string, TopicOffsets | WalrusError>(
       topics.map((topic) => {
         const denial = this.guard.denial(principal, 'FetchPositions', [onTopic('Describe', topic)]);
-        return [topic, denial ?? committed?.get(topic) ?? new Map()];
+        return [topic, denial ?? this.#withEpochs(topic, committed?.get(topic))];
       }),
     );
     return { committed: byTopic, staged: router.metadata.transactions.stagedFor(group) };
+  }
+
+  #withEpochs(topic: string, stored: TopicOffsets = new Map()): TopicOffsets {
+    const { metadata } = this.backend.router;
+    return new Map(
+      [...stored].map(([partition, position]) => [
+        partition,
+        { ...position, leaderEpoch: committedEpochOf(metadata, { topic, partition }, position) },
+      ]),
+    );
   }
 
   /** Deletes a group. If it has members, only its committed offsets are deleted. */
