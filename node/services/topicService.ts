@@ -1,6 +1,7 @@
 /** Describing, creating, altering and deleting topics. */
 import type { Access, Operation } from '../../base/access/access.ts';
 import { showResource } from '../../base/access/access.ts';
+import { isCompacted, isExpiring } from '../../base/configs/cleanupPolicy.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { TopicSettings } from '../../base/configs/topicSettings.ts';
 import { offset } from '../../base/units.ts';
@@ -19,6 +20,7 @@ import type { Reservation } from '../log/read/responseBudget.ts';
 import type { PartitionName } from '../log/router.ts';
 import { onCluster, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
+import { settingsOf } from '../state/queries.ts';
 import { factorOf } from '../state/replicationFactor.ts';
 import type { Replication, TopicRecord } from '../state/types.ts';
 import { Service } from './service.ts';
@@ -195,11 +197,15 @@ export class TopicService extends Service {
     return by === 'id' ? [deletion] : [deletion, onTopic('Describe', name)];
   }
 
-  /** Deletes the records before an offset, or before the high watermark. */
+  /**
+   * Deletes the records before an offset, or before the high watermark.
+   * With `sparesCompacted`, it rejects a topic whose only cleanup policy is `compact`, as Kafka does.
+   */
   async deleteRecords(
     principal: Principal,
     { topic, partition }: PartitionName,
     before: number | 'latest',
+    { sparesCompacted = false } = {},
   ): Promise<DeleteRecordsResponse> {
     const audited = this.guard.authorizeChange(
       principal,
@@ -212,6 +218,7 @@ export class TopicService extends Service {
         openMirrorOf(await router.findPartition({ topic, partition })) !== undefined;
       // This node may not have heard of a cutover yet.
       if ((await isMirror()) && (await router.barrier().then(isMirror))) throw readOnly(topic);
+      if (sparesCompacted) await this.#rejectCompacted(topic);
       const at =
         before === 'latest'
           ? (await offsets.list({ topic, partition, at: { type: before } })).offset
@@ -220,6 +227,16 @@ export class TopicService extends Service {
         throw new WalrusError('OFFSET_OUT_OF_RANGE', `Cannot delete records before offset ${at}`);
       return await deletion.delete({ topic, partition, beforeOffset: offset(at) });
     });
+  }
+
+  async #rejectCompacted(topic: string): Promise<void> {
+    const { router } = this.backend;
+    // The policy may just have been changed through another node.
+    await router.barrier();
+    const settings = settingsOf(router.metadata, topic);
+    if (!isCompacted(settings) || isExpiring(settings)) return;
+    const message = `Cannot delete records of topic ${topic}: its cleanup.policy lacks delete`;
+    throw new WalrusError('INVALID_CONFIG', message, { details: { problem: 'CLEANUP_POLICY' } });
   }
 }
 

@@ -80,7 +80,9 @@ async function deleteBefore(
   const { services, principal } = call;
   const before = wanted === TO_THE_END ? 'latest' : Math.min(wanted, Number.MAX_SAFE_INTEGER);
   try {
-    const { logStartOffset } = await services.topics.deleteRecords(principal, name, before);
+    const { logStartOffset } = await services.topics.deleteRecords(principal, name, before, {
+      sparesCompacted: true,
+    });
     return { lowWatermark: logStartOffset };
   } catch (error) {
     return { lowWatermark: -1, errorCode: failureOf(call, error).errorCode };
