@@ -33,7 +33,7 @@ export interface FetchedRecord extends TextRecord {
 }
 
 /** Changes a copy of a batch, and corrects its length and CRC. */
-function patched(batch: Uint8Array, change: (bytes: Buffer) => unknown): Uint8Array {
+export function patched(batch: Uint8Array, change: (bytes: Buffer) => unknown): Uint8Array {
   const bytes = Buffer.from(batch);
   change(bytes);
   bytes.writeInt32BE(bytes.length - BATCH_LOG_OVERHEAD_BYTES, BATCH_FIELD.BATCH_LENGTH);

@@ -18,12 +18,14 @@ import { BROKER_DOWN } from './differential/brokerDown.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
 import { COMPACTION_SCENARIOS } from './differential/compactionScenarios.ts';
 import { CONSUMER_SCENARIOS } from './differential/consumerScenarios.ts';
+import { GUARD_SCENARIOS } from './differential/guardScenarios.ts';
 import { randomSequence } from './differential/randomSequence.ts';
 import { runDifferential } from './differential/run.ts';
 import { SHARE_SCENARIOS } from './differential/shareScenarios.ts';
 import { TIMING_SCENARIOS } from './differential/timingScenarios.ts';
 import { TRANSACTION_SCENARIOS } from './differential/transactionScenarios.ts';
 import { USER_SCENARIOS } from './differential/userScenarios.ts';
+import { VERSION_SCENARIOS } from './differential/versionScenarios.ts';
 import { wireScenarios } from './differential/wireScenarios.ts';
 import { runFailover } from './failover.ts';
 import { TRIALS, runFrameworks } from './frameworks/run.ts';
@@ -73,7 +75,7 @@ Suites, by default all:
 
   --short             the short form, as in CI
   --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs, walrus) or scenarios (seed, wire,
-                      timing, acl, down, compaction, transactions, consumer, share, oauth) or frameworks (streams, quick,
+                      timing, acl, down, guard, version, compaction, transactions, consumer, share, oauth) or frameworks (streams, quick,
                       debezium, flink, mirror, franz)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
@@ -108,6 +110,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
       ...CLIENT_SCENARIOS,
       ...wireScenarios(extent),
       ...COMPACTION_SCENARIOS,
+      ...GUARD_SCENARIOS,
+      ...VERSION_SCENARIOS,
       ...TRANSACTION_SCENARIOS,
       ...CONSUMER_SCENARIOS,
       ...SHARE_SCENARIOS,

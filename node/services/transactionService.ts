@@ -91,6 +91,33 @@ export class TransactionService extends Service {
     return problems;
   }
 
+  /** Kafka reserves batches of transactions for brokers. Each still needs its own ACLs here. */
+  authorizeBatch(principal: Principal): void {
+    this.guard.authorize(principal, 'AddPartitionsToTxn', [onCluster('Operate')]);
+  }
+
+  /** Tells which partitions the open transaction has, and the problems that `add` would find. */
+  async verify(
+    principal: Principal,
+    claim: TransactionClaim,
+    names: readonly PartitionName[],
+  ): Promise<{
+    readonly problems: readonly (WalrusError | null)[];
+    readonly areAdded: readonly boolean[];
+  }> {
+    this.#authorize(principal, 'AddPartitionsToTxn', claim.transactionalId);
+    const { transactions, router } = this.backend;
+    await router.barrier();
+    const problems = await this.#whyUnwritable(principal, 'AddPartitionsToTxn', names);
+    const record = transactions.find(claim.transactionalId);
+    const what = `Cannot verify the partitions of ${quoted(claim.transactionalId)}`;
+    if (record === undefined)
+      throw new WalrusError('TRANSACTIONAL_ID_NOT_FOUND', `${what}: it is unknown`);
+    const refusal = checkProducer(record, claim);
+    if (refusal !== null) throw new WalrusError(refusal.code, `${what}: ${refusal.message}`);
+    return { problems, areAdded: names.map((name) => transactions.hasAll(claim, [name])) };
+  }
+
   /**
    * Prepares for batches of a transaction: afterwards, this node knows their producer. A producer
    * whose transactions own their epoch also adds the partitions, as far as it may write them.

@@ -49,12 +49,13 @@ export function compare(kafka: readonly Observation[], walrus: readonly Observat
 const END: Observation = { action: 'end', result: null };
 
 export function excuses({ action, field, kafka, walrus }: Deliberate, mismatch: Mismatch): boolean {
-  const part = field === undefined ? /.*/s : new RegExp(`(?<="${field}":)[^,}]*`);
-  const partOf = (result: string): string => part.exec(result)?.[0] ?? '';
+  const part = field === undefined ? /.+/gs : new RegExp(`(?<="${field}":)[^,}]*`, 'g');
+  const actual = mismatch.walrus.match(part) ?? [];
+  const isExcused = (expected: string, at: number): boolean =>
+    expected === actual[at] || (kafka.test(expected) && walrus.test(actual[at] ?? ''));
   return (
     action.test(mismatch.action) &&
-    kafka.test(partOf(mismatch.kafka)) &&
-    walrus.test(partOf(mismatch.walrus)) &&
+    mismatch.kafka.match(part)?.every(isExcused) === true &&
     mismatch.kafka.replace(part, '') === mismatch.walrus.replace(part, '')
   );
 }

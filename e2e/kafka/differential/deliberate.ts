@@ -58,6 +58,40 @@ export const DELIBERATE: readonly Deliberate[] = [
     walrus: /"highWatermark"/,
   },
   {
+    reason:
+      'A committed leader epoch that a rollover has ended is advanced, or consumers would rewind.',
+    action: /^OffsetFetch /,
+    field: 'committedLeaderEpoch',
+    kafka: /^[07]$/,
+    walrus: /^[1-9]\d*$/,
+  },
+  {
+    reason: 'The same, as the Java client sees it.',
+    action: /^committed epoch$/,
+    kafka: /^"?0"?$/,
+    walrus: /^"?[1-9]\d*"?$/,
+  },
+  {
+    reason:
+      'Releases have accepted these batches, and no record suffers: the leader sets offsets and append times, and a segment has no fixed size.',
+    action:
+      /^Produce v11 "(a base offset|two batches|larger than a segment|a client's log append time)"$/,
+    kafka: /^\[(87|18|32)\]$/,
+    walrus: /^\[\]$/,
+  },
+  {
+    reason: 'Both reject the batch for good. Walrus names the missing id, and no ACL is involved.',
+    action: /^Produce v11 "no transactional id"$/,
+    kafka: /^\[53\]$/,
+    walrus: /^\[49\]$/,
+  },
+  {
+    reason: "Dots and underscores collide only in the names of Kafka's metrics.",
+    action: /^CreateTopics v\d+ "guard-topics_two"$/,
+    kafka: /^\[17\]$/,
+    walrus: /^\[\]$/,
+  },
+  {
     reason: 'A fetch does not wait with an error to report, or with a partition that is full.',
     action: /^Fetch of (an unknown and an empty partition|a minimum above the limit)$/,
     kafka: /^"after its wait"$/,

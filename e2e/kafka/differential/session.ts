@@ -12,6 +12,7 @@ import type { Scenario, Target } from './scenario.ts';
 export const TIMEOUT_MS = 30_000;
 export const TOPIC_RESOURCE = 2;
 const RETRY_MS = 20;
+const LAST_PRODUCE_WITH_NAMES = 12;
 const EDGE_PROBABILITY = 0.12;
 /** The request had no effect, and every client retries it. */
 const TRANSIENT = new Set<number>([
@@ -77,7 +78,10 @@ export class Session {
     request: Request<Name>,
     call: Call<Name> = {},
   ): Promise<Response<Name>> {
-    const versioned = { version: this.version(name), ...call };
+    const versioned = {
+      version: Math.min(this.version(name), this.#highest(name, request)),
+      ...call,
+    };
     const response = await this.send(name, request, versioned);
     this.record(name, request, response, versioned);
     return response;
@@ -102,7 +106,7 @@ export class Session {
     request: Request<Name>,
     call: Call<Name> = {},
   ): Promise<Response<Name>> {
-    const { version = this.#versions(name)[1], group } = call;
+    const { version = this.#highest(name, request), group } = call;
     const endMs = performance.now() + TIMEOUT_MS;
     for (;;) {
       const response = await this.wire
@@ -153,8 +157,15 @@ export class Session {
   }
 
   #describe<Name extends ApiName>(name: Name, request: Request<Name>, call: Call<Name>): string {
-    const { version = this.#versions(name)[1], shown = request } = call;
+    const { version = this.#highest(name, request), shown = request } = call;
     return `${name} v${version} ${this.#normalizer.request(shown)}`;
+  }
+
+  /** The highest version in which a request can be sent. */
+  #highest<Name extends ApiName>(name: Name, request: Request<Name>): number {
+    const lacksIds =
+      name === 'Produce' && (request as Request<'Produce'>).topicData?.[0]?.topicId === undefined;
+    return lacksIds ? LAST_PRODUCE_WITH_NAMES : this.#versions(name)[1];
   }
 
   #versions(name: ApiName): readonly [number, number] {

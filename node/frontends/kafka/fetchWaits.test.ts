@@ -30,7 +30,7 @@ beforeAll(async () => {
   const topics = [{ name: WIDE, numPartitions: PARTITIONS.length, replicationFactor: 1 }];
   await stage.call(CreateTopics, { topics });
   for (const index of [...PARTITIONS, ...PARTITIONS, ...PARTITIONS]) {
-    await stage.call(Produce, produceTo(index));
+    await stage.call(Produce, produceTo(index), { version: 12 });
   }
   await stage.cluster.run(200);
 });
@@ -108,7 +108,8 @@ describe('a fetch from a local and a remote partition', () => {
       unsealedSegment(own.node().parts!.metadata.metadata, WIDE, index)!;
     const [local, remote] = [0, 1].map((index) => own.node(segmentOf(index).leader.nodeId));
     expect(local).not.toBe(remote);
-    const produce = (index: number) => own.call(Produce, produceTo(index), { to: local! });
+    const produce = (index: number) =>
+      own.call(Produce, produceTo(index), { to: local!, version: 12 });
     for (const index of [0, 1]) await produce(index);
     const timedFetch = async (): Promise<number> => {
       const partitions = [0, 1].map((partition) => ({ partition, partitionMaxBytes: 100_000 }));

@@ -109,7 +109,7 @@ function valuesOf(batches: Uint8Array | null): string[] {
 test('a client learns what it may send, also if it asks with a newer version', async () => {
   const client = kafka();
   const { apiKeys } = await wait(client.call(ApiVersions, 3, {}));
-  expect(apiKeys).toContainEqual({ apiKey: Produce.key, minVersion: 0, maxVersion: 12 });
+  expect(apiKeys).toContainEqual({ apiKey: Produce.key, minVersion: 0, maxVersion: 13 });
   const read = (reader: KafkaReader) => {
     reader.encoding = { version: 0, isFlexible: false };
     return ApiVersions.response.read(reader);

@@ -53,38 +53,6 @@ export function transactionFailureOf(call: KafkaCall, error: unknown): number {
   return isWalrusError(error) && error.retriable ? K.COORDINATOR_NOT_AVAILABLE : errorCode;
 }
 
-export async function addPartitionsToTxn(
-  request: RequestOf<Apis['AddPartitionsToTxn']>,
-  call: KafkaCall,
-): Promise<ResponseOf<Apis['AddPartitionsToTxn']>> {
-  const { v3AndBelowTopics: topics, v3AndBelowTransactionalId: transactionalId } = request;
-  const { v3AndBelowProducerId: producerId, v3AndBelowProducerEpoch: producerEpoch } = request;
-  const claim = claimOf({ transactionalId, producerId, producerEpoch }, call);
-  const names = topics.flatMap(({ name, partitions }) =>
-    partitions.map((partition) => ({ topic: name, partition })),
-  );
-  const codes = await call.services.transactions.add(call.principal, claim, names).then(
-    (problems) => {
-      const rest = problems.every((each) => each === null) ? K.NONE : K.OPERATION_NOT_ATTEMPTED;
-      return problems.map((each) => (each === null ? rest : transactionFailureOf(call, each)));
-    },
-    (error: unknown) => new Array<number>(names.length).fill(transactionFailureOf(call, error)),
-  );
-  const indexed = topics.map(({ name, partitions }) => ({
-    name,
-    partitions: partitions.map((partitionIndex) => ({ partitionIndex })),
-  }));
-  return {
-    resultsByTopicV3AndBelow: withCodes(indexed, codes).map(({ name, partitions }) => ({
-      name,
-      resultsByPartition: partitions.map(({ partitionIndex, errorCode }) => ({
-        partitionIndex,
-        partitionErrorCode: errorCode,
-      })),
-    })),
-  };
-}
-
 export async function addOffsetsToTxn(
   request: RequestOf<Apis['AddOffsetsToTxn']>,
   call: KafkaCall,

@@ -69,7 +69,7 @@ export class KafkaCluster {
     const { responses } = await this.call(
       KAFKA_APIS.Produce,
       { acks: -1, timeoutMs: 5000, topicData },
-      { to },
+      { to, version: 12 },
     );
     assert(responses[0]?.partitionResponses[0]?.errorCode === 0, 'The record is stored');
   }

@@ -137,7 +137,8 @@ public class Scenarios {
       var offset = new OffsetAndMetadata(5, Optional.of(0), "m".repeat(4096));
       consumer.commitSync(Map.of(partition, offset));
       var read = consumer.committed(Set.of(partition)).get(partition);
-      observe("committed", List.of(read.offset(), read.leaderEpoch(), read.metadata().length()));
+      observe("committed", List.of(read.offset(), read.metadata().length()));
+      observe("committed epoch", read.leaderEpoch().orElse(-1));
       attempt("delete a subscribed offset",
           admin.deleteConsumerGroupOffsets(group, Set.of(partition)).all());
       attempt("delete a live group", admin.deleteConsumerGroups(List.of(group)).all());

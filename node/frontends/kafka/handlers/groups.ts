@@ -16,7 +16,7 @@ import type { Handlers } from './types.ts';
 export const GROUP_HANDLERS: Handlers = {
   OffsetCommit: { versions: [2, 9], serve: offsetCommit },
   OffsetFetch: { versions: [1, 9], serve: offsetFetch },
-  FindCoordinator: { versions: [0, 5], serve: findCoordinator },
+  FindCoordinator: { versions: [0, 6], serve: findCoordinator },
   JoinGroup: { versions: [0, 9], serve: joinGroup },
   Heartbeat: { versions: [0, 4], serve: heartbeat },
   LeaveGroup: { versions: [0, 5], serve: leaveGroup },

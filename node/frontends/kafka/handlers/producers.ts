@@ -1,17 +1,17 @@
 /** Kafka's requests about producers. */
+import { addPartitionsToTxn } from '../addPartitionsToTxn.ts';
 import { describeProducers } from '../describeProducers.ts';
 import { initProducerId } from '../initProducerId.ts';
-import { isReady, produce } from '../produce.ts';
+import { isReadyInAnyVersion, produceInAnyVersion } from '../produceById.ts';
 import { describeTransactions, listTransactions } from '../transactionAdmin.ts';
-import { addOffsetsToTxn, addPartitionsToTxn, endTxn, txnOffsetCommit } from '../transactions.ts';
+import { addOffsetsToTxn, endTxn, txnOffsetCommit } from '../transactions.ts';
 import { writeTxnMarkers } from '../writeTxnMarkers.ts';
 import type { Handlers } from './types.ts';
 
 export const PRODUCER_HANDLERS: Handlers = {
-  Produce: { versions: [3, 12], isConcurrent: isReady, serve: produce },
+  Produce: { versions: [3, 13], isConcurrent: isReadyInAnyVersion, serve: produceInAnyVersion },
   InitProducerId: { versions: [0, 5], serve: initProducerId },
-  // Later versions are for requests between brokers.
-  AddPartitionsToTxn: { versions: [0, 3], serve: addPartitionsToTxn },
+  AddPartitionsToTxn: { versions: [0, 5], serve: addPartitionsToTxn },
   AddOffsetsToTxn: { versions: [0, 4], serve: addOffsetsToTxn },
   TxnOffsetCommit: { versions: [0, 5], serve: txnOffsetCommit },
   EndTxn: { versions: [0, 5], serve: endTxn },

@@ -1,0 +1,92 @@
+/** From version 13, Produce names topics by their ids (KIP-516). This translates them. */
+import { WalrusError } from '../../../base/errors.ts';
+import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { NO_UUID } from '../../../protocol/kafka/fields.ts';
+import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
+import type { Services } from '../../services/services.ts';
+import { failureOf } from './call.ts';
+import type { KafkaCall } from './call.ts';
+import { isReady, produce } from './produce.ts';
+
+type Request = RequestOf<typeof api>;
+type Response = ResponseOf<typeof api> | null;
+
+const FIRST_WITH_IDS = 13;
+/** No topic has this name. */
+const UNKNOWN = '';
+
+/** As `isReady`. */
+export function isReadyInAnyVersion(request: Request, services: Services): boolean {
+  const hasIds = request.topicData.some(({ topicId }) => topicId !== NO_UUID);
+  return isReady(hasIds ? withNames(request, services) : request, services);
+}
+
+/** As `produce`. */
+export function produceInAnyVersion(request: Request, call: KafkaCall): Promise<Response> {
+  if (call.version < FIRST_WITH_IDS) return produce(request, call);
+  const named = withNames(request, call.services);
+  // A request with an unknown partition is served alone, so none can overtake it while it waits.
+  const mustWait = named.topicData.some(
+    ({ name, partitionData }) => name === UNKNOWN && partitionData.length > 0,
+  );
+  return mustWait ? produceAfterBarrier(request, call) : produceNamed(named, call);
+}
+
+function withNames(request: Request, { node }: Services): Request {
+  const topicData = request.topicData.map(({ topicId, partitionData }) => ({
+    name: node.topicIds.nameOf(topicId) ?? UNKNOWN,
+    topicId,
+    partitionData,
+  }));
+  return { ...request, topicData };
+}
+
+/** A topic may just have been created through another node. */
+async function produceAfterBarrier(request: Request, call: KafkaCall): Promise<Response> {
+  // The request's bytes are valid only until the first await.
+  const topicData = request.topicData.map((topic) => ({
+    ...topic,
+    partitionData: topic.partitionData.map(({ index, records }) => ({
+      index,
+      records: records && new Uint8Array(records),
+    })),
+  }));
+  const errorCode = await call.services.node.barrier().then(
+    () => KAFKA_ERROR.UNKNOWN_TOPIC_ID,
+    (error: unknown) => failureOf(call, error).errorCode,
+  );
+  return await produceNamed(withNames({ ...request, topicData }, call.services), call, errorCode);
+}
+
+/** @param errorCode - For the topics that have no name. */
+async function produceNamed(
+  request: Request,
+  call: KafkaCall,
+  errorCode: number = KAFKA_ERROR.UNKNOWN_TOPIC_ID,
+): Promise<Response> {
+  const known = request.topicData.filter(({ name }) => name !== UNKNOWN);
+  const unknown = request.topicData.filter(({ name }) => name === UNKNOWN);
+  const response = await produce({ ...request, topicData: known }, call);
+  if (response === null) {
+    if (unknown.length === 0) return null;
+    throw new WalrusError(
+      'CONNECTION_FAILED',
+      'A Produce request with acks=0 has an unknown topic id',
+    );
+  }
+  const served = known.map(({ topicId }, at) => ({
+    topicId,
+    // Whoever has guessed an id must not learn the name from the message.
+    partitionResponses: (response.responses?.[at]?.partitionResponses ?? []).map((each) =>
+      each.errorCode === KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED
+        ? { ...each, errorMessage: null }
+        : each,
+    ),
+  }));
+  const failed = unknown.map(({ topicId, partitionData }) => ({
+    topicId,
+    partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 })),
+  }));
+  return { ...response, responses: [...served, ...failed] };
+}
