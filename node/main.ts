@@ -16,7 +16,8 @@ import { installEncoders } from '../protocol/compression/recompress.ts';
 import { scramMathOf } from '../protocol/scram.ts';
 import type { NodeSettings } from './config/config.ts';
 import { awaitsFirstRaise } from './controller/featureLevels.ts';
-import { accessOptionsOf, accessSetupOf, adminGateOptionsOf } from './io/accessOptions.ts';
+import { accessOptionsOf, adminGateOptionsOf } from './io/accessOptions.ts';
+import { accessSetupOf } from './io/accessSetup.ts';
 import { adminGate } from './io/adminGate.ts';
 import { adminRoutes } from './io/adminRoutes.ts';
 import { auditLoggerOf } from './io/auditLogger.ts';
@@ -165,7 +166,7 @@ class NodeProcess implements RunningNode, AdminNode {
     });
     this.#clientPorts = new ClientPorts(this.#network, tls?.listenerGates);
     this.#transport = new StreamPeerTransport({
-      network: tls?.peerNetwork(this.#network) ?? this.#network,
+      network: tls?.peerNetwork(this.#network, () => this.parts) ?? this.#network,
       clock: this.#clock,
       random: this.#random,
       logger,
@@ -289,7 +290,7 @@ class NodeProcess implements RunningNode, AdminNode {
             new AdminApi(this, {
               ...setupOf(settings),
               shared: sharedSettingsOf(settings),
-              access: accessSetupOf(settings),
+              access: accessSetupOf(settings, this.#tls),
             }),
             adminGate(adminGateOptionsOf(settings, this.#audit)),
           ),

@@ -31,7 +31,7 @@ export interface CertificateOptions {
   readonly issuer?: TestCertificate;
   /** Whether it may sign others in spite of an issuer. */
   readonly isAuthority?: boolean;
-  /** Host names, IPv4 addresses and URIs. */
+  /** Host names, IPv4 addresses, e-mail addresses and URIs. */
   readonly hosts?: readonly string[];
   /** Without them, all. */
   readonly purposes?: readonly (keyof typeof PURPOSES)[];
@@ -107,6 +107,7 @@ function extensionsOf(options: CertificateOptions): Uint8Array[] {
 
 function alternativeName(host: string): Uint8Array {
   if (host.includes('://')) return tagged(0x86, Buffer.from(host));
+  if (host.includes('@')) return tagged(0x81, Buffer.from(host));
   const isAddress = /^[\d.]+$/.test(host);
   return isAddress
     ? tagged(0x87, Buffer.from(host.split('.').map(Number)))

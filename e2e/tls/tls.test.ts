@@ -48,7 +48,11 @@ function settingsOf(files: CertificateFiles): string[] {
   ];
 }
 
-async function startNodes(directory: string, settings: readonly string[]): Promise<NodeProcess[]> {
+async function startNodes(
+  directory: string,
+  settings: readonly string[],
+  peerHost = '127.0.0.1',
+): Promise<NodeProcess[]> {
   const ports = await freePorts(3 * NODES_COUNT);
   const nodes = Array.from({ length: NODES_COUNT }, (_, index) => {
     const [client = 0, peer = 0, http = 0] = ports.slice(3 * index);
@@ -63,7 +67,9 @@ async function startNodes(directory: string, settings: readonly string[]): Promi
   });
   for (const [index, node] of nodes.entries()) {
     cleanups.push(() => node.kill());
-    const join = nodes.filter((other) => other !== node).map((other) => other.peerAddress);
+    const join = nodes
+      .filter((other) => other !== node)
+      .map((other) => `${peerHost}:${other.ports.peer}`);
     node.start([...settings, ...(index === 0 ? [] : ['--join', join.join(',')])]);
   }
   return nodes;
@@ -199,6 +205,30 @@ testInFull(
     const count = await sending;
     expect(await countValues(client)).toBe(count);
     expect(cluster.failures).toEqual([]);
+  },
+  TEST_MS_MAX,
+);
+
+test(
+  'nodes whose certificates have the host only as the common name form a cluster',
+  async () => {
+    const directory = newDirectory();
+    const own = makeCertificate({
+      name: 'localhost',
+      issuer: authority,
+      hosts: ['spiffe://example.org/walrus'],
+    });
+    const files = writeCertificate(path.join(directory, 'tls'), own, authority);
+    const settings = [
+      ...settingsOf(files),
+      '--peer-tls=required',
+      '--peer-advertise-host=localhost',
+    ];
+    const nodes = await startNodes(directory, settings, 'localhost');
+    for (const node of nodes) await waitFor('the node is ready', WAIT_MS_MAX, () => node.isReady());
+    const client = await connect({ addresses: nodes.map((node) => node.clientAddress) });
+    cleanups.push(() => client.abort());
+    expect((await client.admin.describeCluster()).nodes).toHaveLength(NODES_COUNT);
   },
   TEST_MS_MAX,
 );

@@ -7,7 +7,8 @@ import {
 } from '../../protocol/admin/doctor/findings/access.ts';
 import { resolveConfig } from '../config/config.ts';
 import { AuditLog } from '../security/auditLog.ts';
-import { accessSetupOf, adminGateOptionsOf } from './accessOptions.ts';
+import { adminGateOptionsOf } from './accessOptions.ts';
+import { accessSetupOf } from './accessSetup.ts';
 import { RealClock } from './realClock.ts';
 
 const TLS = '--client-tls=required --tls-client-certificates=optional --client-listeners=mesh=9094';

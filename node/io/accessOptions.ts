@@ -1,7 +1,6 @@
 /** Turns a node's settings into the options of its authorizer. */
 import type { Logger } from '../../base/system/log.ts';
 import { isGroupPrincipal } from '../../base/access/principals.ts';
-import type { AccessSetup } from '../../protocol/admin/access.ts';
 import type { NodeSettings } from '../config/config.ts';
 import { listenersOf, nameFormsOf } from '../config/listenerSecurity.ts';
 import type { AuditLog } from '../security/auditLog.ts';
@@ -36,19 +35,5 @@ export function adminGateOptionsOf(settings: NodeSettings, audit: AuditLog): Adm
     trustedProxies: settings.httpTrustedProxies,
     tokenFile: settings.adminTokenFile,
     audit,
-  };
-}
-
-/** Describes the node's access control for `doctor --production`. */
-export function accessSetupOf(settings: NodeSettings): AccessSetup {
-  return {
-    aclSemantics: settings.aclSemantics,
-    listeners: listenersOf(settings).map(({ name, tls, mappingRules, login }) => ({
-      name,
-      tls,
-      mappingRules,
-      requiresLogin: login.isRequired,
-      allowsPlaintextCredentials: login.allowsPlaintext,
-    })),
   };
 }

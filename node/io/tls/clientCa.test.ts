@@ -162,3 +162,16 @@ test("a listener's CA that would not be used is rejected", () => {
   const { errors } = resolveConfig({ argv: partnersTrusting(root), env: {} });
   expect(errors.join()).toContain('it needs partners.clientTls and partners.tlsClientCertificates');
 });
+
+test.each([
+  ['shop', 'spiffe://example.org/shop', false],
+  ['carl', 'carl@example.org', false],
+  ['shop.example.org', 'spiffe://example.org/a, DNS:node-1.example.org', false],
+  ['node-1.example.org', 'spiffe://example.org/walrus', true],
+  ['*.example.org', 'ops@example.org', true],
+  ['any', 'node-9.example.org', true],
+])('whether the peer port admits CN=%s with the name %s: %s', async (name, other, isNode) => {
+  const opened = await open(clientCa.certificate, '--join=node-1.example.org:6001');
+  const own = makeCertificate({ name, issuer: nodeCa, hosts: [other] });
+  expect(await present(opened, 'peer', own)).toMatch(isNode ? name : 'not that of a node');
+});

@@ -1,4 +1,5 @@
 /** What a node does with TLS on its three ports, by its settings. */
+import type { X509Certificate } from 'node:crypto';
 import type { Registry } from 'prom-client';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { Logger } from '../../../base/system/log.ts';
@@ -6,9 +7,11 @@ import type { Network } from '../../../base/system/network.ts';
 import { SILENT_MS_MAX } from '../../../protocol/dialect.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import { listenersOf } from '../../config/listenerSecurity.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
 import type { TcpNetwork } from '../tcpNetwork.ts';
 import { certificateNamer } from './certificateUser.ts';
 import { Certificates } from './certificates.ts';
+import { NodeHosts } from './nodeHosts.ts';
 import { PeerNetwork } from './peerNetwork.ts';
 import { clientRule, peerRule } from './shownCertificate.ts';
 import { TlsGate } from './tlsGate.ts';
@@ -36,11 +39,13 @@ export class NodeTls {
   readonly listenerGates = new Map<string | null, TlsGate>();
   readonly #options: NodeTlsOptions;
   readonly #certificates: Certificates;
+  readonly #nodeHosts: NodeHosts;
 
   private constructor(options: NodeTlsOptions, certificates: Certificates) {
     this.#options = options;
     this.#certificates = certificates;
-    const { peerTls, httpTls, tlsReservedUsers } = options.settings;
+    const { peerTls, httpTls, tlsReservedUsers, seeds, join } = options.settings;
+    this.#nodeHosts = new NodeHosts([...seeds, ...join]);
     for (const listener of listenersOf(options.settings)) {
       const { name, tls, certificates: asked } = listener;
       const gate = this.#gate('client', tls, {
@@ -52,7 +57,7 @@ export class NodeTls {
       if (gate !== null) this.listenerGates.set(name, gate);
     }
     // A node that may also connect without TLS loses nothing by a certificate that is not accepted.
-    const ofPeers = peerTls === 'required' ? peerRule : null;
+    const ofPeers = peerTls === 'required' ? peerRule(() => this.#nodeHosts.list()) : null;
     this.gates = {
       client: this.listenerGates.get(null) ?? null,
       peer: this.#gate('peer', peerTls, { rule: ofPeers }),
@@ -83,11 +88,22 @@ export class NodeTls {
   }
 
   /** The network for the transport between nodes. */
-  peerNetwork(network: TcpNetwork): Network {
+  peerNetwork(network: TcpNetwork, parts: () => NodeParts | null): Network {
+    this.#nodeHosts.members = () => memberAddresses(parts());
     const { peer: gate } = this.gates;
     if (gate === null) return network;
     const isRequired = this.#options.settings.peerTls === 'required';
-    return new PeerNetwork(network, { certificates: this.#certificates, gate, isRequired });
+    return new PeerNetwork(network, {
+      certificates: this.#certificates,
+      gate,
+      isRequired,
+      onDial: (address) => this.#nodeHosts.noteDialed(address),
+    });
+  }
+
+  /** As `Certificates.authorities`. */
+  authorities(clientCaFile: string): readonly X509Certificate[] {
+    return this.#certificates.authorities(clientCaFile);
   }
 
   registerGauges(registry: Registry): void {
@@ -111,4 +127,14 @@ export class NodeTls {
       logger: this.#options.logger,
     });
   }
+}
+
+/** After a restart without a quorum, only the Raft configuration may have them. */
+function memberAddresses(parts: NodeParts | null): string[] {
+  if (parts === null) return [];
+  const { voters, learners } = parts.raft.status().configuration;
+  return [
+    ...[...voters, ...learners].map(({ address }) => address),
+    ...[...parts.metadata.metadata.nodes.values()].map(({ peerAddress }) => peerAddress),
+  ];
 }

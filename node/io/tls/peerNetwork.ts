@@ -22,6 +22,7 @@ export class PeerNetwork implements Network {
   readonly #certificates: Certificates;
   readonly #gate: TlsGate;
   readonly #isRequired: boolean;
+  readonly #onDial: ((address: string) => void) | undefined;
   /** When TLS failed last, by the address of a node. */
   readonly #failedAtMs = new Map<string, number>();
 
@@ -31,15 +32,18 @@ export class PeerNetwork implements Network {
       readonly certificates: Certificates;
       readonly gate: TlsGate;
       readonly isRequired: boolean;
+      readonly onDial?: (address: string) => void;
     },
   ) {
     this.#network = network;
     this.#certificates = options.certificates;
     this.#gate = options.gate;
     this.#isRequired = options.isRequired;
+    this.#onDial = options.onDial;
   }
 
   connect(address: string, handlers: Handlers): ByteStream {
+    this.#onDial?.(address);
     if (this.#isRequired) return this.#network.connect(address, handlers, this.#certificates);
     const sinceMs = performance.now() - (this.#failedAtMs.get(address) ?? -Infinity);
     if (sinceMs < PLAIN_MS) return this.#network.connect(address, handlers);

@@ -1,5 +1,5 @@
 /** What the other end of a connection has shown of itself, and whether a port takes that. */
-import type tls from 'node:tls';
+import tls from 'node:tls';
 import { WalrusError } from '../../../base/errors.ts';
 import { tlsProblem } from '../../../base/certificates/tlsProblem.ts';
 
@@ -9,8 +9,12 @@ export interface ShownCertificate {
   readonly name: string | null;
   /** Why it is not trusted; null if it is. */
   readonly problem: string | null;
-  /** Whether it has host names and may be that of a server, which those of users are not. */
-  readonly isOfServer: boolean;
+  /** Whether it has alternative names of any kind, and is not for clients only. */
+  readonly mayServe: boolean;
+  /** Whether one of those is a DNS name or an IP address. */
+  readonly hasHostNames: boolean;
+  /** Whether a client that connects to this host would accept its names. */
+  matches(host: string): boolean;
 }
 
 /** Why a connection is refused, with or without a certificate; null if it is not. */
@@ -28,8 +32,11 @@ export function certificateOf(socket: tls.TLSSocket): ShownCertificate | null {
     der: shown.raw,
     name: typeof name === 'string' ? name : null,
     problem: socket.authorized ? null : (tlsProblem({ code }) ?? code),
-    isOfServer:
+    mayServe:
       shown.subjectaltname !== undefined && shown.ext_key_usage?.includes(SERVER_PURPOSE) !== false,
+    // Node escapes the commas within a name.
+    hasHostNames: /(?:^|, )(?:DNS|IP Address):/.test(shown.subjectaltname ?? ''),
+    matches: (host) => tls.checkServerIdentity(host, shown as tls.PeerCertificate) === undefined,
   };
 }
 
@@ -44,13 +51,18 @@ export function clientRule(isRequired: boolean): CertificateRule {
 
 /**
  * For the port of other nodes. Users may have certificates of the same authority; these do not make
- * a node of them.
+ * a node of them. Without DNS names, TLS takes the common name for the host, so a node works with a
+ * certificate whose other names are a user's, such as a SPIFFE id.
+ * @param nodeHosts - Returns the hosts of the nodes that this one knows.
  */
-export function peerRule(shown: ShownCertificate | null): WalrusError | null {
-  if (shown === null) return refused('nodes authenticate each other with certificates (mTLS)');
-  if (shown.problem !== null) return notTaken(shown.problem);
-  const wanted = 'it has no host names (subjectAltName), or is for clients only';
-  return shown.isOfServer ? null : notTaken(`it is not that of a node: ${wanted}`);
+export function peerRule(nodeHosts: () => readonly string[]): CertificateRule {
+  return (shown) => {
+    if (shown === null) return refused('nodes authenticate each other with certificates (mTLS)');
+    if (shown.problem !== null) return notTaken(shown.problem);
+    const wanted = 'it has no DNS name or IP address (subjectAltName), or is for clients only';
+    const namesHost = shown.hasHostNames || nodeHosts().some((host) => shown.matches(host));
+    return shown.mayServe && namesHost ? null : notTaken(`it is not that of a node: ${wanted}`);
+  };
 }
 
 /** Rejects a certificate. */

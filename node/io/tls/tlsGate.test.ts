@@ -154,9 +154,9 @@ describe('TlsGate', () => {
       refusal: /requires a client certificate \(mTLS\)$/,
     },
     { of: 'clients, required', rule: clientRule(true), shown: alice, name: 'alice' },
-    { of: 'nodes', rule: peerRule, refusal: /each other with certificates \(mTLS\)$/ },
-    { of: 'nodes', rule: peerRule, shown: node, name: 'node' },
-    { of: 'nodes', rule: peerRule, shown: alice, name: 'alice', refusal: notOfNode },
+    { of: 'nodes', rule: peerRule(() => []), refusal: /each other with certificates \(mTLS\)$/ },
+    { of: 'nodes', rule: peerRule(() => []), shown: node, name: 'node' },
+    { of: 'nodes', rule: peerRule(() => []), shown: alice, name: 'alice', refusal: notOfNode },
   ];
   test.each(cases)('takes or refuses certificates of $of', async (each) => {
     const { rule, shown, name = null, refusal } = each;

@@ -45,6 +45,7 @@ import {
   segmentsUnderReplicated,
 } from './findings/replication.ts';
 import { listenersUnadvertised, principalsUnmatched } from './findings/access.ts';
+import { certificatesAmbiguous, userNamesShared } from './findings/certificates.ts';
 import { queuesBlocked } from './findings/queues.ts';
 import { backupFindings } from './findings/backup.ts';
 import {
@@ -99,6 +100,8 @@ const CHECKS: readonly Check[] = [
   clocksDiffer,
   tooFewVoters,
   limitsNear,
+  certificatesAmbiguous,
+  userNamesShared,
   principalsUnmatched,
   listenersUnadvertised,
   mirrorsTroubled,

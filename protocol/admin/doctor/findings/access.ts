@@ -8,6 +8,7 @@ import { nodesText } from '../finding.ts';
 const SECURITY_FIELDS = [
   'tls',
   'mappingRules',
+  'userPrefix',
   'requiresLogin',
   'allowsPlaintextCredentials',
 ] as const;
@@ -28,7 +29,11 @@ export const listenersUnadvertised: Check = ({ nodes }) => {
     if (clientPort === undefined || node.status === null) return [];
     const advertised = Object.keys(node.status.listeners ?? {});
     return others
-      .filter((listener) => SECURITY_FIELDS.some((field) => listener[field] !== clientPort[field]))
+      .filter(
+        (listener) =>
+          SECURITY_FIELDS.some((field) => listener[field] !== clientPort[field]) ||
+          listener.sharesCaWith?.includes(null) === false,
+      )
       .flatMap(({ name }) =>
         name === null || advertised.includes(name) ? [] : [{ ...node, name }],
       );

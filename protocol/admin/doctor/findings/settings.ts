@@ -5,6 +5,8 @@ import { nodesText } from '../finding.ts';
 import type { Finding } from '../finding.ts';
 
 const COMMAND = 'walrus doctor   # after restarting the nodes that differ with the same value';
+/** Some clusters serve the console on one node, or on each under its own name. */
+const MAY_DIFFER = ['httpApi', 'httpAllowedHosts'];
 
 /** Reports those that decide what the cluster keeps. */
 export function policiesDiffer({
@@ -28,14 +30,23 @@ export function settingsDiffer({
   readonly nodes: readonly Pick<NodeFacts, 'nodeId' | 'setup'>[];
 }): Finding[] {
   const all = nodes.flatMap(({ nodeId, setup }) =>
-    Object.entries(setup?.shared ?? {}).map(([setting, value]) => ({ nodeId, setting, value })),
+    Object.entries({ ...setup?.shared, ...setup?.access?.settings }).map(([setting, value]) => ({
+      nodeId,
+      setting,
+      value,
+    })),
   );
+  const grantsAccess = (setting: string): boolean =>
+    !MAY_DIFFER.includes(setting) &&
+    nodes.some(({ setup }) => setup?.access?.settings?.[setting] !== undefined);
   return [...Map.groupBy(all, ({ setting }) => setting)]
     .filter(([, values]) => new Set(values.map(({ value }) => value)).size > 1)
     .map(([setting, values]) => ({
-      severity: 'notice',
+      severity: grantsAccess(setting) ? 'warning' : 'notice',
       what: conflictText({ setting, values }),
-      why: 'Its effect depends on which node leads, or which one a client reaches',
+      why: grantsAccess(setting)
+        ? 'It grants access, and a client can choose the node that grants most'
+        : 'Its effect depends on which node leads, or which one a client reaches',
       command: COMMAND,
     }));
 }
