@@ -76,7 +76,9 @@ export class Client {
   /** Those of the present turn, by topic. */
   readonly #lookUps = new Map<string, Promise<TopicFacts>>();
   #closing: Promise<void> | null = null;
-  /** The time limit that closing has exceeded. Producers end in time, so it was a consumer. */
+  /** A producer can end, and leave `#producers`, while `#close` still waits for transactions. */
+  readonly #producerClosings = new Map<Producer, Promise<void>>();
+  /** The time limit that closing has exceeded. */
   #overdueMs: number | null = null;
 
   /** Created by `connect`. */
@@ -257,13 +259,19 @@ export class Client {
 
   /** Reduces the time for what still has to be done. */
   #hurry(timeoutMs: number): Timer {
-    // `#closing` reports their failures.
-    const producers = this.#isClosed ? this.#producers : []; // otherwise jobs are using them
-    for (const producer of producers) producer.close({ timeoutMs }).catch(() => undefined);
+    if (this.#isClosed) this.#closeProducers({ timeoutMs }); // otherwise jobs are using them
     return this.#context.world.clock.setTimer(timeoutMs + LATE_MS, () => {
       this.#overdueMs = timeoutMs;
       this.abort();
     });
+  }
+
+  #closeProducers(options: CloseOptions): void {
+    for (const producer of this.#producers) {
+      const closing = producer.close(options);
+      closing.catch(() => undefined); // `#close` reports it
+      this.#producerClosings.set(producer, closing);
+    }
   }
 
   async #closeAfterJobs(): Promise<void> {
@@ -277,14 +285,26 @@ export class Client {
     try {
       const ending = this.#transactions.ending();
       if (ending !== null) await ending;
-      await untilClosed([...this.#producers].map((producer) => producer.close()));
+      this.#closeProducers({});
+      await untilClosed([...this.#producerClosings.values()]);
+      if (ending !== null && this.#overdueMs !== null)
+        throw new WalrusError(
+          'TIMED_OUT',
+          `Transactions were still running after ${this.#overdueMs} ms`,
+        );
+      await this.#closeConsumers();
+    } finally {
+      this.abort();
+    }
+  }
+
+  async #closeConsumers(): Promise<void> {
+    try {
       await untilClosed([...this.#consumers].map((consumer) => consumer[Symbol.asyncDispose]()));
     } catch (cause) {
       if (this.#overdueMs === null) throw cause;
       const message = `The offsets of a group were not committed within ${this.#overdueMs} ms`;
       throw new WalrusError('TIMED_OUT', message, { cause });
-    } finally {
-      this.abort();
     }
   }
 

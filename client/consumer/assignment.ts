@@ -84,6 +84,10 @@ export class Assignment {
     return this.#options.autoCommit !== false;
   }
 
+  get isInCallback(): boolean {
+    return this.#listener.isInCallback;
+  }
+
   /** What this member still owns. */
   get owned(): readonly Cursor[] {
     return [...this.reading.cursors, ...this.#leaving];

@@ -69,6 +69,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   #unlisten: () => void = () => undefined;
   #isAdding = false;
   #isClosed = false;
+  /** The last commit while it is under way, so that every caller of `close` gets its outcome. */
+  #closing: Promise<void> | null = null;
 
   private constructor(
     context: SenderContext,
@@ -216,27 +218,38 @@ export class Consumer<Value = Buffer, Key = Buffer> {
 
   /** Commits offsets if there is a group, then closes. */
   async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.abort();
-    if (this.#group !== null && this.#options.autoCommit !== false) await this.commit();
+    if (!this.#isClosed && this.#group !== null && this.#options.autoCommit !== false) {
+      this.#stop();
+      // Until then, the client must wait for this consumer before it closes the connections.
+      this.#closing = this.commit().finally(() => {
+        this.#closing = null;
+        this.#onClose();
+      });
+    } else this.abort();
+    await this.#closing;
   }
 
   /** As `close`, but the current record is not committed: an exception may have ended the block. */
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#isClosed) return;
-    for (const each of this.#reading.cursors)
-      each.position = toOffset(Math.max(each.done, each.settled));
+    if (!this.#isClosed) {
+      for (const each of this.#reading.cursors)
+        each.position = toOffset(Math.max(each.done, each.settled));
+    }
     await this.close();
   }
 
   /** Ends without committing. */
   abort(): void {
     if (this.#isClosed) return;
+    this.#stop();
+    this.#onClose();
+  }
+
+  #stop(): void {
     this.#isClosed = true;
     this.#unwatch();
     this.#unlisten();
     this.#reading.ahead.stop();
-    this.#onClose();
   }
 
   async #findPositions(): Promise<void> {

@@ -33,6 +33,7 @@ export class RebalanceListener {
   #queue = Promise.resolve();
   /** Of the first callback that failed. */
   failure: Error | null = null;
+  isInCallback = false;
 
   constructor(
     { clock, reading }: { readonly clock: Clock; readonly reading: Reading },
@@ -90,11 +91,13 @@ export class RebalanceListener {
   #call(event: Event, names: readonly TopicPartition[]): Promise<void> {
     if (names.length === 0) return this.#queue;
     this.#queue = this.#queue.then(async () => {
+      this.isInCallback = true;
       try {
         await this.#callbacks[event]?.([...names], this.#subject);
       } catch (error) {
         this.#fail((error ?? new Error(`${event} failed`)) as Error);
       }
+      this.isInCallback = false;
     });
     return this.#queue;
   }

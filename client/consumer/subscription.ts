@@ -62,7 +62,7 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   readonly #assignment: Assignment;
   readonly #reading: Reading;
   readonly #unlisten: () => void;
-  #isClosing = false;
+  #closing: Promise<void> | null = null;
   #isOver = false;
 
   private constructor(context: SenderContext, options: SubscriptionSettings, onClose: () => void) {
@@ -195,8 +195,12 @@ export class Subscription<Value = Buffer, Key = Buffer> {
 
   /** Commits the offsets of processed records, and leaves the group. */
   async close(): Promise<void> {
-    if (this.#isClosing || this.#isOver) return;
-    this.#isClosing = true;
+    // The caller may be a rebalance callback, which the first call waits for.
+    if (this.#closing !== null && this.#assignment.isInCallback) return;
+    await this[Symbol.asyncDispose]();
+  }
+
+  async #leave(): Promise<void> {
     this.stop();
     try {
       await this.#assignment.leave();
@@ -206,8 +210,8 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   }
 
   /** The same as `close`. */
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#isOver) await (this.#closing ??= this.#leave());
   }
 
   /** Stops without committing. The group rebalances after the session timeout. */

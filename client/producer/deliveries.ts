@@ -24,6 +24,8 @@ export class Deliveries {
   #failedRecords = 0;
   #failure: WalrusError | null = null;
   #lastFailure: WalrusError | null = null;
+  /** The flushes that wait, each with its last batch and the first failure up to that one. */
+  readonly #flushes = new Set<{ readonly last: number; failure: WalrusError | null }>();
 
   get counts(): ProducerCounts {
     return {
@@ -55,7 +57,7 @@ export class Deliveries {
           assertDefined(outcome, 'An awaited batch has an offset').baseOffset + waiter.index,
         );
       }
-    } else this.#failed(batch.recordsCount, batch.waiters, error);
+    } else this.#failed(batch, batch.recordsCount, batch.waiters, error);
     batch.onSettled?.(error, outcome);
     const waiters = this.#waiters;
     this.#waiters = [];
@@ -71,14 +73,22 @@ export class Deliveries {
       return index === undefined ? [] : { ...waiter, index };
     });
     const removed = waiters.filter(({ index }) => !indexes.has(index));
-    this.#failed(recordsCount - indexes.size, removed, error);
+    this.#failed(batch, recordsCount - indexes.size, removed, error);
   }
 
   /** If callers wait for all of the records, only they get the failure. */
-  #failed(recordsCount: number, waiters: readonly Waiter[], error: WalrusError): void {
+  #failed(
+    batch: OutgoingBatch,
+    recordsCount: number,
+    waiters: readonly Waiter[],
+    error: WalrusError,
+  ): void {
     this.#failedRecords += recordsCount;
     this.#lastFailure = error;
-    if (waiters.length < recordsCount) this.#failure ??= error;
+    if (waiters.length < recordsCount) {
+      this.#failure ??= error;
+      for (const flush of this.#flushes) if (batch.number <= flush.last) flush.failure ??= error;
+    }
     for (const waiter of waiters) waiter.reject(error);
   }
 
@@ -94,10 +104,17 @@ export class Deliveries {
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
-  /** Resolves when that has happened to all batches from before the call. */
-  async allSettled(): Promise<void> {
-    const last = this.#lastNumber;
-    while (this.#oldest <= last) await this.next();
+  /**
+   * Resolves when that has happened to all batches from before the call.
+   * @returns their first failure that was unreported at the call, even if another call has thrown
+   *   it since.
+   */
+  async allSettled(): Promise<WalrusError | null> {
+    const flush = { last: this.#lastNumber, failure: this.#failure };
+    this.#flushes.add(flush);
+    while (this.#oldest <= flush.last) await this.next();
+    this.#flushes.delete(flush);
+    return flush.failure;
   }
 
   get #oldest(): number {

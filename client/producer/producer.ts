@@ -125,12 +125,14 @@ export class Producer<Value = Data, Key = Data> {
   /**
    * Sends everything that is waiting, and resolves when all records from before the call are
    * stored.
-   * @throws {WalrusError} The failure of a record that was not reported otherwise.
+   * @throws {WalrusError} The failure of a record that was not reported before the call. Calls that
+   *   overlap all get it.
    */
   async flush(options?: AbortOptions): Promise<void> {
     this.#accumulator.sealAll();
-    await abortable(options, () => this.#deliveries.allSettled());
+    const failure = await abortable(options, () => this.#deliveries.allSettled());
     this.#deliveries.throwFailure();
+    if (failure !== null) throw failure;
   }
 
   /**
