@@ -10,8 +10,9 @@ import {
   utf8,
 } from '../../base/certificates/der.ts';
 
-const DAY_MS = 86_400_000;
-const VALID_MS = 30 * DAY_MS;
+/** Fixed, because a test may have set the clock of this process to any date. */
+const VALID_FROM_MS = Date.UTC(2000, 0);
+const VALID_UNTIL_MS = Date.UTC(2049, 11);
 const ECDSA_SHA256 = '1.2.840.10045.4.3.2';
 const COMMON_NAME = '2.5.4.3';
 const ALTERNATIVE_NAME = '2.5.29.17';
@@ -31,7 +32,7 @@ export function localCertificate(): { readonly certificate: string; readonly key
     integer(1, ...randomBytes(8)),
     algorithm,
     name,
-    sequence(time(Date.now() - DAY_MS), time(Date.now() + VALID_MS)),
+    sequence(time(VALID_FROM_MS), time(VALID_UNTIL_MS)),
     name,
     publicKey.export({ type: 'spki', format: 'der' }),
     tagged(

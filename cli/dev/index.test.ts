@@ -146,6 +146,20 @@ describe('startCluster()', () => {
     expect(await (await clientOf(cluster)).admin.listTopics()).toMatchObject([{ name: 't' }]);
   });
 
+  test('has a valid certificate under a fake date', async () => {
+    jest.useFakeTimers({ now: new Date('2020-01-01') });
+    cleanups.push(() => jest.useRealTimers());
+    const cluster = await started({ tls: true });
+    jest.useRealTimers();
+    expect(await (await clientOf(cluster, { tls: cluster.tls })).admin.listTopics()).toEqual([]);
+  });
+
+  test('does not run the preloads of the tests in its nodes', async () => {
+    const preload = `--import "data:text/javascript,process.env.WALRUS_BROKERS='x'"`;
+    jest.replaceProperty(process, 'env', { ...process.env, NODE_OPTIONS: preload });
+    expect((await started({})).nodes).toHaveLength(1);
+  });
+
   test('does not make its nodes wait for the debugger of the tests', async () => {
     jest.replaceProperty(process, 'env', { ...process.env, NODE_OPTIONS: '--inspect-brk=0' });
     expect((await started({})).nodes).toHaveLength(1);

@@ -10,6 +10,7 @@ import type { ClusterOptions } from './clusterOptions.ts';
 import { nodeSetupOf, toFlags } from './nodeSetup.ts';
 import type { NodeSetup, SettingValues } from './nodeSetup.ts';
 import { HOST } from './portBlock.ts';
+import { testEnvironmentOf } from './testEnvironment.ts';
 import { START_TIMEOUT_MS, ThrowawayCluster } from './throwawayCluster.ts';
 import { topicOf } from './topics.ts';
 import { readUserText } from '../../client/io/userFile.ts';
@@ -18,8 +19,6 @@ import { decodeTextLeniently } from '../../base/text/encoding.ts';
 export type { ClusterOptions };
 
 const CERTIFICATE_FILE = 'tls.crt';
-/** They are meant for the tests. A node would wait for a debugger, or take its port. */
-const DEBUGGER_FLAGS = /(?<=^|\s)--inspect(-brk|-wait)?(=\S*)?(?=\s|$)/g;
 
 /** A node of a test cluster. It keeps its ports and data across restarts. */
 export interface TestNode {
@@ -103,10 +102,7 @@ async function setupOf(
     ...(tls && (await writeCertificate(directory))),
     ...settings,
   });
-  // A developer's variables may name a real bucket, and the application's are no node settings.
-  const variables = Object.entries(process.env).filter(([name]) => !name.startsWith('WALRUS_'));
-  const nodeOptions = process.env['NODE_OPTIONS']?.replace(DEBUGGER_FLAGS, '') ?? '';
-  return await nodeSetupOf(flags, { ...Object.fromEntries(variables), NODE_OPTIONS: nodeOptions });
+  return await nodeSetupOf(flags, testEnvironmentOf(process.env));
 }
 
 async function writeCertificate(directory: string): Promise<SettingValues> {
