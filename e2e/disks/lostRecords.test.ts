@@ -71,6 +71,16 @@ test(
     await until('cluster accept-loss', /would give up orders\/0 offsets 0-1/);
     expect((await run('doctor')).code).toBe(4);
 
+    cluster.startNode(victim, { mayEnd: true });
+    await victim.ended();
+    expect(victim.readLog()).toMatch(/move the data directory aside.*Do not delete this directory/);
+    const aside = path.join(directory, 'aside');
+    fs.renameSync(victim.dataDir, aside);
+    cluster.startNode(victim);
+    const dump = ['cli/walrus.mjs', 'dump', 'orders', '--data-dir', aside, '--format', 'value'];
+    expect(spawnSync(process.execPath, dump, { encoding: 'utf8' }).stdout).toBe('one\ntwo\n');
+    await cluster.waitUntilReady();
+
     await until('cluster accept-loss --topic orders --yes', /gave up orders\/0 offsets 0-1/);
     await until('cluster status', /Every record has all its replicas: yes/);
     await untilLostGaugeIs(0);

@@ -6,6 +6,7 @@
  * the addresses in the settings. It repeats this while it waits, because that knowledge may change.
  * So a server that does not know the members yet learns of them from any one of them.
  */
+import { KEEP_DISK, REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
@@ -265,7 +266,7 @@ function refusalByMetadata(
   if (disk.state === 'LOST') {
     return (
       `Disk ${disk.diskId} of node ${disk.nodeId} was declared lost and cannot come back: ` +
-      'give the node an empty data directory, so that it joins with a new disk'
+      `move the data directory aside, so that the node joins with a new disk. ${KEEP_DISK}`
     );
   }
   const { bootEpoch, bootNonce } = disk;
@@ -292,9 +293,7 @@ function refusalOf(
       : `this is its start ${asked}, but node ${by} has already seen start ${known}`;
   return (
     `Disk ${diskId} of node ${nodeId} is an older state or a copy of that disk: ${problem}. ` +
-    'Of two copies, only the one that was started first can continue. If that is the wrong one, stop it, mark the disk as lost ' +
-    '(walrus cluster mark-disk-lost), and keep this directory until no segment is under-replicated (walrus segment list). ' +
-    'Otherwise, this copy may lack records that it has acknowledged, and counts as lost: ' +
-    'empty the data directory and start the node with --seeds (or --join) and --replace-disk; the cluster copies its data back'
+    'Only the copy that was started first can continue; if that is the wrong one, stop it. ' +
+    `This one counts as lost: ${REPLACE_DISK}`
   );
 }

@@ -96,7 +96,8 @@ export class Seeding {
     const { restore, logger } = this.#options;
     const { clusterId, originId } = this.#state;
     if (restore === undefined || isRestoreOf(restore, originId)) return;
-    const advice = 'a restore needs empty data directories on all nodes (docs/backup.md)';
+    const advice =
+      'a restore needs empty data directories on all nodes: move these aside and keep them, because they may be newer than the backup (docs/backup.md)';
     logger.log('warn', 'an existing cluster ignores restoreFrom', { clusterId, advice });
   }
 

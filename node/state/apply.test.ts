@@ -501,7 +501,7 @@ describe('applyCommand() refuses', () => {
 
   test('a disk that comes back, saying what to do', () => {
     const result = cluster(lose(1)).apply(registration(place(1), 2));
-    expect(result.ok ? '' : result.message).toContain('give the node an empty data directory');
+    expect(result.ok ? '' : result.message).toContain('Do not delete this directory');
   });
 });
 

@@ -7,6 +7,7 @@
  * before it. Otherwise the catalog is damaged and the disk is not opened: a forgotten fence could
  * cost acknowledged records.
  */
+import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { assert } from '../../base/assert.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
@@ -253,7 +254,6 @@ function applyRecord(state: CatalogState, record: CatalogRecord): void {
 
 function damaged(problem: string, cause?: unknown): WalrusError {
   const message =
-    `Cannot open the storage: the catalog ${CATALOG_PATH} is damaged (${problem}); ` +
-    'replace the disk: give an empty directory and let the cluster copy its data';
+    `Cannot open the storage: the catalog ${CATALOG_PATH} is damaged (${problem}); ` + REPLACE_DISK;
   return new WalrusError('DISK_FAILED', message, { details: { file: CATALOG_PATH }, cause });
 }

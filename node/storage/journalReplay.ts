@@ -7,6 +7,7 @@
  *   which then tells damage from a torn write (D1). If a record is gone with its entries, any
  *   replica may lack acknowledged data, so the disk is not opened.
  */
+import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { fromHex } from '../../base/binary/bytes.ts';
 import type { Disk } from '../../base/system/disk.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
@@ -126,8 +127,6 @@ function keyOf({ boot, count }: BlockEpoch): string {
 }
 
 function damaged(problem: string): WalrusError {
-  const message =
-    `Cannot open the storage: the journal is damaged (${problem}); ` +
-    'replace the disk: give an empty directory and let the cluster copy its data';
+  const message = `Cannot open the storage: the journal is damaged (${problem}); ` + REPLACE_DISK;
   return new WalrusError('DISK_FAILED', message);
 }

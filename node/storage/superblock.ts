@@ -21,6 +21,7 @@
  * not count up (ADR 0101). The number of writes tells which slot is newer, and one process life
  * from another of the same boot.
  */
+import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { fromHex, toHex, ByteWriter, encodeUtf8, bytesEqual } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
@@ -130,9 +131,7 @@ function unusable(slots: readonly Slot[]): WalrusError {
   const problem = cause
     ? `no superblock can be read (${cause.message})`
     : 'both superblocks are damaged, or something else wrote them';
-  const message =
-    `Cannot open the data directory: ${problem}; ` +
-    'the disk must be replaced: give an empty directory and let the cluster copy its data';
+  const message = `Cannot open the data directory: ${problem}; ` + REPLACE_DISK;
   return new WalrusError(cause ? 'DISK_FAILED' : 'WRONG_DATA_DIR', message, { cause });
 }
 

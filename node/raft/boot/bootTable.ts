@@ -21,6 +21,7 @@
  * twin. The file is made at its full length, so that a full disk cannot keep a server from
  * confirming.
  */
+import { REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import { assert } from '../../../base/assert.ts';
 import { ByteReader, ByteWriter, fromHex, toHex } from '../../../base/binary/bytes.ts';
 import { crc32c } from '../../../base/binary/crc32c.ts';
@@ -205,6 +206,6 @@ function damaged(problem: string): WalrusError {
   return new WalrusError(
     'CORRUPT_SEGMENT',
     `Cannot open the Raft log: ${problem}, so it is unknown which starts of other nodes it has ` +
-      'confirmed; the disk counts as lost: empty the data directory and start with --seeds (or --join) and --replace-disk',
+      `confirmed; ${REPLACE_DISK}`,
   );
 }

@@ -1,4 +1,5 @@
 /** Opens the log of a server, or begins one for a new cluster. */
+import { REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { logIndex, term } from '../../../base/units.ts';
 import { encodeConfiguration } from '../configuration.ts';
@@ -48,6 +49,6 @@ export function openLog(
 function emptied(directory: string): WalrusError {
   const message =
     `Cannot open the Raft log: ${directory}/ is empty, but this disk was registered with its cluster; ` +
-    'the disk counts as lost: empty the whole data directory and start with --seeds (or --join) and --replace-disk';
+    REPLACE_DISK;
   return new WalrusError('DISK_REFUSED', message);
 }

@@ -8,6 +8,7 @@
  * boot that skips an epoch is refused, too: an intact disk counts up only when it knows that its
  * last boot is registered, so another copy of this disk must have registered it (ADR 0101).
  */
+import { KEEP_DISK, REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import { isCount } from '../../../base/units.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { ApplyResult, CommandOf } from '../commands.ts';
@@ -67,7 +68,7 @@ function checkIdentity(state: MutableMetadata, command: Registration): Refusal |
     return refuse(
       'DISK_REFUSED',
       `Disk ${disk.diskId} belongs to node ${disk.nodeId}, not to node ${node.nodeId}: ` +
-        'start it with its own node id, or give this node an empty data directory',
+        'start it with its own node id, or give this node another data directory',
     );
   }
   if (isRemoved(state, disk)) return refuse('NODE_REMOVED', removalOf(disk));
@@ -80,7 +81,7 @@ function checkReturn(disk: DiskRecord, { bootEpoch, bootNonce }: Registration): 
     return refuse(
       'DISK_REFUSED',
       `Disk ${disk.diskId} of node ${disk.nodeId} was declared lost and cannot come back: ` +
-        'give the node an empty data directory, so that it joins with a new disk',
+        `move the data directory aside, so that the node joins with a new disk. ${KEEP_DISK}`,
     );
   }
   const isNext = bootEpoch === disk.bootEpoch + 1;
@@ -92,8 +93,7 @@ function checkReturn(disk: DiskRecord, { bootEpoch, bootNonce }: Registration): 
       : `starts boot ${bootEpoch}, but boot ${disk.bootEpoch} is registered`;
   return refuse(
     'DISK_REFUSED',
-    `Disk ${disk.diskId} ${found}: it is an older state or a copy of the disk; ` +
-      'declare it lost and give the node an empty data directory',
+    `Disk ${disk.diskId} ${found}: it is an older state or a copy of the disk; ` + REPLACE_DISK,
   );
 }
 
@@ -105,7 +105,7 @@ function checkReplacement(state: MutableMetadata, node: NodeRecord): Refusal | n
     'DISK_REFUSED',
     `Node ${node.nodeId} is registered with disk ${current.diskId}, not with ${node.diskId}: ` +
       'start it with that disk, or, if that disk is lost, with --seeds (or --join) and --replace-disk. ' +
-      'If this is another node, give it its own --node-id and an empty data directory',
+      'If this is another node, give it its own --node-id and a new data directory',
   );
 }
 

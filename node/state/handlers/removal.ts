@@ -10,7 +10,8 @@ export function isRemoved({ nodes }: Pick<Metadata, 'nodes'>, disk: DiskRecord):
 
 /** Why such a disk is refused. */
 export function removalOf({ nodeId, diskId }: Pick<DiskRecord, 'nodeId' | 'diskId'>): string {
-  const then = 'stop it; to use it again, give it an empty data directory';
+  const then =
+    'stop it; to use it again, move the data directory aside. If the node was down when it was removed, that may have the last copy of some records';
   return `Node ${nodeId} ${HAS_LEFT}, and its disk ${diskId} cannot come back: ${then}`;
 }
 
