@@ -40,7 +40,7 @@ export interface ObjectStore {
   /** A missing object is no error. */
   delete(keys: readonly string[]): Promise<void>;
   /**
-   * The keys in a folder that has no subfolders.
+   * The keys in a folder. A subfolder appears either by its name, or as all keys within it.
    * @param folder - Ends with a slash. With '', the result has the top-level folders instead, each
    *   as the first path segment of an entry.
    */

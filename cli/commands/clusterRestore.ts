@@ -141,6 +141,8 @@ function* warningsOf(
   }
   if (newer !== null)
     yield `a later backup, from ${new Date(newer.atMs).toISOString()}, has more records but is not one point in time: --restore-backup ${newer.name}`;
+  for (const { key, atMs } of report.missingSnapshots)
+    yield `a later backup, from ${new Date(atMs).toISOString()}, cannot be restored: ${key} is missing. It was deleted, or its upload has not finished`;
   if (otherStores.length > 0) yield `some of its records are only in ${listed(otherStores)}`;
   const expired = partitions.filter(({ expiredRecords }) => expiredRecords > 0);
   if (expired.length === 0) return;

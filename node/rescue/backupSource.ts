@@ -10,13 +10,15 @@ import {
   loadPoint,
   snapshotAt,
 } from '../segments/backup/restorePoints.ts';
-import type { LoadedPoint } from '../segments/backup/restorePoints.ts';
+import type { LoadedPoint, RestorePoint } from '../segments/backup/restorePoints.ts';
 import { foreignBackups, isAmong } from '../segments/backup/strangers.ts';
 import { lastRival } from '../segments/backup/thinnedBackups.ts';
 import { CLUSTERS_FOLDER, backupKeys } from '../segments/tiering/layout.ts';
 import type { Stamp } from '../segments/tiering/layout.ts';
 import type { TieringRecord } from '../state/tiering/fields.ts';
 import { isAfterRecovery } from './margins.ts';
+import { missingSnapshotsAfter } from './missingSnapshots.ts';
+import type { MissingSnapshot } from './missingSnapshots.ts';
 
 /** Which backup a new cluster begins with. */
 export interface RestoreSource {
@@ -28,6 +30,11 @@ export interface RestoreSource {
   /** Instead of a time. It is restored even if it lacks tails. */
   readonly name?: string | undefined;
   readonly holdsRetention?: boolean;
+}
+
+export interface LoadedBackup extends LoadedPoint {
+  /** Those of later backups, which may just be unfinished. */
+  readonly missingSnapshots?: readonly MissingSnapshot[];
 }
 
 export interface ListedBackup extends Stamp {
@@ -69,13 +76,14 @@ export async function listPoints(store: StoreReader, only: string): Promise<List
  * Damage is an error: only the user can decide that an earlier backup will do.
  * @throws {WalrusError} INVALID_CONFIG, UNSUPPORTED_VERSION, or a `storeError`.
  */
-export async function loadBackup(store: StoreReader, source: RestoreSource): Promise<LoadedPoint> {
+export async function loadBackup(store: StoreReader, source: RestoreSource): Promise<LoadedBackup> {
   const { name } = source;
   const backups = await candidatesFor(store, source);
   const oldest = assertDefined(backups[0], 'There is a backup');
   const point = await findPoint(store, oldest.clusterId, backups, source);
   if (point === undefined)
     throw name === undefined ? tooEarly(source, oldest) : noSuchName(source, name);
+  const missingSnapshots = await checkLaterBackups(store, source, point);
   const loaded = await loadPoint(store, point).catch((error: unknown) => {
     if (!isWalrusError(error, 'CORRUPT_SEGMENT')) throw error;
     const time = timeText(Number(error.details['untilMs']));
@@ -85,12 +93,33 @@ export async function loadBackup(store: StoreReader, source: RestoreSource): Pro
     );
   });
   const { folders = [] } = loaded.state.tiering.backups.find(isAmong([point.backup])) ?? {};
-  if (point.cuts.length > 0 || folders.length === 0 || name !== undefined) return loaded;
+  if (point.cuts.length > 0 || folders.length === 0 || name !== undefined)
+    return { ...loaded, missingSnapshots };
   throw lacking(
     source,
     loaded,
     `${cutsFolder(point.clusterId, point.backup)} is missing`,
     point.backup.atMs - 1,
+  );
+}
+
+/** @throws {WalrusError} INVALID_CONFIG if a later backup was finished, and has lost its snapshot. */
+async function checkLaterBackups(
+  store: StoreReader,
+  source: RestoreSource,
+  point: RestorePoint,
+): Promise<MissingSnapshot[]> {
+  if (source.name !== undefined) return [];
+  const clusterIds = source.clusterId === '' ? await listClusters(store) : [source.clusterId];
+  const missing = await missingSnapshotsAfter(store, point, {
+    clusterIds,
+    untilMs: source.untilMs ?? Infinity,
+  });
+  const lost = missing.find(({ wasUploaded }) => wasUploaded);
+  if (lost === undefined) return missing;
+  throw cannotRestore(
+    source,
+    `${lost.key} is missing; for the backup before it, set restoreTime to ${timeText(lost.atMs - 1)}`,
   );
 }
 

@@ -12,7 +12,6 @@ import type { DamagedObject } from '../../protocol/admin/tiering.ts';
 import { serverId } from '../raft/types.ts';
 import { expiredRecords } from '../segments/backup/expiredRecords.ts';
 import { incompletePartitions } from '../segments/backup/restorePoints.ts';
-import type { LoadedPoint } from '../segments/backup/restorePoints.ts';
 import { neededSpans } from '../segments/backup/tailReader.ts';
 import { allPartitions } from '../segments/tiering/partitions.ts';
 import { MAX_SESSION_TIMEOUT_MS } from '../state/limits.ts';
@@ -25,7 +24,7 @@ import { remoteOf } from '../state/tiering/remoteLog.ts';
 import type { ClusterConfig } from '../state/types.ts';
 import { openStorage } from '../storage/engine.ts';
 import { cannotRestore, loadBackup } from './backupSource.ts';
-import type { RestoreSource } from './backupSource.ts';
+import type { LoadedBackup, RestoreSource } from './backupSource.ts';
 import type { Run } from './intactRecords.ts';
 import type { PartitionPlan } from './plan.ts';
 import { flush, replicasWithSnapshots } from './recover.ts';
@@ -48,6 +47,8 @@ export interface RestoreReport {
   readonly incomplete: readonly { readonly topic: string; readonly partition: number }[];
   /** A later backup that is not one point in time. */
   readonly newer: { readonly name: string; readonly atMs: number } | null;
+  /** Those of later backups: lost, or not uploaded yet. */
+  readonly missingSnapshots: readonly { readonly key: string; readonly atMs: number }[];
   /** What the first node downloads before it starts. */
   readonly tailBytes: number;
   /** Further stores with records of the backup. */
@@ -94,7 +95,7 @@ export async function reportOn(
 
 /** What a restore of this backup would give if its tails are intact. It uses up the state. */
 export function previewRestore(
-  backup: LoadedPoint,
+  backup: LoadedBackup,
   nowMs: number,
   { held, offsetGap }: Outlook = { held: promisedRuns(backup) },
 ): RestoreReport {
@@ -116,7 +117,7 @@ export function previewRestore(
  */
 export async function restoreCluster(
   world: RescueWorld & { readonly store: StoreReader },
-  backup: LoadedPoint,
+  backup: LoadedBackup,
   source: RestoreOptions,
   founder: Founder,
 ): Promise<RestoreReport> {
@@ -127,7 +128,7 @@ export async function restoreCluster(
     const { identity } = storage;
     if ([state, ...state.tiering.ancestors].some((each) => each.clusterId === identity.clusterId)) {
       const why = `the new cluster would overwrite the objects of ${identity.clusterId}`;
-      throw cannotRestore(source, `${why}; give it another clusterId and an empty data directory`);
+      throw cannotRestore(source, `${why}; give it another clusterId and a new data directory`);
     }
     for (const { segmentId } of storage.replicas()) storage.deleteReplica(segmentId);
     await flush(storage, clock);
@@ -159,7 +160,7 @@ interface Founding {
 }
 
 /** Changes the state in place. */
-function refound(backup: LoadedPoint, founding: Founding): RestoreReport {
+function refound(backup: LoadedBackup, founding: Founding): RestoreReport {
   const { identity, nowMs, founder, source, held } = founding;
   const { offsetGap = DEFAULT_OFFSET_GAP } = source;
   const { state, clusterId, atMs: backupAtMs, name, manifest, cuts, newer } = backup;
@@ -210,6 +211,7 @@ function refound(backup: LoadedPoint, founding: Founding): RestoreReport {
   return {
     ...{ clusterId, backupAtMs, name, incomplete, offsetGap, isCut: cuts.length > 0 },
     newer: origin.passedOver,
+    missingSnapshots: backup.missingSnapshots ?? [],
     tailBytes: spans.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
     partitions: partitions.map((each) => ({
       ...each,

@@ -127,3 +127,25 @@ test("a restored cluster's backup needs the objects of its original", async () =
     { topic, partition: 0, from: 0, to: 4, key: key.slice('sim/'.length) },
   ]);
 });
+
+test('a newer backup without its snapshot is not passed over silently', async () => {
+  const { world, topic } = await backedUp();
+  await world.backUp();
+  await world.fill(topic, 2);
+  await world.nextCut();
+  const key = world.keysIn('backups').at(-1)!;
+  const broken = without(world.store.objects, key);
+  const message = await verify(broken, 'Quick').then(() => 'it passed', String);
+  assert.match(message, /backups\/\S+ is missing.*set restoreTime/);
+  const source = { ...ONLY_CLUSTER, untilMs: Date.parse(message.split(' ').at(-1)!) };
+  assert.partialDeepStrictEqual(await verify(broken, 'Quick', { source }), {
+    verification: { verdict: 'Intact' },
+    partitions: [{ topic, keptRecords: 30 }],
+  });
+
+  // So it looks if the cluster stops between a backup's first cut and its snapshot.
+  const laterCuts = world.keysIn(key.split('/').at(-1)!).slice(1);
+  assert.partialDeepStrictEqual(await verify(laterCuts.reduce(without, broken), 'Quick'), {
+    missingSnapshots: [{ key: key.slice('sim/'.length) }],
+  });
+});

@@ -112,12 +112,12 @@ export interface SimClusterOptions {
 }
 
 function tieringOf(
-  { store, tiering, restore }: SimClusterOptions,
+  { store, tiering, restore, ignoredBackups = SIM_TIERING.ignoredBackups }: SimClusterOptions,
   machine: Machine,
 ): Pick<WalrusNodeOptions, 'tiering' | 'restore'> {
   const given = store === undefined ? { location: '' } : { ...tiering, ...machine.tiering };
   return {
-    tiering: { ...SIM_TIERING, ...given },
+    tiering: { ...SIM_TIERING, ...given, ignoredBackups },
     restore,
   };
 }
@@ -281,7 +281,6 @@ export class SimCluster {
       },
       join: clusterId !== undefined ? first : isCreator ? [] : others,
       seeds: this.options.seeds,
-      ignoredBackups: this.options.ignoredBackups ?? ['all'],
       replaceDisk: machine.replaceDisk,
       ...machine.location,
       version: 'sim',

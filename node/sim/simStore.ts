@@ -56,6 +56,7 @@ export const SIM_TIERING: TieringSettings = {
   backupIntervalMs: 2000,
   backupRetentionMs: 8000,
   adoptsObjects: false,
+  ignoredBackups: ['all'],
 };
 
 /** It outlives clusters. Its keys begin with the location. */

@@ -77,6 +77,8 @@ function logReport(
       'passed over a later backup that is not consistent; see restoreBackup',
       newer,
     );
+  for (const { key } of report.missingSnapshots)
+    logger.log('warn', 'passed over a later backup that has no snapshot', { key });
   const { offsetGap } = report;
   logger.log('info', 'the partitions continue after a gap', {
     offsetGap,

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
+import { LASTING } from '../frontends/testing/tiering/backupFixtures.ts';
 import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { backupKeys } from '../segments/tiering/layout.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 
 const seeds = ['node-1:6001', 'node-2:6001', 'node-3:6001'];
@@ -115,5 +117,30 @@ test.each(effort([2], [2, 3, 4, 5, 6]))(
       expect(await copy.read(topic)).toEqual(world.written.get(topic));
     }
     expect(outcomes.size).toBe(2);
+  },
+);
+
+test.each(['is ignored', 'takes another backup'])(
+  'a new cluster on other addresses names the one in its store, until that %s',
+  async (event) => {
+    const { world, clusterId } = await backedUp({ nodeCount: 1, tiering: LASTING });
+    const { cluster, store } = world;
+    const restartIgnoring = async (ignoredBackups: string[]): Promise<void> => {
+      Object.assign(cluster.options, { ignoredBackups });
+      cluster.kill(world.machine(0));
+      cluster.start(world.machine(0));
+      await cluster.run(8000);
+    };
+    // Simulated machines keep their addresses, so this gets it past the check of those.
+    await wipeAll(world, { ignoredBackups: ['all'] });
+    await restartIgnoring([]);
+    expect(world.findings).toContain(`its object store has cluster ${clusterId}`);
+    if (event === 'is ignored') await restartIgnoring([clusterId]);
+    else {
+      const { snapshot } = backupKeys(clusterId, { index: 1000, atMs: Math.floor(world.wallMs) });
+      store.objects.set(`sim/${snapshot}`, new Uint8Array(1));
+      await world.until(() => world.findings === '', 70_000);
+    }
+    expect(world.status?.backup?.predecessors).toEqual([]);
   },
 );

@@ -5,9 +5,10 @@ import type { StoreReader } from '../../base/system/objectStore.ts';
 import { cannotRestore, listBackups, newestCandidate } from '../rescue/backupSource.ts';
 import type { ListedBackup } from '../rescue/backupSource.ts';
 import { snapshotAt } from '../segments/backup/restorePoints.ts';
+import { ALL_CLUSTERS } from '../segments/tiering/settings.ts';
 import { patientStore } from './backupRestore.ts';
 import type { BackupWorld } from './backupRestore.ts';
-import { ALL_CLUSTERS, whyNotFounding } from './foundingVerdict.ts';
+import { whyNotFounding } from './foundingVerdict.ts';
 import type { OriginalCluster, StoreFindings, StoredCluster } from './foundingVerdict.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
 import { isRestoring } from './restoreIntent.ts';
@@ -44,13 +45,13 @@ export class FoundingCheck {
   async obstacle(): Promise<string | null> {
     const { clock, disk } = this.#world;
     if (this.#last !== null && clock.monotonicMs() < this.#last.untilMs) return this.#last.why;
-    const { restore, join, addresses, ignoredBackups, tiering } = this.#options;
+    const { restore, join, addresses, tiering } = this.#options;
     const store = await this.#examineStore();
     const why = whyNotFounding({
       wasRestoring: isRestoring(disk),
       restore,
       peerAddresses: [addresses.peer, ...join],
-      ignoredIds: ignoredBackups,
+      ignoredIds: tiering.ignoredBackups,
       location: tiering.location,
       store,
     });
@@ -87,8 +88,8 @@ export class FoundingCheck {
   }
 
   async #examineStore(): Promise<StoreFindings | string> {
-    const { tiering, ignoredBackups } = this.#options;
-    if (tiering.location === '' || ignoredBackups.includes(ALL_CLUSTERS))
+    const { tiering } = this.#options;
+    if (tiering.location === '' || tiering.ignoredBackups.includes(ALL_CLUSTERS))
       return { clusters: [], original: null };
     const original = await this.#original();
     try {

@@ -3,9 +3,8 @@
  * nothing else to continue. Pure. seedVerdict.ts judges what the other nodes have.
  */
 import type { RestoreSource } from '../rescue/backupSource.ts';
+import { ALL_CLUSTERS } from '../segments/tiering/settings.ts';
 
-/** As the value of `ignoreBackupsOf`: the store is not examined. */
-export const ALL_CLUSTERS = 'all';
 /** An original whose last backup is at most this much older than its copy's ran beside it. */
 const CONCURRENT_MS_MAX = 3_600_000;
 

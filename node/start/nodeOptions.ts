@@ -55,8 +55,6 @@ export interface WalrusNodeOptions {
   readonly tiering: TieringSettings;
   /** For a cluster that this node creates. */
   readonly restore?: RestoreOptions | undefined;
-  /** The clusters whose backups do not keep this node from creating one (foundingVerdict.ts). */
-  readonly ignoredBackups: readonly string[];
   /** Below how much room its disk counts as nearly full, and as full. 0: the default. */
   readonly space: SpaceMarks;
   /** Whether streams that nobody reads may bypass the page cache. */
@@ -105,9 +103,9 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
       backupIntervalMs: settings.backupInterval,
       backupRetentionMs: settings.backupRetention,
       adoptsObjects: settings.adoptRestoredObjects,
+      ignoredBackups: settings.ignoreBackupsOf.split(/[ ,]+/).filter((id) => id !== ''),
     },
     restore: restoreSourceOf(settings),
-    ignoredBackups: settings.ignoreBackupsOf.split(/[ ,]+/).filter((id) => id !== ''),
   };
 }
 

@@ -104,6 +104,8 @@ export interface BackupStatus {
   readonly standing: Standing;
   /** Restored clusters that have adopted this one's objects. Absent up to release 0.5.0. */
   readonly successors?: readonly string[];
+  /** The latest first. Absent up to release 0.6.0. */
+  readonly predecessors?: readonly Predecessor[];
   /** The stores of the clusters that this one was restored from, and what only they have. */
   readonly inheritedFrom: readonly string[];
   readonly inheritedBytes: number;
@@ -227,4 +229,10 @@ export interface VerifiedTails {
   /** The first damage ends the check, because all tails are then uploaded again. */
   readonly damage: string | null;
   readonly next: TailPosition | null;
+}
+
+/** Another cluster in the store, which has taken no backup since this one began empty. */
+export interface Predecessor {
+  readonly clusterId: string;
+  readonly lastBackupAtMs: number;
 }

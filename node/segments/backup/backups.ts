@@ -24,6 +24,7 @@ import { advanceBackup } from './fullBackup.ts';
 import { FullStore } from './fullStore.ts';
 import { collectGarbage } from './garbageCollection.ts';
 import { Ownership } from './ownership.ts';
+import { Predecessors } from './predecessors.ts';
 import { TailUploads } from './tailUploads.ts';
 import type { TailUploadsOptions } from './tailUploads.ts';
 import { TopicRestorer } from './topicRestorer.ts';
@@ -33,6 +34,7 @@ import { NO_TAILS } from './verifyTails.ts';
 /** The pauses between rounds. A round of cuts in which nothing is due costs nothing. */
 const CUTS_MS = 100;
 const RESTORES_MS = 500;
+const PREDECESSORS_MS = 1000;
 const CHECK_MS = 30_000;
 const COLLECTION_MS_MAX = 5000;
 /** In checks of the ownership. */
@@ -63,6 +65,7 @@ export class Backups {
   #term: BackupTerm | null = null;
   #dailyCheck: DailyCheck | null = null;
   #adoptionObstacle: string | null = null;
+  readonly #predecessors: Predecessors;
   /** What the other stores had when that was last more than nothing, and when it no longer was. */
   #inherited = { sizeBytes: 0, endIndex: 0 };
 
@@ -75,6 +78,7 @@ export class Backups {
     });
     this.#restorer = new TopicRestorer(options);
     this.#fullStore = new FullStore(options);
+    this.#predecessors = new Predecessors(options);
     metadata.onLeadership(() => {
       this.#term = null;
       this.#dailyCheck = null;
@@ -117,6 +121,7 @@ export class Backups {
       { name: 'backup', pauseMs: CUTS_MS, round: (nowMs) => this.#backUp(nowMs) },
       { name: 'ownership', pauseMs: ownerCheckMs, round: (nowMs) => this.#checkOwner(nowMs) },
       { name: 'adoption', pauseMs: ADOPTION_CHECK_COUNT * ownerCheckMs, round: adopt },
+      { name: 'predecessors', pauseMs: PREDECESSORS_MS, round: () => this.#predecessors.round() },
       { name: 'check', pauseMs: CHECK_MS, round: () => this.#check() },
       { name: 'restore', pauseMs: RESTORES_MS, round: (nowMs) => this.#restorer.round(nowMs) },
       {
@@ -144,6 +149,7 @@ export class Backups {
       check: this.#dailyCheck?.result ?? null,
       standing: ownership.standing,
       successors: ownership.successors,
+      predecessors: this.#predecessors.found,
       inheritedFrom: formerStores(metadata),
       inheritedBytes: this.#stillInherited(inheritedBytes, point?.index ?? 0),
       adoptionObstacle: this.#adoptionObstacle,

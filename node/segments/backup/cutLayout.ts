@@ -54,9 +54,14 @@ export interface CutName extends Stamp {
   readonly grade: CutGrade;
 }
 
+/** The parent of each `cutsFolder`. */
+export function allCutsFolder(clusterId: string): string {
+  return `${clusterId}/cuts/`;
+}
+
 /** The folder with the manifests that follow one snapshot. */
 export function cutsFolder(clusterId: string, backup: Stamp): string {
-  return `${clusterId}/cuts/${stampText(backup)}/`;
+  return `${allCutsFolder(clusterId)}${stampText(backup)}/`;
 }
 
 export function cutKey(clusterId: string, backup: Stamp, cut: CutName): string {

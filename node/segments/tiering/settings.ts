@@ -30,7 +30,12 @@ export interface TieringSettings {
   readonly backupRetentionMs: number;
   /** Whether retention also deletes objects of the clusters that this one was restored from. */
   readonly adoptsObjects: boolean;
+  /** The ids of clusters in the store that this one need not continue, or `ALL_CLUSTERS`. */
+  readonly ignoredBackups: readonly string[];
 }
+
+/** As the value of `ignoreBackupsOf`: the store is not examined. */
+export const ALL_CLUSTERS = 'all';
 
 /** Only the simulator uses other sizes. */
 export const OBJECT_SIZES = {

@@ -15,7 +15,17 @@ export function backupFindings({ tiering }: Pick<Facts, 'tiering'>): Finding[] {
   if (tiering?.backup === undefined) return [];
   const { backup, isEnabled } = tiering;
   const checks = isEnabled
-    ? [secondWriter, superseded, overdue, failedCheck, incomplete, inherited, adoption, held]
+    ? [
+        secondWriter,
+        superseded,
+        predecessor,
+        overdue,
+        failedCheck,
+        incomplete,
+        inherited,
+        adoption,
+        held,
+      ]
     : [held];
   return checks.flatMap((check) => check(backup) ?? []);
 }
@@ -44,6 +54,18 @@ function superseded({ successors: [successor] = [] }: BackupStatus): Finding | n
     what: `Cluster ${successor} was restored from this one, and has adopted its objects`,
     why: `This cluster deletes nothing from the object store, and may lack objects that the other has deleted. Stop it if it was replaced. If the other is permanently gone, delete successors/${successor} from this cluster's folder in the store`,
     command: 'walrus cluster status',
+  };
+}
+
+function predecessor({ predecessors = [] }: BackupStatus): Finding | null {
+  const [last] = predecessors;
+  if (last === undefined) return null;
+  const ids = predecessors.map(({ clusterId }) => clusterId).join();
+  return {
+    severity: 'warning',
+    what: `This cluster began empty, and its object store has cluster ${last.clusterId}, which was last backed up at ${new Date(last.lastBackupAtMs).toISOString()}`,
+    why: `If it was meant to continue that one, stop the producers and restore that backup on other disks. Otherwise, add ${ids} to ignoreBackupsOf. If the other cluster still runs, this ends after its next backup`,
+    command: `walrus cluster restore --restore-from LOCATION --restore-cluster ${last.clusterId}`,
   };
 }
 
