@@ -26,6 +26,15 @@ export function committedEpochOf(
   const last = segmentContaining(metadata, name, offset(rawOffset - 1));
   if (last === undefined || leaderEpochOf(last.originId) <= leaderEpoch) return leaderEpoch;
   if (leaderEpoch === UNSET_EPOCH) return leaderEpochOf(last.originId);
+  return advanced(metadata, name, leaderEpoch, rawOffset);
+}
+
+function advanced(
+  metadata: IndexedMetadata,
+  name: PartitionName,
+  leaderEpoch: number,
+  rawOffset: number,
+): number {
   const { segments = [], mirror } = partitionRecord(metadata, name.topic, name.partition) ?? {};
   // A healthy mirror has holes wherever its source has no records.
   const copiedEnd = mirror === undefined ? 0 : (mirror.cutoverAt ?? Infinity);

@@ -197,9 +197,7 @@ async function liveGroup(session: Session): Promise<void> {
 async function committedEpochs(session: Session): Promise<void> {
   const { prefix: name, target } = session;
   const call = { group: name, version: 7 };
-  const first =
-    (await session.send('Metadata', { topics: [{ name }] })).topics[0]?.partitions[0]
-      ?.leaderEpoch ?? -1;
+  const first = await currentEpoch(session);
   for (let count = 0; count < 10; count += 1) await produce(session, 'two', batchOf(RECORDS));
   for (const [label, committedLeaderEpoch] of Object.entries({ zero: 0, first })) {
     for (const committedOffset of [0, 1, 6, 7, 19, 20, 21, 1000]) {
@@ -214,4 +212,9 @@ async function committedEpochs(session: Session): Promise<void> {
       target.observe({ action: `resume from ${committedOffset} with epoch ${label}`, result });
     }
   }
+}
+
+async function currentEpoch(session: Session): Promise<number> {
+  const response = await session.send('Metadata', { topics: [{ name: session.prefix }] });
+  return response.topics[0]?.partitions[0]?.leaderEpoch ?? -1;
 }
