@@ -33,7 +33,7 @@ export function identify(situation: Situation, newId: string): Step | null {
     situation.observed.claims.flatMap(({ clusterId }) => (clusterId === null ? [] : [clusterId])),
   );
   if (ids.size > 1) {
-    const message = `The volume claims belong to several clusters (${[...ids].sort().join(', ')}). Delete the claims that you do not want`;
+    const message = `The volume claims belong to several clusters (${[...ids].sort().join(', ')}). Delete the claims that you do not want, but retain their volumes first: they may have the last copy of records`;
     return {
       findings: [{ type: 'ConfigurationValid', reason: 'ForeignObject', message }],
       isLast: true,
