@@ -48,4 +48,5 @@ spec:
     namespaces: [monitoring]
   config:
     maxSegmentBytes: 1GiB
+    minReplicationFactor: 3
     scrubBytesPerSecond: 20MiB

@@ -14,6 +14,7 @@ const AMOUNTS = [
   'defaultPartitions',
   'groupMinSessionTimeout',
   'maxFrameBytes',
+  'minReplicationFactor',
   'raftTickInterval',
   'transactionMaxTimeout',
   'upgradeHold',

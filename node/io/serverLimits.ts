@@ -31,6 +31,7 @@ export function limitsOf(settings: NodeSettings): ServerLimits {
     groupMinSessionMs: settings.groupMinSessionTimeout,
     autoCreateTopics: settings.autoCreateTopics,
     alwaysRotateLeaders: settings.alwaysRotateLeaders,
+    minReplicationFactor: settings.minReplicationFactor,
     defaultPartitions: settings.defaultPartitions,
   };
 }

@@ -33,6 +33,8 @@ export interface ServerLimits {
   readonly autoCreateTopics?: boolean;
   /** Of a Kafka client's topic that names no count. Default: 1. */
   readonly defaultPartitions?: number;
+  /** The lowest replication factor that a client may request. Default: 1. */
+  readonly minReplicationFactor?: number;
   /** Whether leadership also rotates where Kafka clients write most. Default: false. */
   readonly alwaysRotateLeaders?: boolean;
 }

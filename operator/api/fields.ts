@@ -103,6 +103,7 @@ export const FIELDS: readonly string[] = [
   'spec.config.auditFile',
   'spec.config.schemaRegistryAuthFile',
   'spec.config.logFile',
+  'spec.config.minReplicationFactor',
   'spec.config.alwaysRotateLeaders',
   'spec.config.raftTickInterval',
   'spec.config.raftElectionTicks',

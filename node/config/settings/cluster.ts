@@ -19,6 +19,14 @@ export const CLUSTER = {
     description:
       "The partitions of a topic that a Kafka client creates automatically, or without a count: Kafka's `num.partitions`. Use the same value on all nodes.",
   }),
+  minReplicationFactor: integer({
+    default: 1,
+    min: 1,
+    max: 3,
+    description:
+      'Rejects requests to create or alter a topic with a lower replication factor. Existing topics, and those ' +
+      "with the cluster's default factor, are not affected. Use the same value on all nodes.",
+  }),
   alwaysRotateLeaders: toggle({
     default: false,
     description:

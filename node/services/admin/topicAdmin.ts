@@ -24,6 +24,7 @@ import { checkLevel, levelOf } from '../../state/featureLevel.ts';
 import { whyNotCreated } from '../../state/handlers/createTopic.ts';
 import { checkFactor } from '../../state/handlers/setReplication.ts';
 import { settingsOf } from '../../state/queries.ts';
+import { DEFAULT_FACTOR } from '../../state/replicationFactor.ts';
 import type { Refusal } from '../../state/result.ts';
 import { checkTiering } from '../../state/tiering/configs.ts';
 import type { Replication } from '../../state/types.ts';
@@ -57,6 +58,7 @@ export class TopicAdmin {
   async create(request: CreateTopicRequest): Promise<CreateTopicResponse> {
     const known = this.#router.knownTopic(request.name);
     if (known !== undefined && request.ifNotExists) return { topicId: known.topicId, isNew: false };
+    if (known === undefined) this.#checkMinimum(request.name, replicationOf(request)?.replicas);
     const settings = await this.#initialSettings(request);
     const response = await this.#callLeader({ ...request, settings });
     if (this.#router.knownTopic(request.name)?.topicId !== response.topicId) {
@@ -76,7 +78,18 @@ export class TopicAdmin {
     const { replication } = storedReplication(metadata, replicationOf(request));
     await this.#initialSettings(request);
     throwRejection(whyNotCreated(metadata, { ...request, replication }));
+    this.#checkMinimum(request.name, replicationOf(request)?.replicas);
     return replicationOf(request) ?? replication;
+  }
+
+  #checkMinimum(name: string, factor = DEFAULT_FACTOR): void {
+    const { minReplicationFactor: min = 1 } = this.#context.limits;
+    if (factor === DEFAULT_FACTOR || factor >= min) return;
+    const why = `minReplicationFactor is ${min}. Request at least that, or the default`;
+    throw new WalrusError(
+      'INVALID_REPLICATION',
+      `Cannot give topic ${name} replication factor ${factor}: ${why}`,
+    );
   }
 
   /** undefined for none, which every feature level understands. */
@@ -167,6 +180,8 @@ export class TopicAdmin {
     await this.#router.barrier();
     checkLevel('SetReplication', this.#router.metadata.featureLevel);
     throwRejection(checkFactor(this.#router.metadata, name, factor));
+    if (this.#router.knownTopic(name)?.replication.replicas !== factor)
+      this.#checkMinimum(name, factor);
   }
 
   async #addPartitions(name: string, partitions: number): Promise<void> {
