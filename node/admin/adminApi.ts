@@ -5,6 +5,7 @@
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { nodeId } from '../../base/units.ts';
 import type { EventLoopStatus } from '../../protocol/admin/eventLoop.ts';
+import type { EvacuationRequest } from '../../protocol/admin/replication.ts';
 import type {
   BackupAction,
   BackupProgress,
@@ -69,6 +70,7 @@ import {
   bootstrapRequestOf,
   confirmationOf,
   diskIdOf,
+  evacuatedNodesOf,
   leadershipRequestOf,
   listenerAddressesOf,
   nodeIdOf,
@@ -140,6 +142,7 @@ export class AdminApi {
       startedAtMs,
       waitReason: this.#node.waitReason,
       setup: this.#setup,
+      evacuating: this.#evacuating(),
       ...(eventLoop && { eventLoop }),
       ...(parts === null ? {} : recoveryStatusOf(parts)),
       ...(reachedBounds.length === 0 ? {} : { reachedBounds }),
@@ -161,6 +164,17 @@ export class AdminApi {
     const request = recoveryRequestOf(body);
     requestRecovery(this.#opened(), request);
     return this.node();
+  }
+
+  /** Replaces the nodes to evacuate. @throws {WalrusError} MALFORMED; reason NoLeader. */
+  evacuate(body: unknown): EvacuationRequest {
+    const nodes = evacuatedNodesOf(body);
+    this.#opened().controller.evacuator.request(nodes);
+    return { nodes };
+  }
+
+  #evacuating(): readonly number[] {
+    return this.#node.parts?.controller.evacuator.nodeIds ?? [];
   }
 
   #phase(): NodePhase {

@@ -44,7 +44,11 @@ export class LeaderAdmin {
     rpc.handle(CLUSTER_STATUS, async () => {
       await this.#view();
       const count = await options.controller.census.countPromptly();
-      const status = clusterStatusOf(this.#viewAsLeader(), count);
+      const evacuation = options.controller.evacuator.progress;
+      const status = {
+        ...clusterStatusOf(this.#viewAsLeader(), count),
+        ...(evacuation.length > 0 && { evacuation }),
+      };
       const tiering = options.tiering.status;
       return tiering === null ? status : { ...status, tiering };
     });

@@ -20,6 +20,7 @@ import type {
   VotersRequest,
 } from '../../protocol/admin/types.ts';
 import { VOTER_COUNTS } from '../state/handlers/clusterConfig.ts';
+import { MAX_NODES } from '../state/limits.ts';
 
 function malformed(message: string): WalrusError {
   return new WalrusError('MALFORMED', message);
@@ -32,6 +33,15 @@ export function nodeIdOf(text: string): NodeId {
     throw malformed(`"${text}" is not a node id: give a number from 1`);
   }
   return nodeId(id);
+}
+
+/** Returns the ids in ascending order. @throws {WalrusError} MALFORMED */
+export function evacuatedNodesOf(body: unknown): readonly NodeId[] {
+  const wanted = `{"nodes": a list of up to ${MAX_NODES} node ids}`;
+  const { nodes } = fieldsOf(body, wanted);
+  if (!Array.isArray(nodes) || nodes.length > MAX_NODES)
+    throw malformed(`"nodes" is missing or invalid: send ${wanted}`);
+  return [...new Set(nodes.map((id) => nodeIdOf(JSON.stringify(id))))].sort((a, b) => a - b);
 }
 
 /** Of cluster and disk ids. */

@@ -23,6 +23,7 @@ import { FactsPoll } from './liveness/factsPoll.ts';
 import { CapacityPoll } from './capacityPoll.ts';
 import { Census } from './census/census.ts';
 import { FeatureLevels } from './featureLevels.ts';
+import type { Evacuator } from './placement/evacuator.ts';
 import { FactorChanges } from './placement/factorChanges.ts';
 import { Mover } from './placement/mover.ts';
 import type { MoveSettings } from './placement/mover.ts';
@@ -160,6 +161,10 @@ export class Controller {
   /** Only meaningful while this node leads the metadata. */
   get census(): Census {
     return this.#census;
+  }
+
+  get evacuator(): Evacuator {
+    return this.mover.evacuator;
   }
 
   #newCensus(): Census {

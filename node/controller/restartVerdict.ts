@@ -14,6 +14,7 @@ import type { RefusalReason, Verdict } from '../../protocol/admin/types.ts';
 import { DAMAGED_IDS_MAX } from '../../protocol/peer/requests.ts';
 import { majority } from '../raft/configuration.ts';
 import { serverId } from '../raft/types.ts';
+import { hasLostQuorum } from '../state/loss.ts';
 import { isUnsealed, underReplicatedSegments } from '../state/queries.ts';
 import type { SegmentRecord } from '../state/types.ts';
 import { votersWanted } from '../state/voterCount.ts';
@@ -114,6 +115,8 @@ function whyNotUnsealed(view: ClusterView, restarted: NodeId): Refusal | null {
   for (const segment of unsealedSegments(view)) {
     const isOnlyHere = segment.ensemble.every(({ nodeId }) => nodeId === restarted);
     if (isOnlyHere && isSingle(view, segment)) continue;
+    // No restart makes it worse, and it lasts until somebody accepts the loss.
+    if (isSingle(view, segment) && hasLostQuorum(view.metadata, segment)) continue;
     const up = copiesUp(view, segment, restarted);
     if (up >= segment.ackQuorum) continue;
     const message = `Without node ${restarted}, ${up} members of ${nameOf(segment)} would be up: it needs ${segment.ackQuorum}`;

@@ -125,6 +125,10 @@ function addNodeRoutes(router: Router, api: AdminApi): void {
     answer(({ params }) => api.decommission(String(params['node']), false)),
   );
   router.put(
+    '/evacuation',
+    answer(({ body }) => api.evacuate(body)),
+  );
+  router.put(
     '/nodes/:node/zone',
     answer(({ params, body }) => api.setZone(String(params['node']), body)),
   );

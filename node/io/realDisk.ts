@@ -296,8 +296,18 @@ function directoryError(full: string, cause: unknown): WalrusError {
   const errno = errnoOf(cause);
   if (errno === undefined || !CHOICE_CODES.includes(errno))
     return diskError('make', full, { cause });
-  const message = `Cannot use ${full} as data directory: ${messageOf(cause)}`;
+  // The operator replaces a volume on these words (operator/plan/volumes/missingDisk.ts).
+  const state = errno === 'EACCES' && isKnownEmpty(full) ? 'it is empty and not writable: ' : '';
+  const message = `Cannot use ${full} as data directory: ${state}${messageOf(cause)}`;
   return new WalrusError('INVALID_CONFIG', message, { details: { directory: full, errno }, cause });
+}
+
+function isKnownEmpty(full: string): boolean {
+  try {
+    return fs.readdirSync(full).every((name) => name === 'lost+found');
+  } catch {
+    return false; // an unreadable directory may hold data
+  }
 }
 
 /**

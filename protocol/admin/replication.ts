@@ -51,6 +51,8 @@ export interface DiskRisk {
   readonly diskId: string;
   /** What it may hold, and neither the other live disks nor the object store could provide. */
   readonly irreplaceable: RecordSet;
+  /** How many of those segments belong to topics with one replica. Absent: none, or before 0.7.0. */
+  readonly unreplicated?: number;
   /**
    * All other nodes are up, have reported, and have no replica to rebuild, and they lack at most
    * one replica of each segment.
@@ -75,10 +77,25 @@ export interface ReplicationStatus {
   readonly remainingMs: number | null;
   readonly offline: RecordSet;
   readonly lost: RecordSet;
+  /** How many of those segments belong to topics with one replica. Absent: none, or before 0.7.0. */
+  readonly lostUnreplicated?: number;
   /** Nodes that count as up, but have not reported what they hold. */
   readonly unreportedNodes: readonly number[];
   /** One for each node, also if its disk is marked as lost; none until a long count has ended. */
   readonly disks: readonly DiskRisk[];
+}
+
+/** The nodes that are to hold no segment of a topic with one replica. */
+export interface EvacuationRequest {
+  readonly nodes: readonly number[];
+}
+
+export interface EvacuationProgress {
+  readonly nodeId: number;
+  /** The segments of such topics that are on the node, or on their way to it. */
+  readonly remaining: number;
+  /** Those of them that no other node can take now. */
+  readonly unplaceable: number;
 }
 
 /** The status until a count has ended. */
@@ -93,6 +110,16 @@ export const NOT_COUNTED: ReplicationStatus = {
   unreportedNodes: [],
   disks: [],
 };
+
+/** Sums up a count. */
+export function replicationStateOf(
+  found: Omit<ReplicationStatus, 'state' | 'disks'>,
+): ReplicationState {
+  if (found.lost.segments > 0) return 'Lost';
+  if (found.offline.segments > 0) return 'Offline';
+  if (found.underReplicated > 0) return 'UnderReplicated';
+  return found.unreportedNodes.length > 0 ? 'Unknown' : 'Complete';
+}
 
 /** Names the first ranges, such as `orders/0 offsets 0-999 and 2 more ranges`. */
 export function rangesText({ ranges, rangeCount }: RecordSet): string {

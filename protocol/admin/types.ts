@@ -30,7 +30,7 @@ import type { AccessSetup } from './access.ts';
 import type { EventLoopStatus } from './eventLoop.ts';
 import type { FailureDomains } from './failureDomains.ts';
 import type { LimitUsage } from './limits.ts';
-import type { ReplicationStatus } from './replication.ts';
+import type { EvacuationProgress, ReplicationStatus } from './replication.ts';
 import type { TieringStatus } from './tiering.ts';
 
 /** The phase of a node. */
@@ -67,6 +67,8 @@ export interface NodeStatus {
   readonly hasLostQuorum?: true;
   /** The bounds that it has reached within the last hour. Absent: none. */
   readonly reachedBounds?: readonly string[];
+  /** The nodes that it evacuates whenever it leads the metadata. Absent before release 0.7.0. */
+  readonly evacuating?: readonly number[];
   /** Absent during its first minute, and up to release 0.5.0. */
   readonly eventLoop?: EventLoopStatus;
   /** Absent before release 0.5.0. */
@@ -202,6 +204,8 @@ export interface ClusterStatus {
   /** Wanted number of metadata voters. */
   readonly metadataVoters: number;
   readonly nodes: readonly MemberStatus[];
+  /** Present while nodes are being evacuated. */
+  readonly evacuation?: readonly EvacuationProgress[];
   readonly topics: number;
   /**
    * The most replicas that a topic asks for; 1 without topics. Absent from nodes of release 0.1.0.

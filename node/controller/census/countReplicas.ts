@@ -5,15 +5,13 @@
 import { visitEach } from '../../../base/scheduling/sliced.ts';
 import type { Sliced } from '../../../base/scheduling/sliced.ts';
 import type { SegmentId } from '../../../base/units.ts';
-import type {
-  DiskRisk,
-  ReplicationState,
-  ReplicationStatus,
-} from '../../../protocol/admin/replication.ts';
+import { replicationStateOf } from '../../../protocol/admin/replication.ts';
+import type { DiskRisk, ReplicationStatus } from '../../../protocol/admin/replication.ts';
 import { isListed } from '../../state/mutableMetadata.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { isEmpty } from '../../state/queries.ts';
 import type { NodeRecord, SegmentRecord } from '../../state/types.ts';
+import { replicationOf } from '../liveness/failureDetector.ts';
 import { Dependencies } from '../placement/dependencies.ts';
 import { locationOf } from '../placement/failureDomains.ts';
 import type { Location } from '../placement/failureDomains.ts';
@@ -37,6 +35,8 @@ interface DiskTally {
   readonly node: NodeRecord;
   readonly location: Location;
   readonly irreplaceable: SegmentRest[];
+  /** How many of those belong to topics with one replica. */
+  unreplicated: number;
   /** A replica is missing that this disk does not account for. */
   areOthersShort: boolean;
 }
@@ -70,6 +70,7 @@ function* suspects(metadata: IndexedMetadata, evidence: CensusEvidence): Iterabl
 }
 
 class Tally {
+  readonly #metadata: IndexedMetadata;
   readonly #evidence: CensusEvidence;
   /** By disk id, in the order of the nodes. */
   readonly #disks = new Map<string, DiskTally>();
@@ -78,19 +79,32 @@ class Tally {
   /** The hosts without which every under-replicated segment so far has enough replicas. */
   readonly #redundantHosts = new Set<string>();
   readonly #counts = { underReplicated: 0, rebuilding: 0, rebuildingBytes: 0 };
+  #lostUnreplicated = 0;
 
   constructor(metadata: IndexedMetadata, evidence: CensusEvidence) {
+    this.#metadata = metadata;
     this.#evidence = evidence;
     for (const node of [...metadata.nodes.values()].sort((a, b) => a.nodeId - b.nodeId)) {
       const location = locationOf(metadata, node);
-      this.#disks.set(node.diskId, { node, location, irreplaceable: [], areOthersShort: false });
+      this.#disks.set(node.diskId, {
+        node,
+        location,
+        irreplaceable: [],
+        unreplicated: 0,
+        areOthersShort: false,
+      });
       this.#redundantHosts.add(location.host);
     }
   }
 
   add(segment: SegmentRecord, verdict: SegmentVerdict): void {
     const { records, from, needed, missingCount } = verdict;
-    for (const { diskId } of needed) this.#disks.get(diskId)?.irreplaceable.push({ segment, from });
+    const isUnreplicated = replicationOf(this.#metadata, segment).replicas === 1;
+    for (const disk of needed.flatMap(({ diskId }) => this.#disks.get(diskId) ?? [])) {
+      disk.irreplaceable.push({ segment, from });
+      if (isUnreplicated) disk.unreplicated += 1;
+    }
+    if (isUnreplicated && records === 'Lost') this.#lostUnreplicated += 1;
     if (records !== 'Readable') this.#unreadable[records].push({ segment, from });
     if (missingCount > 0) this.#addShort(segment, verdict);
   }
@@ -125,11 +139,18 @@ class Tally {
     const absent = nodes.filter((node) => conditionOf(node) !== 'Reported');
     const absentHosts = absent.map(({ diskId }) => this.#disks.get(diskId)?.location.host);
     const disks: DiskRisk[] = [];
-    for (const { node, location, irreplaceable, areOthersShort } of this.#disks.values()) {
+    for (const {
+      node,
+      location,
+      irreplaceable,
+      unreplicated,
+      areOthersShort,
+    } of this.#disks.values()) {
       disks.push({
         nodeId: node.nodeId,
         diskId: node.diskId,
         irreplaceable: yield* recordSetOf(irreplaceable),
+        ...(unreplicated > 0 && { unreplicated }),
         areOthersComplete: !areOthersShort && absent.every((each) => each === node),
         isHostRedundant:
           this.#redundantHosts.has(location.host) &&
@@ -141,19 +162,13 @@ class Tally {
       remainingMs: null,
       offline: yield* recordSetOf(this.#unreadable.Offline),
       lost: yield* recordSetOf(this.#unreadable.Lost),
+      ...(this.#lostUnreplicated > 0 && { lostUnreplicated: this.#lostUnreplicated }),
       unreportedNodes: absent
         .filter((node) => conditionOf(node) === 'Unreported')
         .map(({ nodeId }) => nodeId),
       disks,
     };
-    const status = { state: stateOf(found), ...found };
+    const status = { state: replicationStateOf(found), ...found };
     return { status, lost: this.#unreadable.Lost, sealed: this.#sealed };
   }
-}
-
-function stateOf(found: Omit<ReplicationStatus, 'state'>): ReplicationState {
-  if (found.lost.segments > 0) return 'Lost';
-  if (found.offline.segments > 0) return 'Offline';
-  if (found.underReplicated > 0) return 'UnderReplicated';
-  return found.unreportedNodes.length > 0 ? 'Unknown' : 'Complete';
 }

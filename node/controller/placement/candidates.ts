@@ -1,6 +1,7 @@
 /** The disks that a segment can be put on, as the metadata leader sees them now. */
 import { randomHex } from '../../../base/system/random.ts';
 import type { Random } from '../../../base/system/random.ts';
+import type { NodeId } from '../../../base/units.ts';
 import type { OpenPlan } from '../../state/commands.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { registeredDisk } from '../../state/queries.ts';
@@ -18,6 +19,7 @@ export function gatherCandidates(
   metadata: IndexedMetadata,
   sessions: Sessions,
   disks: Pick<DiskRanks, 'rankOf'>,
+  evacuating: readonly NodeId[] = [],
 ): Candidate[] {
   const candidates: Candidate[] = [];
   for (const node of metadata.nodes.values()) {
@@ -34,6 +36,7 @@ export function gatherCandidates(
       diskRank: disks.rankOf(node.nodeId, beat),
       isDraining: beat?.isDraining === true || sessions.health.isDegraded(node.nodeId),
       isLeaving: metadata.leavingNodes.has(node.nodeId),
+      isEvacuating: evacuating.includes(node.nodeId),
       copyCount: countAt(metadata.segmentsByDisk, node.diskId),
       ledCount: countAt(metadata.unsealedByLeader, node.nodeId),
       preferredCount: countAt(metadata.unsealedByPreferred, node.nodeId),

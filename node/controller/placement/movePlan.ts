@@ -87,8 +87,18 @@ function sizeOn(
 }
 const NO_LOAD = { usedBytes: 0, copyCount: 0 } as Load;
 
-/** The replicas on leaving nodes that begin to move now. */
-export function evacuation(view: MoveView): Evacuation {
+/** A disk to move replicas from. */
+interface Source {
+  readonly place: ReplicaPlace;
+  /** Default: all that it holds. */
+  readonly ids?: Iterable<SegmentId>;
+}
+
+/** The replicas that begin to move now, by default from the leaving nodes. */
+export function evacuation(
+  view: MoveView,
+  sources: readonly Source[] = view.candidates.filter(({ isLeaving }) => isLeaving),
+): Evacuation {
   const { metadata, candidates } = view;
   const loads = loadsOf(view);
   const moves: Move[] = [];
@@ -98,9 +108,9 @@ export function evacuation(view: MoveView): Evacuation {
   if (loads.length < candidates.filter(({ isHealthy }) => isHealthy).length) {
     return { moves, homeless };
   }
-  for (const { place } of candidates.filter(({ isLeaving }) => isLeaving)) {
+  for (const { place, ids } of sources) {
     const source = loads.find((load) => load.place.diskId === place.diskId);
-    for (const segment of movable(metadata, place)) {
+    for (const segment of movable(metadata, place, ids)) {
       if (moved.has(segment.segmentId)) continue; // from another node that leaves, too
       const sizeBytes = sizeOn(source, segment);
       const target = targetsFor(replicaOf(view, segment, place), loads, sizeBytes)[0];
@@ -151,7 +161,9 @@ interface Replica {
 function replicaOf({ candidates }: MoveView, segment: SegmentRecord, from: ReplicaPlace): Replica {
   const members = candidatesAt(candidates, segment.ensemble);
   const siblings = members.filter(({ place }) => place.nodeId !== from.nodeId);
-  const pool = candidates.filter((one) => !one.isLeaving && !members.includes(one));
+  const pool = candidates
+    .filter((one) => !one.isLeaving && !members.includes(one))
+    .filter((one) => siblings.length > 0 || one.isEvacuating !== true);
   const busy = [...segment.partialPlaces, ...segment.formerPlaces].map(({ nodeId }) => nodeId);
   const allowed = onFreestHosts(pool, siblings).map(({ place }) => place.nodeId);
   return { siblings, allowed: allowed.filter((id) => !busy.includes(id)) };

@@ -17,6 +17,7 @@ import type { Command } from '../../state/commands.ts';
 import { lockHostsOf } from '../../state/lockHosts.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { Departures, isEmptied, openSegmentsOn } from './departures.ts';
+import { Evacuator } from './evacuator.ts';
 import { transferLeadership } from '../leadershipTransfer.ts';
 import { EVEN_PART, UNEVEN_PART, evacuation, evenOut } from './movePlan.ts';
 import type { MoveView, Space } from './movePlan.ts';
@@ -63,6 +64,7 @@ export interface MoverOptions {
 
 export class Mover {
   readonly departures: Departures;
+  readonly evacuator: Evacuator;
   readonly #options: MoverOptions;
   #spreader: Spreader;
   #evenTurn = 0;
@@ -76,6 +78,7 @@ export class Mover {
   constructor(options: MoverOptions) {
     this.#options = options;
     this.departures = new Departures();
+    this.evacuator = new Evacuator(options);
     this.#spreader = new Spreader(options);
   }
 
@@ -87,6 +90,7 @@ export class Mover {
   /** This node has just begun to lead the metadata. */
   begin(): void {
     this.departures.begin();
+    this.evacuator.begin();
     this.#spreader = new Spreader(this.#options);
     this.#downSinceMs.clear();
     this.#settledSinceMs = null;
@@ -112,6 +116,7 @@ export class Mover {
     for (const candidate of candidates.filter(({ isLeaving }) => isLeaving)) {
       this.#empty(candidate, candidates, nowMs);
     }
+    this.evacuator.pass(view);
     this.#removeDiskless(metadata);
     this.#even(view, nowMs);
   }

@@ -17,6 +17,8 @@ export interface Candidate extends Site {
   readonly bootEpoch: number;
   /** It is being decommissioned. */
   readonly isLeaving: boolean;
+  /** It is to hold no segment of a topic with one replica. */
+  readonly isEvacuating?: boolean;
   /** Segments with a replica on this disk, and unsealed segments that its node leads. */
   readonly copyCount: number;
   readonly ledCount: number;
@@ -53,6 +55,17 @@ export function predecessorOf(
 /** Whether it can be an advertised leader. */
 export function isAvailable({ isHealthy, isDraining }: Site): boolean {
   return isHealthy && !isDraining;
+}
+
+/** Whether it can take over a topic with one replica from a node that is being evacuated. */
+export function acceptsSoleReplicas(one: Candidate): boolean {
+  return isAvailable(one) && one.diskRank < 2 && !one.isLeaving && one.isEvacuating !== true;
+}
+
+/** Nodes that are being evacuated get a sole replica only if no other node can take it. */
+function withoutEvacuating(all: readonly Candidate[], replicas: number): readonly Candidate[] {
+  if (replicas > 1 || !all.some(acceptsSoleReplicas)) return all;
+  return all.filter(({ isEvacuating }) => isEvacuating !== true);
 }
 
 /**
@@ -108,7 +121,7 @@ export function bestEnsemble(
   { replicas, ackQuorum }: Replication,
   order: readonly NodeId[] = [],
 ): readonly Candidate[] | null {
-  const byLoad = withoutLeaving(all, ackQuorum).toSorted(
+  const byLoad = withoutLeaving(withoutEvacuating(all, replicas), ackQuorum).toSorted(
     (a, b) =>
       a.copyCount - b.copyCount || a.ledCount - b.ledCount || a.place.nodeId - b.place.nodeId,
   );
@@ -222,10 +235,10 @@ export function isBetterEnsemblePossible(
 export function isBetterLeaderPossible(
   all: readonly Candidate[],
   leader: ReplicaPlace,
-  { ackQuorum }: Replication,
+  { replicas, ackQuorum }: Replication,
 ): boolean {
   const rank = all.find(({ place }) => place.diskId === leader.diskId)?.diskRank ?? 0;
-  return withoutLeaving(all, ackQuorum).some(
+  return withoutLeaving(withoutEvacuating(all, replicas), ackQuorum).some(
     ({ isHealthy, isDraining, diskRank }) => isHealthy && !isDraining && diskRank < rank,
   );
 }

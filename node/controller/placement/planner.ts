@@ -23,11 +23,17 @@ import { Sweep } from '../sweep.ts';
 import type { Sessions } from '../liveness/sessions.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 
+/** What the controller knows about the nodes. */
+interface Known {
+  readonly sessions: Sessions;
+  readonly disks: Pick<DiskRanks, 'rankOf'>;
+  readonly evacuator: { readonly nodeIds: readonly NodeId[] };
+}
+
 export class Planner {
   readonly kafkaPartitions: KafkaPartitions;
   readonly #metadata: MetadataService;
-  readonly #sessions: Sessions;
-  readonly #disks: Pick<DiskRanks, 'rankOf'>;
+  readonly #known: Known;
   readonly #random: Random;
   /**
    * The plans for the successors of segments that are not sealed yet, as far as this node has
@@ -40,15 +46,10 @@ export class Planner {
   #heirs = new Map<SegmentId, NodeId>();
   readonly #underReplicated = new Sweep<SegmentId>();
 
-  constructor(
-    metadata: MetadataService,
-    known: { readonly sessions: Sessions; readonly disks: Pick<DiskRanks, 'rankOf'> },
-    random: Random,
-  ) {
+  constructor(metadata: MetadataService, known: Known, random: Random) {
     this.#metadata = metadata;
     this.kafkaPartitions = new KafkaPartitions(metadata);
-    this.#sessions = known.sessions;
-    this.#disks = known.disks;
+    this.#known = known;
     this.#random = random;
     metadata.onApplied(({ segments, isRestored }) => {
       for (const id of isRestored ? this.#plans.segmentIds : segments) {
@@ -71,7 +72,8 @@ export class Planner {
   /** The disks, including the planned load. */
   candidates(): readonly Candidate[] {
     const { metadata } = this.#metadata;
-    return gatherCandidates(metadata, this.#sessions, this.#disks).map((each) =>
+    const { sessions, disks, evacuator } = this.#known;
+    return gatherCandidates(metadata, sessions, disks, evacuator.nodeIds).map((each) =>
       this.#creations.addedTo(this.#plans.addedTo(each)),
     );
   }

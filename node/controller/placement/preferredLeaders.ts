@@ -43,7 +43,7 @@ export function nextLeaderMoves(
   { hasBegun, isIdle }: Balancing,
 ): readonly LeaderMove[] {
   const shares = candidates
-    .filter((each) => isAvailable(each) && !each.isLeaving)
+    .filter((each) => isAvailable(each) && !each.isLeaving && each.isEvacuating !== true)
     .map(({ place: { nodeId }, diskRank, preferredCount: count }): LeaderLoad => {
       return { nodeId, diskRank, count };
     });

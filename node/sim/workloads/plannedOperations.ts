@@ -38,7 +38,7 @@ export async function runPlannedOperations(world: BankWorld): Promise<void> {
   await cluster.settled(queue.setUp({}));
   let isOver = false;
   const working = runJobs(actors, queue, () => isOver);
-  const operations = shuffled(random, [createTopics, scaleOut, drain, roll]);
+  const operations = shuffled(random, [createTopics, scaleOut, drain, evacuate, roll]);
   for (const operate of [...operations, ...shuffled(random, [deleteTopics, decommission])]) {
     await cluster.run(chance(random, 0.05) ? LEADER_MOVE_DELAY_MS : between(random, 500, 3000));
     cluster.trace(null, `administrator: ${operate.name}`);
@@ -106,6 +106,20 @@ async function drain({ world: { cluster, random } }: Actors): Promise<void> {
   await cluster.runUntil(() => parts.drain.status().isDrained, CALM_MS_MAX);
   await cluster.run(between(random, 0, 3000));
   parts.drain.end();
+}
+
+/** A topic with one replica leaves a node, which stays cordoned until the nodes restart. */
+async function evacuate(actors: Actors): Promise<void> {
+  const { cluster, random } = actors.world;
+  const topics = [{ name: 'scratch', numPartitions: 6, replicationFactor: 1 }];
+  await cluster.settled(new KafkaCaller(actors.world).call(KAFKA_APIS.CreateTopics, 5, { topics }));
+  const { nodeId } = pick(random, servingIn(cluster));
+  const evacuators = servingIn(cluster).flatMap(({ parts }) => parts?.controller.evacuator ?? []);
+  for (const evacuator of evacuators) evacuator.request([nodeId]);
+  await cluster.runUntil(
+    () => evacuators.some(({ progress }) => progress[0]?.remaining === 0),
+    CALM_MS_MAX,
+  );
 }
 
 /** SIGTERM and a new start, for one node after the other. */
