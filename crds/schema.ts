@@ -69,7 +69,7 @@ const storage = object(
       ),
     ),
     size: described(
-      "The size of each node's volume. A larger size also applies to existing volumes if their StorageClass has allowVolumeExpansion. They cannot shrink.",
+      "The size of each node's volume. A larger size also applies to existing volumes if their StorageClass has allowVolumeExpansion. A smaller size takes a move (the annotation `walrus.io/move`).",
       quantity('10Gi'),
     ),
     retention: Type.Optional(
@@ -85,7 +85,7 @@ const storage = object(
     ),
     onLostDisk: Type.Optional(
       described(
-        'What to do when a local disk is lost with its host, or a volume comes back empty. Automatic: replace the disk after `lostDiskHold`, unless other nodes are down or lack replicas, or records would be lost. Manual: wait for confirmation; the Degraded condition gives the command. Default: Automatic.',
+        'What to do when a local disk is lost with its host, or a volume comes back empty. Automatic: replace the disk after `lostDiskHold`, or ten minutes later if other nodes are down or lack replicas, unless a replicated topic would lose records. Topics with one replica do not delay it. Manual: wait for confirmation; the Degraded condition gives the command. Default: Automatic.',
         oneOf(['Automatic', 'Manual']),
       ),
     ),

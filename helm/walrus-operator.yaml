@@ -206,7 +206,7 @@ spec:
                         - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
                           message: must be a Kubernetes quantity, such as 10Gi, 500m or 2
                       description: The size of each node's volume. A larger size also applies to existing volumes if their StorageClass has
-                        allowVolumeExpansion. They cannot shrink.
+                        allowVolumeExpansion. A smaller size takes a move (the annotation `walrus.io/move`).
                     retention:
                       type: object
                       description: What happens to the volume claims.
@@ -225,9 +225,9 @@ spec:
                         - Automatic
                         - Manual
                       description: "What to do when a local disk is lost with its host, or a volume comes back empty. Automatic: replace the
-                        disk after `lostDiskHold`, unless other nodes are down or lack replicas, or records would be
-                        lost. Manual: wait for confirmation; the Degraded condition gives the command. Default:
-                        Automatic."
+                        disk after `lostDiskHold`, or ten minutes later if other nodes are down or lack replicas, unless
+                        a replicated topic would lose records. Topics with one replica do not delay it. Manual: wait for
+                        confirmation; the Degraded condition gives the command. Default: Automatic."
                     lostDiskHold:
                       type: string
                       maxLength: 16
@@ -946,6 +946,13 @@ spec:
                         - rule: self.matches(r'^[^$]*$')
                           message: must be a text without $
                       description: "The file to append the log to. Empty: standard error."
+                    minReplicationFactor:
+                      minimum: 1
+                      maximum: 3
+                      type: integer
+                      description: "Rejects requests to create or alter a topic with a lower replication factor. Existing topics, and those
+                        with the cluster's default factor, are not affected. Use the same value on all nodes. From 1 to
+                        3. Default: 1."
                     alwaysRotateLeaders:
                       type: boolean
                       description: Rotates segment leaders also in partitions that Kafka clients write most. By default, the advertised leader
@@ -3378,7 +3385,7 @@ rules:
     verbs: [list]
   - apiGroups: ['']
     resources: [persistentvolumes]
-    verbs: [get, patch]
+    verbs: [get, list, patch]
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get]

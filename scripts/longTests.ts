@@ -24,6 +24,7 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'node/storage/journal': 'node/storage/recovery',
   'node/storage/streamWriter': 'node/storage/writePolicy',
   'operator/testing/pool': 'operator/plan/replication/budget',
+  'operator/testing/unattended': 'operator/plan/replication/budget',
   'operator/testing/hosts': 'operator/desired/sharedHosts',
   'operator/testing/move': 'operator/plan/move/moveStatus',
   'operator/testing/removal': 'operator/plan/scale/scaleIn',

@@ -47,16 +47,21 @@ export async function connected<T>(
 }
 
 /** Writes the records with these numbers; `to` is exclusive. */
-export async function write(client: Client, from: number, to: number): Promise<void> {
-  const producer = await client.producer({ topic: TOPIC });
+export async function write(
+  client: Client,
+  from: number,
+  to: number,
+  topic = TOPIC,
+): Promise<void> {
+  const producer = await client.producer({ topic });
   for (let index = from; index < to; index += 1) await producer.sendValue(valueOf(index));
   await producer.close();
 }
 
 /** Counts all records. @throws {Error} at the first that is not the next one written. */
-export async function readAll(client: Client): Promise<number> {
+export async function readAll(client: Client, topic = TOPIC): Promise<number> {
   let count = 0;
-  for await (const { offset, value } of await client.consumer({ topic: TOPIC, until: 'latest' })) {
+  for await (const { offset, value } of await client.consumer({ topic, until: 'latest' })) {
     if (value === null || !valueOf(count).equals(value))
       throw new Error(`offset ${offset} is not record ${count}`);
     count += 1;

@@ -23,6 +23,7 @@ const LINK_RATE = '12mbit';
 const EVICTION_RETRY_MS = 2000;
 const SAMPLE_INTERVAL_MS = 500;
 const RESPONSE_MS_MAX = 3000;
+const LOGGED = ['Ready', 'Degraded', 'DrainBlocked'];
 
 /** What the metadata leader reported at one moment. */
 export interface Sample extends ReplicationStatus {
@@ -146,10 +147,11 @@ export class Pool {
     while (!signal.aborted) {
       const report = await this.#replication();
       if (report !== undefined) samples.push(report);
-      const { operation } = await this.sea.status();
+      const { operation, conditions = [] } = await this.sea.status();
       const line = [
         (await this.hosts()).join(),
         report?.state,
+        ...conditions.filter(({ type }) => LOGGED.includes(type)).map(({ reason }) => reason),
         operation?.step,
         operation?.blockedBy,
       ].join(' ');

@@ -135,18 +135,35 @@ export async function setCable(
 export async function throttlePort(
   spec: ClusterSpec,
   node: string,
-  limit: { readonly port: number; readonly rate: string },
+  limit: PortLimit,
 ): Promise<void> {
-  const filter = 'filter add dev eth0 parent 1: protocol ip';
+  await throttle(nodeNamespace(spec.name, node), 'eth0', limit);
+}
+
+/** The same for what a node receives. */
+export async function throttleInbound(
+  spec: ClusterSpec,
+  node: string,
+  limit: PortLimit,
+): Promise<void> {
+  await throttle(namespaceOf(spec.name), node, limit);
+}
+
+interface PortLimit {
+  readonly port: number;
+  readonly rate: string;
+}
+
+async function throttle(namespace: string, device: string, limit: PortLimit): Promise<void> {
+  const filter = `filter add dev ${device} parent 1: protocol ip`;
   const lines = [
-    'qdisc replace dev eth0 root handle 1: htb',
-    `class add dev eth0 parent 1: classid 1:1 htb rate ${limit.rate} quantum 60000`,
-    'qdisc add dev eth0 parent 1:1 bfifo limit 400000',
+    `qdisc replace dev ${device} root handle 1: htb`,
+    `class add dev ${device} parent 1: classid 1:1 htb rate ${limit.rate} quantum 60000`,
+    `qdisc add dev ${device} parent 1:1 bfifo limit 400000`,
     // Packets below 1 KiB, such as heartbeats, pass freely.
     `${filter} prio 1 u32 match u16 0 0xfc00 at 2 flowid 1:0`,
     `${filter} prio 2 u32 match ip sport ${limit.port} 0xffff flowid 1:1`,
     `${filter} prio 2 u32 match ip dport ${limit.port} 0xffff flowid 1:1`,
   ];
-  for (const line of lines)
-    await run('nsenter', inNamespace(nodeNamespace(spec.name, node), 'tc', ...line.split(' ')));
+  for (const line of lines) await run('nsenter', inNamespace(namespace, 'tc', ...line.split(' ')));
 }

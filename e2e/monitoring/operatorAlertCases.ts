@@ -188,6 +188,15 @@ export const OPERATOR_ALERT_CASES: readonly AlertCase[] = [
     },
   },
   {
+    alert: 'WalrusDrainBlocked',
+    fires: {
+      series: { [condition('DrainBlocked', 'True', 'NodeLags')]: '1x20' },
+      at: '11m',
+      labels: CLUSTER,
+    },
+    silent: { series: { [condition('DrainBlocked', 'True', 'Moving')]: '1x60' }, at: '50m' },
+  },
+  {
     alert: 'WalrusChangeWaits',
     fires: {
       series: { [condition('Progressing', 'True', 'Waiting')]: '1x40' },

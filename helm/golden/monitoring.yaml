@@ -140,6 +140,18 @@ spec:
       for: 15m
       labels:
         severity: warning
+    - alert: WalrusDrainBlocked
+      annotations:
+        description: A cordoned host of {{ $labels.namespace }}/{{ $labels.walrus_cluster
+          }} has been waiting for ten minutes, and its platform may force the drain.
+          The condition DrainBlocked says what to do.
+        runbook_url: https://git.example.com/walrus/docs/operations.md#walrusdrainblocked
+        summary: A Walrus cluster is blocking the drain of a host.
+      expr: max by (namespace, walrus_cluster) (walrus_operator_cluster_condition{type="DrainBlocked",
+        status="True", reason!="Moving"}) == 1
+      for: 10m
+      labels:
+        severity: warning
     - alert: WalrusChangeWaits
       annotations:
         description: A change of {{ $labels.namespace }}/{{ $labels.walrus_cluster }}

@@ -24,7 +24,7 @@ export const CONDITION_REASONS = {
     AllNodesServe: 'All nodes are serving the desired revision, and no change is pending.',
     NotBootstrapped: 'The cluster has not started yet. The message names any obstacle.',
     NodesNotReady:
-      'Some nodes are not serving or not caught up. The message gives the cause and the next step.',
+      'Some nodes are not serving, or have not caught up since a restart or a change. The message gives the cause and the next step.',
     ...UNREADABLE_REASONS,
     DisksFull: 'Disks are full, and partitions reject writes: see Available.',
     NewRevisionFails:
@@ -34,7 +34,7 @@ export const CONDITION_REASONS = {
       'spec.paused is set, and the cluster does not match the spec. Unset spec.paused to apply pending changes.',
     ConfigurationInvalid: 'Part of the spec cannot be applied: see ConfigurationValid.',
     NodesUnreachable:
-      'The operator cannot reach any node. Unless the message gives a cause, check the pods and network policies.',
+      'The operator cannot reach any node. The status is Unknown while all pods are ready. Unless the message gives a cause, check the pods and network policies.',
     Deleting: 'The WalrusCluster is being deleted.',
   },
   Available: {
@@ -90,7 +90,7 @@ export const CONDITION_REASONS = {
     AllReplicasComplete:
       'Every record has all its replicas, and the metadata all its voters. One pod may be evicted.',
     NoRedundancy:
-      'Nothing is missing, and one pod may be evicted. But some topics have one replica, or the metadata has one voter, so replacing a host with a local disk can lose data.',
+      'Nothing is missing. But some topics have one replica, or the metadata has one voter, so losing a disk loses data. The message says whether such topics move before an eviction.',
     UnderReplicated:
       'Segments lack complete replicas, so evictions wait. The message shows the progress.',
     NodesNotReady: 'A node is down or its pod is not ready, so evictions of the others wait.',
@@ -100,10 +100,22 @@ export const CONDITION_REASONS = {
     RecordsOffline:
       'The offsets in the message are only on nodes that are down. Bring those nodes back with their disks.',
     RecordsLost:
-      'The offsets in the message are on no disk, and not in the object store. `walrus cluster accept-loss` lists them, and with `--yes` lets consumers and evictions continue.',
+      'The offsets in the message are on no disk, and not in the object store. `walrus cluster accept-loss` lists them, and with `--yes` lets consumers continue. Evictions wait for that, unless only topics with one replica are affected.',
     NotReported:
       'No metadata leader is reachable, or a node has not confirmed its replicas. Evictions wait.',
     NotBootstrapped: 'The cluster has not started yet.',
+  },
+  DrainBlocked: {
+    NotBlocked: 'No host of a node is cordoned, or a pod there may be evicted.',
+    Evacuating: 'Topics with one replica are moving off a cordoned host. Its eviction follows.',
+    NoFreeSpace:
+      'No other node can take those topics. Delete them, expand the volumes, or add a node.',
+    NodeLags:
+      'A node on another host is not catching up. Add a free host, or replace its host first.',
+    ReplicasMissing: 'The other nodes do not hold everything yet: see FullyReplicated and Ready.',
+    Moving: 'Evictions wait for the end of a move.',
+    HostsUnknown:
+      'Evictions wait, and the operator has not read the hosts. One that watches a single namespace cannot.',
   },
   UpgradeBlocked: {
     NotBlocked: 'No rollout is blocked.',
@@ -125,7 +137,7 @@ export const CONDITION_REASONS = {
     VolumesCannotGrow:
       'The StorageClass, an offline-only driver or the API server prevents volume expansion. Only new nodes get the new size. Set spec.storage.replaceVolumes or revert spec.storage.size. Other changes continue.',
     VolumesCannotShrink:
-      'Kubernetes cannot shrink volumes. Revert spec.storage.size. Other changes continue.',
+      'Kubernetes cannot shrink volumes. Revert spec.storage.size, or move to smaller volumes with the annotation `walrus.io/move`. Other changes continue.',
     OtherStorageClass:
       'Only new nodes get the changed StorageClass. Set spec.storage.replaceVolumes to migrate the others. Other changes continue.',
     ReplacementRefused:

@@ -45,6 +45,7 @@ const admin: AdminClient = {
   setVoters: () => Promise.resolve(void asked.push('setVoters')),
   nodes: () => Promise.resolve(null),
   setLeaving: () => Promise.resolve(void asked.push('setLeaving')),
+  evacuate: () => Promise.resolve(void asked.push('evacuate')),
   setZone: () => Promise.resolve(void asked.push('setZone')),
   setListeners: () => Promise.resolve(void asked.push('setListeners')),
   putUser: () => Promise.resolve(void asked.push('putUser')),

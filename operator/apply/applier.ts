@@ -25,7 +25,8 @@ import type { ListenerOrder } from '../plan/listeners.ts';
 import { BUSY } from '../plan/refusedAction.ts';
 import { needsClosedBudget } from '../plan/replication/budget.ts';
 import type { Departure, HostPods, RiskyAction, Write } from '../plan/types.ts';
-import { checkBudgetClosed, replaceDisk } from './diskReplacement.ts';
+import { actOnDisk } from './diskActions.ts';
+import { checkBudgetClosed } from './diskReplacement.ts';
 import type { Preconditions, ReplacementTools } from './diskReplacement.ts';
 import { stopPods } from './hostStop.ts';
 import { checkReturn } from './stranding.ts';
@@ -148,6 +149,7 @@ export class Applier {
   }
 
   /** Logs what was done, but not what was refused. */
+  // eslint-disable-next-line complexity -- a flat switch
   async #act(observed: Observed, action: RiskyAction): Promise<void> {
     const { cluster } = observed;
     switch (action.type) {
@@ -185,17 +187,16 @@ export class Applier {
       case 'VacateHost':
         await this.#stopPods(observed, action);
         break;
-      case 'ForgetDisk': {
-        const { ordinal, diskId } = action;
-        await this.#options.admin.markDiskLost(leaderOf(observed), diskId, true);
-        this.#log(cluster, 'the former disk of a node is given up', { ordinal, diskId });
-        break;
-      }
-      case 'ReplaceDisk': {
-        const { ordinal, diskId } = action;
-        await replaceDisk(this.#replacementTools(observed), observed, action);
-        this.#log(cluster, 'a node gets a new disk', { ordinal, former: diskId ?? '' });
-        break;
+      case 'ForgetDisk':
+      case 'ReplaceDisk':
+      case 'AbandonVolume':
+      case 'ReuseVolume': {
+        const { message, fields } = await actOnDisk(
+          this.#replacementTools(observed),
+          observed,
+          action,
+        );
+        this.#log(cluster, message, fields);
       }
     }
   }
@@ -370,6 +371,13 @@ export class Applier {
     assertHeld(this.#options.term);
     await this.#options.admin.setZone(leaderOf(observed), ordinal, zone);
     this.#log(observed.cluster, "the cluster is told the zone of a node's host", { ordinal, zone });
+  }
+
+  /** @throws {AdminRefusal}, {Deposed} */
+  async tellEvacuation(observed: Observed, to: number, nodes: readonly number[]): Promise<void> {
+    assertHeld(this.#options.term);
+    await this.#options.admin.evacuate(hostOf(observed, to), nodes);
+    this.#log(observed.cluster, 'set the nodes to evacuate', { to, nodes: nodes.join() });
   }
 
   /** @throws {AdminRefusal}, {Deposed} */

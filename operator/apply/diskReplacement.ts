@@ -3,19 +3,24 @@
  * claim and its pod are deleted, and Kubernetes creates both again. After a crash at any point, the
  * same steps can be repeated.
  */
+import { assertDefined } from '../../base/assert.ts';
+import type { ClusterStatus } from '../../protocol/admin/types.ts';
 import { isManagedByHost } from '../api/placement.ts';
+import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
 import { BUDGET_KIND } from '../desired/policies.ts';
-import { MERGE, isKubeError } from '../kube/api.ts';
+import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { kindOf, objectPath } from '../kube/paths.ts';
 import { AdminRefusal } from '../observe/adminClient.ts';
 import type { AdminClient } from '../observe/adminClient.ts';
 import type { Observed } from '../observe/types.ts';
-import { volumePath, volumeView } from '../observe/volumes.ts';
+import { volumeView } from '../observe/volumes.ts';
 import { isInForce } from '../plan/replication/budget.ts';
-import { whyNeeded } from '../plan/replication/report.ts';
+import { isCoveredByOthers, ofReplicatedTopics, whyNeeded } from '../plan/replication/report.ts';
 import type { RiskyAction } from '../plan/types.ts';
+import { retainVolume } from './retainedVolumes.ts';
+import type { Retention } from './retainedVolumes.ts';
 
 /** Of a deletion. */
 export interface Preconditions {
@@ -24,6 +29,7 @@ export interface Preconditions {
 }
 
 type Replacement = RiskyAction & { readonly type: 'ReplaceDisk' };
+type Loss = Replacement & { readonly diskId: string };
 
 export interface ReplacementTools {
   readonly api: Pick<KubeApi, 'request'>;
@@ -56,10 +62,7 @@ export async function replaceDisk(
 ): Promise<void> {
   const { name, uid, resourceVersion, diskId, claim } = action;
   const { namespace } = cluster.metadata;
-  if (diskId !== null) {
-    if (!action.isByWord) await checkLost(tools, { ...action, diskId }, isManagedByHost(cluster));
-    await giveUp(tools, action, diskId);
-  }
+  if (diskId !== null) await giveUp(tools, cluster, { ...action, diskId });
   if (claim !== null) {
     const path = objectPath(kindOf('PersistentVolumeClaim'), namespace, claim.name);
     await tools.remove(path, { uid: claim.uid });
@@ -67,29 +70,55 @@ export async function replaceDisk(
   await tools.remove(objectPath(kindOf('Pod'), namespace, name), { uid, resourceVersion });
 }
 
-async function giveUp(tools: ReplacementTools, action: Replacement, diskId: string): Promise<void> {
+/**
+ * Takes a running node off its volume. Its disk stays registered until the node has another one.
+ * @throws {AdminRefusal}, {KubeError}
+ */
+export async function abandonVolume(
+  { api, admin, leader, remove }: ReplacementTools,
+  { cluster }: Observed,
+  { name, uid, diskId, claim }: RiskyAction & { readonly type: 'AbandonVolume' },
+): Promise<void> {
+  const { namespace } = cluster.metadata;
+  const need = whyNeeded(await admin.cluster(leader), diskId);
+  if (need !== null) throw new AdminRefusal('CopiesMissing', `the volume is kept while ${need}`);
+  const volume = assertDefined(claim.volumeName ?? undefined, 'a running node has a volume');
+  await retainVolume(api, cluster, { volume, diskId, isRedundant: true });
+  await remove(objectPath(kindOf('PersistentVolumeClaim'), namespace, claim.name), {
+    uid: claim.uid,
+  });
+  await remove(objectPath(kindOf('Pod'), namespace, name), { uid });
+}
+
+async function giveUp(
+  tools: ReplacementTools,
+  cluster: WalrusCluster,
+  action: Loss,
+): Promise<void> {
   const { api, admin, leader } = tools;
-  const { isByWord, claim } = action;
-  const volume = claim?.volumeName ?? null;
-  if (volume !== null) await retain(api, volume, isByWord);
+  const { isByWord, diskId } = action;
+  if (!isByWord && action.isHostGone && !(await isHostStillGone(api, action))) {
+    throw new AdminRefusal('HostIsBack', `the host of node ${action.ordinal} is back`);
+  }
+  const { isLost, blocked } = await admin.markDiskLost(leader, diskId, false);
+  // After a crash in the midst of this, the copies on this very disk are missing.
+  if (!isByWord && !isLost) checkSpare(await admin.cluster(leader), action, { blocked, cluster });
+  await retain(api, cluster, action, isLost ? null : blocked === 0);
   await admin.markDiskLost(leader, diskId, true);
 }
 
 /** Without a person's word, the proofs are looked at once more. @throws {AdminRefusal} */
-async function checkLost(
-  { api, admin, leader }: ReplacementTools,
-  action: Replacement & { readonly diskId: string },
-  isByHost: boolean,
-): Promise<void> {
-  const { diskId } = action;
-  if (action.isHostGone && !(await isHostStillGone(api, action))) {
-    throw new AdminRefusal('HostIsBack', `the host of node ${action.ordinal} is back`);
-  }
-  const { isLost, blocked } = await admin.markDiskLost(leader, diskId, false);
-  if (blocked > 0) throw new AdminRefusal('LastCopies', lastCopies(action, diskId, blocked));
-  // After a crash in the midst of this, the copies on this very disk are missing.
-  if (isLost) return;
-  const need = whyNeeded(await admin.cluster(leader), diskId, isByHost);
+function checkSpare(
+  status: ClusterStatus | null,
+  action: Loss,
+  { blocked, cluster }: { readonly blocked: number; readonly cluster: WalrusCluster },
+): void {
+  const { diskId, isOverdue = false } = action;
+  const isCovered = isCoveredByOthers(status, diskId);
+  if (blocked > 0 && !isCovered)
+    throw new AdminRefusal('LastCopies', lastCopies(action, diskId, blocked));
+  if (isOverdue && isCovered) return;
+  const need = whyNeeded(ofReplicatedTopics(status), diskId, isManagedByHost(cluster));
   if (need !== null) throw new AdminRefusal('CopiesMissing', `the disk is kept while ${need}`);
 }
 
@@ -108,16 +137,17 @@ function lastCopies({ ordinal }: Replacement, diskId: string, count: number): st
   );
 }
 
-/** Whoever finds the disk again can still read it. */
 async function retain(
   api: ReplacementTools['api'],
-  volume: string,
-  isByWord: boolean,
+  cluster: WalrusCluster,
+  { claim, diskId, isByWord, isUnwritable }: Loss,
+  isRedundant: Retention['isRedundant'],
 ): Promise<void> {
-  const spec = { persistentVolumeReclaimPolicy: 'Retain' };
-  const body = { metadata: { name: volume }, spec };
+  const volume = claim?.volumeName ?? null;
+  const hasNeverHeldDisk = isUnwritable === true && isRedundant === null;
+  if (volume === null || hasNeverHeldDisk) return;
   try {
-    await api.request({ method: 'PATCH', path: volumePath(volume), contentType: MERGE, body });
+    await retainVolume(api, cluster, { volume, diskId, isRedundant });
   } catch (error) {
     // An operator of a single namespace may not change volumes. The person has decided.
     if (!isKubeError(error, 404) && !(isByWord && isKubeError(error, 403))) throw error;

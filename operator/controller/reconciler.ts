@@ -37,6 +37,7 @@ import { transitions } from '../plan/transitions.ts';
 import { isOfVolumes, refusedVolumes } from '../plan/volumes/volumes.ts';
 import type { Plan, RiskyAction, Write } from '../plan/types.ts';
 import { Departures } from './departures.ts';
+import { keepEvacuation } from './evacuationKeeper.ts';
 import { keepListeners } from './listenerKeeper.ts';
 import { OptionalWrites } from './optionalWrites.ts';
 import type { RetiringHosts } from './retiringHosts.ts';
@@ -209,6 +210,7 @@ export class Reconciler {
     // Before an action that may take long, and after the writes, which depend on the
     // resourceVersion that was read.
     await this.#report(cluster, statusOf(wanted, observed, next), next);
+    await keepEvacuation(this.#options, observed);
     if (failure !== undefined) throw failure.error;
     const isToldOutside = await keepListeners(this.#options, observed);
     const isRefused = await this.#act(observed, next);

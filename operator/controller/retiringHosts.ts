@@ -16,6 +16,8 @@ const DO_NOT_DISRUPT = 'karpenter.sh/do-not-disrupt';
 const POOL_LABEL = 'karpenter.sh/nodepool';
 /** How often a host of Karpenter is read. Any other host is read once. */
 const CHECK_INTERVAL_MS = 60_000;
+/** Well within the turn that a cordoned host gets (plan/drains/drains.ts). */
+const RETRY_MS = 15_000;
 /** The entries of deleted pods are not removed one by one. */
 const REMEMBERED_COUNT_MAX = 10_000;
 
@@ -47,7 +49,9 @@ export class RetiringHosts {
       if (nodeName === null || isDeleting || nowMs < (this.#dueMs.get(uid) ?? 0)) continue;
       const state = await this.#stateOf(nodeName);
       this.#dueMs.set(uid, state === 'Unmanaged' ? Infinity : nowMs + CHECK_INTERVAL_MS);
-      if (state === 'Retiring') await this.#evict(cluster.metadata.namespace, pod);
+      if (state !== 'Retiring') continue;
+      this.#dueMs.set(uid, nowMs + RETRY_MS);
+      await this.#evict(cluster.metadata.namespace, pod);
     }
   }
 

@@ -40,7 +40,7 @@ export function desired(
       adminService(cluster),
       ...listenerServices(cluster, Math.max(nodesCount, cluster.spec.replicas)),
       // As a new cluster gets it. The plan chooses the state that is written.
-      disruptionBudget(cluster, 'Unguarded'),
+      disruptionBudget(cluster, { state: 'Unguarded' }),
       ...(cluster.spec.networkPolicy ? [networkPolicy(cluster, defaults)] : []),
       ...certificates(cluster, advertised),
       ...monitoringObjects(cluster, { ...defaults, tls }),

@@ -106,6 +106,16 @@ export const OPERATOR_RULES: readonly Rule[] = [
     description: `The rolling restart of ${OF} has been stopped for 15 minutes: {{ $labels.reason }}.`,
   },
   {
+    // The reason is left out, because it changes while a drain waits.
+    alert: 'WalrusDrainBlocked',
+    severity: 'warning',
+    for: '10m',
+    expr: () =>
+      `max by (${CLUSTER}) (${CONDITION}{type="DrainBlocked", status="True", reason!="Moving"}) == 1`,
+    summary: 'A Walrus cluster is blocking the drain of a host.',
+    description: `A cordoned host of ${OF} has been waiting for ten minutes, and its platform may force the drain. The condition DrainBlocked says what to do.`,
+  },
+  {
     alert: 'WalrusChangeWaits',
     severity: 'warning',
     for: '30m',

@@ -38,16 +38,33 @@ export const BUDGETS = {
 } as const;
 export type BudgetState = keyof typeof BUDGETS;
 
+export interface Budget {
+  readonly state: BudgetState;
+  /** The one pod that the budget does not select, and that may therefore be evicted. */
+  readonly exemptPod?: string | undefined;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+/** The StatefulSet controller sets it on each pod. */
+export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
+
 /** Builds the budget in one of its states. */
-export function disruptionBudget(cluster: WalrusCluster, state: BudgetState): KubernetesObject {
+export function disruptionBudget(
+  cluster: WalrusCluster,
+  { state, exemptPod, annotations }: Budget,
+): KubernetesObject {
+  const matchExpressions = [{ key: POD_NAME_LABEL, operator: 'NotIn', values: [exemptPod] }];
   return child(
     cluster,
     ['policy/v1', BUDGET_KIND],
-    { name: namesOf(cluster).disruptionBudget },
+    { name: namesOf(cluster).disruptionBudget, ...(annotations && { annotations }) },
     {
       spec: {
         ...BUDGETS[state],
-        selector: { matchLabels: selectorOf(cluster) },
+        selector: {
+          matchLabels: selectorOf(cluster),
+          ...(exemptPod !== undefined && { matchExpressions }),
+        },
       },
     },
   );

@@ -75,6 +75,8 @@ export interface AdminClient {
     nodeId: number,
     addresses: Readonly<Record<string, string>>,
   ): Promise<void>;
+  /** Tells one node which nodes are to hold no sole replica. @throws {AdminRefusal} */
+  evacuate(host: string, nodes: readonly number[]): Promise<void>;
   /** Begins or cancels a decommission. @throws {AdminRefusal} */
   setLeaving(host: string, nodeId: number, isLeaving: boolean): Promise<void>;
   /**
@@ -166,6 +168,10 @@ export class HttpAdminClient implements AdminClient {
   ): Promise<void> {
     const path = `nodes/${nodeId}/listeners`;
     await this.#send(host, { method: 'PUT', path, body: { addresses } });
+  }
+
+  async evacuate(host: string, nodes: readonly number[]): Promise<void> {
+    await this.#send(host, { method: 'PUT', path: 'evacuation', body: { nodes } });
   }
 
   async setLeaving(host: string, nodeId: number, isLeaving: boolean): Promise<void> {

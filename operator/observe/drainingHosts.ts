@@ -29,7 +29,8 @@ export async function drainingHosts(
   return draining;
 }
 
-function isCordoned(host: Host | undefined): boolean {
+/** Whether a drain or an autoscaler has marked the host. */
+export function isCordoned(host: Host | undefined): boolean {
   const { unschedulable = false, taints = [] } = host?.spec ?? {};
   return unschedulable || taints.some(({ key }) => DRAIN_TAINTS.includes(key));
 }

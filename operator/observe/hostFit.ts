@@ -58,6 +58,12 @@ export function whyUnfit(host: Host, placement: Placement): string | null {
   return taint === CORDON ? 'is cordoned' : `has the untolerated taint ${taint.key}`;
 }
 
+/** Whether a new pod could run on the host now. */
+export function takesPods(host: Host, placement: Placement): boolean {
+  const isUnwell = host.spec?.taints?.some(({ key }) => key.startsWith(CONDITION_PREFIX)) === true;
+  return !isUnwell && whyUnfit(host, placement) === null;
+}
+
 function lastingTaints({ spec: { unschedulable, taints = [] } = {} }: Host): readonly Taint[] {
   const lasting = taints.filter(
     ({ key, effect }) => effect !== 'PreferNoSchedule' && !key.startsWith(CONDITION_PREFIX),

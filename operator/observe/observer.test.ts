@@ -105,6 +105,10 @@ class Nodes implements AdminClient {
     return Promise.reject(new Error('an observer does nothing'));
   }
 
+  evacuate(): Promise<void> {
+    throw new Error('Observing changes nothing');
+  }
+
   setZone(): Promise<void> {
     throw new Error('Observing changes nothing');
   }

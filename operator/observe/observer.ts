@@ -16,11 +16,13 @@ import type { Stored } from '../kube/listWatch.ts';
 import { kindOf, objectPath } from '../kube/paths.ts';
 import { keyOf } from '../plan/children.ts';
 import type { AdminClient, AdminRefusal } from './adminClient.ts';
-import type { AdminView, LeavingNode, Observed, PodView } from './types.ts';
+import type { AdminView, Observed, PodView } from './types.ts';
 import { expandableClasses } from './claimVolume.ts';
+import { Cordons } from './cordons.ts';
 import { drainingHosts } from './drainingHosts.ts';
 import { hostAddresses } from './hostAddresses.ts';
 import type { ClusterAccess } from './clusterAccess.ts';
+import { retainedVolumes } from './retainedVolumes.ts';
 import { readSecrets } from './security.ts';
 import { checkStoreSecrets } from './storeSecrets.ts';
 import { strandedVolumes } from './volumes.ts';
@@ -70,9 +72,11 @@ export interface ObserverOptions {
 export class Observer {
   readonly #options: ObserverOptions;
   readonly #warnings: Warnings;
+  readonly #cordons: Cordons;
 
   constructor(options: ObserverOptions) {
     this.#options = options;
+    this.#cordons = new Cordons(options.api);
     this.#warnings = new Warnings(options.api, options.clock);
   }
 
@@ -118,7 +122,12 @@ export class Observer {
         return isPending || isGivenUp || revision !== statefulSet?.updateRevision;
       }),
     };
-    return { ...observed, drainingHosts: await drainingHosts(this.#options.api, observed) };
+    return {
+      ...observed,
+      drainingHosts: await drainingHosts(this.#options.api, observed),
+      cordons: await this.#cordons.of(observed),
+      retainedVolumes: await retainedVolumes(this.#options.api, observed),
+    };
   }
 
   #unserved(): Map<string, string> {
@@ -194,10 +203,10 @@ export class Observer {
     const host = asked.find(({ ordinal }) => ordinal === leader)?.ip ?? null;
     const [canRestart, leaving] = await Promise.all([
       this.#verdicts(host, outdated),
-      this.#leaving(host),
+      this.#leaving(host, cluster),
     ]);
     const silence = nodes.length > 0 ? { problem: null } : silenceOf(failures);
-    return { nodes: new Map(nodes), cluster, canRestart, leaving, ...silence };
+    return { nodes: new Map(nodes), cluster, canRestart, ...leaving, ...silence };
   }
 
   async #ask({ ordinal, ip }: Asked): Promise<{
@@ -231,9 +240,18 @@ export class Observer {
     return new Map(verdicts.flat());
   }
 
-  async #leaving(host: string | null): Promise<ReadonlyMap<number, LeavingNode>> {
+  async #leaving(
+    host: string | null,
+    cluster: ClusterStatus | null,
+  ): Promise<Pick<AdminView, 'leaving' | 'isLeavingUnknown'>> {
     const answer = host === null ? null : await this.#options.admin.nodes(host);
-    return leavingOf(answer);
+    const leaving = leavingOf(answer);
+    // Release 0.1.0 has neither this request nor decommissions.
+    if (cluster?.nodes.every(({ listeners }) => listeners === undefined) !== false)
+      return { leaving };
+    // A node that has left since the status was read would look like a member that stays.
+    const isKnown = answer?.nodes.length === cluster.nodes.length;
+    return isKnown ? { leaving } : { leaving, isLeavingUnknown: true };
   }
 }
 

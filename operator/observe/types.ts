@@ -3,6 +3,7 @@
  * decisions need. The plan is a pure function of it.
  */
 import type { ClusterStatus, NodeStatus, Verdict } from '../../protocol/admin/types.ts';
+import type { Reuse } from '../api/retainedVolume.ts';
 import type { PodTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { compareAmounts } from '../desired/quantity.ts';
@@ -168,8 +169,10 @@ export interface AdminView {
   readonly cluster: ClusterStatus | null;
   /** `can-restart` for the nodes that the plan may want to restart. */
   readonly canRestart: ReadonlyMap<number, Verdict>;
-  /** The nodes that are being decommissioned. Empty if nobody could say. */
+  /** The nodes that are known to be decommissioning. */
   readonly leaving: ReadonlyMap<number, LeavingNode>;
+  /** The leader has not said who is leaving, so no decommission may begin. */
+  readonly isLeavingUnknown?: true;
   /** Why no node could be reached, for people; null if one was. */
   readonly problem: string | null;
   /** With a problem: the network is not its cause, but TLS or a node's refusal. */
@@ -222,6 +225,25 @@ export interface SecurityView {
   readonly problem: string | null;
 }
 
+/** What decides whether a drain may proceed. */
+export interface CordonView {
+  /** The hosts of pods that are cordoned, or tainted or deleted to the same effect. */
+  readonly hosts: readonly string[];
+  /** By ordinal. Host: the volume goes with its host. Zone: it outlives it. Absent: unknown. */
+  readonly volumeScopes: ReadonlyMap<number, 'Host' | 'Zone'>;
+  /** Whether a host without a node could take one. Only looked up while a node lags. */
+  readonly hasFreeHost: boolean;
+}
+
+/** A volume that the operator has retained, on a host that could take a pod. */
+export interface RetainedVolume {
+  readonly name: string;
+  readonly resourceVersion: string;
+  readonly host: string;
+  readonly diskId: string;
+  readonly reuse: Reuse;
+}
+
 export interface Observed {
   readonly nowMs: number;
   readonly cluster: WalrusCluster;
@@ -243,6 +265,10 @@ export interface Observed {
   readonly hosts: ReadonlyMap<string, string>;
   /** The shared hosts whose drain has begun. */
   readonly drainingHosts?: readonly string[];
+  /** Absent while any pod may be evicted, and if the operator may not read hosts. */
+  readonly cordons?: CordonView | undefined;
+  /** Only looked up while a pod waits for a new volume. */
+  readonly retainedVolumes?: readonly RetainedVolume[];
   /** What Kubernetes has warned about objects that the cluster waits for, by `Kind/name`. */
   readonly warnings: ReadonlyMap<string, string>;
   readonly admin: AdminView;

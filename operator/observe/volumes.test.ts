@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { KubeError } from '../kube/api.ts';
 import type { Json, KubeRequest } from '../kube/api.ts';
-import { volumeView } from './volumes.ts';
+import { volumeScope, volumeView } from './volumes.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 const TOPOLVM = 'topology.topolvm.io/node';
@@ -54,4 +54,13 @@ describe('the volume of a pod that finds no host', () => {
     const api = serving(new KubeError(0, '', 'no answer'));
     await expect(volumeView(api, 'v1')).rejects.toThrow('no answer');
   });
+});
+
+test.each([
+  [TOPOLVM, 'Host'],
+  ['topology.ebs.csi.aws.com/zone', 'Zone'],
+  ['local.example.com/node', null],
+])('a CSI volume that is bound by %s has the scope %s', async (key, scope) => {
+  const volume = { spec: { ...(bound(key, 'a')['spec'] as object), csi: {} } };
+  expect(await volumeScope(serving(volume), 'v1')).toBe(scope);
 });

@@ -5,6 +5,7 @@
 import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
+import type { Host } from './hostFit.ts';
 import type { ClaimView, PodView, VolumeView } from './types.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
@@ -15,6 +16,7 @@ const HOST_LABELS = [
   'topology.topolvm.cybozu.com/node',
   'openebs.io/nodename',
 ];
+const ZONE_LABEL = /\/(?:zone|region)$/;
 
 type Requests = Pick<KubeApi, 'request'>;
 
@@ -26,8 +28,9 @@ interface Term {
   }[];
 }
 
-interface Volume {
+export interface Volume {
   readonly spec: {
+    readonly csi?: object;
     readonly nodeAffinity?: {
       readonly required?: { readonly nodeSelectorTerms?: readonly Term[] };
     };
@@ -74,6 +77,38 @@ export async function volumeView(api: Requests, name: string): Promise<VolumeVie
   }
 }
 
+/**
+ * Says whether a volume is tied to one host, or is a cloud's network disk; null if that is unknown.
+ * @throws {KubeError}
+ */
+export async function volumeScope(api: Requests, name: string): Promise<'Host' | 'Zone' | null> {
+  try {
+    const volume = (await api.request({
+      method: 'GET',
+      path: volumePath(name),
+    })) as unknown as Volume;
+    if (HOST_LABELS.some((label) => hostOf(volume, label) !== null)) return 'Host';
+    const { nodeAffinity, csi } = volume.spec;
+    const keys = (nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap(
+      ({ matchExpressions = [] }) => matchExpressions.map(({ key }) => key),
+    );
+    const isZonal = keys.length > 0 && keys.every((key) => ZONE_LABEL.test(key));
+    return isZonal && csi !== undefined ? 'Zone' : null;
+  } catch (error) {
+    if (isKubeError(error, 404)) return null;
+    throw error;
+  }
+}
+
+/** Reads the only host that can use a volume, if there is one. @throws {KubeError} */
+export async function hostOfVolume(api: Requests, volume: Volume): Promise<Host | undefined> {
+  for (const label of HOST_LABELS) {
+    const name = hostOf(volume, label);
+    if (name !== null) return await hostWith(api, label, name);
+  }
+  return undefined;
+}
+
 export function volumePath(name: string): string {
   return `${collectionPath(kindOf('PersistentVolume'), null)}/${name}`;
 }
@@ -94,8 +129,12 @@ function hostOf({ spec }: Volume, label: string): string | null {
 
 /** The name of a Kubernetes node may differ from its host name, which volumes refer to. */
 async function isThere(api: Requests, label: string, host: string): Promise<boolean> {
+  return (await hostWith(api, label, host)) !== undefined;
+}
+
+async function hostWith(api: Requests, label: string, host: string): Promise<Host | undefined> {
   const path = collectionPath(kindOf('Node'), null);
   const query = { labelSelector: `${label}=${host}`, limit: '1' };
   const { items } = await api.request({ method: 'GET', path, query });
-  return (items as readonly unknown[]).length > 0;
+  return (items as readonly Host[])[0];
 }

@@ -3,7 +3,8 @@ import { listed } from '../api/text.ts';
 import { FIRST_ORDINAL, NODE, claimName, kubectl, namesOf, podName } from '../desired/names.ts';
 import type { Observed, PodView } from '../observe/types.ts';
 import { whyFull } from './volumes/disks.ts';
-import { whyStranded } from './volumes/lostDisk.ts';
+import { CHOWN_ADVICE, whyStranded } from './volumes/lostDisk.ts';
+import { retainedVolumeAdvice } from './volumes/retainedVolumes.ts';
 import { hostsOf, isOnSilentHost, whyHostsAreSilent } from './silentHosts.ts';
 import { waitedMs } from './situation.ts';
 import type { Situation } from './situation.ts';
@@ -58,7 +59,7 @@ function whyUnwell(observed: Observed, pod: PodView): string | null {
   if (pod.isDeleting) return null;
   const look = `see ${kubectl(observed.cluster, `describe pod ${name}`)}`;
   if (pod.isUnscheduled) {
-    return `${whyUnscheduled(observed, pod)}; ${look}${sharedHostsAdvice(observed, pod)}${whereVolumeIs(observed, pod)}`;
+    return `${whyUnscheduled(observed, pod)}; ${look}${retainedVolumeAdvice(observed, pod.ordinal)}${sharedHostsAdvice(observed, pod)}${whereVolumeIs(observed, pod)}`;
   }
   const hasFailed = lastEnd?.isLost === false && !isReady;
   if (hasFailed && !IMAGE_TROUBLES.has(trouble ?? '')) return whyEnded(observed, pod);
@@ -97,6 +98,7 @@ function wayOut(words: string): string | null {
   if (words.includes('DISK_REFUSED')) {
     return 'bring its old volume back, or declare the old disk lost: see "A lost disk" in docs/kubernetes.md';
   }
+  if (words.includes('as data directory') && words.includes('EACCES')) return CHOWN_ADVICE;
   if (words.includes('UNSUPPORTED_VERSION')) {
     return 'a newer version has written to its disk: set spec.version or spec.image to that version';
   }

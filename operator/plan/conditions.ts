@@ -7,6 +7,7 @@ import { MESSAGE_BYTES_MAX, cutText, nodesOf } from '../api/text.ts';
 import { whatToDo, whyDown, whyNobodyServes } from './causes.ts';
 import { blockedByFullDisks, worstDisk } from './volumes/disks.ts';
 import { recoveryAdvice } from './volumes/forcedRecovery.ts';
+import { drainBlocked } from './drains/drainBlocked.ts';
 import { toldOutside } from './listeners.ts';
 import { monitored } from './monitoring.ts';
 import { objectStoreReady, restored } from './objectStore.ts';
@@ -18,6 +19,7 @@ import {
 import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
+import { staysReady } from './steadiness.ts';
 import type { Finding } from './step.ts';
 import { isCyclingNodes, survival } from './survival.ts';
 import type { Operation } from './types.ts';
@@ -52,6 +54,7 @@ export function conditionsOf(
     Progressing: progressing(operation),
     Degraded: degraded(situation, operation),
     FullyReplicated: replicatedAndSpread(situation),
+    DrainBlocked: drainBlocked(situation),
     UpgradeBlocked: found(findings, 'UpgradeBlocked', 'True') ?? ['False', 'NotBlocked', ''],
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
     Monitored: found(findings, 'Monitored', 'False') ?? monitored(situation),
@@ -131,11 +134,12 @@ function notServing(situation: Situation, operation: Operation | null): Judgemen
   const missing = places
     .filter((place) => !place.isWhole && !hasLeft(place))
     .map(({ ordinal }) => ordinal);
-  if (bootstrapDisk === null || missing.length === 0) return null;
+  if (bootstrapDisk === null || missing.length === 0 || staysReady(situation)) return null;
   const { problem, isReached } = observed.admin;
   if (problem !== null) {
     const why = whyNobodyServes(situation) ?? (isReached === true ? LOOK_AT_ACCESS : LOOK_BETWEEN);
-    return ['False', 'NodesUnreachable', `${problem}. ${why}`];
+    const mayServe = places.every(({ pod }) => pod?.isReady === true);
+    return [mayServe ? 'Unknown' : 'False', 'NodesUnreachable', `${problem}. ${why}`];
   }
   const step = whatIsDone(situation, operation, missing);
   // No operation makes progress without a quorum.
@@ -244,7 +248,8 @@ function degraded(situation: Situation, operation: Operation | null): Judgement<
   }
   const unreadable = unreadableRecords(situation);
   if (unreadable !== null) return ['True', ...unreadable];
-  const failed = places.filter(({ member }) => member?.isDiskWritable === false);
+  // The state of a disk is unknown until the leader has heard from its node.
+  const failed = places.filter(({ member }) => member?.isAlive === true && !member.isDiskWritable);
   if (failed.length > 0) {
     const ids = nodesOf(failed.map(({ ordinal }) => ordinal));
     const message = `Disk accepts no writes: ${ids}. Replace the disk or free space; the log says what is wrong`;

@@ -4,12 +4,16 @@
  */
 import { assert } from '../../base/assert.ts';
 import { MESSAGE_BYTES_MAX, cutText } from '../api/text.ts';
+import type { Budget } from '../desired/policies.ts';
 import type { Desired } from '../desired/types.ts';
 import type { Observed } from '../observe/types.ts';
 import { bootstrap, identify, noteBegun } from './bootstrap.ts';
 import type { Answers } from './answers.ts';
 import { childWrites, namesTaken } from './children.ts';
 import { conditionsOf } from './conditions.ts';
+import { budgetWithDrains } from './drains/drains.ts';
+import { relocateLaggard } from './drains/laggard.ts';
+import { reuseVolume } from './volumes/retainedVolumes.ts';
 import { forceRecovery } from './volumes/forcedRecovery.ts';
 import { replaceDisk } from './volumes/lostDisk.ts';
 import { finishDrain } from './hosts/hostDrain.ts';
@@ -17,7 +21,7 @@ import { tellOfMonitoring } from './monitoring.ts';
 import { move } from './move/move.ts';
 import { labelSpare } from './move/spare.ts';
 import { forgetDisk } from './volumes/newVolumes.ts';
-import { budgetFor, budgetOf, keepBudget, underBudget } from './replication/budget.ts';
+import { budgetFor, budgetOf, keepBudget, locksBudget, underBudget } from './replication/budget.ts';
 import { recover } from './rollout/recovery.ts';
 import { inTurn, replacedNext, whileReplacing } from './rollout/replacing.ts';
 import { withRefusal } from './refusedAction.ts';
@@ -29,7 +33,7 @@ import { situationOf } from './situation.ts';
 import type { Situation } from './situation.ts';
 import { STEP_BYTES_MAX, withoutAction } from './step.ts';
 import type { Finding, Step } from './step.ts';
-import type { Operation, Plan, Write } from './types.ts';
+import type { Departure, Operation, Plan, Write } from './types.ts';
 import { followTls } from './security/tls.ts';
 import {
   changeVolumes,
@@ -59,8 +63,18 @@ export interface PlanInput {
 /** The order of a pass: steps that repair come before steps that can block. */
 const STEPS: readonly ((situation: Situation) => Step | null)[] = [
   labelSpare,
-  ...[noteBegun, forceRecovery, bootstrap, forgetDisk, clearDisprovedLoss, replaceDisk],
-  ...[finishDrain, recover, keep, scale],
+  noteBegun,
+  forceRecovery,
+  bootstrap,
+  forgetDisk,
+  clearDisprovedLoss,
+  replaceDisk,
+  reuseVolume,
+  finishDrain,
+  relocateLaggard,
+  recover,
+  keep,
+  scale,
   remountFull,
   move,
   roll,
@@ -107,11 +121,15 @@ function guarding(
   if (situation.bootstrapDisk === null || budgetOf(observed) === undefined) return [];
   const drain = finishDrain(situation);
   const steps = drain === null ? [] : [drain];
-  const budget = budgetFor(situation, steps);
+  const budget = budgetUnder(situation, steps);
   return [
     keepBudget(observed, budget, answers),
     ...steps.map((step) => underBudget(situation, budget, step)),
   ];
+}
+
+function budgetUnder(situation: Situation, steps: readonly Step[]): Budget {
+  return budgetWithDrains(situation, budgetFor(situation, steps), locksBudget(steps));
 }
 
 function managing(
@@ -131,7 +149,7 @@ function managing(
     ...(volumes.some(replacesSet) ? planned.map(withoutAction) : planned),
     ...volumes,
   ];
-  const budget = budgetFor(situation, wanted);
+  const budget = budgetUnder(situation, wanted);
   if (refusals.length > 0) {
     return [
       keepBudget(observed, budget, answers),
@@ -207,7 +225,7 @@ function planOf(situation: Situation, steps: readonly Step[]): Plan {
   return {
     writes: steps.flatMap((step) => step.writes ?? []),
     risky: risky[0] ?? null,
-    departure: steps.find(({ departure }) => departure !== undefined)?.departure ?? null,
+    departure: departureOf(situation, steps),
     conditions: conditionsOf(situation, operation, [
       ...findings,
       ...stillSaid(situation, findings),
@@ -217,6 +235,12 @@ function planOf(situation: Situation, steps: readonly Step[]): Plan {
     eventsOfRisky: steps.flatMap((step) => step.events ?? []),
     requeueAfterMs: delays.length === 0 ? null : Math.min(...delays),
   };
+}
+
+/** No node begins to leave while it is unknown whether another one is leaving. */
+function departureOf({ observed }: Situation, steps: readonly Step[]): Departure | null {
+  if (observed.admin.isLeavingUnknown === true) return null;
+  return steps.find(({ departure }) => departure !== undefined)?.departure ?? null;
 }
 
 /** In the form of the status. */

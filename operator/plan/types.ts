@@ -8,8 +8,9 @@
  * has changed.
  */
 import type { Condition } from '../api/conditions.ts';
+import type { Reuse } from '../api/retainedVolume.ts';
 import type { KubernetesObject } from '../desired/types.ts';
-import type { ClaimView, PodView } from '../observe/types.ts';
+import type { ClaimView, PodView, RetainedVolume } from '../observe/types.ts';
 
 /** A write that can do no harm. */
 export type Write =
@@ -178,8 +179,31 @@ export type RiskyAction =
       readonly isByWord: boolean;
       /** The evidence is that its host is gone. */
       readonly isHostGone: boolean;
+      /** It has been missing for so long that it no longer waits for other failures to heal. */
+      readonly isOverdue?: true;
+      /** The volume is empty, and the node may not write to it. */
+      readonly isUnwritable?: true;
       /** null: there is none, or it stays because its volume already holds the new disk. */
       readonly claim: Pick<ClaimView, 'name' | 'uid' | 'volumeName'> | null;
+    }
+  /** Take a lagging node off its volume, which is retained. It comes back on a new one. */
+  | {
+      readonly type: 'AbandonVolume';
+      readonly ordinal: number;
+      /** The pod. */
+      readonly name: string;
+      readonly uid: string;
+      readonly diskId: string;
+      readonly claim: Pick<ClaimView, 'name' | 'uid' | 'volumeName'>;
+    }
+  /** Make a retained volume available to a pod that finds no other. */
+  | {
+      readonly type: 'ReuseVolume';
+      readonly volume: RetainedVolume;
+      /** The claim to bind it to as it is; null: its provisioner erases it. */
+      readonly claim: string | null;
+      /** What may be done with it the next time. */
+      readonly next: Reuse;
     }
   /** Mark the former disk of a node as lost. Its volume was replaced on purpose. */
   | { readonly type: 'ForgetDisk'; readonly ordinal: number; readonly diskId: string };

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { FakeApiServer } from '../kube/testing/fakeApiServer.ts';
 import type { Stored } from '../kube/listWatch.ts';
 import { DATA, NODE } from '../desired/names.ts';
-import { BUDGET_KIND } from '../desired/policies.ts';
+import { BUDGET_KIND, POD_NAME_LABEL } from '../desired/policies.ts';
 import type { Host } from '../observe/hostFit.ts';
 import { imageAndIdOf } from '../plan/testing/model.ts';
 import { ModelNodes } from '../plan/testing/nodes.ts';
@@ -61,6 +61,10 @@ export class ModelKubernetes {
   readonly statuses = new Map<string, object>();
   /** The host of each volume there has been. It is a new one, unless the pod may share a host. */
   readonly #volumeHosts = new Map<string, string>();
+  /** Hosts that have a fresh volume to offer. */
+  readonly spareHosts = new Set<string>();
+  /** Pods name their host also if they do not share it. */
+  namesHosts = false;
   /** No new host is available. */
   isPoolExhausted = false;
   /** Names of deleted pods that are slow to stop. */
@@ -177,7 +181,11 @@ export class ModelKubernetes {
       this.#server.put({ kind: 'PersistentVolumeClaim', metadata, spec: claim.spec, status });
       this.nodesOf(namespace, name).changeDisk(ordinal);
     }
-    const labels = { ...template.metadata.labels, 'controller-revision-hash': hash };
+    const labels = {
+      ...template.metadata.labels,
+      'controller-revision-hash': hash,
+      [POD_NAME_LABEL]: `${name}-${ordinal}`,
+    };
     const ownerReferences = [{ kind: 'StatefulSet', name, uid, controller: true }];
     const metadata = { namespace, name: `${name}-${ordinal}`, labels, ownerReferences };
     this.#server.put({ kind: 'Pod', metadata, spec: template.spec, status: { phase: 'Pending' } });
@@ -242,15 +250,26 @@ export class ModelKubernetes {
       (host) =>
         used.filter((each) => each === host).length < hostLimitOf(pod) && this.#isSchedulable(host),
     );
-    return shared ?? (this.isPoolExhausted ? null : `host-${this.#volumeHosts.size + 1}`);
+    const spare = [...this.spareHosts].find((host) => this.#isSchedulable(host));
+    return shared ?? spare ?? (this.isPoolExhausted ? null : `host-${this.#volumeHosts.size + 1}`);
+  }
+
+  /** Registers a Node. */
+  addHost(name: string): void {
+    const metadata = { namespace: '', name, labels: { [HOSTNAME]: name } };
+    this.#server.put({ kind: 'Node', metadata });
+  }
+
+  hostOfVolume(name: string): string {
+    return this.#volumeHosts.get(name) ?? '';
   }
 
   /** Creates a volume, and its host if that is new. */
   #bind(namespace: string, claimName: string, host: string): void {
     const name = `volume-${this.#volumeHosts.size + 1}`;
     this.#volumeHosts.set(name, host);
-    const ofHost = { namespace: '', name: host, labels: { [HOSTNAME]: host } };
-    this.#server.put({ kind: 'Node', metadata: ofHost });
+    this.spareHosts.delete(host);
+    this.addHost(host);
     const matchExpressions = [{ key: HOSTNAME, operator: 'In', values: [host] }];
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
     const spec = { nodeAffinity, persistentVolumeReclaimPolicy: 'Delete' };
@@ -276,8 +295,8 @@ export class ModelKubernetes {
     const { clusterId } = imageAndIdOf({ spec: { template: pod } });
     const { nodes, ordinal } = this.placeOf(pod);
     const { diskId } = nodes.mount(ordinal, clusterId);
-    if (hostLimitOf(pod) > 1) {
-      nodes.hosts.set(diskId, host);
+    if (hostLimitOf(pod) > 1) nodes.hosts.set(diskId, host);
+    if (hostLimitOf(pod) > 1 || this.namesHosts) {
       const spec = { ...(pod['spec'] as object), nodeName: host };
       this.#server.put({ kind: 'Pod', metadata: { namespace, name }, spec });
     }

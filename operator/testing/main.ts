@@ -22,6 +22,7 @@ async function tell(name: StoryName): Promise<void> {
   const volumes = await import('./volumeStories.ts');
   const pool = await import('./poolStories.ts');
   const hosts = await import('./hostStories.ts');
+  const unattended = await import('./unattendedStories.ts');
   const moves = await import('./moveStories.ts');
   const runs = await import('../plan/testing/randomRuns.ts');
   const scripted = await import('../plan/testing/scripted.ts');
@@ -53,6 +54,7 @@ async function tell(name: StoryName): Promise<void> {
     hostsLost: removals.checkHostsLost,
     poolKeepsRecords: () => pool.poolUpgraded({ only: 'NoRecordLost' }),
     ...hosts.HOST_STORIES,
+    ...unattended.UNATTENDED_STORIES,
     forcedOut: pool.forcedOut,
     crashLoopDrained: pool.crashLoopDrained,
     lastReplicaUnready: pool.lastReplicaUnready,

@@ -121,6 +121,13 @@ export class ModelAdmin implements AdminClient {
     });
   }
 
+  async evacuate(host: string, wanted: readonly number[]): Promise<void> {
+    await this.#act('evacuation', host, ({ nodes, ordinal }) => {
+      nodes.sole.requests.set(ordinal, wanted);
+      return null;
+    });
+  }
+
   async setLeaving(host: string, nodeId: number, isLeaving: boolean): Promise<void> {
     await this.#act('decommission', host, ({ nodes }) => nodes.setLeaving(nodeId, isLeaving));
   }
@@ -133,7 +140,8 @@ export class ModelAdmin implements AdminClient {
     let [isLost, blocked] = [false, 0];
     await this.#act('lost', host, ({ nodes }) => {
       isLost = nodes.lostDisks.has(diskId);
-      blocked = nodes.soleCopies;
+      const risk = nodes.clusterStatus()?.replication?.disks.find((each) => each.diskId === diskId);
+      blocked = nodes.soleCopies + (isLost ? 0 : (risk?.irreplaceable.segments ?? 0));
       if (isConfirmed) nodes.markDiskLost(diskId);
       return null;
     });

@@ -24,6 +24,8 @@ export class ModelPool {
   readonly #drainingHosts = new Set<string>();
   /** The nodes whose containers keep crashing, on intact disks. */
   readonly crashing = new Set<number>();
+  /** What a node exits with because of its volume. */
+  volumeFailure: (ordinal: number) => string | undefined = () => undefined;
   readonly destroyedDisks = new Set<string>();
   readonly #world: World;
   readonly #name: string;
@@ -87,13 +89,13 @@ export class ModelPool {
     const pods = server
       .all('Pod')
       .filter((pod) => (pod['spec'] as { nodeName?: string }).nodeName === host);
-    for (const { metadata } of pods) this.#tryEviction(metadata.name);
+    for (const { metadata } of pods) this.tryEviction(metadata.name);
     if (pods.length > 0) return;
     this.#drainingHosts.delete(host);
     scheduler.schedule(DRAIN_MS, () => this.replaceHost(host));
   }
 
-  #tryEviction(name: string): boolean {
+  tryEviction(name: string): boolean {
     const { server } = this.#world;
     const pod = server.find('Pod', NAMESPACE, name);
     if (pod === null || !server.mayBeEvicted(pod)) return false;
@@ -109,7 +111,7 @@ export class ModelPool {
   #evict(ordinal: number): void {
     const { kubernetes, scheduler } = this.#world;
     const name = `${this.#name}-${ordinal}`;
-    if (!this.#tryEviction(name)) return;
+    if (!this.tryEviction(name)) return;
     this.draining.delete(ordinal);
     kubernetes.hostless.add(name);
     scheduler.schedule(DRAIN_MS, () => this.replace(ordinal));
@@ -120,7 +122,9 @@ export class ModelPool {
     const { server, kubernetes } = this.#world;
     const name = `${this.#name}-${ordinal}`;
     const status = server.find('Pod', NAMESPACE, name)?.['status'] as { phase: string } | undefined;
-    const message = this.crashing.has(ordinal) ? 'walrus: crashed' : this.#nodes.refusalOf(ordinal);
+    const message = this.crashing.has(ordinal)
+      ? 'walrus: crashed'
+      : (this.volumeFailure(ordinal) ?? this.#nodes.refusalOf(ordinal));
     if (message === null || status?.phase !== 'Running') kubernetes.statuses.delete(name);
     else if (!kubernetes.statuses.has(name)) {
       const lastTransitionTime = new Date(server.nowMs).toISOString();

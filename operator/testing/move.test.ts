@@ -1,8 +1,9 @@
 /** Whole operators that move clusters to other hosts. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { MOVE_ANNOTATION, SPARE_LABEL } from '../api/move.ts';
 import { KIND } from '../api/walrusCluster.ts';
+import { ModelAdmin } from './modelAdmin.ts';
 import { MovingCluster, NAME, NEW_POOL, moved, movedSlowly } from './moveStories.ts';
 import { classesOf } from './volumeStories.ts';
 import { NAMESPACE, World } from './world.ts';
@@ -198,5 +199,28 @@ test('a paused strategy and a lack of free space hold the move, and the status s
   await sea.world.run(MINUTE_MS);
   expect(says(sea, 'ConfigurationValid')).toMatch(/^ReplacementRefused .*cancel the move/);
   sea.nodes.departureRefusal = null;
+  await sea.completed();
+});
+
+test('a move goes to smaller volumes, once the data fits', async () => {
+  const sea = await MovingCluster.start(3);
+  sea.nodes.departureRefusal = 'NoRoom';
+  sea.move('smaller', { storage: { size: '512Mi' } });
+  await sea.world.run(MINUTE_MS);
+  expect(says(sea, 'ConfigurationValid')).toMatch(/^ReplacementRefused/);
+  sea.nodes.departureRefusal = null;
+  await sea.completed();
+  expect(sea.world.kubernetes.volumes.sizes()).toEqual(
+    [1, 2, 3].map((id) => `data-sea-${id}=512Mi`),
+  );
+});
+
+test('no decommission begins while the leader does not say who is leaving', async () => {
+  const sea = await MovingCluster.start(3);
+  const silence = jest.spyOn(ModelAdmin.prototype, 'nodes').mockResolvedValue(null);
+  sea.move('first', NEW_POOL);
+  await sea.world.run(MINUTE_MS).finally(() => silence.mockRestore());
+  expect(sea.world.writes).not.toContain('a: POST decommission');
+  expect(says(sea, 'Progressing')).toContain('it is not known whether a node is leaving');
   await sea.completed();
 });

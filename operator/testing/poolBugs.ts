@@ -104,4 +104,83 @@ export const POOL_BUGS = [
       },
     ],
   },
+  {
+    name: 'EvictsSoleReplicas',
+    story: 'allCordoned',
+    what: 'as in release 0.6.0, topics with one replica do not close the budget',
+    foundBy: ['NoRecordLost'],
+    changes: [
+      {
+        file: 'operator/plan/replication/budget.ts',
+        find: ' && !guardsSoleReplicas(situation)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'ExemptsBeforeEvacuation',
+    story: 'laggardDrained',
+    what: 'a pod may be evicted while its sole replicas are moving',
+    foundBy: ['NoRecordLost'],
+    changes: [
+      {
+        file: 'operator/plan/drains/drains.ts',
+        find: 'if (awaitsEvacuation(situation, mates)) return false;',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'ExemptsNeededPod',
+    story: 'drainedBesideLaggard',
+    what: 'a healthy pod may be evicted while another node lags',
+    foundBy: ['OneCopyMissing'],
+    changes: [
+      {
+        file: 'operator/plan/drains/drains.ts',
+        find: '.filter((place) => isSpare(situation, place))',
+        replace: '',
+      },
+      {
+        file: 'operator/plan/drains/drains.ts',
+        find: 'member?.isCaughtUp !== false',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    name: 'TurnNeverEnds',
+    story: 'allCordoned',
+    what: 'only the first cordoned host may ever be drained',
+    foundBy: ['FinishesUnattended'],
+    changes: [
+      { file: 'operator/plan/drains/drains.ts', find: 'last + Number(isOver)', replace: 'last' },
+    ],
+  },
+  {
+    name: 'SoleReplicasBlockHealing',
+    story: 'soleReplicasVanish',
+    what: 'as in release 0.6.0, a topic with one replica keeps a node from getting a new disk',
+    foundBy: ['FinishesUnattended'],
+    changes: [
+      {
+        file: 'operator/plan/replication/report.ts',
+        find: 'disk.irreplaceable.segments === disk.unreplicated',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'ErasesLastReplicas',
+    story: 'soleReplicasReturn',
+    what: 'a retained volume is erased although no other disk has its records',
+    foundBy: ['NoRecordLost'],
+    changes: [
+      {
+        file: 'operator/apply/retainedVolumes.ts',
+        find: 'wasErasable && isRedundant === true',
+        replace: 'wasErasable',
+      },
+    ],
+  },
 ] as const;

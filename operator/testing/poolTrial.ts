@@ -26,6 +26,8 @@ export interface PoolOptions {
   readonly nodesPerHost?: number;
   readonly replacement?: Replacement;
   readonly storage?: Partial<WalrusCluster['spec']['storage']>;
+  /** A topic with one replica has two segments on each node. */
+  readonly hasUnreplicatedTopic?: boolean;
   /** The nodes are of release 0.5.0. */
   readonly isOld?: boolean;
   /** The only property to check. Default: all. */
@@ -40,6 +42,8 @@ export class PoolTrial {
   killAfter = Infinity;
   /** Hosts go only as the budget and the operator allow, so redundancy must remain. */
   isUnforced = false;
+  /** The disks that went without an eviction, and may take sole replicas with them. */
+  readonly forcedDisks = new Set<string>();
   readonly #only: PoolOptions['only'];
   #operator: OperatorProcess | null = this.world.startOperator('a');
   readonly #wrongSinceMs = new Map<string, number>();
@@ -54,6 +58,7 @@ export class PoolTrial {
     const { replicas = 3, nodesPerHost, storage, isOld = false } = options;
     const trial = new PoolTrial(options);
     const { world, nodes } = trial;
+    world.kubernetes.namesHosts = true;
     world.apply(NAME, { replicas, storage: { size: '1Gi', lostDiskHold: '10s', ...storage } });
     const { placement } = world.clusterOf(NAME).spec;
     if (nodesPerHost !== undefined)
@@ -62,6 +67,9 @@ export class PoolTrial {
     nodes.fill(SEGMENTS).isOld = isOld;
     world.onWritten = () => trial.#written();
     trial.#tick();
+    if (options.hasUnreplicatedTopic !== true) return trial;
+    nodes.sole.diskIds = [...nodes.disks.values()].flatMap(({ diskId }) => [diskId, diskId]);
+    await trial.run(LAG_MS_MAX);
     return trial;
   }
 
@@ -126,6 +134,8 @@ export class PoolTrial {
       .filter((id) => !this.pool.destroyedDisks.has(id) && !this.nodes.lostDisks.has(id));
     const fewest = this.records.fewestOn(intact);
     if (fewest === 0) this.#breach('NoRecordLost', 'a segment is on no disk');
+    if (this.nodes.sole.diskIds.some((id) => !intact.includes(id) && !this.forcedDisks.has(id)))
+      this.#breach('NoRecordLost', 'a sole replica has gone with its host');
     if (this.isUnforced && fewest < REPLICAS - 1)
       this.#breach('OneCopyMissing', 'a segment is on one disk');
     if (this.isUnforced && this.nodes.leader === null)
@@ -139,7 +149,8 @@ export class PoolTrial {
     const areUp = [...this.nodes.members, ...this.nodes.disks.keys()].every((id) =>
       this.nodes.isUp(id),
     );
-    const isComplete = fewest >= REPLICAS && areUp && !this.#isLingering();
+    const isAnyLost = this.nodes.sole.diskIds.some((id) => this.forcedDisks.has(id));
+    const isComplete = fewest >= REPLICAS && areUp && !isAnyLost && !this.#isLingering();
     const isSpread = isComplete && this.nodes.pinnedVoters === null;
     return [
       ['FullyReplicated', 'True', isSpread],
@@ -192,11 +203,12 @@ export class PoolTrial {
       NAME,
     ) as unknown as {
       metadata: { generation: number };
-      spec: { maxUnavailable: number; unhealthyPodEvictionPolicy: string };
+      spec: { maxUnavailable: number; unhealthyPodEvictionPolicy: string; selector: object };
       status: { observedGeneration: number };
     };
     const isClosed = spec.maxUnavailable === 0 && spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow';
-    if (isClosed && status.observedGeneration === metadata.generation) return;
+    const selectsAll = !('matchExpressions' in spec.selector);
+    if (isClosed && selectsAll && status.observedGeneration === metadata.generation) return;
     this.#breach('ClosesBudgetFirst', JSON.stringify({ spec, status }));
   }
 

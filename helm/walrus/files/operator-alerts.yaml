@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: A rolling restart of a Walrus cluster is stuck.
           description: "The rolling restart of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has been stopped for 15 minutes: {{ $labels.reason }}."
+      - alert: WalrusDrainBlocked
+        expr: max by (namespace, walrus_cluster) (walrus_operator_cluster_condition{type="DrainBlocked", status="True", reason!="Moving"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A Walrus cluster is blocking the drain of a host.
+          description: A cordoned host of {{ $labels.namespace }}/{{ $labels.walrus_cluster }} has been waiting for ten minutes, and its platform may force the drain. The condition DrainBlocked says what to do.
       - alert: WalrusChangeWaits
         expr: max by (namespace, walrus_cluster, reason) (walrus_operator_cluster_condition{type="Progressing", reason="Waiting"}) == 1 unless on (namespace, walrus_cluster) walrus_operator_cluster_condition{type="UpgradeBlocked", reason="StrategyPaused"}
         for: 30m

@@ -124,7 +124,7 @@ app.kubernetes.io/version: {{ include "walrus.version" .Chart.AppVersion | quote
   verbs: [list]
 - apiGroups: ['']
   resources: [persistentvolumes]
-  verbs: [get, patch]
+  verbs: [get, list, patch]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]
   verbs: [get]

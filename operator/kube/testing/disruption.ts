@@ -8,7 +8,14 @@ import { matches } from './address.ts';
 interface Budget {
   readonly maxUnavailable: number;
   readonly unhealthyPodEvictionPolicy?: 'AlwaysAllow' | 'IfHealthyBudget';
-  readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };
+  readonly selector: {
+    readonly matchLabels: Readonly<Record<string, string>>;
+    readonly matchExpressions?: readonly {
+      key: string;
+      operator: 'NotIn';
+      values: readonly string[];
+    }[];
+  };
 }
 
 export interface Namespace {
@@ -52,7 +59,11 @@ export function mayBeEvicted(pod: Stored, { pods, budgets, sets }: Namespace): b
     });
 }
 
-function isOf({ matchLabels }: Budget['selector'], pod: Stored): boolean {
+function isOf({ matchLabels, matchExpressions = [] }: Budget['selector'], pod: Stored): boolean {
+  const excluded = matchExpressions.flatMap(({ key, values }) =>
+    values.map((value) => `${key}=${value}`),
+  );
+  if (excluded.some((term) => matches(term, pod))) return false;
   const selector = Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`);
   return matches(selector.join(','), pod);
 }

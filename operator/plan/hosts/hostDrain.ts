@@ -6,6 +6,7 @@
  */
 import { isMoving } from '../../api/move.ts';
 import { listed } from '../../api/text.ts';
+import { awaitsEvacuation } from '../drains/soleReplicas.ts';
 import type { Situation } from '../situation.ts';
 import { POLL_MS } from '../step.ts';
 import type { Step } from '../step.ts';
@@ -50,5 +51,7 @@ function whyNotNow(situation: Situation, host: string): string | null {
     ({ member, isWhole }) => member !== null && member.host !== host && !isWhole,
   );
   if (away !== undefined) return `node ${away.ordinal}, on another host, is down or catching up`;
+  const running = places.filter(({ pod }) => pod?.nodeName === host && !pod.isDeleting);
+  if (awaitsEvacuation(situation, running)) return 'topics with one replica are still on it';
   return whyHostsUnknown(situation) ?? whyHostNeeded(observed.admin.cluster, host);
 }

@@ -2,7 +2,8 @@
  * Opens and closes the disruption budget (ADR 0300). On a local volume, an eviction may be the loss
  * of that disk, and a pod on an empty disk is ready long before it is refilled. So:
  *
- * - The budget is open only while the cluster is FullyReplicated, and no move is in progress.
+ * - The budget is open only while the cluster can spare any one host, and no move is in progress.
+ *   ../drains exempts a single pod from a closed one.
  * - An empty disk is admitted only after Kubernetes has observed the closed budget. An operator
  *   that dies at any later moment leaves it closed.
  */
@@ -11,12 +12,13 @@ import { assert } from '../../../base/assert.ts';
 import type { MemberStatus } from '../../../protocol/admin/types.ts';
 import { namesOf } from '../../desired/names.ts';
 import { marked } from '../../desired/object.ts';
-import { BUDGETS, BUDGET_KIND, disruptionBudget } from '../../desired/policies.ts';
-import type { BudgetState } from '../../desired/policies.ts';
+import { BUDGETS, BUDGET_KIND, POD_NAME_LABEL, disruptionBudget } from '../../desired/policies.ts';
+import type { Budget, BudgetState } from '../../desired/policies.ts';
 import type { ChildView, Observed, PodView } from '../../observe/types.ts';
 import type { Answers } from '../answers.ts';
 import { isDue, keyOf } from '../children.ts';
 import { contains } from '../containment.ts';
+import { guardsSoleReplicas, withoutUnreplicated } from '../drains/soleReplicas.ts';
 import { replicatedAndSpread, whyHostsUnknown } from '../hosts/hostVerdict.ts';
 import { failureCount } from '../hosts/lostHost.ts';
 import { catchUpTimeoutMs } from '../rollout/rolling.ts';
@@ -34,21 +36,30 @@ const CLOSED_POLL_MS = 5000;
 /** How long a rollout waits for the leader's survey of the hosts, before it goes pod by pod. */
 const SURVEY_MS = 45_000;
 const NOT_OBSERVED = 'Kubernetes has not observed the closed PodDisruptionBudget yet';
+const DRAIN_FIRST = 'a cordoned host goes first: drain or uncordon it';
 
 type Restart = Extract<RiskyAction, { type: 'RestartPod' }>;
 
 /** Whether an action lets an empty disk take the place of a member's, or empties a host. */
 export function needsClosedBudget({ type }: RiskyAction): boolean {
-  return ['ReplaceDisk', 'ForgetDisk', 'RecoverCluster', 'VacateHost'].includes(type);
+  return ['ReplaceDisk', 'ForgetDisk', 'RecoverCluster', 'VacateHost', 'AbandonVolume'].includes(
+    type,
+  );
+}
+
+/** Whether one of these steps needs a budget that allows no eviction. */
+export function locksBudget(steps: readonly Step[]): boolean {
+  return steps.some(({ risky }) => risky !== undefined && needsClosedBudget(risky));
 }
 
 /** Chooses the budget for a pass that plans these steps. */
 export function budgetFor(situation: Situation, steps: readonly Step[]): BudgetState {
   const { bootstrapDisk, places, observed } = situation;
-  if (steps.some(({ risky }) => risky !== undefined && needsClosedBudget(risky))) return 'Closed';
+  if (locksBudget(steps)) return 'Closed';
   const isSingle = observed.cluster.spec.replicas === 1 && places.length <= 1;
   if (bootstrapDisk === null || isSingle) return 'Unguarded';
-  if (replicatedAndSpread(situation)[0] === 'True' && !isMoving(observed.cluster)) return 'Open';
+  const isReplicated = replicatedAndSpread(withoutUnreplicated(situation))[0] === 'True';
+  if (isReplicated && !isMoving(observed.cluster) && !guardsSoleReplicas(situation)) return 'Open';
   return canSpareUnready(situation) ? 'UnreadyOnly' : 'Closed';
 }
 
@@ -77,18 +88,27 @@ export function budgetOf({ cluster, children }: Observed): ChildView | undefined
 }
 
 /** Writes the budget if it differs. */
-export function keepBudget(observed: Observed, state: BudgetState, answers: Answers): Step {
-  const object = marked(disruptionBudget(observed.cluster, state));
+export function keepBudget(observed: Observed, budget: Budget, answers: Answers): Step {
+  const object = marked(disruptionBudget(observed.cluster, budget));
   return {
     writes: isDue(observed, object, answers) ? [{ type: 'Apply', object }] : [],
-    ...(BUDGETS[state].maxUnavailable === 0 ? { requeueAfterMs: CLOSED_POLL_MS } : {}),
+    ...(BUDGETS[budget.state].maxUnavailable === 0 ? { requeueAfterMs: CLOSED_POLL_MS } : {}),
     isLast: false,
   };
+}
+
+/** Returns the pod that a budget does not select. */
+export function exemptPodOf(budget: ChildView['object'] | undefined): string | undefined {
+  const { selector } = (budget?.['spec'] ?? {}) as {
+    selector?: { matchExpressions?: readonly { key: string; values?: readonly string[] }[] };
+  };
+  return selector?.matchExpressions?.find(({ key }) => key === POD_NAME_LABEL)?.values?.[0];
 }
 
 /** Whether a budget is in this state, and the disruption controller has observed that. */
 export function isInForce(budget: ChildView['object'] | undefined, state: BudgetState): boolean {
   if (budget === undefined || !contains(budget, { spec: BUDGETS[state] })) return false;
+  if (exemptPodOf(budget) !== undefined) return false;
   const { metadata, status } = budget as {
     metadata: { generation: number; deletionTimestamp?: string };
     status?: { observedGeneration?: number };
@@ -98,7 +118,7 @@ export function isInForce(budget: ChildView['object'] | undefined, state: Budget
 }
 
 /** Holds back the action of a step until the budget is as it needs it. */
-export function underBudget(situation: Situation, state: BudgetState, step: Step): Step {
+export function underBudget(situation: Situation, { state, exemptPod }: Budget, step: Step): Step {
   const { risky } = step;
   if (risky === undefined) return step;
   const isSettled = isInForce(budgetOf(situation.observed)?.object, state);
@@ -108,6 +128,7 @@ export function underBudget(situation: Situation, state: BudgetState, step: Step
   }
   const isRestart = risky.type === 'RestartPod' && risky.isGated;
   if (!isRestart && risky.type !== 'TransferLeadership') return step;
+  if (exemptPod !== undefined) return isRestart ? held(step, DRAIN_FIRST) : step;
   const next = isRestart ? restartUnder(situation, state, { ...step, risky }) : step;
   return isSettled ? next : withoutAction(next);
 }
@@ -122,7 +143,7 @@ function restartUnder(
   step: Step & { readonly risky: Restart },
 ): Step {
   if (BUDGETS[state].maxUnavailable > 0) return step;
-  if (awaitsReplicas(situation, step.risky)) {
+  if (awaitsReplicas(withoutUnreplicated(situation), step.risky)) {
     return held(step, `see FullyReplicated (${replicatedAndSpread(situation)[1]})`);
   }
   return { ...step, risky: { ...step.risky, isWithinBudget: false } };
@@ -134,7 +155,7 @@ function restartUnder(
  */
 function awaitsReplicas(situation: Situation, { ordinal, volume }: Restart): boolean {
   const [status, reason] = replicatedAndSpread(situation);
-  if (status === 'True') return false; // only a move keeps it closed
+  if (status === 'True') return false; // only a move or sole replicas keep it closed
   if (reason === 'NotSpread')
     return whyHostsUnknown(situation) === null && waitedMs(situation, ordinal) <= SURVEY_MS;
   const report = reportOf(situation.observed.admin.cluster);

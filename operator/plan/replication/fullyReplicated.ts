@@ -9,6 +9,7 @@ import type { ClusterStatus } from '../../../protocol/admin/types.ts';
 import type { Judgement } from '../../api/conditions.ts';
 import { nodesOf } from '../../api/text.ts';
 import type { WalrusClusterStatus } from '../../api/walrusCluster.ts';
+import { guardsSoleReplicas } from '../drains/soleReplicas.ts';
 import type { Situation } from '../situation.ts';
 import { reportOf } from './report.ts';
 import type { Report } from './report.ts';
@@ -35,7 +36,7 @@ export function fullyReplicated(situation: Situation): Replicated {
   if (report.state !== 'Complete' || isStillCatchingUp(situation, cluster)) {
     return unknown(situation, 'Not every node has confirmed its replicas yet');
   }
-  return missingVoters(situation, cluster) ?? complete(cluster);
+  return missingVoters(situation, cluster) ?? complete(situation, cluster);
 }
 
 /** Returns the reason and message if records are lost or offline. */
@@ -114,7 +115,7 @@ function missingNodes({ observed }: Situation, { nodes }: ClusterStatus): Replic
 }
 
 /** A node on a new disk joins as a learner. Until it votes, one more loss could end the quorum. */
-function missingVoters({ observed }: Situation, cluster: ClusterStatus): Replicated | null {
+export function missingVoters({ observed }: Situation, cluster: ClusterStatus): Replicated | null {
   const staying = cluster.nodes.length - observed.admin.leaving.size;
   const wanted = Math.min(cluster.metadataVoters, staying % 2 === 0 ? staying - 1 : staying);
   const count = cluster.nodes.filter(({ role }) => role === 'Voter').length;
@@ -122,8 +123,8 @@ function missingVoters({ observed }: Situation, cluster: ClusterStatus): Replica
   return ['False', 'VotersMissing', `The metadata has ${count} of ${wanted} voters`];
 }
 
-/** Waiting cannot protect what is meant to have one replica, so this only warns about it. */
-function complete({ nodes, failureDomains }: ClusterStatus): Replicated {
+/** Warns about what is meant to have one replica. */
+function complete(situation: Situation, { nodes, failureDomains }: ClusterStatus): Replicated {
   const topics = failureDomains === undefined ? '' : unreplicatedNames(failureDomains);
   const risks = [
     ...(nodes.filter(({ role }) => role === 'Voter').length > 1
@@ -132,6 +133,8 @@ function complete({ nodes, failureDomains }: ClusterStatus): Replicated {
     ...(topics === '' ? [] : [`Topics with one replica: ${topics}`]),
   ];
   if (risks.length === 0) return ['True', 'AllReplicasComplete', ''];
-  const warning = 'Evictions are allowed, but replacing a host with a local disk can lose data';
+  const warning = guardsSoleReplicas(situation)
+    ? 'Such topics move off a cordoned host before its eviction, but are lost if a disk fails'
+    : 'Evictions are allowed, but replacing a host with a local disk can lose data';
   return ['True', 'NoRedundancy', [...risks, warning].join('. ')];
 }

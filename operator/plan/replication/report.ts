@@ -1,5 +1,5 @@
 /** The metadata leader's report on replicas, in one form for nodes of every release. */
-import { NO_RECORDS, rangesText } from '../../../protocol/admin/replication.ts';
+import { NO_RECORDS, rangesText, replicationStateOf } from '../../../protocol/admin/replication.ts';
 import type { RecordSet, ReplicationStatus } from '../../../protocol/admin/replication.ts';
 import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
 
@@ -7,6 +7,7 @@ import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.
 interface Risk {
   readonly diskId: string;
   readonly irreplaceable: RecordSet | null;
+  readonly unreplicated?: number;
   readonly areOthersComplete: boolean;
   readonly isHostRedundant?: boolean;
 }
@@ -55,6 +56,41 @@ function estimate({ nodes, segments, replicasMax = 1 }: ClusterStatus): Report {
 
 function riskOf(status: ClusterStatus | null, diskId: string): Risk | undefined {
   return reportOf(status)?.disks.find((disk) => disk.diskId === diskId);
+}
+
+/** Whether a disk, or any disk, holds records of a topic with one replica. */
+export function hasSoleReplicas(status: ClusterStatus | null, diskId?: string): boolean {
+  const { disks = [] } = reportOf(status) ?? {};
+  return disks.some(
+    (disk) => (diskId ?? disk.diskId) === disk.diskId && (disk.unreplicated ?? 0) > 0,
+  );
+}
+
+/**
+ * Returns the status as if topics with one replica were neither at risk nor lost. Waiting cannot
+ * bring their records back, so they must not keep the other topics from healing (ADR 0391).
+ */
+export function ofReplicatedTopics(status: ClusterStatus | null): ClusterStatus | null {
+  if (status?.replication === undefined) return status;
+  const disks = status.replication.disks.map((disk) =>
+    disk.irreplaceable.segments === disk.unreplicated
+      ? { ...disk, irreplaceable: NO_RECORDS }
+      : disk,
+  );
+  return { ...status, replication: { ...withoutLostUnreplicated(status.replication), disks } };
+}
+
+function withoutLostUnreplicated(report: ReplicationStatus): ReplicationStatus {
+  if (report.lost.segments !== report.lostUnreplicated) return report;
+  const underReplicated = report.underReplicated - report.lostUnreplicated;
+  const rest = { ...report, underReplicated, lost: NO_RECORDS };
+  return { ...rest, state: replicationStateOf(rest) };
+}
+
+/** Whether the other disks are known to hold every record of the replicated topics at least once. */
+export function isCoveredByOthers(status: ClusterStatus | null, diskId: string): boolean {
+  const risk = riskOf(ofReplicatedTopics(status), diskId);
+  return risk?.irreplaceable?.segments === 0 && reportOf(status)?.unreportedNodes.length === 0;
 }
 
 /**

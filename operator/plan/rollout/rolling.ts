@@ -23,6 +23,7 @@ import {
 } from '../situation.ts';
 import type { Place, Situation } from '../situation.ts';
 import { isRejoining } from '../volumes/rejoining.ts';
+import { staysReady } from '../steadiness.ts';
 import { POLL_MS } from '../step.ts';
 import type { Finding, Step } from '../step.ts';
 import type { Operation } from '../types.ts';
@@ -61,6 +62,8 @@ export function roll(situation: Situation): Step | null {
  */
 function last(situation: Situation): Step | null {
   const isRolling = wasRolling(situation) || lastFailure(situation.observed) !== null;
+  const isTrailing = situation.places.some(({ isWhole }) => !isWhole) && staysReady(situation);
+  if (!isRolling && isTrailing) return { requeueAfterMs: POLL_MS, isLast: true };
   return (isRolling ? newRevisionFails(situation) : null) ?? comingUp(situation, isRolling);
 }
 

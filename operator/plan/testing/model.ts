@@ -531,6 +531,7 @@ export class ModelCluster {
     this.#statefulSet.apply(object);
   }
 
+  // eslint-disable-next-line complexity -- a flat switch
   #act(action: RiskyAction): void {
     switch (action.type) {
       case 'Bootstrap':
@@ -545,6 +546,8 @@ export class ModelCluster {
         break;
       case 'RecoverCluster':
       case 'VacateHost':
+      case 'AbandonVolume':
+      case 'ReuseVolume':
         throw new Error(`Nothing here calls for ${action.type}`);
       case 'SetVoters':
         this.#nodes.setVoters(action.metadataVoters, action.epoch);

@@ -5,6 +5,7 @@
  */
 import { acrossHosts, modelDomains, sharedDomains } from './domains.ts';
 import { ModelRecords } from './records.ts';
+import { ModelSoleReplicas } from './soleReplicas.ts';
 import type {
   BootstrapRequest,
   ClusterStatus,
@@ -117,6 +118,9 @@ export class ModelNodes {
   #diskCount = 0;
   /** null until `fill`: missing replicas are only counted. */
   records: ModelRecords | null = null;
+  readonly sole = new ModelSoleReplicas();
+  /** False for nodes up to release 0.6.0. */
+  canEvacuate = true;
 
   /** Stores segments with three replicas, which are tracked disk by disk from now on. */
   fill(segmentCount: number): ModelRecords {
@@ -158,6 +162,7 @@ export class ModelNodes {
   }
 
   isCaughtUp(ordinal: number): boolean {
+    if (this.records?.lagging.has(this.#disks.get(ordinal)?.diskId ?? '') === true) return false;
     return this.isUp(ordinal) && this.#processes.get(ordinal)?.behind === 0;
   }
 
@@ -193,6 +198,7 @@ export class ModelNodes {
 
   stop(ordinal: number): void {
     this.#processes.delete(ordinal);
+    this.sole.requests.delete(ordinal);
     this.#elect();
   }
 
@@ -207,7 +213,8 @@ export class ModelNodes {
   changeDisk(ordinal: number): void {
     const { diskId = '', isMember = false } = this.#disks.get(ordinal) ?? {};
     this.loseDisk(ordinal);
-    if (!isMember || this.lostDisks.has(diskId)) return;
+    // The node stays a member until it registers its new disk, which matters only with records.
+    if (!isMember || (this.lostDisks.has(diskId) && this.records === null)) return;
     this.#former.set(ordinal, diskId);
     this.#underReplicated = COPIES;
   }
@@ -217,8 +224,11 @@ export class ModelNodes {
     const { diskId = '', isMember = false } = this.#disks.get(ordinal) ?? {};
     if (!isMember || this.lostDisks.has(diskId)) return;
     const others = this.members.filter((member) => member !== ordinal);
-    if (others.length >= this.replicasMax) this.broken('EmptiesFirst', `node ${ordinal}`);
-    if (this.#underReplicated > 0 || others.some((other) => !this.isCaughtUp(other)))
+    const isLagging = this.records?.lagging.has(diskId) === true;
+    if (others.length >= this.replicasMax && !isLagging)
+      this.broken('EmptiesFirst', `node ${ordinal}`);
+    const isShort = this.#underReplicated > 0 && this.records === null;
+    if (isShort || others.some((other) => !this.isCaughtUp(other)))
       this.broken('OneCopyMissing', `the volume of node ${ordinal}, while others lack copies`);
   }
 
@@ -284,7 +294,10 @@ export class ModelNodes {
   #copy(): void {
     const isWhole = this.members.every((ordinal) => this.isCaughtUp(ordinal));
     if (isWhole && this.#underReplicated > 0) this.#underReplicated -= 1;
-    if (this.#leader !== null) this.records?.tick(this.#memberStatuses());
+    if (this.#leader === null || this.records === null) return;
+    const members = this.#memberStatuses();
+    this.records.tick(members);
+    this.sole.tick(members, this.#leader);
   }
 
   #moveAway(ordinal: number, copies: number): void {
@@ -309,6 +322,7 @@ export class ModelNodes {
       phase: this.#phaseOf(ordinal),
       isDiskReadOnly: false,
       startedAtMs: 0,
+      ...(this.canEvacuate && { evacuating: this.sole.requests.get(ordinal) ?? [] }),
     };
   }
 
@@ -338,7 +352,7 @@ export class ModelNodes {
       ...(this.survey === 'Unsupported' ? {} : { limits: {} }),
       ...(this.survey === 'Done' ? { failureDomains } : {}),
     };
-    return this.records?.describe(status) ?? status;
+    return this.sole.describe(this.records?.describe(status) ?? status);
   }
 
   /** As the nodes decide it: everybody else must be there. */

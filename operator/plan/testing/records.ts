@@ -1,10 +1,6 @@
 /** The segments of a model cluster: which disks hold them, slow copies, and the leader's report. */
-import { NAMED_RANGES_MAX } from '../../../protocol/admin/replication.ts';
-import type {
-  RecordSet,
-  ReplicationState,
-  ReplicationStatus,
-} from '../../../protocol/admin/replication.ts';
+import { NAMED_RANGES_MAX, replicationStateOf } from '../../../protocol/admin/replication.ts';
+import type { RecordSet, ReplicationStatus } from '../../../protocol/admin/replication.ts';
 import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
 import { isOnSameHost, onePerHost } from './domains.ts';
 
@@ -28,6 +24,8 @@ export class ModelRecords {
   isStalled = false;
   /** Nodes that have not told the leader what they hold. */
   unreportedNodes: readonly number[] = [];
+  /** The disks on hosts with a bad link. They never get the newest records. */
+  readonly lagging = new Set<string>();
   readonly #segments: Segment[] = [];
   #ticks = 0;
 
@@ -37,7 +35,10 @@ export class ModelRecords {
 
   /** Returns the fewest replicas that any segment has on these disks. */
   fewestOn(diskIds: readonly string[]): number {
+    // The newest records are on a lagging disk's neighbours only.
+    const newest = diskIds.some((id) => this.lagging.has(id)) ? REPLICAS - 1 : Infinity;
     return Math.min(
+      newest,
       ...this.#segments.map((segment) => diskIds.filter((id) => segment.has(id)).length),
     );
   }
@@ -82,15 +83,19 @@ export class ModelRecords {
     const short = this.#segments.filter((segment) => live(segment, members).length < REPLICAS);
     const rebuilding = short.filter((segment) => targetOf(segment, members) !== undefined).length;
     const isLost = (segment: Segment): boolean => registered(segment, members).length === 0;
+    const laggards = members.filter(({ diskId, isAlive }) => isAlive && this.lagging.has(diskId));
+    // A growing backlog still shrinks whenever a segment is complete.
+    const isFallingBehind = laggards.length > 0 && this.#ticks % WRITE_TICKS > COPY_TICKS;
     const counts = {
-      underReplicated: short.length,
-      rebuilding,
+      underReplicated: short.length + laggards.length,
+      rebuilding: rebuilding + laggards.length,
       rebuildingBytes: rebuilding * SEGMENT_BYTES,
-      remainingMs: this.isStalled ? null : rebuilding * COPY_TICKS * 1000,
+      remainingMs: this.isStalled || isFallingBehind ? null : rebuilding * COPY_TICKS * 1000,
       lost: this.#setOf(isLost),
       offline: this.#setOf((segment) => !isLost(segment) && live(segment, members).length === 0),
       unreportedNodes: this.unreportedNodes,
     };
+    const keepsUp = (member: MemberStatus): boolean => member.isAlive && !laggards.includes(member);
     const disks = members.map((own) => {
       const { nodeId, diskId } = own;
       const elsewhere = members.filter((member) => !isOnSameHost(member, own));
@@ -104,13 +109,13 @@ export class ModelRecords {
         irreplaceable: this.#setOf(
           (segment) => segment.has(diskId) && live(segment, others).length === 0,
         ),
-        areOthersComplete: others.every(({ isAlive }) => isAlive) && short.every(isCovered),
+        areOthersComplete: others.every(keepsUp) && short.every(isCovered),
         isHostRedundant:
-          elsewhere.every(({ isAlive }) => isAlive) &&
+          elsewhere.every(keepsUp) &&
           short.every((segment) => live(segment, elsewhere).length >= REPLICAS - 1),
       };
     });
-    return { state: stateOf(counts), ...counts, disks };
+    return { state: replicationStateOf(counts), ...counts, disks };
   }
 
   #setOf(isIncluded: (segment: Segment) => boolean): RecordSet {
@@ -146,11 +151,4 @@ function targetOf(segment: Segment, members: Members): MemberStatus | undefined 
   );
   const apart = free.filter((one) => !holders.some((holder) => isOnSameHost(one, holder)));
   return (apart.length > 0 ? apart : free).find(({ isAlive }) => isAlive);
-}
-
-function stateOf(counts: Omit<ReplicationStatus, 'state' | 'disks'>): ReplicationState {
-  if (counts.lost.segments > 0) return 'Lost';
-  if (counts.offline.segments > 0) return 'Offline';
-  if (counts.underReplicated > 0) return 'UnderReplicated';
-  return counts.unreportedNodes.length > 0 ? 'Unknown' : 'Complete';
 }

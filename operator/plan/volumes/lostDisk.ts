@@ -1,8 +1,8 @@
 /**
  * Replaces a lost or unusable disk (ADR 0153). A disk counts as lost when it has been missing for
  * the hold (missingDisk.ts); an unreachable host proves nothing. If several disks are missing, or
- * the other nodes lack replicas, each needs confirmation. With `nodesPerHost`, the disks of one
- * host count as one.
+ * the other nodes lack replicas, the wait is longer. The last replica of a replicated topic needs
+ * confirmation. With `nodesPerHost`, the disks of one host count as one.
  */
 import { isManagedByHost } from '../../api/placement.ts';
 import { listed } from '../../api/text.ts';
@@ -16,7 +16,12 @@ import { absenceOf, isConclusive, missingSinceMs } from './missingDisk.ts';
 import type { Absence } from './missingDisk.ts';
 import { awaitsNewHost, failureCount } from '../hosts/lostHost.ts';
 import { wantedNodes } from '../move/moveState.ts';
-import { costOfLosing, whyNeeded } from '../replication/report.ts';
+import {
+  costOfLosing,
+  isCoveredByOthers,
+  ofReplicatedTopics,
+  whyNeeded,
+} from '../replication/report.ts';
 import { hasLeft } from '../situation.ts';
 import type { Place, Situation } from '../situation.ts';
 import { POLL_MS } from '../step.ts';
@@ -24,6 +29,16 @@ import type { Step } from '../step.ts';
 
 /** The default grace period in which the host may return, or more hosts may disappear. */
 const HOLD = '5m';
+/** How much longer a disk is awaited if it is not the only failure. Hosts often return together. */
+const EXTRA_HOLD_MINUTES = 10;
+
+export const CHOWN_ADVICE =
+  "on its host, give the volume's directory to the pod's user (by default, chown 10001:10001)";
+
+/** Returns `spec.storage.lostDiskHold`. */
+export function holdMs({ observed }: Situation): number {
+  return durationMs(observed.cluster.spec.storage.lostDiskHold ?? HOLD);
+}
 
 /** A member whose pod cannot return to its disk. */
 interface Stranded {
@@ -40,6 +55,7 @@ interface Loss {
   /** null: the cluster no longer counts on the disk. */
   readonly diskId: string | null;
   readonly isByWord: boolean;
+  readonly isOverdue?: boolean;
   readonly state?: Absence['state'];
   readonly why: string;
 }
@@ -62,7 +78,11 @@ export function replaceDisk(situation: Situation): Step | null {
         isHostGone: state === 'HostGone',
         claim,
       },
-      ...{ name, uid, resourceVersion },
+      name,
+      uid,
+      resourceVersion,
+      ...(state === 'Unwritable' && { isUnwritable: true }),
+      ...(loss.isOverdue === true && { isOverdue: true }),
     },
     operation: {
       kind: isPlanned ? 'ReplaceVolumes' : 'Recover',
@@ -113,7 +133,7 @@ function lostDisk(situation: Situation): Loss | null {
         ? `its disk is lost with the host ${host}`
         : 'its volume no longer holds its disk';
     if (isConclusive(absence) && whyNotYet(situation, stranded) === null) {
-      return { ...loss, isByWord: false, why };
+      return { ...loss, isByWord: false, isOverdue: isOverdue(situation, stranded), why };
     }
   }
   return null;
@@ -122,13 +142,20 @@ function lostDisk(situation: Situation): Loss | null {
 /** Says how the loss of this disk has already been decided; null if it has not. */
 function confirmationOf(situation: Situation, stranded: Stranded): string | null {
   const { ordinal, member, absence } = stranded;
+  // Each new volume may be as unwritable as the last, so the hold paces their replacement.
+  if (member.isDiskLost === true && absence.state === 'Unwritable') return null;
   if (hasWord(situation, stranded)) return `${LOST_DISK_ANNOTATION} names its disk`;
-  if (!isConclusive(absence) && absence.state !== 'Missing') return null;
+  if (!isGone(absence)) return null;
   if (member.role === 'None' && isRecovered(situation)) {
     return 'the cluster was recovered without its disk';
   }
   const isWanted = ordinal <= situation.observed.cluster.spec.replicas;
   return isWanted && member.isDiskLost === true ? 'its disk is marked as lost' : null;
+}
+
+/** A stale disk is still there, and somebody may want to read it. */
+function isGone(absence: Absence): boolean {
+  return absence.state === 'Missing' || (isConclusive(absence) && absence.state !== 'Stale');
 }
 
 function strandedOf({ places, observed }: Situation): readonly Stranded[] {
@@ -161,17 +188,34 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
   const way = wayOut(situation, stranded);
   if (ordinal > wantedNodes(observed))
     return `The node is being removed, and needs no new disk. ${way}`;
+  if (isOverdue(situation, stranded)) return null;
+  const later = willBeOverdue(situation, member)
+    ? ` until ${EXTRA_HOLD_MINUTES} minutes after the hold`
+    : '';
   const members = gone.map((each) => each.member);
   if (failureCount(situation, members) > 1) {
     const ids = gone.map((each) => each.ordinal).join(', ');
-    return `The disks of nodes ${ids} are missing at the same time, so the operator replaces none. ${back}. ${way}`;
+    return `The disks of nodes ${ids} are missing at the same time, so the operator replaces none${later}. ${back}. ${way}`;
   }
   if (storage.onLostDisk === 'Manual') return `spec.storage.onLostDisk is Manual. ${way}`;
   const obstacle = whyOthersNotReady(situation, member);
-  if (obstacle !== null) return `${obstacle}. ${way}`;
+  if (obstacle !== null) return `${obstacle}${later && `, and waits for that${later}`}. ${way}`;
   const hold = storage.lostDiskHold ?? HOLD;
   if (missingMs > durationMs(hold)) return null;
   return `If the disk does not come back within ${hold}, the node gets a new one. ${way}`;
+}
+
+/** Whether further failures only delay the replacement, because it would cost no replicated record. */
+function willBeOverdue(situation: Situation, member: MemberStatus): boolean {
+  const { cluster, admin } = situation.observed;
+  if (cluster.spec.storage.onLostDisk === 'Manual') return false;
+  if (isManagedByHost(cluster) && awaitsNewHost(situation, member)) return false;
+  return isCoveredByOthers(admin.cluster, member.diskId);
+}
+
+function isOverdue(situation: Situation, { member, missingMs }: Stranded): boolean {
+  const limitMs = holdMs(situation) + durationMs(`${EXTRA_HOLD_MINUTES}m`);
+  return missingMs > limitMs && willBeOverdue(situation, member);
 }
 
 function whyOthersNotReady(situation: Situation, member: MemberStatus): string | null {
@@ -184,7 +228,7 @@ function whyOthersNotReady(situation: Situation, member: MemberStatus): string |
   if (others.some(({ isWhole }) => !isWhole)) {
     return 'The operator replaces a disk only while all other nodes serve';
   }
-  const need = whyNeeded(observed.admin.cluster, member.diskId, isByHost);
+  const need = whyNeeded(ofReplicatedTopics(observed.admin.cluster), member.diskId, isByHost);
   return need === null ? null : `The operator does not replace the disk while ${need}`;
 }
 
@@ -232,6 +276,10 @@ function whatIsMissing({ observed }: Situation, { pod, absence }: Stranded): str
       return `${waits}, whose host ${host} is no longer part of Kubernetes`;
     case 'Empty':
       return `${pod.name} has failed (DISK_REFUSED): its volume ${volumeName} is empty, or not mounted on the host`;
+    case 'Unwritable':
+      return `${pod.name} has failed (EACCES): its volume ${volumeName} is empty and not writable. To keep it, ${CHOWN_ADVICE}`;
+    case 'Stale':
+      return `${pod.name} has failed (DISK_REFUSED): its volume ${volumeName} holds a disk that the cluster has given up`;
     case 'PathGone':
     case 'Unmountable':
       return `${pod.name} does not start: ${observed.warnings.get(`Pod/${pod.name}`)}`;

@@ -6,14 +6,20 @@ import type { Place } from '../situation.ts';
 const OTHER_DISK = /is registered with disk (?<diskId>[\w-]+), not with/;
 /** What the kubelet reports about a local volume whose directory or device is gone. */
 const NO_PATH = /path ".*" does not exist/;
+/** A hostPath that the kubelet has re-created belongs to root (node/io/realDisk.ts). */
+const UNWRITABLE = /as data directory: it is empty and not writable/;
+/** What a node exits with on a disk that the cluster has given up, its own or another node's. */
+const STALE_DISK = /was declared lost and cannot come back|belongs to node \d+/;
 
 /** Why a pod does not get to its node's disk. */
 export interface Absence {
   /**
    * The state of an unschedulable pod's volume, or one of these. Empty: the node found a new disk
    * on its volume. PathGone: the host no longer has the volume. Unmountable: any other mount error.
+   * Unwritable: it is empty, and the node may not write to it. Stale: it holds a disk that is lost.
    */
-  readonly state: VolumeView['state'] | 'Empty' | 'PathGone' | 'Unmountable';
+  readonly state:
+    VolumeView['state'] | 'Empty' | 'PathGone' | 'Unmountable' | 'Unwritable' | 'Stale';
   readonly volumeName: string;
   readonly host: string | null;
 }
@@ -35,10 +41,20 @@ type Occupied = Place & { readonly pod: PodView };
 function onHost({ warnings }: Observed, place: Occupied, volumeName: string): Absence | null {
   const { name, phase, nodeName: host } = place.pod;
   if (hasNewDisk(place)) return { state: 'Empty', volumeName, host };
+  const found = whyUnusable(place);
+  if (found !== null) return { state: found, volumeName, host };
   const warning = warnings.get(`Pod/${name}`) ?? '';
   const isOfMount = warning.includes('MountVolume') && warning.includes(`"${volumeName}"`);
   if (phase !== 'Pending' || !isOfMount) return null;
   return { state: NO_PATH.test(warning) ? 'PathGone' : 'Unmountable', volumeName, host };
+}
+
+function whyUnusable({ pod, node, member }: Occupied): 'Unwritable' | 'Stale' | null {
+  const { words = '' } = pod.lastEnd ?? {};
+  if (STALE_DISK.test(words) && member?.isDiskLost === true) return 'Stale';
+  // Since that failure, somebody may have fixed the permissions.
+  const mayRun = pod.isHostSilent || typeof node?.diskId === 'string';
+  return UNWRITABLE.test(words) && !mayRun ? 'Unwritable' : null;
 }
 
 function hasNewDisk({ pod, node, member }: Occupied): boolean {
@@ -50,7 +66,7 @@ function hasNewDisk({ pod, node, member }: Occupied): boolean {
 
 /** Whether the evidence is enough to replace the disk without confirmation, after the hold. */
 export function isConclusive({ state }: Absence): boolean {
-  return state === 'HostGone' || state === 'Empty' || state === 'PathGone';
+  return ['HostGone', 'Empty', 'PathGone', 'Unwritable', 'Stale'].includes(state);
 }
 
 /**

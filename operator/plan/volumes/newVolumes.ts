@@ -85,6 +85,7 @@ export function whyNotNow(situation: Situation): string | null {
   const { observed, places, leader } = situation;
   const { cluster } = observed.admin;
   if (cluster === null || leader === null) return 'the metadata has no leader';
+  if (observed.admin.isLeavingUnknown === true) return 'it is not known whether a node is leaving';
   const unwell = places.find(({ isWhole }) => !isWhole);
   if (unwell !== undefined) return `node ${unwell.ordinal} does not serve or has not caught up`;
   if (isPaused(situation)) return 'spec.upgrade.strategy is Paused';

@@ -62,7 +62,7 @@ export function changeVolumes(situation: Situation, surroundings = ALONE): reado
   const claims = claimsOf(situation);
   // Before the cluster starts, its claims may still get another volume.
   if (bootstrapDisk === null) return change === null ? dropClaims(situation, wanted) : [change];
-  if (isShrinking(claims, { present, wanted })) return [tooSmall(present, wanted)];
+  if (isShrinking(situation, { present, wanted })) return [tooSmall(present, wanted)];
   const { growing, steps } = nextGrowth(situation, claims, remarks);
   // A rejected expansion must not keep new nodes from getting the desired volume.
   if (growing !== null && !wasRefused(situation)) return steps;
@@ -115,20 +115,21 @@ function dropClaims({ observed, places }: Situation, wanted: NewVolume): readonl
 
 /**
  * Whether volumes would have to shrink. While a growth has not reached all volumes, it can be taken
- * back: those that have grown stay larger.
+ * back: those that have grown stay larger. A move replaces them instead.
  */
 function isShrinking(
-  claims: readonly ClaimView[],
+  situation: Situation,
   { present, wanted }: { readonly present: NewVolume; readonly wanted: NewVolume },
 ): boolean {
+  if (unmovedClaims(situation.observed).length > 0) return false;
   const isLess = (compareAmounts(wanted.size, present.size) ?? 0) < 0;
-  return isLess && claims.every((claim) => !isSmaller(claim, present.size));
+  return isLess && claimsOf(situation).every((claim) => !isSmaller(claim, present.size));
 }
 
 function tooSmall(present: NewVolume, wanted: NewVolume): Step {
   const message =
     `The volumes have ${present.size}, and Kubernetes cannot make a volume smaller. ` +
-    `Set spec.storage.size back to ${present.size} (it is ${wanted.size})`;
+    `Set spec.storage.size back to ${present.size} (it is ${wanted.size}), or move to smaller volumes with the annotation walrus.io/move`;
   return {
     findings: [{ type: 'ConfigurationValid', reason: 'VolumesCannotShrink', message }],
     isLast: false,

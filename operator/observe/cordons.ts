@@ -1,0 +1,94 @@
+/** Finds the hosts whose drain may be waiting for the disruption budget. */
+import { LAGGARD_ANNOTATION, drainNoteOf } from '../api/drainNotes.ts';
+import { isKubeError } from '../kube/api.ts';
+import type { KubeApi } from '../kube/api.ts';
+import { collectionPath, kindOf } from '../kube/paths.ts';
+import { budgetOf, isInForce } from '../plan/replication/budget.ts';
+import { hasSoleReplicas } from '../plan/replication/report.ts';
+import { isCordoned } from './drainingHosts.ts';
+import { readHost } from './hostAddresses.ts';
+import { takesPods, whyUnfit } from './hostFit.ts';
+import type { Host } from './hostFit.ts';
+import type { CordonView, Observed } from './types.ts';
+import { volumeScope } from './volumes.ts';
+
+/** An operator of one namespace may not read hosts, and its denied requests would raise an alert. */
+const FORBIDDEN_PAUSE_MS = 600_000;
+/** How many hosts are searched for a free one. It exceeds the limit of `spec.replicas`. */
+const SEARCHED_HOSTS_MAX = 200;
+/** The entries of deleted claims are not removed one by one. */
+const SCOPE_COUNT_MAX = 10_000;
+
+export class Cordons {
+  readonly #api: Pick<KubeApi, 'request'>;
+  /** By the UID of a bound claim. */
+  readonly #scopes = new Map<string, 'Host' | 'Zone' | null>();
+  #forbiddenUntilMs = 0;
+
+  constructor(api: Pick<KubeApi, 'request'>) {
+    this.#api = api;
+  }
+
+  /** Makes no request for a cluster that can spare any host. @throws {KubeError} */
+  async of(observed: Observed): Promise<CordonView | undefined> {
+    if (!mayBlockDrains(observed) || observed.nowMs < this.#forbiddenUntilMs) return undefined;
+    try {
+      return {
+        hosts: await this.#cordoned(observed),
+        volumeScopes: await this.#volumeScopes(observed),
+        hasFreeHost: await this.#hasFreeHost(observed),
+      };
+    } catch (error) {
+      if (!isKubeError(error, 403)) throw error;
+      this.#forbiddenUntilMs = observed.nowMs + FORBIDDEN_PAUSE_MS;
+      return undefined;
+    }
+  }
+
+  async #cordoned({ pods, cluster }: Observed): Promise<readonly string[]> {
+    const { tolerations = [] } = cluster.spec.placement;
+    const cordoned: string[] = [];
+    for (const name of new Set(pods.flatMap(({ nodeName }) => nodeName ?? []))) {
+      const host = await readHost(this.#api, name);
+      if (host === undefined) continue;
+      const isDeleting = host.metadata['deletionTimestamp'] !== undefined;
+      if (isDeleting || isCordoned(host) || whyUnfit(host, { tolerations }) !== null)
+        cordoned.push(name);
+    }
+    return cordoned;
+  }
+
+  async #volumeScopes({ claims }: Observed): Promise<CordonView['volumeScopes']> {
+    if (this.#scopes.size > SCOPE_COUNT_MAX) this.#scopes.clear();
+    const scopes = new Map<number, 'Host' | 'Zone'>();
+    for (const { ordinal, uid, volumeName } of claims) {
+      if (volumeName === null) continue;
+      if (!this.#scopes.has(uid)) this.#scopes.set(uid, await volumeScope(this.#api, volumeName));
+      const scope = this.#scopes.get(uid) ?? null;
+      if (scope !== null) scopes.set(ordinal, scope);
+    }
+    return scopes;
+  }
+
+  async #hasFreeHost(observed: Observed): Promise<boolean> {
+    if (drainNoteOf(budgetOf(observed)?.object, LAGGARD_ANNOTATION) === null) return false;
+    const { placement } = observed.cluster.spec;
+    const labelSelector = Object.entries(placement.nodeSelector ?? {})
+      .map(([key, value]) => `${key}=${value}`)
+      .join();
+    const query = { labelSelector, limit: String(SEARCHED_HOSTS_MAX) };
+    const path = collectionPath(kindOf('Node'), null);
+    const { items } = await this.#api.request({ method: 'GET', path, query });
+    const used = new Set(observed.pods.map(({ nodeName }) => nodeName));
+    return (items as readonly Host[]).some(
+      (host) => !used.has(host.metadata.name) && takesPods(host, placement),
+    );
+  }
+}
+
+function mayBlockDrains(observed: Observed): boolean {
+  const budget = budgetOf(observed)?.object;
+  if (observed.pods.length < 2) return false;
+  const isOpen = isInForce(budget, 'Open') || isInForce(budget, 'Unguarded');
+  return !isOpen || hasSoleReplicas(observed.admin.cluster);
+}

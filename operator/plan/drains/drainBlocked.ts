@@ -1,0 +1,93 @@
+/** The condition DrainBlocked: why the pod of a cordoned host cannot be evicted, and what to do. */
+import { unreplicatedNames } from '../../../protocol/admin/failureDomains.ts';
+import type { Judgement } from '../../api/conditions.ts';
+import { isMoving } from '../../api/move.ts';
+import { listed } from '../../api/text.ts';
+import { kubectl } from '../../desired/names.ts';
+import { replicatedAndSpread } from '../hosts/hostVerdict.ts';
+import { budgetFor } from '../replication/budget.ts';
+import type { Place, Situation } from '../situation.ts';
+import { turnOf } from './drains.ts';
+import { laggardOf, whyLaggardStays } from './laggard.ts';
+import { awaitsEvacuation } from './soleReplicas.ts';
+import { cordonedPlaces, hostMates, isSpare } from './spareHosts.ts';
+
+type Blocked = Judgement<'DrainBlocked'>;
+
+const NOT_BLOCKED: Blocked = ['False', 'NotBlocked', ''];
+
+/** Judges the drains that may be waiting. */
+export function drainBlocked(situation: Situation): Blocked {
+  const { cordons, cluster } = situation.observed;
+  const state = budgetFor(situation, []);
+  if (state === 'Open' || state === 'Unguarded') return NOT_BLOCKED;
+  if (cordons === undefined)
+    return ['Unknown', 'HostsUnknown', 'The operator has not read the hosts'];
+  const waiting = cordonedPlaces(situation).filter(
+    ({ pod }) => state === 'Closed' || pod?.isReady === true,
+  );
+  if (waiting.length === 0) return NOT_BLOCKED;
+  if (isMoving(cluster)) return ['True', 'Moving', 'Evictions wait for the end of the move'];
+  const laggard = laggardOf(situation);
+  if (laggard !== null) return behindLaggard(situation, laggard.place);
+  const turn = turnOf(situation);
+  if (turn !== null) return evacuating(situation, turn.place);
+  const [, reason, message] = replicatedAndSpread(situation);
+  return [
+    'True',
+    'ReplicasMissing',
+    `Cordoned: ${listed(cordons.hosts)}. See Ready, and FullyReplicated (${reason}): ${message}${refillAdvice(situation)}`,
+  ];
+}
+
+function drainCommand({ pod }: Place): string {
+  return `kubectl drain ${pod?.nodeName} --ignore-daemonsets`;
+}
+
+/** A new host may be too slow for its refill ever to end. */
+function refillAdvice(situation: Situation): string {
+  const place = situation.places.find(
+    (each) => each.pod?.phase === 'Running' && isSpare(situation, each),
+  );
+  if (place === undefined) return '';
+  return `. If node ${place.ordinal} makes no progress, replace its host first: ${drainCommand(place)}`;
+}
+
+function behindLaggard(situation: Situation, place: Place): Blocked {
+  const { ordinal } = place;
+  const why = whyLaggardStays(situation, ordinal);
+  const next =
+    why === null
+      ? 'Unless it catches up, the operator moves it to a free host'
+      : `The operator does not move it, because ${why}`;
+  return [
+    'True',
+    'NodeLags',
+    `Node ${ordinal} is behind. ${next}. Its own host can be replaced first: ${drainCommand(place)}`,
+  ];
+}
+
+function evacuating(situation: Situation, place: Place): Blocked {
+  if (!awaitsEvacuation(situation, hostMates(situation, place))) return NOT_BLOCKED;
+  const { evacuation = [], failureDomains } = situation.observed.admin.cluster ?? {};
+  const count = evacuation.reduce((sum, { remaining }) => sum + remaining, 0);
+  if (evacuation.every(({ unplaceable }) => unplaceable === 0)) {
+    const left = count === 0 ? '' : `. Segments left: ${count}`;
+    return [
+      'True',
+      'Evacuating',
+      `Moving topics with one replica off the host ${place.pod?.nodeName}${left}`,
+    ];
+  }
+  const topics = failureDomains === undefined ? '' : ` (${unreplicatedNames(failureDomains)})`;
+  const { cluster } = situation.observed;
+  const scale = kubectl(
+    cluster,
+    `scale wc/${cluster.metadata.name} --replicas=${cluster.spec.replicas + 1}`,
+  );
+  return [
+    'True',
+    'NoFreeSpace',
+    `No healthy node has free space for the topics with one replica${topics}. Delete them, expand the volumes, or add a node: ${scale}`,
+  ];
+}

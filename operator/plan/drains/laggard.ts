@@ -1,0 +1,97 @@
+/**
+ * A node that never catches up blocks the drain of every other host, until the platform forces it.
+ * If a host is free, the node gives up its volume and is refilled there (ADR 0391).
+ */
+import { LAGGARD_ANNOTATION, drainNoteOf } from '../../api/drainNotes.ts';
+import { sharesHosts } from '../../api/placement.ts';
+import { budgetOf } from '../replication/budget.ts';
+import { ofReplicatedTopics, reportOf } from '../replication/report.ts';
+import type { Place, Situation } from '../situation.ts';
+import { POLL_MS } from '../step.ts';
+import type { Step } from '../step.ts';
+import type { Operation } from '../types.ts';
+import { holdMs } from '../volumes/lostDisk.ts';
+import { awaitsEvacuation } from './soleReplicas.ts';
+import { cordonedPlaces, isSpare } from './spareHosts.ts';
+
+/** The shortest lag that costs a node its volume, whatever the hold. */
+const LAG_MS_MIN = 60_000;
+
+interface Laggard {
+  readonly ordinal: number;
+  readonly sinceMs: number;
+  readonly place: Place;
+}
+
+/** Returns the running node that alone lacks records, and holds up a drain. */
+export function laggardOf(situation: Situation): Laggard | null {
+  const { observed, places } = situation;
+  if (!mayBeBehind(situation)) return null;
+  const note = drainNoteOf(budgetOf(observed)?.object, LAGGARD_ANNOTATION);
+  const lagging = places.filter(({ pod }) => pod?.isReady === true && !pod.isDeleting);
+  // Nodes that trail or do not answer for a moment must not restart the wait.
+  const place =
+    lagging.find((each) => isSpare(situation, each)) ??
+    lagging.find(({ ordinal }) => ordinal === note?.ordinal);
+  if (place === undefined || cordonedPlaces(situation).every((each) => each === place)) return null;
+  const sinceMs = note?.ordinal === place.ordinal ? note.sinceMs : null;
+  return { place, ordinal: place.ordinal, sinceMs: sinceMs ?? observed.nowMs };
+}
+
+/** Replicas are incomplete although no disk is being refilled, or nothing says otherwise. */
+function mayBeBehind({ observed: { admin } }: Situation): boolean {
+  const report = reportOf(ofReplicatedTopics(admin.cluster));
+  if (report === null) return true;
+  if (admin.cluster?.replication === undefined) return false;
+  const isRefilling = admin.cluster.segments.underReplicated > (report.lostUnreplicated ?? 0);
+  return !isRefilling && report.state !== 'Complete';
+}
+
+/** Says why the operator leaves a laggard on its host; null if it moves it in time. */
+export function whyLaggardStays({ observed }: Situation, ordinal: number): string | null {
+  const { cluster, cordons } = observed;
+  if (cluster.spec.paused) return 'spec.paused is set';
+  if (cluster.spec.storage.onLostDisk === 'Manual') return 'spec.storage.onLostDisk is Manual';
+  if (sharesHosts(cluster)) return 'hosts are shared';
+  if (cordons?.volumeScopes.get(ordinal) !== 'Host') return 'its volume is not local';
+  return cordons.hasFreeHost ? null : 'no host is free';
+}
+
+/** Plans the move of a laggard to another host; null if none is due. */
+export function relocateLaggard(situation: Situation): Step | null {
+  const laggard = laggardOf(situation);
+  if (laggard === null || whyLaggardStays(situation, laggard.ordinal) !== null) return null;
+  const { place, sinceMs } = laggard;
+  if (situation.observed.nowMs - sinceMs < Math.max(LAG_MS_MIN, holdMs(situation))) return null;
+  // There is an estimate only while the backlog is below its recent peak.
+  if (reportOf(situation.observed.admin.cluster)?.remainingMs !== null) return null;
+  const isSafe = isSpare(situation, place) && !awaitsEvacuation(situation, [place]);
+  return isSafe ? relocation(situation, place) : null;
+}
+
+function relocation({ observed, leader }: Situation, { ordinal, pod, member }: Place): Step | null {
+  const claim = observed.claims.find((each) => each.ordinal === ordinal);
+  const { cluster } = observed.admin;
+  if (claim === undefined || pod === null || member === null || cluster === null) return null;
+  const step = `moving node ${ordinal} to another host`;
+  const operation: Operation = { kind: 'Recover', ordinal, step, blockedBy: null };
+  const common = { operation, requeueAfterMs: POLL_MS, isLast: true };
+  if (ordinal === leader)
+    return {
+      ...common,
+      risky: { type: 'TransferLeadership', from: ordinal, epoch: cluster.epoch },
+    };
+  const message = `Giving node ${ordinal} a new volume: it does not catch up on the host ${pod.nodeName}, and a drain is waiting`;
+  return {
+    ...common,
+    risky: {
+      type: 'AbandonVolume',
+      ordinal,
+      name: pod.name,
+      uid: pod.uid,
+      diskId: member.diskId,
+      claim,
+    },
+    events: [{ type: 'Normal', reason: 'ReplacingVolume', message, subject: pod.uid }],
+  };
+}

@@ -1,0 +1,132 @@
+/** The rule FinishesUnattended (modelPlatform.ts), and what happens where it cannot hold. */
+import { expect, jest, test } from '@jest/globals';
+import { effort } from '../../base/testing/effort.ts';
+import { KubeError } from '../kube/api.ts';
+import { FATES, ModelPlatform } from './modelPlatform.ts';
+import { NAME } from './poolTrial.ts';
+import { UNATTENDED_STORIES, upgradedUnattended } from './unattendedStories.ts';
+
+const MINUTE_MS = 60_000;
+const SEEDS = Array.from({ length: effort(4, 20) }, (_, index) => index + 1);
+
+jest.setTimeout(5 * MINUTE_MS);
+
+test.each(Object.entries(UNATTENDED_STORIES))('%s', (_, story) => story());
+
+test.each(SEEDS)('a troubled upgrade finishes: seed %i', (seed) => upgradedUnattended(seed));
+
+test.each(FATES)('without a spare host, a node heals after its host is %s', async (fate) => {
+  const platform = await ModelPlatform.start();
+  await platform.replace(platform.hostOf(2), fate);
+  await platform.trial.healed(1);
+});
+
+test('a volume that its owner retains is reused if it is empty, and never erased', async () => {
+  const platform = await ModelPlatform.start({}, 'Retain');
+  const volume = platform.volumeOf(2);
+  for (const round of [1, 2]) {
+    await platform.replace(platform.hostOf(2), 'ReturnsEmpty');
+    await platform.trial.healed(round);
+  }
+  expect(platform.volumeOf(2)).toBe(volume);
+  await platform.replace(platform.hostOf(2), 'Unwritable');
+  await platform.followAdvice('WalrusClusterNotReady');
+  await platform.healed();
+  expect([...platform.provisioner.erased]).toEqual([]);
+});
+
+test('without a free host, a laggard keeps its volume, and the advice unblocks the drain', async () => {
+  const platform = await ModelPlatform.start();
+  platform.slow(2);
+  platform.trial.pool.cordon(platform.hostOf(1));
+  await platform.trial.run(9 * MINUTE_MS);
+  expect(platform.trial.world.actions).not.toContain('AbandonVolume');
+  await platform.followAdvice('WalrusDrainBlocked');
+  await platform.replace(platform.hostOf(1));
+  await platform.healed();
+});
+
+test('if a new host is too slow for its refill, the advice unblocks the next drain', async () => {
+  const platform = await ModelPlatform.start();
+  const { trial } = platform;
+  trial.records.isStalled = true;
+  await platform.replace(platform.hostOf(2));
+  trial.pool.cordon(platform.hostOf(1));
+  await platform.followAdvice('WalrusDrainBlocked');
+  trial.records.isStalled = false;
+  await platform.replace(platform.hostOf(1));
+  await trial.healed(3);
+});
+
+test('a laggard gets its volume back if the free host has none', async () => {
+  const platform = await ModelPlatform.start();
+  const { trial } = platform;
+  const volume = platform.volumeOf(2);
+  trial.world.kubernetes.addHost('diskless');
+  platform.slow(2);
+  trial.pool.cordon(platform.hostOf(1));
+  await trial.until(() => platform.volumeOf(2) === '');
+  await trial.until(() => platform.volumeOf(2) === volume);
+  expect([...trial.nodes.lostDisks, ...platform.provisioner.erased]).toEqual([]);
+});
+
+test('without free space, the drain waits, and the advice unblocks it', async () => {
+  const platform = await ModelPlatform.start({ hasUnreplicatedTopic: true });
+  platform.trial.nodes.sole.isUnplaceable = true;
+  platform.trial.pool.cordon(platform.hostOf(1));
+  await platform.followAdvice('WalrusDrainBlocked');
+  await platform.replace(platform.hostOf(1));
+  await platform.trial.healed(1);
+});
+
+test('Manual: a disk with sole replicas waits for the advice to be followed', async () => {
+  const platform = await ModelPlatform.start({
+    hasUnreplicatedTopic: true,
+    storage: { onLostDisk: 'Manual' },
+  });
+  platform.force(platform.hostOf(1));
+  await platform.followAdvice('WalrusClusterNotReady');
+  expect(platform.trial.nodes.lostDisks.size).toBe(0);
+  await platform.healed();
+});
+
+test('a cordon alone stops no pod, writes nothing once settled, and ends with the uncordon', async () => {
+  const platform = await ModelPlatform.start({ hasUnreplicatedTopic: true });
+  const { trial } = platform;
+  const { world, pool, nodes } = trial;
+  pool.cordon(platform.hostOf(2));
+  await trial.run(MINUTE_MS);
+  const count = world.writes.length;
+  await trial.run(3 * MINUTE_MS);
+  expect(world.writes.slice(count)).toEqual([]);
+  expect([nodes.isUp(2), pool.tryEviction('sea-1')]).toEqual([true, false]);
+  pool.cordon(platform.hostOf(2), false);
+  await trial.run(MINUTE_MS);
+  expect([pool.tryEviction('sea-2'), ...nodes.sole.requests.values()]).toEqual([false, [], [], []]);
+  world.apply(NAME, { image: 'better' });
+  await trial.healed(0);
+});
+
+test.each(['nodes of 0.6.0', 'unreadable hosts'])(
+  'with %s, drains proceed as before',
+  async (why) => {
+    const { trial } = await ModelPlatform.start({ hasUnreplicatedTopic: true });
+    trial.nodes.canEvacuate = why !== 'nodes of 0.6.0';
+    trial.world.server.onRequest = ({ resource }) => {
+      if (trial.nodes.canEvacuate && resource === 'nodes')
+        throw new KubeError(403, 'Forbidden', '');
+    };
+    await trial.run(MINUTE_MS);
+    expect(trial.pool.tryEviction('sea-1')).toBe(true);
+  },
+);
+
+test('Ready and Progressing ignore a lagging node, which Degraded reports', async () => {
+  const platform = await ModelPlatform.start();
+  platform.slow(2);
+  await platform.trial.run(MINUTE_MS);
+  const said = ['Ready', 'Progressing', 'Degraded'].map(
+    (type) => platform.trial.condition(type).split(':')[0],
+  );
+  expect(said).toEqual(['True AllNodesServe', 'False Stable', 'True UnderReplicated']);
+});
