@@ -93,7 +93,7 @@ function whyEnded({ cluster }: Observed, { name, lastEnd, restarts, trouble }: P
 /** For errors of a node that its log alone does not help with. */
 function wayOut(words: string): string | null {
   if (words.includes('This disk is fenced')) {
-    return 'delete its volume claim and its pod: see "On Kubernetes" in docs/disaster-recovery.md';
+    return 'retain its volume, which may have the last copy of records, then delete its claim and its pod: see "On Kubernetes" in docs/disaster-recovery.md';
   }
   if (words.includes('DISK_REFUSED')) {
     return 'bring its old volume back, or declare the old disk lost: see "A lost disk" in docs/kubernetes.md';
