@@ -50,6 +50,7 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'e2e/stop/stop': 'node/sim/stop',
   'e2e/tls/recipes': 'node/io/tls/certificates',
   'e2e/tls/tls': 'node/io/tls/tlsGate',
+  'e2e/upgrade/keptData': 'node/frontends/releasedData',
   'e2e/upgrade/upgrade': 'node/frontends/releasedData',
   'operator/testing/inspect': 'operator/inspect/redact',
   'operator/testing/process': 'operator/testing/definition',

@@ -1,0 +1,219 @@
+/** Data of each feature of a release, with old timestamps and a finite retention. */
+import { expect } from '@jest/globals';
+import { supports } from '../../base/cluster/features.ts';
+import type { Feature } from '../../base/cluster/features.ts';
+import type { Client, TopicConfigValues } from '../../client/index.ts';
+import { mirrorWorld } from '../../client/io/mirrorWorld.ts';
+import { Destination } from '../../client/mirror/destination.ts';
+import { encodeSourceBatch } from '../../client/testing/sourceBatches.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { WHOLE_MS_MAX } from '../chaos/cluster.ts';
+import { walrus } from '../cli/walrus.ts';
+import { valuesOf } from './applications.ts';
+
+export interface Site {
+  readonly client: Client;
+  readonly address: string;
+  readonly featureLevel: number;
+}
+
+const RETENTION_MS = 3_600_000;
+const LONG_AGO_MS = Date.UTC(2020, 0);
+const KEYS = ['a', 'b', 'c'];
+const RULE = { principal: 'ann', resource: 'topic', name: 'plain', operation: 'Read' } as const;
+export const COMPACTED = {
+  'cleanup.policy': 'compact,delete',
+  'max.compaction.lag.ms': 1000,
+} as const;
+/** The newest sealed segment always stays on the disk, so there must be several. */
+export const EVICTED = { 'local.retention.ms': 1000, 'segment.entries': 1 } as const;
+
+/** Writes one record that is long overdue by its timestamp, one that is just due, and a new one. */
+export async function fill({ client }: Site, topic: string): Promise<void> {
+  const producer = await client.producer({ topic });
+  for (const [at, timestampMs] of [LONG_AGO_MS, Date.now() - RETENTION_MS, Date.now()].entries())
+    await producer.deliver({ key: KEYS[at] ?? '', value: `${topic} ${at}`, timestampMs });
+  await producer.close();
+}
+
+/** Creates a topic, and fills it once. */
+export async function create(site: Site, name: string, configs?: TopicConfigValues): Promise<void> {
+  await site.client.admin.createTopic({ name, ...(configs && { configs }) });
+  await fill(site, name);
+}
+
+/** Writes each key again, and waits until compaction has removed the earlier values. */
+export async function compact(site: Site, topic: string): Promise<void> {
+  await fill(site, topic);
+  await waitFor(
+    `${topic} is compacted`,
+    WHOLE_MS_MAX,
+    async () => (await valuesOf(site.client, topic)).length === KEYS.length,
+  );
+}
+
+/** Waits until the first records are only in the object store. */
+export function evicted({ client }: Site, topic: string): Promise<void> {
+  return waitFor(`${topic} is evicted`, WHOLE_MS_MAX, async () => {
+    const { partitions } = await client.admin.describeTopic(topic);
+    return (partitions[0]?.segments[0]?.baseOffset ?? 0) > 0;
+  });
+}
+
+async function mirror(site: Site, topic: string, cutover?: 'Promote' | 'Failover'): Promise<void> {
+  const destination = new Destination(mirrorWorld(null), { addresses: [site.address] });
+  try {
+    const source = { clusterId: 'kafka', topicId: '' };
+    await destination.create({ name: topic, partitions: 1, settings: {}, source });
+    const { topicId } = await site.client.admin.describeTopic(topic);
+    // 0.6.0 itself deletes a copy whose timestamp has become due.
+    const dueMs = site.featureLevel === 6 ? LONG_AGO_MS : Date.now() - RETENTION_MS;
+    const records = [dueMs, LONG_AGO_MS, Date.now()].map((timestampMs, offset) => ({
+      offset,
+      timestampMs,
+      key: 'k',
+      value: 'copy',
+    }));
+    const batches = encodeSourceBatch({
+      baseOffset: 0,
+      endOffset: records.length,
+      epoch: -1,
+      records,
+      producerId: -1,
+      kind: 'plain',
+    });
+    await destination.append(site.address, { topic, topicId, partition: 0, batches });
+    if (cutover === undefined) return;
+    await destination.alter({ type: cutover, topic, topicId, acceptsLosses: false });
+    await waitFor(`${topic} is cut over`, WHOLE_MS_MAX, async () =>
+      (await destination.describe({ topic, topicId })).every(({ isCutOver }) => isCutOver),
+    );
+  } finally {
+    destination.close();
+  }
+}
+
+const WRITERS: { readonly [Name in Feature]?: (site: Site) => Promise<unknown> } = {
+  topicSettings: (site) => create(site, 'sized', { retentionBytes: 2 ** 20 }),
+  async addedPartitions(site) {
+    await create(site, 'grown');
+    await site.client.admin.alterTopic('grown', { partitions: 2 });
+    await fill(site, 'grown');
+  },
+  async accessControl({ client: { admin } }) {
+    await admin.upsertUser({ name: 'ann', password: 'secret' });
+    await admin.alterAcls({ add: [RULE] });
+    await admin.alterUserQuotas('ann', { connections: 5 });
+  },
+  anyGroupId: ({ client }) =>
+    client.admin.resetGroupOffsets('billing: v2', { topic: 'plain', to: 'latest' }),
+  topicConfigs: (site) => create(site, 'configured', { 'compression.type': 'gzip' }),
+  async compaction(site) {
+    await create(site, 'table', COMPACTED);
+    await compact(site, 'table');
+    const producer = await site.client.producer({ topic: 'table' });
+    await producer.deliver({ key: 'deleted', value: null, timestampMs: LONG_AGO_MS });
+    await producer.close();
+  },
+  async transactions(site) {
+    await create(site, 'ledger');
+    const aborted = site.client.transaction(async (tx) => {
+      await tx.send('ledger', { value: 'aborted', timestampMs: LONG_AGO_MS });
+      await waitFor(
+        'it is stored',
+        WHOLE_MS_MAX,
+        async () => (await site.client.admin.offsetAt('ledger', 0, 'latest')) > KEYS.length,
+      );
+      throw new Error('abort');
+    });
+    await expect(aborted).rejects.toThrow('abort');
+    await site.client.transaction((tx) =>
+      tx.send('ledger', { value: 'committed', timestampMs: LONG_AGO_MS }),
+    );
+  },
+  async queues(site) {
+    await create(site, 'jobs');
+    const queue = await site.client.queue({
+      topic: 'jobs',
+      group: 'workers',
+      onError: () => undefined,
+    });
+    await queue.run((job) => {
+      job.reject('invalid');
+      void queue.close();
+    });
+  },
+  async tieredStorage(site) {
+    await create(site, 'tiered', EVICTED);
+    await evicted(site, 'tiered');
+  },
+  async topicRestores(site) {
+    await create(site, 'restored');
+    expect(await walrus(site.address, ['cluster', 'backup'])).toMatchObject({ code: 0 });
+    await site.client.admin.deleteTopic('restored');
+    expect(await walrus(site.address, ['topic', 'restore', 'restored'])).toMatchObject({ code: 0 });
+  },
+  mirrors: (site) =>
+    Promise.all([
+      mirror(site, 'mirrored'),
+      mirror(site, 'promoted', 'Promote'),
+      mirror(site, 'standby', 'Failover'),
+    ]),
+  hostAcls: ({ client }) => client.admin.alterAcls({ add: [{ ...RULE, host: '192.0.2.1' }] }),
+  clientIdQuotas: ({ client }) =>
+    client.admin.alterClientQuotas({ clientId: 'batch' }, { produceBytesPerSecond: 10 ** 6 }),
+};
+
+/** Uses every feature that the cluster's level has. */
+export async function writeOldData(site: Site): Promise<void> {
+  const { admin } = site.client;
+  if (supports(site, 'topicSettings'))
+    await admin.alterDefaultConfigs({ retentionMs: RETENTION_MS });
+  await create(site, 'plain');
+  await fill(site, 'plain');
+  await admin.deleteRecords('plain', 0, KEYS.length);
+  const consumer = await site.client.consumer({ topic: 'plain', group: 'idle' });
+  await consumer.close();
+  await Promise.all(
+    Object.entries(WRITERS)
+      .filter(([feature]) => supports(site, feature as Feature))
+      .map(([, write]) => write(site)),
+  );
+}
+
+/** Everything that clients can see of that data. */
+export async function inventoryOf(site: Site): Promise<Record<string, unknown>> {
+  const { admin } = site.client;
+  const found: Record<string, unknown> = {};
+  for (const { name } of await admin.listTopics())
+    found[`topic ${name}`] = await recordsOf(site, name);
+  for (const group of await admin.listGroups())
+    found[`group ${group}`] = (await admin.listGroupOffsets(group)).map(({ offset }) => offset);
+  const readers: { readonly [Name in Feature]?: () => Promise<unknown> } = {
+    topicSettings: async () => {
+      const { retentionMs, retentionBytes } = await admin.describeTopicConfigs('sized');
+      return [retentionMs?.value, retentionBytes?.value];
+    },
+    accessControl: () => Promise.all([admin.listUsers(), admin.listAcls(), admin.listUserQuotas()]),
+    queues: async () =>
+      (await admin.describeQueue('workers')).partitions.map(({ startOffset }) => startOffset),
+    failedRecords: () => admin.listFailed('workers'),
+    mirrors: async () =>
+      (await admin.listMirrors()).topics.map((each) => [each.topic, each.mirror.state]),
+    clientIdQuotas: () => admin.listClientQuotas(),
+  };
+  for (const [feature, read] of Object.entries(readers))
+    if (supports(site, feature as Feature)) found[feature] = await read();
+  return found;
+}
+
+async function recordsOf({ client }: Site, topic: string): Promise<string[]> {
+  const records: string[] = [];
+  for await (const { partition, offset, timestampMs, key, value } of await client.consumer({
+    topic,
+    until: 'latest',
+  }))
+    records.push(`${partition}/${offset} ${timestampMs} ${String(key)}=${String(value)}`);
+  expect([topic, records.length >= KEYS.length]).toEqual([topic, true]);
+  return records.sort();
+}
