@@ -12,12 +12,16 @@ import { EXIT } from '../output/output.ts';
 import { survivalText } from '../../protocol/admin/doctor/survival.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { counted } from '../parsing/values.ts';
+import { timestampFactsOf } from '../doctor/timestamps.ts';
 import { PRODUCTION_CHECKS } from '../../protocol/admin/doctor/findings/production.ts';
 import { isGiven } from '../command.ts';
 import { topicsKeptForever } from '../doctor/retention.ts';
 import { despiteLeaderLoss } from '../doctor/leaderLoss.ts';
 import type { Admin } from '../../client/index.ts';
 import { systemWorld } from '../../client/io/system.ts';
+
+/** How long the partitions are searched for future timestamps. */
+const SEARCH_MS_MAX = { usual: 5000, production: 60_000 };
 
 export const doctor: CommandBody = {
   args: [],
@@ -47,6 +51,7 @@ export const doctor: CommandBody = {
     let facts = await factsOf(context, http);
     const isProduction = isGiven(context, 'production');
     if (isProduction) facts = await withRetention(facts, context);
+    facts = await withTimestamps(facts, context, isProduction);
     const findings = diagnose(facts, isProduction ? PRODUCTION_CHECKS : []);
     const skipped = skippedChecks(facts);
     const verdict =
@@ -82,16 +87,41 @@ async function withRetention(facts: Facts, context: CommandContext): Promise<Fac
   return { ...facts, keptForever: await topicsKeptForever((await context.client()).admin) };
 }
 
+async function withTimestamps(
+  facts: Facts,
+  context: CommandContext,
+  isProduction: boolean,
+): Promise<Facts> {
+  if (facts.clientProblem !== null || facts.leaderId === null) return facts;
+  // During an outage, the search would only delay more urgent findings.
+  const isUnwell = facts.nodes.some(
+    ({ isAlive, status }) => isAlive === false || status?.degraded !== undefined,
+  );
+  if (isUnwell && !isProduction) return facts;
+  const { admin } = await context.client();
+  const aheadMs = facts.nodes.find(({ nodeId }) => nodeId === facts.leaderId)?.clockAheadMs ?? 0;
+  const timeoutMs = SEARCH_MS_MAX[isProduction ? 'production' : 'usual'];
+  return {
+    ...facts,
+    timestamps: await timestampFactsOf(admin, Math.round(Date.now() + aheadMs), timeoutMs),
+  };
+}
+
 function describe({ severity, what, why, command }: Finding): string {
   return `${severity}: ${what}.\n  Why: ${why}.\n  Next: ${command}\n`;
 }
 
-function skippedChecks({ statusProblem = null, groups }: Facts): string[] {
+function skippedChecks({ statusProblem = null, groups, timestamps }: Facts): string[] {
   const ofAdmin =
     'lost records, disks, failure domains, limits and tiering, which need the admin API';
   return [
     ...(statusProblem === null ? [] : [`${ofAdmin}: ${statusProblem}`]),
     ...(groups === null ? ['groups, which cannot be listed'] : []),
+    ...(timestamps?.isComplete === false
+      ? [
+          'the timestamps of partitions that could not be searched in time (--production waits a minute)',
+        ]
+      : []),
   ];
 }
 

@@ -49,4 +49,5 @@ spec:
   config:
     maxSegmentBytes: 1GiB
     minReplicationFactor: 3
+    maxTimestampAhead: 1h
     scrubBytesPerSecond: 20MiB

@@ -15,6 +15,7 @@ const AMOUNTS = [
   'groupMinSessionTimeout',
   'maxFrameBytes',
   'minReplicationFactor',
+  'maxTimestampAhead',
   'raftTickInterval',
   'transactionMaxTimeout',
   'upgradeHold',

@@ -29,7 +29,7 @@ Configs apply immediately, to all protocols. To set the default for all topics, 
 const NOTES = `
 ## Differences from Kafka
 
-- By default, Walrus keeps records forever (Kafka: 7 days), closes segments after a day (7 days), and accepts any future timestamp (one hour ahead).
+- By default, Walrus keeps records forever (Kafka: 7 days), closes segments after a day (7 days), and accepts any future timestamp (one hour ahead, as with [maxTimestampAhead](configuration.md#maxtimestampahead) set to 1h).
 - With five replicas, \`min.insync.replicas=4\` needs all replicas of the open segment, so one node that is down can block \`acks=all\`.
   Consumers see a record once a majority has it, regardless of this config.
 - With LogAppendTime, the response to a deduplicated retry has the time of the retry. The stored record keeps its own.

@@ -24,6 +24,7 @@ export function limitsOf(settings: NodeSettings): ServerLimits {
     maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
     maxBatchBytes: memoryShares(memoryLimitBytes()).batchBytes,
     maxFetchBytes: settings.maxFetchBytes,
+    timestampAheadMsMax: settings.maxTimestampAhead || undefined,
     requestTimeoutMs: settings.requestTimeout,
     transactionMaxTimeoutMs: settings.transactionMaxTimeout,
     groupRetentionMs: settings.groupRetention,

@@ -27,6 +27,8 @@ export interface ServerLimits {
   readonly groupInitialDelayMs?: number;
   /** The shortest session timeout of a Kafka client in a classic group. Default: 6 s. */
   readonly groupMinSessionMs?: number;
+  /** For topics without `message.timestamp.after.max.ms`. Default: no limit. */
+  readonly timestampAheadMsMax?: number | undefined;
   /** The longest timeout of a transaction. Default: 15 minutes. */
   readonly transactionMaxTimeoutMs?: number;
   /** Whether Kafka clients may create topics by requesting their metadata. Default: false. */

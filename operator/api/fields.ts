@@ -111,6 +111,7 @@ export const FIELDS: readonly string[] = [
   'spec.config.upgradeHold',
   'spec.config.groupInitialRebalanceDelay',
   'spec.config.groupMinSessionTimeout',
+  'spec.config.maxTimestampAhead',
   'spec.config.diskLowBytes',
   'spec.config.diskReserveBytes',
   'spec.config.compactionInterval',

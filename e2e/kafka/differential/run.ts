@@ -22,7 +22,7 @@ interface Side extends Omit<Target, 'logFile' | 'observe'> {
 }
 
 const SETUPS: Readonly<Record<Setup, { readonly kafka: Variant; readonly walrus: Variant }>> = {
-  usual: { kafka: {}, walrus: {} },
+  usual: { kafka: {}, walrus: { settings: ['--max-timestamp-ahead', '1h'] } },
   secured: {
     kafka: {
       settings: [

@@ -1007,6 +1007,17 @@ spec:
                             3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 100.0
                             && v <= 1800000.0)"
                           message: must be a time in 100ms..30m (units ms, s, m, h, d)
+                    maxTimestampAhead:
+                      type: string
+                      maxLength: 16
+                      description: "Rejects records whose timestamps are further ahead of the node's clock, in topics without
+                        `message.timestamp.after.max.ms`. 0 is no limit; 1h, as in Kafka, is recommended. Use the same
+                        on all nodes. From 0 to 3650d. Default: 0."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
+                            3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0
+                            && v <= 315360000000.0)"
+                          message: must be a time in 0..3650d (units ms, s, m, h, d)
                     diskLowBytes:
                       type: string
                       maxLength: 16

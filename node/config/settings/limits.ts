@@ -4,7 +4,8 @@ import {
   FRAME_LIMIT_BYTES_MAX,
 } from '../../../base/net/frameLimit.ts';
 import { GIB, KIB, MIB } from '../../../base/units.ts';
-import { bytes, integer } from '../kinds.ts';
+import { bytes, duration, integer } from '../kinds.ts';
+import { DAY } from './durations.ts';
 
 export const LIMITS = {
   maxFrameBytes: bytes({
@@ -53,5 +54,13 @@ export const LIMITS = {
     min: 64 * KIB,
     max: 256 * MIB,
     description: 'Caps the size of a fetch response. A larger record is returned alone.',
+  }),
+  maxTimestampAhead: duration({
+    default: 0,
+    min: 0,
+    max: 3650 * DAY,
+    description:
+      "Rejects records whose timestamps are further ahead of the node's clock, in topics without " +
+      '`message.timestamp.after.max.ms`. 0 is no limit; 1h, as in Kafka, is recommended. Use the same on all nodes.',
   }),
 };

@@ -54,11 +54,17 @@ export interface KafkaConfig {
 /** Describes all configs of a topic with these settings, or with null, the cluster's defaults. */
 export function configsOf(services: Services, own: TopicSettings | null): KafkaConfig[] {
   const { topicDefaults } = services.node.metadata;
+  const aheadMs = services.context.limits.timestampAheadMsMax?.toString();
   return TOPIC_CONFIG_NAMES.flatMap((name) => {
     const { type, broker, help, isExtension = false } = TOPIC_CONFIGS[name];
     const levels = [
       { name, value: textIn(own ?? {}, name), source: SOURCE.TOPIC },
       { name: broker ?? name, value: textIn(topicDefaults, name), source: SOURCE.CLUSTER },
+      {
+        name: broker ?? name,
+        value: name === 'message.timestamp.after.max.ms' ? aheadMs : undefined,
+        source: SOURCE.NODE,
+      },
       { name: broker ?? name, value: builtInOf(services, name), source: SOURCE.BUILT_IN },
     ];
     const synonyms = levels.flatMap(({ value, ...level }) =>

@@ -151,7 +151,7 @@ function timestampRule(
   const {
     'message.timestamp.type': type,
     'message.timestamp.before.max.ms': beforeMs,
-    'message.timestamp.after.max.ms': afterMs,
+    'message.timestamp.after.max.ms': afterMs = context.limits.timestampAheadMsMax,
   } = policyOf(context, topic);
   if (type === 'LogAppendTime' || (beforeMs ?? afterMs) === undefined) return null;
   const nowMs = context.clock.wallMs();

@@ -54,7 +54,11 @@ export class OffsetLookup {
     const { logStartOffset } = await this.#services.router.findPartition(request);
     if (request.at.type === 'earliest') return { offset: logStartOffset };
     if (request.at.type === 'time') {
-      const found = await this.#since(request, request.at.timestampMs);
+      const { timestampMs } = request.at;
+      const indexed = await this.#since(request, timestampMs);
+      const mayBeDeleted =
+        logStartOffset > 0 && indexed?.isFound === true && indexed.offset === logStartOffset;
+      const found = mayBeDeleted ? await this.since(request, timestampMs) : indexed;
       if (found !== null) return { offset: found.offset };
     }
     return { offset: (await this.end(request)).highWatermark };

@@ -39,10 +39,14 @@ export function describeSettings(
     if (common !== undefined) return { name, value: common, source: 'default' } as const;
     return { name, value: builtIn[name], source: 'built-in' } as const;
   });
+  const ofNode: Readonly<Record<string, number | undefined>> = {
+    'segment.entries': config.maxSegmentEntries,
+    'message.timestamp.after.max.ms': limits.timestampAheadMsMax,
+  };
   const configs = UNALIASED_CONFIG_NAMES.flatMap((name): DescribeSettingsResponse['configs'] => {
     const value = effective[name];
-    if (value === undefined && name === 'segment.entries') {
-      return [{ name, value: String(config.maxSegmentEntries), source: 'built-in' }];
+    if (value === undefined && ofNode[name] !== undefined) {
+      return [{ name, value: String(ofNode[name]), source: 'built-in' }];
     }
     return value === undefined
       ? []

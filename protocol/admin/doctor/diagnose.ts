@@ -57,6 +57,7 @@ import {
 } from './findings/tiering.ts';
 import { policiesDiffer, settingsDiffer } from './findings/settings.ts';
 import { boundsReached } from './findings/bounds.ts';
+import { timestampsInFuture } from './findings/timestamps.ts';
 import { transactionsOld } from './findings/transactions.ts';
 import { eventLoopsSaturated } from './findings/eventLoop.ts';
 import { mirrorsTroubled } from './findings/mirrors.ts';
@@ -110,6 +111,7 @@ const CHECKS: readonly Check[] = [
   transactionsOld,
   groupsStuck,
   groupsAbandoned,
+  timestampsInFuture,
   nodesLeaving,
   nodesBehind,
   nodesDraining,

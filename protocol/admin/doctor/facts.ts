@@ -69,6 +69,21 @@ export interface WaitingNode extends Pick<NodeStatus, 'nodeId' | 'waitReason' | 
   readonly httpAddress: string;
 }
 
+/** The first record of its partition whose timestamp is far in the future. */
+export interface FutureRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+export interface TimestampFacts {
+  /** Whether topics reject future timestamps by default. */
+  readonly isLimited: boolean | null;
+  readonly future: readonly FutureRecord[];
+  /** Whether every partition has been searched. */
+  readonly isComplete: boolean;
+}
+
 export interface Facts {
   /** Client addresses that were tried first. */
   readonly addresses: readonly string[];
@@ -100,6 +115,7 @@ export interface Facts {
   readonly groups: readonly GroupFacts[] | null;
   /** With `--production`: the topics with neither retention nor compaction. */
   readonly keptForever?: readonly string[] | null;
+  readonly timestamps?: TimestampFacts;
   readonly mirrors?: MirroredTopics | null;
   /** The unfinished ones. */
   readonly transactions?: readonly (TransactionDescription & { readonly ageMs: number })[];

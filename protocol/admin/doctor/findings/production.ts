@@ -5,6 +5,7 @@ import type { Facts } from '../facts.ts';
 import { listed, nodesText } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';
 import { listenersUnsafe } from './access.ts';
+import { timestampsUnlimited } from './timestamps.ts';
 
 const DOMAIN_COUNT_MIN = 3;
 
@@ -72,11 +73,12 @@ const setupsUnsafe: Check = ({ nodes }) =>
   });
 
 /** A checklist that could not be checked must not pass. */
-const setupsUnknown: Check = ({ nodes, keptForever }) => {
+const setupsUnknown: Check = ({ nodes, keptForever, timestamps }) => {
   const unknown = nodes.filter(({ setup }) => setup === undefined);
   const subjects = [
     ...(unknown.length > 0 ? [`the settings of ${nodesText(unknown).toLowerCase()}`] : []),
     ...(keptForever === null ? ['the retention of topics'] : []),
+    ...(timestamps?.isLimited === null ? ['the limit on timestamps'] : []),
   ];
   return when(subjects.length > 0, {
     severity: 'warning',
@@ -140,5 +142,6 @@ export const PRODUCTION_CHECKS: readonly Check[] = [
   backupMissing,
   setupsUnsafe,
   listenersUnsafe,
+  timestampsUnlimited,
   retentionUnlimited,
 ];
