@@ -1,5 +1,6 @@
 /** What keeps a Kafka client from losing records or its position. */
-import { beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, jest, test } from '@jest/globals';
+import { WalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
@@ -79,3 +80,25 @@ test('a Produce with an unknown topic id stores its other batches, and is not ov
   ]);
   await expect(world.wait(send(0, unknown))).rejects.toThrow(/has ended/);
 });
+
+test.each([
+  [3, K.UNKNOWN_TOPIC_ID],
+  [Infinity, K.NOT_LEADER_OR_FOLLOWER],
+])(
+  'a batch without a producer id waits out %d failed lookups of its topic id, or its timeout',
+  async (failureCount, errorCode) => {
+    const { metadata } = world.cluster.machines[0]!.parts!;
+    const barrier = metadata.barrier.bind(metadata);
+    let leftCount = failureCount;
+    jest
+      .spyOn(metadata, 'barrier')
+      .mockImplementation((...args) =>
+        leftCount-- > 0
+          ? Promise.reject(new WalrusError('METADATA_UNAVAILABLE', 'No leader'))
+          : barrier(...args),
+      );
+    const topicData = [{ topicId: 'f'.repeat(32), partitionData: [{ records: batch() }] }];
+    const { responses } = await world.via()(Produce, 13, { acks: -1, timeoutMs: 2000, topicData });
+    expect(responses[0]?.partitionResponses).toMatchObject([{ errorCode }]);
+  },
+);

@@ -1,9 +1,11 @@
 /** From version 13, Produce names topics by their ids (KIP-516). This translates them. */
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { sleep } from '../../../base/system/clock.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { NO_UUID } from '../../../protocol/kafka/fields.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
+import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
@@ -13,6 +15,9 @@ type Request = RequestOf<typeof api>;
 type Response = ResponseOf<typeof api> | null;
 
 const FIRST_WITH_IDS = 13;
+const LOOKUP_RETRY_MS = 100;
+/** Also for `acks` 0 and 1, to which Kafka does not apply the request's timeout. */
+const LOOKUP_MS_MAX = 30_000;
 /** No topic has this name. */
 const UNKNOWN = '';
 
@@ -52,11 +57,37 @@ async function produceAfterBarrier(request: Request, call: KafkaCall): Promise<R
       records: records && new Uint8Array(records),
     })),
   }));
-  const errorCode = await call.services.node.barrier().then(
+  const errorCode = await catchUp(request, call).then(
     () => KAFKA_ERROR.UNKNOWN_TOPIC_ID,
     (error: unknown) => failureOf(call, error).errorCode,
   );
   return await produceNamed(withNames({ ...request, topicData }, call.services), call, errorCode);
+}
+
+/** Batches without a producer id wait for a quorum: later ones would overtake their retry. */
+async function catchUp(
+  { acks, timeoutMs, topicData }: Request,
+  { services, reservation }: KafkaCall,
+): Promise<void> {
+  const { clock } = services.context;
+  const mayRetry = topicData
+    .flatMap(({ partitionData }) => partitionData)
+    .every(
+      ({ records }) =>
+        records === null || records.length < BATCH_HEADER_BYTES || producerIdOf(records) >= 0,
+    );
+  const waitMs = acks === -1 ? Math.min(timeoutMs, LOOKUP_MS_MAX) : LOOKUP_MS_MAX;
+  const deadlineMs = clock.monotonicMs() + (mayRetry ? 0 : waitMs);
+  for (;;) {
+    try {
+      await services.node.barrier();
+      return;
+    } catch (error) {
+      const isWaiting = isWalrusError(error, 'METADATA_UNAVAILABLE') && reservation.isOpen;
+      if (!isWaiting || clock.monotonicMs() >= deadlineMs) throw error;
+    }
+    await sleep(clock, LOOKUP_RETRY_MS);
+  }
 }
 
 /** @param errorCode - For the topics that have no name. */
