@@ -34,7 +34,7 @@ import { PrometheusMetrics, addProcessMetrics } from './io/metrics.ts';
 import { nativeEncoders } from './io/encoders.ts';
 import { installNativeCrc32c } from './io/nativeCrc32c.ts';
 import { RealClock, cpuMs } from './io/realClock.ts';
-import { RealDisk } from './io/realDisk.ts';
+import { ThreadedDisk } from './io/diskThread.ts';
 import { RealRandom } from './io/realRandom.ts';
 import { httpConnectionCountMax, limitsOf } from './io/serverLimits.ts';
 import { RealStores } from './io/store/realStores.ts';
@@ -310,7 +310,7 @@ class NodeProcess implements RunningNode, AdminNode {
 
   async #start(): Promise<void> {
     const settings = this.#settings;
-    const disk = meteredDisk(new RealDisk(settings.dataDir), this.#clock, this.#metrics);
+    const disk = meteredDisk(new ThreadedDisk(settings.dataDir), this.#metrics);
     const node = new WalrusNode(
       nodeOptionsOf(settings, {
         peer: this.#peerAddress,

@@ -12,7 +12,7 @@ import { supports } from '../base/cluster/features.ts';
 import { BatchingClock } from '../base/scheduling/batchingClock.ts';
 import type { BufferPool } from '../base/binary/bufferPool.ts';
 import type { Clock } from '../base/system/clock.ts';
-import type { Disk } from '../base/system/disk.ts';
+import type { QueuedDisk } from '../base/system/disk.ts';
 import { WalrusError } from '../base/errors.ts';
 import type { Logger } from '../base/system/log.ts';
 import type { PeerTransport } from '../base/system/network.ts';
@@ -72,7 +72,7 @@ const RETRY_MS = 50;
 export interface World {
   readonly clock: Clock;
   readonly random: Random;
-  readonly disk: Disk;
+  readonly disk: QueuedDisk;
   readonly logger: Logger;
   readonly transport: PeerTransport;
   readonly metrics: Metrics;
@@ -284,14 +284,15 @@ export class WalrusNode {
     parts.admission.stop();
     parts.quorum.cancel();
     parts.raft.stop();
-    await parts.storage.close();
+    await parts.storage.close(parts.raft.closed);
   }
 
   #open(isCreator: boolean): NodeParts {
     const { clock, disk, logger, random } = this.#world;
     const { nodeId, clusterId, addresses, directWrites, journal, timing } = this.#options;
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
-    const storage = openStorage({ disk, clock, random, logger, expected, directWrites });
+    const queue = disk.openQueue(clock);
+    const storage = openStorage({ disk, queue, clock, random, logger, expected, directWrites });
     const { identity } = storage;
     const self: ReplicaPlace = { nodeId, diskId: identity.diskId };
     const stateMachine = this.#stateMachine;

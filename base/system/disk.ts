@@ -10,7 +10,13 @@
  *
  * All methods throw WalrusError: DISK_FULL when there is no space (nothing written that counts),
  * DISK_FAILED for anything else (short write, I/O error, vanished file).
+ *
+ * These calls block, so a node uses them only while it starts and stops, and for reads from the page
+ * cache. In between it uses a queue (diskQueue.ts).
  */
+import type { WalrusError } from '../errors.ts';
+import type { Clock } from './clock.ts';
+import type { DiskQueue } from './diskQueue.ts';
 
 /** The unit of direct writes. */
 export const PAGE_BYTES = 4096;
@@ -20,6 +26,18 @@ export function wholePagesBytes(length: number): number {
   return Math.ceil(length / PAGE_BYTES) * PAGE_BYTES;
 }
 
+const ZERO_PAGE = new Uint8Array(PAGE_BYTES);
+
+/**
+ * The zeros that fill the page in which an append ends, unless an earlier append has begun it. The
+ * kernel reads an uncached page from the device before a write that covers only a part of it.
+ */
+export function pagePadding(position: number, length: number): Uint8Array {
+  const end = position + length;
+  const isNewPage = wholePagesBytes(position) < end;
+  return ZERO_PAGE.subarray(0, isNewPage ? wholePagesBytes(end) - end : 0);
+}
+
 export interface DiskFile {
   /** The present length in bytes. */
   sizeBytes(): number;
@@ -27,6 +45,8 @@ export interface DiskFile {
   holeBytes?(): number;
   /** Writes all of `bytes` at `position`, growing the file where needed. */
   write(bytes: Uint8Array, position: number): void;
+  /** The same for several parts, without joining them first. */
+  writeParts?(parts: readonly Uint8Array[], position: number): void;
   /**
    * Writes the parts one after the other, and bypasses the page cache. `position` is the start of a
    * page, and zeros fill up the last one. The bytes need a sync like any others.
@@ -45,7 +65,7 @@ export interface DiskFile {
   /**
    * The same without blocking; `done(null)` on success. Called exactly once, never synchronously.
    */
-  syncAsync(done: (error: Error | null) => void): void;
+  syncAsync(done: (error: WalrusError | null) => void): void;
   /** Cuts or grows (with zeros) the file. */
   truncate(sizeBytes: number): void;
   close(): void;
@@ -80,4 +100,10 @@ export interface Disk {
    * Absent, or always 0, where that is not known.
    */
   readonly deviceReadBytes?: (() => number) | undefined;
+}
+
+/** The disk of a running node. */
+export interface QueuedDisk extends Disk {
+  /** Opens a queue that works beside the event loop, and beside the other queues. */
+  openQueue(clock: Clock): DiskQueue;
 }

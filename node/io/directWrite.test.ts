@@ -12,7 +12,10 @@ import { splitBatches } from '../../protocol/recordBatch.ts';
 import { formatDisk } from '../storage/formatDisk.ts';
 import { CHUNK_CLASS } from '../storage/geometry.ts';
 import { makeBatch } from '../storage/testing/batches.ts';
-import { SlowCache } from '../storage/testing/slowCache.ts';
+import { openStorage } from '../storage/engine.ts';
+import { meteredDisk } from '../metrics/meteredDisk.ts';
+import { writeOf } from '../../base/system/diskQueue.ts';
+import { ThreadedDisk } from './diskThread.ts';
 import { CLUSTER, LEADER, TOKEN } from '../storage/testing/storageWorld.ts';
 import { allowsDirectWrites } from './directWrite.ts';
 import { RealClock } from './realClock.ts';
@@ -78,11 +81,22 @@ test('another file system gets no direct writes', () => {
   expect(file.sizeBytes()).toBe(0);
 });
 
-test('a file gets no direct write while the thread pool reads it', async () => {
-  const reading = file.readAsync(new Uint8Array(10), 0);
-  expect(file.writeDirect([new Uint8Array(10)], 0)).toBe(false);
-  await reading;
-  expect(file.writeDirect([new Uint8Array(10)], 0)).toBe(hasDirect);
+test('reads of a file during its direct writes leave no stale pages', async () => {
+  const queue = new ThreadedDisk(`${root}/data`).openQueue();
+  const into = new Uint8Array(MIB);
+  for (let round = 1; round <= 30; round += 1) {
+    const write = { ...writeOf('file', new Uint8Array(MIB).fill(round), 0), isDirect: true };
+    const results: unknown[] = [];
+    queue.commit([write], [], ({ error }) => results.push(error));
+    while (results.length === 0) await file.readAsync(into, 0);
+    file.read(into, 0);
+    expect([results, write.isDirect, crc32c(into)]).toEqual([
+      [null],
+      hasDirect,
+      crc32c(write.parts[0]!),
+    ]);
+  }
+  await queue.close();
 });
 
 test('a new file with the descriptor of a closed one gets its own direct writes', () => {
@@ -115,10 +129,20 @@ test('a short direct write does not count', () => {
 test('a replica that was written directly is whole after a restart', async () => {
   const random = new SeededRandom(2);
   formatDisk({ disk, random, clusterId: CLUSTER, nodeId: nodeId(1) });
-  const cache = new SlowCache(disk, new RealClock(), random);
+  const clock = new RealClock();
+  let directBytes = 0;
+  const metrics = {
+    synced: () => undefined,
+    wroteDirect: (bytes: number) => (directBytes += bytes),
+  };
+  const queue = meteredDisk(new ThreadedDisk(`${root}/data`), metrics).openQueue(clock);
   // The usual policy times the real device, and would return to the page cache on a busy one.
   const policy = { choose: () => 'direct' as const, onWritten: () => undefined };
-  const engine = cache.open({
+  const engine = openStorage({
+    disk,
+    queue,
+    clock,
+    random,
     directWrites: { policy, directClassMin: CHUNK_CLASS, writeBytesMin: 0 },
   });
   const id = segmentId(1);
@@ -134,8 +158,8 @@ test('a replica that was written directly is whole after a restart', async () =>
     await new Promise((done) => engine.flush(done));
   }
   await engine.close();
-  expect(cache.directBytes > 8 * MIB).toBe(hasDirect);
-  const again = cache.open();
+  expect(directBytes > 8 * MIB).toBe(hasDirect);
+  const again = openStorage({ disk, clock, random });
   const read = again.replica(id)?.read(offset(0), offset(sums.length), 64 * MIB);
   expect(splitBatches(read?.bytes ?? new Uint8Array()).map((each) => crc32c(each))).toEqual(sums);
   await again.close();

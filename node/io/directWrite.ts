@@ -2,8 +2,8 @@
  * Writes that bypass the page cache (`O_DIRECT`), on Linux with ext4 or XFS.
  *
  * These file systems write and drop the cached pages of such a write's range, so later reads see
- * the new bytes. That is certain only if no cached write or read of the file runs at the same time.
- * All writes of a node block its one thread, and realDisk.ts knows of the reads in the thread pool.
+ * the new bytes. They do so again after the write, for pages that a reader's readahead has cached
+ * meanwhile. A cached write of the file must not run at the same time: one thread makes all writes.
  */
 import fs from 'node:fs';
 import process from 'node:process';

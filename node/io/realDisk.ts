@@ -37,18 +37,21 @@ function deviceReadBytes(): number {
   return readCount.bytes;
 }
 
-class RealFile implements DiskFile {
+export class RealFile implements DiskFile {
   readonly #path: string;
   readonly #fd: number;
   #inFlight = 0;
-  /** A read in the thread pool could cache pages that a direct write is replacing. */
-  #readsInFlight = 0;
   #isClosed = false;
   #allowsDirect: boolean | undefined;
 
   constructor(filePath: string, fd: number) {
     this.#path = filePath;
     this.#fd = fd;
+  }
+
+  /** Descriptors belong to the process, so another thread can take this file over. */
+  get descriptor(): number {
+    return this.#fd;
   }
 
   holeBytes(): number {
@@ -78,10 +81,21 @@ class RealFile implements DiskFile {
     }
   }
 
+  writeParts(parts: readonly Uint8Array[], position: number): void {
+    this.#assertOpen();
+    const end =
+      position + guarded('write to', this.#path, () => fs.writevSync(this.#fd, parts, position));
+    let at = position;
+    for (const part of parts) {
+      if (at + part.length > end) this.write(part, at);
+      at += part.length;
+    }
+  }
+
   writeDirect(parts: readonly Uint8Array[], position: number): boolean {
     this.#assertOpen();
     this.#allowsDirect ??= allowsDirectWrites(path.dirname(this.#path));
-    if (!this.#allowsDirect || this.#readsInFlight > 0) return false;
+    if (!this.#allowsDirect) return false;
     return guarded('write to', this.#path, () => writeDirect(this.#fd, parts, position));
   }
 
@@ -102,7 +116,6 @@ class RealFile implements DiskFile {
     this.#assertOpen();
     let count = 0;
     this.#inFlight += 1;
-    this.#readsInFlight += 1;
     try {
       while (count < into.length) {
         const got = await this.#readOnce(into, count, position + count);
@@ -111,7 +124,6 @@ class RealFile implements DiskFile {
       }
       return count;
     } finally {
-      this.#readsInFlight -= 1;
       this.#finishOne();
     }
   }
@@ -134,7 +146,7 @@ class RealFile implements DiskFile {
     }
   }
 
-  syncAsync(done: (error: Error | null) => void): void {
+  syncAsync(done: (error: WalrusError | null) => void): void {
     this.#assertOpen();
     this.#inFlight += 1;
     fs.fdatasync(this.#fd, (cause) => {
@@ -181,13 +193,14 @@ export class RealDisk implements Disk {
   /**
    * Makes the directory, durably, when it does not exist, and sees to it that it can be used.
    * @param root - The data directory.
+   * @param options - `isPrepared`: another thread has done that.
    * @throws {WalrusError} INVALID_CONFIG when it cannot be a data directory; DISK_FULL or
    *   DISK_FAILED when it cannot be made for another reason.
    */
-  constructor(root: string, { isReadOnly = false } = {}) {
+  constructor(root: string, { isReadOnly = false, isPrepared = false } = {}) {
     this.#root = path.resolve(root);
     this.#isReadOnly = isReadOnly;
-    if (isReadOnly) return;
+    if (isReadOnly || isPrepared) return;
     makeDurably(this.#root);
     try {
       fs.accessSync(this.#root, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK);

@@ -88,7 +88,7 @@ class OverlayFile implements DiskFile {
     // Nothing becomes durable.
   }
 
-  syncAsync(done: (error: Error | null) => void): void {
+  syncAsync(done: (error: null) => void): void {
     void Promise.resolve(null).then(done);
   }
 

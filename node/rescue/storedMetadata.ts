@@ -6,6 +6,7 @@ import type { LogIndex, Term } from '../../base/units.ts';
 import { nextBoot } from '../raft/boot/boot.ts';
 import { BootTable } from '../raft/boot/bootTable.ts';
 import { EMPTY_CONFIGURATION } from '../raft/configuration.ts';
+import { OrderedWrites } from '../raft/log/orderedWrites.ts';
 import { RaftLog } from '../raft/log/raftLog.ts';
 import { replay } from '../raft/log/recovery.ts';
 import { SnapshotFiles } from '../raft/log/snapshotFile.ts';
@@ -28,7 +29,7 @@ export interface StoredMetadata {
 export function hasMetadata(disk: Disk): boolean {
   if (!disk.exists(RAFT_DIRECTORY)) return false;
   return (
-    new SnapshotFiles(disk, RAFT_DIRECTORY).loadNewest() !== null ||
+    new SnapshotFiles(disk, new OrderedWrites(disk), RAFT_DIRECTORY).loadNewest() !== null ||
     readMetadata(disk).lastIndex > 0
   );
 }
@@ -38,7 +39,7 @@ export function hasMetadata(disk: Disk): boolean {
  * @throws {WalrusError} CORRUPT_SEGMENT, UNSUPPORTED_VERSION, MALFORMED, DISK_FAILED
  */
 export function readMetadata(disk: Disk): StoredMetadata {
-  const snapshot = new SnapshotFiles(disk, RAFT_DIRECTORY).loadNewest();
+  const snapshot = new SnapshotFiles(disk, new OrderedWrites(disk), RAFT_DIRECTORY).loadNewest();
   const { baseIndex, baseTerm, entries } = replay(disk, RAFT_DIRECTORY, snapshot?.info ?? null);
   const state = snapshot === null ? new MutableMetadata() : decodeSnapshot(snapshot.data);
   let { index, configuration } = snapshot?.info ?? {

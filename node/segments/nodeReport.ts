@@ -31,8 +31,7 @@ export interface Reporter {
 export function nodeReport(reporter: Reporter, isDraining: boolean): HeartbeatRequest {
   const { identity, storage, raft, metadata, segments, repair, space } = reporter;
   const usage = space.look();
-  // A disk that has just told of its free space needs no other check.
-  const health = usage.freeBytes > 0 ? storage.health : storage.checkDisk();
+  const { health } = storage;
   return {
     nodeId: identity.nodeId,
     diskId: identity.diskId,

@@ -8,6 +8,9 @@ import { crc32c } from '../../base/binary/crc32c.ts';
 import { computeBatchCrc } from '../../protocol/recordBatch.ts';
 import { FRAME_HEADER_BYTES, FRAME_PEEK_BYTES, frameBytes } from '../storage/frame.ts';
 import { ARENA_BYTES, BLOCK_SPAN, arenaPath } from '../storage/geometry.ts';
+import { failureOf, runBlocking } from '../../base/system/operationRunner.ts';
+import { CommitPlan } from '../storage/commitPlan.ts';
+import type { ReplicaLog } from '../storage/replicaLog.ts';
 import { StoredReplica } from '../storage/replica.ts';
 import type { Machine } from './simCluster.ts';
 
@@ -29,13 +32,22 @@ export interface BatchSpot {
   readonly isProven: boolean;
 }
 
-/** The batches of a machine's copy, in order; none if it has no copy or is down. */
-export function batchSpots({ parts }: Machine, segmentId: SegmentId): BatchSpot[] {
+/** Moves what only the journal has to its block, unless a group commit is at work on the log. */
+function writeJournaled(disk: Machine['disk'], log: ReplicaLog): void {
+  if (log.durableTail < log.tail || log.stagedRuns.some(({ isClosed }) => isClosed)) return;
+  const plan = new CommitPlan();
+  log.planWrites(plan);
+  for (const path of plan.syncPaths) plan.operations.push({ kind: 'sync', path });
+  log.endWrites(disk.inBackground(() => failureOf(() => runBlocking(disk, plan.operations))));
+}
+
+/** The batches in the blocks of a machine's copy, in order; none if it has no copy or is down. */
+export function batchSpots({ disk, parts }: Machine, segmentId: SegmentId): BatchSpot[] {
   const replica = parts?.storage.replica(segmentId);
   if (replica === undefined) return [];
   assert(replica instanceof StoredReplica, 'A simulated node has the real engine');
   const { log } = replica;
-  log.writeStaged();
+  writeJournaled(disk, log);
   log.prepareWalk();
   const cursor = log.cursorAt(0);
   const found: (Omit<BatchSpot, 'isProven'> & { readonly endPlace: number })[] = [];
@@ -43,7 +55,10 @@ export function batchSpots({ parts }: Machine, segmentId: SegmentId): BatchSpot[
   for (let at = replica.baseOffset as number; at < replica.tail;) {
     const { address } = log.settle(cursor);
     const frame = log.peek(cursor);
-    if (frame === null) break;
+    const [staged] = log.stagedRuns;
+    const isStaged =
+      staged?.blockIndex === cursor.blockIndex && staged.address <= address + cursor.position;
+    if (frame === null || isStaged) break;
     const position = (address % ARENA_BYTES) + cursor.position;
     proven = Math.max(proven, frame.syncedPlace);
     const size = frameBytes(frame.batchLength);

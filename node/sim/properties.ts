@@ -26,6 +26,7 @@ export const PROPERTIES = [
   'KnownFormats',
   'RuinedDiskRefused',
   'LeaseHeld',
+  'LoopNeverWaits',
   'Library',
   'ConsumerOrder',
   'GroupPositions',

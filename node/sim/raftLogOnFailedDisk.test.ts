@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { SeededRandom } from '../../base/system/random.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { logIndex, term } from '../../base/units.ts';
+import { OrderedWrites } from '../raft/log/orderedWrites.ts';
 import { RaftLog } from '../raft/log/raftLog.ts';
 import type { ServerId } from '../raft/types.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
@@ -83,22 +84,24 @@ test('Entries that a start has cut off in vain do not come back behind a new one
   expect(new RaftLog({ disk, ...OPTIONS }).lastIndex).toBe(2);
 });
 
-test('A vote is not durable when a sync of entries beside it has met the failure', () => {
+test('a vote that follows a failed sync is neither written nor reported', () => {
   const clock = new ManualClock();
   const disk = new SimDisk({ random: new SeededRandom(1), clock, faults: NO_FAULTS });
-  const open = disk.open.bind(disk);
-  disk.open = (path) => {
-    const file = open(path);
-    file.syncAsync = () => {
-      // In another thread; what it has met waits for the event loop, which saves a vote meanwhile.
-      expect(() => file.sync()).toThrow('input/output error');
-      disk.heal();
-    };
-    return file;
-  };
-  const log = new RaftLog({ disk, ...OPTIONS });
+  const writes = new OrderedWrites(disk);
+  const log = new RaftLog({ disk, writes, ...OPTIONS });
+  const events: string[] = [];
+  writes.useQueue(disk.openQueue(clock), clock, ({ code }) => {
+    events.push(code);
+    disk.heal();
+  });
   log.append(logIndex(0), [entry(100)]);
+  log.sync();
+  writes.whenDone(() => events.push('entry'));
+  log.saveHardState(VOTE);
+  writes.whenDone(() => events.push('vote'));
   disk.failSyncs();
-  log.syncAsync(() => undefined);
+  clock.run();
+  expect(events).toEqual(['DISK_FAILED']);
   expect(() => log.saveHardState(VOTE)).toThrow('input/output error');
+  expect(new RaftLog({ disk, ...OPTIONS }).recovered.persisted.hardState.votedFor).toBeNull();
 });

@@ -213,7 +213,8 @@ export function hangingSyncs(stage: Stage): number | null {
   const { cluster, random, isUndisturbed } = stage;
   const machine = pick(random, cluster.machines);
   const hangMs = isUndisturbed ? REPLACED_MS_MAX : between(random, 1000, REPLACED_MS_MAX);
-  machine.disk.hangSyncs(chance(random, 0.5) ? 'raft' : '');
+  if (chance(random, 0.3)) machine.disk.hangWrites();
+  else machine.disk.hangSyncs(chance(random, 0.5) ? 'raft' : '');
   stage.later(hangMs, () => {
     if (isUndisturbed && isCountedOn(cluster, machine)) {
       const message = `node ${machine.nodeId} is to lead what it has not heard of for long`;

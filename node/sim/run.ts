@@ -21,6 +21,7 @@ import { checkCopiesWhole } from './checkers/copiesWhole.ts';
 import { checkEmptySegments } from './checkers/emptySegments.ts';
 import { checkCursorOrder, checkSharedCursor } from './checkers/sharedCursor.ts';
 import { watchElections } from './checkers/electionSafety.ts';
+import { watchBlocking } from './checkers/loopNeverWaits.ts';
 import { watchLease } from './checkers/leaseHeld.ts';
 import { checkSignals } from './checkers/signals.ts';
 import { SpreadChecker } from './checkers/spread.ts';
@@ -131,6 +132,7 @@ class SimRun {
       watchElections(this.#leaders, parts, report);
       const { nodeId } = machine;
       const clock = assertDefined(machine.clock, 'A machine that opens runs');
+      watchBlocking(machine, clock, report);
       watchLease({ nodeId, clock, leaseMs: SIM_TIMING.leaseMs }, parts, report);
     });
     this.#nemesis = new Nemesis(this.#cluster, this.#history, {

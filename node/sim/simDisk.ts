@@ -8,10 +8,12 @@
  */
 import type { Clock } from '../../base/system/clock.ts';
 import type { Disk, DiskFile, DiskLock } from '../../base/system/disk.ts';
+import type { DiskQueue } from '../../base/system/diskQueue.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { between, chance, pick, type Random } from '../../base/system/random.ts';
 import { GIB } from '../../base/units.ts';
 import { failed, SimDiskFile } from './simDiskFile.ts';
+import { SimDiskQueue } from './simDiskQueue.ts';
 import { SimFile, type CrashFaults } from './simFile.ts';
 
 /** The possible faults. Probabilities are 0..1, times in virtual milliseconds. */
@@ -101,6 +103,11 @@ export class SimDisk implements Disk {
   #lastOperation = Infinity;
   /** Where syncs hang, and what to call after each; null while none does. */
   #hanging: { readonly directory: string; callbacks: (() => void)[] } | null = null;
+  /** Commits that wait to begin; null unless writes hang. */
+  #hangingWrites: (() => void)[] | null = null;
+  #isInBackground = false;
+  /** Called for each write, sync or change of a name that would block the event loop. */
+  onBlocking: () => void = () => undefined;
 
   constructor(options: SimDiskOptions) {
     this.#random = options.random;
@@ -183,6 +190,11 @@ export class SimDisk implements Disk {
     return Math.max(0, this.faults.capacityBytes - this.usedBytes());
   }
 
+  openQueue(clock: Clock): DiskQueue {
+    const generation = this.#generation;
+    return new SimDiskQueue(this, clock, () => generation === this.#generation);
+  }
+
   /** The sum of all file sizes. */
   usedBytes(): number {
     let used = 0;
@@ -220,6 +232,7 @@ export class SimDisk implements Disk {
     this.#generation += 1;
     this.#locks.clear();
     if (this.#hanging !== null) this.#hanging.callbacks = [];
+    this.#hangingWrites &&= [];
   }
 
   /** Flips one random bit of the byte at `position`, also in the page cache. */
@@ -270,16 +283,22 @@ export class SimDisk implements Disk {
     this.#hanging = { directory, callbacks: this.#hanging?.callbacks ?? [] };
   }
 
+  /** From now on, no commit of a queue begins. */
+  hangWrites(): void {
+    this.#hangingWrites ??= [];
+  }
+
   /**
-   * Ends `failSyncs`, `failWrites`, `failAfter`, `hangSyncs` and a failure that was drawn: a
+   * Ends `failSyncs`, `failWrites`, `failAfter`, both hangs and a failure that was drawn: a
    * repaired disk.
    */
   heal(): void {
     this.#syncsFail = false;
     this.#writesFail = false;
     this.#lastOperation = Infinity;
-    const callbacks = this.#hanging?.callbacks ?? [];
+    const callbacks = [...(this.#hanging?.callbacks ?? []), ...(this.#hangingWrites ?? [])];
     this.#hanging = null;
+    this.#hangingWrites = null;
     for (const callback of callbacks) callback();
   }
 
@@ -354,6 +373,24 @@ export class SimDisk implements Disk {
     else this.later(delayMs, callback);
   }
 
+  /** Calls back when a commit begins. For queues only. */
+  beforeWrites(callback: () => void): void {
+    const begin = (): void =>
+      this.later((between(this.#random, 0, 2) / 4) * Math.min(1, this.faults.syncMs.min), callback);
+    if (this.#hangingWrites) this.#hangingWrites.push(begin);
+    else begin();
+  }
+
+  /** Runs the work of another thread. For queues and handles only. */
+  inBackground<Result>(work: () => Result): Result {
+    this.#isInBackground = true;
+    try {
+      return work();
+    } finally {
+      this.#isInBackground = false;
+    }
+  }
+
   /** Calls back after `delayMs` unless the disk crashes before. For handles only. */
   later(delayMs: number, callback: () => void): void {
     const generation = this.#generation;
@@ -368,6 +405,7 @@ export class SimDisk implements Disk {
   }
 
   #operate(): void {
+    if (!this.#isInBackground) this.onBlocking();
     if (this.counts.operations >= this.#lastOperation)
       throw failed('The disk has failed (simulated)');
     this.counts.operations += 1;

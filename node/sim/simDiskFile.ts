@@ -13,6 +13,7 @@ interface DiskFates {
   observe(bytes: Uint8Array): void;
   drawWrite(growth: number, length: number): number;
   afterSync(path: string, callback: () => void): void;
+  inBackground(work: () => void): void;
   beginSync(what: string): void;
   later(delayMs: number, callback: () => void): void;
 }
@@ -99,14 +100,14 @@ export class SimDiskFile implements DiskFile {
     throw failed(`Cannot sync ${this.#path}: an earlier input/output error (simulated)`);
   }
 
-  syncAsync(done: (error: Error | null) => void): void {
+  syncAsync(done: (error: WalrusError | null) => void): void {
     this.#check();
     const sequence = this.#file.sequence;
     this.#disk.afterSync(this.#path, () => {
       try {
-        this.#syncTo(sequence);
+        this.#disk.inBackground(() => this.#syncTo(sequence));
       } catch (error) {
-        done(error as Error);
+        done(error as WalrusError);
         return;
       }
       done(null);

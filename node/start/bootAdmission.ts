@@ -223,12 +223,13 @@ export interface BootJudgeOptions {
 /** Answers nodes that ask to have their boot confirmed. */
 export function serveBoots({ rpc, identity, raft, metadata }: BootJudgeOptions): void {
   const { nodeId, diskId } = identity;
-  rpc.handle(BOOT, (request, from) => {
+  rpc.handle(BOOT, async (request, from) => {
     const id = serverId(request.nodeId, request.diskId);
     raft.learnAddress(id, from.address);
     // What is applied here counts as seen, so a member that joined late knows of earlier boots.
     const refusal =
       refusalByMetadata(metadata(), request, nodeId) ?? refusalByPeer(raft, request, nodeId);
+    if (refusal === undefined) await raft.whenDurable();
     return { nodeId, diskId, process: request.process, refusal, ...latestConfigurationOf(raft) };
   });
 }

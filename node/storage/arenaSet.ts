@@ -1,11 +1,15 @@
 /**
- * The arena files of a disk. Knows which files have been written since the last group commit, and
- * how far each file reaches (its frontier, in chunks): beyond it nothing has been allocated.
+ * The arena files of a disk. Knows how far each file reaches (its frontier, in chunks): beyond it
+ * nothing has been allocated.
  */
 import { assertDefined } from '../../base/assert.ts';
-import { wholePagesBytes } from '../../base/system/disk.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
+import { bytesOfWrite } from '../../base/system/diskQueue.ts';
+import type { OpenOperation, WriteOperation } from '../../base/system/diskQueue.ts';
+import { takenBytesOf } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
+import type { CommitTask } from './commitPlan.ts';
+import type { FreeSpace } from './freeSpace.ts';
 import {
   ARENA_BYTES,
   ARENA_CHUNKS,
@@ -19,16 +23,12 @@ import {
 
 interface Arena {
   readonly number: number;
-  readonly file: DiskFile;
-  /**
-   * A second descriptor, for syncs outside of the groups: Linux reports an error to each descriptor
-   * once.
-   */
-  aside: DiskFile | null;
+  readonly path: string;
+  /** Null until a group has created it. After the start, it is only read. */
+  file: DiskFile | null;
   frontierChunks: number;
+  /** With the writes that are planned. */
   sizeBytes: number;
-  /** As last measured; undefined after a write. */
-  holeBytes?: number | undefined;
 }
 
 /** Bytes that are only in memory, with their place on the disk. */
@@ -45,18 +45,21 @@ const NOT_LET: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'EMFILE', 'ENFI
 
 /** All arenas; the only code that opens, writes and reads their files. */
 export class ArenaSet {
+  /** Null while the disk is being opened. */
+  addTask: ((task: CommitTask) => void) | null = null;
   readonly #disk: Disk;
+  readonly #space: FreeSpace;
   readonly #arenas = new Map<number, Arena>();
   /**
    * Arenas that cannot be used, and why. Their numbers are never reused, because their blocks have
    * owners.
    */
   readonly #lost = new Map<number, string>();
-  #dirty: Arena[] = [];
   /** Those of the replica that is being read. */
-  #staged: StagedBytes | null = null;
+  #staged: readonly StagedBytes[] = [];
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, space: FreeSpace) {
+    this.#space = space;
     this.#disk = disk;
     for (const name of disk.list(STORAGE_DIRECTORY)) {
       const number = Number(/^arena-(\d{5})$/.exec(name)?.[1] ?? -1);
@@ -75,7 +78,13 @@ export class ArenaSet {
       const file = this.#disk.open(arenaPath(number));
       const sizeBytes = file.sizeBytes();
       const frontierChunks = Math.min(ARENA_CHUNKS, Math.ceil(sizeBytes / CHUNK_BYTES));
-      this.#arenas.set(number, { number, file, aside: null, frontierChunks, sizeBytes });
+      this.#arenas.set(number, {
+        number,
+        path: arenaPath(number),
+        file,
+        frontierChunks,
+        sizeBytes,
+      });
     } catch (error) {
       if (!isWalrusError(error, 'DISK_FAILED') || NOT_LET.includes(error.details['errno']))
         throw error;
@@ -139,10 +148,28 @@ export class ArenaSet {
     if (number >= ARENAS_MAX) {
       throw new WalrusError('DISK_FULL', `Cannot make another arena: there are ${ARENAS_MAX}`);
     }
-    const file = this.#disk.create(arenaPath(number));
-    this.#disk.syncDirectory(STORAGE_DIRECTORY);
-    this.#arenas.set(number, { number, file, aside: null, frontierChunks: 0, sizeBytes: 0 });
+    this.#create(number);
     return number * ARENA_BYTES;
+  }
+
+  /** Its name is durable before the catalog mentions a block in it. */
+  #create(number: number): void {
+    const path = arenaPath(number);
+    const file = this.addTask ? null : this.#disk.create(path); // the start ends with a sync of names
+    const arena: Arena = { number, path, file, frontierChunks: 0, sizeBytes: 0 };
+    this.#arenas.set(number, arena);
+    const open: OpenOperation = { kind: 'open', path };
+    this.addTask?.({
+      operations: [
+        { kind: 'create', path },
+        { kind: 'syncDirectory', path: STORAGE_DIRECTORY },
+        open,
+      ],
+      onDone: () => {
+        arena.file = assertDefined(open.file, 'An opened arena has a file');
+        this.#space.noteWritten(path);
+      },
+    });
   }
 
   /** Whether a chunk is still beyond its arena's frontier. */
@@ -162,16 +189,14 @@ export class ArenaSet {
    */
   get promisedBytes(): number {
     let promised = 0;
-    for (const arena of this.#arenas.values()) {
-      promised += Math.max(0, arena.frontierChunks * CHUNK_BYTES - arena.sizeBytes);
-      promised += holeBytesOf(arena);
-    }
+    for (const { path, frontierChunks } of this.#arenas.values())
+      promised += Math.max(0, frontierChunks * CHUNK_BYTES - this.#space.takenBytesOf(path));
     return promised;
   }
 
   /** Free space that is neither ballast nor promised. May be negative. */
   spareBytes(): number {
-    return this.#disk.freeBytes() - BALLAST_BYTES - this.promisedBytes;
+    return this.#space.freeBytes - BALLAST_BYTES - this.promisedBytes;
   }
 
   #requireSpace(bytes: number): void {
@@ -183,93 +208,93 @@ export class ArenaSet {
     throw new WalrusError('DISK_FULL', message);
   }
 
+  /** Writes while the disk is being opened, blocking. `syncAll` follows. */
   write(bytes: Uint8Array, address: number): void {
     const arena = this.#arenaOf(address);
     const position = address % ARENA_BYTES;
-    if (!this.#dirty.includes(arena)) this.#dirty.push(arena);
-    arena.file.write(bytes, position);
-    arena.holeBytes = undefined;
+    assertDefined(arena.file, 'An arena has its file at the start').write(bytes, position);
     arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
   }
 
-  /** As `DiskFile.writeDirect`. */
-  writeDirect(parts: readonly Uint8Array[], address: number): boolean {
+  /** Returns a write for a group. One that finds no space does not keep the others from the disk. */
+  writeOf(parts: readonly Uint8Array[], address: number, isDirect = false): WriteOperation {
     const arena = this.#arenaOf(address);
+    const { path } = arena;
     const position = address % ARENA_BYTES;
-    if (!this.#dirty.includes(arena)) this.#dirty.push(arena);
-    if (!arena.file.writeDirect(parts, position)) return false;
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
-    arena.holeBytes = undefined;
-    arena.sizeBytes = Math.max(arena.sizeBytes, position + wholePagesBytes(length));
-    return true;
-  }
-
-  /** Writes without making the arena part of the next group: for what may be lost. */
-  writeLazily(bytes: Uint8Array, address: number): void {
-    const arena = this.#arenaOf(address);
-    const position = address % ARENA_BYTES;
-    arena.file.write(bytes, position);
-    arena.holeBytes = undefined;
-    arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
+    const write: WriteOperation = {
+      kind: 'write',
+      path,
+      position,
+      parts,
+      isDirect,
+      mayLackSpace: true,
+      elapsedMs: 0,
+    };
+    arena.sizeBytes = Math.max(arena.sizeBytes, position + bytesOfWrite(write));
+    if (arena.file) this.#space.noteWritten(path);
+    return write;
   }
 
   /** Makes the next reads see the staged bytes of their replica. */
-  overlay(staged: StagedBytes | null): void {
+  overlay(staged: readonly StagedBytes[]): void {
     this.#staged = staged;
   }
 
   /** How many bytes from an address on can be read from memory. */
   stagedFrom(address: number): number {
-    const staged = this.#staged;
-    if (!staged || address < staged.address) return 0;
-    return Math.max(0, staged.address + staged.length - address);
+    let end = address;
+    for (const staged of this.#staged) {
+      if (staged.address <= end) end = Math.max(end, staged.address + staged.length);
+    }
+    return end - address;
   }
 
   /** Fills `into`; what is beyond the end of the file is zeros. */
   read(into: Uint8Array, address: number): void {
-    if (this.stagedFrom(address) < into.length) {
-      const count = this.#arenaOf(address).file.read(into, address % ARENA_BYTES);
-      if (count < into.length) into.fill(0, count);
+    const end = address + into.length;
+    // Staged bytes are the end of their block. The pages below them may not be cached.
+    let storedEnd = end;
+    for (const staged of this.#staged.toReversed()) {
+      if (staged.address + staged.length >= storedEnd)
+        storedEnd = Math.min(storedEnd, staged.address);
     }
-    const staged = this.#staged;
-    if (!staged) return;
-    const start = Math.max(address, staged.address);
-    const end = Math.min(address + into.length, staged.address + staged.length);
-    if (start >= end) return;
-    into.set(staged.buffer.subarray(start - staged.address, end - staged.address), start - address);
+    if (storedEnd > address) {
+      const stored = into.subarray(0, storedEnd - address);
+      stored.fill(0, this.#arenaOf(address).file?.read(stored, address % ARENA_BYTES) ?? 0);
+    }
+    for (const staged of this.#staged) {
+      const from = Math.max(address, staged.address);
+      const to = Math.min(end, staged.address + staged.length);
+      if (from < to)
+        into.set(
+          staged.buffer.subarray(from - staged.address, to - staged.address),
+          from - address,
+        );
+    }
   }
 
   /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */
   async readAside(into: Uint8Array, address: number): Promise<void> {
-    await this.#arenas.get(arenaOf(address))?.file.readAsync(into, address % ARENA_BYTES);
+    await this.#arenas.get(arenaOf(address))?.file?.readAsync(into, address % ARENA_BYTES);
   }
 
-  /** Makes an arena durable independently of the groups, without taking an error away from them. */
-  syncAside(address: number, done: (error: Error | null) => void): void {
-    const arena = this.#arenaOf(address);
-    arena.aside ??= this.#disk.open(arenaPath(arena.number));
-    arena.aside.syncAsync(done);
-  }
-
-  /** The files written since the last call. */
-  takeDirty(): DiskFile[] {
-    const files = this.#dirty.map((arena) => arena.file);
-    this.#dirty = [];
-    return files;
+  /** Measures the free space and all arenas, blocking. */
+  measureAll(): void {
+    const arenas = [...this.#arenas.values()];
+    this.#space.adopt({
+      paths: arenas.map(({ path }) => path),
+      takenBytes: arenas.map(({ file }) => (file ? takenBytesOf(file) : 0)),
+      freeBytes: this.#disk.freeBytes(),
+    });
   }
 
   /** Makes everything durable, blocking. */
   syncAll(): void {
-    for (const arena of this.#arenas.values()) arena.file.sync();
-    this.#dirty = [];
+    for (const arena of this.#arenas.values()) arena.file?.sync();
   }
 
   close(): void {
-    for (const arena of this.#arenas.values()) {
-      arena.holeBytes ??= 0; // a closed file cannot be measured
-      arena.aside?.close();
-      arena.file.close();
-    }
+    for (const arena of this.#arenas.values()) arena.file?.close();
   }
 
   #arenaOf(address: number): Arena {
@@ -280,13 +305,4 @@ export class ArenaSet {
 
 function arenaOf(address: number): number {
   return Math.floor(address / ARENA_BYTES);
-}
-
-function holeBytesOf(arena: Arena): number {
-  try {
-    return (arena.holeBytes ??= arena.file.holeBytes?.() ?? 0);
-  } catch (error) {
-    if (!isWalrusError(error)) throw error;
-    return 0; // the next write reports a failed disk
-  }
 }

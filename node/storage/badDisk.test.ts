@@ -399,9 +399,11 @@ test('A new arena whose name cannot be made durable turns the disk read-only, an
   world.disk.faults = { ...NO_FAULTS, capacityBytes: 0 }; // no chunk is prepared at start
   restart(world);
   world.disk.faults = NO_FAULTS;
+  world.measure();
   world.disk.failSyncs();
-  expect(codeOf(() => world.replica(1).append(makeBatch(0), LEADER))).toBe('DISK_FAILED');
-  expect(world.engine.health.state).toBe('READ_ONLY');
+  world.replica(1).append(makeBatch(0), LEADER);
+  world.clock.run();
+  expect([world.engine.health.state, world.replica(1).durableTail]).toEqual(['READ_ONLY', 0]);
   world.disk.heal();
   restart(world);
   expect(world.replica(1).append(makeBatch(0), LEADER)).toBe(1);

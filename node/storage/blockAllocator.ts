@@ -26,6 +26,8 @@ export class BlockAllocator {
   readonly #chunks = new Map<number, Chunk>();
   readonly #freeBlocks: number[][] = BLOCK_CLASS_BYTES.map(() => []);
   #freeChunks: number[] = [];
+  /** Chunks that this process has added, and of which nothing was freed yet. */
+  readonly #newChunks = new Set<number>();
   #usedBytes = 0;
   /** Called when a chunk was taken, so that new ones can be prepared. */
   onChunkTaken: () => void = () => undefined;
@@ -66,6 +68,11 @@ export class BlockAllocator {
         sum + Math.max(0, length * blockBytes(blockClass) - CHUNK_BYTES),
       this.#freeChunks.length * CHUNK_BYTES,
     );
+  }
+
+  /** Whether the space at an address may hold old data, which the page cache no longer has. */
+  isReused(address: number): boolean {
+    return !this.#newChunks.has(chunkOf(address));
   }
 
   /** The largest class that has a free block of at least this size; null if there is none. */
@@ -131,6 +138,7 @@ export class BlockAllocator {
     const chunk = this.#chunkAt(chunkAddress, blockClass);
     assert(chunk.usedCount > 0, 'A block is freed once');
     chunk.usedCount -= 1;
+    this.#newChunks.delete(chunkAddress);
     if (!this.#arenas.holds(address)) return; // it is in a lost arena, which cannot be used
     const free = this.#freeBlocks[blockClass] ?? [];
     if (chunk.usedCount > 0) {
@@ -147,6 +155,7 @@ export class BlockAllocator {
   /** Adds a prepared chunk. It is used after the recycled ones. */
   addPreparedChunk(address: number): void {
     this.#freeChunks.unshift(address);
+    this.#newChunks.add(address);
   }
 
   #takeChunk(): number {
@@ -154,6 +163,7 @@ export class BlockAllocator {
     if (address === undefined) {
       address = this.#arenas.nextFreshChunk();
       this.#arenas.takeFreshChunk(address);
+      this.#newChunks.add(address);
     }
     this.onChunkTaken();
     return address;

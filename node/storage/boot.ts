@@ -5,8 +5,14 @@ import { WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
 import { randomHex, type Random } from '../../base/system/random.ts';
 import type { NodeId } from '../../base/units.ts';
+import type { CommitTask } from './commitPlan.ts';
 import { JOURNAL_FORMAT_VERSION, SPARSE_FORMAT_VERSION } from './geometry.ts';
-import { readSuperblocks, writeSuperblocks, type Superblock } from './superblock.ts';
+import {
+  readSuperblocks,
+  superblockWrites,
+  writeSuperblocks,
+  type Superblock,
+} from './superblock.ts';
 
 /** The bytes of a boot's nonce. */
 const NONCE_BYTES = 16;
@@ -43,9 +49,14 @@ export function beginBoot(options: BootOptions): Superblock {
   return superblock;
 }
 
-/** The superblocks after `beginBoot`. Each change is durable on return, or throws DISK_FAILED. */
+/**
+ * The superblocks after `beginBoot`. Until the boot is registered, a change is durable on return, or
+ * throws DISK_FAILED. From then on, it comes before the writes of the next group.
+ */
 export class BootedDisk {
   superblock: Superblock;
+  /** Null while there are no groups: at the start and at the end. */
+  addTask: ((task: CommitTask) => void) | null = null;
   readonly #disk: Disk;
   readonly #onFailure: (error: unknown) => void;
 
@@ -75,7 +86,9 @@ export class BootedDisk {
   #change(fields: Partial<Superblock>): void {
     const superblock = { ...this.superblock, ...fields, writes: this.superblock.writes + 1 };
     try {
-      writeSuperblocks(this.#disk, superblock, 0);
+      if (this.addTask && this.superblock.isRegistered)
+        this.addTask({ operations: superblockWrites(superblock, 0) });
+      else writeSuperblocks(this.#disk, superblock, 0);
     } catch (error) {
       this.#onFailure(error);
       throw error;

@@ -11,6 +11,7 @@ import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { assert } from '../../base/assert.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
+import { replacementOf, writeOf } from '../../base/system/diskQueue.ts';
 import { isWalrusError, messageOf, WalrusError } from '../../base/errors.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import {
@@ -21,6 +22,7 @@ import {
   writeCatalogRecord,
   type CatalogRecord,
 } from './catalogRecord.ts';
+import type { CommitPlan } from './commitPlan.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
 import { addBlock, type ReplicaRecord } from './replicaRecord.ts';
 
@@ -39,20 +41,30 @@ const REWRITE_BYTES_MIN = MIB;
 /** The records of all replicas, as the catalog's file has them. */
 export type CatalogState = Map<number, ReplicaRecord>;
 
+/** The catalog's part of the group in flight. */
+interface Writing {
+  /** The pending records that it has taken. */
+  readonly records: Uint8Array;
+  /** The state of the file once it has succeeded. */
+  readonly tail: number;
+  readonly fileBytes: number;
+  readonly kind: 'records' | 'mark' | 'rewrite';
+  /** How many operations of the group must have succeeded for that. */
+  readonly doneCount: number;
+}
+
 export class Catalog {
-  readonly #disk: Disk;
-  #file: DiskFile;
   #fileBytes: number;
-  /** Where the next record is written, without pending ones. */
+  /** Where the next record is written, without pending ones and those in flight. */
   #tail = 0;
   #synced = 0;
-  #syncStarted = 0;
   #rewriteAt = REWRITE_BYTES_MIN;
   readonly #pending = new ByteWriter(4 * KIB);
+  #writing: Writing | null = null;
+  /** A rewrite has found no space, and its file is still there. */
+  #hasLeftover = false;
 
-  private constructor(disk: Disk, file: DiskFile) {
-    this.#disk = disk;
-    this.#file = file;
+  private constructor(file: DiskFile) {
     this.#fileBytes = file.sizeBytes();
   }
 
@@ -63,9 +75,13 @@ export class Catalog {
   static open(disk: Disk): { readonly catalog: Catalog; readonly state: CatalogState } {
     if (disk.exists(NEW_PATH)) disk.remove(NEW_PATH);
     if (!disk.exists(CATALOG_PATH)) throw damaged('it is missing');
-    const catalog = new Catalog(disk, disk.open(CATALOG_PATH));
-    const state = catalog.#load();
-    return { catalog, state };
+    const file = disk.open(CATALOG_PATH);
+    try {
+      const catalog = new Catalog(file);
+      return { catalog, state: catalog.#load(file) };
+    } finally {
+      file.close();
+    }
   }
 
   /** Creates the catalog of a disk without replicas, durably. */
@@ -88,100 +104,119 @@ export class Catalog {
 
   /** Adds a record to the next group. */
   append(record: CatalogRecord): void {
-    writeCatalogRecord(this.#pending, record, this.#synced);
+    // During a rewrite it is open which file gets the record, so it proves nothing about either.
+    writeCatalogRecord(this.#pending, record, this.#writing?.kind === 'rewrite' ? 0 : this.#synced);
   }
 
   /**
-   * Writes what is pending.
-   * @returns the file, when it must be synced for the group
+   * Adds the pending records to a group, or a new file if this one has grown.
+   * @param replicas - The present state, with the pending records. Without it, nothing is rewritten.
    */
-  writePending(): DiskFile | null {
-    if (this.#pending.length === 0) return null;
-    this.#write();
-    this.#syncStarted = this.#tail;
-    return this.#file;
-  }
-
-  #write(): void {
-    const end = this.#tail + this.#pending.length;
-    if (end > this.#fileBytes) {
-      const grown = Math.ceil(end / GROWTH_BYTES) * GROWTH_BYTES;
-      this.#file.write(new Uint8Array(grown - this.#fileBytes), this.#fileBytes);
-      this.#fileBytes = grown;
+  plan(plan: CommitPlan, replicas?: () => Iterable<ReplicaRecord>): void {
+    assert(this.#writing === null, 'One group writes the catalog at a time');
+    if (this.#pending.length === 0) return;
+    if (this.#hasLeftover) plan.operations.push({ kind: 'remove', path: NEW_PATH });
+    this.#hasLeftover = false;
+    if (replicas && this.#tail + this.#pending.length > this.#rewriteAt) {
+      this.#planRewrite(plan, replicas());
+      return;
     }
-    this.#file.write(this.#pending.view(), this.#tail);
-    this.#tail = end;
-    this.#pending.clear();
-  }
-
-  /** The sync that followed `writePending` has succeeded. */
-  onSynced(): void {
-    this.#synced = Math.max(this.#synced, this.#syncStarted);
+    this.#planAppend(plan, 'records');
+    plan.sync(CATALOG_PATH);
   }
 
   /**
    * Records without a sync that everything is durable, so that later damage is not taken for a torn
    * write.
    */
-  writeMark(): void {
+  planMark(plan: CommitPlan): void {
     // A tail beyond the synced position is a mark that has been written already.
-    if (this.#pending.length > 0 || this.#synced < this.#tail) return;
+    if (this.#writing || this.#pending.length > 0 || this.#synced < this.#tail) return;
     this.append({ kind: 'MARK', segmentId: 0 });
-    this.#write();
+    this.#planAppend(plan, 'mark');
   }
 
-  get needsRewrite(): boolean {
-    return this.#tail + this.#pending.length > this.#rewriteAt;
+  #takePending(): Uint8Array {
+    const records = this.#pending.view().slice();
+    this.#pending.clear();
+    return records;
   }
 
-  /**
-   * Replaces the file with one that only has the present state, and makes it durable, blocking.
-   * Pending records must be part of `replicas`.
-   */
-  rewrite(replicas: Iterable<ReplicaRecord>): void {
+  #planAppend({ operations }: CommitPlan, kind: 'records' | 'mark'): void {
+    const records = this.#takePending();
+    const tail = this.#tail + records.length;
+    let fileBytes = this.#fileBytes;
+    if (tail > fileBytes) {
+      fileBytes = Math.ceil(tail / GROWTH_BYTES) * GROWTH_BYTES;
+      operations.push(
+        writeOf(CATALOG_PATH, new Uint8Array(fileBytes - this.#fileBytes), this.#fileBytes),
+      );
+    }
+    operations.push(writeOf(CATALOG_PATH, records, this.#tail));
+    this.#writing = { records, tail, fileBytes, kind, doneCount: operations.length };
+  }
+
+  /** Replaces the file with one that only has the present state. */
+  #planRewrite({ operations }: CommitPlan, replicas: Iterable<ReplicaRecord>): void {
     const writer = new ByteWriter(64 * KIB);
     for (const replica of replicas) writeReplica(writer, replica);
     // The last record says that all before it is durable, which is true once the new name is.
     writeCatalogRecord(writer, { kind: 'MARK', segmentId: 0 }, writer.length);
-    const file = this.#disk.create(NEW_PATH);
     const fileBytes = Math.ceil(writer.length / GROWTH_BYTES) * GROWTH_BYTES;
     const bytes = new Uint8Array(fileBytes);
     bytes.set(writer.view());
-    file.write(bytes, 0);
-    file.sync();
-    this.#disk.rename(NEW_PATH, CATALOG_PATH);
-    this.#disk.syncDirectory(STORAGE_DIRECTORY);
-    this.#file.close();
-    this.#file = file;
+    operations.push(...replacementOf(CATALOG_PATH, NEW_PATH, bytes));
+    const records = this.#takePending();
+    this.#writing = {
+      records,
+      tail: writer.length,
+      fileBytes,
+      kind: 'rewrite',
+      doneCount: operations.length,
+    };
+  }
+
+  /** The group has succeeded. */
+  onCommitted(isSynced: boolean): void {
+    if (!this.#writing) return;
+    const { tail, fileBytes, kind } = this.#writing;
+    this.#writing = null;
+    this.#tail = tail;
     this.#fileBytes = fileBytes;
-    this.#tail = writer.length;
-    this.#synced = writer.length;
-    this.#syncStarted = writer.length;
-    this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * writer.length);
-    this.#pending.clear();
+    if (kind === 'rewrite') this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * tail);
+    if (kind === 'rewrite' || (kind === 'records' && isSynced)) this.#synced = tail;
   }
 
-  sync(): void {
-    this.#file.sync();
-    this.#synced = this.#tail;
+  /** A full disk has ended the group after so many operations. Its records are pending again. */
+  onAborted(doneCount: number): void {
+    const writing = this.#writing;
+    if (!writing) return;
+    if (writing.kind === 'rewrite') {
+      if (doneCount >= writing.doneCount) {
+        this.onCommitted(true); // it has syncs of its own
+        return;
+      }
+      // Fences and deletions may still fit into the present file.
+      this.#hasLeftover = true;
+      this.#rewriteAt = this.#tail + writing.records.length + REWRITE_BYTES_MIN;
+    }
+    this.#writing = null;
+    const later = this.#takePending();
+    this.#pending.raw(writing.records).raw(later);
   }
 
-  close(): void {
-    this.#file.close();
-  }
-
-  #readAll(): Uint8Array {
+  #readAll(file: DiskFile): Uint8Array {
     const bytes = new Uint8Array(this.#fileBytes);
     try {
-      this.#file.read(bytes, 0);
+      file.read(bytes, 0);
     } catch (error) {
       throw damaged(`it cannot be read: ${messageOf(error)}`, error);
     }
     return bytes;
   }
 
-  #load(): CatalogState {
-    const bytes = this.#readAll();
+  #load(file: DiskFile): CatalogState {
+    const bytes = this.#readAll(file);
     const state: CatalogState = new Map();
     const reader = new ByteReader(bytes, 'catalog record');
     let snapshot: Uint8Array = NO_SNAPSHOT;
@@ -218,10 +253,9 @@ export class Catalog {
     // Another sync alone would not write it.
     const unproven = bytes.subarray(proven);
     unproven.fill(0, at - proven);
-    this.#file.write(unproven, proven);
-    this.#file.sync();
+    file.write(unproven, proven);
+    file.sync();
     this.#synced = at;
-    this.#syncStarted = at;
     // Most snapshots are obsolete. If they counted, frequent restarts would put off every rewrite.
     this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * (at - snapshotBytes));
     return state;

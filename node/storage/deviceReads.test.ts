@@ -61,10 +61,10 @@ function coldLog(options: { readonly isCached?: boolean; readonly failsAside?: b
   return { world, engine, missed, read, readNow, readAll };
 }
 
-test('only the first small reads of a cold log wait for the device on the event loop', async () => {
+test('no read of a cold log waits for the device on the event loop', async () => {
   const { missed, readAll } = coldLog();
   await readAll(0);
-  expect(missed.blocking).toBeLessThanOrEqual(128 * KIB);
+  expect(missed.blocking).toBe(0);
   expect(missed.aside).toBeGreaterThan(22 * MIB);
 });
 
@@ -97,12 +97,6 @@ test('with a full queue, a reader at the tail does not wait, and another one get
   expect(await read(235)).toBe(BATCH_COUNT);
 });
 
-test('nothing is read twice while the page cache has the data', async () => {
-  const { missed, readAll } = coldLog({ isCached: true });
-  await readAll(0);
-  expect(missed.aside).toBe(0);
-});
-
 test('a failed load is left to the real read', async () => {
   const { missed, readAll } = coldLog({ failsAside: true });
   await readAll(0);
@@ -123,11 +117,24 @@ test('a closed engine loads nothing more, and resumes no reader', async () => {
   loads.mockRestore();
 });
 
-test('loads end once nothing has come from the device for a while', async () => {
-  const { world, engine, read, readNow, readAll } = coldLog();
-  await readAll(0);
-  await read(0);
-  world.clock.setTimer(60_000, () => undefined);
-  world.clock.run();
-  expect(engine.deviceReads.attempt(() => readNow(100))).toMatchObject({ nextOffset: 110 });
-});
+test.each(['a pause', 'a commit that hangs'])(
+  'loads end once the page cache has served them all, until %s',
+  async (cause) => {
+    const { world, engine, readNow, readAll } = coldLog({ isCached: true });
+    const isLoading = (from: number): boolean =>
+      engine.deviceReads.attempt(() => readNow(from)) instanceof Loading;
+    for (let pass = 0; pass < 3; pass += 1) {
+      await readAll(0);
+      // Until the loader has forgotten the rest of the log.
+      for (let second = 0; second < 25; second += 1) {
+        world.clock.advance(1000);
+        await engine.deviceReads.run(() => readNow(0));
+      }
+    }
+    expect(isLoading(100)).toBe(false);
+    world.disk.hangWrites();
+    if (cause !== 'a pause') world.create(2);
+    world.clock.advance(cause === 'a pause' ? 30_000 : 300);
+    expect(isLoading(150)).toBe(true);
+  },
+);

@@ -1,7 +1,7 @@
 /**
  * Keeps readers of old data from stalling the node (docs/adr/0345). Reads are blocking calls, which
- * is fastest for what the page cache has. Once they go to the device, a reader is interrupted
- * before it would block, the thread pool loads what it needs, and the reader starts over.
+ * is fastest for what the page cache has. Unless that has lately served all of them, a reader of
+ * old data is interrupted before it might block, the thread pool loads what it needs, and the reader starts over.
  *
  * A load only fills the page cache. What it reads is dropped, and the real read finds any failure.
  */
@@ -13,11 +13,12 @@ import type { ArenaSet } from './arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
 import type { ByteRange } from './pageLoader.ts';
 
-/** The disk is cold once this much has come from the device. */
+/** The disk is cold again once this much has come from the device... */
 const MISSED_BYTES_MIN = 16 * KIB;
-/** How long it stays cold after that. */
-const COLD_MS = 2000;
-/** It is warm earlier once the page cache has served this much: a load costs a copy. */
+/** ...or nobody has read old data for this long, or a commit has taken this long. */
+const WARM_IDLE_MS = 2000;
+const SUSPECT_COMMIT_MS = 200;
+/** It is warm once the page cache has served this much in a row: a load costs a copy. */
 const WARM_BYTES = 64 * MIB;
 /** A read needs block headers, an index, records and perhaps a large batch. Then it blocks. */
 const LOAD_COUNT_MAX = 6;
@@ -43,10 +44,12 @@ export class DeviceReads {
   /** What the interrupted read needs. */
   #needed: readonly ByteRange[] = [];
   #deviceBytes: number;
-  #coldUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #commits: { readonly ageMs: number };
+  #readMs = Number.NEGATIVE_INFINITY;
   #loadedBytesAtMiss = 0;
 
-  constructor(disk: Disk, arenas: ArenaSet, clock: Clock) {
+  constructor(disk: Disk, arenas: ArenaSet, clock: Clock, commits: { readonly ageMs: number }) {
+    this.#commits = commits;
     this.#disk = disk;
     this.#clock = clock;
     this.#loader = new PageLoader(arenas, clock);
@@ -87,14 +90,18 @@ export class DeviceReads {
     const deviceBytes = this.#isAttempting ? this.#disk.deviceReadBytes?.() : undefined;
     if (deviceBytes === undefined) return false;
     const nowMs = this.#clock.monotonicMs();
-    const { loadedBytes, isIdle } = this.#loader;
-    if (deviceBytes - this.#deviceBytes >= MISSED_BYTES_MIN) {
+    const { loadedBytes } = this.#loader;
+    const hasMissed = deviceBytes - this.#deviceBytes >= MISSED_BYTES_MIN;
+    if (
+      hasMissed ||
+      nowMs - this.#readMs > WARM_IDLE_MS ||
+      this.#commits.ageMs > SUSPECT_COMMIT_MS
+    ) {
       this.#deviceBytes = deviceBytes;
-      this.#coldUntilMs = nowMs + COLD_MS;
       this.#loadedBytesAtMiss = loadedBytes;
     }
-    const isCold = nowMs < this.#coldUntilMs || !isIdle;
-    return isCold && loadedBytes - this.#loadedBytesAtMiss < WARM_BYTES;
+    this.#readMs = nowMs;
+    return loadedBytes - this.#loadedBytesAtMiss < WARM_BYTES;
   }
 
   /** Interrupts a guarded read unless these ranges have just been loaded. */

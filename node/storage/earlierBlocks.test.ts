@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { isWalrusError } from '../../base/errors.ts';
 import { KIB, offset } from '../../base/units.ts';
 import { NO_FAULTS } from '../sim/simDisk.ts';
-import { ArenaSet } from './arenaSet.ts';
+import { openArenas } from './testing/arenas.ts';
 import { BLOCK_DATA_START, type BlockHeader } from './blockHeader.ts';
 import { readBlockStart } from './blockCheck.ts';
 import { EarlierBlocks } from './earlierBlocks.ts';
@@ -57,7 +57,7 @@ function sayings(world: StorageWorld): unknown {
 }
 
 function headerOf(world: StorageWorld, sequence: number): BlockHeader {
-  const arenas = new ArenaSet(world.disk);
+  const arenas = openArenas(world.disk);
   return readBlockStart({ arenas }, world.log(1).record, sequence).header!;
 }
 
@@ -124,7 +124,7 @@ test('of much data, the start of each block and a limited number of indexes are 
     return { address: i * BLOCK_SPAN, blockClass: 3, boot: 1, count: i, end: BLOCK_SPAN };
   });
   const blockIndexes = new Map<BlockRef, SegmentIndex>();
-  const arenas = new ArenaSet(new StorageWorld().disk);
+  const arenas = openArenas(new StorageWorld().disk);
   const record = { ...filled(1).log(1).record, blocks };
   const earlier = new EarlierBlocks(
     {

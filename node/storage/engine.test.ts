@@ -1,4 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
+import { WalrusError } from '../../base/errors.ts';
 import { concatBytes } from '../../base/binary/bytes.ts';
 import { SeededRandom } from '../../base/system/random.ts';
 import { effort } from '../../base/testing/effort.ts';
@@ -241,6 +242,7 @@ describe('Engine', () => {
     check();
     world.engine.deleteReplica(segmentId(2));
     world.disk.faults = { ...world.disk.faults, capacityBytes: 80 * MIB };
+    world.measure();
     world.replica(1).append(batch(count), LEADER);
     count += 1;
     world.clock.run();
@@ -255,11 +257,11 @@ describe('Engine', () => {
     world.create(1).append(makeBatch(0), LEADER);
     world.clock.run();
     world.disk.freeBytes = () => {
-      throw new Error('ENOENT: no such file or directory');
+      throw new WalrusError('DISK_FAILED', 'ENOENT: no such file or directory');
     };
+    world.measure();
     expect(world.engine.usage().freeBytes).toBe(0);
-    expect(world.engine.health.state).toBe('HEALTHY'); // who asks for figures changes nothing
-    expect(world.engine.checkDisk()).toEqual({
+    expect(world.engine.health).toEqual({
       state: 'READ_ONLY',
       error: expect.objectContaining({ code: 'DISK_FAILED' }),
     });

@@ -8,6 +8,8 @@
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Disk, DiskLock } from '../../base/system/disk.ts';
+import type { DiskQueue } from '../../base/system/diskQueue.ts';
+import { runBlocking } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
 import { segmentId, type SegmentId } from '../../base/units.ts';
@@ -15,7 +17,10 @@ import { visitEach, type Sliced } from '../../base/scheduling/sliced.ts';
 import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator, claimBlocks } from './blockAllocator.ts';
 import { beginBoot, BootedDisk, type BootOptions } from './boot.ts';
-import { Catalog } from './catalog.ts';
+import { Catalog, type CatalogState } from './catalog.ts';
+import { CommitPlan, type CommitTask } from './commitPlan.ts';
+import { FreeSpace } from './freeSpace.ts';
+import { InlineQueue } from './inlineQueue.ts';
 import { FramePeeker } from './framePeeker.ts';
 import { BALLAST_BYTES, LOCK_PATH, STORAGE_DIRECTORY } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
@@ -52,6 +57,8 @@ import { NumberStore } from './numberStore.ts';
  * still use.
  */
 const CREATE_FREE_BYTES_MIN = BALLAST_BYTES / 2;
+/** How old the figures of free space get before a queue that is not inline measures again. */
+const SPACE_AGE_MS_MAX = 100;
 
 export interface OpenStorageOptions extends BootOptions {
   readonly clock: Clock;
@@ -60,6 +67,8 @@ export interface OpenStorageOptions extends BootOptions {
    * lost.
    */
   readonly sync?: 'always' | 'none';
+  /** The engine closes it. Default: writes block the caller's thread. */
+  readonly queue?: DiskQueue;
   /** Whether streams may bypass the page cache (streamWriter.ts). Default: false. */
   readonly directWrites?: boolean | StreamRules;
   /**
@@ -75,11 +84,14 @@ export interface OpenStorageOptions extends BootOptions {
  * @throws {WalrusError} DATA_DIR_LOCKED, WRONG_DATA_DIR, UNSUPPORTED_VERSION, DISK_FAILED
  */
 export function openStorage(options: OpenStorageOptions): Engine {
-  const lock = options.disk.lock(LOCK_PATH);
+  const { disk, clock, queue = new InlineQueue(disk, clock) } = options;
+  let lock: DiskLock | undefined;
   try {
-    return new Engine(options, beginBoot(options), lock);
+    lock = disk.lock(LOCK_PATH);
+    return new Engine(options, beginBoot(options), lock, queue);
   } catch (error) {
-    lock.release();
+    void queue.close();
+    lock?.release();
     throw error;
   }
 }
@@ -89,6 +101,8 @@ export class Engine implements StorageEngine {
   readonly #boot: BootedDisk;
   readonly #disk: Disk;
   readonly #lock: DiskLock;
+  readonly #queue: DiskQueue;
+  readonly #space: FreeSpace;
   readonly #logger: Logger;
   readonly #sync: 'always' | 'none';
   readonly #context: StorageContext;
@@ -106,7 +120,12 @@ export class Engine implements StorageEngine {
   #damageListener: (segmentId: SegmentId) => void = () => undefined;
 
   /** For `openStorage` only. */
-  constructor(options: OpenStorageOptions, superblock: Superblock, lock: DiskLock) {
+  constructor(
+    options: OpenStorageOptions,
+    superblock: Superblock,
+    lock: DiskLock,
+    queue: DiskQueue,
+  ) {
     const { disk, clock, logger = SILENT, sync = 'always', directWrites = false } = options;
     const onFailure = (error: unknown): void => commit.fail(error);
     this.#boot = new BootedDisk(disk, superblock, onFailure);
@@ -116,17 +135,21 @@ export class Engine implements StorageEngine {
     this.#logger = logger;
     const { catalog, state } = Catalog.open(disk);
     this.#catalog = catalog;
-    const arenas = new ArenaSet(disk);
+    this.#queue = queue;
+    const ageMsMax = queue instanceof InlineQueue ? 0 : SPACE_AGE_MS_MAX;
+    this.#space = new FreeSpace({ queue, clock, ageMsMax, onFailure });
+    const arenas = new ArenaSet(disk, this.#space);
     const allocator = new BlockAllocator(arenas, claimBlocks(arenas, state));
     const replicaRecords = (): Iterable<ReplicaRecord> => this.#records();
     this.#journalFile = new JournalFile({
       ...options,
+      queue,
       onFailure,
       spareBytes: () => arenas.spareBytes(),
       setHasJournal: (hasJournal) => this.#boot.setHasJournal(hasJournal),
     });
     const journal = new Journal(this.#journalFile, clock);
-    const commit = new GroupCommit({ arenas, catalog, journal, clock, sync, replicaRecords });
+    const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => {
       this.#onHealthChange(health);
     };
@@ -137,15 +160,15 @@ export class Engine implements StorageEngine {
       catalog,
       commit,
       journal,
-      snapshotFiles: new SnapshotFiles(disk, commit, logger),
+      snapshotFiles: new SnapshotFiles(disk, commit, this.#space, logger),
       peeker: new FramePeeker(arenas),
-      deviceReads: new DeviceReads(disk, arenas, clock),
+      deviceReads: new DeviceReads(disk, arenas, clock, commit.syncTimes),
       clock,
       blockIndexes: new Map(),
       coldNumbers: new NumberStore(),
       warmIds: new Set(),
       runs: new RunPool(),
-      writer: new StreamWriter(arenas, clock, sync === 'always' && directWrites),
+      writer: new StreamWriter(arenas, allocator, sync === 'always' && directWrites),
       frameHeader: { epoch, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 },
       nextBlockEpoch: () => {
         this.#blockCount += 1;
@@ -157,16 +180,19 @@ export class Engine implements StorageEngine {
         checkReserve(this.#reserve, this, { segmentId, sizeBytes }),
       onDamage: (id) => this.#onDamage(id),
     };
-    const sharedSyncMs = (): number => commit.sharedSyncMs;
-    const pendingBytes = (): number => commit.pendingBytes;
     this.#prewriter = new Prewriter({
       arenas,
       allocator,
       clock,
-      pendingBytes,
-      sharedSyncMs,
-      onFailure,
+      pendingBytes: () => commit.pendingBytes,
+      sharedSyncMs: () => commit.sharedSyncMs,
+      addTask: (task) => commit.addTask(task),
     });
+    this.#recoverAll(options, state);
+  }
+
+  #recoverAll(options: OpenStorageOptions, state: CatalogState): void {
+    const { arenas } = this.#context;
     if (this.#boot.hasJournal) replayJournal({ ...options, arenas, state });
     // The recovery may cut off bytes that a second replay would bring back.
     this.#journalFile.remove();
@@ -205,11 +231,12 @@ export class Engine implements StorageEngine {
 
   /** Makes durable what the recovery has found and changed. */
   #finishStart(): void {
-    const { arenas, allocator } = this.#context;
+    const { arenas, allocator, commit, peeker } = this.#context;
     const isSynced = this.#sync === 'always';
     const catalog = this.#catalog;
     if (isSynced && arenas.allocatedBytes === 0) {
       try {
+        arenas.measureAll();
         this.#prewriter.prepareFresh();
       } catch (error) {
         if (!isWalrusError(error, 'DISK_FULL')) throw error;
@@ -217,10 +244,18 @@ export class Engine implements StorageEngine {
       }
     }
     arenas.syncAll();
-    catalog.writePending();
-    catalog.sync();
+    const plan = new CommitPlan();
+    catalog.plan(plan);
+    for (const path of plan.syncPaths) plan.operations.push({ kind: 'sync', path });
+    runBlocking(this.#disk, plan.operations);
+    catalog.onCommitted(true);
     // An earlier process may have ended before the names that it created were durable.
     this.#disk.syncDirectory(STORAGE_DIRECTORY);
+    arenas.measureAll();
+    peeker.isStarting = false;
+    const addTask = (task: CommitTask): void => commit.addTask(task);
+    arenas.addTask = addTask;
+    this.#boot.addTask = addTask;
     if (isSynced) allocator.onChunkTaken = () => this.#prewriter.wake();
   }
 
@@ -277,10 +312,11 @@ export class Engine implements StorageEngine {
     assert(!this.#replicas.has(segmentId), `Segment ${segmentId} has a replica here already`);
     assert(/^[0-9a-f]{32}$/.test(options.token), 'A token is 32 hex digits');
     commit.assertWritable(0);
-    if (this.#disk.freeBytes() < CREATE_FREE_BYTES_MIN) {
+    const { freeBytes } = this.#space;
+    if (freeBytes < CREATE_FREE_BYTES_MIN) {
       const message =
         `Cannot create segment ${segmentId}: the disk is full ` +
-        `(needs ${CREATE_FREE_BYTES_MIN} bytes, ${this.#disk.freeBytes()} free)`;
+        `(needs ${CREATE_FREE_BYTES_MIN} bytes, ${freeBytes} free)`;
       throw new WalrusError('DISK_FULL', message);
     }
     const record: ReplicaRecord = {
@@ -365,7 +401,7 @@ export class Engine implements StorageEngine {
 
   usage(): StorageUsage {
     const { allocator, arenas } = this.#context;
-    const diskFreeBytes = this.#freeBytes() ?? 0;
+    const diskFreeBytes = this.#space.freeBytes;
     const freeBytes = Math.max(0, diskFreeBytes - BALLAST_BYTES);
     const growthBytes = Math.max(0, freeBytes - arenas.promisedBytes);
     const usage = {
@@ -394,24 +430,6 @@ export class Engine implements StorageEngine {
     return this.#context.commit.syncTimes.idleMs;
   }
 
-  checkDisk(): DiskHealth {
-    try {
-      this.#disk.freeBytes();
-    } catch (error) {
-      this.#context.commit.fail(error);
-    }
-    return this.health;
-  }
-
-  /** null: the disk cannot tell. */
-  #freeBytes(): number | null {
-    try {
-      return this.#disk.freeBytes();
-    } catch {
-      return null; // `checkDisk` handles this
-    }
-  }
-
   onHealthChange(listener: (health: DiskHealth) => void): void {
     this.#healthListener = listener;
   }
@@ -420,7 +438,7 @@ export class Engine implements StorageEngine {
     return this.#context.deviceReads;
   }
 
-  async close(): Promise<void> {
+  async close(otherWrites?: Promise<void>): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#prewriter.stop();
@@ -437,15 +455,19 @@ export class Engine implements StorageEngine {
       if (error)
         this.#logger.log('error', 'Not everything was flushed', { problem: error.message });
     }
-    commit.stop();
-    arenas.close();
-    this.#catalog.close();
+    const marks = commit.stop();
+    this.#space.stop();
     this.#journalFile.close();
+    await this.#queue.close();
+    arenas.close();
+    this.#boot.addTask = null;
     try {
+      runBlocking(this.#disk, marks.operations);
       if (commit.problem === null && journal.isSettled) this.#journalFile.remove();
     } catch (error) {
       commit.fail(error); // the next start removes it
     }
+    await otherWrites;
     this.#lock.release();
   }
 

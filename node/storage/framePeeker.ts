@@ -18,6 +18,8 @@ const [MAGIC_WORD = 0] = new Uint32Array(new ByteWriter().u32(FRAME_MAGIC).finis
 export class FramePeeker {
   /** What the last successful `peek` found. */
   readonly frame: Frame = newFrame();
+  /** A start reads ahead. Later, what lies beyond a block's last frame would come from the device. */
+  isStarting = true;
   readonly #arenas: ArenaSet;
   readonly #bytes = new Uint8Array(AHEAD_BYTES);
   readonly #view = new DataView(this.#bytes.buffer);
@@ -70,10 +72,14 @@ export class FramePeeker {
     const isThere =
       this.#start >= 0 && address >= this.#start && address + need <= this.#start + this.#length;
     if (!isThere) {
-      const length = Math.min(SLICE_BYTES, blockBytes(block.blockClass) - position);
+      const isBounded = !this.isStarting && position + need <= block.end;
+      const length = Math.min(
+        SLICE_BYTES,
+        (isBounded ? block.end : blockBytes(block.blockClass)) - position,
+      );
       const stagedBytes = this.#arenas.stagedFrom(address);
       if (stagedBytes >= need) this.#read(address, Math.min(length, stagedBytes));
-      else if (address !== this.#readUntil || !this.#readAhead(address, length)) {
+      else if (isBounded || address !== this.#readUntil || !this.#readAhead(address, length)) {
         this.#read(address, length);
       }
     }

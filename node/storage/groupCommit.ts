@@ -1,24 +1,25 @@
 /**
  * One group commit for all replicas of a disk. Everything that is accepted in one turn of the event
- * loop, or during the last sync, is a group: it takes one write for the journal, one for each block
- * that bypasses it, one sync per changed file, and then one report.
+ * loop, or during the last group, is a group. It is one commit of the disk's queue, in this order:
+ * tasks, the catalog, marks, the journal, the blocks that bypass it, and one sync per changed file.
  *
  * At most one group is in flight. A failed write or sync is final, and makes the disk read-only
  * (W3). A full disk is not final: what did not fit stays in memory and is written again a little
- * later, and new appends are refused in the meantime. Everything else continues: data that fits,
- * fences, deletions, and callers that only wait for these.
+ * later, and new appends are refused in the meantime. If only blocks lacked space, everything else
+ * continues: data that fits, fences, deletions, and callers that only wait for these.
  */
+import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
-import type { DiskFile } from '../../base/system/disk.ts';
-import { isWalrusError, messageOf, WalrusError } from '../../base/errors.ts';
+import type { CommitResult, DiskQueue } from '../../base/system/diskQueue.ts';
+import { messageOf, WalrusError } from '../../base/errors.ts';
 import { hasRoomFor } from '../../base/scheduling/room.ts';
 import { KIB, MIB } from '../../base/units.ts';
-import type { ArenaSet } from './arenaSet.ts';
 import type { Catalog } from './catalog.ts';
 import type { CommitMember } from './commitMember.ts';
+import { CommitPlan, type CommitTask } from './commitPlan.ts';
+import { DueMarks, MARK_DELAY_MS } from './dueMarks.ts';
 import type { Journal } from './journal.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
-import { SyncPolicy } from './syncPolicy.ts';
 import { SyncTimes } from './syncTimes.ts';
 import type { DiskHealth } from './types.ts';
 
@@ -31,9 +32,6 @@ export const PENDING_BYTES_MAX = 32 * MIB;
 const SHARED_MEMBERS_MIN = 4;
 const SHARED_BYTES_MIN = 64 * KIB;
 const FULL_RETRY_MS = 500;
-/** How long a member must be idle before its mark is written, and how many are written at once. */
-const MARK_DELAY_MS = 50;
-const MARKS_AT_ONCE_MAX = 256;
 
 export type DurableCallback = (error: WalrusError | null) => void;
 
@@ -48,7 +46,7 @@ interface Waiter {
 }
 
 export interface GroupCommitOptions {
-  readonly arenas: ArenaSet;
+  readonly queue: DiskQueue;
   readonly catalog: Catalog;
   readonly journal: Journal;
   readonly clock: Clock;
@@ -58,12 +56,16 @@ export interface GroupCommitOptions {
   readonly replicaRecords: () => Iterable<ReplicaRecord>;
 }
 
-/** The result of one group. */
 interface Group {
+  readonly tasks: readonly CommitTask[];
+  /** Those with new bytes. */
   readonly members: readonly CommitMember[];
+  /** Those that write to their blocks: members that the journal did not take, and its holders. */
+  readonly writers: readonly CommitMember[];
   readonly waiters: readonly Waiter[];
   readonly afterwards: readonly (() => void)[];
   readonly bytes: number;
+  readonly hasSyncs: boolean;
 }
 
 export class GroupCommit {
@@ -71,33 +73,37 @@ export class GroupCommit {
   onHealthChange: (health: DiskHealth) => void = () => undefined;
   /** Called when the disk turns out to be full. */
   onFull: (error: WalrusError) => void = () => undefined;
+  /** When a group last had many members and bytes. */
   sharedSyncMs = Number.NEGATIVE_INFINITY;
   readonly syncTimes: SyncTimes;
   readonly #options: GroupCommitOptions;
-  readonly #policy = new SyncPolicy();
+  readonly #marks: DueMarks;
+  /** The next group. A member is in `#members` exactly while it `isEnlisted`. */
+  #tasks: CommitTask[] = [];
   #members: CommitMember[] = [];
   #waiters: Waiter[] = [];
   #afterwards: (() => void)[] = [];
-  #appendCount = 0;
   #bytes = 0;
-  #bytesInFlight = 0;
   #inFlight: Group | null = null;
+  /** Whether `commit` runs at the end of this turn. */
   #isScheduled = false;
+  /** Why the last group could not write everything. The first one that can resets it. */
   #full: WalrusError | null = null;
-  /** When each mark is due. A busy member needs none: its next frame has the same proof. */
-  readonly #unmarked = new Map<CommitMember, number>();
-  #markTimer: Timer | null = null;
-  #fullTimer: Timer | null = null;
+  /** Runs while a full disk rests. If the last group was aborted, no other begins meanwhile. */
+  #retryTimer: Timer | null = null;
+  #wasAborted = false;
   #isStopped = false;
 
   constructor(options: GroupCommitOptions) {
     this.#options = options;
     this.syncTimes = new SyncTimes(options.clock);
+    this.#marks = new DueMarks(options.clock, () => this.commit());
+    if (options.sync === 'none') this.#marks.end();
     options.journal.onDue = () => this.schedule();
   }
 
   get pendingBytes(): number {
-    return this.#bytes + this.#bytesInFlight;
+    return this.#bytes + (this.#inFlight?.bytes ?? 0);
   }
 
   /** Whether accepted data is waiting for space. */
@@ -127,7 +133,6 @@ export class GroupCommit {
   /** A member has accepted `bytes` more. */
   enlist(member: CommitMember, bytes: number): void {
     this.#bytes += bytes;
-    this.#appendCount += 1;
     if (!member.isEnlisted) {
       member.isEnlisted = true;
       this.#members.push(member);
@@ -139,7 +144,7 @@ export class GroupCommit {
   dismiss(member: CommitMember): void {
     if (member.isEnlisted) this.#members = this.#members.filter((other) => other !== member);
     member.isEnlisted = false;
-    this.#unmarked.delete(member);
+    this.#marks.delete(member);
   }
 
   /**
@@ -167,6 +172,11 @@ export class GroupCommit {
     this.schedule();
   }
 
+  addTask(task: CommitTask): void {
+    this.#tasks.push(task);
+    this.schedule();
+  }
+
   schedule(): void {
     if (this.#isScheduled || this.#inFlight || !this.#hasWork()) return;
     this.#isScheduled = true;
@@ -180,16 +190,14 @@ export class GroupCommit {
   commit(): void {
     if (this.#inFlight || this.#isStopped || this.health.state === 'READ_ONLY') return;
     if (!this.#hasWork()) return;
-    const files = this.#write();
-    if (!files) return;
-    const appendCount = this.#appendCount;
-    const group = this.#takeGroup();
-    for (const member of group.members) member.beginGroup();
-    this.#options.journal.beginGroup();
-    if (this.#options.sync === 'none') this.#complete(false);
-    else if (files.length === 0) this.#complete(true);
-    else if (this.#policy.blocks(appendCount, group.bytes, files.length)) this.#syncBlocking(files);
-    else this.#syncInBackground(files);
+    const plan = new CommitPlan();
+    const group = this.#takeGroup(plan);
+    if (!group) return;
+    this.#inFlight = group;
+    const done = (result: CommitResult): void => this.#onCommitted(group, result);
+    this.syncTimes.begin();
+    if (plan.operations.length === 0) done({ error: null, doneCount: 0, syncMs: 0 });
+    else this.#options.queue.commit(plan.operations, group.hasSyncs ? plan.syncPaths : [], done);
   }
 
   /** The disk has failed, and is read-only from now on. */
@@ -201,188 +209,177 @@ export class GroupCommit {
     const waiters = [...(this.#inFlight?.waiters ?? []), ...this.#waiters];
     this.#waiters = [];
     this.#inFlight = null;
-    this.#fullTimer?.cancel();
+    this.#retryTimer?.cancel();
     this.onHealthChange(this.health);
     for (const { callback } of waiters) callback(error);
   }
 
-  /** The disk has no space for the accepted data. Keeps it, and tries again. */
-  markFull(error: WalrusError): void {
-    if (this.#full || this.#isStopped) return;
-    this.#full = error;
-    this.onFull(error);
-    this.#fullTimer = this.#options.clock.setTimer(FULL_RETRY_MS, () => {
-      this.#full = null;
-      this.commit();
-    });
-  }
-
-  /** Handles a failed write: a full disk may get space again, anything else is final. */
-  onWriteError(error: unknown): void {
-    if (isWalrusError(error, 'DISK_FULL')) this.markFull(error);
-    else this.fail(error);
-  }
-
-  /** Requests a mark for a member, which is written when the disk is idle. */
+  /** Requests a mark for a member, without waiting for it to be idle. */
   markLater(member: CommitMember): void {
-    this.#unmarked.set(member, 0);
-    this.#scheduleMarks();
+    this.#marks.set(member, 0);
+    this.#marks.wake();
   }
 
   owesMark(member: CommitMember): boolean {
-    return this.#unmarked.has(member);
+    return this.#marks.has(member);
   }
 
-  /** Writes all marks now and ends. Nothing is accepted after this. */
-  stop(): void {
-    if (this.health.state === 'HEALTHY' && this.#options.sync === 'always') {
-      for (const member of this.#unmarked.keys()) member.writeMark();
-      this.#options.catalog.writeMark();
-    }
+  /** Accepts nothing more. Returns the last marks, which the caller writes once the queue is idle. */
+  stop(): CommitPlan {
+    const plan = new CommitPlan();
     this.#isStopped = true;
-    this.#markTimer?.cancel();
-    this.#fullTimer?.cancel();
+    this.#marks.end();
+    this.#retryTimer?.cancel();
+    if (this.health.state === 'HEALTHY' && this.#options.sync === 'always') {
+      for (const member of this.#marks.take()) member.planMark(plan);
+      this.#options.catalog.planMark(plan);
+    }
+    return plan;
   }
 
   #hasWork(): boolean {
-    if (this.#afterwards.length > 0 || this.#options.catalog.pendingBytes > 0) return true;
-    // On a full disk the timer tries the members again.
-    if (this.#full) return this.#waiters.some((waiter) => !this.#isHeldBack(waiter));
-    return this.#members.length > 0 || this.#waiters.length > 0 || this.#options.journal.hasWork;
+    const { catalog, journal } = this.#options;
+    if (this.#retryTimer && this.#wasAborted) return false;
+    if (this.#tasks.length + this.#afterwards.length + catalog.pendingBytes > 0) return true;
+    if (this.#marks.isDue) return true;
+    if (this.#retryTimer)
+      return this.#waiters.some(({ scope }) => !dependsOn(scope, this.#members));
+    return this.isFull || this.#members.length + this.#waiters.length > 0 || journal.hasWork;
   }
 
-  /** Whether something that a caller waits for has found no space. */
-  #isHeldBack({ scope }: Waiter): boolean {
-    if (scope === 'catalog') return false;
-    return scope === 'everything' ? this.#members.length > 0 : scope.isEnlisted;
-  }
-
-  /**
-   * Writes everything that fits. Returns the files to sync, or null if the disk did not even accept
-   * the catalog.
-   */
-  #write(): DiskFile[] | null {
-    const { arenas, catalog, replicaRecords } = this.#options;
-    let catalogFile: DiskFile | null;
-    try {
-      if (catalog.needsRewrite && catalog.pendingBytes > 0) catalog.rewrite(replicaRecords());
-      catalogFile = catalog.writePending();
-    } catch (error) {
-      this.onWriteError(error);
-      return null;
+  /** Moves everything accepted into a group, and plans its commit. Null if the disk fails first. */
+  #takeGroup(plan: CommitPlan): Group | null {
+    const { catalog, journal, clock, replicaRecords, sync } = this.#options;
+    const tasks = this.#tasks.splice(0);
+    for (const { operations, syncPath } of tasks) {
+      plan.operations.push(...operations);
+      if (syncPath !== undefined) plan.sync(syncPath);
     }
-    const journalFile = this.#writeJournal();
-    for (const member of this.#members) member.isEnlisted &&= !member.writeStaged();
+    catalog.plan(plan, replicaRecords);
+    if (this.#marks.isDue) {
+      catalog.planMark(plan);
+      for (const member of this.#marks.take()) member.planMark(plan);
+    }
+    const members = this.#members.splice(0);
+    const writers = this.#planData(plan, members);
     if (this.health.state === 'READ_ONLY') return null;
-    const files = arenas.takeDirty();
-    if (catalogFile) files.push(catalogFile);
-    if (journalFile) files.push(journalFile);
-    return files;
-  }
-
-  /** A full disk journals nothing, because a start must find space for it in the blocks. */
-  #writeJournal(): DiskFile | null {
-    const { journal } = this.#options;
-    for (const member of journal.dueHolders()) member.writeStaged();
-    try {
-      return this.problem ? null : journal.write(this.#members);
-    } catch (error) {
-      this.onWriteError(error);
-      return null;
-    }
-  }
-
-  #takeGroup(): Group {
-    const members = this.#members.filter((member) => !member.isEnlisted);
-    this.#members = this.#members.filter((member) => member.isEnlisted);
-    const waiters = this.#waiters.filter((waiter) => !this.#isHeldBack(waiter));
-    this.#waiters = this.#waiters.filter((waiter) => this.#isHeldBack(waiter));
-    // Counts all bytes as those of the members that are held back: nothing is accepted until they
-    // are written.
-    const bytes = this.#members.length > 0 ? 0 : this.#bytes;
-    const group = { members, waiters, afterwards: this.#afterwards, bytes };
-    this.#afterwards = [];
-    this.#appendCount = 0;
-    this.#bytesInFlight = bytes;
-    this.#bytes -= bytes;
-    this.#inFlight = group;
+    for (const member of members) member.beginGroup();
+    journal.beginGroup();
+    const bytes = this.#bytes;
+    this.#bytes = 0;
     if (members.length >= SHARED_MEMBERS_MIN && bytes >= SHARED_BYTES_MIN)
-      this.sharedSyncMs = this.#options.clock.monotonicMs();
-    return group;
+      this.sharedSyncMs = clock.monotonicMs();
+    const waiters = this.#waiters.splice(0);
+    const afterwards = this.#afterwards.splice(0);
+    const hasSyncs = sync === 'always' && plan.syncPaths.length > 0;
+    return { tasks, members, writers, waiters, afterwards, bytes, hasSyncs };
   }
 
-  #syncBlocking(files: readonly DiskFile[]): void {
-    const { clock } = this.#options;
-    const startMs = clock.monotonicMs();
-    this.syncTimes.begin();
-    try {
-      for (const file of files) file.sync();
-    } catch (error) {
+  /** Returns the writers. */
+  #planData(plan: CommitPlan, members: readonly CommitMember[]): CommitMember[] {
+    const { journal } = this.#options;
+    const writers = journal.dueHolders();
+    for (const holder of writers) holder.isEnlisted = false; // its write includes any new bytes
+    // A full disk journals nothing, because a start must find space for it in the blocks.
+    if (!this.isFull)
+      journal.plan(
+        plan,
+        members.filter((member) => member.isEnlisted),
+      );
+    for (const member of members) {
+      if (member.isEnlisted) writers.push(member);
+      member.isEnlisted = false;
+    }
+    for (const writer of writers) writer.planWrites(plan);
+    return writers;
+  }
+
+  #onCommitted(group: Group, { error, doneCount, syncMs }: CommitResult): void {
+    if (this.health.state === 'READ_ONLY') return;
+    assert(this.#inFlight === group, 'One group is in flight');
+    if (error && error.code !== 'DISK_FULL') {
       this.fail(error);
       return;
     }
-    this.syncTimes.end();
-    this.#policy.onBlocked(clock.monotonicMs() - startMs);
-    this.#complete(true);
-  }
-
-  #syncInBackground(files: readonly DiskFile[]): void {
-    let left = files.length;
-    this.syncTimes.begin();
-    for (const file of files) {
-      file.syncAsync((error) => {
-        left -= 1;
-        if (left === 0 && !error) this.syncTimes.end();
-        if (error) this.fail(error);
-        else if (left === 0 && this.health.state === 'HEALTHY') this.#complete(true);
-      });
+    this.syncTimes.end(group.hasSyncs && !error ? syncMs : null);
+    this.#endTasks(group.tasks, doneCount);
+    const unwritten = new Set<CommitMember>();
+    let noSpace = error;
+    for (const writer of group.writers) {
+      const problem = writer.endWrites(error);
+      if (problem) unwritten.add(writer);
+      noSpace ??= problem;
     }
-  }
-
-  #complete(isSynced: boolean): void {
-    const group = this.#inFlight;
-    if (!group) return;
     this.#inFlight = null;
-    this.#bytesInFlight = 0;
-    if (isSynced) {
-      this.#options.catalog.onSynced();
-      this.#options.journal.onSynced();
+    this.#wasAborted = error !== null;
+    this.#setFull(noSpace);
+    if (error) this.#putBack(group, doneCount);
+    else this.#complete(group, unwritten);
+    this.schedule();
+  }
+
+  #endTasks(tasks: readonly CommitTask[], doneCount: number): void {
+    let end = 0;
+    const done = tasks.filter(({ operations }) => (end += operations.length) <= doneCount);
+    this.#tasks.unshift(...tasks.slice(done.length));
+    for (const { onDone } of done) onDone?.();
+  }
+
+  #setFull(error: WalrusError | null): void {
+    this.#full = error;
+    this.#retryTimer?.cancel();
+    this.#retryTimer = null;
+    if (!error || this.#isStopped) return;
+    this.#retryTimer = this.#options.clock.setTimer(FULL_RETRY_MS, () => {
+      this.#retryTimer = null;
+      this.commit();
+    });
+    this.onFull(error);
+  }
+
+  /** A full disk has aborted the group before its syncs, so the next one repeats it. */
+  #putBack(group: Group, doneCount: number): void {
+    this.#options.catalog.onAborted(doneCount);
+    this.#options.journal.onAborted();
+    this.#afterwards = [...group.afterwards, ...this.#afterwards];
+    this.#retry(group.members, group.waiters, group.bytes);
+  }
+
+  #retry(members: readonly CommitMember[], waiters: readonly Waiter[], bytes: number): void {
+    this.#waiters = [...waiters, ...this.#waiters];
+    this.#bytes += bytes;
+    for (const member of members) if (!member.isDiscarded) this.enlist(member, 0);
+  }
+
+  #complete(group: Group, unwritten: ReadonlySet<CommitMember>): void {
+    const { catalog, journal, clock, sync } = this.#options;
+    const isSynced = sync === 'always';
+    let { members, waiters } = group;
+    if (unwritten.size > 0) {
+      const heldBack = members.filter((member) => unwritten.has(member));
+      this.#retry(
+        heldBack,
+        waiters.filter(({ scope }) => dependsOn(scope, heldBack)),
+        group.bytes,
+      );
+      members = members.filter((member) => !unwritten.has(member));
+      waiters = waiters.filter(({ scope }) => !dependsOn(scope, heldBack));
     }
-    const markMs = this.#options.clock.monotonicMs() + MARK_DELAY_MS;
-    for (const member of group.members) {
-      if (isSynced) this.#unmarked.set(member, markMs);
+    catalog.onCommitted(isSynced);
+    if (isSynced) journal.onSynced();
+    const markMs = clock.monotonicMs() + MARK_DELAY_MS;
+    for (const member of members) {
+      if (isSynced) this.#marks.set(member, markMs);
       member.endGroup(isSynced);
     }
     for (const action of group.afterwards) action();
-    for (const { callback } of group.waiters) callback(null);
-    if (this.#hasWork()) this.schedule();
-    if (isSynced) this.#scheduleMarks();
+    for (const { callback } of waiters) callback(null);
+    if (group.hasSyncs) this.#marks.wake();
   }
+}
 
-  #scheduleMarks(): void {
-    if (this.#markTimer || this.#isStopped || this.#options.sync === 'none') return;
-    this.#markTimer = this.#options.clock.setTimer(MARK_DELAY_MS, () => {
-      this.#markTimer = null;
-      this.#writeMarks();
-    });
-  }
-
-  #writeMarks(): void {
-    if (this.#isStopped || this.health.state === 'READ_ONLY') return;
-    try {
-      let count = 0;
-      const nowMs = this.#options.clock.monotonicMs();
-      for (const [member, dueMs] of this.#unmarked) {
-        if (nowMs < dueMs) continue;
-        count += 1;
-        if (count > MARKS_AT_ONCE_MAX) break;
-        this.#unmarked.delete(member);
-        member.writeMark();
-      }
-      if (!this.#inFlight) this.#options.catalog.writeMark();
-    } catch (error) {
-      this.onWriteError(error);
-    }
-    if (this.#unmarked.size > 0) this.#scheduleMarks();
-  }
+/** Whether a caller waits for one of these members. */
+function dependsOn(scope: DurableScope, members: readonly CommitMember[]): boolean {
+  if (scope === 'catalog') return false;
+  return scope === 'everything' ? members.length > 0 : members.includes(scope);
 }

@@ -16,16 +16,16 @@ const REPLAY = 'node/storage/journalReplay.ts';
 
 const BUGS: TrialBugs = {
   JournalNotSynced: {
-    file: 'node/storage/groupCommit.ts',
-    find: 'files.push(journalFile)',
-    replace: 'null',
+    file: JOURNAL,
+    find: "plan.write({ kind: 'write', path, position: start % sizeBytes, parts })",
+    replace: "plan.operations.push({ kind: 'write', path, position: start % sizeBytes, parts })",
     trial: 'a crash',
   },
   FreedBeforeSynced: {
     file: JOURNAL,
-    find: 'this.#append(ready, entries, settings)',
+    find: 'this.#append(plan, ready, entries, settings)',
     replace:
-      '([this.#live = this.#head] = this.#holders.values(), this.#append(ready, entries, settings))',
+      '(this.dueHolders().forEach((member) => this.release(member)), [this.#live = this.#head] = this.#holders.values(), this.#append(plan, ready, entries, settings))',
     trial: 'a torn group',
   },
   FirstRecordForgotten: {
@@ -63,6 +63,42 @@ const BUGS: TrialBugs = {
     find: 'record.isDataIntact',
     replace: 'true',
     trial: 'damaged data',
+  },
+  BufferReusedInFlight: {
+    file: 'node/storage/staging.ts',
+    find: 'this.runs.splice(0).slice(this.#writingCount)',
+    replace: 'this.runs.splice(0)',
+    trial: 'a deletion',
+  },
+  ReleasedBeforeWritten: {
+    file: 'node/storage/staging.ts',
+    find: 'this.runs.splice(0, this.#writingCount)',
+    replace: 'this.runs.splice(0)',
+    trial: 'a torn group',
+  },
+  DurableBeforeSynced: {
+    file: 'node/storage/groupCommit.ts',
+    find: 'member.beginGroup()',
+    replace: '(member.beginGroup(), member.endGroup(false))',
+    trial: 'a torn group',
+  },
+  DurableWithoutSpace: {
+    file: 'node/storage/groupCommit.ts',
+    find: 'unwritten.size > 0',
+    replace: 'false',
+    trial: 'writes that find',
+  },
+  AbortedRecordsDropped: {
+    file: 'node/storage/catalog.ts',
+    find: 'this.#pending.raw(writing.records).raw(later)',
+    replace: 'this.#pending.raw(later)',
+    trial: 'writes that find',
+  },
+  OldCatalogProvesNew: {
+    file: 'node/storage/catalog.ts',
+    find: "this.#writing?.kind === 'rewrite' ? 0 : this.#synced",
+    replace: 'this.#synced',
+    trial: 'the catalog',
   },
   GapIgnored: { file: REPLAY, find: 'gap >= 0', replace: 'false', trial: 'damaged entries' },
   MarkErased: { file: REPLAY, find: 'markOf(arenas, target)', replace: '0', trial: 'a mark' },
@@ -121,11 +157,13 @@ test('a disk with little space gets its journal once it has more', () => {
   const { disk } = world;
   const { faults } = disk;
   disk.faults = { ...faults, capacityBytes: disk.usedBytes() + BALLAST_BYTES + 100 * KIB };
+  world.measure();
   world.add();
   world.appendToAll();
   world.clock.run();
   expect([journalTags(disk), world.replica(2).durableTail]).toEqual([[], 1]);
   disk.faults = faults;
+  world.measure();
   world.appendToAll();
   expect(journalTags(disk)).toHaveLength(1);
 });
@@ -135,7 +173,8 @@ test('journaled records wait for space in their blocks, also through a crash', (
   const { disk } = world;
   const { faults } = disk;
   for (let count = 0; count < 3; count += 1) world.append(1, 3 * MIB); // takes the zeroed chunks
-  world.append(2, 10 * KIB);
+  world.append(2, 13 * KIB);
+  world.clock.advance(1.5);
   world.append(2, 10 * KIB); // begins a block
   world.append(world.add());
   world.clock.advance(1.5);

@@ -11,9 +11,10 @@
 import { assert } from '../../base/assert.ts';
 import { ByteWriter } from '../../base/binary/bytes.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
-import { wholePagesBytes, type DiskFile } from '../../base/system/disk.ts';
+import { pagePadding, wholePagesBytes } from '../../base/system/disk.ts';
 import { MIB } from '../../base/units.ts';
 import type { CommitMember } from './commitMember.ts';
+import type { CommitPlan } from './commitPlan.ts';
 import type { JournalFile, OpenJournal } from './journalFile.ts';
 import { encodeJournalRecord, JOURNAL_ENTRY_BYTES, JOURNAL_HEADER_BYTES } from './journalRecord.ts';
 import type { JournalEntry } from './journalRecord.ts';
@@ -71,15 +72,17 @@ export class Journal {
   #settings: JournalSettings | null = null;
   #isEnded = false;
   #head = START;
-  /** The first live record: once the group in flight is durable, and now. */
-  #liveAfterGroup = START;
+  /** The first live record. */
   #live = START;
   /** The same as the last record tells it, and as the last durable one does. */
   #liveWritten = START;
   #liveDurable = START;
   #lastDataSequence = -Infinity;
   #isRecordDue = false;
-  #hasReleased = false;
+  /** Deleted holders. Their records are live until the next group is durable, or the one in flight. */
+  #deleted: CommitMember[] = [];
+  #deletedInFlight: CommitMember[] = [];
+  #hasRecordInFlight = false;
   #timer: Timer | null = null;
 
   constructor(file: JournalFile, clock: Clock) {
@@ -106,7 +109,7 @@ export class Journal {
   }
 
   get hasWork(): boolean {
-    return this.#isRecordDue || this.#hasReleased || this.dueHolders(1).length > 0;
+    return this.#isRecordDue || this.#deleted.length > 0 || this.dueHolders(1).length > 0;
   }
 
   /** The holders that the next group must write to their blocks. */
@@ -123,37 +126,36 @@ export class Journal {
     return due;
   }
 
-  /** The next group syncs a holder's bytes in their block, or the deletion of that block. */
+  /** A holder's bytes are durable in their block. */
   release(member: CommitMember): void {
     this.#holders.delete(member);
-    this.#hasReleased = true;
   }
 
-  /**
-   * Writes the record of a group, and calls `onJournaled` of the members that are in it.
-   * @returns the file to sync; null if the group needs no record.
-   * @throws {WalrusError} DISK_FULL, DISK_FAILED
-   */
-  write(members: readonly CommitMember[]): DiskFile | null {
+  /** The next group syncs the deletion of a holder's block. */
+  releaseDeleted(member: CommitMember): void {
+    this.#deleted.push(member);
+  }
+
+  /** Adds the record of a group, if it needs one, and calls `onJournaled` of the members in it. */
+  plan(plan: CommitPlan, members: readonly CommitMember[]): void {
     const settings = this.#settings;
-    if (!settings) return null;
+    if (!settings) return;
     const offering = this.#offering(members, settings);
     const { ready } = this.#file;
     if (!ready) {
       if (offering.length > 0) this.#file.prepare(settings.sizeBytes);
-      return null;
+      return;
     }
     const taken = this.#fitting(offering, settings);
-    if (taken.length === 0 && !this.#isRecordDue) return null;
+    if (taken.length === 0 && !this.#isRecordDue) return;
     const { sequence, position } = this.#head;
     const hold = { sequence, position, dueMs: this.#clock.monotonicMs() + settings.holdMs };
     const entries = taken.map((member) => member.journalEntry());
-    this.#append(ready, entries, settings);
+    this.#append(plan, ready, entries, settings);
     for (const member of taken) {
       if (!this.#holders.has(member)) this.#holders.set(member, hold);
       member.onJournaled();
     }
-    return ready.file;
   }
 
   #offering(members: readonly CommitMember[], { membersMin }: JournalSettings): CommitMember[] {
@@ -172,7 +174,12 @@ export class Journal {
     );
   }
 
-  #append({ file, tag }: OpenJournal, entries: JournalEntry[], settings: JournalSettings): void {
+  #append(
+    plan: CommitPlan,
+    { path, tag }: OpenJournal,
+    entries: JournalEntry[],
+    settings: JournalSettings,
+  ): void {
     const { sizeBytes } = settings;
     const { sequence, position } = this.#head;
     const firstLive = this.#live.sequence;
@@ -182,12 +189,11 @@ export class Journal {
     const end = start + record.length;
     assert(end - this.#liveDurable.position <= sizeBytes, 'A live record is not overwritten');
     assert((start % sizeBytes) + record.length <= sizeBytes, 'A record does not wrap');
-    try {
-      file.write(record, start % sizeBytes);
-    } catch (error) {
-      this.end(); // a further record would say that this one is durable
-      throw error;
-    }
+    const padding = pagePadding(start, record.length);
+    const isPadded = end + padding.length - this.#liveDurable.position <= sizeBytes;
+    const parts = isPadded ? [record, padding] : [record];
+    plan.write({ kind: 'write', path, position: start % sizeBytes, parts });
+    this.#hasRecordInFlight = true;
     this.#head = { sequence: sequence + 1, position: end };
     this.#liveWritten = this.#live;
     this.#isRecordDue = false;
@@ -195,21 +201,27 @@ export class Journal {
     this.#tickSoon();
   }
 
-  /** All writes of a group are made, and its syncs begin. */
+  /** A group is planned. */
   beginGroup(): void {
-    const [oldest = this.#head] = this.#holders.values();
-    assertInOrder(this.#live, oldest, 'J1: the record of a holder is live');
-    assertInOrder(oldest, this.#head, 'The record of a holder is written');
-    this.#liveAfterGroup = oldest;
-    this.#hasReleased = false;
+    this.#deletedInFlight = this.#deleted.splice(0);
+  }
+
+  /** A full disk has ended the group before its syncs. */
+  onAborted(): void {
+    this.#deleted = [...this.#deletedInFlight, ...this.#deleted];
+    if (this.#hasRecordInFlight) this.end(); // a further record would say that this one is durable
   }
 
   /** All syncs of the group have succeeded. */
   onSynced(): void {
+    for (const member of this.#deletedInFlight) this.release(member);
+    const [oldest = this.#head] = this.#holders.values();
     assertInOrder(this.#liveWritten, this.#live, 'J2: a record frees only what is synced');
-    assertInOrder(this.#live, this.#liveAfterGroup, 'A synced record is never live again');
-    this.#live = this.#liveAfterGroup;
+    assertInOrder(this.#live, oldest, 'J1: the record of a holder is live');
+    assertInOrder(oldest, this.#head, 'The record of a holder is written');
+    this.#live = oldest;
     this.#liveDurable = this.#liveWritten;
+    this.#hasRecordInFlight = false;
   }
 
   /** Ticks for as long as a start would replay anything. */

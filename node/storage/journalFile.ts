@@ -7,8 +7,8 @@
  */
 import { toHex } from '../../base/binary/bytes.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
-import { PAGE_BYTES, type Disk, type DiskFile } from '../../base/system/disk.ts';
-import { isWalrusError } from '../../base/errors.ts';
+import { PAGE_BYTES, type Disk } from '../../base/system/disk.ts';
+import { writeOf, type DiskOperation, type DiskQueue } from '../../base/system/diskQueue.ts';
 import { randomBytes, type Random } from '../../base/system/random.ts';
 import { MIB } from '../../base/units.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
@@ -23,18 +23,19 @@ const ZEROS = new Uint8Array(PAGE_BYTES);
 
 export interface JournalFileOptions {
   readonly disk: Disk;
+  readonly queue: DiskQueue;
   readonly clock: Clock;
   readonly random: Random;
   /** Free space that is neither reserved nor promised to blocks. */
   readonly spareBytes: () => number;
-  /** Records in the superblocks whether the disk has a journal. */
+  /** Records in the superblocks whether the disk has a journal, before any later group. */
   readonly setHasJournal: (hasJournal: boolean) => void;
   /** The disk has failed. */
   readonly onFailure: (error: unknown) => void;
 }
 
 export interface OpenJournal {
-  readonly file: DiskFile;
+  readonly path: string;
   readonly tag: Uint8Array;
 }
 
@@ -53,7 +54,7 @@ export class JournalFile {
   /** Null until it can take records. */
   ready: OpenJournal | null = null;
   readonly #options: JournalFileOptions;
-  #file: DiskFile | null = null;
+  #isBegun = false;
   #retry: Timer | null = null;
   #isClosed = false;
 
@@ -63,54 +64,50 @@ export class JournalFile {
 
   /** Begins to create the file, unless that is under way. */
   prepare(sizeBytes: number): void {
-    if (this.#file || this.#retry || this.#isClosed) return;
-    const { disk, random, spareBytes } = this.#options;
-    this.#attempt(() => {
-      if (spareBytes() < SPARE_JOURNALS_MIN * sizeBytes) {
-        this.#retryLater();
-        return;
-      }
-      this.remove();
-      const tag = randomBytes(random, JOURNAL_TAG_BYTES);
-      this.#file = disk.create(journalPath(toHex(tag)));
-      this.#fill({ file: this.#file, tag }, 0, sizeBytes);
-    });
+    if (this.#isBegun || this.#isClosed) return;
+    this.#isBegun = true;
+    const { random, spareBytes } = this.#options;
+    if (spareBytes() < SPARE_JOURNALS_MIN * sizeBytes) {
+      this.#retryLater();
+      return;
+    }
+    const tag = randomBytes(random, JOURNAL_TAG_BYTES);
+    this.#fill({ path: journalPath(toHex(tag)), tag }, 0, sizeBytes);
   }
 
   #fill(journal: OpenJournal, from: number, sizeBytes: number): void {
-    if (from >= sizeBytes) {
-      this.#options.disk.syncDirectory(STORAGE_DIRECTORY);
-      this.#options.setHasJournal(true);
-      this.ready = journal;
-      return;
-    }
+    const { queue, onFailure, setHasJournal } = this.#options;
+    const { path } = journal;
     const end = Math.min(sizeBytes, from + SLICE_BYTES);
-    for (let at = from; at < end; at += PAGE_BYTES) journal.file.write(ZEROS, at);
-    journal.file.syncAsync((error) => {
+    const operations: DiskOperation[] = from === 0 ? [{ kind: 'create', path }] : [];
+    for (let at = from; at < end; at += PAGE_BYTES) operations.push(writeOf(path, ZEROS, at));
+    if (end === sizeBytes) operations.push({ kind: 'syncDirectory', path: STORAGE_DIRECTORY });
+    queue.commit(operations, [path], ({ error }) => {
       if (this.#isClosed) return;
-      if (error) this.#options.onFailure(error);
-      else this.#attempt(() => this.#fill(journal, end, sizeBytes));
+      if (error?.code === 'DISK_FULL') this.#abandon(path);
+      else if (error) onFailure(error);
+      else if (end < sizeBytes) this.#fill(journal, end, sizeBytes);
+      else {
+        setHasJournal(true);
+        this.ready = journal;
+      }
     });
   }
 
-  #attempt(step: () => void): void {
-    try {
-      step();
-    } catch (error) {
-      if (isWalrusError(error, 'DISK_FULL')) this.#retryLater();
-      else this.#options.onFailure(error);
-    }
+  #abandon(path: string): void {
+    this.#options.queue.commit([{ kind: 'remove', path }], [], ({ error }) => {
+      if (error) this.#options.onFailure(error);
+      else this.#retryLater();
+    });
   }
 
   #retryLater(): void {
     if (this.#isClosed) return;
-    this.#file?.close();
-    this.#file = null;
-    this.#retry = this.#options.clock.setTimer(NO_SPACE_RETRY_MS, () => (this.#retry = null));
+    this.#retry = this.#options.clock.setTimer(NO_SPACE_RETRY_MS, () => (this.#isBegun = false));
   }
 
   /**
-   * Removes the file. All of its data must be durable in the blocks.
+   * Removes the file, blocking. All of its data must be durable in the blocks.
    * @throws {WalrusError} DISK_FAILED
    */
   remove(): void {
@@ -122,7 +119,5 @@ export class JournalFile {
   close(): void {
     this.#isClosed = true;
     this.#retry?.cancel();
-    this.#file?.close();
-    this.#file = null;
   }
 }

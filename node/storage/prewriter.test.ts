@@ -1,8 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { SeededRandom } from '../../base/system/random.ts';
+import { runBlocking } from '../../base/system/operationRunner.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import { NO_FAULTS, SimDisk } from '../sim/simDisk.ts';
-import { ArenaSet } from './arenaSet.ts';
+import { openArenas } from './testing/arenas.ts';
 import { BlockAllocator } from './blockAllocator.ts';
 import { CHUNK_BYTES, FRESH_CHUNKS, STORAGE_DIRECTORY } from './geometry.ts';
 import { Prewriter } from './prewriter.ts';
@@ -12,7 +13,7 @@ test('Prewriter waits while large groups stream, and prepares chunks once they a
   const clock = new ManualClock();
   const disk = new SimDisk({ random: new SeededRandom(1), clock, faults: NO_FAULTS });
   disk.makeDirectory(STORAGE_DIRECTORY);
-  const arenas = new ArenaSet(disk);
+  const arenas = openArenas(disk);
   const allocator = new BlockAllocator(arenas, []);
   let pendingBytes = MIB;
   let isShared = false;
@@ -22,8 +23,9 @@ test('Prewriter waits while large groups stream, and prepares chunks once they a
     clock,
     pendingBytes: () => pendingBytes,
     sharedSyncMs: () => (isShared ? clock.monotonicMs() - 100 : -Infinity),
-    onFailure: (error) => {
-      throw error;
+    addTask: ({ operations, onDone }) => {
+      runBlocking(disk, operations);
+      onDone?.();
     },
   });
   prewriter.wake();

@@ -11,9 +11,10 @@ import { isWalrusError } from '../../base/errors.ts';
 import { KIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import type { BlockAllocator } from './blockAllocator.ts';
+import type { CommitTask } from './commitPlan.ts';
 import { CHUNK_BYTES, FRESH_CHUNKS } from './geometry.ts';
 
-/** Appends wait for the sync of a slice, since they share its file. */
+/** A slice is part of a group, so appends wait for it. */
 const SLICE_BYTES = 256 * KIB;
 const SLICE_INTERVAL_MS = 2;
 /**
@@ -39,8 +40,8 @@ export interface PrewriterOptions {
   readonly pendingBytes: () => number;
   /** When a sync last served many replicas and bytes, which then share its cost. */
   readonly sharedSyncMs: () => number;
-  /** The disk has failed, so nothing may be written any more. */
-  readonly onFailure: (error: unknown) => void;
+  /** The zeros come before the writes of any append that takes their chunk meanwhile. */
+  readonly addTask: (task: CommitTask) => void;
 }
 
 /** Keeps a few prepared chunks ahead of the appends. */
@@ -79,7 +80,7 @@ export class Prewriter {
     const { arenas, allocator } = this.#options;
     while (allocator.freeChunkCount < FRESH_CHUNKS) {
       const chunk = arenas.nextFreshChunk();
-      this.#writeZeros(chunk, CHUNK_BYTES);
+      for (let at = 0; at < CHUNK_BYTES; at += ZEROS.length) arenas.write(ZEROS, chunk + at);
       arenas.takeFreshChunk(chunk);
       allocator.addPreparedChunk(chunk);
     }
@@ -98,29 +99,28 @@ export class Prewriter {
   }
 
   #slice(): void {
-    const { arenas, onFailure } = this.#options;
+    const { arenas, addTask } = this.#options;
     try {
       if (this.#chunk < 0 || !arenas.isFresh(this.#chunk)) {
         this.#chunk = arenas.nextFreshChunk();
         this.#done = 0;
       }
-      this.#writeZeros(this.#chunk + this.#done, SLICE_BYTES);
-      this.#isBusy = true;
-      arenas.syncAside(this.#chunk, (error) => {
-        this.#isBusy = false;
-        if (this.#isStopped) return;
-        if (error) onFailure(error);
-        else this.#advance();
-      });
     } catch (error) {
       // The append that needs the space reports a full disk. This preparation can wait.
-      if (!isWalrusError(error, 'DISK_FULL')) onFailure(error);
+      if (isWalrusError(error, 'DISK_FULL')) return;
+      throw error;
     }
-  }
-
-  #writeZeros(address: number, sizeBytes: number): void {
-    const { arenas } = this.#options;
-    for (let at = 0; at < sizeBytes; at += ZEROS.length) arenas.writeLazily(ZEROS, address + at);
+    const start = this.#chunk + this.#done;
+    const first = arenas.writeOf([ZEROS], start);
+    const operations = [first];
+    for (let at = ZEROS.length; at < SLICE_BYTES; at += ZEROS.length)
+      operations.push(arenas.writeOf([ZEROS], start + at));
+    this.#isBusy = true;
+    const onDone = (): void => {
+      this.#isBusy = false;
+      if (!this.#isStopped && !operations.some(({ noSpace }) => noSpace)) this.#advance();
+    };
+    addTask({ operations, syncPath: first.path, onDone });
   }
 
   #advance(): void {

@@ -4,8 +4,7 @@
  * StoredReplica.
  */
 import { assertDefined } from '../../base/assert.ts';
-import { isWalrusError } from '../../base/errors.ts';
-import { KIB, MIB } from '../../base/units.ts';
+import { isWalrusError, type WalrusError } from '../../base/errors.ts';
 import type { SegmentId } from '../../base/units.ts';
 import {
   baseOffsetOf,
@@ -17,6 +16,7 @@ import {
 } from '../../protocol/recordBatch.ts';
 import { BLOCK_DATA_START, encodeBlockHeader, encodeMark, MARK_START } from './blockHeader.ts';
 import type { CommitMember } from './commitMember.ts';
+import type { CommitPlan } from './commitPlan.ts';
 import { chainDigest, emptyDigest, type Digest } from './digest.ts';
 import { EarlierBlocks, firstEntry, isIndexed } from './earlierBlocks.ts';
 import { encodeFrame, FRAME_HEADER_BYTES, frameBytes, type Frame } from './frame.ts';
@@ -35,18 +35,10 @@ import { RecentWrites } from './recentWrites.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
 import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
-import { RUN_BYTES_MAX, WriteRun } from './writeRun.ts';
+import { Staging } from './staging.ts';
+import type { WriteRun } from './writeRun.ts';
 
-/**
- * When the staged bytes reach this size, they are written before their group is, up to a multiple
- * of it in the file: the page cache handles aligned writes in large folios.
- */
-const EARLY_WRITE_BYTES = RUN_BYTES_MAX / 2;
-/** The same for a block that is written directly, where each write waits for the device. */
-const EARLY_DIRECT_BYTES = MIB;
-/** With more new bytes in a group, or more staged in all, a write to the block pays. */
-const JOURNAL_BYTES_MAX = 12 * KIB;
-const HELD_BYTES_MAX = 64 * KIB - JOURNAL_BYTES_MAX;
+const NO_RUNS: readonly WriteRun[] = [];
 
 /** A position while reading frames. */
 export interface LogCursor {
@@ -56,6 +48,7 @@ export interface LogCursor {
 
 export class ReplicaLog implements CommitMember {
   isEnlisted = false;
+  isDiscarded = false;
   readonly record: ReplicaRecord;
   /** Of what was written since the last mark. */
   readonly index = new SegmentIndex();
@@ -71,7 +64,8 @@ export class ReplicaLog implements CommitMember {
   syncedPlace = 0;
   onDurable: ((durableTail: number) => void) | null = null;
   readonly #context: StorageContext;
-  #run: WriteRun | null = null;
+  /** Null while the log is idle. */
+  #staging: Staging | null = null;
   #recent: RecentWrites | null = null;
   #groupTail = 0;
   #groupPlace = 0;
@@ -85,8 +79,13 @@ export class ReplicaLog implements CommitMember {
 
   /** Whether nothing but its replica refers to it: no listener, group, journal or pending mark. */
   get isAtRest(): boolean {
-    const isWritten = this.#run === null && this.durableTail === this.tail;
+    const isWritten = this.stagedRuns.length === 0 && this.durableTail === this.tail;
     return isWritten && this.onDurable === null && !this.#context.commit.owesMark(this);
+  }
+
+  /** What is not durable in its block yet. */
+  get stagedRuns(): readonly WriteRun[] {
+    return this.#staging?.runs ?? NO_RUNS;
   }
 
   /** The place behind the last frame. */
@@ -130,7 +129,6 @@ export class ReplicaLog implements CommitMember {
     this.sizeBytes += size;
     this.tail = baseOffset + span;
     this.#context.commit.enlist(this, size);
-    if (this.#run && this.#run.length >= EARLY_WRITE_BYTES) this.#writeEarly(this.#run, block);
   }
 
   /**
@@ -195,9 +193,7 @@ export class ReplicaLog implements CommitMember {
   }
 
   #stage(block: BlockRef, size: number, batch: Uint8Array): void {
-    // A buffer that grows is copied.
-    const expectedBytes = this.#context.writer.isDirect(block) ? EARLY_DIRECT_BYTES : 0;
-    const run = this.#runAt(block.address + block.end, Math.max(size, expectedBytes));
+    const run = this.#runAt(block.address + block.end, size);
     const at = run.reserve(size);
     const header = this.#context.frameHeader;
     header.epoch = block;
@@ -209,25 +205,26 @@ export class ReplicaLog implements CommitMember {
   }
 
   #runAt(address: number, size: number): WriteRun {
-    this.#run ??= new WriteRun(this.#context.runs, address, size);
-    return this.#run;
+    this.#staging ??= new Staging(this.#context);
+    return this.#staging.runFor(this.record.blocks.length - 1, address, size);
   }
 
   #addBlock(frameSize: number, isMarker: boolean): BlockRef {
     const { catalog, nextBlockEpoch } = this.#context;
     const { blocks, segmentId } = this.record;
-    if (!this.writeStaged()) this.#context.commit.assertWritable(0);
     this.restIndex();
     const { address, blockClass } = this.#allocate(BLOCK_DATA_START + frameSize, isMarker);
     if (blockClass > CHUNK_CLASS) this.#context.raiseFormat(LARGE_BLOCKS_FORMAT_VERSION);
     const { boot, count } = nextBlockEpoch();
     const block = { address, blockClass, boot, count, end: BLOCK_DATA_START };
     catalog.append({ kind: 'ALLOCATE', segmentId, block });
+    const sequence = blocks.length;
+    addBlock(this.record, block);
     const run = this.#runAt(address, BLOCK_DATA_START + frameSize);
     encodeBlockHeader(run.buffer, run.reserve(BLOCK_DATA_START), {
       epoch: block,
       segmentId,
-      sequence: blocks.length,
+      sequence,
       sizeBytes: blockBytes(blockClass),
       startOffset: this.tail,
       digestHigh: this.digest.high,
@@ -235,15 +232,13 @@ export class ReplicaLog implements CommitMember {
       sizeBefore: this.sizeBytes,
       maxTimestampBefore: this.maxTimestamp,
     });
-    this.#context.writer.begin(block, blocks.at(-1));
-    addBlock(this.record, block);
     this.sizeBytes += BLOCK_DATA_START;
     return block;
   }
 
   /** Takes a block of the next class or, on a full disk, any free one that is large enough. */
   #allocate(sizeBytes: number, isMarker: boolean): Pick<BlockRef, 'address' | 'blockClass'> {
-    const { allocator, commit } = this.#context;
+    const { allocator } = this.#context;
     let blockClass = Math.min(this.record.blocks.length, CHUNK_CLASS);
     if (this.record.fenceEpoch > 0) blockClass = tightClass(blockClass, this.sizeBytes, sizeBytes);
     while (blockBytes(blockClass) < sizeBytes) blockClass += 1;
@@ -254,74 +249,46 @@ export class ReplicaLog implements CommitMember {
     } catch (error) {
       const other = isWalrusError(error, 'DISK_FULL') ? allocator.freeClassFor(sizeBytes) : null;
       if (other !== null) return { address: allocator.allocate(other), blockClass: other };
-      // Creating a new arena or its name has failed. This is as final as any other failed write
-      // (W3).
-      if (!isWalrusError(error, 'DISK_FULL')) commit.fail(error);
       throw error;
     }
   }
 
   get journalBytes(): number {
-    const run = this.#run;
-    if (!run || run.isLeaving || run.length > HELD_BYTES_MAX) return 0;
-    const newBytes = run.length - run.journaledBytes;
-    // A stream's buffer is too large to be held.
-    return newBytes <= JOURNAL_BYTES_MAX && run.buffer.length < RUN_BYTES_MAX ? newBytes : 0;
+    return this.#staging?.journalBytes ?? 0;
   }
 
   journalEntry(): JournalEntry {
-    const { buffer, length, journaledBytes } = assertDefined(this.#run, 'New bytes are staged');
+    const { buffer, length, journaledBytes } = assertDefined(
+      this.stagedRuns[0],
+      'New bytes are staged',
+    );
     const block = assertDefined(this.record.blocks.at(-1), 'Staged bytes have a block');
     const bytes = buffer.subarray(journaledBytes, length);
     return { epoch: block, position: block.end - bytes.length, bytes };
   }
 
   onJournaled(): void {
-    const run = assertDefined(this.#run, 'Journaled bytes stay staged');
+    const run = assertDefined(this.stagedRuns[0], 'Journaled bytes stay staged');
     run.journaledBytes = run.length;
     this.isEnlisted = false;
   }
 
   get #isHolder(): boolean {
-    return this.#run !== null && this.#run.journaledBytes > 0;
+    return this.#staging?.isHolder === true;
   }
 
-  writeStaged(): boolean {
-    const run = this.#run;
-    if (run && !this.#write(run, run.length)) return false;
-    if (this.#isHolder) this.#context.commit.markLater(this);
-    this.discard();
-    return true;
+  planWrites(plan: CommitPlan): void {
+    if (this.#staging?.plan(plan, this.record.blocks) === true) this.#recent?.bypass(this.tail);
   }
 
-  /**
-   * Writes many staged bytes up to the last multiple of EARLY_WRITE_BYTES in the file. The rest
-   * stays staged. A direct write takes all of them.
-   */
-  #writeEarly(run: WriteRun, block: BlockRef): void {
-    if (this.#context.writer.isDirect(block)) {
-      this.#recent?.bypass(this.tail);
-      if (run.length >= EARLY_DIRECT_BYTES) this.writeStaged();
-      return;
+  endWrites(abort: WalrusError | null): WalrusError | null {
+    const wasHolder = this.#isHolder;
+    const problem = this.#staging?.end(abort) ?? null;
+    if (wasHolder && !this.#isHolder) {
+      this.#context.journal.release(this);
+      this.#context.commit.markLater(this);
     }
-    const end = run.address + run.length;
-    const count = end - (end % EARLY_WRITE_BYTES) - run.address;
-    if (this.#write(run, count)) run.drop(count);
-  }
-
-  #write(run: WriteRun, count: number): boolean {
-    const { commit, writer } = this.#context;
-    run.isLeaving = true;
-    const block = assertDefined(this.record.blocks.at(-1), 'Staged bytes have a block');
-    if (commit.health.state === 'HEALTHY') {
-      try {
-        writer.write(block, run.buffer.subarray(0, count), run.address);
-        return true;
-      } catch (error) {
-        commit.onWriteError(error);
-      }
-    }
-    return false;
+    return problem;
   }
 
   beginGroup(): void {
@@ -338,21 +305,23 @@ export class ReplicaLog implements CommitMember {
     this.onDurable?.(this.durableTail);
   }
 
-  writeMark(): void {
+  planMark(plan: CommitPlan): void {
     const last = this.record.blocks.at(-1);
     if (!last) return; // nothing was written, or it has been deleted
     if (this.#isHolder) return; // the journal has the proof
+    if (this.stagedRuns.length === 0) this.#staging = null;
     this.restIndex();
     // A mark would prove nothing in a block whose own header is not durable yet.
     if (this.syncedPlace <= (this.record.blocks.length - 1) * BLOCK_SPAN) return;
-    this.#context.arenas.writeLazily(encodeMark(last, this.syncedPlace), last.address + MARK_START);
+    const mark = encodeMark(last, this.syncedPlace);
+    plan.operations.push(this.#context.arenas.writeOf([mark], last.address + MARK_START));
   }
 
-  /** Drops what is staged: it is written, or the replica is deleted. */
+  /** Drops what is staged, because the replica is deleted. */
   discard(): void {
-    if (this.#isHolder) this.#context.journal.release(this);
-    this.#run?.release();
-    this.#run = null;
+    if (this.#isHolder) this.#context.journal.releaseDeleted(this);
+    this.isDiscarded = true;
+    this.#staging?.discard();
   }
 
   /** Whether a read from this offset has to `require` its ranges (deviceReads.ts). */
@@ -408,7 +377,7 @@ export class ReplicaLog implements CommitMember {
   prepareWalk(): void {
     const last = this.record.blocks.at(-1);
     if (last) this.#context.writer.leave(last); // a reader wants the next frames in the page cache
-    this.#context.arenas.overlay(this.#run);
+    this.#context.arenas.overlay(this.stagedRuns);
     this.#context.peeker.reset();
   }
 }

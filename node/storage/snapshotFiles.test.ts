@@ -44,6 +44,7 @@ test.each([0, 4, 20, LARGE.length + 19])('damage at byte %d makes a snapshot unk
   world.crash();
   expect(world.replica(1).producerSnapshot.length).toBe(0);
   world.replica(1).learnProducers(LARGE);
+  world.clock.run();
   world.crash();
   expect(bytesEqual(world.replica(1).producerSnapshot, LARGE)).toBe(true);
 });
@@ -53,19 +54,24 @@ test('a full disk rejects a snapshot until it has free space again', () => {
   const { disk } = world;
   const { faults } = disk;
   const replica = world.create(1);
+  world.clock.run();
   disk.faults = { ...faults, capacityBytes: disk.usedBytes() };
+  world.measure();
   expect(() => replica.learnProducers(LARGE)).toThrow(
     expect.objectContaining({ code: 'DISK_FULL' }),
   );
   disk.faults = faults;
+  world.measure();
   replica.learnProducers(LARGE);
+  world.clock.run();
   expect(filesOf(world)).toEqual(['storage/producers-1']);
 });
 
 test('a failed sync of a snapshot is final', () => {
   const world = new StorageWorld();
   world.disk.failSyncs();
-  expect(() => create(world, 1)).toThrow(expect.objectContaining({ code: 'DISK_FAILED' }));
+  create(world, 1);
+  world.clock.run();
   expect(world.engine.problem?.code).toBe('DISK_FAILED');
 });
 

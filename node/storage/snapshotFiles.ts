@@ -8,16 +8,18 @@
  * |  4 |    16 | the segment's token   |
  * | 20 |       | the producer snapshot |
  *
- * A file is durable before its replica accepts a batch. A replica whose file is missing or damaged
+ * A file is durable before any batch of its replica. A replica whose file is missing or damaged
  * does not know its producers, like one that a fence has created.
  */
 import { ByteReader, ByteWriter, fromHex } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk } from '../../base/system/disk.ts';
-import { isWalrusError } from '../../base/errors.ts';
+import { replacementOf } from '../../base/system/diskQueue.ts';
+import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { KIB } from '../../base/units.ts';
 import { NO_SNAPSHOT } from './catalogRecord.ts';
+import type { FreeSpace } from './freeSpace.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
 import type { GroupCommit } from './groupCommit.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
@@ -39,12 +41,16 @@ function pathOf(segmentId: number): string {
 export class SnapshotFiles {
   readonly #disk: Disk;
   readonly #commit: GroupCommit;
+  readonly #space: FreeSpace;
   readonly #logger: Logger;
   readonly #segmentIds = new Set<number>();
+  /** Those whose files are not written yet. */
+  readonly #unwritten = new Map<number, Uint8Array>();
   /** The one that was used last: a leader sends its new snapshot to each member. */
   #cached: { readonly segmentId: number; readonly snapshot: Uint8Array } | null = null;
 
-  constructor(disk: Disk, commit: GroupCommit, logger: Logger) {
+  constructor(disk: Disk, commit: GroupCommit, space: FreeSpace, logger: Logger) {
+    this.#space = space;
     this.#disk = disk;
     this.#commit = commit;
     this.#logger = logger;
@@ -55,8 +61,8 @@ export class SnapshotFiles {
     for (const name of this.#disk.list(STORAGE_DIRECTORY)) {
       const segmentId = Number(NAME.exec(name)?.[1]);
       if (Number.isNaN(segmentId)) continue;
-      this.#segmentIds.add(segmentId);
-      if (!replicas.has(segmentId)) this.remove(segmentId);
+      if (replicas.has(segmentId)) this.#segmentIds.add(segmentId);
+      else this.#disk.remove(pathOf(segmentId));
     }
   }
 
@@ -65,39 +71,32 @@ export class SnapshotFiles {
   }
 
   /**
-   * Makes a large snapshot durable in a file, blocking.
+   * Makes a large snapshot durable in a file, with the next group.
    * @returns what the catalog is to hold: a copy of a small snapshot, and nothing of a large one.
-   * @throws {WalrusError} DISK_FULL, DISK_FAILED
+   * @throws {WalrusError} DISK_FULL
    */
   store({ segmentId, token }: Owner, snapshot: Uint8Array): Uint8Array {
     this.remove(segmentId);
     if (snapshot.length === 0) return NO_SNAPSHOT;
     if (snapshot.length <= CATALOG_SNAPSHOT_BYTES_MAX) return snapshot.slice();
+    if (this.#space.freeBytes < snapshot.length) {
+      const message = `Cannot store the producers of segment ${segmentId}: the disk is full`;
+      throw new WalrusError('DISK_FULL', message);
+    }
     const writer = new ByteWriter(CHECKSUM_BYTES + TOKEN_BYTES + snapshot.length);
     const bytes = writer.u32(0).raw(fromHex(token)).raw(snapshot).view();
     writer.patchU32(0, crc32c(bytes.subarray(CHECKSUM_BYTES)));
-    try {
-      this.#write(segmentId, bytes);
-    } catch (error) {
-      if (!isWalrusError(error, 'DISK_FULL')) this.#commit.fail(error);
-      throw error;
-    }
-    this.#cached = { segmentId, snapshot: bytes.subarray(CHECKSUM_BYTES + TOKEN_BYTES) };
-    return NO_SNAPSHOT;
-  }
-
-  #write(segmentId: number, bytes: Uint8Array): void {
-    if (this.#disk.exists(NEW_PATH)) this.#disk.remove(NEW_PATH);
-    const file = this.#disk.create(NEW_PATH);
-    try {
-      file.write(bytes, 0);
-      file.sync();
-    } finally {
-      file.close();
-    }
-    this.#disk.rename(NEW_PATH, pathOf(segmentId));
-    this.#disk.syncDirectory(STORAGE_DIRECTORY);
+    const copy = bytes.subarray(CHECKSUM_BYTES + TOKEN_BYTES);
     this.#segmentIds.add(segmentId);
+    this.#unwritten.set(segmentId, copy);
+    this.#cached = { segmentId, snapshot: copy };
+    this.#commit.addTask({
+      operations: replacementOf(pathOf(segmentId), NEW_PATH, bytes),
+      onDone: () => {
+        if (this.#unwritten.get(segmentId) === copy) this.#unwritten.delete(segmentId);
+      },
+    });
+    return NO_SNAPSHOT;
   }
 
   /** Returns the snapshot in a replica's file; empty if there is none, or it cannot be read. */
@@ -106,7 +105,7 @@ export class SnapshotFiles {
     if (!this.has(segmentId)) return NO_SNAPSHOT;
     try {
       if (this.#cached?.segmentId !== segmentId)
-        this.#cached = { segmentId, snapshot: this.#read(owner) };
+        this.#cached = { segmentId, snapshot: this.#unwritten.get(segmentId) ?? this.#read(owner) };
       return this.#cached.snapshot;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
@@ -137,14 +136,6 @@ export class SnapshotFiles {
   remove(segmentId: number): void {
     if (!this.#segmentIds.delete(segmentId)) return;
     if (this.#cached?.segmentId === segmentId) this.#cached = null;
-    try {
-      this.#disk.remove(pathOf(segmentId));
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      this.#logger.log('warn', 'Cannot remove a producer snapshot', {
-        segmentId,
-        problem: error.message,
-      });
-    }
+    this.#commit.addTask({ operations: [{ kind: 'remove', path: pathOf(segmentId) }] });
   }
 }

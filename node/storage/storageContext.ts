@@ -44,8 +44,8 @@ export interface StorageContext {
   /** An epoch that no block of this disk has ever had. */
   readonly nextBlockEpoch: () => BlockEpoch;
   /**
-   * Records durably that versions which do not know this format cannot read the disk. Called before
-   * the first use of what it adds.
+   * Records that versions which do not know this format cannot read the disk. This is durable
+   * before anything that is accepted afterwards is written.
    * @throws {WalrusError} DISK_FAILED
    */
   readonly raiseFormat: (formatVersion: number) => void;

@@ -66,13 +66,13 @@ test('a stream that nobody reads bypasses a slow page cache', () => {
   streaming.expectWholeAfterCrash();
 });
 
-test('a large group is written directly in few pieces', () => {
+test('a large group is written directly in one piece', () => {
   const streaming = new Streaming();
   streaming.untilDirect();
   const before = streaming.cache.directCount;
   for (let count = 0; count < 15; count += 1) streaming.append(200_000);
   streaming.world.clock.advance(2);
-  expect([3, 4]).toContain(streaming.cache.directCount - before);
+  expect(streaming.cache.directCount - before).toBe(1);
   streaming.expectWholeAfterCrash();
 });
 
@@ -138,9 +138,8 @@ test('a direct write that finds the disk full is made again', () => {
   streaming.stream(1);
   expect(engine.problem?.code).toBe('DISK_FULL');
   streaming.cache.refuses = () => false;
-  const before = streaming.cache.directBytes;
   clock.run();
-  expect(streaming.cache.directBytes).toBeGreaterThan(before);
+  expect(engine.problem).toBeNull();
   streaming.expectWholeAfterCrash();
 });
 

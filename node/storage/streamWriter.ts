@@ -10,10 +10,11 @@
  * and ends with zeros. The page cache writes the same pages to the device.
  */
 import { assert } from '../../base/assert.ts';
-import type { Clock } from '../../base/system/clock.ts';
-import { PAGE_BYTES } from '../../base/system/disk.ts';
+import { PAGE_BYTES, pagePadding } from '../../base/system/disk.ts';
+import { bytesOfWrite, type WriteOperation } from '../../base/system/diskQueue.ts';
 import { KIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
+import type { BlockAllocator } from './blockAllocator.ts';
 import { blockBytes, CHUNK_BYTES, CHUNK_CLASS } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import { WritePolicy } from './writePolicy.ts';
@@ -40,25 +41,34 @@ interface Stream {
   writesCount: number;
   bytes: number;
   elapsedMs: number;
+  /** Whether a write is in flight, whose time is still to be added. */
+  isWriting: boolean;
   /** What the block has of its last page, for the next direct write. */
   lastPage: Uint8Array;
 }
 
+/** A planned write of a block. */
+export interface BlockWrite {
+  readonly operation: WriteOperation;
+  readonly block: BlockRef;
+  readonly stream: Stream | undefined;
+}
+
 export class StreamWriter {
   readonly #arenas: ArenaSet;
-  readonly #clock: Clock;
+  readonly #allocator: BlockAllocator;
   readonly #rules: StreamRules | null;
   readonly #streams = new Map<BlockRef, Stream>();
 
   /** @param rules - true: the usual ones; false: everything goes into the page cache. */
-  constructor(arenas: ArenaSet, clock: Clock, rules: StreamRules | boolean) {
+  constructor(arenas: ArenaSet, allocator: BlockAllocator, rules: StreamRules | boolean) {
     this.#arenas = arenas;
-    this.#clock = clock;
+    this.#allocator = allocator;
     if (typeof rules !== 'boolean') this.#rules = rules;
     else this.#rules = rules ? { ...USUAL_RULES, policy: new WritePolicy() } : null;
   }
 
-  /** A replica begins a block. All of the one before is written. */
+  /** A replica begins a block. All writes of the one before are planned. */
   begin(block: BlockRef, before: BlockRef | undefined): void {
     if (this.#rules === null) return;
     const { policy, directClassMin } = this.#rules;
@@ -67,13 +77,16 @@ export class StreamWriter {
     const { blockClass } = block;
     if (blockClass < directClassMin - 1 || blockClass > CHUNK_CLASS) return;
     const way = isStream && blockClass >= directClassMin ? policy.choose() : 'cached';
-    this.#streams.set(block, { way, writesCount: 0, bytes: 0, elapsedMs: 0, lastPage: NO_BYTES });
+    this.#streams.set(block, {
+      way,
+      writesCount: 0,
+      bytes: 0,
+      elapsedMs: 0,
+      isWriting: false,
+      lastPage: NO_BYTES,
+    });
     const [oldest] = this.#streams.keys();
     if (oldest && this.#streams.size > STREAMS_MAX) this.leave(oldest);
-  }
-
-  isDirect(block: BlockRef): boolean {
-    return this.#streams.get(block)?.way === 'direct';
   }
 
   /** The rest of a block goes into the page cache, and so does the next block of its replica. */
@@ -81,50 +94,59 @@ export class StreamWriter {
     const stream = this.#streams.get(block);
     if (!stream) return;
     this.#streams.delete(block);
-    const { way, bytes, elapsedMs } = stream;
+    if (!stream.isWriting) this.#report(stream);
+  }
+
+  #report({ way, bytes, elapsedMs }: Stream): void {
     if (bytes >= MEASURED_BYTES_MIN) this.#rules?.policy.onWritten(way, bytes, elapsedMs);
   }
 
-  /**
-   * Writes the next bytes of a block.
-   * @throws {WalrusError} DISK_FULL, DISK_FAILED
-   */
-  write(block: BlockRef, bytes: Uint8Array, address: number): void {
+  /** Plans the write of the next bytes of a block. `end` must follow. */
+  plan(block: BlockRef, parts: Uint8Array[], address: number): BlockWrite {
+    const length = bytesOfWrite({ parts });
+    // The first page gets the block's marks, which a later direct write of that page would erase.
+    if (address + length < block.address + PAGE_BYTES && this.#streams.get(block)?.way === 'direct')
+      this.leave(block);
     const stream = this.#streams.get(block);
-    if (!stream) {
-      this.#arenas.write(bytes, address);
-      return;
+    if (stream) {
+      assert(address === block.address + stream.bytes, 'A block is written from front to back');
+      stream.bytes += length;
+      stream.writesCount += 1;
+      stream.isWriting = true;
     }
-    assert(address === block.address + stream.bytes, 'A block is written from front to back');
-    const startMs = this.#clock.monotonicMs();
-    if (stream.way === 'cached') this.#arenas.write(bytes, address);
-    else if (!this.#writeDirect(stream, bytes, address)) {
-      this.leave(block);
-      this.#arenas.write(bytes, address);
-      return;
+    if (stream?.way !== 'direct') {
+      // In new space, nothing is read, and padding would only dirty larger folios.
+      if (this.#allocator.isReused(address)) parts.push(pagePadding(address, length));
+      return { operation: this.#arenas.writeOf(parts, address), block, stream };
     }
-    stream.elapsedMs += this.#clock.monotonicMs() - startMs;
-    stream.bytes += bytes.length;
-    stream.writesCount += 1;
-    if (stream.writesCount * (this.#rules?.writeBytesMin ?? 0) > blockBytes(block.blockClass))
-      this.leave(block);
+    const start = address - stream.lastPage.length;
+    parts.unshift(stream.lastPage);
+    stream.lastPage = lastBytes(parts, (address + length) % PAGE_BYTES);
+    return { operation: this.#arenas.writeOf(parts, start, true), block, stream };
   }
 
-  #writeDirect(stream: Stream, bytes: Uint8Array, address: number): boolean {
-    // The first page gets the block's marks, which a later direct write of that page would erase.
-    if (stream.bytes + bytes.length < PAGE_BYTES) return false;
-    const { lastPage } = stream;
-    if (!this.#arenas.writeDirect([lastPage, bytes], address - lastPage.length)) return false;
-    stream.lastPage = lastBytes(lastPage, bytes, (address + bytes.length) % PAGE_BYTES);
-    return true;
+  /** @param isWritten - If false, the bytes are planned again. */
+  end({ operation, block, stream }: BlockWrite, isWritten: boolean): void {
+    if (!stream) return;
+    stream.isWriting = false;
+    stream.elapsedMs += operation.elapsedMs ?? 0;
+    const isRefused = stream.way === 'direct' && operation.isDirect !== true;
+    const isSmall =
+      stream.writesCount * (this.#rules?.writeBytesMin ?? 0) > blockBytes(block.blockClass);
+    if (!isWritten || isRefused) this.#streams.delete(block);
+    else if (!this.#streams.has(block)) this.#report(stream);
+    else if (isSmall) this.leave(block);
   }
 }
 
-/** A copy of the last `count` bytes of two parts. */
-function lastBytes(first: Uint8Array, second: Uint8Array, count: number): Uint8Array {
-  if (count <= second.length) return second.slice(second.length - count);
+/** A copy of the last `count` bytes of some parts. */
+function lastBytes(parts: readonly Uint8Array[], count: number): Uint8Array {
   const bytes = new Uint8Array(count);
-  bytes.set(first);
-  bytes.set(second, first.length);
+  let left = count;
+  for (const part of parts.toReversed()) {
+    const taken = Math.min(left, part.length);
+    left -= taken;
+    bytes.set(part.subarray(part.length - taken), left);
+  }
   return bytes;
 }

@@ -25,6 +25,8 @@ import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { fromHex, toHex, ByteWriter, encodeUtf8, bytesEqual } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
+import { writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
+import { runBlocking } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { isCount, nodeId } from '../../base/units.ts';
 import { FORMAT_VERSION, JOURNAL_FORMAT_VERSION, STORAGE_DIRECTORY } from './geometry.ts';
@@ -152,15 +154,18 @@ function readSlot(file: DiskFile, slot: number): Slot {
   }
 }
 
-/** Makes a superblock durable in both slots, `firstSlot` first. */
-export function writeSuperblocks(disk: Disk, superblock: Superblock, firstSlot: 0 | 1): void {
-  const file = disk.open(SUPERBLOCK_PATH);
+/** The operations that make a superblock durable in both slots, `firstSlot` first. */
+export function superblockWrites(superblock: Superblock, firstSlot: 0 | 1): DiskOperation[] {
   const bytes = encodeSuperblock(superblock);
-  for (const slot of [firstSlot, 1 - firstSlot]) {
-    file.write(bytes, slot * SLOT_BYTES);
-    file.sync();
-  }
-  file.close();
+  return [firstSlot, 1 - firstSlot].flatMap((slot): DiskOperation[] => [
+    writeOf(SUPERBLOCK_PATH, bytes, slot * SLOT_BYTES),
+    { kind: 'sync', path: SUPERBLOCK_PATH },
+  ]);
+}
+
+/** Runs them, blocking. */
+export function writeSuperblocks(disk: Disk, superblock: Superblock, firstSlot: 0 | 1): void {
+  runBlocking(disk, superblockWrites(superblock, firstSlot));
 }
 
 /** Creates the superblock file, with the same content in both slots, atomically and durably. */

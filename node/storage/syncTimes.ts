@@ -22,13 +22,13 @@ export class SyncTimes {
     this.#startedMs = this.#clock.monotonicMs();
   }
 
-  /** The sync that was begun has succeeded. */
-  end(): void {
-    if (this.#startedMs === null) return;
-    this.#atMs = this.#clock.monotonicMs();
-    this.#times.push(this.#atMs - this.#startedMs);
-    if (this.#times.length > COUNT_MAX) this.#times.shift();
+  /** The commit that was begun has ended. @param syncMs - Null if it has synced nothing. */
+  end(syncMs: number | null): void {
     this.#startedMs = null;
+    if (syncMs === null) return;
+    this.#atMs = this.#clock.monotonicMs();
+    this.#times.push(syncMs);
+    if (this.#times.length > COUNT_MAX) this.#times.shift();
   }
 
   /** The age of the sync in progress; 0 without one. */

@@ -264,12 +264,7 @@ export interface StorageEngine {
   readonly syncAgeMs: number;
   /** How long ago the last sync ended; 0 during one, and infinite before the first. */
   readonly idleMs: number;
-  /**
-   * Checks whether the disk still works. If it cannot even tell how much space is free, for example
-   * because the directory is gone, it has failed, and is read-only from then on.
-   */
-  checkDisk(): DiskHealth;
   onHealthChange(listener: (health: DiskHealth) => void): void;
-  /** Flushes what is pending, closes the files and releases the lock. */
-  close(): Promise<void>;
+  /** Flushes what is pending, closes the files and releases the lock once `otherWrites` end. */
+  close(otherWrites?: Promise<void>): Promise<void>;
 }

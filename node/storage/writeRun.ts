@@ -1,40 +1,59 @@
 /**
- * Staging: the bytes of one replica that are accepted but not in their block yet. They are
- * contiguous, so one write takes them there. Buffers come from a small pool.
+ * Contiguous bytes of one replica that are accepted but not in their block yet. Buffers come from a
+ * pool.
  */
 import { KIB, MIB } from '../../base/units.ts';
 import { BLOCK_SPAN } from './geometry.ts';
 
-/** The usual buffer of a busy replica. replicaLog.ts decides when its bytes are written. */
+/** The usual buffer of a busy replica. A run only outgrows it for one large batch. */
 export const RUN_BYTES_MAX = 512 * KIB;
 /** The small ones double, because thousands of replicas may hold one each. */
 const BUFFER_CLASS_BYTES = [
   ...[2, 4, 8, 16, 32, 64, 128].map((size) => size * KIB),
-  ...[RUN_BYTES_MAX, 2 * MIB, BLOCK_SPAN],
+  RUN_BYTES_MAX,
+  MIB + 4 * KIB,
+  2 * MIB,
+  BLOCK_SPAN,
 ];
 /**
- * How many free buffers of each class are kept. Each replica that is written directly needs one of
- * 2 MiB at the same time, and V8 answers many new ones with full garbage collections.
+ * How many bytes of free buffers are kept. Two groups are staged at a time, and V8 answers many new
+ * buffers with full garbage collections.
  */
-const POOL_COUNT_MAX = [256, 128, 128, 64, 32, 16, 16, 16, 16, 2] as const;
+const POOL_BYTES_MAX = 48 * MIB;
+
+const NO_BYTES = new Uint8Array(0);
 
 /** Free staging buffers by size. */
 export class RunPool {
   readonly #free: Uint8Array[][] = BUFFER_CLASS_BYTES.map(() => []);
+  #freeBytes = 0;
 
   /**
    * A buffer of at least `sizeBytes` with arbitrary content. One for a larger batch is not kept.
    */
   take(sizeBytes: number): Uint8Array {
     const bufferClass = BUFFER_CLASS_BYTES.findIndex((size) => size >= sizeBytes);
-    const size = BUFFER_CLASS_BYTES[bufferClass] ?? sizeBytes;
-    return this.#free[bufferClass]?.pop() ?? new Uint8Array(size);
+    const buffer = this.#free[bufferClass]?.pop();
+    this.#freeBytes -= buffer?.length ?? 0;
+    if (buffer) return buffer;
+    // The load has changed, and buffers of other sizes must not fill the pool for ever.
+    if (this.#freeBytes > POOL_BYTES_MAX / 2) this.#drop(sizeBytes);
+    return new Uint8Array(BUFFER_CLASS_BYTES[bufferClass] ?? sizeBytes);
   }
 
   give(buffer: Uint8Array): void {
-    const bufferClass = BUFFER_CLASS_BYTES.findIndex((size) => size === buffer.length);
-    const free = this.#free[bufferClass];
-    if (free && free.length < (POOL_COUNT_MAX[bufferClass] ?? 0)) free.push(buffer);
+    const free = this.#free[BUFFER_CLASS_BYTES.indexOf(buffer.length)];
+    if (!free || this.#freeBytes + buffer.length > POOL_BYTES_MAX) return;
+    free.push(buffer);
+    this.#freeBytes += buffer.length;
+  }
+
+  #drop(sizeBytes: number): void {
+    const keptBytes = this.#freeBytes - sizeBytes;
+    for (const free of this.#free) {
+      while (free.length > 0 && this.#freeBytes > keptBytes)
+        this.#freeBytes -= free.pop()?.length ?? 0;
+    }
   }
 }
 
@@ -43,13 +62,16 @@ export class WriteRun {
   readonly #pool: RunPool;
   buffer: Uint8Array;
   length = 0;
-  address: number;
+  readonly address: number;
+  /** Which of its replica's blocks that is. */
+  readonly blockIndex: number;
   /** How many of the first bytes are in the journal. */
   journaledBytes = 0;
-  /** Whether a write to the block has begun. The rest does not go to the journal. */
-  isLeaving = false;
+  /** Whether a write of it has been planned. From then on, it never changes. */
+  isClosed = false;
 
-  constructor(pool: RunPool, address: number, sizeBytes: number) {
+  constructor(pool: RunPool, blockIndex: number, address: number, sizeBytes: number) {
+    this.blockIndex = blockIndex;
     this.#pool = pool;
     this.address = address;
     this.buffer = pool.take(sizeBytes);
@@ -68,16 +90,9 @@ export class WriteRun {
     return at;
   }
 
-  /** Removes the first `count` bytes, because they are written. */
-  drop(count: number): void {
-    this.buffer.copyWithin(0, count, this.length);
-    this.address += count;
-    this.length -= count;
-  }
-
   release(): void {
     this.#pool.give(this.buffer);
-    this.buffer = new Uint8Array(0);
+    this.buffer = NO_BYTES;
     this.length = 0;
   }
 }

@@ -26,7 +26,9 @@ import { assert } from '../../../base/assert.ts';
 import { ByteReader, ByteWriter, fromHex, toHex } from '../../../base/binary/bytes.ts';
 import { crc32c } from '../../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../../base/system/disk.ts';
+import { replacementOf, writeOf } from '../../../base/system/diskQueue.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { OrderedWrites } from '../log/orderedWrites.ts';
 import type { ServerId } from '../types.ts';
 import type { Boot, OwnBoot } from './boot.ts';
 
@@ -101,17 +103,16 @@ function readBoot(reader: ByteReader): Boot {
   return { epoch: reader.u64(), nonce: toHex(reader.raw(NONCE_BYTES)) };
 }
 
-/**
- * The table of one server. Everything is durable when a call returns. A failure of the disk is
- * final.
- */
+/** The table of one server. A change is durable once its `OrderedWrites` are done. */
 export class BootTable {
-  readonly #file: DiskFile;
+  readonly #writes: OrderedWrites;
+  readonly #path: string;
   #nextSlot: 0 | 1;
   #state: BootTableState;
 
-  private constructor(file: DiskFile, state: BootTableState, nextSlot: 0 | 1) {
-    this.#file = file;
+  private constructor(writes: OrderedWrites, path: string, state: BootTableState, nextSlot: 0 | 1) {
+    this.#writes = writes;
+    this.#path = path;
     this.#state = state;
     this.#nextSlot = nextSlot;
   }
@@ -123,20 +124,30 @@ export class BootTable {
    * @throws {WalrusError} CORRUPT_SEGMENT if the table is damaged, or missing although there is a
    *   log; UNSUPPORTED_VERSION, DISK_FAILED, DISK_FULL.
    */
-  static begin(disk: Disk, directory: string, begin: (last: OwnBoot | null) => OwnBoot): BootTable {
+  static begin(
+    disk: Disk,
+    directory: string,
+    begin: (last: OwnBoot | null) => OwnBoot,
+    writes = new OrderedWrites(disk),
+  ): BootTable {
     const path = `${directory}/${NAME}`;
     if (!disk.exists(path)) {
       if (disk.list(directory).some((name) => LOG_NAME.test(name)))
         throw damaged(`${path} is missing beside a log`);
       const state = { writes: 1, own: begin(null), heard: new Map() };
-      return new BootTable(create(disk, directory, state), state, 1);
+      const bytes = new Uint8Array(2 * BOOT_TABLE_SLOT_BYTES);
+      bytes.set(encodeBootTable(state));
+      disk.makeDirectory(directory);
+      writes.add(...replacementOf(path, `${directory}/${TEMPORARY_NAME}`, bytes));
+      return new BootTable(writes, path, state, 1);
     }
     const file = disk.open(path);
     file.sync(); // what is read below must be durable
     const [first, second] = [readSlot(file, 0), readSlot(file, 1)];
+    file.close();
     const newest = (second?.writes ?? -1) > (first?.writes ?? -1) ? second : first;
     if (newest === null) throw damaged(`both halves of ${path} are damaged`);
-    const table = new BootTable(file, newest, newest === first ? 1 : 0);
+    const table = new BootTable(writes, path, newest, newest === first ? 1 : 0);
     table.#save({ own: begin(newest.own) });
     return table;
   }
@@ -167,33 +178,24 @@ export class BootTable {
     if (!this.#state.own.isAdmitted) this.#save({ own: { ...this.#state.own, isAdmitted: true } });
   }
 
+  /** Closes a table whose writes block. */
   close(): void {
-    this.#file.close();
+    void this.#writes.close();
   }
 
   #save(change: Partial<Pick<BootTableState, 'own' | 'heard'>>): void {
     const state = { ...this.#state, ...change, writes: this.#state.writes + 1 };
     const bytes = encodeBootTable(state);
     const slot = this.#nextSlot;
-    this.#file.write(bytes, slot * BOOT_TABLE_SLOT_BYTES);
-    this.#file.sync();
-    this.#file.write(bytes, (1 - slot) * BOOT_TABLE_SLOT_BYTES);
+    const path = this.#path;
+    this.#writes.add(
+      writeOf(path, bytes, slot * BOOT_TABLE_SLOT_BYTES),
+      { kind: 'sync', path },
+      writeOf(path, bytes, (1 - slot) * BOOT_TABLE_SLOT_BYTES),
+    );
     this.#state = state;
     this.#nextSlot = slot === 0 ? 1 : 0;
   }
-}
-
-function create(disk: Disk, directory: string, state: BootTableState): DiskFile {
-  disk.makeDirectory(directory);
-  const temporary = `${directory}/${TEMPORARY_NAME}`;
-  if (disk.exists(temporary)) disk.remove(temporary);
-  const file = disk.create(temporary);
-  file.write(new Uint8Array(2 * BOOT_TABLE_SLOT_BYTES), 0);
-  file.write(encodeBootTable(state), 0);
-  file.sync();
-  disk.rename(temporary, `${directory}/${NAME}`);
-  disk.syncDirectory(directory);
-  return file;
 }
 
 function readSlot(file: DiskFile, slot: number): BootTableState | null {

@@ -25,7 +25,7 @@ export interface LogExpectation {
  *   UNSUPPORTED_VERSION, DISK_FULL, DISK_FAILED.
  */
 export function openLog(
-  options: RaftLogOptions,
+  options: Required<RaftLogOptions>,
   { bootstrap, hasHistory }: LogExpectation,
 ): RaftLog {
   const log = new RaftLog(options);
@@ -41,7 +41,6 @@ export function openLog(
     { term: BOOTSTRAP_TERM, type: 'Configuration', payload, configuration: bootstrap },
   ]);
   log.sync();
-  log.close();
   return new RaftLog(options);
 }
 

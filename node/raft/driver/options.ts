@@ -1,6 +1,6 @@
 /** What a driver needs, and its limits. */
 import type { Clock } from '../../../base/system/clock.ts';
-import type { Disk } from '../../../base/system/disk.ts';
+import type { QueuedDisk } from '../../../base/system/disk.ts';
 import type { WalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import type { Random } from '../../../base/system/random.ts';
@@ -54,7 +54,7 @@ export interface RaftDriverOptions {
   readonly bootstrap: Configuration | null;
   /** This server is known to have had entries, so an empty log is refused (I3). */
   readonly hasHistory: boolean;
-  readonly disk: Disk;
+  readonly disk: QueuedDisk;
   readonly directory: string;
   readonly clock: Clock;
   readonly random: Random;

@@ -1,18 +1,24 @@
 /**
  * Encodes and decodes messages between servers. It attaches the bytes that the core only refers to,
- * and keeps the addresses in the messages.
+ * and keeps the addresses in the messages. It holds messages back while they may depend on a promise
+ * that is not durable yet.
  */
-import { isWalrusError } from '../../../base/errors.ts';
+import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { Envelope } from '../events.ts';
+import type { OrderedWrites } from '../log/orderedWrites.ts';
 import type { RaftLog } from '../log/raftLog.ts';
 import { decodeMessage, encodeMessage } from '../messageCodec.ts';
 import type { Message } from '../messages.ts';
 import { latestConfiguration } from '../raft.ts';
 import type { Raft } from '../raft.ts';
-import type { ServerId } from '../types.ts';
+import type { Member, ServerId } from '../types.ts';
 import { AddressBook } from './addressBook.ts';
 import type { RaftDriverOptions } from './options.ts';
+
+/** While the disk does not answer, further messages are dropped, as a network might. */
+const HELD_COUNT_MAX = 256;
+const SNAPSHOT_READS_MAX = 64;
 
 export interface PeerMessagesOptions extends Pick<
   RaftDriverOptions,
@@ -20,11 +26,18 @@ export interface PeerMessagesOptions extends Pick<
 > {
   readonly raft: Raft;
   readonly log: RaftLog;
+  readonly writes: OrderedWrites;
+  /** A snapshot cannot be read. */
+  onFailed(error: WalrusError): void;
 }
 
 export class PeerMessages {
   readonly #options: PeerMessagesOptions;
   readonly #addresses = new AddressBook();
+  /** The messages behind the last barrier; null once that is passed. */
+  #held: { readonly to: Member; readonly bytes: Uint8Array }[] | null = null;
+  #heldCount = 0;
+  #snapshotReadCount = 0;
 
   constructor(options: PeerMessagesOptions) {
     this.#options = options;
@@ -60,22 +73,50 @@ export class PeerMessages {
     const { configuration } = latestConfiguration(this.#options.raft);
     const member = this.#addresses.find(to, configuration);
     if (member === null) return; // a removed server that has never sent us a message
-    const complete = this.#complete(message);
-    this.#options.send(member, [encodeMessage(complete, this.#options.address)]);
-  }
-
-  /** Attaches the bytes that the core only refers to. */
-  #complete(message: Envelope['message']): Message {
     const { log } = this.#options;
     if (message.type === 'AppendEntries') {
       const { lastIndex, ...rest } = message;
       const from = logIndex(rest.prevLogIndex + 1);
-      return { ...rest, entries: lastIndex < from ? [] : log.entries(from, lastIndex) };
-    }
-    if (message.type === 'InstallSnapshot') {
+      this.#send(member, {
+        ...rest,
+        entries: lastIndex < from ? [] : log.entries(from, lastIndex),
+      });
+    } else if (message.type !== 'InstallSnapshot') {
+      this.#send(member, message);
+    } else if (this.#snapshotReadCount < SNAPSHOT_READS_MAX) {
       const { lengthBytes, ...rest } = message;
-      return { ...rest, data: log.readSnapshot(rest.snapshot, rest.offset, lengthBytes) };
+      this.#snapshotReadCount += 1;
+      log.readSnapshot(rest.snapshot, rest.offset, lengthBytes, (data) => {
+        this.#snapshotReadCount -= 1;
+        if (isWalrusError(data)) this.#options.onFailed(data);
+        else this.#send(member, { ...rest, data });
+      });
     }
-    return message;
+  }
+
+  get isHolding(): boolean {
+    return this.#held !== null;
+  }
+
+  /** No later message leaves before the writes so far are done. */
+  barrier(): void {
+    this.#held = [];
+    const held = this.#held;
+    this.#options.writes.whenDone(() => {
+      if (this.#held === held) this.#held = null;
+      this.#heldCount -= held.length;
+      for (const { to, bytes } of held) this.#options.send(to, [bytes]);
+    });
+  }
+
+  #send(to: Member, message: Message): void {
+    if (this.#held && this.#heldCount >= HELD_COUNT_MAX) return;
+    const bytes = encodeMessage(message, this.#options.address);
+    if (this.#held === null) {
+      this.#options.send(to, [bytes]);
+      return;
+    }
+    this.#held.push({ to, bytes });
+    this.#heldCount += 1;
   }
 }

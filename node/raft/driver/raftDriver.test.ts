@@ -64,6 +64,7 @@ class Cluster {
   readonly faults: NetworkFaults = { loss: 0, duplicate: 0, delayMsMax: 2 };
   readonly settings: Partial<RaftDriverSettings>;
   readonly cutOff = new Set<number>();
+  readonly senders = new Set<number>();
   messageCount = 0;
 
   constructor(numbers: readonly number[], settings: Partial<RaftDriverSettings> = {}) {
@@ -129,6 +130,7 @@ class Cluster {
 
   #send(from: number, address: string, bytes: Uint8Array): void {
     this.messageCount += 1;
+    this.senders.add(from);
     const to = [...this.nodes.keys()].find((number) => memberOf(number).address === address);
     if (to === undefined || this.cutOff.has(to) || this.cutOff.has(from)) return;
     if (chance(this.random, this.faults.loss)) return;
@@ -479,26 +481,46 @@ describe('RaftDriver and admission (ADR 0121)', () => {
     const before = cluster.messageCount;
     cluster.node(1).disk.failAfter(1); // the write succeeds, its sync does not
     cluster.driver(1).admit();
+    cluster.clock.advance(10);
     expect([cluster.node(1).fatal?.code, cluster.messageCount]).toEqual(['DISK_FAILED', before]);
     cluster.node(1).disk.heal();
-    // Only when it has returned it is certain.
     const tried = cluster.open(1).boot.epoch;
     cluster.driver(1).admit();
+    cluster.clock.advance(10);
     cluster.crash(1);
     expect(cluster.open(1).boot.epoch).toBe(tried + 1);
     cluster.stop();
   });
 
-  test('a boot is confirmed when it is durable, also by a server that is not admitted', () => {
+  test.each(['admission', 'vote'])('no message leaves before the %s is durable', async (what) => {
+    const cluster = new Cluster([1, 2]);
+    if (what === 'vote') cluster.clock.advance(10);
+    const { disk } = cluster.node(2);
+    disk.hangSyncs();
+    await cluster.clock.advanceSettled(20_000);
+    const statuses = [1, 2].map((number) => cluster.driver(number).status());
+    expect(statuses.map(({ role }) => role)).not.toContain('Leader');
+    expect(cluster.senders.has(2)).toBe(what === 'vote'); // a pre-vote promises nothing
+    disk.heal();
+    await cluster.propose(await cluster.leader(), 'word');
+    cluster.stop();
+  });
+
+  test('a boot is confirmed when it is durable, also by a server that is not admitted', async () => {
     const cluster = new Cluster([1, 2, 3]);
     const boot = { epoch: 4, nonce: 'a'.repeat(32) };
     cluster.crash(2);
     expect(cluster.open(2).confirmBoot(idOf(1), boot)).toBeNull();
+    await cluster.settle(cluster.driver(2).whenDurable());
     cluster.crash(2);
-    expect(cluster.open(2).confirmBoot(idOf(1), boot)).toBeNull();
-    expect(cluster.driver(2).confirmBoot(idOf(1), { ...boot, epoch: 3 })).toEqual(boot);
+    expect(cluster.open(2).confirmBoot(idOf(1), { ...boot, epoch: 3 })).toEqual(boot);
+    expect(cluster.driver(2).confirmBoot(idOf(1), boot)).toBeNull();
     cluster.node(2).disk.failAfter(1);
     const next = { ...boot, epoch: 5 };
+    cluster.driver(2).confirmBoot(idOf(1), next);
+    await expect(cluster.settle(cluster.driver(2).whenDurable(), 100)).rejects.toThrow(
+      'not settle',
+    );
     expect(() => cluster.driver(2).confirmBoot(idOf(1), next)).toThrow('stopping');
     expect(cluster.node(2).fatal?.code).toBe('DISK_FAILED');
     cluster.stop();

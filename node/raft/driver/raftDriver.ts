@@ -9,6 +9,9 @@
  * time. What arrives during a sync forms the next batch, and followers get the entries while the
  * leader's own sync runs. A failed write or sync and damage are final: `onFatal` is called, and
  * nothing is sent any more.
+ *
+ * No write blocks (log/orderedWrites.ts). After a new term or vote, an admission or an installed
+ * snapshot, the core continues at once, but its messages wait until that is durable.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
@@ -19,6 +22,7 @@ import { atOnce } from '../../../base/scheduling/sliced.ts';
 import type { Entry } from '../entry.ts';
 import type { RaftEvent, RaftOutput } from '../events.ts';
 import type { SnapshotInfo } from '../snapshotInfo.ts';
+import { OrderedWrites } from '../log/orderedWrites.ts';
 import type { RaftLog } from '../log/raftLog.ts';
 import { latestConfiguration, newRaft } from '../raft.ts';
 import type { Raft } from '../raft.ts';
@@ -61,9 +65,14 @@ const NEEDS_SPACE: ReadonlySet<RaftEvent['type']> = new Set<RaftEvent['type']>([
 ]);
 /** Of a boot. */
 const NONCE_BYTES = 16;
+/** Once the disk has taken this long, no more callers of `whenDurable` wait for it. */
+const DISK_PATIENCE_MS = 5000;
 
 export class RaftDriver implements RaftNode {
+  /** After `stop`, resolves once the files no longer change. */
+  closed = Promise.resolve();
   readonly #options: RaftDriverOptions;
+  readonly #writes: OrderedWrites;
   readonly #settings: RaftDriverSettings;
   readonly #boots: BootTable;
   readonly #log: RaftLog;
@@ -84,7 +93,6 @@ export class RaftDriver implements RaftNode {
   #writtenId = 0;
   #persistedId = 0;
   #isSyncing = false;
-  #syncStartMs = 0;
 
   /**
    * Opens the log, begins a boot and starts the server. It promises nothing before `admit`.
@@ -95,29 +103,45 @@ export class RaftDriver implements RaftNode {
     this.#options = options;
     const settings = { ...DEFAULT_DRIVER_SETTINGS, ...options.settings };
     this.#settings = settings;
-    const { disk, directory, random, id } = options;
-    this.#boots = BootTable.begin(disk, directory, (last) =>
-      nextBoot(last, () => randomHex(random, NONCE_BYTES)),
+    const { disk, directory, clock, random, id } = options;
+    const writes = new OrderedWrites(disk);
+    this.#writes = writes;
+    this.#boots = BootTable.begin(
+      disk,
+      directory,
+      (last) => nextBoot(last, () => randomHex(random, NONCE_BYTES)),
+      writes,
     );
-    this.#log = openLog({ disk, directory, segmentBytes: settings.segmentBytes }, options);
+    this.#log = openLog({ disk, directory, writes, segmentBytes: settings.segmentBytes }, options);
     const { persisted, snapshotData } = this.#log.recovered;
     if (persisted.snapshot !== null && snapshotData !== null)
       atOnce(options.stateMachine.load(persisted.snapshot.index, snapshotData))();
     this.#log.recovered.snapshotData = null;
     this.#raft = newRaft({ id, random, persisted, options: options.raftOptions ?? {} });
-    this.#peers = new PeerMessages({ ...options, raft: this.#raft, log: this.#log });
+    const onFailed = (error: WalrusError): void => this.#fail(error);
+    writes.useQueue(disk.openQueue(clock), clock, onFailed);
+    this.#peers = new PeerMessages({
+      ...options,
+      raft: this.#raft,
+      log: this.#log,
+      writes,
+      onFailed,
+    });
     this.#reads = new PendingReads(random);
     this.#snapshots = new SnapshotKeeper({
       ...options,
       settings,
       raft: this.#raft,
       log: this.#log,
-      report: (event) => this.#handle(event),
+      report: (event) => {
+        this.#handle(event);
+        writes.whenDone(); // begins to name the snapshot
+      },
       onInstalled: (snapshot, adopt) => this.#installed(snapshot, adopt),
-      onFailed: (error) => this.#fail(error),
+      onFailed,
     });
     this.#ticker = new Ticker({
-      clock: options.clock,
+      clock,
       tickMs: settings.tickMs,
       raft: this.#raft,
       hasReads: () => this.#reads.count > 0,
@@ -233,8 +257,8 @@ export class RaftDriver implements RaftNode {
    */
   admit(): void {
     if (this.#isStopped || this.#raft.isAdmitted) return;
-    this.#orFail(() => this.#boots.noteAdmitted());
-    if (this.#hasFailed()) return;
+    this.#boots.noteAdmitted();
+    this.#peers.barrier();
     this.#handle({ type: 'SetAdmitted', isAdmitted: true });
     const { voters } = latestConfiguration(this.#raft).configuration;
     // No other server can lead, so there is no need to wait for a timeout.
@@ -242,8 +266,8 @@ export class RaftDriver implements RaftNode {
   }
 
   /**
-   * Confirms a boot of another server durably. This server need not be admitted itself: otherwise,
-   * a cluster that was switched off could not start again.
+   * Confirms a boot of another server, which may learn of that after `whenDurable`. This server need
+   * not be admitted itself: otherwise, a cluster that was switched off could not start again.
    * @returns null, or the boot that was confirmed instead, in which case the new one is refused.
    * @throws {WalrusError} SHUTTING_DOWN
    */
@@ -253,6 +277,15 @@ export class RaftDriver implements RaftNode {
     if (verdict === 'New') this.#orFail(() => this.#boots.hear(id, asked));
     if (this.#hasFailed()) throw shuttingDown();
     return verdict === 'Refused' ? assertDefined(heard, 'A refusal has its reason') : null;
+  }
+
+  /**
+   * Resolves once all confirmations so far are durable; never if the server stops before.
+   * @throws {WalrusError} OVERLOADED
+   */
+  whenDurable(): Promise<void> {
+    if (this.syncAgeMs > DISK_PATIENCE_MS) throw overloaded('confirm a start: the disk hangs');
+    return new Promise((resolve) => this.#writes.whenDone(resolve));
   }
 
   heardAddressOf(id: ServerId): string | null {
@@ -274,7 +307,7 @@ export class RaftDriver implements RaftNode {
   }
 
   get syncAgeMs(): number {
-    return this.#isSyncing ? this.#options.clock.monotonicMs() - this.#syncStartMs : 0;
+    return this.#writes.ageMs;
   }
 
   status(): RaftStatus {
@@ -295,14 +328,15 @@ export class RaftDriver implements RaftNode {
     this.#transfer?.reject(shuttingDown());
     this.#transfer = null;
     this.#snapshots.stop();
-    this.#log.close();
-    this.#boots.close();
+    this.closed = this.#writes.close();
   }
 
   #tick(): void {
     // Without space, the tick is dropped, and no heartbeat follows.
     this.#startReads({ waitsForHeartbeat: !this.#log.isOutOfSpace });
-    this.#handle({ type: 'Tick', graceTicks: this.#options.graceTicks?.() ?? 0 });
+    // An election's time runs from when its messages leave, or a slow disk could never win one.
+    if (!this.#peers.isHolding)
+      this.#handle({ type: 'Tick', graceTicks: this.#options.graceTicks?.() ?? 0 });
     for (const context of this.#reads.tick(this.#options.clock.monotonicMs()))
       this.#handle({ type: 'ReadIndex', context });
     this.#orFail(() => this.#log.prepareSpare());
@@ -398,7 +432,10 @@ export class RaftDriver implements RaftNode {
 
   /** Acts on an output; the order matters (events.ts). */
   #act(output: RaftOutput): void {
-    if (output.hardState !== null) this.#log.saveHardState(output.hardState);
+    if (output.hardState !== null) {
+      this.#log.saveHardState(output.hardState);
+      this.#peers.barrier();
+    }
     for (const { prevIndex, entries, writeId } of output.writes) {
       this.#log.append(prevIndex, entries);
       this.#writtenId = writeId;
@@ -417,21 +454,16 @@ export class RaftDriver implements RaftNode {
   #startSync(): void {
     if (this.#isSyncing || this.#writtenId === this.#persistedId) return;
     this.#isSyncing = true;
-    this.#syncStartMs = this.#options.clock.monotonicMs();
     const writeId = this.#writtenId;
-    this.#log.syncAsync((error) => {
+    this.#log.sync();
+    this.#log.mark();
+    this.#writes.whenDone(() => {
       this.#isSyncing = false;
-      if (this.#isStopped) return;
-      if (error !== null) {
-        this.#fail(error);
-        return;
-      }
       this.#persistedId = writeId;
       this.#handle({ type: 'Persisted', writeId });
       this.#orFail(() => {
         this.#startSync();
         this.#flushProposals();
-        if (!this.#isSyncing) this.#log.mark();
       });
     });
   }
@@ -458,6 +490,7 @@ export class RaftDriver implements RaftNode {
   /** Whatever the listeners of the new state ask for is handled after the snapshot's event. */
   #installed(snapshot: SnapshotInfo, adopt: () => void): void {
     this.#hasChanged = true;
+    this.#peers.barrier();
     this.#events.push({ event: { type: 'SnapshotPersisted', snapshot } });
     adopt();
     this.#pump();
@@ -465,6 +498,7 @@ export class RaftDriver implements RaftNode {
 
   #compact(index: LogIndex): void {
     this.#log.compactTo(index, snapshotsInUse(this.#raft));
+    this.#writes.whenDone();
   }
 
   #followRole({ roleChange, transferAborted }: RaftOutput): void {

@@ -13,6 +13,7 @@ import type { Random } from '../../../base/system/random.ts';
 import { MIB } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import type { RaftEvent, SnapshotChunk } from '../events.ts';
+import type { WriteCallback } from '../log/orderedWrites.ts';
 import type { RaftLog } from '../log/raftLog.ts';
 import { configurationAt } from '../raft.ts';
 import type { SnapshotWriter } from '../log/snapshotWriter.ts';
@@ -41,13 +42,13 @@ export interface SnapshotKeeperOptions {
   readonly settings: RaftDriverSettings;
   /** A snapshot of this server's state is durable, or one that has arrived is refused. */
   report(event: RaftEvent): void;
-  /** A snapshot that has arrived is durable, and has replaced the log. */
+  /** A snapshot that has arrived has replaced the log, durably once the log's writes are done. */
   onInstalled(snapshot: SnapshotInfo, adopt: () => void): void;
   /** The disk has failed. */
   onFailed(error: WalrusError): void;
 }
 
-/** A snapshot that is taken or installed: one slice per turn, then a sync in the background. */
+/** A snapshot that is taken or installed: one slice at a time. */
 interface Taking {
   readonly about: Omit<SnapshotInfo, 'sizeBytes' | 'checksum'>;
   /** Those of a snapshot that has arrived end with the function that makes it the state. */
@@ -55,19 +56,15 @@ interface Taking {
   readonly writer: SnapshotWriter;
   sizeBytes: number;
   checksum: number;
-  isSyncing: boolean;
-  /** It is no longer needed. Its file is removed once no sync uses it. */
-  isDropped: boolean;
 }
 
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions;
   /** Of the snapshot that is arriving. */
   #chunks: Uint8Array[] = [];
-  /** It is complete, and is being installed or waits for the sync of a dropped one. */
+  /** It is complete, and is being installed. */
   #arrived: SnapshotInfo | null = null;
   #taking: Taking | null = null;
-  #isStopped = false;
   #bytesSinceLast = 0;
   #lastSizeBytes = 0;
   /**
@@ -108,15 +105,13 @@ export class SnapshotKeeper {
       slices,
       sizeBytes: 0,
       checksum: 0,
-      isSyncing: false,
-      isDropped: false,
     };
     this.#goOn(this.#taking);
   }
 
   #goOn(taking: Taking): void {
     this.#options.clock.defer(() => {
-      if (!taking.isDropped) this.#orDrop(() => this.#writeSlice(taking));
+      if (this.#taking === taking) this.#orDrop(() => this.#writeSlice(taking));
     });
   }
 
@@ -127,49 +122,49 @@ export class SnapshotKeeper {
       return;
     }
     const slice = next.value;
-    if (slice.length > 0) taking.writer.write(slice);
     taking.sizeBytes += slice.length;
     taking.checksum = crc32c(slice, taking.checksum);
-    this.#goOn(taking);
+    if (slice.length === 0) this.#goOn(taking);
+    else
+      taking.writer.write(
+        slice,
+        this.#onceWritten(taking, () => this.#goOn(taking)),
+      );
+  }
+
+  /** Returns the callback for a write, which continues unless the snapshot has been dropped. */
+  #onceWritten(taking: Taking, next: () => void): WriteCallback {
+    return (noSpace) => {
+      if (this.#taking !== taking) return;
+      this.#orDrop(() => {
+        if (noSpace !== null) throw noSpace;
+        next();
+      });
+    };
   }
 
   #finish(taking: Taking, adopt: (() => void) | undefined): void {
     const { about, sizeBytes, checksum, writer } = taking;
     const snapshot: SnapshotInfo = { ...about, sizeBytes, checksum };
-    this.#options.log.finishSnapshot(writer, snapshot, (error) => {
-      taking.isSyncing = false;
-      if (taking.isDropped) {
-        this.#discard(taking);
-        this.#installArrived();
-        return;
-      }
-      this.#orDrop(() => {
-        if (error !== null) throw error;
-        if (adopt !== undefined && this.#options.log.isOutOfSpace) {
-          throw new WalrusError('DISK_FULL', 'Cannot restart the Raft log: the disk is full');
-        }
-        this.#keep(taking, snapshot, adopt);
-      });
+    const { log } = this.#options;
+    const onDurable = this.#onceWritten(taking, () => {
+      if (adopt !== undefined && log.isOutOfSpace)
+        throw new WalrusError('DISK_FULL', 'Cannot restart the Raft log: the disk is full');
+      this.#keep(taking, snapshot, adopt);
     });
-    taking.isSyncing = true;
+    log.finishSnapshot(writer, snapshot, onDurable);
   }
 
   #keep({ writer }: Taking, snapshot: SnapshotInfo, adopt: (() => void) | undefined): void {
     const { log } = this.#options;
     this.#taking = null;
     this.#lastSizeBytes = snapshot.sizeBytes;
-    try {
-      log.keepSnapshot(writer, snapshot);
-      if (adopt !== undefined) log.restartAfter(snapshot);
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      this.#options.onFailed(error); // here, a full disk is final too
-      return;
-    }
+    log.keepSnapshot(writer, snapshot);
     if (adopt === undefined) {
       this.#options.report({ type: 'SnapshotTaken', snapshot });
       return;
     }
+    log.restartAfter(snapshot);
     this.#arrived = null;
     this.#startAgain(snapshot.index);
     this.#options.onInstalled(snapshot, adopt);
@@ -197,26 +192,13 @@ export class SnapshotKeeper {
   }
 
   #drop(): void {
-    if (this.#taking === null) return;
-    this.#taking.isDropped = true;
-    if (!this.#taking.isSyncing) this.#discard(this.#taking);
-  }
-
-  #discard({ writer }: Taking): void {
+    this.#taking?.writer.discard();
     this.#taking = null;
-    try {
-      if (this.#isStopped) writer.close();
-      else writer.discard();
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      this.#options.onFailed(error);
-    }
   }
 
   /** Stops the present snapshot. Its file is removed at the next start. */
   stop(): void {
-    this.#isStopped = true;
-    this.#drop();
+    this.#taking = null;
   }
 
   /** Stores a part of an arriving snapshot. */
@@ -229,12 +211,6 @@ export class SnapshotKeeper {
   install(snapshot: SnapshotInfo): void {
     this.#arrived = snapshot;
     this.#drop(); // it has an older state
-    if (this.#taking === null) this.#installArrived();
-  }
-
-  #installArrived(): void {
-    const snapshot = this.#arrived;
-    if (snapshot === null || this.#isStopped) return;
     const data = concatBytes(this.#chunks);
     this.#chunks = [];
     const { index, sizeBytes, checksum } = snapshot;

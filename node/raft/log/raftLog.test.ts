@@ -276,14 +276,14 @@ describe('RaftLog', () => {
     log.sync();
     const data = new Uint8Array(50).fill(7);
     const half = log.beginSnapshot(configuration);
-    half.write(data.subarray(0, 20));
+    half.write(data.subarray(0, 20), (error) => expect(error).toBeNull());
     expect(disk.exists(half.path)).toBe(true);
     log = open(disk);
     expect(log.recovered.snapshotData).toBeNull();
     expect(disk.exists(half.path)).toBe(false);
     const writer = log.beginSnapshot(configuration);
-    writer.write(data.subarray(0, 20));
-    writer.write(data.subarray(20));
+    writer.write(data.subarray(0, 20), (error) => expect(error).toBeNull());
+    writer.write(data.subarray(20), (error) => expect(error).toBeNull());
     const error = await new Promise((resolve) => {
       log.finishSnapshot(writer, info(2, 3, data), resolve);
       clock.run();
@@ -410,17 +410,13 @@ describe('RaftLog', () => {
     expect(disk.paths().filter((path) => path.includes('snapshot-'))).toHaveLength(1);
   });
 
-  test('a failed sync is final', async () => {
+  test('a failed sync is final', () => {
     const clock = new ManualClock();
     const disk = newDisk(new SeededRandom(1), clock);
     const log = open(disk);
     log.append(logIndex(0), [entry(0, new Uint8Array(1))]);
     disk.failAfter(0);
-    const error = await new Promise((resolve) => {
-      log.syncAsync(resolve);
-      clock.run();
-    });
-    expect(error).toMatchObject({ code: 'DISK_FAILED' });
+    expect(() => log.sync()).toThrow(expect.objectContaining({ code: 'DISK_FAILED' }));
     disk.heal();
     expect(() => log.append(logIndex(1), [entry(0, new Uint8Array(1))])).toThrow(WalrusError);
     expect(() => log.sync()).toThrow(WalrusError);

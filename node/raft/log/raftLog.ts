@@ -1,9 +1,10 @@
 /**
  * The durable half of Raft: hard state, entries and snapshots on a disk.
  *
- * Order of durability: the driver calls `append` (one write for all entries of a batch), then
- * `syncAsync` (one sync for all batches since the last one). `saveHardState` is durable when it
- * returns. Entries since the base are also kept in memory; the snapshot threshold bounds them. A
+ * Order of durability: the driver calls `append` (one write for all entries of a batch), then `sync`
+ * (one for all batches since the last one). Changes reach the disk through `OrderedWrites`, so a
+ * running server must wait for that before it relies on a sync.
+ * Entries since the base are also kept in memory; the snapshot threshold bounds them. A
  * failed write or sync is final: every later call fails the same way, also that of the next
  * process: what is not proven to have been synced is written again at start (docs/adr/0160).
  *
@@ -12,8 +13,9 @@
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { ByteWriter, encodeUtf8 } from '../../../base/binary/bytes.ts';
-import type { Disk, DiskFile } from '../../../base/system/disk.ts';
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { pagePadding, type Disk } from '../../../base/system/disk.ts';
+import { writeOf } from '../../../base/system/diskQueue.ts';
+import type { WalrusError } from '../../../base/errors.ts';
 import { logIndex, MIB } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
 import { ENTRY_OVERHEAD_BYTES, ENTRY_TYPE_NUMBERS } from '../entry.ts';
@@ -30,6 +32,7 @@ import {
   writeRecord,
 } from './format.ts';
 import type { LogRecord } from './format.ts';
+import { OrderedWrites, type WriteCallback } from './orderedWrites.ts';
 import { replay, segmentPath } from './recovery.ts';
 import type { Replayed, SegmentFile } from './recovery.ts';
 import { SnapshotFiles } from './snapshotFile.ts';
@@ -43,26 +46,20 @@ export interface RaftLogOptions {
   readonly disk: Disk;
   readonly directory: string;
   readonly segmentBytes?: number;
+  /** Default: blocking ones of its own. */
+  readonly writes?: OrderedWrites;
 }
 
 /** The segment that is written to. */
 interface Current {
-  readonly file: DiskFile;
-  /**
-   * A second descriptor of the same file for `syncAsync`. Linux reports a failure to each
-   * descriptor once, and both kinds of sync must see it.
-   */
-  readonly aside: DiskFile;
   readonly segment: SegmentFile;
   readonly seed: number;
   /** Where the next record goes. */
   end: number;
-  /** Everything below is durable. */
+  /** Everything below is durable before the next record is written. */
   syncedTo: number;
   /** The durable position that the newest record states. */
   markedTo: number;
-  /** Asynchronous syncs in progress, which need `aside` to stay open. */
-  syncCount: number;
 }
 
 export class RaftLog {
@@ -78,10 +75,7 @@ export class RaftLog {
   #baseIndex: LogIndex;
   #baseTerm: Term;
   #entries: Entry[];
-  #failure: WalrusError | null = null;
-  #isClosed = false;
-  /** The disk had no space for the next segment's file. */
-  #lacksSpare = false;
+  readonly #writes: OrderedWrites;
   /** The content of the disk, for `newRaft` and the state machine. */
   readonly recovered: {
     readonly persisted: PersistedState;
@@ -94,14 +88,20 @@ export class RaftLog {
    * made durable.
    * @throws {WalrusError} CORRUPT_SEGMENT, UNSUPPORTED_VERSION, DISK_FULL, DISK_FAILED.
    */
-  constructor({ disk, directory, segmentBytes = DEFAULT_SEGMENT_BYTES }: RaftLogOptions) {
+  constructor({
+    disk,
+    directory,
+    writes = new OrderedWrites(disk),
+    segmentBytes = DEFAULT_SEGMENT_BYTES,
+  }: RaftLogOptions) {
     assert(segmentBytes >= 2 * HEADER_BYTES, 'A segment has room for more than its header');
     this.#disk = disk;
+    this.#writes = writes;
     this.#directory = directory;
     this.#segmentBytes = segmentBytes;
     disk.makeDirectory(directory);
-    this.#snapshots = new SnapshotFiles(disk, directory);
-    this.#spares = new SpareFiles(disk, directory, segmentBytes);
+    this.#snapshots = new SnapshotFiles(disk, writes, directory);
+    this.#spares = new SpareFiles(disk, writes, directory, segmentBytes);
     const newest = this.#snapshots.loadNewest();
     const found = replay(disk, directory, newest?.info ?? null);
     this.#hardState = found.hardState;
@@ -154,19 +154,17 @@ export class RaftLog {
     file.read(unproven.subarray(0, end - provenEnd), provenEnd);
     file.write(unproven, provenEnd);
     file.sync();
+    file.close();
     this.#disk.syncDirectory(this.#directory);
-    return this.#begin(file, segment, end);
+    return this.#begin(segment, end);
   }
 
-  #begin(file: DiskFile, segment: SegmentFile, end: number): Current {
-    const aside = this.#disk.open(segment.path);
-    const seed = seedOf(segment.sequence);
-    return { file, aside, segment, seed, end, syncedTo: end, markedTo: 0, syncCount: 0 };
+  #begin(segment: SegmentFile, end: number): Current {
+    return { segment, seed: seedOf(segment.sequence), end, syncedTo: end, markedTo: 0 };
   }
 
   #newSegment(sequence: number, previousEnd: number): Current {
     const spare = this.#spares.take();
-    const file = this.#disk.open(spare);
     const header = {
       sequence,
       previousEnd,
@@ -174,26 +172,14 @@ export class RaftLog {
       lastIndex: this.lastIndex,
       lastTerm: this.#entries.at(-1)?.term ?? this.#baseTerm,
     };
-    file.write(encodeHeader(header), 0);
-    file.sync();
     const path = segmentPath(this.#directory, sequence);
-    this.#disk.rename(spare, path);
-    this.#disk.syncDirectory(this.#directory);
-    return this.#begin(file, { path, sequence, maxIndex: 0 }, HEADER_BYTES);
-  }
-
-  /** Runs a change of the files. A failure is final. */
-  #guarded<T>(change: () => T): T {
-    if (this.#failure !== null) throw this.#failure;
-    try {
-      return change();
-    } catch (error) {
-      this.#failure =
-        error instanceof WalrusError
-          ? error
-          : new WalrusError('DISK_FAILED', 'Cannot write the Raft log', { cause: error });
-      throw this.#failure;
-    }
+    this.#writes.add(
+      writeOf(spare, encodeHeader(header), 0),
+      { kind: 'sync', path: spare },
+      { kind: 'rename', path: spare, to: path },
+      { kind: 'syncDirectory', path: this.#directory },
+    );
+    return this.#begin({ path, sequence, maxIndex: 0 }, HEADER_BYTES);
   }
 
   /**
@@ -203,11 +189,9 @@ export class RaftLog {
   #makeRoom(sizeBytes: number): void {
     const current = this.#current;
     if (current.end + sizeBytes <= this.#segmentBytes || current.end === HEADER_BYTES) return;
-    current.file.sync();
+    this.sync();
     this.#retired.push(current.segment);
     this.#current = this.#newSegment(current.segment.sequence + 1, current.end);
-    current.file.close();
-    if (current.syncCount === 0) current.aside.close();
   }
 
   #write(records: readonly Omit<LogRecord, 'syncedTo'>[]): void {
@@ -221,71 +205,46 @@ export class RaftLog {
       writeRecord(writer, { ...record, syncedTo }, seed);
       segment.maxIndex = Math.max(segment.maxIndex, record.index);
     }
-    current.file.write(writer.view(), current.end);
+    const position = current.end;
+    const padding = pagePadding(position, writer.length); // the file may be an old one
+    const isPadded =
+      padding.length > 0 && position + writer.length + padding.length <= this.#segmentBytes;
+    const parts = isPadded ? [writer.view(), padding] : [writer.view()];
+    this.#writes.add({ kind: 'write', path: segment.path, position, parts });
     current.end += writer.length;
     current.markedTo = syncedTo;
   }
 
-  /** Makes term and vote durable before it returns. */
+  /** Writes and syncs term and vote. */
   saveHardState(hardState: HardState): void {
-    this.#guarded(() => {
-      const payload = encodeUtf8(hardState.votedFor ?? '');
-      const { hardState: type } = RECORD_TYPES;
-      this.#write([{ type, entryType: 0, term: hardState.currentTerm, index: 0, payload }]);
-      this.#hardState = hardState;
-      this.#syncNow();
-    });
-  }
-
-  #syncNow(): void {
-    this.#current.file.sync();
-    this.#current.syncedTo = this.#current.end;
+    const payload = encodeUtf8(hardState.votedFor ?? '');
+    const { hardState: type } = RECORD_TYPES;
+    this.#write([{ type, entryType: 0, term: hardState.currentTerm, index: 0, payload }]);
+    this.#hardState = hardState;
+    this.sync();
   }
 
   /** Writes entries after `prevIndex`, in place of what is there. Durable after the next sync. */
   append(prevIndex: LogIndex, entries: readonly Entry[]): void {
     assert(prevIndex >= this.#baseIndex && prevIndex <= this.lastIndex, 'A log has no gaps');
-    this.#guarded(() => {
-      this.#write(
-        entries.map((entry, position) => ({
-          type: RECORD_TYPES.entry,
-          entryType: ENTRY_TYPE_NUMBERS[entry.type],
-          term: entry.term,
-          index: prevIndex + 1 + position,
-          payload: entry.payload,
-        })),
-      );
-      this.#entries.length = prevIndex - this.#baseIndex;
-      // The payloads may be views of a buffer that will be reused.
-      for (const entry of entries) this.#entries.push({ ...entry, payload: entry.payload.slice() });
-    });
+    this.#write(
+      entries.map((entry, position) => ({
+        type: RECORD_TYPES.entry,
+        entryType: ENTRY_TYPE_NUMBERS[entry.type],
+        term: entry.term,
+        index: prevIndex + 1 + position,
+        payload: entry.payload,
+      })),
+    );
+    this.#entries.length = prevIndex - this.#baseIndex;
+    // The payloads may be views of a buffer that will be reused.
+    for (const entry of entries) this.#entries.push({ ...entry, payload: entry.payload.slice() });
   }
 
-  /** Makes everything written so far durable before it returns. */
+  /** Syncs everything written so far. */
   sync(): void {
-    this.#guarded(() => this.#syncNow());
-  }
-
-  /** Makes everything written so far durable, without blocking; a failure is final. */
-  syncAsync(done: (error: WalrusError | null) => void): void {
-    const current = this.#current;
-    const { end } = current;
-    current.syncCount += 1;
-    current.aside.syncAsync((error) => {
-      current.syncCount -= 1;
-      if (current.syncCount === 0 && (this.#isClosed || current !== this.#current))
-        current.aside.close();
-      if (error !== null) {
-        this.#failure ??=
-          error instanceof WalrusError
-            ? error
-            : new WalrusError('DISK_FAILED', 'Cannot sync the Raft log', { cause: error });
-        done(this.#failure);
-        return;
-      }
-      current.syncedTo = Math.max(current.syncedTo, end);
-      done(this.#failure);
-    });
+    this.#writes.add({ kind: 'sync', path: this.#current.segment.path });
+    this.#current.syncedTo = this.#current.end;
   }
 
   /**
@@ -298,16 +257,14 @@ export class RaftLog {
     if (current.end + recordBytes(0) > this.#segmentBytes) return;
     const { mark: type } = RECORD_TYPES;
     const { syncedTo } = current;
-    this.#guarded(() =>
-      this.#write([{ type, entryType: 0, term: 0, index: 0, payload: NO_PAYLOAD }]),
-    );
+    this.#write([{ type, entryType: 0, term: 0, index: 0, payload: NO_PAYLOAD }]);
     // Its own bytes hold nothing that would need a mark.
     current.markedTo = syncedTo + recordBytes(0);
   }
 
   /** Makes a snapshot durable. DISK_FULL is not final, because nothing has changed then. */
   saveSnapshot(info: SnapshotInfo, data: Uint8Array): void {
-    if (this.#failure !== null) throw this.#failure;
+    if (this.#writes.failure) throw this.#writes.failure;
     this.#snapshots.save(info, data);
   }
 
@@ -316,48 +273,42 @@ export class RaftLog {
    * final.
    */
   beginSnapshot(configuration: Configuration): SnapshotWriter {
-    if (this.#failure !== null) throw this.#failure;
     return this.#snapshots.begin(configuration);
   }
 
-  /** Makes the snapshot durable. `done` is called once, later. DISK_FULL is not final. */
-  finishSnapshot(
-    writer: SnapshotWriter,
-    info: SnapshotInfo,
-    done: (error: WalrusError | null) => void,
-  ): void {
-    if (this.#failure !== null) throw this.#failure;
-    this.#snapshots.finish(writer, info, (cause) => {
-      if (cause === null) done(this.#failure);
-      else done(new WalrusError('DISK_FAILED', `Cannot sync ${writer.path}`, { cause }));
-    });
+  /** Makes the snapshot durable. DISK_FULL is not final. */
+  finishSnapshot(writer: SnapshotWriter, info: SnapshotInfo, done: WriteCallback): void {
+    this.#snapshots.finish(writer, info, done);
   }
 
   /** Gives a durable snapshot its name. */
   keepSnapshot(writer: SnapshotWriter, info: SnapshotInfo): void {
-    this.#guarded(() => this.#snapshots.keepFinished(writer, info));
+    this.#snapshots.keepFinished(writer, info);
   }
 
-  /** Begins a new log after the end of a durable snapshot. Durable when it returns. */
+  /** Begins a new log after the end of a durable snapshot, and syncs it. */
   restartAfter(info: SnapshotInfo): void {
-    this.#guarded(() => {
-      this.#baseIndex = info.index;
-      this.#baseTerm = info.term;
-      this.#entries = [];
-      this.#writeRestart();
-    });
+    this.#baseIndex = info.index;
+    this.#baseTerm = info.term;
+    this.#entries = [];
+    this.#writeRestart();
   }
 
   #writeRestart(): void {
     const { restart: type } = RECORD_TYPES;
     const [index, term] = [this.#baseIndex, this.#baseTerm];
     this.#write([{ type, entryType: 0, term, index, payload: NO_PAYLOAD }]);
-    this.#syncNow();
+    this.sync();
   }
 
   /** Reads a part of a snapshot. */
-  readSnapshot(info: SnapshotInfo, offset: number, lengthBytes: number): Uint8Array {
-    return this.#snapshots.read(info, offset, lengthBytes);
+  readSnapshot(
+    info: SnapshotInfo,
+    offset: number,
+    lengthBytes: number,
+    done: (part: Uint8Array | WalrusError) => void,
+  ): void {
+    this.#snapshots.read(info, offset, lengthBytes, done);
   }
 
   /**
@@ -365,17 +316,15 @@ export class RaftLog {
    * longer needed.
    */
   compactTo(index: LogIndex, snapshotsInUse: ReadonlySet<LogIndex>): void {
-    this.#guarded(() => {
-      this.#snapshots.removeExcept(snapshotsInUse);
-      if (index <= this.#baseIndex) return;
-      const last = assertDefined(this.#entries[index - this.#baseIndex - 1], 'An entry to keep');
-      this.#entries = this.#entries.slice(index - this.#baseIndex);
-      this.#baseIndex = index;
-      this.#baseTerm = last.term;
-      const needed = this.#retired.findIndex((segment) => segment.maxIndex > index);
-      const gone = this.#retired.splice(0, needed === -1 ? this.#retired.length : needed);
-      this.#spares.retire(gone.map(({ path }) => path));
-    });
+    this.#snapshots.removeExcept(snapshotsInUse);
+    if (index <= this.#baseIndex) return;
+    const last = assertDefined(this.#entries[index - this.#baseIndex - 1], 'An entry to keep');
+    this.#entries = this.#entries.slice(index - this.#baseIndex);
+    this.#baseIndex = index;
+    this.#baseTerm = last.term;
+    const needed = this.#retired.findIndex((segment) => segment.maxIndex > index);
+    const gone = this.#retired.splice(0, needed === -1 ? this.#retired.length : needed);
+    this.#spares.retire(gone.map(({ path }) => path));
   }
 
   /**
@@ -383,16 +332,7 @@ export class RaftLog {
    * needed. A full disk is not final: the next call tries again.
    */
   prepareSpare(): void {
-    if (this.#current.end <= this.#segmentBytes / 4) return;
-    this.#guarded(() => {
-      try {
-        this.#spares.prepare();
-        this.#lacksSpare = false;
-      } catch (error) {
-        if (!isWalrusError(error, 'DISK_FULL')) throw error;
-        this.#lacksSpare = true;
-      }
-    });
+    if (this.#current.end > this.#segmentBytes / 4) this.#spares.prepare();
   }
 
   /**
@@ -400,13 +340,11 @@ export class RaftLog {
    * space for the next one.
    */
   get isOutOfSpace(): boolean {
-    return this.#lacksSpare && this.#current.end > this.#segmentBytes / 2;
+    return this.#spares.lacksSpace && this.#current.end > this.#segmentBytes / 2;
   }
 
-  /** Closes the files, once no sync is under way. */
+  /** Closes the files of a log whose writes block. */
   close(): void {
-    this.#isClosed = true;
-    this.#current.file.close();
-    if (this.#current.syncCount === 0) this.#current.aside.close();
+    void this.#writes.close();
   }
 }

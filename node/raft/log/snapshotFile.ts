@@ -18,6 +18,7 @@
 import { ByteReader, ByteWriter } from '../../../base/binary/bytes.ts';
 import { crc32c } from '../../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../../base/system/disk.ts';
+import type { ReadOperation } from '../../../base/system/diskQueue.ts';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { logIndex, term } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
@@ -25,6 +26,7 @@ import { readConfiguration, writeConfiguration } from '../configuration.ts';
 import type { SnapshotInfo } from '../snapshotInfo.ts';
 import type { Configuration } from '../types.ts';
 import { corrupt } from './format.ts';
+import type { OrderedWrites, WriteCallback } from './orderedWrites.ts';
 import { readWhole } from './segmentScan.ts';
 import { SnapshotWriter } from './snapshotWriter.ts';
 
@@ -102,11 +104,13 @@ function decodeSnapshotHeader(bytes: Uint8Array, path: string): SnapshotInfo & {
 /** The snapshots of one directory. */
 export class SnapshotFiles {
   readonly #disk: Disk;
+  readonly #writes: OrderedWrites;
   readonly #directory: string;
   /** The indices for which there is a file, ascending. */
   #indices: LogIndex[] = [];
 
-  constructor(disk: Disk, directory: string) {
+  constructor(disk: Disk, writes: OrderedWrites, directory: string) {
+    this.#writes = writes;
     this.#disk = disk;
     this.#directory = directory;
     for (const name of disk.list(directory)) {
@@ -136,7 +140,7 @@ export class SnapshotFiles {
     return { info, data };
   }
 
-  /** Makes a snapshot durable. */
+  /** Makes a snapshot durable, blocking. */
   save(info: SnapshotInfo, data: Uint8Array): void {
     const temporary = `${this.#directory}/${TEMPORARY_NAME}`;
     try {
@@ -158,52 +162,52 @@ export class SnapshotFiles {
   }
 
   #keep(temporary: string, index: LogIndex): void {
-    this.#disk.rename(temporary, pathOf(this.#directory, index));
-    this.#disk.syncDirectory(this.#directory);
+    this.#writes.add(
+      { kind: 'rename', path: temporary, to: pathOf(this.#directory, index) },
+      { kind: 'syncDirectory', path: this.#directory },
+    );
     this.#indices = [...this.#indices.filter((other) => other !== index), index];
     this.#indices.sort((a, b) => a - b);
   }
 
-  /**
-   * Begins a snapshot that is written slice by slice. Only one at a time. @throws {WalrusError}
-   * DISK_FULL, DISK_FAILED
-   */
+  /** Begins a snapshot that is written slice by slice. Only one at a time. */
   begin(configuration: Configuration): SnapshotWriter {
     const headerBytes = FIXED_BYTES + encodedConfiguration(configuration).length;
-    return new SnapshotWriter(this.#disk, `${this.#directory}/${TAKING_NAME}`, headerBytes);
+    return new SnapshotWriter(this.#writes, `${this.#directory}/${TAKING_NAME}`, headerBytes);
   }
 
-  /**
-   * Completes a snapshot; its bytes are durable when `done` is called without an error. @throws
-   * {WalrusError} DISK_FULL, DISK_FAILED
-   */
-  finish(writer: SnapshotWriter, info: SnapshotInfo, done: (error: Error | null) => void): void {
+  /** Completes a snapshot; its bytes are durable when `done` is called without an error. */
+  finish(writer: SnapshotWriter, info: SnapshotInfo, done: WriteCallback): void {
     writer.finish(encodeSnapshotHeader(info), done);
   }
 
   /** Gives a synced snapshot its final name. @throws {WalrusError} DISK_FAILED */
   keepFinished(writer: SnapshotWriter, info: SnapshotInfo): void {
-    writer.close();
     this.#keep(writer.path, info.index);
   }
 
   /** Reads a part of a snapshot's data, to send it. */
-  read(info: SnapshotInfo, offset: number, lengthBytes: number): Uint8Array {
-    return this.#withFile(info.index, (file) => {
-      const part = new Uint8Array(lengthBytes);
-      const start = encodeSnapshotHeader(info).length;
-      const count = file.read(part, start + offset);
-      if (count !== lengthBytes)
-        throw corrupt(pathOf(this.#directory, info.index), 'it is too short', start + offset);
-      return part;
-    });
+  read(
+    info: SnapshotInfo,
+    offset: number,
+    length: number,
+    done: (part: Uint8Array | WalrusError) => void,
+  ): void {
+    const path = pathOf(this.#directory, info.index);
+    const position = encodeSnapshotHeader(info).length + offset;
+    const read: ReadOperation = { kind: 'read', path, position, length };
+    this.#writes.add(read);
+    this.#writes.whenDone(() =>
+      done(read.bytes?.length === length ? read.bytes : corrupt(path, 'it is too short', position)),
+    );
   }
 
   /** Removes snapshots that are no longer needed. The newest one stays. */
   removeExcept(inUse: ReadonlySet<LogIndex>): void {
     const newest = this.#indices.at(-1);
     for (const index of this.#indices)
-      if (index !== newest && !inUse.has(index)) this.#disk.remove(pathOf(this.#directory, index));
+      if (index !== newest && !inUse.has(index))
+        this.#writes.add({ kind: 'remove', path: pathOf(this.#directory, index) });
     this.#indices = this.#indices.filter((index) => index === newest || inUse.has(index));
   }
 

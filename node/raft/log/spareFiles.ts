@@ -3,8 +3,10 @@
  * cheaper than one that must also record a new length. Old segments are
  * reused.
  */
-import type { Disk, DiskFile } from '../../../base/system/disk.ts';
+import type { Disk } from '../../../base/system/disk.ts';
+import { writeOf, type DiskOperation } from '../../../base/system/diskQueue.ts';
 import { KIB } from '../../../base/units.ts';
+import type { OrderedWrites } from './orderedWrites.ts';
 
 /** How many spare files are kept. Further old segments are removed. */
 const SPARES_MAX = 2;
@@ -12,16 +14,19 @@ const SLICE_BYTES = 256 * KIB;
 const NAME = /^spare-[0-9]+$/;
 
 export class SpareFiles {
-  readonly #disk: Disk;
+  /** Whether the last slice of a spare found the disk full. */
+  lacksSpace = false;
+  readonly #writes: OrderedWrites;
   readonly #directory: string;
   readonly #sizeBytes: number;
   #ready: string[] = [];
   #nextNumber = 1;
-  #making: { readonly path: string; readonly file: DiskFile; written: number } | null = null;
+  #making: { readonly path: string; written: number } | null = null;
+  #isWriting = false;
 
   /** Removes spare files of an earlier process, because they may be incomplete. */
-  constructor(disk: Disk, directory: string, sizeBytes: number) {
-    this.#disk = disk;
+  constructor(disk: Disk, writes: OrderedWrites, directory: string, sizeBytes: number) {
+    this.#writes = writes;
     this.#directory = directory;
     this.#sizeBytes = sizeBytes;
     for (const name of disk.list(directory))
@@ -38,27 +43,34 @@ export class SpareFiles {
   take(): string {
     const ready = this.#ready.shift();
     if (ready !== undefined) return ready;
-    while (!this.prepare()) continue;
-    return this.take();
+    const path = this.#newPath();
+    for (let at = 0; at < this.#sizeBytes; at += SLICE_BYTES)
+      this.#writes.add(...this.#slice(path, at));
+    return path;
   }
 
-  /** Does a slice of the work on the next spare; true when one is ready. */
-  prepare(): boolean {
-    if (this.#ready.length > 0) return true;
-    if (this.#making === null) {
-      const path = this.#newPath();
-      this.#making = { path, file: this.#disk.create(path), written: 0 };
-    }
-    const making = this.#making;
-    const slice = new Uint8Array(Math.min(SLICE_BYTES, this.#sizeBytes - making.written));
-    making.file.write(slice, making.written);
-    making.written += slice.length;
-    if (making.written < this.#sizeBytes) return false;
-    making.file.sync();
-    making.file.close();
-    this.#ready.push(making.path);
-    this.#making = null;
-    return true;
+  /** Begins a slice of the work on the next spare, unless one is ready. */
+  prepare(): void {
+    if (this.#ready.length > 0) this.lacksSpace = false;
+    if (this.#ready.length > 0 || this.#isWriting) return;
+    const making = (this.#making ??= { path: this.#newPath(), written: 0 });
+    this.#isWriting = true;
+    this.#writes.attempt(this.#slice(making.path, making.written), (noSpace) => {
+      this.#isWriting = false;
+      this.lacksSpace = noSpace !== null;
+      if (noSpace === null) making.written += SLICE_BYTES;
+      if (making.written < this.#sizeBytes) return;
+      this.#ready.push(making.path);
+      this.#making = null;
+    });
+  }
+
+  #slice(path: string, at: number): DiskOperation[] {
+    const end = Math.min(at + SLICE_BYTES, this.#sizeBytes);
+    const operations: DiskOperation[] = at === 0 ? [{ kind: 'create', path }] : [];
+    operations.push(writeOf(path, new Uint8Array(end - at), at));
+    if (end === this.#sizeBytes) operations.push({ kind: 'sync', path });
+    return operations;
   }
 
   /** Takes files that are no longer needed. Their new names are durable before they are reused. */
@@ -66,13 +78,13 @@ export class SpareFiles {
     if (paths.length === 0) return;
     for (const path of paths) {
       if (this.#ready.length >= SPARES_MAX) {
-        this.#disk.remove(path);
+        this.#writes.add({ kind: 'remove', path });
         continue;
       }
       const spare = this.#newPath();
-      this.#disk.rename(path, spare);
+      this.#writes.add({ kind: 'rename', path, to: spare });
       this.#ready.push(spare);
     }
-    this.#disk.syncDirectory(this.#directory);
+    this.#writes.add({ kind: 'syncDirectory', path: this.#directory });
   }
 }

@@ -215,13 +215,27 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/storage/arenaSet.ts',
-        find: 'this.#disk.syncDirectory(STORAGE_DIRECTORY);',
+        find: "{ kind: 'syncDirectory', path: STORAGE_DIRECTORY },",
         replace: '',
       },
       {
         file: 'node/storage/engine.ts', // the sync of names at the start, which covers the first file
         find: 'this.#disk.syncDirectory(STORAGE_DIRECTORY);',
         replace: '',
+      },
+    ],
+  },
+  {
+    name: 'WritesOnTheLoop',
+    rule: 'disk queue',
+    what: 'a node runs its group commits on the event loop',
+    foundBy: ['LoopNeverWaits'],
+    seeds: 5,
+    changes: [
+      {
+        file: 'node/walrusNode.ts',
+        find: 'const queue = disk.openQueue(clock);',
+        replace: 'const queue = undefined;',
       },
     ],
   },

@@ -1,10 +1,11 @@
-/** Trials of the journal's rules J1-J4. They throw when a rule is broken. */
+/** Trials of the group commit, and of the journal's rules J1-J4. They throw when a rule is broken. */
 import assert from 'node:assert/strict';
-import { isWalrusError } from '../../../base/errors.ts';
+import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { chance } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
-import { KIB } from '../../../base/units.ts';
+import { KIB, MIB } from '../../../base/units.ts';
 import { BLOCK_DATA_START } from '../blockHeader.ts';
+import { CATALOG_PATH } from '../catalog.ts';
 import { JOURNAL_HEADER_BYTES } from '../journalRecord.ts';
 import { JournalWorld } from './journalWorld.ts';
 
@@ -13,6 +14,8 @@ const OPERATION_COUNT = 150;
 /** Enough for a whole start with a replay. */
 const START_OPERATION_COUNT = 60;
 const PROOF_MS = 200;
+/** A group's writes have happened by then, but not its syncs. */
+const BEFORE_SYNC_MS = 0.06;
 /** Within the data of the first entry of a first record with four. */
 const IN_FIRST_DATA = 250;
 
@@ -51,7 +54,7 @@ function tornGroups(): void {
   for (let life = 0; life < effort(100, 1000); life += 1) {
     for (let step = 0; step < 5 + (life % 25); step += 1) world.step();
     world.checkContent();
-    world.clock.advance(0);
+    world.clock.advance(BEFORE_SYNC_MS);
     world.disk.crash();
     world.restart();
   }
@@ -75,7 +78,7 @@ function fullRing(): void {
   for (let seed = 1; seed <= 4; seed += 1) {
     const world = new JournalWorld(seed, 4, { holdMs: 60_000 });
     world.appendToAll();
-    world.log(1).writeStaged = () => false;
+    world.log(1).planWrites = () => undefined;
     for (let group = 0; group < 40; group += 1) {
       for (const id of [2, 3, 4]) world.append(id, KIB);
       while (world.replica(4).durableTail < world.replica(4).tail) world.clock.step();
@@ -129,6 +132,63 @@ function markKept(): void {
   assert.deepEqual(world.open().damaged(), [id]);
 }
 
+/** The next append would take the buffer that the disk is about to read. */
+function deletedInFlight(): void {
+  const world = new JournalWorld(1);
+  world.disk.hangWrites();
+  world.append(1, 50 * KIB);
+  world.clock.advance(1);
+  world.delete(1);
+  world.append(2, 50 * KIB);
+  world.checkContent();
+  world.disk.heal();
+  assert.doesNotThrow(() => world.clock.run());
+  world.checkContent();
+}
+
+/** On a copy-on-write file system any write can find the disk full, not only one that grows a file. */
+function anyWriteLacksSpace(): void {
+  const world = new JournalWorld(1);
+  const { disk, random } = world;
+  const drawWrite = disk.drawWrite.bind(disk);
+  for (let life = 0; life < effort(60, 600); life += 1) {
+    disk.drawWrite = (growth, length) => {
+      if (chance(random, 0.04)) throw new WalrusError('DISK_FULL', 'No space');
+      return drawWrite(growth, length);
+    };
+    for (let step = 0; step < 5 + (life % 25); step += 1) {
+      if (world.engine.problem) world.clock.advance(300);
+      else world.step();
+    }
+    assert.equal(world.engine.health.state, 'HEALTHY');
+    world.checkContent();
+    disk.drawWrite = drawWrite;
+    disk.crash();
+    world.restart();
+  }
+}
+
+/** Each life ends one operation later in a rewrite, during which replicas come and go. */
+function catalogRewrites(): void {
+  const snapshot = new Uint8Array(90 * KIB).fill(1);
+  for (let point = 0; point < 14; point += 1) {
+    const world = new JournalWorld(point);
+    for (let count = 0; count < 12; count += 1) {
+      world.clock.advance(5);
+      const id = world.add();
+      world.replica(id).learnProducers(snapshot);
+      world.delete(id);
+    }
+    if (point < 13) world.disk.failAfter(point);
+    world.engine.commitNow();
+    world.append(world.add());
+    world.clock.run();
+    world.disk.crash();
+    world.restart();
+    if (point === 13) assert.ok(world.disk.open(CATALOG_PATH).sizeBytes() < MIB / 2);
+  }
+}
+
 export const JOURNAL_TRIALS: Readonly<Record<string, () => void>> = {
   'a crash at any operation loses nothing durable': crashPoints,
   'a torn group loses nothing durable': tornGroups,
@@ -138,4 +198,7 @@ export const JOURNAL_TRIALS: Readonly<Record<string, () => void>> = {
   'damaged entries reject the disk': damagedEntries,
   'a missing file rejects the disk': missingFile,
   'a mark survives a replay': markKept,
+  'a deletion leaves the bytes in flight alone': deletedInFlight,
+  'writes that find no space are repeated, and not acknowledged before': anyWriteLacksSpace,
+  'the catalog takes records while it is rewritten': catalogRewrites,
 };

@@ -23,6 +23,7 @@ export class JournalWorld extends StorageWorld {
     super(seed);
     this.#settings = { ...SMALL, ...settings };
     for (let count = 0; count < replicaCount; count += 1) this.add();
+    this.engine.noteRegistered();
     this.engine.enableJournal(this.#settings);
     this.appendToAll();
     this.clock.run();
@@ -83,6 +84,7 @@ export class JournalWorld extends StorageWorld {
     this.disk.heal();
     this.clock.clear();
     assert.doesNotThrow(() => this.open());
+    this.engine.noteRegistered();
     this.engine.enableJournal(this.#settings);
     for (const [id, { batches, durableCount }] of this.#logs) {
       const replica = this.engine.replica(segmentId(id)) ?? this.create(id);

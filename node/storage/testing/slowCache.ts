@@ -1,6 +1,6 @@
 /** A storage engine whose page cache takes long, so that it writes streams directly. */
 import type { Clock } from '../../../base/system/clock.ts';
-import type { Disk, DiskFile } from '../../../base/system/disk.ts';
+import type { DiskFile, QueuedDisk } from '../../../base/system/disk.ts';
 import type { Random } from '../../../base/system/random.ts';
 import { MIB } from '../../../base/units.ts';
 import { openStorage } from '../engine.ts';
@@ -14,10 +14,10 @@ export class SlowCache {
   directCount = 0;
   /** Asked before each direct write. */
   refuses = (): boolean => false;
-  readonly #options: OpenStorageOptions;
+  readonly #options: OpenStorageOptions & { readonly disk: QueuedDisk };
   #cacheMs = 0;
 
-  constructor(disk: Disk, clock: Clock, random: Random) {
+  constructor(disk: QueuedDisk, clock: Clock, random: Random) {
     const [open, create] = [disk.open.bind(disk), disk.create.bind(disk)];
     disk.open = (path) => this.#watched(open(path));
     disk.create = (path) => this.#watched(create(path));
@@ -31,7 +31,8 @@ export class SlowCache {
   }
 
   open(options: Partial<OpenStorageOptions> = {}): Engine {
-    return openStorage({ ...this.#options, ...options });
+    const { disk, clock } = this.#options;
+    return openStorage({ ...this.#options, queue: disk.openQueue(clock), ...options });
   }
 
   #watched(file: DiskFile): DiskFile {

@@ -29,8 +29,16 @@ export class StorageWorld {
   }
 
   open(): Engine {
-    this.engine = openStorage({ disk: this.disk, clock: this.clock, random: this.random });
+    const { disk, clock, random } = this;
+    this.engine = openStorage({ disk, queue: disk.openQueue(clock), clock, random });
     return this.engine;
+  }
+
+  /** Lets the engine notice a change of the free space, as a node's heartbeats do. */
+  measure(): void {
+    this.clock.advance(100);
+    this.engine.usage();
+    this.clock.advance(5);
   }
 
   /** Power is lost, and the node starts again. */

@@ -1,0 +1,96 @@
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
+import { crc32c } from '../../base/binary/crc32c.ts';
+import { replacementOf, writeOf } from '../../base/system/diskQueue.ts';
+import type {
+  CommitResult,
+  DiskOperation,
+  MeasureOperation,
+  OpenOperation,
+  ReadOperation,
+} from '../../base/system/diskQueue.ts';
+import { between, pick, randomBytes, SeededRandom } from '../../base/system/random.ts';
+import { MIB } from '../../base/units.ts';
+import { ThreadedDisk } from './diskThread.ts';
+
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-thread-'));
+const queue = new ThreadedDisk(root).openQueue();
+
+afterAll(async () => {
+  await queue.close();
+  fs.rmSync(root, { recursive: true });
+});
+
+function commit(operations: DiskOperation[], syncPaths: string[] = []): Promise<CommitResult> {
+  return new Promise((resolve) => queue.commit(operations, syncPaths, resolve));
+}
+
+test('commits of any size and number of writes reach their files in order', async () => {
+  const random = new SeededRandom(1);
+  const source = Buffer.alloc(10 * MIB, randomBytes(random, 4099));
+  const files = ['a', 'b', 'c'].map((name) => ({ name, bytes: new Uint8Array(32 * MIB), end: 0 }));
+  const commits = [commit(files.map(({ name }) => ({ kind: 'create', path: name })))];
+  for (const [count, partBytesMax] of [
+    [4, 9 * MIB],
+    [5000, 50],
+    [60, 200_000],
+  ] as const) {
+    const writes = Array.from({ length: count }, (): DiskOperation => {
+      const file = pick(random, files);
+      const position = between(random, 0, MIB);
+      const parts = [0, 1, 2].map(() =>
+        source.subarray(between(random, 0, 99), between(random, 50, 99 + partBytesMax)),
+      );
+      const whole = Buffer.concat(parts);
+      file.bytes.set(whole, position);
+      file.end = Math.max(file.end, position + whole.length);
+      return { kind: 'write', path: file.name, position, parts };
+    });
+    commits.push(commit(writes, ['a', 'b', 'c']));
+  }
+  expect(await Promise.all(commits)).toMatchObject(
+    [3, 4, 5000, 60].map((doneCount) => ({ error: null, doneCount })),
+  );
+  for (const { name, bytes, end } of files)
+    expect(crc32c(fs.readFileSync(path.join(root, name)))).toBe(crc32c(bytes.subarray(0, end)));
+});
+
+test('operations return their results', async () => {
+  const read: ReadOperation = { kind: 'read', path: './kept', position: 1, length: 9 };
+  const open: OpenOperation = { kind: 'open', path: './kept' };
+  const measure: MeasureOperation = { kind: 'measure', paths: ['./kept'] };
+  await commit([...replacementOf('./kept', './new', Uint8Array.of(1, 2, 3)), read, open, measure]);
+  expect([[...read.bytes!], open.file?.sizeBytes(), measure.takenBytes?.length]).toEqual([
+    [2, 3],
+    3,
+    1,
+  ]);
+  expect(measure.freeBytes).toBeGreaterThan(0);
+  open.file?.close();
+});
+
+test('the first failure ends a commit', async () => {
+  const missing = writeOf('missing', Uint8Array.of(1), 0);
+  const result = await commit([
+    { kind: 'create', path: 'before' },
+    missing,
+    { kind: 'create', path: 'after' },
+  ]);
+  expect(result).toMatchObject({
+    doneCount: 1,
+    error: { code: 'DISK_FAILED', details: { errno: 'ENOENT' } },
+  });
+  expect(fs.existsSync(path.join(root, 'after'))).toBe(false);
+});
+
+test('a queue can write more files than it keeps open', async () => {
+  const names = Array.from({ length: 140 }, (_, index) => `file-${index}`);
+  await commit(names.map((name) => ({ kind: 'create', path: name })));
+  for (const at of [0, 1])
+    await commit(names.map((name) => writeOf(name, Uint8Array.of(65 + at), at)));
+  expect(new Set(names.map((name) => fs.readFileSync(path.join(root, name), 'utf8')))).toEqual(
+    new Set(['AB']),
+  );
+});

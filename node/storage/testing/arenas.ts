@@ -1,0 +1,17 @@
+/** Arenas without an engine. */
+import type { Disk } from '../../../base/system/disk.ts';
+import { ManualClock } from '../../../base/testing/manualClock.ts';
+import { ArenaSet } from '../arenaSet.ts';
+import { FreeSpace } from '../freeSpace.ts';
+import { InlineQueue } from '../inlineQueue.ts';
+
+export function openArenas(disk: Disk): ArenaSet {
+  const clock = new ManualClock();
+  const onFailure = (error: unknown): never => {
+    throw error;
+  };
+  const queue = new InlineQueue(disk, clock);
+  const arenas = new ArenaSet(disk, new FreeSpace({ queue, clock, ageMsMax: 0, onFailure }));
+  arenas.measureAll();
+  return arenas;
+}
