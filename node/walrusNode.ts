@@ -18,7 +18,7 @@ import type { Logger } from '../base/system/log.ts';
 import type { PeerTransport } from '../base/system/network.ts';
 import type { OpenStore } from '../base/system/objectStore.ts';
 import type { Random } from '../base/system/random.ts';
-import { encodeAppendAck, encodeAppendHeader, encodeOpen } from '../protocol/peer/append.ts';
+import { encodeOpen } from '../protocol/peer/append.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
 import { NODE_FACTS, NODE_HEAP } from '../protocol/peer/nodeFacts.ts';
 import { CLUSTER_INFO } from '../protocol/peer/requests.ts';
@@ -50,6 +50,7 @@ import { ReachedBounds } from './start/reachedBounds.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
 import { Bundler } from './peers/bundler.ts';
+import { ReplicationSender } from './peers/replicationSender.ts';
 import { Health } from './peers/health/health.ts';
 import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
@@ -341,14 +342,17 @@ export class WalrusNode {
     const { clock, logger } = this.#world;
     const { identity, self, storage, raft, metadata } = core;
     const rpc = this.#rpc;
+    const sender = new ReplicationSender({
+      transport: this.#world.transport,
+      bundler: this.#bundler,
+      isAllowed: () => supports(metadata.metadata, 'replicationTables'),
+    });
     const host = new ReplicaHost({
       storage,
       clock,
       logger,
       metadata: () => metadata.metadata,
-      sendAck: (address, ack) => {
-        this.#bundler.send(address, [encodeAppendAck(ack)]);
-      },
+      sendAck: (address, ack) => sender.sendAck(address, ack),
     });
     const { timing, moves } = this.#options;
     const session = new Heartbeat({
@@ -373,9 +377,14 @@ export class WalrusNode {
       rpc,
       metrics: this.#world.metrics,
       buffers: this.#world.buffers,
-      sendAppend: (to, header, batches, onReleased) =>
-        this.#sendTo(to, [encodeAppendHeader(header), ...batches], onReleased),
-      sendOpen: (to, open) => this.#sendTo(to, [encodeOpen(open)]),
+      sendAppend: (to, header, batches, onReleased) => {
+        const node = metadata.metadata.nodes.get(to.nodeId);
+        if (node) sender.sendAppend(node.peerAddress, header, batches, onReleased);
+      },
+      sendOpen: (to, open) => {
+        const node = metadata.metadata.nodes.get(to.nodeId);
+        if (node) this.#bundler.send(node.peerAddress, [encodeOpen(open)]);
+      },
     });
     const starvation = this.#starvation;
     const watching = { ...this.#world, ...core, rpc, timing, starvation, session };
@@ -421,10 +430,5 @@ export class WalrusNode {
       patienceMs: timing.electionTicks * timing.raftTickMs,
       onRefused: (error) => this.#refused(error),
     });
-  }
-
-  #sendTo(to: ReplicaPlace, parts: readonly Uint8Array[], onReleased?: () => void): void {
-    const node = this.parts.metadata.metadata.nodes.get(to.nodeId);
-    if (node !== undefined) this.#bundler.send(node.peerAddress, parts, onReleased);
   }
 }

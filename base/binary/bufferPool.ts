@@ -121,6 +121,10 @@ export class SharedBytes {
     this.bytes.set(source);
   }
 
+  get hasOtherUsers(): boolean {
+    return this.#userCount > 1;
+  }
+
   /** Adds a user. */
   retain(): void {
     assert(this.#userCount > 0, 'Bytes are shared while somebody has them');

@@ -14,7 +14,7 @@ import type { StorageEngine } from '../storage/types.ts';
 import { answerOf, refusalOf } from './memberAnswers.ts';
 import type { MemberAnswer } from './memberAnswers.ts';
 import { appendStatusOf } from './replicaErrors.ts';
-import { appendBatch } from './hostedReplicas.ts';
+import { UNREAD_COMMITS, appendBatch } from './hostedReplicas.ts';
 import type { Hosted, HostedReplicas } from './hostedReplicas.ts';
 
 /** How often a restarted member asks its leaders what is committed, until they respond. */
@@ -53,6 +53,14 @@ export class AppendReceiver {
 
   onDurable(hosted: Hosted): void {
     this.#acknowledge(hosted, 'OK');
+  }
+
+  /** The leader was told that the high watermark can wait. From now on, it cannot. */
+  noteReader(hosted: Hosted): void {
+    const { unreadCommits, leaderAddress, committedOffset, replica } = hosted;
+    hosted.unreadCommits = 0;
+    if (unreadCommits < UNREAD_COMMITS || committedOffset >= replica.tail || replica.damage) return;
+    if (leaderAddress !== null) this.#respond(leaderAddress, hosted);
   }
 
   /**
@@ -165,7 +173,11 @@ export class AppendReceiver {
 
   #acknowledge(hosted: Hosted, status: AppendStatus): void {
     if (hosted.leaderAddress === null) return;
-    this.#options.sendAck(hosted.leaderAddress, answerOf(this.#diskId, hosted, status));
+    const isUnread = status === 'OK' && hosted.unreadCommits >= UNREAD_COMMITS;
+    this.#options.sendAck(
+      hosted.leaderAddress,
+      answerOf(this.#diskId, hosted, isUnread ? 'UNREAD' : status),
+    );
   }
 
   #reject(address: string, message: Append | Open, status: AppendStatus): void {

@@ -65,6 +65,8 @@ export class Follower {
   committedSent: Offset;
   /** When the next message may be sent in `Probe`, or when silence is noticed in `Replicate`. */
   deadlineMs = 0;
+  /** Without readers, it learns what is committed with the next batch, or after `deadlineMs`. */
+  hasReaders = true;
   /** Whether the last commit was made without this member. */
   isSpare = false;
   /** The size of the batches that are held back for it. */
@@ -150,6 +152,7 @@ export class Follower {
     if (ack.durableTail > this.durableTail) this.durableTail = ack.durableTail;
     this.committedKnown = ack.committedOffset; // may go back: a member forgets it when it restarts
     this.#unansweredProbes = 0;
+    this.hasReaders = ack.status !== 'UNREAD';
     this.#isRefusing = ack.status === 'UNAVAILABLE';
     this.#follow(ack, nowMs);
     // A late answer to an earlier message may know more than the last rewind.

@@ -6,6 +6,9 @@ import type { SegmentRecord } from '../state/types.ts';
 import type { AppendCredentials, Replica, StorageEngine } from '../storage/types.ts';
 import { ProducerStates, producerBatchOf } from './producerStates.ts';
 
+/** A replica counts as unread once its high watermark has moved this often without a reader. */
+export const UNREAD_COMMITS = 8;
+
 /** A hosted replica, and what is known about it in addition to its bytes. */
 export interface Hosted {
   readonly replica: Replica;
@@ -16,6 +19,8 @@ export interface Hosted {
   /** The leaders that get an answer when `durableTail` moves. */
   leaderAddress: string | null;
   isAckDue: boolean;
+  /** How often `committedOffset` has moved since somebody asked for it, as each reader does before it waits. */
+  unreadCommits: number;
 }
 
 export class HostedReplicas {
@@ -55,6 +60,7 @@ export class HostedReplicas {
       committedOffset: replica.baseOffset,
       leaderAddress: null,
       isAckDue: false,
+      unreadCommits: 0,
     };
     this.#hosted.set(replica.segmentId, hosted);
     replica.onDurable(() => this.#onDurable(hosted));

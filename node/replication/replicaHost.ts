@@ -120,6 +120,7 @@ export class ReplicaHost {
   committedOffset(segment: SegmentRecord): Offset {
     const hosted = this.#replicas.find(segment.segmentId);
     if (hosted === undefined) return segment.baseOffset;
+    this.receiver.noteReader(hosted);
     const bound = segment.endOffset ?? hosted.committedOffset;
     return offset(Math.min(bound, hosted.replica.tail));
   }
@@ -147,6 +148,7 @@ export class ReplicaHost {
     const hosted = this.#replicas.find(segmentId);
     if (hosted === undefined || committedOffset <= hosted.committedOffset) return false;
     hosted.committedOffset = committedOffset;
+    hosted.unreadCommits += 1;
     this.#onCommitted(segmentId, offset(Math.min(committedOffset, hosted.replica.tail)));
     return true;
   }

@@ -1,7 +1,8 @@
 /**
  * Sends the batches of a segment that this node leads to the other members, in order and with a
  * bounded amount in flight. Batches of one turn leave together at its end; members that lag are
- * served from the log. It also tells the members what is committed.
+ * served from the log. Each message also says what is committed; only a member with readers gets
+ * that promptly in a message of its own.
  *
  * An acknowledgement needs only W members. While appends stream in, the others get them together
  * after some milliseconds, which saves most of their messages and syncs (docs/adr/0113).
@@ -81,7 +82,7 @@ export class Replicator {
 
   /**
    * Called before a batch is stored. What is deferred first runs first, so the batch leaves before
-   * this node's disk blocks for its sync, and all members sync side by side.
+   * this node's group commit is planned, and all members sync side by side.
    */
   expect(): void {
     if (this.#isFlushDue || this.followers.length === 0) return;
@@ -92,11 +93,12 @@ export class Replicator {
     });
   }
 
-  /** Takes the expected batch, once it is stored. It is valid during the call only. */
-  add(batch: Uint8Array): void {
+  /** Takes the expected batch, once it is stored. Unless it is `shared`, it is copied. */
+  add(batch: Uint8Array, shared?: SharedBytes): void {
     if (this.followers.length === 0) return;
     assert(this.#isFlushDue, 'A batch is expected before it is added');
-    this.#recent.push(new SharedBytes(this.#options.buffers, batch));
+    shared?.retain();
+    this.#recent.push(shared ?? new SharedBytes(this.#options.buffers, batch));
     this.#freshBytes += batch.length;
   }
 
@@ -106,14 +108,20 @@ export class Replicator {
     follower.acknowledged(ack, now);
     if (follower.state === 'Probe' && follower.deadlineMs <= now) this.#probe(follower);
     else if (follower.heldBytes === 0) this.#pump(follower);
+    if (this.#awaitsCommitted(follower)) this.#tickIn(TICK_MS);
+  }
+
+  #awaitsCommitted({ hasReaders, committedSent }: Follower): boolean {
+    return hasReaders && committedSent < this.#options.committedOffset();
   }
 
   /** Notes which members were needed, and tells them soon, unless an append does it first. */
   committedMoved(): void {
     const committedOffset = this.#options.committedOffset();
-    for (const follower of this.followers)
+    for (const follower of this.followers) {
       follower.isSpare = follower.durableTail < committedOffset;
-    this.#tickIn(TICK_MS);
+      if (follower.hasReaders) this.#tickIn(TICK_MS);
+    }
   }
 
   /** Somebody waits for all members, so the spare ones get everything at the end of this turn. */
@@ -136,8 +144,7 @@ export class Replicator {
     let waitMs = Infinity;
     for (const follower of this.followers) {
       if (follower.state !== 'Replicate' || follower.isAwaitingLarge) continue;
-      const isUntold = follower.committedSent < this.#options.committedOffset();
-      if (follower.heldBytes === 0 && !isUntold) continue;
+      if (follower.heldBytes === 0 && !this.#awaitsCommitted(follower)) continue;
       const leftMs = Math.floor(follower.sentMs + TICK_MS - now);
       if (leftMs > 0) waitMs = Math.min(waitMs, leftMs);
       else if (follower.heldBytes > 0) this.#pump(follower);

@@ -12,6 +12,7 @@
  * Single-threaded; its owner calls it, nothing here waits.
  */
 import { assert } from '../../base/assert.ts';
+import type { SharedBytes } from '../../base/binary/bufferPool.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
@@ -166,8 +167,9 @@ export class SegmentLeader {
    * @param batch - Valid during the call only.
    * @param done - Called once: with the outcome when the ack level is reached, or with a
    *   WalrusError. SEGMENT_SEALED means: not in this segment, send it to the successor.
+   * @param shared - The batch's buffer, if the caller has one and will not change it any more.
    */
-  append(batch: Uint8Array, acks: AckLevel, done: AppendCallback): void {
+  append(batch: Uint8Array, acks: AckLevel, done: AppendCallback, shared?: SharedBytes): void {
     const refusal = this.#refusal();
     if (refusal !== null) {
       done(refusal, null);
@@ -201,7 +203,7 @@ export class SegmentLeader {
     if (endOffset === null) return;
     this.#recordCount += facts.recordsCount;
     this.#options.producers.record(facts, baseOffset);
-    this.#replicator.add(batch);
+    this.#replicator.add(batch, shared);
     this.#await({ endOffset, outcome: { baseOffset, isDuplicate: false }, done }, acks);
   }
 

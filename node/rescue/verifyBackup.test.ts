@@ -105,10 +105,11 @@ test('a store that fails is neither intact nor damaged', async () => {
 
 test('Quick: a backup whose oldest object is listed, but archived, does not pass', async () => {
   const { world, intact } = await backedUp();
-  const [oldest] = world.keysIn('topics');
+  // The parts of one upload have the same age.
+  const oldest = world.keysIn('topics')[0]!.replace(/\d+$/, '');
   const reader = readerOf(intact, 'sim');
   const get: StoreReader['get'] = (key, range) =>
-    `sim/${key}` === oldest
+    `sim/${key}`.startsWith(oldest)
       ? Promise.reject(storeError('Failed', 'archived'))
       : reader.get(key, range);
   const { verification } = await verify(intact, 'Quick', { storeAt: () => ({ ...reader, get }) });

@@ -1,4 +1,5 @@
 /** What the client port needs from the segments that this node leads, and from its session. */
+import type { SharedBytes } from '../../base/binary/bufferPool.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { AckLevel, AppendCallback } from '../replication/pendingAppends.ts';
@@ -61,4 +62,6 @@ export interface AppendTarget {
   readonly partition: number;
   /** It comes from a mirror worker, and keeps its offset. */
   readonly isMirrored?: boolean;
+  /** As for `SegmentLeader.append`. */
+  readonly shared?: SharedBytes | undefined;
 }

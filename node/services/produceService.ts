@@ -4,7 +4,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { invalidRecordsOf } from '../../protocol/invalidRecords.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
-import type { ProduceCall, Produced } from '../log/append/appender.ts';
+import type { OnProduced, ProduceCall, Produced } from '../log/append/appender.ts';
 import { PutHabit } from '../log/append/gathering.ts';
 import type { Origin } from '../log/append/handovers.ts';
 import type { TopicPuts } from '../log/append/putMerger.ts';
@@ -82,11 +82,20 @@ export class TopicWriter {
 
   /** Appends batches. Calls for a partition that this node knows keep their order. */
   append(request: ProduceCall): Promise<Produced> {
-    assert(request.topic === this.#topic, 'A writer appends only to its own topic');
+    return this.#backend.appender.produce(request, this.#admit(request));
+  }
+
+  /** The same without a promise. */
+  submit(request: ProduceCall, done: OnProduced): void {
+    this.#backend.appender.submit(request, this.#admit(request), done);
+  }
+
+  /** Returns the producer whose transactional batches the request may have. */
+  #admit({ topic }: ProduceCall): number | undefined {
+    assert(topic === this.#topic, 'A writer appends only to its own topic');
     this.#reauthorize();
-    const { appender, transactions } = this.#backend;
     const id = this.#transactionalId;
-    return appender.produce(request, id === undefined ? id : transactions.find(id)?.producerId);
+    return id === undefined ? id : this.#backend.transactions.find(id)?.producerId;
   }
 
   /**

@@ -1,4 +1,4 @@
-/** How far the third replica of a stream of PUTs lags. */
+/** How far the third replica of a stream of PUTs lags, and when followers learn what is committed. */
 import { expect, test } from '@jest/globals';
 import { HOLD_MS_MAX } from '../replication/follower.ts';
 import { SimClients } from './simClients.ts';
@@ -30,7 +30,7 @@ async function start() {
     }
     return lagMs;
   };
-  return { cluster, stream, tails };
+  return { cluster, stream, tails, segment: segment! };
 }
 
 test('the third replica lags by a few milliseconds, and is complete soon after the stream', async () => {
@@ -38,4 +38,25 @@ test('the third replica lags by a few milliseconds, and is complete soon after t
   expect(await stream(300)).toBeLessThanOrEqual(HOLD_MS_MAX + SLACK_MS);
   await cluster.run(HOLD_MS_MAX + SLACK_MS);
   expect(tails()).toEqual([600, 600, 600]);
+});
+
+test('a follower learns the high watermark late without readers, and promptly with one', async () => {
+  const { cluster, stream, segment } = await start();
+  const { host } = cluster.machines[segment.leader.nodeId % 3]!.parts!;
+  let known = 0;
+  host.onCommitted((_, committedOffset) => (known = committedOffset));
+  await stream(100);
+  await cluster.run(50);
+  await stream(1);
+  await cluster.run(50);
+  expect(known).toBe(200);
+  host.committedOffset(segment); // as a fetch does before it waits
+  await cluster.run(HOLD_MS_MAX + 2 * SLACK_MS);
+  expect(known).toBe(202);
+  await stream(1);
+  await cluster.run(HOLD_MS_MAX + 2 * SLACK_MS);
+  expect(known).toBe(204);
+  await stream(100);
+  await cluster.run(500);
+  expect(known).toBe(404);
 });

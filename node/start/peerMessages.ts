@@ -1,5 +1,5 @@
 /** Dispatches one-way messages from peers to Raft, to replication and to the health checks. */
-import { decodeReplicationMessage } from '../../protocol/peer/append.ts';
+import { decodeReplication } from '../../protocol/peer/table.ts';
 import type { NodeParts } from './nodeParts.ts';
 import type { TransportPeerRpc } from '../peers/peerRpc.ts';
 import { decodeRaftEnvelope } from '../peers/raftEnvelope.ts';
@@ -18,17 +18,18 @@ export function routePeerMessages(
     replication: (from, bytes) => {
       // The leader sends it again. A disk that may still be refused acknowledges nothing.
       if (!storage.isRegistered) return;
-      const message = decodeReplicationMessage(bytes);
-      switch (message.type) {
-        case 'Append':
-          host.receiver.handleAppend(from.address, message);
-          break;
-        case 'Open':
-          host.receiver.handleOpen(from.address, message);
-          break;
-        case 'AppendAck':
-          segments.onAck(message);
-          break;
+      for (const message of decodeReplication(bytes)) {
+        switch (message.type) {
+          case 'Append':
+            host.receiver.handleAppend(from.address, message);
+            break;
+          case 'Open':
+            host.receiver.handleOpen(from.address, message);
+            break;
+          case 'AppendAck':
+            segments.onAck(message);
+            break;
+        }
       }
     },
   });

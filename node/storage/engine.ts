@@ -49,6 +49,7 @@ import type {
   StorageUsage,
   SpaceReserve,
 } from './types.ts';
+import { TailCache } from './tailCache.ts';
 import { RunPool } from './writeRun.ts';
 import { NumberStore } from './numberStore.ts';
 
@@ -168,6 +169,7 @@ export class Engine implements StorageEngine {
       coldNumbers: new NumberStore(),
       warmIds: new Set(),
       runs: new RunPool(),
+      tails: new TailCache(),
       writer: new StreamWriter(arenas, allocator, sync === 'always' && directWrites),
       frameHeader: { epoch, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 },
       nextBlockEpoch: () => {

@@ -3,7 +3,7 @@
  * (docs/design.md).
  */
 import { assert } from '../../base/assert.ts';
-import type { BufferSource } from '../../base/binary/bufferPool.ts';
+import { NEW_BUFFERS, type BufferSource } from '../../base/binary/bufferPool.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { KIB, MIB, offset, segmentId, type Offset, type SegmentId } from '../../base/units.ts';
 import {
@@ -294,7 +294,14 @@ export class StoredReplica implements Replica {
     return frame.baseOffset === end ? log.framesBytes - log.framesBytesFrom(cursor) : null;
   }
 
-  read(from: Offset, limit: Offset, maxBytes: number, buffers?: BufferSource): ReadResult {
+  read(from: Offset, limit: Offset, maxBytes: number, buffers = NEW_BUFFERS): ReadResult {
+    if (!this.#hasRecordsIn(from, limit)) return { bytes: NOTHING, nextOffset: from };
+    const recent = this.damage ? null : this.log.readTail({ from, limit, maxBytes, buffers });
+    return recent ?? this.#readBatches(from, limit, maxBytes, buffers);
+  }
+
+  /** @throws {WalrusError} SEGMENT_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_SEGMENT */
+  #hasRecordsIn(from: Offset, limit: Offset): boolean {
     this.#checkExists();
     const { log } = this;
     if (from < log.record.baseOffset || from > log.tail) {
@@ -305,8 +312,7 @@ export class StoredReplica implements Replica {
       throw new WalrusError('OFFSET_OUT_OF_RANGE', message);
     }
     if (from === log.tail && this.damage && limit > from) throw this.damage;
-    if (from >= Math.min(limit, log.tail)) return { bytes: NOTHING, nextOffset: from };
-    return this.#readBatches(from, limit, maxBytes, buffers);
+    return from < Math.min(limit, log.tail);
   }
 
   #readBatches(
@@ -354,7 +360,9 @@ export class StoredReplica implements Replica {
   }
 
   scrub(from: Offset, maxBytes: number): ReadResult {
-    const result = this.read(from, this.tail, maxBytes);
+    const result = this.#hasRecordsIn(from, this.tail)
+      ? this.#readBatches(from, this.tail, maxBytes)
+      : { bytes: NOTHING, nextOffset: from };
     const { log } = this;
     const { record } = log;
     const blockAt = (at: number): number =>

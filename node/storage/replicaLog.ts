@@ -36,6 +36,8 @@ import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts'
 import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
 import { Staging } from './staging.ts';
+import { KEPT_RUNS_MAX, readRuns, type TailRead } from './tailCache.ts';
+import type { ReadResult } from './types.ts';
 import type { WriteRun } from './writeRun.ts';
 
 const NO_RUNS: readonly WriteRun[] = [];
@@ -67,6 +69,8 @@ export class ReplicaLog implements CommitMember {
   /** Null while the log is idle. */
   #staging: Staging | null = null;
   #recent: RecentWrites | null = null;
+  /** For how many more groups the written runs are kept, since the last read. */
+  #keptGroups = 0;
   #groupTail = 0;
   #groupPlace = 0;
 
@@ -195,6 +199,7 @@ export class ReplicaLog implements CommitMember {
   #stage(block: BlockRef, size: number, batch: Uint8Array): void {
     const run = this.#runAt(block.address + block.end, size);
     const at = run.reserve(size);
+    if (run.baseOffset > this.tail) run.baseOffset = this.tail;
     const header = this.#context.frameHeader;
     header.epoch = block;
     header.position = block.end;
@@ -221,6 +226,7 @@ export class ReplicaLog implements CommitMember {
     const sequence = blocks.length;
     addBlock(this.record, block);
     const run = this.#runAt(address, BLOCK_DATA_START + frameSize);
+    run.framesStart = BLOCK_DATA_START;
     encodeBlockHeader(run.buffer, run.reserve(BLOCK_DATA_START), {
       epoch: block,
       segmentId,
@@ -283,7 +289,8 @@ export class ReplicaLog implements CommitMember {
 
   endWrites(abort: WalrusError | null): WalrusError | null {
     const wasHolder = this.#isHolder;
-    const problem = this.#staging?.end(abort) ?? null;
+    const problem = this.#staging?.end(abort, this.#keptGroups > 0) ?? null;
+    if (this.#keptGroups > 0) this.#keptGroups -= 1;
     if (wasHolder && !this.#isHolder) {
       this.#context.journal.release(this);
       this.#context.commit.markLater(this);
@@ -306,6 +313,7 @@ export class ReplicaLog implements CommitMember {
   }
 
   planMark(plan: CommitPlan): void {
+    this.#staging?.dropKept(); // its readers have had their time
     const last = this.record.blocks.at(-1);
     if (!last) return; // nothing was written, or it has been deleted
     if (this.#isHolder) return; // the journal has the proof
@@ -322,6 +330,20 @@ export class ReplicaLog implements CommitMember {
     if (this.#isHolder) this.#context.journal.releaseDeleted(this);
     this.isDiscarded = true;
     this.#staging?.discard();
+  }
+
+  /** Reads from memory; null if the offset is only on the disk. */
+  readTail(read: TailRead): ReadResult | null {
+    this.#keptGroups = KEPT_RUNS_MAX;
+    this.#leaveStream();
+    const staging = this.#staging;
+    return staging && readRuns(staging.kept.concat(staging.runs), read);
+  }
+
+  /** A reader wants the next frames in the page cache. */
+  #leaveStream(): void {
+    const last = this.record.blocks.at(-1);
+    if (last) this.#context.writer.leave(last);
   }
 
   /** Whether a read from this offset has to `require` its ranges (deviceReads.ts). */
@@ -375,8 +397,7 @@ export class ReplicaLog implements CommitMember {
 
   /** Makes everything readable through the arenas. Call it before reading frames. */
   prepareWalk(): void {
-    const last = this.record.blocks.at(-1);
-    if (last) this.#context.writer.leave(last); // a reader wants the next frames in the page cache
+    this.#leaveStream();
     this.#context.arenas.overlay(this.stagedRuns);
     this.#context.peeker.reset();
   }

@@ -22,12 +22,14 @@ const GROWN_BYTES_MAX = 64 * KIB;
 
 export class Staging {
   readonly runs: WriteRun[] = [];
-  readonly #context: Pick<StorageContext, 'runs' | 'writer'>;
+  /** The written runs just before those, for readers (tailCache.ts). */
+  readonly kept: WriteRun[] = [];
+  readonly #context: Pick<StorageContext, 'runs' | 'writer' | 'tails'>;
   /** The writes in flight, and how many of the first runs they cover. */
   #writes: BlockWrite[] = [];
   #writingCount = 0;
 
-  constructor(context: Pick<StorageContext, 'runs' | 'writer'>) {
+  constructor(context: Pick<StorageContext, 'runs' | 'writer' | 'tails'>) {
     this.#context = context;
   }
 
@@ -83,19 +85,28 @@ export class Staging {
     return this.#writes.some(({ operation }) => operation.isDirect === true);
   }
 
-  /** As `CommitMember.endWrites`. */
-  end(abort: WalrusError | null): WalrusError | null {
+  /** As `CommitMember.endWrites`. @param keeps - Whether readers will want the written runs. */
+  end(abort: WalrusError | null, keeps: boolean): WalrusError | null {
     let problem = abort;
     for (const { operation } of this.#writes) problem ??= operation.noSpace ?? null;
     for (const write of this.#writes) this.#context.writer.end(write, problem === null);
-    if (problem === null) for (const run of this.runs.splice(0, this.#writingCount)) run.release();
+    if (!keeps) this.dropKept();
+    for (const run of problem === null ? this.runs.splice(0, this.#writingCount) : []) {
+      if (keeps) this.#context.tails.keep(this.kept, run);
+      else run.release();
+    }
     this.#writes = [];
     this.#writingCount = 0;
     return problem;
   }
 
+  dropKept(): void {
+    if (this.kept.length > 0) this.#context.tails.drop(this.kept);
+  }
+
   /** Drops everything. Buffers that are in flight are left to the garbage collector. */
   discard(): void {
+    this.dropKept();
     for (const run of this.runs.splice(0).slice(this.#writingCount)) run.release();
   }
 }

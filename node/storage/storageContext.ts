@@ -14,6 +14,7 @@ import type { BlockRef } from './replicaRecord.ts';
 import type { SegmentIndex } from './segmentIndex.ts';
 import type { SnapshotFiles } from './snapshotFiles.ts';
 import type { StreamWriter } from './streamWriter.ts';
+import type { TailCache } from './tailCache.ts';
 import type { RunPool } from './writeRun.ts';
 import type { NumberStore } from './numberStore.ts';
 
@@ -30,6 +31,7 @@ export interface StorageContext {
   readonly journal: Journal;
   readonly snapshotFiles: SnapshotFiles;
   readonly runs: RunPool;
+  readonly tails: TailCache;
   readonly writer: StreamWriter;
   readonly peeker: FramePeeker;
   readonly deviceReads: DeviceReads;

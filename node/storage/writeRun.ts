@@ -65,6 +65,9 @@ export class WriteRun {
   readonly address: number;
   /** Which of its replica's blocks that is. */
   readonly blockIndex: number;
+  /** The offset and the position of its first frame, which may follow a block's header. */
+  baseOffset = Infinity;
+  framesStart = 0;
   /** How many of the first bytes are in the journal. */
   journaledBytes = 0;
   /** Whether a write of it has been planned. From then on, it never changes. */

@@ -1,7 +1,7 @@
 /**
  * Replication messages: what a segment's leader sends to a member of its ensemble, and the answer.
  * One-way messages; both may be lost, repeated or reordered. Cumulative: an answer speaks of all
- * before it.
+ * before it. From feature level 7, Append and AppendAck travel as rows of tables (table.ts).
  *
  * Append (leader -> member)
  *
@@ -80,13 +80,13 @@ export const APPEND_STATUS = {
   RESTARTED: 7,
   /** The member's disk has too much to write: send from `tail`, later. */
   BUSY: 8,
-  /** As OK. Releases 0.2.0 and 0.3.0 send it for a replica that no client reads. */
+  /** As OK, for a replica that nobody reads: what is committed can wait for the next batch. */
   UNREAD: 9,
 } as const;
 
 export type AppendStatus = keyof typeof APPEND_STATUS;
 
-const STATUS_NAMES = Object.keys(APPEND_STATUS) as AppendStatus[];
+export const STATUS_NAMES = Object.keys(APPEND_STATUS) as AppendStatus[];
 
 export interface AppendHeader {
   readonly segmentId: SegmentId;
@@ -136,11 +136,6 @@ export function encodeAppendHeader(header: AppendHeader): Uint8Array {
     .u64(header.committedOffset)
     .u64(header.firstOffset)
     .finish();
-}
-
-/** Whether bytes begin as those of `encodeAppendHeader` do. */
-export function isAppendHeader(bytes: Uint8Array): boolean {
-  return bytes[0] === REPLICATION_MESSAGE_KIND && bytes[1] === TYPE_APPEND;
 }
 
 export function encodeOpen(open: Omit<Open, 'type'>): Uint8Array {

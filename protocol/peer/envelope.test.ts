@@ -8,7 +8,7 @@ import { FrameDecoder } from '../frame.ts';
 import { BATCH_FIELD, setBaseOffset, validateBatch } from '../recordBatch.ts';
 import { RecordBatchBuilder } from '../recordBatchBuilder.ts';
 import { fuzz } from '../testing/fuzz.ts';
-import { encodeAppendHeader } from './append.ts';
+import { TableWriter } from './table.ts';
 import type { PeerHello, PeerWelcome } from './envelope.ts';
 import {
   HELLO_FRAME_LIMIT_BYTES,
@@ -78,16 +78,21 @@ function expectSame(bytes: Uint8Array, wanted: Uint8Array): void {
   expect(Buffer.compare(bytes, wanted)).toBe(0);
 }
 
-describe('the frame of an Append', () => {
-  const header = encodeAppendHeader({
-    segmentId: segmentId(1),
-    token: 'ab'.repeat(16),
-    diskId: 'cd'.repeat(16),
-    committedOffset: offset(5),
-    firstOffset: offset(6),
-  });
+describe('the frame of a table of Appends', () => {
+  const writer = new TableWriter();
+  writer.addAppend(
+    {
+      segmentId: segmentId(1),
+      token: 'ab'.repeat(16),
+      diskId: 'cd'.repeat(16),
+      committedOffset: offset(5),
+      firstOffset: offset(6),
+    },
+    0,
+  );
+  const header = writer.finish('Append', 'cd'.repeat(16));
 
-  test('has the checksum of all its bytes, without reading large batches again', () => {
+  test('has the same checksum however its batches are divided into parts', () => {
     const large = batchOf(100_000);
     const parts = [header, large, batchOf(10), concatBytes([batchOf(50_000), batchOf(200), large])];
     const frame = concatBytes(encodePeerFrame(parts));
@@ -109,10 +114,10 @@ describe('the frame of an Append', () => {
       expect([at, finderOf(batchOf(40_000), at)]).toEqual([at, 'frame']);
   });
 
-  test("leaves the rest of a large batch to the batch's checksum, but not of a small one", () => {
+  test("leaves the rest of a batch to the batch's checksum", () => {
     const [large, small] = [batchOf(40_000), batchOf(4000)];
     for (const at of [21, 30, 61, 2000]) {
-      expect([at, finderOf(large, at), finderOf(small, at)]).toEqual([at, 'CRC', 'frame']);
+      expect([at, finderOf(large, at), finderOf(small, at)]).toEqual([at, 'CRC', 'CRC']);
     }
     expect(finderOf(large, large.length - 1)).toBe('CRC');
   });

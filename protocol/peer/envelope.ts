@@ -11,6 +11,8 @@
  * | 4  | 4    | crc     | u32, CRC-32C of the payload      |
  * | 8  |      | payload |                                  |
  *
+ * In a table of Appends, the checksum leaves out what those of its batches cover (table.ts).
+ *
  * Hello (the payload of the first frame, from the side that connected)
  *
  * | size | field           | notes                                                             |
@@ -42,20 +44,14 @@
  * |      |       | 4: u32 correlationId, u16 errorNumber, body of the api or a failure (failure.ts) |
  */
 import { ByteReader, ByteWriter, encodeUtf8, withArticle } from '../../base/binary/bytes.ts';
-import {
-  COMBINED_BYTES_MIN,
-  combineCrc32c,
-  crc32c,
-  crc32cOfPart,
-} from '../../base/binary/crc32c.ts';
+import { crc32c } from '../../base/binary/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import { NODE_ID } from '../client/codec.ts';
 import { NO_ERROR } from '../errorCodes.ts';
 import { readFailureBody, writeFailure } from '../failure.ts';
 import { FRAME_HEADER_BYTES } from '../frame.ts';
-import { BATCH_FIELD, batchSizeOf, crcOf } from '../recordBatch.ts';
-import { APPEND_HEADER_SIZE_BYTES, isAppendHeader } from './append.ts';
+import { checksumOfTable, isAppendTable } from './table.ts';
 
 /** The version of all messages in this folder. Both sides must use the same. */
 export const PEER_PROTOCOL_VERSION = 1;
@@ -85,39 +81,25 @@ const MESSAGE_KINDS = Object.values(MESSAGE_KIND);
 
 /** Makes the header of a frame for a payload in parts; the parts follow it unchanged. */
 export function encodePeerFrame(payload: readonly Uint8Array[]): Uint8Array[] {
-  const [first] = payload;
-  const hasBatches = first !== undefined && isAppendHeader(first);
   let length = 0;
-  let crc = 0;
-  for (const part of payload) {
-    length += part.length;
-    crc = hasBatches && part !== first ? continueOverBatches(part, crc) : crc32c(part, crc);
-  }
-  const header = new ByteWriter(PEER_FRAME_HEADER_BYTES).u32(CRC_BYTES + length).u32(crc);
+  for (const part of payload) length += part.length;
+  const header = new ByteWriter(PEER_FRAME_HEADER_BYTES)
+    .u32(CRC_BYTES + length)
+    .u32(checksumOf(payload));
   return [header.finish(), ...payload];
 }
 
-/**
- * Continues a checksum over batches, using the checksum that each of them has. So a batch that goes
- * to several members is not read again for each of them, or twice by each.
- */
-function continueOverBatches(batches: Uint8Array, seed: number): number {
-  let crc = seed;
-  let at = 0;
-  while (batches.length - at >= COMBINED_BYTES_MIN) {
-    const end = at + batchSizeOf(batches, at);
-    const bodyAt = at + BATCH_FIELD.ATTRIBUTES;
-    if (end > batches.length || end - bodyAt < COMBINED_BYTES_MIN) break;
-    crc = crc32c(batches.subarray(at, bodyAt), crc);
-    crc = combineCrc32c(crc, crcOf(batches, at), end - bodyAt);
-    at = end;
-  }
-  return crc32c(batches.subarray(at), crc);
+function checksumOf(payload: readonly Uint8Array[]): number {
+  const [first] = payload;
+  if (first !== undefined && isAppendTable(first)) return checksumOfTable(payload);
+  let crc = 0;
+  for (const part of payload) crc = crc32c(part, crc);
+  return crc;
 }
 
 /**
  * Checks the content of a frame (without the length) and returns its payload as a view. Of the
- * large batches of an Append, it checks only the header with the batch's own checksum. The replica
+ * batches in a table, it checks only the header with the batch's own checksum. The replica
  * checks the rest against that before it stores them, so they are read once.
  * @throws {WalrusError} CONNECTION_FAILED if it is damaged: close the connection, because nothing
  *   in it can be trusted.
@@ -126,15 +108,9 @@ export function openPeerFrame(frame: Uint8Array): Uint8Array {
   if (frame.length < CRC_BYTES) throw damaged(`it has ${frame.length} bytes`);
   const stored = new ByteReader(frame, 'peer frame').u32();
   const payload = frame.subarray(CRC_BYTES);
-  const computed = isAppendHeader(payload) ? checksumOfAppend(payload) : crc32c(payload);
+  const computed = checksumOf([payload]);
   if (computed !== stored) throw damaged(`its CRC-32C is ${computed}, not ${stored}`);
   return payload;
-}
-
-function checksumOfAppend(payload: Uint8Array): number {
-  if (payload.length < COMBINED_BYTES_MIN) return crc32c(payload);
-  const headerCrc = crc32cOfPart(payload, 0, APPEND_HEADER_SIZE_BYTES);
-  return continueOverBatches(payload.subarray(APPEND_HEADER_SIZE_BYTES), headerCrc);
 }
 
 function damaged(problem: string): WalrusError {

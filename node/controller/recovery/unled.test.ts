@@ -26,10 +26,11 @@ function healthOf(machine: Machine): string {
   return machine.parts!.storage.health.state;
 }
 
-/** The disk of a machine has less than a new segment needs. */
-function fill({ disk }: Machine): void {
+/** The disk of a machine has less than a new segment needs, and its node has just measured that. */
+async function fill({ cluster }: Scenario, { disk, parts }: Machine): Promise<void> {
   const capacityBytes = disk.faults.capacityBytes - disk.freeBytes() + 1024;
   disk.faults = { ...disk.faults, capacityBytes };
+  await cluster.runUntil(() => parts!.storage.usage().roomBytes === 0, 1000);
 }
 
 describe('a leader that cannot go on is replaced', () => {
@@ -72,7 +73,7 @@ describe('a leader that cannot go on is replaced', () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(3);
     const next = scenario.cluster.machines[scenario.leader().nodeId % 3]!;
-    fill(next); // between two heartbeats
+    await fill(scenario, next); // between two heartbeats
     await scenario.write(3);
     expect(scenario.segment().leader.nodeId).not.toBe(next.nodeId);
     await scenario.write(10);
@@ -83,7 +84,7 @@ describe('a leader that cannot go on is replaced', () => {
     await scenario.write(3);
     const next = scenario.cluster.machines[scenario.leader().nodeId % 3]!;
     const { faults } = next.disk;
-    fill(next);
+    await fill(scenario, next);
     const writing = scenario.write(3);
     await scenario.cluster.runUntil(() => scenario.segment().leader.nodeId === next.nodeId, 3000);
     const { segmentId: second } = scenario.segment();

@@ -5,14 +5,14 @@ import { invalidRecordsOf } from '../../../protocol/invalidRecords.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
-import type { Acks, ProduceRequest } from '../../../protocol/client/produce.ts';
+import type { Acks } from '../../../protocol/client/produce.ts';
 import {
   BATCH_HEADER_BYTES,
   isTransactional,
   producerEpochOf,
   producerIdOf,
 } from '../../../protocol/recordBatch.ts';
-import { asWalrusError } from '../../log/append/appender.ts';
+import { asWalrusError, type OnProduced, type Produced } from '../../log/append/appender.ts';
 import { isOffline } from '../../log/append/stall.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
@@ -85,21 +85,24 @@ export function produce(request: Request, call: KafkaCall): Promise<Response> {
 }
 
 async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
-  // All appends begin in this turn, in which the request's bytes are valid.
-  const responses = await Promise.all(
-    request.topicData.map(async ({ name, partitionData }) => ({
-      name,
-      partitionResponses: await Promise.all(
-        partitionData.map(({ index, records }) =>
-          append({ topic: name, partition: index, batches: records }, request, call),
-        ),
-      ),
-    })),
-  );
+  const responses = await new Promise<Written[]>((resolve, reject) => {
+    let pendingCount = 1;
+    const onEnded = (): void => {
+      pendingCount -= 1;
+      if (pendingCount === 0) resolve(written);
+    };
+    // All appends begin in this turn, in which the request's bytes are valid.
+    const written = request.topicData.map((topic) => {
+      pendingCount += topic.partitionData.length;
+      return appendToTopic(topic, { request, call, onEnded, onBug: reject });
+    });
+    onEnded();
+  });
   if (request.acks !== 0) return { responses };
-  const failed = responses.flatMap((topic) => topic.partitionResponses).find(isFailed);
+  const rejected = responses.flatMap((topic) => topic.partitionResponses).find(isFailed);
   // The only way to tell the producer is to close the connection, as Kafka does.
-  if (failed !== undefined) throw new WalrusError('CONNECTION_FAILED', failed.errorMessage ?? '');
+  if (rejected !== undefined)
+    throw new WalrusError('CONNECTION_FAILED', rejected.errorMessage ?? '');
   return null;
 }
 
@@ -107,52 +110,86 @@ function isFailed({ errorCode = KAFKA_ERROR.NONE }: Partition): boolean {
   return errorCode !== KAFKA_ERROR.NONE;
 }
 
-interface Sent extends Pick<ProduceRequest, 'topic' | 'partition'> {
-  readonly batches: Uint8Array | null;
+interface Written {
+  readonly name: string;
+  /** Filled as the partitions end. */
+  readonly partitionResponses: Partition[];
 }
 
-async function append(
-  { topic, partition: index, batches }: Sent,
-  request: Request,
-  call: KafkaCall,
-): Promise<Partition> {
-  const acks = ACKS[request.acks];
-  if (acks === undefined) return { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
+/** A request in progress. */
+interface Writing {
+  readonly request: Request;
+  readonly call: KafkaCall;
+  /** One of its partitions has its response. */
+  readonly onEnded: () => void;
+  readonly onBug: (bug: unknown) => void;
+}
+
+function appendToTopic(
+  { name, partitionData }: Request['topicData'][number],
+  writing: Writing,
+): Written {
+  const { request, call, onEnded } = writing;
+  const partitionResponses = new Array<Partition>(partitionData.length);
+  const level = ACKS[request.acks];
   let writer: TopicWriter | undefined;
-  try {
-    writer = call.services.produce.writer(
-      call.principal,
-      topic,
-      request.transactionalId ?? undefined,
-    );
-    if (request.obstacle !== undefined) throw request.obstacle;
-    const sent = {
-      topic,
-      partition: index,
-      batches: batches ?? new Uint8Array(0),
-      writer,
-      acks: request.acks,
-    };
-    writer.checkSize(sent.batches.length);
-    return await store(sent, { level: acks, timeoutMs: request.timeoutMs }, call);
-  } catch (error) {
-    // Without it, Kafka's client keeps retrying what an unknown producer has sent.
-    const logStartOffset = writer?.logStartOffset(index) ?? -1;
-    const failure = {
-      index,
-      baseOffset: -1,
-      logStartOffset,
-      ...failureOf(call, error),
-      recordErrors: recordErrorsOf(asWalrusError(error)),
-    };
-    if (isWalrusError(error, 'INVALID_TRANSACTION_STATE') && call.version >= FIRST_WITH_ABORTABLE) {
-      return { ...failure, errorCode: KAFKA_ERROR.TRANSACTION_ABORTABLE };
+  partitionData.forEach(({ index, records }, at) => {
+    if (level === undefined) {
+      partitionResponses[at] = { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
+      onEnded();
+      return;
     }
-    // Only this code makes all clients refresh their metadata, and send keyless records elsewhere.
-    return isWalrusError(error, 'NOT_ENOUGH_REPLICAS') && isOffline(error)
-      ? { ...failure, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }
-      : failure;
+    const done: OnProduced = (result) => {
+      partitionResponses[at] =
+        result instanceof WalrusError ? failed(index, result, writer, call) : stored(index, result);
+      onEnded();
+    };
+    try {
+      writer ??= call.services.produce.writer(
+        call.principal,
+        name,
+        request.transactionalId ?? undefined,
+      );
+      if (request.obstacle !== undefined) throw request.obstacle;
+      store(
+        writer,
+        { topic: name, partition: index, batches: records ?? new Uint8Array(0), level },
+        writing,
+        done,
+      );
+    } catch (error) {
+      done(asWalrusError(error));
+    }
+  });
+  return { name, partitionResponses };
+}
+
+function stored(index: number, { batches, logStartOffset }: Produced): Partition {
+  const { baseOffset, appendTimeMs } = assertDefined(batches[0], 'A request has a batch');
+  return { index, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
+}
+
+function failed(
+  index: number,
+  error: WalrusError,
+  writer: TopicWriter | undefined,
+  call: KafkaCall,
+): Partition {
+  const failure = {
+    index,
+    baseOffset: -1,
+    // Without it, Kafka's client keeps retrying what an unknown producer has sent.
+    logStartOffset: writer?.logStartOffset(index) ?? -1,
+    ...failureOf(call, error),
+    recordErrors: recordErrorsOf(error),
+  };
+  if (error.code === 'INVALID_TRANSACTION_STATE' && call.version >= FIRST_WITH_ABORTABLE) {
+    return { ...failure, errorCode: KAFKA_ERROR.TRANSACTION_ABORTABLE };
   }
+  // Only this code makes all clients refresh their metadata, and send keyless records elsewhere.
+  return error.code === 'NOT_ENOUGH_REPLICAS' && isOffline(error)
+    ? { ...failure, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }
+    : failure;
 }
 
 /** KIP-467. Without a message of its own, a record gets that of the partition. */
@@ -165,18 +202,20 @@ function recordErrorsOf(error: WalrusError): NonNullable<Partition['recordErrors
   ].sort((a, b) => a.batchIndex - b.batchIndex);
 }
 
-interface Write extends Sent {
+interface Write {
+  readonly topic: string;
+  readonly partition: number;
   readonly batches: Uint8Array;
-  readonly writer: TopicWriter;
-  /** As in the request. */
-  readonly acks: number;
+  readonly level: Acks;
 }
 
-async function store(
-  { writer, topic, partition, batches, acks }: Write,
-  { level, timeoutMs }: { readonly level: Acks; readonly timeoutMs: number },
-  { session, readMs }: KafkaCall,
-): Promise<Partition> {
+function store(
+  writer: TopicWriter,
+  { topic, partition, batches, level }: Write,
+  { request: { acks, timeoutMs }, call, onBug }: Writing,
+  done: OnProduced,
+): void {
+  writer.checkSize(batches.length);
   const request = {
     topic,
     partition,
@@ -187,9 +226,11 @@ async function store(
     timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
   };
   const hasNoProducerId = batches.length >= BATCH_HEADER_BYTES && producerIdOf(batches, 0) < 0;
-  const { batches: stored, logStartOffset } = await (hasNoProducerId
-    ? writer.appendInTurn(request, { connection: session, readMs })
-    : writer.append(request));
-  const { baseOffset, appendTimeMs } = assertDefined(stored[0], 'A request has a batch');
-  return { index: partition, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset };
+  if (!hasNoProducerId) {
+    writer.submit(request, done);
+    return;
+  }
+  writer
+    .appendInTurn(request, { connection: call.session, readMs: call.readMs })
+    .then(done, (error: unknown) => (isWalrusError(error) ? done(error) : onBug(error)));
 }

@@ -7,7 +7,6 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import { topicNotFound } from '../router.ts';
 import type { PartitionName, Router } from '../router.ts';
 import { IncomingRuns } from './incomingRuns.ts';
-import { localLink } from './leaderLink.ts';
 import { PartitionQueue } from './partitionQueue.ts';
 import type { QueueServices } from './partitionQueue.ts';
 import { ProtocolMix } from './protocolMix.ts';
@@ -39,7 +38,9 @@ export class AppendQueues {
     this.recompression = new Recompression(context);
     this.#protocols = new ProtocolMix(context);
     const nextRun = (): number => (this.#runCount += 1);
-    this.#services = { context, router, nextRun, localLink: localLink(new IncomingRuns(context)) };
+    this.#services = { context, router, nextRun };
+    new IncomingRuns(context);
+    context.parts.segments.onLeading(({ segment }) => this.#advance(segment));
     context.parts.metadata.onApplied((change) => this.#onApplied(change));
   }
 
@@ -104,15 +105,18 @@ export class AppendQueues {
     });
   }
 
-  #onApplied({ isRestored, topics, segments }: MetadataChange): void {
+  #onApplied({ isRestored, topics, segments, transactions }: MetadataChange): void {
     const { router } = this.#services;
     for (const name of isRestored ? [...this.#topics.keys()] : topics) this.#dropIfDeleted(name);
-    if (isRestored) for (const queue of [...this.#busy]) queue.advance();
+    if (isRestored || transactions.size > 0) for (const queue of [...this.#busy]) queue.advance();
     for (const id of segments) {
       const segment = router.metadata.segments.get(id);
-      if (segment?.state === 'OPEN')
-        this.#topics.get(segment.topic)?.get(segment.partition)?.advance();
+      if (segment?.state === 'OPEN') this.#advance(segment);
     }
+  }
+
+  #advance({ topic, partition }: PartitionName): void {
+    this.#topics.get(topic)?.get(partition)?.advance();
   }
 
   #dropIfDeleted(topic: string): void {

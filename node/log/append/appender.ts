@@ -27,6 +27,9 @@ export interface Produced extends ProduceResponse {
   readonly batches: readonly StoredBatch[];
 }
 
+/** Called once, perhaps before the call that takes it returns. */
+export type OnProduced = (result: Produced | WalrusError) => void;
+
 export class Appender {
   readonly #context: ServerContext;
   readonly #router: Router;
@@ -50,26 +53,62 @@ export class Appender {
    * @param transactionalProducerId - As for `admitBatches`.
    * @throws {WalrusError} through the promise.
    */
-  async produce(request: ProduceCall, transactionalProducerId?: number): Promise<Produced> {
+  produce(request: ProduceCall, transactionalProducerId?: number): Promise<Produced> {
+    return promiseOf((done) => this.submit(request, transactionalProducerId, done));
+  }
+
+  /** The same without a promise, for requests with many partitions. */
+  submit(
+    request: ProduceCall,
+    transactionalProducerId: number | undefined,
+    done: OnProduced,
+  ): void {
     const { clock, traffic } = this.#context;
     const startMs = clock.monotonicMs();
-    try {
-      let { batches: bytes } = request;
-      if (!this.#router.knowsPartition(request)) {
-        bytes = bytes.slice(); // the request's buffer is only valid in this turn
-        await this.#findPartition(request, bytes);
-        if (request.isKafka === true && startMs <= this.#queues.releasedMs)
-          throw releasedError(request);
-      }
-      const admitted = admitBatches(this.#context, request.topic, bytes, transactionalProducerId);
-      const batches = await this.#append(request, admitted);
-      traffic.completed('produce', startMs);
-      const record = this.#router.knownTopic(request.topic)?.partitions[request.partition];
-      return { batches, logStartOffset: record?.logStartOffset ?? offset(0) };
-    } catch (error) {
-      traffic.failed('produce', request.topic);
-      throw error;
+    const finish: OnProduced = (result) => {
+      if (result instanceof WalrusError) traffic.failed('produce', request.topic);
+      else traffic.completed('produce', startMs);
+      done(result);
+    };
+    if (this.#router.knowsPartition(request)) {
+      this.#admit(request, transactionalProducerId, finish);
+      return;
     }
+    // The request's buffer is only valid in this turn.
+    const held = { ...request, batches: request.batches.slice() };
+    this.#findPartition(held)
+      .then(
+        () => {
+          if (held.isKafka === true && startMs <= this.#queues.releasedMs)
+            finish(releasedError(held));
+          else this.#admit(held, transactionalProducerId, finish);
+        },
+        (error: unknown) => finish(asWalrusError(error)),
+      )
+      .catch((bug: unknown) => this.#context.onBug(bug));
+  }
+
+  #admit(
+    request: ProduceCall,
+    transactionalProducerId: number | undefined,
+    done: OnProduced,
+  ): void {
+    let admitted: Uint8Array[];
+    try {
+      admitted = admitBatches(
+        this.#context,
+        request.topic,
+        request.batches,
+        transactionalProducerId,
+      );
+    } catch (error) {
+      done(asWalrusError(error));
+      return;
+    }
+    this.#queues.recompression.conform(request, admitted, (batches) => {
+      if (batches instanceof WalrusError) done(batches);
+      else this.#append(request, batches, done);
+    });
   }
 
   /** Appends a mirror's batches at their own offsets. Calls keep their order, as in `produce`. */
@@ -88,14 +127,16 @@ export class Appender {
     if (this.#router.knownTopic(request.topic)?.mirror === undefined) {
       throw new WalrusError('CONFLICT', `Topic ${request.topic} is not a mirror`);
     }
-    await this.#append({ ...request, acks: 'mirror' }, admitMirrored(this.#context, batches));
+    const admitted = admitMirrored(this.#context, batches);
+    await promiseOf((done) => this.#append({ ...request, acks: 'mirror' }, admitted, done));
   }
 
   /**
    * Waits until the partition is known here. A batch without a producer id waits for its whole
    * timeout, as in the queue: after an early rejection, later batches would overtake its retry.
    */
-  async #findPartition(request: ProduceRequest, bytes: Uint8Array): Promise<void> {
+  async #findPartition(request: ProduceRequest): Promise<void> {
+    const { batches: bytes } = request;
     const { clock } = this.#context;
     const mayRetry = bytes.length < BATCH_HEADER_BYTES || producerIdOf(bytes, 0) >= 0;
     const deadlineMs = clock.monotonicMs() + (mayRetry ? 0 : timeoutOf(request));
@@ -111,40 +152,42 @@ export class Appender {
   #append(
     request: Omit<ProduceCall, 'acks'> & Pick<Append, 'acks'>,
     admitted: readonly Uint8Array[],
-  ): Promise<StoredBatch[]> {
-    const { acks, isKafka = false } = request;
+    onProduced: OnProduced,
+  ): void {
+    const { topic, partition, acks, isKafka = false } = request;
+    const { traffic } = this.#context;
     const timeoutMs = timeoutOf(request);
-    return new Promise((resolve, reject) => {
-      const results: StoredBatch[] = [];
-      const errors: WalrusError[] = [];
-      let pendingCount = admitted.length;
-      const enqueue = (batch: Uint8Array, index: number): void => {
-        const recordsCount = recordsCountOf(batch);
-        const sizeBytes = batch.length;
-        this.#context.traffic.hotPartition.add(request, recordsCount, sizeBytes);
-        const done: AppendDone = (error, stored) => {
-          if (stored !== null)
-            this.#context.traffic.produced(request.topic, recordsCount, sizeBytes);
-          if (error !== null) errors.push(error);
-          if (stored !== null) results[index] = stored;
-          pendingCount -= 1;
-          if (pendingCount > 0) return;
-          // The first failure is the cause of the later ones.
-          if (errors[0] === undefined) resolve(results);
-          else reject(toldAtEnd(errors[0], errors.some(leavesDoubt)));
-        };
-        this.#queues.append(request, { batch, acks, timeoutMs, isKafka, done });
+    const batches = new Array<StoredBatch>(admitted.length);
+    // The first failure is the cause of the later ones.
+    let failure: WalrusError | null = null;
+    let isInDoubt = false;
+    let pendingCount = admitted.length;
+    admitted.forEach((batch, index) => {
+      const recordsCount = recordsCountOf(batch);
+      const sizeBytes = batch.length;
+      traffic.hotPartition.add(request, recordsCount, sizeBytes);
+      const done: AppendDone = (error, stored) => {
+        if (stored !== null) {
+          traffic.produced(topic, recordsCount, sizeBytes);
+          batches[index] = stored;
+        }
+        failure ??= error;
+        isInDoubt ||= error !== null && leavesDoubt(error);
+        pendingCount -= 1;
+        if (pendingCount > 0) return;
+        const logStartOffset =
+          this.#router.knownTopic(topic)?.partitions[partition]?.logStartOffset ?? offset(0);
+        onProduced(failure === null ? { batches, logStartOffset } : toldAtEnd(failure, isInDoubt));
       };
-      if (acks === 'mirror') {
-        admitted.forEach(enqueue);
-        return;
-      }
-      this.#queues.recompression.conform(request, admitted, (batches) => {
-        if (batches instanceof WalrusError) reject(batches);
-        else batches.forEach(enqueue);
-      });
+      this.#queues.append(request, { batch, acks, timeoutMs, isKafka, done });
     });
   }
+}
+
+function promiseOf(submit: (done: OnProduced) => void): Promise<Produced> {
+  return new Promise((resolve, reject) => {
+    submit((result) => (result instanceof WalrusError ? reject(result) : resolve(result)));
+  });
 }
 
 function timeoutOf({ timeoutMs }: Pick<ProduceRequest, 'timeoutMs'>): number {

@@ -1,5 +1,5 @@
 /**
- * The latest run of each node, this one included, for each partition that this process has led.
+ * The latest run of each other node, for each partition that this process has led.
  * A run is kept until its topic is deleted, so a late duplicate is recognised without any timeout.
  */
 import { BatchingClock } from '../../../base/scheduling/batchingClock.ts';
@@ -12,7 +12,7 @@ import { batchError, validateBatch } from '../../../protocol/recordBatch.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { RunReceiver, obsolete } from './runReceiver.ts';
-import type { OnVerdict } from './runReceiver.ts';
+import type { OnVerdict } from './leaderAppend.ts';
 
 const REPLACED = new WalrusError('NOT_LEADER', 'A later run has replaced this one');
 
@@ -43,11 +43,11 @@ export class IncomingRuns {
     // A batch that was corrupted in transit counts as lost, and is resent.
     const problem = batch.length === 0 ? null : validateBatch(batch, 0, batch.length);
     if (problem !== null) throw batchError(problem);
-    return new Promise((resolve) => this.receive(request, resolve));
+    return new Promise((resolve) => this.#receive(request, resolve));
   }
 
   /** Passes a request to its run. The batch is valid during the call only, and changed in place. */
-  receive(request: OrderedAppend, done: OnVerdict): void {
+  #receive(request: OrderedAppend, done: OnVerdict): void {
     const receiver = this.#receiverOf(request);
     if (receiver === null) {
       done(obsolete());

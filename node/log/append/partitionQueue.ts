@@ -16,7 +16,7 @@ import { unsealedSegment } from '../../state/queries.ts';
 import { isAwaited, whyNoQuorum, whyOffline } from '../outage.ts';
 import type { Leadership, PartitionName, Router } from '../router.ts';
 import { RemoteLink } from './leaderLink.ts';
-import type { LeaderLink } from './leaderLink.ts';
+import { LocalLink } from './localLink.ts';
 import type { QueuedBatch } from './queuedBatch.ts';
 import { RunSender } from './runSender.ts';
 import { STALL_MS_MAX, isOffline, notServed, offlineError, releasedError } from './stall.ts';
@@ -32,7 +32,6 @@ const FLOWING_MS = 100;
 export interface QueueServices {
   readonly context: ServerContext;
   readonly router: Router;
-  readonly localLink: LeaderLink;
   readonly nextRun: () => number;
 }
 
@@ -65,6 +64,11 @@ export class PartitionQueue {
     this.#services = services;
     this.#name = { topic, partition };
     this.topicId = topicId;
+  }
+
+  /** The batches that no leader has. */
+  get waiting(): readonly QueuedBatch[] {
+    return this.#waiting;
   }
 
   get isIdle(): boolean {
@@ -156,7 +160,7 @@ export class PartitionQueue {
 
   /** @param failed - The previous run, if the same segment has cut it off. */
   #begin(leadership: Leadership, failed: RunSender | null): RunSender {
-    const { context, localLink, nextRun } = this.#services;
+    const { context, nextRun } = this.#services;
     const { rpc, identity } = context.parts;
     this.#hasBackedOff = false;
     this.#replacedMs = null;
@@ -164,7 +168,9 @@ export class PartitionQueue {
       clock: context.clock,
       link:
         failed?.link ??
-        (leadership.type === 'There' ? new RemoteLink(rpc, leadership.address) : localLink),
+        (leadership.type === 'There'
+          ? new RemoteLink(rpc, leadership.address)
+          : new LocalLink(context, leadership.segment, this)),
       segment: leadership.segment,
       sender: identity,
       run: nextRun(),
@@ -185,7 +191,7 @@ export class PartitionQueue {
 
   /** Handles timeouts and retries. Called regularly until the queue is idle. */
   tick(nowMs: number): void {
-    const { context, localLink } = this.#services;
+    const { context } = this.#services;
     this.#run?.tick(nowMs, context.parts.session.aliveNodeIds);
     if (this.#run?.isUndecided === true) this.#watchSeal(this.#run, nowMs);
     const outage = this.#outage(nowMs);
@@ -197,7 +203,7 @@ export class PartitionQueue {
     // Without its lease, this node would only reject them again.
     this.#hasBackedOff =
       this.#run?.isCutOff === true &&
-      (this.#run.link !== localLink || context.parts.session.isFresh);
+      (this.#run.link instanceof RemoteLink || context.parts.session.isFresh);
     this.advance();
   }
 

@@ -96,8 +96,9 @@ const BUGS: TrialBugs = {
   },
   SnapshotNotSynced: {
     file: 'node/storage/snapshotFiles.ts',
-    find: 'file.sync()',
-    replace: 'null',
+    find: 'replacementOf(pathOf(segmentId), NEW_PATH, bytes)',
+    replace:
+      "replacementOf(pathOf(segmentId), NEW_PATH, bytes).filter(({ kind }) => kind !== 'sync')",
     trial: 'a large state',
   },
 };

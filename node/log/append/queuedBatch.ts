@@ -1,5 +1,5 @@
 /** A batch from its arrival at a node until its producer gets the result. */
-import type { BufferPool } from '../../../base/binary/bufferPool.ts';
+import { SharedBytes, type BufferPool } from '../../../base/binary/bufferPool.ts';
 import type { WalrusError } from '../../../base/errors.ts';
 import { toldAtEnd } from '../../../base/scheduling/lastingFailure.ts';
 import type { OrderedAppend, StoredBatch } from '../../../protocol/peer/forwarding.ts';
@@ -19,7 +19,8 @@ export interface Append {
 }
 
 export class QueuedBatch {
-  readonly bytes: Uint8Array;
+  /** The one copy that the queue, the replicator and the sockets use. */
+  shared: SharedBytes;
   readonly acks: OrderedAppend['acks'];
   readonly producerId: number;
   readonly arrivedMs: number;
@@ -27,25 +28,38 @@ export class QueuedBatch {
   deadlineMs: number;
   /** An attempt without a verdict may have stored it. */
   isInDoubt = false;
-  /** Requests without a response, whose bytes a socket may still be sending. */
-  inFlightCount = 0;
-  readonly #timeoutMs: number;
+  /** A metadata barrier has begun and ended since it arrived. */
+  isFresh = false;
+  /** When its last attempt began; -1 before the first. */
+  sentMs = -1;
+  readonly timeoutMs: number;
   readonly #pool: BufferPool;
-  readonly #buffer: Uint8Array<ArrayBuffer>;
   readonly #done: AppendDone;
 
   constructor({ batch, acks, timeoutMs, isKafka, done }: Append, pool: BufferPool, nowMs: number) {
     this.#pool = pool;
-    this.#buffer = pool.takeBriefly(batch.length);
-    this.#buffer.set(batch);
+    this.shared = new SharedBytes(pool, batch);
     this.#done = done;
-    this.#timeoutMs = timeoutMs;
-    this.bytes = this.#buffer.subarray(0, batch.length);
+    this.timeoutMs = timeoutMs;
     this.acks = acks;
     this.producerId = producerIdOf(batch, 0);
     this.arrivedMs = nowMs;
     this.isKafka = isKafka === true;
     this.deadlineMs = nowMs + timeoutMs;
+  }
+
+  get bytes(): Uint8Array {
+    return this.shared.bytes;
+  }
+
+  /** A leader changes a batch in place, and an earlier attempt's bytes may still be in a socket. */
+  beginAttempt(nowMs: number): void {
+    const { shared } = this;
+    if (shared.hasOtherUsers) {
+      this.shared = new SharedBytes(this.#pool, shared.bytes);
+      shared.release();
+    }
+    this.sentMs = nowMs;
   }
 
   /** Whether the log recognises a duplicate of it. */
@@ -58,20 +72,16 @@ export class QueuedBatch {
    * counts no time while a request waits for its turn.
    */
   noteProgress(atMs: number): void {
-    if (!this.isIdempotent) this.deadlineMs = Math.max(this.deadlineMs, atMs + this.#timeoutMs);
+    if (!this.isIdempotent) this.deadlineMs = Math.max(this.deadlineMs, atMs + this.timeoutMs);
   }
 
   succeed(stored: StoredBatch): void {
-    this.#release();
+    this.shared.release();
     this.#done(null, stored);
   }
 
   fail(error: WalrusError): void {
-    this.#release();
+    this.shared.release();
     this.#done(toldAtEnd(error, this.isInDoubt), null);
-  }
-
-  #release(): void {
-    if (this.inFlightCount === 0) this.#pool.give(this.#buffer);
   }
 }

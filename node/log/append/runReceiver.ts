@@ -1,25 +1,24 @@
 /**
- * The leader's end of a run: the batches that one node sends to one segment, numbered from 0.
+ * The leader's end of a run: the batches that another node sends to one segment, numbered from 0.
  *
  * Invariants (O1, O2):
  * - Batches are appended in the order of their indexes, each at most once, however the network
  *   loses, duplicates or reorders them.
  * - Once a batch is cut off, so are all later ones. Otherwise they would overtake its retry.
  */
-import { assertDefined } from '../../../base/assert.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import { isLasting, leavesDoubt, outcomeUnknown } from '../../../base/scheduling/lastingFailure.ts';
-import { isOfTransaction } from '../../../protocol/marker.ts';
 import type { OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
-import { recordsCountOf } from '../../../protocol/recordBatch.ts';
-import type { BatchAdmission } from '../../segments/transactions/markerWriter.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
-import { ackLevelOf, stampBatch } from './topicPolicy.ts';
+import {
+  admissionOf,
+  appendAsLeader,
+  barrierError,
+  timeoutError,
+  verdictOf,
+} from './leaderAppend.ts';
+import type { OnVerdict } from './leaderAppend.ts';
 import { STALL_MS_MAX, notServed } from './stall.ts';
-
-/** Called once. */
-export type OnVerdict = (verdict: BatchVerdict) => void;
 
 interface Slot {
   /** The request until its turn comes. */
@@ -105,9 +104,8 @@ export class RunReceiver {
       const slot = this.#slots.get(this.#next);
       const request = slot?.held ?? null;
       if (slot === undefined || request === null) return;
-      const stage = this.#context.parts.segments.stageOf(segmentId);
-      if (stage === 'Opening') return;
-      const admission = stage === 'Open' ? this.#admit(slot, request.batch) : closed(segmentId);
+      const admission = admissionOf(this.#context, segmentId, request.batch, slot.isFresh);
+      if (admission === 'Opening') return;
       if (admission === 'Refresh') {
         if (!this.#isRefreshing) void this.#refresh();
         return;
@@ -115,17 +113,6 @@ export class RunReceiver {
       if (admission === 'Accept') this.#append(slot, request);
       else this.#reject(slot, admission);
     }
-  }
-
-  /** T1 */
-  #admit({ isFresh }: Slot, batch: Uint8Array): BatchAdmission {
-    if (!isOfTransaction(batch)) return 'Accept';
-    const { segments, markers } = this.#context.parts;
-    const leader = assertDefined(
-      segments.leaderOf(this.id.segmentId),
-      'An open segment has a leader',
-    );
-    return markers.admit(leader, batch, isFresh);
   }
 
   /** One barrier serves all the batches that wait when it begins. */
@@ -137,62 +124,35 @@ export class RunReceiver {
       for (const slot of waiting) slot.isFresh = true;
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      this.cutOff(
-        new WalrusError('NOT_LEADER', 'The leader cannot check the transaction', { cause: error }),
-      );
+      this.cutOff(barrierError(error));
     }
     this.#isRefreshing = false;
     this.appendReady();
   }
 
   #reject(slot: Slot, error: WalrusError): void {
-    if (verdictOf(error).type === 'Failed') this.#next += 1;
-    this.#failed(slot, error);
+    const verdict = verdictOf(error);
+    if (verdict.type === 'Failed') this.#next += 1;
+    this.#decide(slot, verdict);
   }
 
   #append(slot: Slot, { batch, acks, timeoutMs }: OrderedAppend): void {
-    const { clock, metrics, parts } = this.#context;
-    const startMs = clock.monotonicMs();
-    const recordsCount = recordsCountOf(batch);
-    const sizeBytes = batch.length;
-    const isMirrored = acks === 'mirror';
-    const appendTimeMs = isMirrored ? -1 : stampBatch(this.#context, this.id.topic, batch);
+    const context = this.#context;
     slot.held = null;
     slot.timer?.cancel();
-    slot.timer = clock.setTimer(timeoutMs, () => decide(slot, this.#timedOut(timeoutMs)));
+    slot.timer = context.clock.setTimer(timeoutMs, () =>
+      decide(slot, { type: 'Failed', error: timeoutError(context, this.id, timeoutMs) }),
+    );
     this.#next += 1;
-    // A commit does not check its records, so each must be safe once it is acknowledged.
-    const wanted = isMirrored || (acks === 'leader' && isOfTransaction(batch)) ? 'quorum' : acks;
-    const level = ackLevelOf(this.#context, this.id.segmentId, wanted);
-    if (level instanceof WalrusError) {
-      decide(slot, { type: 'Failed', error: level });
-      return;
-    }
-    const target = isMirrored ? { ...this.id, isMirrored } : this.id;
-    parts.segments.append(target, batch, level, (error, outcome) => {
-      if (error !== null) this.#failed(slot, error);
-      if (outcome === null) return;
-      metrics.appended(recordsCount, sizeBytes);
-      metrics.committed(clock.monotonicMs() - startMs);
-      const { baseOffset, isDuplicate } = outcome;
-      decide(slot, { type: 'Stored', baseOffset, isDuplicate, appendTimeMs });
-    });
+    const sentMs = context.clock.monotonicMs();
+    appendAsLeader(context, this.id, { bytes: batch, acks, sentMs }, (verdict) =>
+      this.#decide(slot, verdict),
+    );
   }
 
-  /** The segment rejects a batch at once, or at the seal, together with all behind it. */
-  #failed(slot: Slot, error: WalrusError): void {
-    const verdict = verdictOf(error);
-    if (verdict.type === 'CutOff') this.cutOff(error);
+  #decide(slot: Slot, verdict: BatchVerdict): void {
+    if (verdict.type === 'CutOff') this.cutOff(verdict.error);
     decide(slot, verdict);
-  }
-
-  #timedOut(timeoutMs: number): BatchVerdict {
-    const message = `${this.id.topic}/${this.id.partition} took longer than ${timeoutMs} ms`;
-    const obstacle = this.#context.parts.segments.obstacleOf(this.id);
-    return {
-      type: 'Failed',
-      error: outcomeUnknown(obstacle ?? new WalrusError('TIMED_OUT', message)),
-    };
   }
 
   /** Ends the run: nothing more is appended. */
@@ -206,22 +166,10 @@ export class RunReceiver {
   }
 }
 
-/** Nodes retry a batch that was definitely not stored, if the error is transient. */
-export function verdictOf(error: WalrusError): BatchVerdict {
-  // Only the worker can send the batch that a mirrored segment expects.
-  if (error.details['problem'] === 'MIRROR') return { type: 'Failed', error };
-  const isTransient = error.retriable && !leavesDoubt(error) && !isLasting(error);
-  return { type: isTransient ? 'CutOff' : 'Failed', error };
-}
-
 /** The verdict for a late duplicate of a request that its sender no longer waits for. */
 export function obsolete(): BatchVerdict {
   const error = new WalrusError('TIMED_OUT', 'The outcome is unknown: the request is obsolete');
   return { type: 'Failed', error };
-}
-
-function closed(segmentId: number): WalrusError {
-  return new WalrusError('SEGMENT_SEALED', `Segment ${segmentId} is closed`);
 }
 
 function decide(slot: Slot, verdict: BatchVerdict): void {

@@ -5,13 +5,11 @@
  * Invariant (O3): a batch without a producer id goes back only if it is certainly not stored.
  */
 import type { Clock } from '../../../base/system/clock.ts';
-import { WalrusError } from '../../../base/errors.ts';
 import { hasRoomFor } from '../../../base/scheduling/room.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import type { Boot, OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
 import { spanOf } from '../../../protocol/recordBatch.ts';
 import type { SegmentRecord } from '../../state/types.ts';
-import { RESPONSE_EXTRA_MS } from './leaderLink.ts';
 import type { LeaderLink } from './leaderLink.ts';
 import type { QueuedBatch } from './queuedBatch.ts';
 
@@ -100,7 +98,12 @@ export class RunSender {
     return this.#sent.every(({ batch }) => batch.isIdempotent);
   }
 
+  /** If so, `send` must follow at once. */
   accepts(batch: QueuedBatch): boolean {
+    return this.#hasRoomFor(batch) && this.link.admits(batch);
+  }
+
+  #hasRoomFor(batch: QueuedBatch): boolean {
     const first = this.#sent[0];
     if (this.isCutOff) return false;
     if (first === undefined) return true;
@@ -112,12 +115,15 @@ export class RunSender {
 
   send(batch: QueuedBatch): void {
     const sentMs = this.#options.clock.monotonicMs();
+    batch.beginAttempt(sentMs);
     const sent: Sent = { batch, index: this.#nextIndex, sentMs, isSettled: false, endOffset: 0 };
     this.#nextIndex += 1;
     this.#sent.push(sent);
     this.#sizeBytes += batch.bytes.length;
-    this.link.send(this.#requestOf(sent, batch.bytes), batch, (verdict) =>
-      this.#decide(sent, verdict),
+    this.link.send(
+      batch,
+      () => this.#requestOf(sent, batch.bytes),
+      (verdict) => this.#decide(sent, verdict),
     );
   }
 
@@ -169,7 +175,7 @@ export class RunSender {
   /** Fails the batches whose timeout has passed, and probes for an overdue verdict. */
   tick(nowMs: number, aliveNodeIds: ReadonlySet<number>): void {
     const isOverdue = ({ batch, isSettled }: Sent): boolean =>
-      !isSettled && nowMs >= batch.deadlineMs + RESPONSE_EXTRA_MS;
+      !isSettled && nowMs >= batch.deadlineMs + this.link.graceMs;
     for (const sent of this.#sent.filter(isOverdue)) this.#giveUp(sent);
     // The seal decides for a dead leader. A node that has just started knows of nobody.
     if (aliveNodeIds.size === 0 || aliveNodeIds.has(this.segment.leader.nodeId)) this.#probe();
@@ -182,16 +188,14 @@ export class RunSender {
       (PROBE_AFTER_MS + first.batch.bytes.length / PROBE_BYTES_PER_MS) *
       (1 + Math.min(this.failedCount, PROBE_BACKOFF_MAX));
     if (this.#options.clock.monotonicMs() - first.sentMs < afterMs) return;
-    this.link.probe(this.#requestOf(first, NO_BATCH), (verdict) => {
+    this.link.probe?.(this.#requestOf(first, NO_BATCH), (verdict) => {
       this.#decide(first, verdict);
       if (this.isUndecided) this.#probe();
     });
   }
 
   #giveUp(sent: Sent): void {
-    const { topic, partition, leader } = this.segment;
-    const why = `node ${leader.nodeId} did not respond as the leader of ${topic}/${partition}`;
-    const error = new WalrusError('TIMED_OUT', `The outcome is unknown: ${why}`);
+    const error = this.link.timeoutError(this.segment, sent.batch);
     this.#decide(sent, { type: 'Failed', error });
   }
 

@@ -54,6 +54,7 @@ describe('what keeps a record from being stored', () => {
     const leader = scenario.leader();
     await scenario.write(2);
     fill(leader);
+    await scenario.cluster.runUntil(() => leader.parts!.storage.usage().roomBytes === 0, 1000);
     scenario.append(leader); // the last of its segment: the next one finds no space
     await scenario.cluster.run(1000);
     expect(leader.parts!.segments.obstacleOf(PARTITION)).toMatchObject({ code: 'DISK_FULL' });

@@ -178,7 +178,7 @@ export class SegmentManager implements SegmentAppender {
     if (leader?.state === 'Open') {
       const gate = partition.isMirrored === true ? whyNotNext : whyNotWritable;
       const rejection = gate(this.#options.metadata.metadata, leader, batch);
-      if (rejection === null) leader.append(batch, acks, done);
+      if (rejection === null) leader.append(batch, acks, done, partition.shared);
       else done(rejection, null);
       this.#closer.closeIfFull(leader);
       return;

@@ -34,10 +34,10 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     what: 'a leader rejects batches while its lease has lapsed, and accepts the following ones',
     changes: [
       {
-        file: RECEIVER,
-        find: 'const verdict = verdictOf(error);',
+        file: 'node/log/append/leaderAppend.ts',
+        find: 'if (error !== null) done(verdictOf(error));',
         replace:
-          "const verdict = error.code === 'NOT_LEADER' ? { type: 'Failed', error } : verdictOf(error);",
+          "if (error !== null) done(error.code === 'NOT_LEADER' ? { type: 'Failed', error } : verdictOf(error));",
       },
     ],
     foundBy: ['AppendOrder'],

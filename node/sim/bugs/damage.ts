@@ -51,8 +51,8 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/storage/journal.ts',
-        find: 'this.#liveAfterGroup = oldest;',
-        replace: 'this.#liveAfterGroup = this.#head;',
+        find: 'this.#live = oldest;',
+        replace: 'this.#live = this.#head;',
       },
       {
         file: 'node/storage/journal.ts',
@@ -70,9 +70,9 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/storage/arenaSet.ts',
-        find: 'this.#dirty.push(arena);\n    if (!arena.file.writeDirect(',
-        replace: 'void 0;\n    if (!arena.file.writeDirect(',
+        file: 'node/storage/commitPlan.ts',
+        find: 'this.sync(operation.path);',
+        replace: 'if (!operation.isDirect) this.sync(operation.path);',
       },
     ],
   },

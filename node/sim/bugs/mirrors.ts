@@ -18,13 +18,13 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
       { file: GATE, find: 'if (baseOffset !== tail)', replace: 'if (false)' },
       {
         file: APPENDER,
-        find: "await this.#append({ ...request, acks: 'mirror' }",
+        find: 'const admitted = admitMirrored(',
         replace:
           'const led = this.#context.parts.segments.leaders().findLast(({ segment }) => ' +
           'segment.topic === request.topic && segment.partition === request.partition); if (led' +
           ' && led.tail !== Number(new DataView(batches.buffer, ' +
           "batches.byteOffset).getBigInt64(0))) throw new WalrusError('CONFLICT', 'Not the " +
-          "tail'); await this.#append({ ...request, acks: 'mirror' }",
+          "tail'); const admitted = admitMirrored(",
       },
     ],
   },
@@ -79,10 +79,10 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
       { file: GATE, find: 'return readOnly(segment.topic);', replace: 'return null;' },
       {
         file: APPENDER,
-        find: 'const admitted = admitBatches(',
+        find: 'admitted = admitBatches(',
         replace:
           "if (this.#router.knownTopic(request.topic)?.mirror?.state === 'Mirroring') throw new" +
-          " WalrusError('TOPIC_READ_ONLY', 'A mirror'); const admitted = admitBatches(",
+          " WalrusError('TOPIC_READ_ONLY', 'A mirror'); admitted = admitBatches(",
       },
     ],
   },

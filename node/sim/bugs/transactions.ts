@@ -28,7 +28,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/log/append/runReceiver.ts',
+        file: 'node/log/append/leaderAppend.ts',
         find: 'return markers.admit(leader, batch, isFresh);',
         replace: "return 'Accept';",
       },
