@@ -32,6 +32,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * <pre>
  * open SERVERS PARTITIONS CODEC [CA]    creates topics and a producer; with a CA file, over TLS
  * touch                                 writes one record to every partition
+ * focus NODE                            from now on, uses only the partitions that a node holds
  * roll                                  rolls each partition over a few times
  * fill RECORDS                          writes so many records
  * write MS                              writes as fast as possible
@@ -65,6 +66,7 @@ public class HeadlineDriver {
   private KafkaProducer<byte[], byte[]> transactor;
   private KafkaProducer<byte[], byte[]> batcher;
   private Map<TopicPartition, Long> fillOffsets;
+  private boolean isFocused;
   private long filled;
   private volatile Exception failure;
   private long written;
@@ -145,11 +147,14 @@ public class HeadlineDriver {
     long endNs = startNs + amount * MS_NS;
     switch (words[0]) {
       case "touch" -> partitions.forEach(partition -> send(partition, null));
+      case "focus" -> focus(amount);
       case "roll" -> roll();
       case "fill" -> {
         fillOffsets = reader().endOffsets(partitions, PATIENCE);
         filled = amount;
-        while (count < amount && failure == null) send(null, null);
+        while (count < amount && failure == null) {
+          send(isFocused ? partitions.get((int) (count / 30 % partitions.size())) : null, null);
+        }
       }
       case "write" -> {
         while (failure == null && (count % 64 != 0 || System.nanoTime() < endNs)) send(null, null);
@@ -175,6 +180,15 @@ public class HeadlineDriver {
     System.out.printf(
         "{\"count\":%d,\"bytes\":%d,\"seconds\":%f,\"p50Ms\":%f,\"p99Ms\":%f}%n",
         count, bytes, seconds, ms(sorted, 0.5), ms(sorted, 0.99));
+  }
+
+  private void focus(long nodeId) throws Exception {
+    isFocused = true;
+    try (var admin = Admin.create(servers)) {
+      var described = admin.describeTopics(topics).allTopicNames().get();
+      partitions.removeIf(each -> described.get(each.topic()).partitions().get(each.partition())
+          .replicas().stream().noneMatch(node -> node.id() == nodeId));
+    }
   }
 
   /** Two to four times, so that the partitions are not in step. The default applies again then. */

@@ -19,7 +19,11 @@ export function writeHeadline(root: string, sides: readonly SideResults[], setti
 /** The same for `--scaling`. */
 export function writeScaling(root: string, sides: readonly SideResults[], setting: string): void {
   rewrite(path.join(root, PAGE), 'scaling', `${setting}.\n\n${scalingTable(sides)}`);
-  rewrite(path.join(root, PAGE), 'sizing', sizingTable(sides));
+}
+
+/** The same for `--sizing`. */
+export function writeSizing(root: string, sides: readonly SideResults[], setting: string): void {
+  rewrite(path.join(root, PAGE), 'sizing', `${setting}.\n\n${sizingTable(sides)}`);
 }
 
 function rewrite(file: string, marker: string, content: string): void {

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { expect, test } from '@jest/globals';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
-import { writeHeadline, writeScaling } from './documents.ts';
+import { writeHeadline, writeScaling, writeSizing } from './documents.ts';
 import { parseHeadlineOptions } from './options.ts';
 import { hasLevelledOff } from './levelRates.ts';
 import { joinPasses } from './rows.ts';
@@ -69,17 +69,16 @@ test('rows are picked by name or by kind, and only a whole run writes the docume
   expect(() => parseHeadlineOptions(['--only', 'write-10'])).toThrow('there is no row');
 });
 
-test('the sizing guide follows the busiest thread, and names the scarcest resource', () => {
+test('the sizing guide extrapolates from one node, and names the scarcest resource', () => {
   const sizing = (usual: Partial<Figures>): string => {
     const rows = {
-      'fixed-100': figures(),
-      'write-100': { ...figures(), ...usual },
-      'read-100': figures(),
+      'node-fixed': { ...figures(), ...usual },
+      'node-read': figures(),
     };
     return sizingTable([{ name: 'Walrus, 6 nodes', nodeCount: 6, rows }, SIDES[1]!]);
   };
   expect(sizing({ threadMicros: 1 })).toMatch(
-    /\| 6 nodes \| 75.0 MB.s \| 100.0 MB.s \| a node's core \| 4.32 TB \| 57.9 days \|$/,
+    /\| 6 nodes \| 200 MB.s \| a node's core \| 8.64 TB \| 28.9 days \|$/,
   );
   expect(sizing({ amplification: 10 })).toContain('| 60.0 MB/s | disk throughput |');
 });
@@ -100,7 +99,7 @@ test('a run rewrites the marked parts of the documents', () => {
   const names = ['README.md', 'docs/benchmarks.md'];
   for (const name of names) fs.cpSync(name, path.join(root, name));
   const rows = { 'write-100': figures(123), 'read-16': figures(456) };
-  for (const write of [writeHeadline, writeScaling])
+  for (const write of [writeHeadline, writeScaling, writeSizing])
     write(root, [{ name: 'Walrus', nodeCount: 3, rows }], 'Today');
   const [readme, page] = names.map((name) => fs.readFileSync(path.join(root, name), 'utf8'));
   fs.rmSync(root, { recursive: true });

@@ -5,14 +5,21 @@ import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { javaWithKafka } from '../kafkaDriver.ts';
 import { stopAll } from '../processes.ts';
-import { writeHeadline, writeScaling } from './documents.ts';
+import { writeHeadline, writeScaling, writeSizing } from './documents.ts';
 import { SideRun } from './measure.ts';
 import { USAGE, parseHeadlineOptions } from './options.ts';
 import type { HeadlineOptions } from './options.ts';
 import { joinPasses } from './rows.ts';
 import type { SideResults } from './rows.ts';
 import { ROOT, startKafka, startWalrus, versionOf } from './sides.ts';
+import { sizingTable } from './sizing.ts';
 import { detailTable, scalingTable, targetTable } from './tables.ts';
+
+const REPORTS = {
+  headline: { summarize: targetTable, write: writeHeadline },
+  scaling: { summarize: scalingTable, write: writeScaling },
+  sizing: { summarize: sizingTable, write: writeSizing },
+};
 
 /** @param machine - The day and the machine, for the documents. */
 export async function runHeadline(argv: readonly string[], machine: string): Promise<void> {
@@ -32,12 +39,10 @@ export async function runHeadline(argv: readonly string[], machine: string): Pro
     return;
   }
   const sides = await measureSides(options);
-  const { rounds, seconds, warmUpSeconds, isScaling } = options;
-  const [summarize, write] = isScaling
-    ? [scalingTable, writeScaling]
-    : [targetTable, writeHeadline];
+  const { rounds, seconds, warmUpSeconds, mode } = options;
+  const { summarize, write } = REPORTS[mode];
   process.stdout.write(`${detailTable(sides)}\n\n${summarize(sides)}\n`);
-  const command = `npm run bench -- --headline${isScaling ? ' --scaling' : ''} --rounds ${rounds} --seconds ${seconds} --warm-up ${warmUpSeconds}`;
+  const command = `npm run bench -- --headline${mode === 'headline' ? '' : ` --${mode}`} --rounds ${rounds} --seconds ${seconds} --warm-up ${warmUpSeconds}`;
   if (options.writesDocuments) write(ROOT, sides, `${machine}, \`${command}\``);
 }
 
@@ -55,7 +60,7 @@ async function measureSides(options: HeadlineOptions): Promise<SideResults[]> {
     ...(options.hasKafka && setup.nodeCount === 3 ? [() => startKafka(directory, setup)] : []),
   ]);
   // Forwards and then backwards, which cancels a drift. The last side stays up for both passes.
-  const backwards = options.isScaling ? [] : starts.toReversed();
+  const backwards = options.mode === 'headline' ? starts.toReversed() : [];
   const passes: SideResults[] = [];
   for (const start of [...starts, ...backwards.slice(1)]) {
     passes.push(...(await new SideRun(await start(), options).run(start === backwards[0] ? 2 : 1)));

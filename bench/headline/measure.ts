@@ -4,6 +4,7 @@ import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
+import { dropArenasFromCache, withOwnCore } from '../machine.ts';
 import { processorMs, threadMs, writtenBytes } from '../processes.ts';
 import { shortNumber, spreadOf } from '../stats.ts';
 import { hasLevelledOff } from './levelRates.ts';
@@ -22,6 +23,8 @@ const WARM_UP_ROUND_SECONDS = 1.5;
 const LEAD_IN_SECONDS = 1;
 /** For a cluster to delete the topics of the row before. */
 const SETTLE_MS = 1000;
+/** For its disks to free their space as well. */
+const FREED_MS = 8000;
 
 type Round = Readonly<Record<'count' | 'bytes' | 'seconds' | 'p50Ms' | 'p99Ms', number>>;
 
@@ -85,7 +88,11 @@ export class SideRun {
     const { rows, warmUpSeconds } = this.#options;
     const all = rows
       .filter(({ load }) => load !== 'failover')
-      .map((row): Row => ({ ...row, partitions: 16, isNew: true }));
+      .map((row): Row => ({
+        ...row,
+        partitions: row.isOfOneNode === true ? row.partitions : 16,
+        isNew: true,
+      }));
     const kinds = new Map(all.map((row) => [[row.load, row.amount, row.compression].join(), row]));
     const endMs = performance.now() + 1000 * warmUpSeconds;
     const scores: number[] = [];
@@ -114,10 +121,23 @@ export class SideRun {
   }
 
   async #measure(row: Row): Promise<Figures> {
+    if (row.reusesSpace === true) await this.#freeSpaceFor(row);
     await this.#prepare(row, READ_RECORDS);
     if (row.load === 'failover') return await this.#failOver(row);
     await this.#round(row, LEAD_IN_SECONDS);
-    return await this.#profiled(row, this.#side.pids, () => this.#rounds(row));
+    const { pids } = this.#side;
+    const rounds = (): Promise<Figures> => this.#profiled(row, pids, () => this.#rounds(row));
+    return await (row.isOfOneNode === true ? withOwnCore(pids.at(-1) ?? 0, rounds) : rounds());
+  }
+
+  /** Writes and deletes more than the row will write. */
+  async #freeSpaceFor(row: Row): Promise<void> {
+    const { rounds, seconds } = this.#options;
+    await this.#prepare(row, 0);
+    await this.#round(row, 1.5 * (LEAD_IN_SECONDS + rounds * seconds));
+    await this.#close();
+    await delay(FREED_MS);
+    dropArenasFromCache(this.#side.directory);
   }
 
   #profiled<Result>(
@@ -140,7 +160,9 @@ export class SideRun {
     const count = sum(rounds, (round) => round.count);
     const bytes = sum(rounds, (round) => round.bytes);
     const written = (sum(pids, writtenBytes) - writtenBefore) / REPLICAS;
-    const threads = [...threadMs(pids)].map(([id, ms]) => ms - (threadsBefore.get(id) ?? 0));
+    const threads = [...threadMs(row.isOfOneNode === true ? pids.slice(-1) : pids)].map(
+      ([id, ms]) => ms - (threadsBefore.get(id) ?? 0),
+    );
     return {
       values: rounds.map((round) => (isTimed(row) ? round.p50Ms : round.count / round.seconds)),
       p99Ms: isTimed(row) ? spreadOf(rounds.map(({ p99Ms }) => p99Ms)).median : NaN,
@@ -177,19 +199,21 @@ export class SideRun {
 
   /** Keeps the topic of the row before, if it is of the same kind. */
   async #prepare(
-    { load, partitions, compression = 'none', isNew = false }: Row,
+    { load, partitions, compression = 'none', isNew = false, isOfOneNode = false }: Row,
     readCount: number,
   ): Promise<void> {
+    const nodeCount = this.#side.pids.length;
     const kind = `${partitions} ${compression} ${isNew}`;
     if (kind !== this.#topicKind) {
       await this.#close();
       await this.#driver.run('open', [
         this.#side.addresses.join(','),
-        `${partitions}`,
+        `${isOfOneNode ? partitions * nodeCount : partitions}`,
         compression,
         ...(this.#side.caFile === null ? [] : [this.#side.caFile]),
       ]);
       this.#topicKind = kind;
+      if (isOfOneNode) await this.#command('focus', nodeCount);
       if (!isNew) await this.#command('roll');
       await this.#command('touch');
     }

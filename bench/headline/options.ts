@@ -12,12 +12,14 @@ export interface Setup {
   readonly hasTls: boolean;
 }
 
-/** What `--scaling` stands for. */
+/** What `--scaling` and `--sizing` stand for. */
 const SCALING = { setups: '3,6,9,12,3-tls', only: 'commit-1,read-100,write-100,fixed-100' };
+const SIZING = { setups: '3,6,12,3-tls', only: 'node-fixed,node-read' };
+const PRESETS = { headline: {}, scaling: SCALING, sizing: SIZING };
 const NODE_COUNT_MAX = 24;
 
 export interface HeadlineOptions {
-  readonly isScaling: boolean;
+  readonly mode: keyof typeof PRESETS;
   readonly setups: readonly Setup[];
   readonly rows: readonly Row[];
   readonly hasKafka: boolean;
@@ -36,8 +38,10 @@ export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client
 
   --only ROW[,ROW]   only these rows; "write" means all write-*
   --setups N[,N-tls] clusters of so many nodes, with TLS or without; default 3. Kafka runs only on 3
-  --scaling          the busiest thread and the sizing table, from one pass of
+  --scaling          the busiest thread, from one pass of
                      --setups ${SCALING.setups} --only ${SCALING.only}
+  --sizing           the sizing table, from one pass of
+                     --setups ${SIZING.setups} --only ${SIZING.only} --no-kafka
   --no-kafka         leaves Kafka out
   --side DIR         adds the checkout in DIR as a side; repeatable
   --node-arg=ARG     an argument for the nodes of this checkout; repeatable
@@ -58,6 +62,7 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     options: {
       only: { type: 'string' },
       scaling: { type: 'boolean', default: false },
+      sizing: { type: 'boolean', default: false },
       setups: { type: 'string' },
       'no-kafka': { type: 'boolean' },
       side: { type: 'string', multiple: true, default: [] },
@@ -76,12 +81,16 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     throw new Error(`--${name} must be a number in 1..600, not "${values[name]}"`);
   };
   const unusual = ['only', 'setups', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
-  const { only, setups = '3' } = { ...(values.scaling ? SCALING : {}), ...values };
+  const mode = (['sizing', 'scaling'] as const).find((name) => values[name]) ?? 'headline';
+  const { only, setups = '3' } = { ...PRESETS[mode], ...values };
   return {
-    isScaling: values.scaling,
+    mode,
     setups: setups.split(',').map(parseSetup),
-    rows: only === undefined ? ROWS : rowsNamed(only.split(',')),
-    hasKafka: values['no-kafka'] === undefined,
+    rows:
+      only === undefined
+        ? ROWS.filter((row) => row.isOfOneNode !== true)
+        : rowsNamed(only.split(',')),
+    hasKafka: values['no-kafka'] === undefined && mode !== 'sizing',
     sides: values.side.map((side) => path.resolve(side)),
     nodeArgs: values['node-arg'] ?? [],
     seconds: number('seconds'),

@@ -12,6 +12,13 @@ export interface Row {
   readonly compression?: string;
   /** Its topic has not rolled over yet. */
   readonly isNew?: boolean;
+  /** It writes into the space of a deleted topic, which has left the page cache. */
+  readonly reusesSpace?: boolean;
+  /**
+   * It measures the last node as if the cluster were fully loaded: the topic has `partitions` for
+   * each node, only those that this node holds get load, and it has a core to itself.
+   */
+  readonly isOfOneNode?: boolean;
 }
 
 /** One row on one side. */
@@ -53,6 +60,10 @@ function onNewTopic(row: Row): Row {
   return { ...row, name: `new-${row.name}`, isNew: true };
 }
 
+function ofOneNode(load: Row['load'], title: string): Row {
+  return { name: `node-${load}`, title, load, partitions: 33, isNew: true, isOfOneNode: true };
+}
+
 /**
  * In running order. Neighbours share a topic where they can, and its heavy writes come last. Many
  * partitions leave work behind, and `failover` a dead node.
@@ -73,6 +84,18 @@ export const ROWS: readonly Row[] = [
   rowOf('read', 100, 'read, 100 partitions'),
   rowOf('write', 100, 'write, 100 partitions'),
   { ...rowOf('fixed', 100, 'write, 100 partitions, batches of 30 records'), amount: 30 },
+  {
+    ...rowOf('fixed', 100, 'the same in reused disk space'),
+    name: 'reused-100',
+    amount: 30,
+    isNew: true,
+    reusesSpace: true,
+  },
+  {
+    ...ofOneNode('fixed', 'write, one node of a loaded cluster, batches of 30 records'),
+    amount: 30,
+  },
+  ofOneNode('read', 'read, one node of a loaded cluster'),
   rowOf('tail', 1000, 'end to end, 1 busy partition of 1,000, p50'),
   rowOf('write', 1000, 'write, 1,000 partitions'),
   { ...rowOf('fixed', 1000, 'write, 1,000 partitions, batches of 2 records'), amount: 2 },

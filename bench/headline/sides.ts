@@ -16,6 +16,7 @@ export const ROOT = path.resolve(import.meta.dirname, '../..');
 /** A running cluster. */
 export interface Side {
   readonly name: string;
+  readonly directory: string;
   readonly addresses: readonly string[];
   /** What clients trust; null without TLS. */
   readonly caFile: string | null;
@@ -58,6 +59,7 @@ export async function startWalrus(
   const profileName = sideName(path.basename(root), setup).replaceAll(/\W+/g, '-');
   return {
     name: sideName(other === null ? 'Walrus' : `Walrus ${versionOf(other)}`, setup),
+    directory,
     addresses: cluster.addresses,
     caFile: setup.hasTls ? caFile : null,
     pids: cluster.ids.map((id) => cluster.pidOf(id)),
@@ -81,6 +83,7 @@ export async function startKafka(directory: string, setup: Setup): Promise<Side>
   const brokers = await KafkaBrokers.start(directory, setup.nodeCount, setup.hasTls ? tls : []);
   return {
     name: sideName(KAFKA_NAME, setup),
+    directory,
     addresses: brokers.addresses,
     caFile: setup.hasTls ? caFile : null,
     pids: brokers.pids,

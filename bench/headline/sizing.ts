@@ -1,4 +1,4 @@
-/** The load that each measured cluster could carry. docs/benchmarks.md lists the assumptions. */
+/** Extrapolates a cluster's capacity from one node's costs. docs/benchmarks.md has the method. */
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { maxSegmentsAt } from '../../node/state/limits.ts';
 import { shortNumber } from '../stats.ts';
@@ -17,22 +17,21 @@ const SEGMENT_RECORDS = 1e6;
 const MAX_SEGMENTS = maxSegmentsAt({ featureLevel: FEATURE_LEVEL_MAX, heapBytes: Infinity });
 const DAY_SECONDS = 86_400;
 
-/** The sizing guide, from the busiest threads of Walrus's sides. */
+/** The sizing guide, from the measured node of each of Walrus's sides. */
 export function sizingTable(sides: readonly SideResults[]): string {
   const rows = sides.filter(({ name }) => /^Walrus(,|$)/.test(name)).map(rowOf);
-  const loads = ['load, by `fixed-100`', 'load, by `write-100`', 'first limit'];
+  const loads = ['extrapolated load', 'first limit'];
   return table(['cluster', ...loads, 'space per node and day', 'longest retention'], rows);
 }
 
 function rowOf({ name, nodeCount, rows }: SideResults): string[] {
-  const { 'write-100': usual, 'fixed-100': fixed, 'read-100': read } = rows;
+  const { 'node-fixed': write, 'node-read': read } = rows;
   const cluster = `${nodeCount} nodes${name.endsWith('TLS') ? ', TLS' : ''}`;
-  if (!usual || !fixed || !read) return [cluster, 'failed', '-', '-', '-', '-'];
-  const [resource, bytesPerSecond] = limitOf(nodeCount, usual, read);
-  const recordsPerDay = (DAY_SECONDS * bytesPerSecond) / usual.recordBytes;
+  if (!write || !read) return [cluster, 'failed', '-', '-', '-'];
+  const [resource, bytesPerSecond] = limitOf(nodeCount, write, read);
+  const recordsPerDay = (DAY_SECONDS * bytesPerSecond) / write.recordBytes;
   return [
     cluster,
-    `${shortNumber(limitOf(nodeCount, fixed, read)[1] / 1e6)} MB/s`,
     `${shortNumber(bytesPerSecond / 1e6)} MB/s`,
     resource,
     `${shortNumber((bytesPerSecond * REPLICAS * DAY_SECONDS) / nodeCount / 1e12)} TB`,
@@ -43,8 +42,10 @@ function rowOf({ name, nodeCount, rows }: SideResults): string[] {
 /** The scarcest resource, and the bytes per second that it allows. */
 function limitOf(nodeCount: number, write: Figures, read: Figures): [string, number] {
   const writtenPerByte = REPLICAS * Math.max(1, write.amplification);
+  // The node's costs are per record that it stores.
+  const storedBytesPerSecond = (1e6 * write.recordBytes) / (write.threadMicros + read.threadMicros);
   const [resource, bytesPerSecond] = Object.entries({
-    "a node's core": (1e6 * write.recordBytes) / (write.threadMicros + read.threadMicros),
+    "a node's core": (nodeCount * storedBytesPerSecond) / REPLICAS,
     'disk throughput': (nodeCount * DISK_BYTES_PER_SECOND) / writtenPerByte,
     network: (nodeCount * NETWORK_BYTES_PER_SECOND) / SENT_PER_BYTE,
   }).reduce((least, each) => (each[1] < least[1] ? each : least));

@@ -1,8 +1,7 @@
 /** What writers notice of a consumer whose records are not in the page cache. */
-import { execFileSync } from 'node:child_process';
-import fs from 'node:fs';
 import path from 'node:path';
 import { Cluster } from '../cluster.ts';
+import { dropArenasFromCache } from '../machine.ts';
 import { runQuietly } from '../processes.ts';
 import { runTextLoad } from '../textLoad.ts';
 import type { BenchContext, Figure, Measurement, Sample } from '../types.ts';
@@ -13,15 +12,6 @@ const NEW_TOPIC = 'bench-new';
 const RECORD_BYTES = 1000;
 const PUTS_PER_SECOND = 500;
 const PUT_SECONDS = 0.5;
-
-/** Makes Linux forget the pages of a node's arenas. */
-function dropFromCache(dataDir: string): void {
-  const directory = path.join(dataDir, 'storage');
-  for (const name of fs.readdirSync(directory)) {
-    const input = `if=${path.join(directory, name)}`;
-    execFileSync('dd', [input, 'iflag=nocache', 'count=0', 'status=none']);
-  }
-}
 
 /** @returns the consumer's rate, and the worst latencies of the writer in half a second. */
 async function readBesideWriter(cluster: Cluster, bench: (...args: string[]) => Promise<string>) {
@@ -54,7 +44,7 @@ async function measure(context: BenchContext): Promise<Figure[]> {
     await bench('produce', OLD_TOPIC, '--records', records, '--warm-up', '0');
     for (let round = 0; round < context.rounds; round += 1) {
       legs.warm.push(await readBesideWriter(cluster, bench));
-      dropFromCache(cluster.dataDirOf(1));
+      dropArenasFromCache(cluster.dataDirOf(1));
       legs.cold.push(await readBesideWriter(cluster, bench));
     }
   } finally {
