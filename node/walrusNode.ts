@@ -95,6 +95,7 @@ export class WalrusNode {
   readonly #options: WalrusNodeOptions;
   readonly #world: World;
   readonly #bundler: Bundler;
+  readonly #sender: ReplicationSender;
   readonly #rpc: TransportPeerRpc;
   readonly #starvation: Starvation;
   readonly #entry: ClusterEntry;
@@ -122,6 +123,11 @@ export class WalrusNode {
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
     const isAllowed = (): boolean => supports(stateMachine.metadata, 'bundledMessages');
     const bundler = (this.#bundler = new Bundler({ transport, buffers, isAllowed }));
+    this.#sender = new ReplicationSender({
+      transport,
+      bundler,
+      isAllowed: () => supports(stateMachine.metadata, 'replicationTables'),
+    });
     this.#rpc = new TransportPeerRpc({ ...world, clock: new BatchingClock(clock), bundler, self });
     this.#rpc.handle(NODE_HEAP, () => ({ heapBytes: world.heapBytes ?? 0 }));
     this.#starvation = new Starvation({ ...world, rpc: this.#rpc });
@@ -342,17 +348,12 @@ export class WalrusNode {
     const { clock, logger } = this.#world;
     const { identity, self, storage, raft, metadata } = core;
     const rpc = this.#rpc;
-    const sender = new ReplicationSender({
-      transport: this.#world.transport,
-      bundler: this.#bundler,
-      isAllowed: () => supports(metadata.metadata, 'replicationTables'),
-    });
     const host = new ReplicaHost({
       storage,
       clock,
       logger,
       metadata: () => metadata.metadata,
-      sendAck: (address, ack) => sender.sendAck(address, ack),
+      sendAck: (address, ack) => this.#sender.sendAck(address, ack),
     });
     const { timing, moves } = this.#options;
     const session = new Heartbeat({
@@ -379,7 +380,7 @@ export class WalrusNode {
       buffers: this.#world.buffers,
       sendAppend: (to, header, batches, onReleased) => {
         const node = metadata.metadata.nodes.get(to.nodeId);
-        if (node) sender.sendAppend(node.peerAddress, header, batches, onReleased);
+        if (node) this.#sender.sendAppend(node.peerAddress, header, batches, onReleased);
       },
       sendOpen: (to, open) => {
         const node = metadata.metadata.nodes.get(to.nodeId);

@@ -52,9 +52,11 @@ export class OperationRunner {
     const disk = this.#disk;
     switch (operation.kind) {
       case 'write':
-        return this.#write(operation);
+        this.#write(operation);
+        return;
       case 'sync':
-        return this.fileToSync(operation.path).sync();
+        this.fileToSync(operation.path).sync();
+        return;
       case 'read': {
         const bytes = new Uint8Array(operation.length);
         const count = this.#file(operation.path).read(bytes, operation.position);
@@ -65,19 +67,23 @@ export class OperationRunner {
         operation.file = disk.open(operation.path);
         return;
       case 'measure':
-        return this.#measure(operation);
+        this.#measure(operation);
+        return;
       case 'create':
         this.#remove(operation.path);
         this.#files.set(operation.path, disk.create(operation.path));
         return;
       case 'remove':
-        return this.#remove(operation.path);
+        this.#remove(operation.path);
+        return;
       case 'rename':
         this.#close(operation.path);
         this.#close(operation.to);
-        return disk.rename(operation.path, operation.to);
+        disk.rename(operation.path, operation.to);
+        return;
       case 'syncDirectory':
-        return disk.syncDirectory(operation.path);
+        disk.syncDirectory(operation.path);
+        return;
       default:
         assertNever(operation, 'disk operation');
     }

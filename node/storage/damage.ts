@@ -1,5 +1,6 @@
 /** The error that names a damaged place of a replica (D1). */
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
+import { batchSizeOf, validateBatch } from '../../protocol/recordBatch.ts';
 import { ARENA_BYTES, arenaPath } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
 
@@ -33,4 +34,17 @@ export function damageError(spot: DamagedSpot): WalrusError {
   return new WalrusError('CORRUPT_SEGMENT', message, {
     details: { segmentId: spot.segmentId, offset: spot.offset, file, position },
   });
+}
+
+/** The first offset that a damage makes unreadable. */
+export function firstLost(damage: WalrusError | null): number {
+  return Number(damage?.details['offset'] ?? Infinity);
+}
+
+/** What is wrong with bytes that should be one complete batch; null if nothing is. */
+export function batchProblem(batch: Uint8Array): string | null {
+  const problem = validateBatch(batch, 0, batch.length);
+  if (problem) return `it ${problem.message}`;
+  const rest = batch.length - batchSizeOf(batch);
+  return rest > 0 ? `${rest} bytes follow it` : null;
 }

@@ -30,7 +30,7 @@ import { replayJournal } from './journalReplay.ts';
 import { Prewriter } from './prewriter.ts';
 import { DeviceReads } from './deviceReads.ts';
 import { ReplicaRebuild } from './rebuild.ts';
-import { recoverLog } from './recovery.ts';
+import { openReplica } from './openReplica.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
@@ -199,36 +199,13 @@ export class Engine implements StorageEngine {
     // The recovery may cut off bytes that a second replay would bring back.
     this.#journalFile.remove();
     for (const id of [...state.keys()].sort((a, b) => a - b)) {
-      this.#recover(assertDefined(state.get(id), 'A key has a value'));
+      const record = assertDefined(state.get(id), 'A key has a value');
+      const replica = openReplica(this.#context, record, this.#sync === 'always', this.#logger);
+      this.#replicas.set(id, replica);
+      if (replica.damage) this.#damaged.add(id);
     }
     this.#context.snapshotFiles.recover(state);
     this.#finishStart();
-  }
-
-  #recover(record: ReplicaRecord): void {
-    const { commit, catalog, allocator } = this.#context;
-    const log = new ReplicaLog(this.#context, record);
-    const result = recoverLog(this.#context, log, { rewrites: this.#sync === 'always' });
-    log.restIndex();
-    const replica = new StoredReplica(this.#context, log);
-    replica.damage = result.damage;
-    const { segmentId } = record;
-    this.#replicas.set(segmentId, replica);
-    if (result.damage) {
-      this.#damaged.add(segmentId);
-      this.#logger.log('error', 'A replica is damaged', { problem: result.damage.message });
-    } else if (result.isTorn) {
-      this.#logger.log('info', 'A torn write was cut off', { segmentId, tail: log.tail });
-    }
-    if (result.removedBlocks.length > 0) {
-      catalog.append({ kind: 'TRIM', segmentId, blockCount: record.blocks.length });
-      for (const block of result.removedBlocks) allocator.free(block.address, block.blockClass);
-    }
-    if (result.needsMark) commit.markLater(log);
-    // True after `#finishStart`. Its sync proves nothing about data that was not written again.
-    if (this.#sync === 'always') log.syncedPlace = log.endPlace;
-    log.durableTail = log.tail;
-    replica.cool();
   }
 
   /** Makes durable what the recovery has found and changed. */

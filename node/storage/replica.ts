@@ -6,16 +6,10 @@ import { assert } from '../../base/assert.ts';
 import { NEW_BUFFERS, type BufferSource } from '../../base/binary/bufferPool.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { KIB, MIB, offset, segmentId, type Offset, type SegmentId } from '../../base/units.ts';
-import {
-  baseOffsetOf,
-  batchSizeOf,
-  crcOf,
-  spanOf,
-  validateBatch,
-} from '../../protocol/recordBatch.ts';
+import { baseOffsetOf, crcOf, spanOf } from '../../protocol/recordBatch.ts';
 import { firstBadHeader } from './blockCheck.ts';
 import { NO_SNAPSHOT } from './catalogRecord.ts';
-import { damageError, unreadable } from './damage.ts';
+import { batchProblem, damageError, firstLost, unreadable } from './damage.ts';
 import { formatDigest } from './digest.ts';
 import { BATCH_BYTES_MAX, frameBytes, type Frame } from './frame.ts';
 import { BLOCK_SPAN, placeOf } from './geometry.ts';
@@ -473,17 +467,4 @@ export class StoredReplica implements Replica {
     this.#noteDamage(error);
     return error;
   }
-}
-
-/** The first offset that a damage makes unreadable. */
-function firstLost(damage: WalrusError | null): number {
-  return Number(damage?.details['offset'] ?? Infinity);
-}
-
-/** What is wrong with bytes that should be one complete batch; null if nothing is. */
-export function batchProblem(batch: Uint8Array): string | null {
-  const problem = validateBatch(batch, 0, batch.length);
-  if (problem) return `it ${problem.message}`;
-  const rest = batch.length - batchSizeOf(batch);
-  return rest > 0 ? `${rest} bytes follow it` : null;
 }

@@ -291,7 +291,7 @@ export class ReplicaLog implements CommitMember {
     const wasHolder = this.#isHolder;
     const problem = this.#staging?.end(abort, this.#keptGroups > 0) ?? null;
     if (this.#keptGroups > 0) this.#keptGroups -= 1;
-    if (wasHolder && !this.#isHolder) {
+    if (wasHolder && this.#staging?.isHolder === false) {
       this.#context.journal.release(this);
       this.#context.commit.markLater(this);
     }

@@ -1,7 +1,7 @@
 /** The errors for callers whose request did not take effect. */
 import { assert } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
-import type { Rejection } from '../events.ts';
+import type { RaftEvent, Rejection } from '../events.ts';
 import type { ServerId } from '../types.ts';
 
 export function shuttingDown(): WalrusError {
@@ -39,4 +39,28 @@ export function errorOf(rejection: Rejection | null): WalrusError {
     case 'INVALID_TARGET':
       return new WalrusError('INVALID_MEMBERSHIP', message);
   }
+}
+
+/**
+ * What may have to be written. While the log has no space for it, it is dropped, as if the server
+ * were paused: others take over, and it goes on once there is space.
+ */
+export const NEEDS_SPACE: ReadonlySet<RaftEvent['type']> = new Set<RaftEvent['type']>([
+  'Tick',
+  'Receive',
+  'Propose',
+  'ProposeMembership',
+  'TransferLeadership',
+  'Campaign',
+]);
+
+export function commandTooLarge(sizeBytes: number, bytesMax: number): WalrusError {
+  return new WalrusError(
+    'TOO_LARGE',
+    `Cannot propose ${sizeBytes} bytes: a command has at most ${bytesMax}`,
+  );
+}
+
+export function transferTimedOut(): WalrusError {
+  return new WalrusError('TIMED_OUT', 'Cannot transfer leadership: the target did not take over');
 }

@@ -1,14 +1,29 @@
-/** Opens the log of a server, or begins one for a new cluster. */
+/** Opens the files of a server, or begins a log for a new cluster. */
 import { REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { randomHex } from '../../../base/system/random.ts';
 import { logIndex, term } from '../../../base/units.ts';
+import { nextBoot } from '../boot/boot.ts';
+import { BootTable } from '../boot/bootTable.ts';
+import type { OrderedWrites } from '../log/orderedWrites.ts';
 import { encodeConfiguration } from '../configuration.ts';
 import { RaftLog } from '../log/raftLog.ts';
 import type { RaftLogOptions } from '../log/raftLog.ts';
 import type { Configuration } from '../types.ts';
+import type { RaftDriverOptions } from './options.ts';
 
 /** The term of the first entry; nobody was elected in it. */
 const BOOTSTRAP_TERM = term(1);
+const BOOT_NONCE_BYTES = 16;
+
+/** As `BootTable.begin`, with the boot of this process. */
+export function beginBoot(
+  { disk, directory, random }: RaftDriverOptions,
+  writes: OrderedWrites,
+): BootTable {
+  const newNonce = (): string => randomHex(random, BOOT_NONCE_BYTES);
+  return BootTable.begin(disk, directory, (last) => nextBoot(last, newNonce), writes);
+}
 
 /** What the caller knows about the log before it is opened. */
 export interface LogExpectation {

@@ -14,8 +14,7 @@
  * snapshot, the core continues at once, but its messages wait until that is durable.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { isWalrusError, WalrusError } from '../../../base/errors.ts';
-import { randomHex } from '../../../base/system/random.ts';
+import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
 import { atOnce } from '../../../base/scheduling/sliced.ts';
@@ -26,9 +25,9 @@ import { OrderedWrites } from '../log/orderedWrites.ts';
 import type { RaftLog } from '../log/raftLog.ts';
 import { latestConfiguration, newRaft } from '../raft.ts';
 import type { Raft } from '../raft.ts';
-import { judgeBoot, nextBoot } from '../boot/boot.ts';
+import { judgeBoot } from '../boot/boot.ts';
 import type { Boot, OwnBoot } from '../boot/boot.ts';
-import { BootTable } from '../boot/bootTable.ts';
+import type { BootTable } from '../boot/bootTable.ts';
 import { snapshotsInUse } from '../snapshot.ts';
 import { step } from '../step.ts';
 import type {
@@ -38,8 +37,9 @@ import type {
   RaftStatus,
   ServerId,
 } from '../types.ts';
-import { errorOf, notLeader, outOfSpace, overloaded, shuttingDown } from './failures.ts';
-import { openLog } from './openLog.ts';
+import { NEEDS_SPACE, commandTooLarge, errorOf, notLeader, outOfSpace } from './failures.ts';
+import { overloaded, shuttingDown, transferTimedOut } from './failures.ts';
+import { beginBoot, openLog } from './openLog.ts';
 import { DEFAULT_DRIVER_SETTINGS } from './options.ts';
 import type { RaftDriverOptions, RaftDriverSettings } from './options.ts';
 import { PendingProposals, awaitersOf } from './pendingProposals.ts';
@@ -51,20 +51,6 @@ import { statusOf } from './status.ts';
 import { Ticker } from './ticker.ts';
 import type { Caller, TransferWaiter } from './waiters.ts';
 
-/**
- * What may have to be written. While the log has no space for it, it is dropped, as if the server
- * were paused: others take over, and it goes on once there is space.
- */
-const NEEDS_SPACE: ReadonlySet<RaftEvent['type']> = new Set<RaftEvent['type']>([
-  'Tick',
-  'Receive',
-  'Propose',
-  'ProposeMembership',
-  'TransferLeadership',
-  'Campaign',
-]);
-/** Of a boot. */
-const NONCE_BYTES = 16;
 /** Once the disk has taken this long, no more callers of `whenDurable` wait for it. */
 const DISK_PATIENCE_MS = 5000;
 
@@ -106,12 +92,7 @@ export class RaftDriver implements RaftNode {
     const { disk, directory, clock, random, id } = options;
     const writes = new OrderedWrites(disk);
     this.#writes = writes;
-    this.#boots = BootTable.begin(
-      disk,
-      directory,
-      (last) => nextBoot(last, () => randomHex(random, NONCE_BYTES)),
-      writes,
-    );
+    this.#boots = beginBoot(options, writes);
     this.#log = openLog({ disk, directory, writes, segmentBytes: settings.segmentBytes }, options);
     const { persisted, snapshotData } = this.#log.recovered;
     if (persisted.snapshot !== null && snapshotData !== null)
@@ -177,11 +158,7 @@ export class RaftDriver implements RaftNode {
     if (this.#isStopped) return shuttingDown();
     const { role, currentTerm, leaderId } = this.#raft;
     if (role !== 'Leader' || (term ?? currentTerm) !== currentTerm) return notLeader(leaderId);
-    if (command.length > commandBytesMax)
-      return new WalrusError(
-        'TOO_LARGE',
-        `Cannot propose ${command.length} bytes: a command has at most ${commandBytesMax}`,
-      );
+    if (command.length > commandBytesMax) return commandTooLarge(command.length, commandBytesMax);
     const isFull = this.#proposals.isFull(command, term !== undefined, this.#settings);
     return isFull ? overloaded('propose: too many proposals are waiting') : null;
   }
@@ -503,9 +480,7 @@ export class RaftDriver implements RaftNode {
 
   #followRole({ roleChange, transferAborted }: RaftOutput): void {
     if (transferAborted) {
-      this.#transfer?.reject(
-        new WalrusError('TIMED_OUT', 'Cannot transfer leadership: the target did not take over'),
-      );
+      this.#transfer?.reject(transferTimedOut());
       this.#transfer = null;
     }
     if (roleChange === null) return;
