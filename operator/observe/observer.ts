@@ -110,7 +110,7 @@ export class Observer {
       pods,
       claims,
       expandable: await expandableClasses(this.#options.api, cluster, claims),
-      volumes: await strandedVolumes(this.#options.api, pods, claims),
+      volumes: await strandedVolumes(this.#options.api, pods, claims, cluster.spec.placement),
       security,
       ...(await checkStoreSecrets(this.#options.api, cluster)),
       hosts: await hostAddresses(this.#options.api, cluster, pods),

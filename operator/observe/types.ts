@@ -143,6 +143,8 @@ export interface VolumeView {
    * volume itself does not exist. Forbidden: the operator may not look.
    */
   readonly state: 'Present' | 'HostGone' | 'Missing' | 'Forbidden';
+  /** Present if its host accepts the pod, which is therefore about to be scheduled. */
+  readonly isHostUsable?: true;
 }
 
 /** Has a volume that is smaller than `size`. */

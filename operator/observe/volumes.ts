@@ -5,7 +5,8 @@
 import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
-import type { Host } from './hostFit.ts';
+import { takesPods } from './hostFit.ts';
+import type { Host, Placement } from './hostFit.ts';
 import type { ClaimView, PodView, VolumeView } from './types.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
@@ -45,15 +46,30 @@ export async function strandedVolumes(
   api: Requests,
   pods: readonly PodView[],
   claims: readonly ClaimView[],
+  placement: Placement,
 ): Promise<ReadonlyMap<number, VolumeView>> {
   const found = new Map<number, VolumeView>();
   for (const { ordinal, trouble, isUnscheduled } of pods) {
     if (!isUnscheduled || trouble !== 'Unschedulable') continue;
     const claim = claims.find((each) => each.ordinal === ordinal && !each.isDeleting);
     if (claim === undefined || claim.volumeName === null) continue;
-    found.set(ordinal, await volumeView(api, claim.volumeName));
+    const view = await volumeView(api, claim.volumeName);
+    found.set(
+      ordinal,
+      (await isHostUsable(api, view, placement)) ? { ...view, isHostUsable: true } : view,
+    );
   }
   return found;
+}
+
+async function isHostUsable(
+  api: Requests,
+  { state, host }: VolumeView,
+  placement: Placement,
+): Promise<boolean> {
+  if (state !== 'Present' || host === null) return false;
+  const found = await hostWith(api, HOSTNAME, host);
+  return found !== undefined && takesPods(found, placement);
 }
 
 /** @throws {KubeError} if the API server does not answer. */

@@ -5,6 +5,7 @@ import { KubeError } from '../kube/api.ts';
 import { FATES, ModelPlatform } from './modelPlatform.ts';
 import { NAME } from './poolTrial.ts';
 import { UNATTENDED_STORIES, upgradedUnattended } from './unattendedStories.ts';
+import { NAMESPACE } from './world.ts';
 
 const MINUTE_MS = 60_000;
 const SEEDS = Array.from({ length: effort(4, 20) }, (_, index) => index + 1);
@@ -33,6 +34,22 @@ test('a volume that its owner retains is reused if it is empty, and never erased
   await platform.followAdvice('WalrusClusterNotReady');
   await platform.healed();
   expect([...platform.provisioner.erased]).toEqual([]);
+});
+
+test('a confirmation does not discard the next volume while its pod is being scheduled', async () => {
+  const platform = await ModelPlatform.start({ storage: { onLostDisk: 'Manual' } });
+  const { trial } = platform;
+  const { kubernetes } = trial.world;
+  const volume = platform.volumeOf(2);
+  platform.force(platform.hostOf(2), 'ReturnsEmpty');
+  await platform.followAdvice('WalrusClusterNotReady');
+  await trial.run(2 * MINUTE_MS);
+  kubernetes.hostless.add('sea-2');
+  kubernetes.volumes.bind({ namespace: NAMESPACE, name: 'data-sea-2' }, volume);
+  await trial.run(5000);
+  expect(platform.volumeOf(2)).toBe(volume);
+  kubernetes.hostless.clear();
+  await trial.healed(1);
 });
 
 test('without a free host, a laggard keeps its volume, and the advice unblocks the drain', async () => {

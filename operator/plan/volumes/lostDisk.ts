@@ -170,6 +170,9 @@ function strandedOf({ places, observed }: Situation): readonly Stranded[] {
 
 /** Whether the annotation confirms the loss of this disk. */
 function hasWord({ observed }: Situation, { member }: Stranded): boolean {
+  // Until the node has joined again, the annotation would also apply to its next volume.
+  if (member.isDiskLost === true && observed.volumes.get(member.nodeId)?.isHostUsable === true)
+    return false;
   const { annotations = {} } = observed.cluster.metadata;
   return annotations[LOST_DISK_ANNOTATION] === member.diskId;
 }
