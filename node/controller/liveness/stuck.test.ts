@@ -108,3 +108,20 @@ test('a node whose disk has turned slow gives the metadata to another one', asyn
   await writing;
   expect(slow.parts!.metadata.isLeader).toBe(false);
 });
+
+test.each([0, 3000])(
+  'if all writes of the metadata leader hang after %i idle ms, others take over',
+  async (idleMs) => {
+    const scenario = await startRolling();
+    const { cluster } = scenario;
+    const stuck = scenario.metadataLeader();
+    while (scenario.leader() !== stuck) await scenario.write(5);
+    await cluster.run(idleMs);
+    stuck.disk.hangWrites();
+    scenario.append(stuck);
+    const other = scenario.running().find((machine) => machine !== stuck)!;
+    const leaderId = (): number => scenario.segments(other).at(-1)!.leader.nodeId;
+    await cluster.runUntil(() => leaderId() !== stuck.nodeId, 15_000);
+    expect(stuck.parts!.metadata.isLeader).toBe(false);
+  },
+);
