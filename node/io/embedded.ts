@@ -11,20 +11,19 @@ import { installNativeCrc32c } from './nativeCrc32c.ts';
 import { RealClock } from './realClock.ts';
 import { RealDisk } from './realDisk.ts';
 import { RealRandom } from './realRandom.ts';
-import { openEmbedded } from '../storage/embedded.ts';
-import type { EmbeddedStore } from '../storage/embedded.ts';
+import { openEmbedded } from '../storage/embedded/store.ts';
+import type { EmbeddedStore } from '../storage/embedded/store.ts';
 
 export { WalrusError, isWalrusError } from '../../base/errors.ts';
 export type { ErrorCode } from '../../base/errors.ts';
 export type { Logger } from '../../base/system/log.ts';
-export type { EmbeddedStore } from '../storage/embedded.ts';
+export type { EmbeddedStore } from '../storage/embedded/store.ts';
 export type { OutgoingHeader } from '../../protocol/outgoingRecord.ts';
-export type {
-  EmbeddedHeader,
-  EmbeddedNewRecord,
-  EmbeddedRecord,
-  EmbeddedTopic,
-} from '../storage/embeddedTopic.ts';
+export type { EmbeddedInput, EmbeddedNewRecord } from '../storage/embedded/arguments.ts';
+export type { EmbeddedCursor } from '../storage/embedded/cursor.ts';
+export type { EmbeddedHeader, EmbeddedRecord, WaitOptions } from '../storage/embedded/reader.ts';
+export type { EmbeddedRetention } from '../storage/embedded/retention.ts';
+export type { CursorOptions, EmbeddedTopic } from '../storage/embedded/topic.ts';
 
 export interface OpenStoreOptions {
   /**
@@ -71,6 +70,7 @@ export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStor
   return openEmbedded({
     disk: new RealDisk(directory),
     clock: new RealClock(),
+    idleClock: new RealClock({ keepsAlive: false }),
     random: new RealRandom(),
     logger,
     sync,

@@ -12,6 +12,13 @@ export function cpuMs(): number {
 
 /** The machine's clocks and the event loop's timers. */
 export class RealClock implements Clock {
+  readonly #keepsAlive: boolean;
+
+  /** @param options - `keepsAlive`: whether the process waits for its timers before it ends. */
+  constructor({ keepsAlive = true } = {}) {
+    this.#keepsAlive = keepsAlive;
+  }
+
   monotonicMs(): number {
     return performance.now();
   }
@@ -30,6 +37,7 @@ export class RealClock implements Clock {
           : setTimeout(() => {
               arm(dueMs - performance.now());
             }, MAX_DELAY_MS);
+      if (!this.#keepsAlive) handle.unref();
     };
     arm(delayMs);
     return {

@@ -37,6 +37,7 @@ const GROWTH_BYTES = 64 * KIB;
  * rewriting.
  */
 const REWRITE_BYTES_MIN = MIB;
+const RECORD_BYTES_TYPICAL = 80;
 
 /** The records of all replicas, as the catalog's file has them. */
 export type CatalogState = Map<number, ReplicaRecord>;
@@ -222,7 +223,6 @@ export class Catalog {
     let snapshot: Uint8Array = NO_SNAPSHOT;
     let at = 0;
     let proven = 0;
-    let snapshotBytes = 0;
     for (;;) {
       const length = catalogRecordLength(bytes, at);
       if (length === 0) break;
@@ -231,10 +231,7 @@ export class Catalog {
         const record = readCatalogRecord(reader, snapshot);
         reader.skipTo(at + length);
         applyRecord(state, record);
-        if (record.kind === 'CREATE') {
-          snapshot = record.replica.producerSnapshot;
-          snapshotBytes += snapshot.length;
-        }
+        if (record.kind === 'CREATE') snapshot = record.replica.producerSnapshot;
       } catch (error) {
         if (isWalrusError(error, 'UNSUPPORTED_VERSION')) throw error;
         throw damaged(`its record at position ${at} cannot be read: ${messageOf(error)}`, error);
@@ -256,8 +253,10 @@ export class Catalog {
     file.write(unproven, proven);
     file.sync();
     this.#synced = at;
-    // Most snapshots are obsolete. If they counted, frequent restarts would put off every rewrite.
-    this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * (at - snapshotBytes));
+    // If obsolete records and snapshots counted, frequent restarts would put off every rewrite.
+    let liveCount = state.size;
+    for (const { blocks } of state.values()) liveCount += blocks.length;
+    this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * liveCount * RECORD_BYTES_TYPICAL);
     return state;
   }
 }

@@ -250,6 +250,11 @@ export class Engine implements StorageEngine {
     this.#boot.noteRegistered();
   }
 
+  /** As `StorageContext.raiseFormat`. */
+  raiseFormat(formatVersion: number): void {
+    this.#boot.raiseFormat(formatVersion);
+  }
+
   /** Lets small appends use a journal, which releases up to 0.3.0 cannot read. */
   enableJournal(settings: JournalSettings): void {
     if (this.#sync === 'always') this.#context.journal.enable(settings);
@@ -286,11 +291,8 @@ export class Engine implements StorageEngine {
   }
 
   createReplica(options: CreateReplicaOptions): StoredReplica {
-    const { segmentId, producerSnapshot } = options;
-    const { commit, catalog } = this.#context;
-    assert(!this.#replicas.has(segmentId), `Segment ${segmentId} has a replica here already`);
-    assert(/^[0-9a-f]{32}$/.test(options.token), 'A token is 32 hex digits');
-    commit.assertWritable(0);
+    const { segmentId } = options;
+    this.#context.commit.assertWritable(0);
     const { freeBytes } = this.#space;
     if (freeBytes < CREATE_FREE_BYTES_MIN) {
       const message =
@@ -298,6 +300,15 @@ export class Engine implements StorageEngine {
         `(needs ${CREATE_FREE_BYTES_MIN} bytes, ${freeBytes} free)`;
       throw new WalrusError('DISK_FULL', message);
     }
+    return this.addReplica(options);
+  }
+
+  /** The same without regard to free space, for a replica that helps to free some. */
+  addReplica(options: CreateReplicaOptions): StoredReplica {
+    const { segmentId, producerSnapshot } = options;
+    const { commit, catalog } = this.#context;
+    assert(!this.#replicas.has(segmentId), `Segment ${segmentId} has a replica here already`);
+    assert(/^[0-9a-f]{32}$/.test(options.token), 'A token is 32 hex digits');
     const record: ReplicaRecord = {
       segmentId,
       token: options.token,

@@ -28,6 +28,8 @@ export const LARGE_BLOCKS_FORMAT_VERSION = 3;
 export const SPARSE_FORMAT_VERSION = 4;
 /** Marks a disk for as long as it has a journal. Afterwards it has the version before. */
 export const JOURNAL_FORMAT_VERSION = 5;
+/** Marks an embedded store that has had a note, or a topic of several segments. No node has it. */
+export const NOTES_FORMAT_VERSION = 6;
 
 export const CHUNK_BYTES = 4 * MIB;
 export const ARENA_CHUNKS = 64;

@@ -14,7 +14,7 @@ import type { CommitResult, DiskQueue } from '../../base/system/diskQueue.ts';
 import { messageOf, WalrusError } from '../../base/errors.ts';
 import { hasRoomFor } from '../../base/scheduling/room.ts';
 import { KIB, MIB } from '../../base/units.ts';
-import type { Catalog } from './catalog.ts';
+import { CATALOG_PATH, type Catalog } from './catalog.ts';
 import type { CommitMember } from './commitMember.ts';
 import { CommitPlan, type CommitTask } from './commitPlan.ts';
 import { DueMarks, MARK_DELAY_MS } from './dueMarks.ts';
@@ -256,6 +256,9 @@ export class GroupCommit {
       if (syncPath !== undefined) plan.sync(syncPath);
     }
     catalog.plan(plan, replicaRecords);
+    // Even without syncs, a power cut must not bring back a replica whose blocks were reused.
+    if (sync === 'none' && this.#afterwards.length > 0)
+      plan.operations.push({ kind: 'sync', path: CATALOG_PATH });
     if (this.#marks.isDue) {
       catalog.planMark(plan);
       for (const member of this.#marks.take()) member.planMark(plan);

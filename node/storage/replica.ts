@@ -245,11 +245,16 @@ export class StoredReplica implements Replica {
 
   learnProducers(producerSnapshot: Uint8Array): void {
     this.#checkExists();
+    assert(this.log.record.producerSnapshot.length === 0, 'A replica learns its producers once');
+    this.#context.commit.assertWritable(0);
+    this.replaceSnapshot(producerSnapshot);
+  }
+
+  /** The embedded engine keeps its own state in place of the producers'. */
+  replaceSnapshot(producerSnapshot: Uint8Array): void {
     const { record } = this.log;
-    assert(record.producerSnapshot.length === 0, 'A replica learns its producers once');
     const { segmentId } = record;
     const { commit, catalog } = this.#context;
-    commit.assertWritable(0);
     record.producerSnapshot = this.#context.snapshotFiles.store(record, producerSnapshot);
     catalog.append({ kind: 'PRODUCERS', segmentId, snapshot: record.producerSnapshot });
     commit.schedule();

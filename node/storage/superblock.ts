@@ -29,7 +29,7 @@ import { writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { isCount, nodeId } from '../../base/units.ts';
-import { FORMAT_VERSION, JOURNAL_FORMAT_VERSION, STORAGE_DIRECTORY } from './geometry.ts';
+import { FORMAT_VERSION, NOTES_FORMAT_VERSION, STORAGE_DIRECTORY } from './geometry.ts';
 import type { DiskIdentity } from './types.ts';
 
 export const SUPERBLOCK_PATH = `${STORAGE_DIRECTORY}/superblock`;
@@ -73,10 +73,10 @@ export function decodeSuperblock(bytes: Uint8Array): Superblock | null {
   if (!bytesEqual(bytes.subarray(0, 8), MAGIC)) return null;
   if (view.getUint32(12, true) !== checksum(bytes)) return null;
   const formatVersion = view.getUint32(8, true);
-  if (formatVersion < FORMAT_VERSION || formatVersion > JOURNAL_FORMAT_VERSION) {
+  if (formatVersion < FORMAT_VERSION || formatVersion > NOTES_FORMAT_VERSION) {
     const message =
       `Cannot open the data directory: its format version is ${formatVersion} and this build knows ` +
-      `${FORMAT_VERSION} to ${JOURNAL_FORMAT_VERSION}; start the version of walrus that wrote it, or give another directory`;
+      `${FORMAT_VERSION} to ${NOTES_FORMAT_VERSION}; start the version of walrus that wrote it, or give another directory`;
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   const u64 = (at: number): number =>

@@ -2,7 +2,7 @@
  * Failures of an embedded store that no caller has seen. Programs often ignore the promises of
  * single appends and await `flushed()` later, which must then not report success.
  */
-import type { WalrusError } from '../../base/errors.ts';
+import type { WalrusError } from '../../../base/errors.ts';
 
 /** Notices a handler. `await` calls `then` on a subclass, unlike on a plain promise. */
 class WatchedPromise<T> extends Promise<T> {
@@ -30,8 +30,8 @@ export class UnseenErrors {
   }
 
   /** Returns a promise that rejects `later`, and counts as unseen until it gets a handler. */
-  reject(error: WalrusError, later: (reject: () => void) => void): Promise<void> {
-    const promise = new WatchedPromise<undefined>((_, reject) => later(() => reject(error)));
+  reject(error: WalrusError, later: (reject: () => void) => void): Promise<never> {
+    const promise = new WatchedPromise<never>((_, reject) => later(() => reject(error)));
     promise.catch(() => undefined); // ignoring it must not end the process
     const onSeen = this.add(error);
     promise.onHandled = () => {

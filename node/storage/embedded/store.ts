@@ -1,35 +1,38 @@
 /**
  * The engine without a cluster: topics by name on one disk, with one copy each, for programs that
- * need a durable log, and for benchmarks. A topic is one segment replica. Its name is stored where
- * a cluster stores the producers' state. docs/embedded.md is the manual.
+ * need a durable log, and for benchmarks. docs/embedded.md is the manual.
  *
  * Records that are pushed in one turn of the event loop share one record batch per topic, and all
  * of them share one group commit and one promise.
  */
-import { STRING, checkArgument, toBytes } from '../../base/arguments.ts';
-import { decodeUtf8 } from '../../base/binary/bytes.ts';
-import type { Clock } from '../../base/system/clock.ts';
-import type { Disk } from '../../base/system/disk.ts';
-import { isWalrusError, WalrusError } from '../../base/errors.ts';
-import type { Logger } from '../../base/system/log.ts';
-import type { Random } from '../../base/system/random.ts';
-import { MIB, nodeId, offset, segmentId } from '../../base/units.ts';
-import { EMBEDDED_TOKEN, EmbeddedTopic, type TopicHost } from './embeddedTopic.ts';
-import { openStorage, type Engine } from './engine.ts';
-import { formatDisk, readDiskIdentity } from './formatDisk.ts';
-import { EMBEDDED_CLUSTER_ID } from './geometry.ts';
-import { PENDING_BYTES_MAX } from './groupCommit.ts';
+import { STRING, checkArgument } from '../../../base/arguments.ts';
+import type { Clock } from '../../../base/system/clock.ts';
+import type { Disk } from '../../../base/system/disk.ts';
+import { isWalrusError, WalrusError } from '../../../base/errors.ts';
+import type { Logger } from '../../../base/system/log.ts';
+import type { Random } from '../../../base/system/random.ts';
+import { MIB, nodeId } from '../../../base/units.ts';
+import { openStorage, type Engine } from '../engine.ts';
+import { formatDisk, readDiskIdentity } from '../formatDisk.ts';
+import { EMBEDDED_CLUSTER_ID } from '../geometry.ts';
+import { PENDING_BYTES_MAX } from '../groupCommit.ts';
+import { checkName } from './arguments.ts';
+import { Directory, type TopicEntry } from './directory.ts';
+import { EmbeddedTopic } from './topic.ts';
+import type { Sealable, TopicHost } from './topicHost.ts';
+import { TopicLog } from './topicLog.ts';
 import { UnseenErrors } from './unseenErrors.ts';
 
 /** Without syncs, waiting records are written as soon as they have this size. */
 const UNSYNCED_BYTES_MAX = 2 * MIB;
-const NAME_BYTES_MAX = 255;
 /** What a node may have in its directory before it is formatted, or after losing its superblocks. */
 const NODE_FILES = ['raft/boots', 'cluster-creator', 'cluster-awaited', 'cluster-restoring'];
 
 export interface OpenEmbeddedOptions {
   readonly disk: Disk;
   readonly clock: Clock;
+  /** For retention by age, whose timers should not keep the process alive. Default: `clock`. */
+  readonly idleClock?: Clock;
   readonly random: Random;
   readonly logger?: Logger;
   /**
@@ -69,6 +72,8 @@ interface Waiting {
   coversEarlier: boolean;
   /** Set once an append of this turn has found no space. */
   noSpace: WalrusError | null;
+  /** The topics that have changed in it. */
+  readonly logs: Set<TopicLog>;
 }
 
 /** All topics of one data directory. */
@@ -76,11 +81,10 @@ export class EmbeddedStore {
   readonly engine: Engine;
   readonly #clock: Clock;
   readonly #isUnsynced: boolean;
-  readonly #topics = new Map<string, EmbeddedTopic>();
+  readonly #topics = new Map<string, { topic: EmbeddedTopic; log: TopicLog }>();
   readonly #host: TopicHost;
-  #nextSegment = 1;
-  /** The topics whose open batches hold records. */
-  readonly #open = new Set<EmbeddedTopic>();
+  /** The batches of this turn. */
+  readonly #open = new Set<Sealable>();
   #openBytes = 0;
   /** Callers that wait for the present turn, and for earlier ones. */
   #waiting: Waiting | null = null;
@@ -96,24 +100,32 @@ export class EmbeddedStore {
     this.#clock = options.clock;
     this.#isUnsynced = options.sync === 'none';
     this.#host = {
-      checkOpen: () => {
-        if (this.#closing) throw closedError();
-      },
+      directory: new Directory(engine),
+      idleClock: options.idleClock ?? options.clock,
+      isSynced: !this.#isUnsynced,
+      nextTurn: () => new Promise((resolve) => options.clock.defer(resolve)),
+      checkHealthy: () => this.#checkHealthy(),
       admit: (bytes) => this.#admit(bytes),
-      addOpenBytes: (bytes) => void (this.#openBytes += bytes),
-      enlist: (topic) => this.#enlist(topic),
-      seal: (topic) => this.#seal(topic),
       admitList: (bytes, accept) => this.#admitList(bytes, accept),
-      reserve: (topic, batchBytes) => this.#reserve(topic, batchBytes),
+      reserve: (log, batch, batchBytes) => this.#reserve(log, batch, batchBytes),
+      addOpenBytes: (bytes) => void (this.#openBytes += bytes),
+      failTurn: (error) => void (this.#sealError = error),
+      change: (log) => void this.#change(log),
       reject: (error) => this.#reject(error),
       flushed: () => this.#handOut().promise,
+      changed: () => (engine.problem ? this.#catalogFlushed() : this.#handOut().promise),
       wallMs: () => Math.floor(options.clock.wallMs()),
     };
-    for (const replica of engine.replicas()) {
-      const name = decodeUtf8(replica.producerSnapshot);
-      this.#topics.set(name, new EmbeddedTopic(this.#host, name, replica));
-      this.#nextSegment = Math.max(this.#nextSegment, replica.segmentId + 1);
-    }
+    for (const entry of this.#host.directory.topics.values()) this.#add(entry);
+    engine.onHealthChange(() => this.#topics.forEach(({ log }) => log.wake()));
+    engine.commitNow(); // what the recovery has dropped is gone before a new record takes its offset
+  }
+
+  #add(entry: TopicEntry): EmbeddedTopic {
+    const log = new TopicLog(this.#host, entry);
+    const topic = new EmbeddedTopic(this.#host, log);
+    this.#topics.set(log.name, { topic, log });
+    return topic;
   }
 
   /** The names of all topics, sorted. */
@@ -127,37 +139,25 @@ export class EmbeddedStore {
    */
   topic(name: string): EmbeddedTopic {
     const found = this.#topics.get(name);
-    if (found) return found;
-    checkArgument('The name of a topic', name, STRING);
-    const bytes = toBytes('The name of a topic', name);
-    if (bytes.length === 0 || bytes.length > NAME_BYTES_MAX) {
-      const message = `Cannot create a topic: its name has ${bytes.length} bytes, not 1..${NAME_BYTES_MAX}`;
-      throw new WalrusError('INVALID_TOPIC_NAME', message);
-    }
-    const replica = this.engine.createReplica({
-      segmentId: segmentId(this.#nextSegment),
-      token: EMBEDDED_TOKEN,
-      baseOffset: offset(0),
-      producerSnapshot: bytes,
-    });
-    this.#nextSegment += 1;
-    const topic = new EmbeddedTopic(this.#host, name, replica);
-    this.#topics.set(name, topic);
-    return topic;
+    if (found) return found.topic;
+    checkName('topic', name, 'INVALID_TOPIC_NAME');
+    if (this.#closing) throw closedError();
+    return this.#add(this.#host.directory.createTopic(name));
   }
 
   /**
-   * Removes a topic with all its records. This is durable with the next group, and only then is its
+   * Removes a topic with all its records and cursors. This is durable with the next group, and only then is its
    * space free.
    */
   deleteTopic(name: string): void {
     checkArgument('The name of a topic', name, STRING);
-    const topic = this.#topics.get(name);
-    if (!topic) return;
+    const found = this.#topics.get(name);
+    if (!found) return;
+    found.log.checkUsable();
     this.#topics.delete(name);
-    this.#open.delete(topic);
-    topic.discard();
-    this.engine.deleteReplica(topic.replica.segmentId);
+    found.log.end(new WalrusError('TOPIC_NOT_FOUND', `The topic "${name}" has been deleted`));
+    found.topic.sealNow();
+    this.#host.directory.deleteTopic(found.log.entry);
   }
 
   /**
@@ -168,6 +168,14 @@ export class EmbeddedStore {
   flushed(): Promise<void> {
     const waiting = this.#handOut();
     waiting.coversEarlier = true;
+    return waiting.promise;
+  }
+
+  #catalogFlushed(): Promise<void> {
+    this.#endTurn();
+    const waiting = { ...newWaiting(), isHandedOut: true };
+    this.#inFlight.add(waiting);
+    this.engine.flushCatalog((error) => this.#settle(waiting, error));
     return waiting.promise;
   }
 
@@ -186,8 +194,15 @@ export class EmbeddedStore {
     return this.#closing;
   }
 
+  /** For `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async #close(): Promise<void> {
     if (this.#waiting) this.#endTurn();
+    const closed = closedError();
+    for (const { log } of this.#topics.values()) log.end(closed);
     await this.engine.close();
     const error =
       this.engine.problem ??
@@ -199,6 +214,8 @@ export class EmbeddedStore {
 
   #settle(waiting: Waiting, error: WalrusError | null): void {
     this.#inFlight.delete(waiting);
+    if (!error) for (const log of waiting.logs) log.onDurable();
+    this.#host.directory.writeNotes();
     if (error && !waiting.isHandedOut) this.#unseen.add(error);
     const earlier = waiting.coversEarlier ? this.#unseen.take() : null;
     waiting.settle(error ?? earlier);
@@ -223,8 +240,10 @@ export class EmbeddedStore {
     const waiting = this.#waiting;
     if (!waiting) return;
     this.#waiting = null;
-    for (const topic of this.#open) this.#seal(topic);
+    for (const batch of this.#open) batch.seal();
     this.#open.clear();
+    for (const log of waiting.logs) if (!log.ended) log.retain();
+    this.#host.directory.writeNotes();
     const sealError = this.#sealError;
     this.#sealError = null;
     this.#inFlight.add(waiting);
@@ -232,26 +251,34 @@ export class EmbeddedStore {
     this.engine.commitNow();
   }
 
-  #enlist(topic: EmbeddedTopic): void {
-    this.#open.add(topic);
-    if (!this.#waiting) this.#beginTurn();
+  #change(log: TopicLog): Waiting {
+    log.checkUsable();
+    this.#checkHealthy();
+    const turn = this.#waiting ?? this.#beginTurn();
+    turn.logs.add(log);
+    return turn;
+  }
+
+  #checkHealthy(): void {
+    const { health } = this.engine;
+    if (health.state === 'READ_ONLY') throw health.error;
   }
 
   /** A smaller record might still fit, but its caller has not yet learnt of the gap before it. */
-  #reserve(topic: EmbeddedTopic, batchBytes: number): number {
-    const turn = this.#waiting ?? this.#beginTurn();
+  #reserve(log: TopicLog, batch: Sealable, batchBytes: number): number {
+    const turn = this.#change(log);
+    this.#open.add(batch);
     if (turn.noSpace) throw turn.noSpace;
     try {
-      return topic.replica.reserve(batchBytes);
+      return log.reserve(batchBytes);
     } catch (error) {
       if (isWalrusError(error, 'DISK_FULL')) turn.noSpace = error;
-      this.#seal(topic);
       throw error;
     }
   }
 
   /** Rejects after this turn, or a loop that retries would never let the event loop run. */
-  #reject(error: WalrusError): Promise<void> {
+  #reject(error: WalrusError): Promise<never> {
     return this.#unseen.reject(error, (reject) => this.#clock.defer(reject));
   }
 
@@ -267,22 +294,13 @@ export class EmbeddedStore {
 
   #admit(bytes: number): void {
     const { engine } = this;
-    if (engine.health.state === 'READ_ONLY') throw engine.health.error;
+    this.#checkHealthy();
     if (this.#isUnsynced && engine.pendingBytes > UNSYNCED_BYTES_MAX) engine.commitNow();
     if (this.#isListAdmitted) return;
     if (engine.pendingBytes + this.#openBytes + bytes <= PENDING_BYTES_MAX) return;
     const message =
-      'Cannot append: too many appends are waiting for the disk; await earlier ones first';
+      'Cannot append: too many appends are waiting for the disk; await earlier ones first, or use writeFrom()';
     throw new WalrusError('OVERLOADED', message);
-  }
-
-  #seal(topic: EmbeddedTopic): void {
-    try {
-      topic.sealNow();
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      this.#sealError = error;
-    }
   }
 }
 
@@ -300,5 +318,12 @@ function newWaiting(): Waiting {
   });
   // A caller may ignore the promise: a failed disk also rejects every later one.
   promise.catch(() => undefined);
-  return { promise, settle, isHandedOut: false, coversEarlier: false, noSpace: null };
+  return {
+    promise,
+    settle,
+    isHandedOut: false,
+    coversEarlier: false,
+    noSpace: null,
+    logs: new Set(),
+  };
 }

@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
-import { decodeUtf8, encodeUtf8 } from '../../base/binary/bytes.ts';
-import { isWalrusError } from '../../base/errors.ts';
-import { between, chance, pick, SeededRandom } from '../../base/system/random.ts';
-import { MIB, nodeId, offset } from '../../base/units.ts';
-import { NO_FAULTS, SimDisk, type SimDiskFaults } from '../sim/simDisk.ts';
-import { openEmbedded } from './embedded.ts';
-import { formatDisk } from './formatDisk.ts';
-import { readSuperblocks } from './superblock.ts';
-import { makeBatch } from './testing/batches.ts';
-import { ManualClock } from '../../base/testing/manualClock.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/binary/bytes.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import { between, chance, pick, SeededRandom } from '../../../base/system/random.ts';
+import { MIB, nodeId, offset } from '../../../base/units.ts';
+import { NO_FAULTS, SimDisk, type SimDiskFaults } from '../../sim/simDisk.ts';
+import { openEmbedded } from './store.ts';
+import { formatDisk } from '../formatDisk.ts';
+import { readSuperblocks } from '../superblock.ts';
+import { makeBatch } from '../testing/batches.ts';
+import { ManualClock } from '../../../base/testing/manualClock.ts';
 
 function make(sync: 'always' | 'none' = 'always', faults: Partial<SimDiskFaults> = NO_FAULTS) {
   const clock = new ManualClock();

@@ -1,0 +1,48 @@
+/** Stores that the real embedded engines of earlier releases have written. */
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
+import { openStore } from '../../node/io/embedded.ts';
+import { RELEASES, isKnown, unpack } from './released.ts';
+
+const COUNT = 3000;
+const WRITER = `
+import { openStore } from './node/io/embedded.ts';
+const store = await openStore({ directory: 'data' });
+for (let i = 0; i < ${COUNT}; i += 1) store.topic('grün').push(Buffer.from(String(i).padEnd(1000)), 1);
+store.topic('empty');
+await store.flushed();
+process.kill(process.pid, 'SIGKILL');
+`;
+
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-embedded-upgrade-'));
+afterAll(() => fs.rmSync(root, { recursive: true }));
+
+for (const [version, commit] of Object.entries(RELEASES)) {
+  // A clone without history has nothing to begin with.
+  const testOfHistory = isKnown(commit) ? test : test.skip;
+  testOfHistory(`a store of ${version} opens whole, and can be trimmed`, async () => {
+    const cwd = path.join(root, version);
+    unpack(commit, cwd, ['base', 'protocol', 'node/io', 'node/storage', 'package.json']);
+    const write = () =>
+      spawnSync(process.execPath, ['--input-type=module', '-e', WRITER], { cwd, encoding: 'utf8' });
+    expect(write()).toMatchObject({ signal: 'SIGKILL' });
+
+    const store = await openStore({ directory: path.join(cwd, 'data') });
+    const topic = store.topic('grün');
+    expect(store.topicNames()).toEqual(['empty', 'grün']);
+    const numbers = topic
+      .cursor('c')
+      .read(2 * COUNT)
+      .map(({ value }) => Number(String(value)));
+    expect(numbers).toEqual(Array.from({ length: COUNT }, (_, index) => index));
+    await topic.deleteBefore(100);
+    expect([...topic.records()]).toHaveLength(COUNT - 100);
+    await topic.deleteBefore(COUNT);
+    expect([store.engine.usage().usedBytes, await topic.write('new')]).toEqual([0, COUNT]);
+    await store.close();
+    expect(write().stderr).toContain('UNSUPPORTED_VERSION');
+  });
+}

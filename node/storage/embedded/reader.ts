@@ -1,0 +1,174 @@
+/** Reads the durable records of an embedded topic one after the other, and waits for more. */
+import { checkOptions, type Kind, type OptionsOf } from '../../../base/arguments.ts';
+import type { WalrusError } from '../../../base/errors.ts';
+import { KIB, type Offset } from '../../../base/units.ts';
+import { batchSizeOf } from '../../../protocol/recordBatch.ts';
+import type { RecordHeader } from '../../../protocol/recordBatchBuilder.ts';
+import { RecordIterator } from '../../../protocol/recordIterator.ts';
+import type { TopicLog } from './topicLog.ts';
+
+/** How much is read at a time. A record that the caller keeps holds this much memory. */
+const READ_BYTES = 256 * KIB;
+/** After this many reads without a wait, a follower lets timers, signals and commits run. */
+const READS_PER_TURN_MAX = 8;
+const NO_HEADERS: readonly EmbeddedHeader[] = [];
+const NO_BYTES: Buffer = Buffer.alloc(0);
+
+/** A header of a record that was read. */
+export interface EmbeddedHeader extends RecordHeader {
+  readonly value: Buffer | null;
+}
+
+/** A record that was read. Its buffers are never reused, so the caller may keep them. */
+export interface EmbeddedRecord {
+  readonly offset: Offset;
+  /** In ms since 1970. */
+  readonly timestampMs: number;
+  readonly key: Buffer | null;
+  /** null for a tombstone. */
+  readonly value: Buffer | null;
+  readonly headers: readonly EmbeddedHeader[];
+}
+
+export interface WaitOptions {
+  /** Ends the wait without an error. */
+  readonly signal?: AbortSignal;
+}
+
+const SIGNAL: Kind = {
+  wanted: 'an AbortSignal',
+  accepts: (value) => typeof value === 'object' && value !== null && 'aborted' in value,
+};
+
+/** @throws {WalrusError} INVALID_CONFIG */
+export function signalOf(call: string, options: WaitOptions): AbortSignal | undefined {
+  if (SIGNAL.accepts(options)) return options as AbortSignal; // it has no keys that a check would reject
+  const allowed: OptionsOf<WaitOptions> = { call, main: 'signal', kinds: { signal: SIGNAL } };
+  return checkOptions(allowed, options).signal;
+}
+
+export interface ReaderHost {
+  /** Resolves after the present turn of the event loop. */
+  nextTurn(): Promise<void>;
+  /** @throws {WalrusError} DISK_FAILED */
+  checkHealthy(): void;
+}
+
+export class RecordReader {
+  /** The offset of the next record. */
+  position: Offset;
+  /** Set when its cursor is deleted. */
+  ended: WalrusError | null = null;
+  readonly #host: ReaderHost;
+  readonly #log: TopicLog;
+  /** The batches that were read last, the offset after them, and where the next one begins. */
+  #bytes = NO_BYTES;
+  #bytesEnd: Offset;
+  #batchStart = 0;
+  #records: RecordIterator | null = null;
+  #peeked: EmbeddedRecord | null = null;
+  #readCount = 0;
+
+  constructor(host: ReaderHost, log: TopicLog, position: Offset) {
+    this.#host = host;
+    this.#log = log;
+    this.position = position;
+    this.#bytesEnd = position;
+  }
+
+  seek(position: Offset): void {
+    this.position = position;
+    this.#bytesEnd = position;
+    this.#bytes = NO_BYTES;
+    this.#records = null;
+    this.#peeked = null;
+  }
+
+  /** @throws {WalrusError} once its cursor, its topic or its store has ended */
+  checkUsable(): void {
+    this.#log.checkUsable();
+    if (this.ended) throw this.ended;
+  }
+
+  /** The next record; null at the durable end. */
+  peek(): EmbeddedRecord | null {
+    this.checkUsable();
+    this.#log.checkKept(this.position);
+    return (this.#peeked ??= this.#decodeNext());
+  }
+
+  next(): EmbeddedRecord | null {
+    const record = this.peek();
+    this.#peeked = null;
+    if (record) this.position = (record.offset + 1) as Offset;
+    return record;
+  }
+
+  #decodeNext(): EmbeddedRecord | null {
+    for (;;) {
+      const records = this.#records;
+      if (records?.next() === true) {
+        if (records.offset >= this.position) return recordOf(records);
+      } else if (this.#batchStart < this.#bytes.length) {
+        this.#records = new RecordIterator(this.#bytes, this.#batchStart);
+        this.#batchStart += batchSizeOf(this.#bytes, this.#batchStart);
+      } else {
+        this.seek(this.#bytesEnd);
+        if (this.position >= this.#log.durableOffset) return null;
+        this.#read();
+      }
+    }
+  }
+
+  #read(): void {
+    const { bytes, nextOffset } = this.#log.read(this.position, READ_BYTES);
+    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length); // so its views are Buffers too
+    this.#bytesEnd = nextOffset;
+    this.#batchStart = 0;
+    this.#readCount += 1;
+  }
+
+  /** Resolves with true once there is a record, and with false after the signal or `close()`. */
+  async wait(signal: AbortSignal | undefined): Promise<boolean> {
+    if (this.#readCount >= READS_PER_TURN_MAX) {
+      this.#readCount = 0;
+      await this.#host.nextTurn();
+    }
+    while (!this.#isOver(signal)) {
+      if (this.peek()) return true;
+      this.#host.checkHealthy();
+      await this.#log.changed(signal);
+    }
+    return false;
+  }
+
+  async *follow(signal: AbortSignal | undefined): AsyncGenerator<EmbeddedRecord, void, undefined> {
+    while (!this.#isOver(signal)) {
+      const record = this.#readCount < READS_PER_TURN_MAX ? this.next() : null;
+      if (record) yield record;
+      else await this.wait(signal);
+    }
+  }
+
+  #isOver(signal: AbortSignal | undefined): boolean {
+    return signal?.aborted === true || this.#log.ended?.code === 'SHUTTING_DOWN';
+  }
+}
+
+function recordOf(records: RecordIterator): EmbeddedRecord {
+  return {
+    offset: records.offset,
+    timestampMs: records.timestampMs,
+    key: bufferOf(records.key()),
+    value: bufferOf(records.value()),
+    headers:
+      records.headersCount === 0
+        ? NO_HEADERS
+        : records.headers().map(({ key, value }) => ({ key, value: bufferOf(value) })),
+  };
+}
+
+/** The records of a compressed batch are no views of what was read. */
+function bufferOf(bytes: Uint8Array | null): Buffer | null {
+  return bytes === null || Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
+}
