@@ -27,6 +27,7 @@ import { MIRROR_ITEM } from './items/mirror.ts';
 import { MOVE_ITEMS } from './items/moves.ts';
 import { PEER_ITEMS } from './items/peers.ts';
 import { RETENTION_ITEMS } from './items/retention.ts';
+import { SPOOL_ITEMS } from './items/spool.ts';
 import { STREAM_ITEMS } from './items/stream.ts';
 import { TEXT_GET_ITEMS } from './items/textGet.ts';
 import { TEXT_PUT_ITEMS } from './items/textPut.ts';
@@ -69,6 +70,7 @@ const ITEMS: readonly BenchItem[] = [
   QUEUE_ITEM,
   MIRROR_ITEM,
   ...METADATA_ITEMS,
+  ...SPOOL_ITEMS,
   ...PEER_ITEMS,
 ];
 

@@ -38,7 +38,7 @@ async function withStore<T>(
  * large as the one buffer that the baseline writes: neither side measures how fast the memory of a
  * load generator is.
  */
-function valuesOf(minBytes: number, maxBytes: number): Uint8Array[] {
+export function valuesOf(minBytes: number, maxBytes: number): Uint8Array[] {
   const count = Math.floor((2 * BUFFER_BYTES) / (minBytes + maxBytes));
   let state = SEED;
   return Array.from({ length: count }, () => {
