@@ -26,6 +26,15 @@ buildSync({
   absWorkingDir: ROOT,
 });
 buildSync({
+  entryPoints: [path.join(DIST, 'node', 'io', 'embedded.js')],
+  outfile: path.join(DIST, 'node', 'io', 'embedded.cjs'),
+  bundle: true,
+  packages: 'external',
+  supported: { 'dynamic-import': false },
+  platform: 'node',
+  absWorkingDir: ROOT,
+});
+buildSync({
   entryPoints: [path.join(DEV, 'index.js')],
   outfile: path.join(DEV, 'index.cjs'),
   bundle: true,

@@ -8,6 +8,8 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
+import { EMBEDDED } from '../../scripts/release/embeddedPackage.ts';
+import { packLibrary } from '../../scripts/release/libraryPackage.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { installInProject, pack } from '../../scripts/tools/installs.ts';
 
@@ -57,14 +59,16 @@ function dependenciesOf(example: string): string[] {
 
 /** The project lies inside the tools' folder, so that all examples share one install of each. */
 async function install(folder: string): Promise<{ tools: string; project: string }> {
-  const packages = [...['library', 'kafkajs'].flatMap(dependenciesOf), ...RUNTIMES];
+  const packages = [...['library', 'kafkajs', 'spool'].flatMap(dependenciesOf), ...RUNTIMES];
   const tools = await installInProject(
     path.join(folder, 'tools'),
     '--ignore-scripts',
     `--before=${PUBLISHED_BEFORE}`,
     ...packages,
   );
-  const project = await installInProject(path.join(tools, 'project'), await pack(folder));
+  const tarball = await pack(folder);
+  const engine = await packLibrary(EMBEDDED, tarball, folder);
+  const project = await installInProject(path.join(tools, 'project'), tarball, engine);
   const filter = (file: string): boolean => path.basename(file) !== 'node_modules';
   fs.cpSync(path.join(ROOT, 'examples'), project, { recursive: true, filter });
   const [, guide = ''] = /```js\n([^]*?)```/.exec(read('docs/testing-applications.md')) ?? [];
@@ -102,6 +106,7 @@ async function main(folder: string): Promise<void> {
   await shell('node --test --test-concurrency=2 a.test.mts b.test.mts');
   await shell('cd library && npm test -- --maxWorkers=2');
   await shell('cd kafkajs && npm test -- --maxWorkers=2');
+  await shell('cd spool && npm test');
   await shell('python3 -m venv venv && venv/bin/pip install -q -r python/requirements.txt');
   await shell('cd python && walrus dev --nodes 1 --topic readings:3 -- pytest -q');
   for (const runtime of ['bun --no-install', 'deno run --allow-all'])

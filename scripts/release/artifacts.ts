@@ -9,7 +9,8 @@ export interface Release {
   readonly version: string;
 }
 
-type Artifact = 'tarball' | 'client' | 'image' | 'chart' | 'manifest' | 'alerts' | 'sbom';
+type Artifact =
+  'tarball' | 'client' | 'embedded' | 'image' | 'chart' | 'manifest' | 'alerts' | 'sbom';
 
 /** In the format of `sha256sum`. */
 export const CHECKSUMS = 'SHA256SUMS';
@@ -22,6 +23,7 @@ export function artifactsOf({ folder, version }: Release): Record<Artifact, stri
   return {
     tarball: path.join(folder, `walrus-${version}.tgz`),
     client: path.join(folder, `walrus-client-${version}.tgz`),
+    embedded: path.join(folder, `walrus-embedded-${version}.tgz`),
     image: path.join(folder, `walrus-image-${version}.tar`),
     chart: path.join(folder, `walrus-chart-${version}.tgz`),
     manifest: path.join(folder, `walrus-operator-${version}.yaml`),

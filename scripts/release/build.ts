@@ -9,7 +9,9 @@ import { buildImage } from '../image/build.ts';
 import { artifactsOf, imageName, writeChecksums } from './artifacts.ts';
 import type { Release } from './artifacts.ts';
 import { packChart, renderManifest } from './chart.ts';
-import { packClient } from './clientPackage.ts';
+import { CLIENT } from './clientPackage.ts';
+import { EMBEDDED } from './embeddedPackage.ts';
+import { packLibrary } from './libraryPackage.ts';
 import { readImage } from './image.ts';
 import { imageSbom } from './sbom.ts';
 import type { Sbom } from './sbom.ts';
@@ -33,7 +35,8 @@ export async function build(release: Release, repository: string, tools: Tools):
   fs.mkdirSync(folder);
 
   log('building the npm tarballs');
-  await packClient(await pack(folder), work);
+  const tarball = await pack(folder);
+  for (const library of [CLIENT, EMBEDDED]) await packLibrary(library, tarball, work);
 
   log(`building the image ${name}`);
   await buildImage({ root, base: thisMachine(), version, name, out: files.image });

@@ -15,6 +15,7 @@ import type { Release } from './artifacts.ts';
 import type { Tools } from './build.ts';
 import { renderManifest, repositoryOf } from './chart.ts';
 import { verifyClient } from './clientPackage.ts';
+import { verifyEmbedded } from './embeddedPackage.ts';
 import { readImage } from './image.ts';
 import type { NamedImage } from './image.ts';
 import { verifySbom } from './sbom.ts';
@@ -38,8 +39,9 @@ export async function verify(release: Release, { helm, work, log }: Tools): Prom
   await verifyChart(release, image, helm);
 
   log('verifying the npm tarballs');
-  verifySameCode(files.client, image);
-  verifySameCode(files.tarball, image);
+  for (const file of [files.client, files.embedded, files.tarball]) verifySameCode(file, image);
+  const engineBytes = await verifyEmbedded(files.embedded, path.join(work, 'embedding'));
+  log(`the embedded engine installs ${(engineBytes / 1e6).toFixed(1)} MB`);
   const prefix = path.join(work, 'installed');
   await installGlobally(prefix, files.tarball);
   verifyManual(path.join(prefix, 'lib', 'node_modules', 'walrus'));

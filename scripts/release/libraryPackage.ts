@@ -1,0 +1,106 @@
+/** A library's own package: those files of the full package that it imports. */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import zlib from 'node:zlib';
+import { untar } from '../image/untar.ts';
+import { run } from '../tools/commands.ts';
+import { User } from '../tools/installedCli.ts';
+import { installInProject } from '../tools/installs.ts';
+
+const RELATIVE_IMPORT = /\b(?:from|import) ?\(?['"](\.{1,2}\/[^'"\n]+)\.js['"]/g;
+
+export interface Library {
+  /** `walrus/SUBPATH` becomes the package `walrus-SUBPATH`. */
+  readonly subpath: string;
+  /** Without its extension. */
+  readonly entry: string;
+  readonly description: string;
+  readonly readme: string;
+  /** Native modules, without which it still works. */
+  readonly optional: readonly string[];
+  /** With all dependencies. */
+  readonly installedBytesMax: number;
+  /** TypeScript that uses it. */
+  readonly program: string;
+}
+
+/** Packs it from the full package's tarball, into the same folder. @returns The new tarball. */
+export async function packLibrary(
+  library: Library,
+  tarball: string,
+  work: string,
+): Promise<string> {
+  const entries = [...untar(zlib.gunzipSync(fs.readFileSync(tarball)))];
+  const read = (name: string): string => {
+    const entry = entries.find((each) => each.path === `package/${name}`);
+    assert.ok(entry !== undefined, `The package lacks ${name}`);
+    return entry.content.toString();
+  };
+  const cwd = fs.mkdtempSync(path.join(work, 'library-'));
+  const write = (name: string, content: string): void => {
+    fs.mkdirSync(path.dirname(path.join(cwd, name)), { recursive: true });
+    fs.writeFileSync(path.join(cwd, name), content);
+  };
+  for (const name of [
+    'LICENSE',
+    'NOTICE',
+    `${library.entry}.cjs`,
+    ...imported(read, library.entry, '.js'),
+    ...imported(read, library.entry, '.d.ts'),
+  ])
+    write(name, read(name));
+  write('README.md', library.readme);
+  write('package.json', manifestOf(library, read('package.json')));
+  const folder = path.resolve(path.dirname(tarball));
+  const name = await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd });
+  return path.join(folder, name.trim());
+}
+
+function imported(read: (name: string) => string, entry: string, extension: string): Set<string> {
+  const names = new Set([entry + extension]);
+  for (const name of names) {
+    for (const [, relative = ''] of read(name).matchAll(RELATIVE_IMPORT)) {
+      names.add(path.posix.join(path.posix.dirname(name), relative + extension));
+    }
+  }
+  return names;
+}
+
+function manifestOf(library: Library, text: string): string {
+  const full = JSON.parse(text) as Record<string, Record<string, unknown>>;
+  const { version, license, type, engines, dependencies = {}, peerDependencies } = full;
+  const manifest = {
+    name: `walrus-${library.subpath}`,
+    description: library.description,
+    ...{ version, license, type, engines, peerDependencies },
+    types: `./${library.entry}.d.ts`,
+    exports: { '.': full['exports']?.[`./${library.subpath}`], './package.json': './package.json' },
+    optionalDependencies: Object.fromEntries(
+      library.optional.map((name) => [name, dependencies[name]]),
+    ),
+  };
+  return `${JSON.stringify(manifest, null, 2)}\n`;
+}
+
+/** Installs it into a new project, and compiles its program strictly to `program.mjs`. */
+export async function installLibrary(
+  library: Library,
+  tarball: string,
+  folder: string,
+): Promise<{ user: User; sizeBytes: number; removeOptional: () => void }> {
+  const user = new User(await installInProject(folder, tarball));
+  const modules = path.join(folder, 'node_modules');
+  const sizeBytes = fs
+    .readdirSync(modules, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .reduce((sum, { parentPath, name }) => sum + fs.statSync(path.join(parentPath, name)).size, 0);
+  assert.ok(sizeBytes <= library.installedBytesMax, `${tarball} installs ${sizeBytes} bytes`);
+  fs.writeFileSync(path.join(folder, 'program.mts'), library.program);
+  const tsc = path.resolve(import.meta.dirname, '../../node_modules/typescript/bin/tsc');
+  await user.run(`node ${tsc} --strict --module nodenext --target es2022 --lib es2022 program.mts`);
+  const removeOptional = (): void => {
+    for (const name of library.optional) fs.rmSync(path.join(modules, name), { recursive: true });
+  };
+  return { user, sizeBytes, removeOptional };
+}
