@@ -89,10 +89,10 @@ export class Pool {
   }
 
   /** Cordons a host, and evicts its node as soon as the disruption budget allows it. */
-  async drain(host: string): Promise<void> {
+  async drain(host: string, withinMs = STEP_MS_MAX): Promise<void> {
     const { sea } = this;
     await sea.kubectl(['cordon', host]);
-    await sea.until(`${host} is drained`, STEP_MS_MAX, async () => {
+    await sea.until(`${host} is drained`, withinMs, async () => {
       const pod = (await sea.pods()).find(({ spec }) => spec.nodeName === host);
       if (pod === undefined) return true;
       await sea.asked(() => sea.evict(pod.metadata.name));

@@ -18,6 +18,8 @@ const SCRATCH = 'scratch';
 const SLOW_RATE = '2mbit';
 const RECORDS_PER_ROUND = 8;
 const ROUND_MS = 1000;
+/** The first drain waits for the slow node to move and be refilled, and then for its turn. */
+const DRAIN_MS_MAX = 450_000;
 
 let pool: Pool;
 
@@ -54,7 +56,7 @@ async function replaceHosts(): Promise<void> {
   await sea.kubectl(['cordon', ...OLD_HOSTS]);
   for (const [index, host] of OLD_HOSTS.entries()) {
     await sea.kubectl(['label', 'node', NEW_HOSTS[index] ?? '', 'pool=a']);
-    await pool.drain(host);
+    await pool.drain(host, DRAIN_MS_MAX);
     await pool.delete(host);
   }
   await pool.replicated();

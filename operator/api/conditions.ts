@@ -106,7 +106,7 @@ export const CONDITION_REASONS = {
     NotBootstrapped: 'The cluster has not started yet.',
   },
   DrainBlocked: {
-    NotBlocked: 'No host of a node is cordoned, or a pod there may be evicted.',
+    NotBlocked: 'No host of a node is cordoned, or each such host may be drained in its turn.',
     Evacuating: 'Topics with one replica are moving off a cordoned host. Its eviction follows.',
     NoFreeSpace:
       'No other node can take those topics. Delete them, expand the volumes, or add a node.',

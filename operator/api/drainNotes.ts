@@ -9,6 +9,8 @@ export const LAGGARD_ANNOTATION = `${GROUP}/lagging-node`;
 export interface DrainNote {
   readonly ordinal: number;
   readonly sinceMs: number | null;
+  /** Of a laggard: how many segments it had to copy whole at that time. */
+  readonly backlog?: number;
 }
 
 /** Reads a note; null if it is missing or malformed. */
@@ -17,15 +19,20 @@ export function drainNoteOf(
   key: string,
 ): DrainNote | null {
   const { annotations } = (budget?.['metadata'] ?? {}) as { annotations?: Record<string, string> };
-  const [ordinal = '', since = ''] = annotations?.[key]?.split(' ') ?? [];
+  const [ordinal = '', since = '', backlog] = annotations?.[key]?.split(' ') ?? [];
   if (!/^\d+$/.test(ordinal)) return null;
   const sinceMs = Date.parse(since);
-  return { ordinal: Number(ordinal), sinceMs: Number.isNaN(sinceMs) ? null : sinceMs };
+  return {
+    ordinal: Number(ordinal),
+    sinceMs: Number.isNaN(sinceMs) ? null : sinceMs,
+    ...(backlog !== undefined && { backlog: Number(backlog) }),
+  };
 }
 
 /** Returns the annotation for a note. */
 export function drainAnnotation(key: string, note: DrainNote | null): Record<string, string> {
   if (note === null) return {};
   const since = note.sinceMs === null ? '' : ` ${new Date(note.sinceMs).toISOString()}`;
-  return { [key]: `${note.ordinal}${since}` };
+  const backlog = note.backlog === undefined ? '' : ` ${note.backlog}`;
+  return { [key]: `${note.ordinal}${since}${backlog}` };
 }

@@ -75,6 +75,19 @@ test('if a new host is too slow for its refill, the advice unblocks the next dra
   await trial.healed(3);
 });
 
+test('a slow refill keeps its volume, and DrainBlocked is True although its own host may go', async () => {
+  const platform = await ModelPlatform.start();
+  const { trial } = platform;
+  trial.records.isStalled = true;
+  await platform.replace(platform.hostOf(2));
+  await trial.run(MINUTE_MS);
+  platform.addHost();
+  for (const ordinal of [1, 2]) trial.pool.cordon(platform.hostOf(ordinal));
+  await trial.run(3 * MINUTE_MS);
+  expect(trial.world.actions).not.toContain('AbandonVolume');
+  expect(trial.condition('DrainBlocked')).toMatch(/^True ReplicasMissing/);
+});
+
 test('a laggard gets its volume back if the free host has none', async () => {
   const platform = await ModelPlatform.start();
   const { trial } = platform;

@@ -17,6 +17,7 @@ export async function upgradedUnattended(seed: number): Promise<void> {
   const next = (): string => hosts.splice(between(random, 0, hosts.length - 1), 1).join();
   if (chance(random, 0.5)) {
     platform.slow(between(random, 1, replicas));
+    trial.records.areLaggardsBypassed = chance(random, 0.5);
     platform.addHost();
     await trial.run(NOTICE_MS);
   }
@@ -41,10 +42,11 @@ async function allCordoned(nodesPerHost?: number): Promise<void> {
 }
 
 /** Node 2 lags, and the host of this node is drained. */
-async function drainedBesideLag(ordinal: number): Promise<void> {
+async function drainedBesideLag(ordinal: number, isBypassed = false): Promise<void> {
   const platform = await ModelPlatform.start({ hasUnreplicatedTopic: true });
   platform.trial.isUnforced = true;
   platform.slow(2);
+  platform.trial.records.areLaggardsBypassed = isBypassed;
   await platform.trial.run(NOTICE_MS);
   await platform.replace(platform.hostOf(ordinal));
   if (platform.trial.nodes.isUp(2) && !platform.trial.nodes.isCaughtUp(2))
@@ -86,6 +88,7 @@ export const UNATTENDED_STORIES = {
   allSharedCordoned: () => allCordoned(2),
   laggardDrained: () => drainedBesideLag(2),
   drainedBesideLaggard: () => drainedBesideLag(1),
+  drainedBesideBypassed: () => drainedBesideLag(1, true),
   soleReplicasVanish,
   soleReplicasReturn,
   twoForcedOut,

@@ -31,7 +31,8 @@ export function drainBlocked(situation: Situation): Blocked {
   const laggard = laggardOf(situation);
   if (laggard !== null) return behindLaggard(situation, laggard.place);
   const turn = turnOf(situation);
-  if (turn !== null) return evacuating(situation, turn.place);
+  if (turn !== null && waiting.every((place) => isSpare(situation, place)))
+    return evacuating(situation, turn.place);
   const [, reason, message] = replicatedAndSpread(situation);
   return [
     'True',

@@ -3,6 +3,7 @@
  * If a host is free, the node gives up its volume and is refilled there (ADR 0391).
  */
 import { LAGGARD_ANNOTATION, drainNoteOf } from '../../api/drainNotes.ts';
+import type { DrainNote } from '../../api/drainNotes.ts';
 import { sharesHosts } from '../../api/placement.ts';
 import { budgetOf } from '../replication/budget.ts';
 import { ofReplicatedTopics, reportOf } from '../replication/report.ts';
@@ -20,6 +21,7 @@ const LAG_MS_MIN = 60_000;
 interface Laggard {
   readonly ordinal: number;
   readonly sinceMs: number;
+  readonly backlog: number;
   readonly place: Place;
 }
 
@@ -34,17 +36,42 @@ export function laggardOf(situation: Situation): Laggard | null {
     lagging.find((each) => isSpare(situation, each)) ??
     lagging.find(({ ordinal }) => ordinal === note?.ordinal);
   if (place === undefined || cordonedPlaces(situation).every((each) => each === place)) return null;
-  const sinceMs = note?.ordinal === place.ordinal ? note.sinceMs : null;
-  return { place, ordinal: place.ordinal, sinceMs: sinceMs ?? observed.nowMs };
+  const fresh = {
+    place,
+    ordinal: place.ordinal,
+    sinceMs: observed.nowMs,
+    backlog: backlogOf(situation),
+  };
+  if (note?.ordinal !== place.ordinal) return isOrdinaryRefill(situation, place) ? null : fresh;
+  return continued(situation, fresh, note);
 }
 
-/** Replicas are incomplete although no disk is being refilled, or nothing says otherwise. */
+/** The wait starts over if the backlog has shrunk by its end. */
+function continued(situation: Situation, fresh: Laggard, note: DrainNote): Laggard {
+  const noted = { ...fresh, sinceMs: note.sinceMs ?? fresh.sinceMs, backlog: note.backlog ?? 0 };
+  return isDue(situation, noted) && fresh.backlog < noted.backlog ? fresh : noted;
+}
+
+/** Replicas are incomplete, or nothing says otherwise. */
 function mayBeBehind({ observed: { admin } }: Situation): boolean {
   const report = reportOf(ofReplicatedTopics(admin.cluster));
   if (report === null) return true;
-  if (admin.cluster?.replication === undefined) return false;
-  const isRefilling = admin.cluster.segments.underReplicated > (report.lostUnreplicated ?? 0);
-  return !isRefilling && report.state !== 'Complete';
+  return admin.cluster?.replication !== undefined && report.state !== 'Complete';
+}
+
+/** Counts the segments to copy whole: those of a lost disk, or sealed without a degraded node. */
+function backlogOf({ observed: { admin } }: Situation): number {
+  const { segments, replication } = admin.cluster ?? {};
+  return (segments?.underReplicated ?? Infinity) - (replication?.lostUnreplicated ?? 0);
+}
+
+/** A refill of large segments shows no progress for long, and must not start over because of that. */
+function isOrdinaryRefill(situation: Situation, { member }: Place): boolean {
+  return backlogOf(situation) > 0 && member?.degraded === undefined;
+}
+
+function isDue(situation: Situation, { sinceMs }: Laggard): boolean {
+  return situation.observed.nowMs - sinceMs >= Math.max(LAG_MS_MIN, holdMs(situation));
 }
 
 /** Says why the operator leaves a laggard on its host; null if it moves it in time. */
@@ -61,8 +88,8 @@ export function whyLaggardStays({ observed }: Situation, ordinal: number): strin
 export function relocateLaggard(situation: Situation): Step | null {
   const laggard = laggardOf(situation);
   if (laggard === null || whyLaggardStays(situation, laggard.ordinal) !== null) return null;
-  const { place, sinceMs } = laggard;
-  if (situation.observed.nowMs - sinceMs < Math.max(LAG_MS_MIN, holdMs(situation))) return null;
+  const { place } = laggard;
+  if (!isDue(situation, laggard) || isOrdinaryRefill(situation, place)) return null;
   // There is an estimate only while the backlog is below its recent peak.
   if (reportOf(situation.observed.admin.cluster)?.remainingMs !== null) return null;
   const isSafe = isSpare(situation, place) && !awaitsEvacuation(situation, [place]);

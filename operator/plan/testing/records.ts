@@ -12,6 +12,7 @@ const SEGMENT_BYTES = 2 ** 30;
 const COPY_TICKS = 10;
 /** Producers fill a segment this often, also while a node is away. */
 const WRITE_TICKS = 50;
+const DEGRADATION = { symptom: 'Network', ageMs: 0, probationMs: 0, wellMs: 0 } as const;
 
 /** The ids of the disks that have ever held a complete replica. */
 type Segment = Set<string>;
@@ -26,6 +27,8 @@ export class ModelRecords {
   unreportedNodes: readonly number[] = [];
   /** The disks on hosts with a bad link. They never get the newest records. */
   readonly lagging = new Set<string>();
+  /** Their nodes are degraded at times, and a segment was sealed without them. */
+  areLaggardsBypassed = false;
   readonly #segments: Segment[] = [];
   #ticks = 0;
 
@@ -59,14 +62,19 @@ export class ModelRecords {
   describe(status: ClusterStatus): ClusterStatus {
     const { nodes, segments, leader } = status;
     const short = this.#segments.filter((segment) => registered(segment, nodes).length < REPLICAS);
+    const bypassed = nodes.filter(
+      ({ diskId, isAlive }) => this.areLaggardsBypassed && isAlive && this.lagging.has(diskId),
+    );
+    const degraded = this.#ticks % WRITE_TICKS < WRITE_TICKS / 2 ? bypassed : [];
     return {
       ...status,
       replicasMax: REPLICAS,
       nodes: nodes.map((node) => ({
         ...node,
+        ...(degraded.includes(node) && { degraded: DEGRADATION }),
         replicas: this.#segments.filter((segment) => segment.has(node.diskId)).length,
       })),
-      segments: { ...segments, underReplicated: short.length },
+      segments: { ...segments, underReplicated: short.length + bypassed.length },
       ...(this.isOld || !leader.isFresh ? {} : { replication: this.#report(nodes) }),
     };
   }
