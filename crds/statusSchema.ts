@@ -157,6 +157,12 @@ export const status = object({
     'The state of each node, as reported by its pod and by the nodes themselves.',
     listOf(nodeStatus, 99),
   ),
+  bootstrapServers: Type.Optional(
+    described(
+      'The bootstrap address for clients inside Kubernetes.',
+      Type.String({ maxLength: 253 }),
+    ),
+  ),
   listeners: Type.Optional(
     described(
       'The bootstrap servers of each external listener that has an address.',

@@ -157,7 +157,7 @@ export const userStatus = object({
   userName: described('The name of the user.', Type.String({ maxLength: 512 })),
   secretName: Type.Optional(
     described(
-      'The Secret with the user name, password or client certificate, cluster address and, with TLS, CA certificate.',
+      'The Secret with the user name, password or client certificate, cluster address, Kafka client properties and, with TLS, CA certificate. With spec.password, it is your Secret, and the rest is in CLUSTER-user-NAME.',
       Type.String({ maxLength: 253 }),
     ),
   ),

@@ -1819,6 +1819,10 @@ spec:
                         type: string
                         description: When the operator first saw that the node's host was deleted, or its volume was empty or gone.
                           `spec.storage.lostDiskHold` counts from then.
+                bootstrapServers:
+                  maxLength: 253
+                  type: string
+                  description: The bootstrap address for clients inside Kubernetes.
                 listeners:
                   type: array
                   maxItems: 16

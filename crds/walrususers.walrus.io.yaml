@@ -275,8 +275,9 @@ spec:
                 secretName:
                   maxLength: 253
                   type: string
-                  description: The Secret with the user name, password or client certificate, cluster address and, with TLS, CA
-                    certificate.
+                  description: The Secret with the user name, password or client certificate, cluster address, Kafka client properties
+                    and, with TLS, CA certificate. With spec.password, it is your Secret, and the rest is in
+                    CLUSTER-user-NAME.
                 passwordVersion:
                   maxLength: 128
                   type: string

@@ -1821,6 +1821,10 @@ spec:
                         type: string
                         description: When the operator first saw that the node's host was deleted, or its volume was empty or gone.
                           `spec.storage.lostDiskHold` counts from then.
+                bootstrapServers:
+                  maxLength: 253
+                  type: string
+                  description: The bootstrap address for clients inside Kubernetes.
                 listeners:
                   type: array
                   maxItems: 16
@@ -3215,8 +3219,9 @@ spec:
                 secretName:
                   maxLength: 253
                   type: string
-                  description: The Secret with the user name, password or client certificate, cluster address and, with TLS, CA
-                    certificate.
+                  description: The Secret with the user name, password or client certificate, cluster address, Kafka client properties
+                    and, with TLS, CA certificate. With spec.password, it is your Secret, and the rest is in
+                    CLUSTER-user-NAME.
                 passwordVersion:
                   maxLength: 128
                   type: string

@@ -33,6 +33,30 @@ afterEach(async () => {
   fs.rmSync(directory, { recursive: true });
 });
 
+type SecretData = Record<string, string>;
+
+async function userSecret(): Promise<SecretData> {
+  return JSON.parse(
+    await sea.kubectl(['get', 'secret/sea-user-shop', '-o=jsonpath={.data}']),
+  ) as SecretData;
+}
+
+async function declareUser(): Promise<SecretData> {
+  const metadata = { name: 'shop', namespace: sea.namespace };
+  await sea.kube.apply([
+    { apiVersion: 'walrus.io/v1alpha1', kind: 'WalrusUser', metadata, spec: { cluster: sea.name } },
+  ]);
+  await sea.kubectl(['wait', 'wuser/shop', '--for=condition=Ready', '--timeout=60s']);
+  return await userSecret();
+}
+
+/** Its Secret has only gained keys, and its password was not set again. */
+async function expectUserKept(before: SecretData): Promise<void> {
+  expect(await userSecret()).toMatchObject({ ...before, 'java.properties': expect.any(String) });
+  expect(await sea.kubectl(['get', 'events'])).not.toContain('shop has the password of');
+  await sea.kubectl(['wait', 'wuser/shop', '--for=condition=Ready', '--timeout=60s']);
+}
+
 for (const [version, commit] of Object.entries(RELEASES)) {
   // A clone without history has nothing to begin with.
   const testOfHistory = isKnown(commit) ? test : test.skip;
@@ -49,6 +73,9 @@ for (const [version, commit] of Object.entries(RELEASES)) {
       await sea.helmInstall(['--set-json', `cluster=${cluster}`], { chart, image });
       await sea.ready();
 
+      const hasUsers = fs.existsSync(path.join(chart, 'crds', 'walrususers.walrus.io.yaml'));
+      const secret = hasUsers ? await declareUser() : null;
+
       const before = await sea.uids();
       const report = await sea.underLoad('upgraded', async () => {
         const apply = ['apply', '--server-side', '--force-conflicts', '-f', DEFINITIONS];
@@ -60,6 +87,8 @@ for (const [version, commit] of Object.entries(RELEASES)) {
         expect(JSON.parse(finalized)).toMatchObject({ featureLevel: FEATURE_LEVEL_MAX });
       });
       expect(report).toMatchObject(WHOLE);
+
+      if (secret !== null) await expectUserKept(secret);
 
       // A field that the definition of 0.1.0 did not have.
       const upgraded = await sea.uids();

@@ -220,6 +220,7 @@ export const FIELDS: readonly string[] = [
   'status.nodes.diskId',
   'status.nodes.caughtUp',
   'status.nodes.diskMissingSince',
+  'status.bootstrapServers',
   'status.listeners',
   'status.listeners.name',
   'status.listeners.bootstrapServers',

@@ -3,7 +3,8 @@ import { wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { ownSecretOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
-import { namesOf } from '../desired/names.ts';
+import { clientProperties } from '../desired/clientProperties.ts';
+import { bootstrapAddressOf, namesOf } from '../desired/names.ts';
 import { certificateView } from '../observe/certificates.ts';
 import { nextUserValidity } from '../plan/security/certificates.ts';
 import { makeClientCertificate } from './certificates.ts';
@@ -41,6 +42,7 @@ export class UserCertificates {
       const made = makeClientCertificate(content, { certificate: authority, key });
       texts = { ...texts, 'tls.crt': made.certificate, 'tls.key': made.key };
     }
+    texts = { ...texts, ...propertiesOf(cluster, texts) };
     if (!isUpToDate(secret, texts))
       await this.#secrets.write(cluster, secretOf(cluster, user), texts);
     return null;
@@ -49,4 +51,9 @@ export class UserCertificates {
   async #read(cluster: WalrusCluster, name: string): Promise<Texts> {
     return (await this.#secrets.read(cluster, name))?.texts ?? {};
   }
+}
+
+function propertiesOf(cluster: WalrusCluster, texts: Texts): Texts {
+  const { 'ca.crt': ca = '', 'tls.crt': certificate = '', 'tls.key': key = '' } = texts;
+  return clientProperties({ address: bootstrapAddressOf(cluster), ca }, { certificate, key });
 }

@@ -5,9 +5,10 @@ import { API_VERSION, CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { USER_KIND, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
-import { CLIENT_PORT, claimLabelsOf, namesOf } from '../desired/names.ts';
-import { serverNameOf } from '../desired/security.ts';
+import { PASSWORD_OMITTED, clientProperties, isLiteral } from '../desired/clientProperties.ts';
+import { bootstrapAddressOf, claimLabelsOf, namesOf } from '../desired/names.ts';
 import type { KubernetesObject } from '../desired/types.ts';
+import { isRefusal } from '../kube/api.ts';
 import type { SecretTexts } from '../observe/security.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
@@ -24,12 +25,20 @@ export interface UserPassword {
   readonly password: string;
   /** Changes with the Secret. */
   readonly version: string;
+  /** The version before this pass updated the Secret's other keys, with the same password. */
+  readonly earlierVersion?: string;
   readonly secretName: string;
 }
 
 /** Why there is no password. */
 export interface NoPassword {
   readonly problem: string;
+}
+
+interface Login {
+  /** '' without TLS. */
+  readonly ca: string;
+  readonly password: string;
 }
 
 interface Change {
@@ -64,14 +73,56 @@ export class UserSecrets {
     if (isForeign(secret, user)) {
       return { problem: `The Secret ${secretName} belongs to something else. Delete it` };
     }
-    const known = secret?.texts['password'] ?? '';
-    if (known === '' && isThere && !hadSecret(user)) return null;
+    if (passwordIn(secret) === '' && isThere && !hadSecret(user)) return null;
+    return await this.#keepGenerated(cluster, user, { ca, secret });
+  }
+
+  async #keepGenerated(
+    cluster: WalrusCluster,
+    user: WalrusUser,
+    { ca, secret }: { readonly ca: string; readonly secret: SecretTexts | null },
+  ): Promise<UserPassword> {
+    const known = passwordIn(secret);
+    const earlier = secret !== null &&
+      known !== '' && { earlierVersion: versionIn(cluster, secret.version) };
     const password = known || randomBytes(PASSWORD_BYTES).toString('base64url');
-    const texts = { ...contactOf(cluster, user, ca), password };
+    const texts = { ...loginOf(cluster, user, { ca, password }), password };
     const version = isUpToDate(secret, texts)
       ? secret.version
       : await this.#writeOwn(cluster, user, texts);
-    return { password, secretName, version: versionIn(cluster, version) };
+    return {
+      password,
+      secretName: ownSecretOf(user),
+      version: versionIn(cluster, version),
+      ...earlier,
+    };
+  }
+
+  /**
+   * Keeps client properties for a user with `spec.password`, which also works without them.
+   * @returns what the properties of any user lack, for its status, or ''.
+   * @throws {KubeError}, {Deposed}
+   */
+  async keepProperties(cluster: WalrusCluster, user: WalrusUser, login: Login): Promise<string> {
+    const remark = isLiteral(login.password) ? '' : PASSWORD_OMITTED;
+    if (user.spec.password === undefined) return remark;
+    const name = ownSecretOf(user);
+    const secret = await this.#secrets.read(cluster, name);
+    if (isForeign(secret, user))
+      return `No client properties were written, because the Secret ${name} is not the operator's`;
+    // The key `password` is only for a generated one: a copy would outlive `spec.password`.
+    const generated = passwordIn(secret);
+    const texts = {
+      ...loginOf(cluster, user, login),
+      ...(generated !== '' && { password: generated }),
+    };
+    try {
+      if (!isUpToDate(secret, texts)) await this.#writeOwn(cluster, user, texts);
+      return remark;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return `No client properties were written: ${error.message}`;
+    }
   }
 
   /** @returns the version of the Secret. */
@@ -137,9 +188,21 @@ function givenPassword(
 export function contactOf(cluster: WalrusCluster, user: WalrusUser, ca: string): Texts {
   return {
     username: userNameOf(user),
-    address: `${serverNameOf(cluster)}:${CLIENT_PORT}`,
+    address: bootstrapAddressOf(cluster),
     ...(ca === '' ? {} : { 'ca.crt': ca }),
   };
+}
+
+function loginOf(cluster: WalrusCluster, user: WalrusUser, { ca, password }: Login): Texts {
+  const endpoint = { address: bootstrapAddressOf(cluster), ca };
+  return {
+    ...contactOf(cluster, user, ca),
+    ...clientProperties(endpoint, { username: userNameOf(user), password }),
+  };
+}
+
+function passwordIn(secret: SecretTexts | null): string {
+  return secret?.texts['password'] ?? '';
 }
 
 /** Somebody has deleted it, to get a new password. */

@@ -203,7 +203,13 @@ export class UserReconciler {
       return;
     }
     const { secretName, version: passwordVersion } = password;
-    await this.#tell(changed, ['True', 'AsDeclared', ''], { found, secretName, passwordVersion });
+    const login = { ca, password: password.password };
+    const remark = await this.#secrets.keepProperties(cluster, user, login);
+    await this.#tell(changed, ['True', 'AsDeclared', remark], {
+      found,
+      secretName,
+      passwordVersion,
+    });
   }
 
   /** ACLs come first: removing one must take effect whatever else is wrong. */
@@ -248,7 +254,9 @@ export class UserReconciler {
   ): Promise<void> {
     const name = userNameOf(user);
     if (password === null) return;
-    if (names.has(name) && user.status?.passwordVersion === password.version) return;
+    // Setting the same password again would invalidate the user's HTTP session tokens.
+    const versions = [password.version, password.earlierVersion];
+    if (names.has(name) && versions.includes(user.status?.passwordVersion ?? '')) return;
     assertHeld(this.#options.term);
     await admin.upsertUser({ name, password: password.password });
     const what = names.has(name) ? 'has the password of' : 'was created with the password in';

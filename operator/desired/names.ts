@@ -65,6 +65,11 @@ export function kubectl({ metadata }: WalrusCluster, command: string): string {
   return `kubectl ${command} -n ${metadata.namespace}`;
 }
 
+/** Where clients inside Kubernetes connect first. */
+export function bootstrapAddressOf(cluster: WalrusCluster): string {
+  return `${namesOf(cluster).client}.${cluster.metadata.namespace}.svc:${CLIENT_PORT}`;
+}
+
 /** A node's host name, which stays the same when its pod moves. */
 export function nodeHost(cluster: WalrusCluster, pod: string): string {
   return `${pod}.${namesOf(cluster).nodes}.${cluster.metadata.namespace}.svc`;

@@ -3,6 +3,7 @@ import { sizeText } from '../../base/units.ts';
 import type { Condition } from '../api/conditions.ts';
 import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster, WalrusClusterStatus } from '../api/walrusCluster.ts';
+import { bootstrapAddressOf } from '../desired/names.ts';
 import type { PodView } from '../observe/types.ts';
 import type { Findings, ToldEvent } from './findings.ts';
 
@@ -84,6 +85,7 @@ function facts(findings: Findings, status: WalrusClusterStatus): readonly (reado
     ['survives host loss', verdict(cluster, 'SurvivesHostLoss')],
     ['nodes', `${ready}, metadata leader: ${leader ?? 'none'}`],
     ['version', `${version ?? 'several, or unknown'}${target}`],
+    ['bootstrap servers', bootstrapAddressOf(cluster)],
     ...store(findings, status),
     ...moving(status, replicas),
     ...underWay(findings, status),

@@ -1,7 +1,7 @@
 /** The status to write: the last one with what has changed. */
 import type { Condition } from '../api/conditions.ts';
 import type { WalrusClusterStatus } from '../api/walrusCluster.ts';
-import { podName, selectorOf } from '../desired/names.ts';
+import { bootstrapAddressOf, podName, selectorOf } from '../desired/names.ts';
 import type { Desired } from '../desired/types.ts';
 import type { Observed } from '../observe/types.ts';
 import { bootstrapServers } from './listeners.ts';
@@ -31,6 +31,7 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
     ...(clusterId === null ? {} : { clusterId }),
     ...(leader === null ? {} : { leader: podName(cluster, leader) }),
     nodes: places.map((place) => ({ ...nodeStatus(observed, place), ...holdOf(observed, place) })),
+    bootstrapServers: bootstrapAddressOf(cluster),
     ...listenersOf(observed),
     ...storeStatusOf(observed),
     ...moveStatusOf(situation),

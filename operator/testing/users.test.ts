@@ -70,6 +70,11 @@ class UserWorld extends World {
     return new X509Certificate(Buffer.from(data['tls.crt']!, 'base64'));
   }
 
+  textIn(name: string, key: string): string {
+    const data = this.server.find('Secret', NAMESPACE, name)?.['data'] as Record<string, string>;
+    return Buffer.from(data[key] ?? '', 'base64').toString();
+  }
+
   passwordIn(name: string): string {
     const secret = this.server.find('Secret', NAMESPACE, name);
     const { password = '' } = (secret?.['data'] ?? {}) as Readonly<Record<string, string>>;
@@ -101,6 +106,52 @@ test('a user gets a password in a Secret, rules and limits, and follows its obje
   const told = JSON.stringify([world.userOf('shop'), world.server.all('Event'), world.writes]);
   expect(told).not.toContain(password);
   expect(world.breaches).toEqual([]);
+});
+
+describe('client properties', () => {
+  const SECRET = 'sea-user-shop';
+
+  function expectPassword(world: UserWorld, password: string): void {
+    expect(world.passwords).toEqual({ shop: password });
+    expect(world.textIn(SECRET, 'java.properties')).toContain(`password="${password}";`);
+    expect(world.textIn(SECRET, 'librdkafka.properties')).toContain(`password=${password}\n`);
+  }
+
+  test('follow a generated password, a given one, and a generated one again', async () => {
+    const world = await UserWorld.open();
+    world.declare('shop');
+    await world.run(1000);
+    expectPassword(world, world.passwordIn(SECRET));
+    world.server.remove('Secret', NAMESPACE, SECRET);
+    world.declare('shop', { password: { secretName: 'mine', key: 'password' } });
+    for (const password of ['first', 'second']) {
+      world.putSecret('mine', password);
+      await world.run(2 * MINUTE_MS);
+      expectPassword(world, password);
+    }
+    world.declare('shop');
+    await world.run(1000);
+    expect(world.passwordIn(SECRET)).toHaveLength(32);
+    expectPassword(world, world.passwordIn(SECRET));
+  });
+
+  test('omit a password that would add a line, and the status says so', async () => {
+    const world = await UserWorld.open();
+    world.putSecret('mine', 'a\ndebug=all');
+    world.declare('shop', { password: { secretName: 'mine', key: 'password' } });
+    await world.run(1000);
+    expect(world.textIn(SECRET, 'librdkafka.properties')).not.toMatch(/password|debug/);
+    expect(world.userOf('shop').status?.conditions[0]?.message).toContain('omits sasl.password');
+  });
+
+  test('leave a given Secret of the same name alone, and its user ready', async () => {
+    const world = await UserWorld.open();
+    world.putSecret(SECRET, 'mine');
+    world.declare('shop', { password: { secretName: SECRET, key: 'password' } });
+    await world.run(1000);
+    expect([world.reason('shop'), world.passwords]).toEqual(['AsDeclared', { shop: 'mine' }]);
+    expect(world.textIn(SECRET, 'java.properties')).toBe('');
+  });
 });
 
 test('a user gets ACLs on transactional ids', async () => {
