@@ -4,6 +4,14 @@
  */
 import { entriesOf } from './command.ts';
 import type { CommandEntry } from './command.ts';
+import type * as kubeCommands from './commands/kube.ts';
+
+function kube(
+  name: keyof typeof kubeCommands,
+  summary: string,
+): Pick<CommandEntry, 'summary' | 'load'> {
+  return { summary, load: async () => (await import('./commands/kube.ts'))[name] };
+}
 
 export const COMMANDS: readonly CommandEntry[] = entriesOf({
   'Run Walrus': {
@@ -315,22 +323,14 @@ export const COMMANDS: readonly CommandEntry[] = entriesOf({
       summary: 'Runs the Kubernetes operator.',
       load: async () => (await import('./commands/operator.ts')).operator,
     },
-    'kube status': {
-      summary: "Shows a WalrusCluster's status and what the operator is waiting for.",
-      load: async () => (await import('./commands/kube.ts')).kubeStatus,
-    },
-    'kube console': {
-      summary: 'Opens the web console through a port-forward.',
-      load: async () => (await import('./commands/kube.ts')).kubeConsole,
-    },
-    'kube backup': {
-      summary: 'Backs a WalrusCluster up to its bucket now.',
-      load: async () => (await import('./commands/kube.ts')).kubeBackup,
-    },
-    'kube bundle': {
-      summary: 'Collects logs, events and objects into a support bundle.',
-      load: async () => (await import('./commands/kube.ts')).kubeBundle,
-    },
+    'kube status': kube(
+      'kubeStatus',
+      "Shows a WalrusCluster's status and what the operator is waiting for.",
+    ),
+    'kube console': kube('kubeConsole', 'Opens the web console through a port-forward.'),
+    'kube proxy': kube('kubeProxy', 'Lets Kafka clients on this machine reach a WalrusCluster.'),
+    'kube backup': kube('kubeBackup', 'Backs a WalrusCluster up to its bucket now.'),
+    'kube bundle': kube('kubeBundle', 'Collects logs, events and objects into a support bundle.'),
   },
   Benchmarks: {
     'bench produce': {

@@ -7,6 +7,8 @@ const PROBLEM_LENGTH_MAX = 1000;
 const OPENERS: Readonly<Record<string, string>> = { darwin: 'open', win32: 'explorer' };
 
 interface Forward {
+  /** Of the kubeconfig. Default: the current one. */
+  readonly context?: string;
   readonly namespace: string;
   readonly pod: string;
   readonly port: number;
@@ -16,12 +18,13 @@ interface Forward {
 
 /** Forwards a port of 127.0.0.1 until the signal. @throws {Error} if kubectl ends before that. */
 export function portForward(
-  { namespace, pod, port, localPort }: Forward,
+  { context = '', namespace, pod, port, localPort }: Forward,
   signal: AbortSignal,
   onListening: (address: string) => void,
 ): Promise<void> {
   const args = [
     'port-forward',
+    ...(context === '' ? [] : [`--context=${context}`]),
     '--address',
     '127.0.0.1',
     '-n',

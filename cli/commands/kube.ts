@@ -1,10 +1,15 @@
 /** `walrus kube ...`, also as `kubectl walrus ...`. */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { decodeTextLeniently } from '../../base/text/encoding.ts';
+import { readUserText } from '../../client/io/userFile.ts';
 import type { ArgumentSpec, CommandBody, FlagSpec, Given } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
+import { podTunnels } from '../podTunnels.ts';
 import { openBrowser, portForward } from '../portForward.ts';
 import { EXIT } from '../output/output.ts';
 
+const PROXY_PORT = 9092;
 const NAMESPACE: FlagSpec = {
   kind: 'text',
   short: 'n',
@@ -117,6 +122,54 @@ export const kubeConsole: CommandBody = {
       if (!isGiven(context, 'no-browser'))
         openBrowser(url, () => output.note('walrus: open this URL in a browser'));
     });
+    return undefined;
+  },
+};
+
+export const kubeProxy: CommandBody = {
+  endsBySignal: true,
+  args: [NAME],
+  flags: {
+    namespace: NAMESPACE,
+    port: {
+      kind: 'integer',
+      value: 'PORT',
+      description: 'The local bootstrap port.',
+      default: String(PROXY_PORT),
+    },
+  },
+  notes: [
+    'Listens on 127.0.0.1 until Ctrl-C, and reaches each node with `kubectl port-forward`. Clients connect without TLS, and authenticate with their own SASL credentials.',
+    'Nodes with TLS are verified with the CA in their Secret, unless you pass `--tls-ca-file`.',
+    ACCESS,
+  ],
+  async run(context) {
+    const { output, signal } = context;
+    const inspect = await import('../../operator/inspect/main.ts');
+    const caFile = textOf(context, 'tls-ca-file');
+    const ca = caFile === undefined ? null : await readUserText(caFile, decodeTextLeniently);
+    const asked = { name: context.args[0] ?? null, namespace: namespaceOf(context) };
+    const target = await inspect.kubeProxy(asked, ca);
+    const ended = new AbortController();
+    const tunnelTo = await podTunnels(target, AbortSignal.any([signal, ended.signal]));
+    let lastProblem = '';
+    const proxy = new inspect.KafkaProxy({
+      ...target,
+      tunnelTo: (nodeId) => tunnelTo(target.podOf(nodeId)),
+      onProblem(problem) {
+        if (problem !== lastProblem) output.note(`walrus: ${problem}`);
+        lastProblem = problem;
+      },
+    });
+    try {
+      const bootstrapServers = await proxy.start(integerOf(context, 'port') ?? PROXY_PORT);
+      output.result({ bootstrapServers }, `bootstrap.servers=${bootstrapServers}`);
+      output.note('walrus: use security.protocol=SASL_PLAINTEXT, or PLAINTEXT without a user');
+      if (!signal.aborted) await once(signal, 'abort');
+    } finally {
+      proxy.close();
+      ended.abort();
+    }
     return undefined;
   },
 };

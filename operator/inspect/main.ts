@@ -17,6 +17,10 @@ import type { Findings } from './findings.ts';
 import { statusText } from './statusText.ts';
 import { consoleTarget } from './consoleTarget.ts';
 import type { ConsoleTarget } from './consoleTarget.ts';
+import { proxyTarget } from './proxy/proxyTarget.ts';
+import type { ProxyTarget } from './proxy/proxyTarget.ts';
+
+export { KafkaProxy } from './proxy/kafkaProxy.ts';
 
 const FILE_MODE = 0o600;
 const CLOCK = new RealClock();
@@ -82,6 +86,13 @@ export async function kubeBundle(
 export async function kubeConsole(asked: Asked): Promise<ConsoleTarget> {
   return await withApi(asked, async (api, question) =>
     consoleTarget(await findingsFor(api, question)),
+  );
+}
+
+/** @param ca - null: from the nodes' Secret. @throws {Error} with what to do. */
+export async function kubeProxy(asked: Asked, ca: string | null): Promise<ProxyTarget> {
+  return await withApi(asked, async (api, question) =>
+    proxyTarget(api, await findingsFor(api, question), ca),
   );
 }
 

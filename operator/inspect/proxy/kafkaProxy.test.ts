@@ -1,0 +1,85 @@
+/** The proxy in front of real nodes with TLS and required authentication. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { localCertificate } from '../../../cli/dev/certificate.ts';
+import { startCluster } from '../../../cli/dev/index.ts';
+import type { TestCluster } from '../../../cli/dev/index.ts';
+import { Wire } from '../../../e2e/kafka/wire.ts';
+import { KafkaProxy } from './kafkaProxy.ts';
+
+const DEAD_NODE = 9;
+const wire = new Wire({ user: 'ann', password: 'secret' });
+const problems: string[] = [];
+const proxies: KafkaProxy[] = [];
+let cluster: TestCluster;
+let bootstrap: string;
+
+function portOf(address: string): number {
+  return Number(address.split(':')[1]);
+}
+
+function startProxy(port = 0, ca = cluster.tls === false ? '' : cluster.tls.ca): Promise<string> {
+  const proxy = new KafkaProxy({
+    nodeIds: [DEAD_NODE, 1],
+    trust: { ca, servername: 'localhost' },
+    tunnelTo: (nodeId) => Promise.resolve(portOf(cluster.node(nodeId).address)),
+    onProblem: (problem) => problems.push(problem),
+  });
+  proxies.push(proxy);
+  return proxy.start(port);
+}
+
+beforeAll(async () => {
+  cluster = await startCluster({
+    tls: true,
+    topics: ['orders'],
+    users: [{ name: 'ann', password: 'secret' }],
+  });
+  bootstrap = await startProxy();
+});
+
+afterAll(async () => {
+  wire.close();
+  for (const proxy of proxies) proxy.close();
+  await cluster.stop();
+});
+
+test("every version of every response advertises the node's loopback port", async () => {
+  const { brokers } = await wire.send(bootstrap, 'DescribeCluster', 1, {});
+  const local = { host: '127.0.0.1', port: brokers[0]!.port };
+  expect(brokers).toMatchObject([local]);
+  expect(local.port).not.toBe(portOf(cluster.node(1).address));
+  const address = `${local.host}:${local.port}`;
+  for (let version = 0; version <= 12; version++) {
+    const topics = [{ name: 'orders' }];
+    expect(await wire.send(address, 'Metadata', version, { topics })).toMatchObject({
+      brokers: [local],
+      topics,
+    });
+  }
+  for (let version = 0; version <= 6; version++) {
+    const found = await wire.send(address, 'FindCoordinator', version, {
+      key: 'g',
+      coordinatorKeys: ['g'],
+    });
+    expect(found.coordinators[0] ?? found).toMatchObject(local);
+  }
+});
+
+test('one authenticated client admits no other', async () => {
+  await wire.send(bootstrap, 'Metadata', 9, {});
+  await expect(new Wire().send(bootstrap, 'Metadata', 9, {})).rejects.toThrow('closed');
+  const wrong = new Wire({ user: 'ann', password: 'wrong' });
+  await expect(wrong.send(bootstrap, 'Metadata', 9, {})).rejects.toThrow('cannot authenticate');
+});
+
+test('a client with TLS gets advice', async () => {
+  await expect(new Wire(null, { tls: {} }).send(bootstrap, 'Metadata', 9, {})).rejects.toThrow();
+  expect(problems).toEqual([expect.stringContaining('SASL_PLAINTEXT')]);
+});
+
+test('it does not start with another CA, or on a port that is taken', async () => {
+  await expect(startProxy(0, localCertificate().certificate)).rejects.toThrow(
+    /node 1.*certificate/,
+  );
+  await expect(startProxy(portOf(bootstrap))).rejects.toThrow(/EADDRINUSE.*--port/);
+});
