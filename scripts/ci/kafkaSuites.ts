@@ -24,6 +24,8 @@ export const FRAMEWORKS = [
   'streams-disaster',
   'franz-go',
   'migration',
+  'user-secret',
 ] as const;
 
-export type Framework = (typeof FRAMEWORKS)[number];
+/** `schema-registry` needs an installed Karapace, which CI does not have. */
+export type Framework = (typeof FRAMEWORKS)[number] | 'schema-registry';

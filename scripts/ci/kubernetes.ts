@@ -17,6 +17,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'cases/poolMove': 8,
   'cases/poolUnattended': 9,
   'cases/poolUpgrade': 9,
+  'cases/quickstart': 9,
   'cases/returningHosts': 7,
   'cases/volumes': 10,
   'cases/failures': 6,

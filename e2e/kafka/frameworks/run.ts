@@ -10,9 +10,11 @@ import { FRANZ_GO } from './franzGo.ts';
 import { MIGRATION } from './migration.ts';
 import { MIRROR_MAKER } from './mirrorMaker.ts';
 import { QUICK_STARTS } from './quickStarts.ts';
+import { SCHEMA_REGISTRY } from './schemaRegistry.ts';
 import { Site } from './site.ts';
 import type { Trial } from './site.ts';
 import { STREAMS } from './streams.ts';
+import { USER_SECRET } from './userSecret.ts';
 
 export const TRIALS: readonly Trial[] = [
   ...STREAMS,
@@ -22,6 +24,8 @@ export const TRIALS: readonly Trial[] = [
   MIGRATION,
   MIRROR_MAKER,
   FRANZ_GO,
+  USER_SECRET,
+  ...SCHEMA_REGISTRY,
 ];
 
 export async function runFrameworks(run: Run, trials: readonly Trial[]): Promise<void> {

@@ -1,0 +1,117 @@
+/**
+ * Karapace, with the command, environment and ACLs of examples/kubernetes/schema-registry.yaml.
+ * It is not on PyPI, so `KARAPACE_PYTHON` names an interpreter that has it.
+ */
+import fs from 'node:fs';
+import { parseAllDocuments } from 'yaml';
+import { assertDefined } from '../../../base/assert.ts';
+import { freePorts } from '../../../base/testing/ports.ts';
+import { startCluster } from '../../../cli/dev/index.ts';
+import type { TestCluster } from '../../../cli/dev/index.ts';
+import { connect } from '../../../client/index.ts';
+import type { WalrusUser } from '../../../operator/api/walrusUser.ts';
+import { userChange } from '../../../operator/plan/security/users.ts';
+import { ROOT } from '../../kube/root.ts';
+import { ClientProcess } from '../clientProcess.ts';
+import { eventually, expectEqual } from './site.ts';
+import type { Site, Trial } from './site.ts';
+
+const PYTHON = process.env['KARAPACE_PYTHON'] ?? '';
+const PASSWORD = 'secret';
+const VERSIONS = '/subjects/orders-value/versions';
+const REQUEST_MS_MAX = 30_000;
+const CONFLICT = 409;
+
+interface Container {
+  readonly command: readonly string[];
+  readonly env: readonly {
+    readonly name: string;
+    readonly value?: string;
+    readonly valueFrom?: { readonly secretKeyRef?: { readonly key: string } };
+  }[];
+}
+
+function manifest(): { user: WalrusUser; container: Container } {
+  const text = fs.readFileSync(`${ROOT}/examples/kubernetes/schema-registry.yaml`, 'utf8');
+  const [user, deployment] = parseAllDocuments(text).map((each) => each.toJS() as unknown) as [
+    WalrusUser,
+    { spec: { template: { spec: { containers: [Container] } } } },
+  ];
+  return { user, container: deployment.spec.template.spec.containers[0] };
+}
+
+function commandOf(cluster: TestCluster, port: number): string[] {
+  const { user, container } = manifest();
+  const secret: Record<string, string> = {
+    address: cluster.bootstrapServers,
+    username: user.metadata.name,
+    password: PASSWORD,
+  };
+  const variables = container.env.map(
+    ({ name, value, valueFrom }) =>
+      `${name}=${value ?? secret[valueFrom?.secretKeyRef?.key ?? ''] ?? ''}`,
+  );
+  const outsidePod = [
+    'KARAPACE_HOST=127.0.0.1',
+    'KARAPACE_ADVERTISED_HOSTNAME=127.0.0.1',
+    `KARAPACE_PORT=${port}`,
+    `KARAPACE_SSL_CAFILE=${cluster.caFile ?? ''}`,
+  ];
+  return ['env', ...variables, ...outsidePod, PYTHON, ...container.command.slice(1)];
+}
+
+/** Each version adds an optional field. */
+function schemaOf(version: number): string {
+  const fields = Array.from({ length: version }, (_, at) => ({
+    name: `f${at}`,
+    type: 'int',
+    default: 0,
+  }));
+  return JSON.stringify({ type: 'record', name: 'Order', fields });
+}
+
+async function call(port: number, path: string, schema?: string): Promise<unknown> {
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+    headers: { 'content-type': 'application/vnd.schemaregistry.v1+json' },
+    signal: AbortSignal.timeout(REQUEST_MS_MAX),
+    ...(schema !== undefined && { method: 'POST', body: JSON.stringify({ schema }) }),
+  });
+  return response.ok ? await response.json() : response.status;
+}
+
+async function run(site: Site): Promise<string> {
+  const { user } = manifest();
+  await using cluster = await startCluster({
+    nodes: 3,
+    tls: true,
+    users: ['admin', user.metadata.name].map((name) => ({ name, password: PASSWORD })),
+    settings: { accessControl: 'on', superUsers: 'admin' },
+  });
+  const { addresses, tls } = cluster;
+  const client = await connect({ addresses, tls, user: 'admin', password: PASSWORD });
+  const { add } = assertDefined(userChange(user, { rules: [], limits: {} }), 'The user has ACLs');
+  await client.admin.alterAcls({ add }).finally(() => client.close());
+
+  const [port = 0] = await freePorts(1);
+  const log = site.file('karapace.log');
+  const start = (): ClientProcess =>
+    new ClientProcess(commandOf(cluster, port), log, (line) => fs.appendFileSync(log, `${line}\n`));
+  const register = (id: number): Promise<void> =>
+    eventually(`schema ${id}`, () => call(port, VERSIONS, schemaOf(id)), { id });
+  const first = start();
+  await register(1);
+  expectEqual('an incompatible schema', await call(port, VERSIONS, '"string"'), CONFLICT);
+  for (const node of cluster.nodes) {
+    await node.kill();
+    await register(1 + node.id);
+    await node.start();
+  }
+  await first.stop('SIGKILL');
+  start();
+  await eventually('the versions after a crash', () => call(port, VERSIONS), [1, 2, 3, 4]);
+  await register(5);
+  return 'five versions, through a crash of each node and of the registry';
+}
+
+export const SCHEMA_REGISTRY: readonly Trial[] =
+  PYTHON === '' ? [] : [{ name: 'schema-registry', run }];
