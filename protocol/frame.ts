@@ -40,6 +40,8 @@ export interface FrameDecoderOptions {
   readonly remedy?: (sizeBytes: number) => string;
   /** A frame of up to this size gets all its memory at once, because its sender is trusted. */
   readonly trustedBytes?: number;
+  /** While true, a buffer is at most twice what has arrived. */
+  readonly isThrifty?: () => boolean;
   /** Provides the buffers for large frames, so that no frame is ever `isOwned`. */
   readonly pool?: BufferPool;
   /**
@@ -67,6 +69,7 @@ export class FrameDecoder {
   #kept: Uint8Array<ArrayBuffer> = new Uint8Array(0);
   #buffer: Uint8Array<ArrayBuffer> = this.#kept;
   #collected = 0;
+  #frameCount = 0;
   #error: WalrusError | null = null;
   #isStopped = false;
 
@@ -80,6 +83,22 @@ export class FrameDecoder {
   /** Bytes of an incomplete frame, with its length field. */
   get pendingBytes(): number {
     return this.#headerLength + this.#collected;
+  }
+
+  /** The size of the incomplete frame's content; 0 until that is known. */
+  get announcedBytes(): number {
+    return this.#headerLength < FRAME_HEADER_BYTES ? 0 : this.#header >>> 0;
+  }
+
+  /** How many frames have been passed on. */
+  get frameCount(): number {
+    return this.#frameCount;
+  }
+
+  /** Frees the buffer that is kept between frames, unless it is in use. */
+  trim(): void {
+    if (this.#kept.length > 0 && this.#collected === 0)
+      this.#buffer = this.#kept = new Uint8Array(0);
   }
 
   /** What has arrived of an incomplete frame's content. Valid until the next chunk. */
@@ -164,7 +183,9 @@ export class FrameDecoder {
     const needed = this.#collected + part.length;
     if (this.#buffer.length < needed) {
       const isTrusted = length <= (this.#options.trustedBytes ?? 0);
-      this.#grow(capacityFor(length, isTrusted ? length : needed));
+      if (this.#options.isThrifty?.() === true)
+        this.#grow(Math.min(length, Math.max(needed, 2 * this.#collected)));
+      else this.#grow(capacityFor(length, isTrusted ? length : needed));
     }
     const isInPlace = part.byteOffset === this.#collected && part.buffer === this.#buffer.buffer;
     if (!isInPlace) this.#buffer.set(part, this.#collected);
@@ -203,6 +224,7 @@ export class FrameDecoder {
     this.#headerLength = 0;
     this.#collected = 0;
     this.#buffer = this.#kept;
+    this.#frameCount += 1;
     this.#onFrame(frame, isOwned);
   }
 

@@ -15,6 +15,8 @@ export interface StreamHandlers {
    * ask after each `onData`. The next chunk is then the beginning of that memory.
    */
   room?(): Uint8Array | null;
+  /** The most that the owner wants in the next chunk. A stream may ask after each `onData`. */
+  readBytesMax?(): number;
   /** The queue of unsent bytes has become empty. */
   onDrain(): void;
   /**

@@ -4,6 +4,7 @@
  * parts together; every concern has its own file.
  */
 import type { WalrusError } from '../../base/errors.ts';
+import { WorkTurns } from '../../base/scheduling/workTurns.ts';
 import type { ByteStream, StreamHandlers } from '../../base/system/network.ts';
 import type { ClientProtocol, TopicMetricsSource } from '../metrics/metrics.ts';
 import { EVENT_LOOP } from '../../protocol/peer/eventLoop.ts';
@@ -11,7 +12,7 @@ import { EventLoopLoad } from '../metrics/eventLoopLoad.ts';
 import { TrafficMeter } from '../metrics/trafficMeter.ts';
 import { keepFormsDeclared } from '../security/formDeclaration.ts';
 import { Principal } from '../security/principal.ts';
-import type { SecurityOptions, Security } from '../security/security.ts';
+import type { SecurityOptions } from '../security/security.ts';
 import { securityOf } from '../security/security.ts';
 import { Backend } from '../services/backend.ts';
 import { servicesOf } from '../services/services.ts';
@@ -28,6 +29,7 @@ import { Budget } from '../start/serverContext.ts';
 import type { ServerContext, ServerOptions } from '../start/serverContext.ts';
 import { Flusher } from './text/textSession.ts';
 import type { HttpApiOptions } from './http/exchange.ts';
+import { NodeMemory } from './load/nodeMemory.ts';
 import { HttpApi } from './http/httpApi.ts';
 
 /** How often a drain checks whether everything is answered. */
@@ -60,7 +62,10 @@ export class ClientServer {
   /** Registers the requests of other nodes. Must be called before the node is registered. */
   constructor(parts: NodeParts, options: ClientServerOptions) {
     const security = securityOf(parts, options, options.security);
-    const context = contextOf(parts, options, security);
+    const context = contextOf(parts, options, {
+      isThrottled: (address) =>
+        security.quotas.isThrottled(address) || this.shared.memory.door.delays(address),
+    });
     keepFormsDeclared(context, options.security?.nameForms ?? []);
     const flusher = new Flusher();
     this.#context = context;
@@ -75,6 +80,7 @@ export class ClientServer {
       services: servicesOf(this.#backend, security),
       principalOf: (stream, own) => new Principal(security, stream, own),
       flusher,
+      memory: new NodeMemory(context),
       clients: this.#backend.clients.local,
     };
     this.http = options.http === undefined ? null : new HttpApi(this.shared, options.http);
@@ -199,13 +205,18 @@ export class ClientServer {
   }
 }
 
-function contextOf(parts: NodeParts, options: ServerOptions, { quotas }: Security): ServerContext {
+function contextOf(
+  parts: NodeParts,
+  options: ServerOptions,
+  quotas: ServerContext['quotas'],
+): ServerContext {
   return {
     ...options,
     parts,
     quotas,
     traffic: new TrafficMeter(options.clock, () => parts.metadata.metadata.topics),
     budget: new Budget(options.limits.maxNodeInFlightBytes),
+    turns: new WorkTurns(options.clock),
     noteBound: (name) => parts.bounds.note(name),
     onBug: (bug) => {
       options.clock.defer(() => {

@@ -5,21 +5,35 @@
 import type { ByteStream } from '../../base/system/network.ts';
 import type { ConnectionQuota } from '../security/quotas/connectionQuota.ts';
 import type { FrontendContext } from '../start/serverContext.ts';
+import type { FrameDecoder } from '../../protocol/frame.ts';
+import type { ConnectionMemory } from './load/connectionMemory.ts';
+import { Descriptions } from './load/descriptions.ts';
 
 /** How many requests of one connection may be pending, however small they are. */
 export const IN_FLIGHT_COUNT_MAX = 65_536;
 
 export class ClientStream {
+  readonly memory: ConnectionMemory;
+  readonly descriptions: Descriptions;
   readonly #context: FrontendContext;
   readonly #stream: ByteStream;
   readonly #quota: ConnectionQuota;
   /** As much is pending as may be. */
   #isFull = false;
+  /** Nothing but the node's door keeps the connection from being read. */
+  #wantsMore = true;
   #isPaused = false;
   #resumedMs = -Infinity;
   #isOpen = true;
 
-  constructor(context: FrontendContext, stream: ByteStream, quota: ConnectionQuota) {
+  constructor(
+    context: FrontendContext,
+    stream: ByteStream,
+    quota: ConnectionQuota,
+    memory: ConnectionMemory,
+  ) {
+    this.memory = memory;
+    this.descriptions = new Descriptions(memory.node);
     this.#context = context;
     this.#stream = stream;
     this.#quota = quota;
@@ -50,6 +64,7 @@ export class ClientStream {
 
   /** Whether replies pile up, so that no request with a large reply should be started. */
   get isCongested(): boolean {
+    if (this.memory.isBacklogged) return true;
     return this.#stream.pendingBytes >= this.#context.limits.maxConnectionInFlightBytes;
   }
 
@@ -88,12 +103,14 @@ export class ClientStream {
   write(bytes: Uint8Array, onReleased?: () => void): void {
     if (!this.#isOpen) return;
     this.#quota.take('consumeBytesPerSecond', bytes.length);
-    this.#stream.write(bytes, onReleased);
+    this.writeUncounted(bytes, onReleased);
   }
 
   /** As `write`, without counting the bytes against a quota. */
   writeUncounted(bytes: Uint8Array, onReleased?: () => void): void {
-    if (this.#isOpen) this.#stream.write(bytes, onReleased);
+    if (!this.#isOpen) return;
+    this.#stream.write(bytes, onReleased);
+    this.memory.noteUnsent(this.#stream.pendingBytes);
   }
 
   /** As `write`, for replies after which no request is pending. */
@@ -108,14 +125,29 @@ export class ClientStream {
    * Pauses or resumes reading, depending on how much is pending and how fast the user is.
    * @param isHeld - The session has a reason of its own to pause.
    */
-  balance(inFlightBytes: number, inFlightCount: number, isHeld = false): void {
+  balance(
+    decoder: FrameDecoder,
+    inFlightBytes: number,
+    inFlightCount: number,
+    isHeld = false,
+  ): void {
     if (!this.#isOpen) return;
     const { maxConnectionInFlightBytes: max } = this.#context.limits;
-    const bytes = inFlightBytes + this.#stream.pendingBytes;
+    const { pendingBytes } = this.#stream;
+    const bytes = inFlightBytes + pendingBytes;
     if (bytes >= max || inFlightCount >= IN_FLIGHT_COUNT_MAX) this.#isFull = true;
     else if (bytes <= max / 2 && inFlightCount <= IN_FLIGHT_COUNT_MAX / 2) this.#isFull = false;
-    const isPaused = isHeld || this.#isFull || !this.#quota.mayRead;
-    if (isPaused === this.#isPaused) return;
+    this.memory.noteUnsent(pendingBytes);
+    this.#wantsMore = !isHeld && !this.#isFull && this.#quota.mayRead && !this.memory.isBacklogged;
+    this.memory.noteRequests(decoder, inFlightBytes, this.#wantsMore);
+    if (this.memory.node.isCrowded) decoder.trim();
+    this.updateReading();
+  }
+
+  /** Applies the last `balance`, and what the node's door has decided since. */
+  updateReading(): void {
+    const isPaused = this.memory.isWaiting || !(this.#wantsMore || this.memory.isAwaited);
+    if (isPaused === this.#isPaused || !this.#isOpen) return;
     this.#resumedMs = this.pausedMs;
     this.#isPaused = isPaused;
     if (isPaused) this.#stream.pause();
@@ -133,5 +165,6 @@ export class ClientStream {
   closed(): void {
     this.#isOpen = false;
     this.#quota.end();
+    this.memory.close();
   }
 }

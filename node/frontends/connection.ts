@@ -21,6 +21,8 @@ import type { Services } from '../services/services.ts';
 import { BinarySession } from './binary/binarySession.ts';
 import { ClientStream } from './clientStream.ts';
 import { KafkaSession } from './kafka/kafkaSession.ts';
+import { ConnectionMemory } from './load/connectionMemory.ts';
+import type { NodeMemory } from './load/nodeMemory.ts';
 import { TextSession } from './text/textSession.ts';
 import type { Flusher } from './text/textSession.ts';
 
@@ -39,6 +41,7 @@ const TLS_REJECTION = Uint8Array.of(0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28);
 export interface SharedByConnections {
   readonly services: Services;
   readonly flusher: Flusher;
+  readonly memory: NodeMemory;
   readonly clients: Pick<LocalClients, 'opened' | 'closed'>;
   principalOf(
     peer: Pick<ByteStream, 'remoteAddress' | 'security'>,
@@ -61,7 +64,7 @@ export type Session = StreamHandlers & {
   readonly isIdle: boolean;
   /** Accepts nothing more, and ends once pending requests are answered. */
   finish(): void;
-  /** The user exceeds a limit, so the client has to wait. Tells it, if the protocol can. */
+  /** The client has to wait, for a quota or for memory. Tells it, if the protocol can. */
   onThrottled?(): void;
   /** For a session that outlives its stream: calls back once it has served all its requests. */
   whenServed?(callback: () => void): void;
@@ -94,7 +97,17 @@ export class Connection implements StreamHandlers {
       slowed: () => this.#session?.onThrottled?.(),
     });
     const { authenticator, caller, quota } = this.#principal;
-    this.#stream = new ClientStream(services.context, stream, quota);
+    const memory = new ConnectionMemory(shared.memory, {
+      remoteAddress: stream.remoteAddress,
+      isStranger: () => authenticator.isOwed,
+      onAdmitted: () => this.#stream.updateReading(),
+      onReview: (isWaiting) => {
+        if (isWaiting && stream.pendingBytes === 0) this.#session?.onThrottled?.();
+        this.onDrain();
+      },
+      destroy: () => stream.destroy(),
+    });
+    this.#stream = new ClientStream(services.context, stream, quota, memory);
     this.#options = options;
     const hasName = typeof stream.security?.certificateName === 'string';
     // A port rejects an encrypted connection only for its certificate.
@@ -150,7 +163,12 @@ export class Connection implements StreamHandlers {
     session.onData(chunk);
   }
 
+  readBytesMax(): number {
+    return this.#stream.memory.readBytesMax;
+  }
+
   onDrain(): void {
+    this.#stream.memory.noteUnsent(this.#stream.pendingBytes);
     this.#session?.onDrain();
   }
 

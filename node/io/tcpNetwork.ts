@@ -156,7 +156,9 @@ export class TcpNetwork implements Network {
   ): TcpStream {
     const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
     const stream = new TcpStream(address, this.#turns, arrival);
-    const isShared = this.#options.sharesBuffer && readInto(socket, this.#reader(stream));
+    const isShared =
+      this.#options.sharesBuffer &&
+      readInto(socket, this.#reader(stream), () => stream.readBytesMax);
     stream.attach(socket, { readsByEvents: !isShared });
     this.#keep(stream);
     stream.own(accept(stream));

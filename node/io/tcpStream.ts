@@ -23,6 +23,8 @@ import { DirectWriter } from './socketShortcuts.ts';
 const SMALL_PART_BYTES = 4 * KIB;
 /** The largest part that is made by copying. */
 const GATHER_BYTES = 64 * KIB;
+/** The size of an accepted connection's first read, which is set before it has an owner. */
+const FIRST_READ_BYTES = 16 * KIB;
 /** How long `end` waits for the other side before it closes permanently. */
 const LINGER_MS = 5_000;
 
@@ -124,6 +126,12 @@ export class TcpStream implements ByteStream {
   /** Registers what the network does when the stream has ended. */
   onceClosed(callback: () => void): void {
     this.#closedCallbacks.push(callback);
+  }
+
+  /** The most that the next read should take. */
+  get readBytesMax(): number {
+    if (this.#handlers === undefined) return FIRST_READ_BYTES;
+    return this.#handlers.readBytesMax?.() ?? Infinity;
   }
 
   /** Takes bytes from the socket. */

@@ -24,6 +24,9 @@ import type { Principal } from '../security/principal.ts';
 import type { ShareName } from '../state/shares.ts';
 import { Service } from './service.ts';
 
+/** An acquisition that takes longer is a long poll, which holds no memory. */
+const GRANT_MS_MAX = 100;
+
 /** What a Kafka client can do in its share session. Each topic needs Read. */
 export interface SessionHandle {
   readonly partitions: readonly SessionPartitionId[];
@@ -75,7 +78,7 @@ export class QueueService extends Service {
   ): SessionHandle | SessionProblem {
     const { group } = claim;
     this.guard.authorize(principal, 'Receive', [onGroup('Read', group)]);
-    const { shares, shareSessions, router } = this.backend;
+    const { shares, shareSessions, router, context } = this.backend;
     const session = shareSessions.enter(claim, reservation);
     if (typeof session === 'string') return session;
     const { lockId, close } = session;
@@ -98,6 +101,12 @@ export class QueueService extends Service {
         const failures = await this.#failuresOf(principal, names);
         const ready = names.filter((name) => !failures.has(name));
         const maxWaitMs = ready.length === names.length ? wanted.maxWaitMs : 0;
+        const { memory } = reservation;
+        const grant = memory.reserve(wanted.bytes);
+        if (grant !== null) await grant;
+        const expiry = memory.isLight
+          ? null
+          : context.clock.setTimer(GRANT_MS_MAX, () => memory.shrink(0));
         const results = await shares.acquire(ready, {
           ...wanted,
           maxWaitMs,
@@ -106,6 +115,13 @@ export class QueueService extends Service {
           confirmsEnd: maxWaitMs === 0,
           reservation,
         });
+        expiry?.cancel();
+        memory.settle(
+          [...results.values()].reduce(
+            (sum, each) => sum + ('batches' in each ? each.batches.length : 0),
+            0,
+          ),
+        );
         return names.map((name) => failures.get(name) ?? results.get(name));
       },
     };

@@ -100,6 +100,7 @@ export const FIXED_SEEDS: readonly FixedSeed[] = [
     reason: 'a node handed out jobs before the others knew of its return',
   },
   { seed: 4, focus: 'lastingOutage', reason: 'all disks hung, and doctor found nothing wrong' },
+  { seed: 1, focus: 'crowd', reason: 'clients ask a node for many times its memory' },
   { seed: 1, focus: 'hastyUpgrade', reason: 'a replica lags, and records go offline and are lost' },
   { seed: 3, focus: 'hastyUpgrade', reason: 'the signals with more nodes than replicas' },
   { seed: 501, focus: 'forcedRecovery', reason: 'a queue and a KIP-848 group continue afterwards' },

@@ -57,6 +57,8 @@ export const PROPERTIES = [
   'SurvivesAsReported',
   'SignalsTrue',
   'ProgressInFault',
+  'MemoryBounded',
+  'WaitsEnd',
   'RightNodeDegraded',
   'Retention',
   'TimeFound',

@@ -27,6 +27,7 @@ import { checkSignals } from './checkers/signals.ts';
 import { SpreadChecker } from './checkers/spread.ts';
 import { StateMachineSafety } from './checkers/stateMachineSafety.ts';
 import type { SimPartition } from './clientPort.ts';
+import { CROWD_LIMITS } from './crowd.ts';
 import { runForcedRecovery } from './forcedRecovery.ts';
 import { GroupUser } from './groupUser.ts';
 import { OWN_RUNS } from './ownRuns.ts';
@@ -114,7 +115,10 @@ class SimRun {
       ...(this.#beginsEarlier ? { timing: UPGRADE_TIMING } : {}),
       ...(trace === undefined ? {} : { trace }),
     });
-    this.#clients = new SimClients(this.#cluster, { alwaysRotateLeaders: seed % 2 === 1 });
+    this.#clients = new SimClients(this.#cluster, {
+      alwaysRotateLeaders: seed % 2 === 1,
+      ...(focus === 'crowd' && CROWD_LIMITS),
+    });
     this.#store =
       plan && new StoreUser({ plan, bucket, cluster: this.#cluster, clients: this.#clients });
     const further = drawWorkloadPlan(seed, focus);

@@ -233,6 +233,8 @@ export const SCENARIOS = {
   plannedOperations: () => null,
   /** One host has a lasting fault. It is a run of its own (unwell/unwellHost.ts). */
   unwellHost: () => null,
+  /** Clients ask for more than a node's memory. It is a run of its own (crowd.ts). */
+  crowd: () => null,
   /** Disks are replaced faster than they are refilled. It is a run of its own (hastyUpgrade.ts). */
   hastyUpgrade: () => null,
 } as const satisfies Readonly<Record<string, Scenario>>;

@@ -1,5 +1,6 @@
 /** What all parts of the client server share: the node's parts, its limits, and its metrics. */
 import type { BufferPool } from '../../base/binary/bufferPool.ts';
+import type { WorkTurns } from '../../base/scheduling/workTurns.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Logger } from '../../base/system/log.ts';
 import type { Recompressor } from '../../protocol/compression/recompress.ts';
@@ -14,7 +15,7 @@ export interface ServerLimits {
   readonly maxFrameBytes: number;
   /** The memory for requests and replies of one connection. */
   readonly maxConnectionInFlightBytes: number;
-  /** The same for all connections together. Beyond it, writes get OVERLOADED. */
+  /** The memory for the requests of all connections, and as much for their responses. */
   readonly maxNodeInFlightBytes: number;
   /** The largest batch, also decompressed, that the node's memory allows. Default: 64 MiB. */
   readonly maxBatchBytes?: number;
@@ -55,8 +56,6 @@ export interface ServerOptions {
 /** The bytes of pending requests and replies of this node's clients. */
 export class Budget {
   inFlightBytes = 0;
-  /** What requests that have not come whole take beyond the memory of their connections. */
-  excessBytes = 0;
   /** What the fetch sessions of Kafka clients take. It has its own limit. */
   fetchSessionBytes = 0;
   readonly #limitBytes: number;
@@ -77,12 +76,13 @@ export interface FrontendContext extends ServerOptions {
   /** Tells `walrus doctor` that a bound was reached. */
   noteBound(name: BoundName): void;
   readonly budget: Budget;
+  readonly turns: WorkTurns;
 }
 
 export interface ServerContext extends FrontendContext {
   readonly parts: NodeParts;
   readonly traffic: TrafficMeter;
-  /** Tells whether a quota may be why a client (`host:port`) is silent. */
+  /** Tells whether a quota or the node's load may be why a client (`host:port`) is silent. */
   readonly quotas: { isThrottled(address: string): boolean };
 }
 

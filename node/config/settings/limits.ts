@@ -38,8 +38,8 @@ export const LIMITS = {
     min: MIB,
     max: 64 * GIB,
     description:
-      'Memory for the requests and responses of all connections, beyond which writes fail with ' +
-      'OVERLOADED. At least `maxConnectionInFlightBytes`; the default grows to match.',
+      'Memory for the requests of all connections, and as much for their responses. Beyond it, ' +
+      'clients wait, or writes fail with OVERLOADED. At least `maxConnectionInFlightBytes`; the default grows to match.',
   }),
   maxPeerQueueBytes: bytes({
     default: 64 * MIB,

@@ -141,19 +141,22 @@ export class QueueRouter {
   ): Promise<ReceiveResponse | WalrusError[]> {
     const maxBytes = Math.min(RESPONSE_BYTES, reservation.wantedBytesMax);
     await reservation.take({ leastBytes: maxBytes, wantedBytes: maxBytes });
+    const grant = reservation.memory.reserve(maxBytes);
+    if (grant !== null) await grant;
     const failures: WalrusError[] = [];
     for (const led of reservation.isOpen ? leaders : []) {
       const request = { ...led, maxRecords, maxBytes, confirmsEnd: maxWaitMs === 0 };
       const result = await this.#call(led.leader, ACQUIRE_SHARES, request).catch(asWalrusError);
       if (result instanceof WalrusError) failures.push(result);
       else if (result.deliveries.length > 0) {
-        reservation.noteSize(
-          result.deliveries.reduce((sum, { batches }) => sum + batches.length, 0),
-        );
+        const bytes = result.deliveries.reduce((sum, { batches }) => sum + batches.length, 0);
+        reservation.noteSize(bytes);
+        reservation.memory.settle(bytes);
         if (!reservation.isOpen) await this.#giveBack(led, result);
         return result;
       }
     }
+    reservation.memory.settle(0);
     reservation.keep(0);
     return failures;
   }

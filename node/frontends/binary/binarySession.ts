@@ -101,9 +101,10 @@ export class BinarySession implements StreamHandlers {
     this.#budget = new ResponseBudget({
       limitBytes: services.context.limits.maxConnectionInFlightBytes,
       pool: services.context.buffers,
+      shared: stream.memory.node.responses,
       requestBytes: () => this.#inFlightBytes,
       unsentBytes: () => stream.pendingBytes,
-      isThrottled: () => stream.isThrottled,
+      isThrottled: () => stream.isThrottled || stream.memory.isBacklogged,
       wantedBytesMax: () => stream.replyBytesMax,
     });
     this.#decoder = new FrameDecoder({
@@ -112,6 +113,7 @@ export class BinarySession implements StreamHandlers {
       what: 'request',
       remedy: requestSizeAdvice,
       pool: services.context.buffers,
+      isThrifty: () => stream.memory.isThrifty,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -122,6 +124,7 @@ export class BinarySession implements StreamHandlers {
    */
   finish(): void {
     this.#isEnding = true;
+    this.#decoder.stop();
     this.#budget.endWaits();
     this.#endIfDone();
   }
@@ -168,7 +171,9 @@ export class BinarySession implements StreamHandlers {
 
   #balance(): void {
     this.#budget.changed();
-    this.#stream.balance(this.#inFlightBytes + this.#budget.takenBytes, this.#inFlightCount);
+    // Pings and heartbeats must still be read while fetches wait behind other clients.
+    const takenBytes = this.#budget.isInLine ? 0 : this.#budget.takenBytes;
+    this.#stream.balance(this.#decoder, this.#inFlightBytes + takenBytes, this.#inFlightCount);
   }
 
   #endIfDone(): void {
@@ -318,7 +323,14 @@ export class BinarySession implements StreamHandlers {
     const { maxFrameBytes } = this.#context.limits;
     const leastBytes = this.#responseBytes.get(call.name) ?? maxFrameBytes;
     await reservation.take({ leastBytes, wantedBytes: leastBytes });
-    return await this.#dispatch(call, reservation);
+    const admission = this.#stream.descriptions.admit(call.name);
+    if (admission === null) return await this.#dispatch(call, reservation);
+    const release = await admission;
+    try {
+      return await this.#dispatch(call, reservation);
+    } finally {
+      release();
+    }
   }
 
   /** Looks up the partition, behind the requests that already wait, and then begins in order. */
@@ -363,6 +375,7 @@ export class BinarySession implements StreamHandlers {
     }
     if (handed !== null) this.#context.metrics.read(1, handed.value.length);
     if (!LARGE_RESPONSES.has(call.name)) return;
+    this.#stream.descriptions.noteResponse(call.name, parts);
     const before = this.#responseBytes.get(call.name) ?? 0;
     this.#responseBytes.set(call.name, Math.max(before, bytes));
   }

@@ -247,8 +247,12 @@ describe('Produce and Fetch', () => {
       client.stream.write(half);
     }
     await cluster.run(1000);
-    expect(halves.map(({ isClosed }) => isClosed)).toEqual([false, true]);
-    halves[0]!.stream.end();
+    const doors = [...clients.servers.values()].map(({ shared }) => shared.memory.door);
+    expect(Math.max(...doors.map(({ arrivingBytes }) => arrivingBytes))).toBe(30 * MIB);
+    expect(halves.map(({ isClosed }) => isClosed)).toEqual([false, false]);
+    await cluster.run(12_000); // only the one that keeps the other waiting is closed
+    expect(halves.map(({ isClosed }) => isClosed)).toEqual([true, false]);
+    halves[1]!.stream.end();
   });
 
   test('repeats of an idempotent producer are stored once, and gaps are refused', async () => {

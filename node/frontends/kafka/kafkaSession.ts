@@ -7,7 +7,7 @@
  * memory is available again. Every request that has arrived whole is served, also after the
  * connection has closed and while the node stops: a producer with `acks=0` never sends it again.
  */
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { type WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { StreamHandlers } from '../../../base/system/network.ts';
 import { FrameDecoder } from '../../../protocol/frame.ts';
 import { encodeResponse } from '../../../protocol/kafka/frames.ts';
@@ -28,8 +28,6 @@ import type { Served } from './handlers.ts';
 const REQUEST_BYTES = 512;
 /** Lengths are signed. */
 const FRAME_BYTES_MAX = 2 ** 31 - 1;
-/** How often a paused large request checks whether the node has memory for it again. */
-const BUDGET_CHECK_MS = 10;
 const NOTHING = new Uint8Array(0);
 
 /** A request from its arrival until its response is written. */
@@ -63,10 +61,7 @@ export class KafkaSession implements StreamHandlers {
   /** The request that is being served must be answered before the next one begins. */
   #isAlone = false;
   #inFlightBytes = 0;
-  /** What a request that has not come whole takes beyond the memory of a connection. */
-  #excessBytes = 0;
   readonly #meter = new RequestMeter();
-  #isBudgetCheckPlanned = false;
   /** After SaslHandshake 0, the SASL exchange has no Kafka headers. */
   #hasBareTokens = false;
   /** Nothing more is read. */
@@ -92,9 +87,10 @@ export class KafkaSession implements StreamHandlers {
     this.#budget = new ResponseBudget({
       limitBytes,
       pool: buffers,
+      shared: stream.memory.node.responses,
       requestBytes: () => this.#inFlightBytes,
       unsentBytes: () => stream.pendingBytes,
-      isThrottled: () => stream.isThrottled,
+      isThrottled: () => stream.isThrottled || stream.memory.isBacklogged,
       wantedBytesMax: () => stream.replyBytesMax,
     });
     this.#decoder = new FrameDecoder({
@@ -105,6 +101,7 @@ export class KafkaSession implements StreamHandlers {
         'let the client send less at once, or raise --max-node-in-flight-bytes and any memory limit that lowers it',
       isBigEndian: true,
       pool: buffers,
+      isThrifty: () => stream.memory.isThrifty,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -124,7 +121,7 @@ export class KafkaSession implements StreamHandlers {
   onData(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     this.#readBytes += chunk.length;
-    const error = this.#decoder.push(chunk) ?? this.#excess();
+    const error = this.#decoder.push(chunk);
     this.#meter.charge(this.#stream, this.#decoder.begun);
     if (error !== null) this.#closeFor(error);
     this.#balance();
@@ -153,23 +150,10 @@ export class KafkaSession implements StreamHandlers {
     this.#endIfDone();
   }
 
-  /** An error when large requests that have not come whole take too much, on all connections. */
-  #excess(): WalrusError | null {
-    const { budget, limits } = this.#services.context;
-    const { pendingBytes } = this.#decoder;
-    const bytes = Math.max(0, pendingBytes - limits.maxConnectionInFlightBytes);
-    budget.excessBytes += bytes - this.#excessBytes;
-    this.#excessBytes = bytes;
-    if (bytes === 0 || budget.excessBytes <= limits.maxNodeInFlightBytes) return null;
-    const message = `Cannot read a Kafka request of over ${pendingBytes} bytes`;
-    return new WalrusError('OVERLOADED', `${message}: too many large ones come at once`);
-  }
-
   #stopReading(): void {
     this.#isEnding = true;
     this.#ended.resolve(undefined);
     this.#decoder.stop();
-    this.#excess();
   }
 
   #advance(): void {
@@ -187,24 +171,18 @@ export class KafkaSession implements StreamHandlers {
 
   /**
    * A node that is short of memory applies backpressure, because a rejected Produce would be lost
-   * or overtaken. Each connection still gets one request of ordinary size through at a time.
+   * or overtaken. Each connection still gets one small request through at a time.
    */
   #balance(): void {
     this.#budget.changed();
     const { length } = this.#entries;
-    const isHeld =
-      this.#services.context.budget.isExhausted && (length > 0 || this.#excessBytes > 0);
-    if (isHeld && length === 0) this.#planBudgetCheck();
-    this.#stream.balance(this.#inFlightBytes + this.#budget.takenBytes, length, isHeld);
-  }
-
-  #planBudgetCheck(): void {
-    if (this.#isBudgetCheckPlanned) return;
-    this.#isBudgetCheckPlanned = true;
-    this.#services.context.clock.setTimer(BUDGET_CHECK_MS, () => {
-      this.#isBudgetCheckPlanned = false;
-      this.#balance();
-    });
+    const isHeld = this.#services.context.budget.isExhausted && length > 0;
+    this.#stream.balance(
+      this.#decoder,
+      this.#inFlightBytes + this.#budget.takenBytes,
+      length,
+      isHeld,
+    );
   }
 
   #add(bytes: number): void {
@@ -327,18 +305,24 @@ export class KafkaSession implements StreamHandlers {
     const { context } = this.#services;
     const startMs = context.clock.monotonicMs();
     const reservation = this.#budget.reservation();
+    const admission = this.#stream.descriptions.admit(served.name);
+    const release = admission === null ? null : await admission;
     let answer: readonly Uint8Array[] = [];
     try {
-      const response = await served.serve(request, {
-        services: this.#services,
-        principal: this.#principal,
-        session: this.#state,
-        reservation,
-        api: served.name,
-        version: header.version,
-        readMs: entry.readMs,
-        client: { id: header.clientId, address: this.#stream.remoteAddress },
-      });
+      // A description changes nothing that a client relies on after it has left.
+      const isAbandoned = release !== null && !this.#stream.isOpen;
+      const response = isAbandoned
+        ? null
+        : await served.serve(request, {
+            services: this.#services,
+            principal: this.#principal,
+            session: this.#state,
+            reservation,
+            api: served.name,
+            version: header.version,
+            readMs: entry.readMs,
+            client: { id: header.clientId, address: this.#stream.remoteAddress },
+          });
       if (served.name === 'SaslHandshake') {
         this.#hasBareTokens = header.version === 0 && this.#state.mechanism !== null;
       }
@@ -347,6 +331,7 @@ export class KafkaSession implements StreamHandlers {
       if (isWalrusError(error)) this.#reject(error);
       else context.onBug(error);
     }
+    release?.();
     entry.response = answer;
     entry.onSent = () => reservation.buffers.release();
     this.#writeReady();
@@ -360,6 +345,7 @@ export class KafkaSession implements StreamHandlers {
     if (served === BARE_TOKEN) return [encodeBareToken(response as Uint8Array)];
     const { api } = served;
     const parts = encodeResponse(api, header, response);
+    this.#stream.descriptions.noteResponse(served.name, parts);
     const { throttle } = this.#stream;
     const isFetch = isConsuming(header.key);
     if (isFetch && served !== DEFERRED_FETCH && served !== DEFERRED_SHARE_FETCH)

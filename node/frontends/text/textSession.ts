@@ -111,6 +111,7 @@ export class TextSession implements StreamHandlers, PutOwner {
       maxFrameBytes: Math.min(services.context.limits.maxFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       raisedLimit: () => Math.min(services.node.raisedFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       what: 'command',
+      isThrifty: () => stream.memory.isThrifty,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -121,6 +122,7 @@ export class TextSession implements StreamHandlers, PutOwner {
    */
   finish(): void {
     this.#isEnding = true;
+    this.#decoder.stop();
     this.#dropWaiting();
     this.#endIfDone();
   }
@@ -186,7 +188,7 @@ export class TextSession implements StreamHandlers, PutOwner {
 
   #balance(): void {
     const count = this.#replies.size + (this.#waitingBytes === 0 ? 0 : this.#waiting.length);
-    this.#stream.balance(this.#replies.sizeBytes + this.#waitingBytes, count);
+    this.#stream.balance(this.#decoder, this.#replies.sizeBytes + this.#waitingBytes, count);
   }
 
   #onFrame(frame: Uint8Array): void {

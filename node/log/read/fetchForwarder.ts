@@ -8,6 +8,7 @@ import { unsealedSegment } from '../../state/queries.ts';
 import { fetchFrom, fetchInTurn } from './remoteFetch.ts';
 import type { Holder } from '../router.ts';
 import type { Reservation } from './responseBudget.ts';
+import type { ResponseMemory } from './responseMemory.ts';
 import { NO_BATCHES, bytesOf, isBehind, isEnough, partitionAt } from './fetchState.ts';
 import type { FetchServices, PartitionRead, PartitionFetch, FetchSpec } from './fetchState.ts';
 import type { LocalFetcher } from './localFetcher.ts';
@@ -33,6 +34,7 @@ interface SplitFetch {
   readonly results: FetchResult[];
   readonly leftMs: number;
   readonly reservation: Reservation | null;
+  readonly memory: ResponseMemory;
 }
 
 export class FetchForwarder {
@@ -44,12 +46,12 @@ export class FetchForwarder {
     this.#local = local;
   }
 
-  /** Completes the local results with those of other nodes. */
+  /** Completes the local results with those of other nodes. @returns null if memory is short. */
   async forward(
     request: FetchSpec,
     reads: readonly PartitionRead[],
-    { leftMs, reservation }: { leftMs: number; reservation: Reservation | null },
-  ): Promise<FetchResult[]> {
+    { leftMs, reservation, memory }: Pick<SplitFetch, 'leftMs' | 'reservation' | 'memory'>,
+  ): Promise<FetchResult[] | null> {
     const remotes: Remote[] = [];
     const results = reads.map((read, index): FetchResult => {
       if (!('holders' in read)) return read;
@@ -63,11 +65,14 @@ export class FetchForwarder {
     const maxBytes = await this.#reservePerNode(request, byNode.length, reservation);
     if (reservation?.isOpen === false) return results;
     const limits = { maxWaitMs, maxBytes, minBytes: request.minBytes };
-    const fetch = { request, byNode, limits, results, leftMs, reservation };
-    if (byNode.length === 1 && here.length === 0 && request.wakeUp === undefined) {
+    const fetch = { request, byNode, limits, results, leftMs, reservation, memory };
+    if (!holdExpected(fetch)) return null;
+    if (isOfOneNode(fetch)) {
       await orWaitsEnd([this.#fetchRemote(remotes, limits, results)], reservation);
     } else if (maxWaitMs > 0 && request.minBytes > 1) await this.#awaitMinBytes(fetch);
     else await this.#awaitAny(fetch);
+    if (!memory.tryHold(bytesOf(results))) return null;
+    memory.settle(bytesOf(results));
     return [...results];
   }
 
@@ -171,8 +176,28 @@ export class FetchForwarder {
       leastBytes: maxFrameBytes * nodesCount,
       wantedBytes: eachBytes * nodesCount,
     };
-    return Math.min(eachBytes, Math.floor((await reservation.takeForwarded(need)) / nodesCount));
+    const takenBytes = await reservation.takeForwarded(need);
+    return Math.min(eachBytes, reservation.memory.shareBytes, Math.floor(takenBytes / nodesCount));
   }
+}
+
+function isOfOneNode({ request, byNode }: SplitFetch): boolean {
+  return byNode[0]?.length === request.partitions.length && request.wakeUp === undefined;
+}
+
+/** Holds memory for a backlog on other nodes. What may be a long poll holds none for them. */
+function holdExpected({ byNode, limits, results, memory }: SplitFetch): boolean {
+  const localBytes = bytesOf(results);
+  const mayPoll = limits.maxWaitMs > BACKLOG_WAIT_MS && limits.minBytes > 1;
+  const behind = byNode.filter(
+    (group) =>
+      memory.wasRefused ||
+      (!mayPoll && group.some(({ wanted }) => isBehind(wanted, wanted.offset))),
+  );
+  if (!memory.isLight && behind.length > 0)
+    return memory.tryHold(localBytes + behind.length * limits.maxBytes);
+  memory.shrink(localBytes);
+  return true;
 }
 
 function hasBacklog(result: FetchResult): boolean {

@@ -20,6 +20,7 @@ import type { HighWatermarks } from './highWatermarks.ts';
 import { beforeKnownEnd } from './unconfirmedReads.ts';
 import { RecordWatches } from './recordWatches.ts';
 import { type Reservation, unlimitedReservation } from './responseBudget.ts';
+import { type ResponseMemory, unlimitedMemory } from './responseMemory.ts';
 import { awaitsDownload, bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
 import type { FetchServices, FetchSpec, PartitionFetch, WakeUp } from './fetchState.ts';
 import { FetchForwarder } from './fetchForwarder.ts';
@@ -41,6 +42,16 @@ const PARTITION_COUNT_MAX = 100_000;
 const NODE_BYTES_MAX = 64 * MIB;
 /** The result for a connection that is gone. */
 const NO_RESPONSE: FetchResponse = { results: [] };
+/** Looking at a partition takes about as long as serving this many bytes. */
+const PARTITION_COST = 512;
+
+interface Attempt {
+  readonly reservation: Reservation | null;
+  readonly memory: ResponseMemory;
+  /** When the fetch began. */
+  readonly startMs: number;
+  readonly maxBytes: number;
+}
 
 export class Fetcher {
   readonly zones: ZoneReads;
@@ -148,33 +159,55 @@ export class Fetcher {
 
   /** @param reservation - null for a peer, which limits its own requests. */
   async #fetch(request: FetchSpec, reservation: Reservation | null): Promise<FetchResponse> {
-    const { clock } = this.#services.context;
+    const { clock, turns } = this.#services.context;
     const startMs = clock.monotonicMs();
+    const memory = reservation?.memory ?? unlimitedMemory();
+    for (;;) {
+      const wantedBytes = await this.#reserve(request, reservation);
+      if (isClosed(reservation)) return NO_RESPONSE;
+      const queuedMs = clock.monotonicMs();
+      const grant = memory.reserve(wantedBytes);
+      if (grant !== null) await grant;
+      const turn = turns.wait(!memory.isLight);
+      if (turn !== null) await turn;
+      if (isClosed(reservation)) return NO_RESPONSE;
+      memory.queuedMs += clock.monotonicMs() - queuedMs;
+      const maxBytes = Math.min(wantedBytes, memory.shareBytes);
+      const attempt = this.#attempt(request, { reservation, memory, startMs, maxBytes });
+      const results = attempt instanceof Promise ? await attempt : attempt;
+      if (Array.isArray(results)) return { results: results as FetchResult[] };
+      memory.shrink(0);
+      discardReads(reservation);
+    }
+  }
+
+  /** Reads once. @returns the results, or anything else when it is time to read again. */
+  #attempt(request: FetchSpec, attempt: Attempt): FetchResult[] | Promise<unknown> | null {
+    const { reservation, memory, startMs, maxBytes } = attempt;
+    const { clock, turns } = this.#services.context;
     const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX);
     const leftOf = (ms: number): number =>
       mayWait(reservation, request.wakeUp) ? Math.max(0, startMs + ms - clock.monotonicMs()) : 0;
-    for (;;) {
-      const maxBytes = await this.#reserve(request, reservation);
-      if (reservation?.isOpen === false) return NO_RESPONSE;
-      let leftMs = leftOf(waitMs);
-      const reads = this.#local.readAll(request, maxBytes, reservation);
-      const loaded = whenLoaded(clock, reads, startMs);
-      if (loaded !== null) {
-        discardReads(reservation);
-        await loaded;
-        continue;
-      }
-      reservation?.keep(bytesOf(reads));
-      if (reads.some((read) => 'holders' in read)) {
-        return { results: await this.#forwarder.forward(request, reads, { leftMs, reservation }) };
-      }
-      const results = reads as FetchResult[];
-      if (awaitsDownload(results)) leftMs = leftOf(Math.max(waitMs, DOWNLOAD_WAIT_MS));
-      else if (isEnough(results, request.minBytes)) leftMs = 0;
-      if (leftMs <= 0) return { results };
+    let leftMs = leftOf(waitMs);
+    const reads = this.#local.readAll(request, maxBytes, reservation);
+    const bytes = bytesOf(reads);
+    turns.charge(bytes + PARTITION_COST * reads.length);
+    const loaded = whenLoaded(clock, reads, startMs);
+    if (loaded !== null) {
       discardReads(reservation);
-      await waitForProgress(this.#services, request, { leftMs, reservation });
+      return loaded.then(() => null);
     }
+    if (!memory.tryHold(bytes)) return null;
+    reservation?.keep(bytes);
+    if (reads.some((read) => 'holders' in read))
+      return this.#forwarder.forward(request, reads, { leftMs, reservation, memory });
+    memory.settle(bytes);
+    const results = reads as FetchResult[];
+    if (awaitsDownload(results)) leftMs = leftOf(Math.max(waitMs, DOWNLOAD_WAIT_MS));
+    else if (isEnough(results, request.minBytes)) leftMs = 0;
+    if (leftMs <= 0) return results;
+    discardReads(reservation);
+    return waitForProgress(this.#services, request, { leftMs, reservation });
   }
 
   /** @returns how many bytes may be read now. Waits while the client has too much unread data. */
@@ -217,8 +250,12 @@ export class Fetcher {
   }
 }
 
+function isClosed(reservation: Reservation | null): boolean {
+  return reservation?.isOpen === false;
+}
+
 function discardReads(reservation: Reservation | null): void {
-  reservation?.keep(0);
+  reservation?.end();
   reservation?.buffers.release();
 }
 

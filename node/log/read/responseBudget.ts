@@ -10,6 +10,8 @@
 import { assert } from '../../../base/assert.ts';
 import type { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
+import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
+import { type ResponseFlow, ResponseMemory } from './responseMemory.ts';
 
 export interface CapacityRequest {
   /**
@@ -29,6 +31,8 @@ export interface ResponseBudgetOptions {
   readonly limitBytes: number;
   /** Where responses take their large buffers from. */
   readonly pool: BufferPool;
+  /** The node's memory for responses, unless the caller has a bound of its own. */
+  readonly shared?: MemoryPool;
   /** The bytes of pending requests. */
   requestBytes(): number;
   /** The bytes of responses that are written but not sent. */
@@ -41,6 +45,7 @@ export interface ResponseBudgetOptions {
 
 export class ResponseBudget {
   readonly #options: ResponseBudgetOptions;
+  readonly #flow: ResponseFlow;
   readonly #localWaiting: Waiting[] = [];
   readonly #forwardedWaiting: Waiting[] = [];
   readonly #waitListeners = new Set<() => void>();
@@ -53,6 +58,8 @@ export class ResponseBudget {
 
   constructor(options: ResponseBudgetOptions) {
     this.#options = options;
+    const pool = options.shared ?? new MemoryPool(Infinity);
+    this.#flow = { pool, cancels: new Set(), lastBytes: null };
   }
 
   /** false once the connection has closed. */
@@ -73,9 +80,22 @@ export class ResponseBudget {
     return this.#takenBytes;
   }
 
+  /** Whether a response waits for the node's memory. */
+  get isInLine(): boolean {
+    return this.#flow.cancels.size > 0;
+  }
+
+  get hasForwardedWaiting(): boolean {
+    return this.#forwardedWaiting.length > 0;
+  }
+
   /** Creates an empty reservation for one response. */
   reservation(): Reservation {
-    return new Reservation(this, new ResponseBuffers(this.#options.pool));
+    return new Reservation(
+      this,
+      new ResponseBuffers(this.#options.pool),
+      new ResponseMemory(this.#flow),
+    );
   }
 
   /** Serves waiting requests after capacity may have been released. */
@@ -95,6 +115,7 @@ export class ResponseBudget {
   close(): void {
     this.#isOpen = false;
     this.endWaits();
+    for (const cancel of this.#flow.cancels) cancel();
     for (const { give } of [...this.#localWaiting.splice(0), ...this.#forwardedWaiting.splice(0)]) {
       give(0);
     }
@@ -162,11 +183,13 @@ export class ResponseBudget {
 /** The capacity that one response holds. */
 export class Reservation {
   readonly buffers: ResponseBuffers;
+  readonly memory: ResponseMemory;
   readonly #budget: ResponseBudget;
   #localBytes = 0;
   #forwardedBytes = 0;
 
-  constructor(budget: ResponseBudget, buffers: ResponseBuffers) {
+  constructor(budget: ResponseBudget, buffers: ResponseBuffers, memory: ResponseMemory) {
+    this.memory = memory;
     this.buffers = buffers;
     this.#budget = budget;
   }
@@ -200,7 +223,10 @@ export class Reservation {
 
   /** Like `take`, for a response that another node supplies. */
   async takeForwarded(need: CapacityRequest): Promise<number> {
-    const bytes = await this.#budget.take(need, true);
+    const taken = this.#budget.take(need, true);
+    // The wait may last for a long poll, in which other connections need the node's memory.
+    if (this.#budget.hasForwardedWaiting) this.memory.shrink(this.#localBytes);
+    const bytes = await taken;
     this.#forwardedBytes += bytes;
     return bytes;
   }
@@ -220,8 +246,9 @@ export class Reservation {
     this.#budget.changed();
   }
 
-  /** The response is written, or there is none. */
+  /** The response is written or dropped, or there is none. */
   end(): void {
+    this.memory.shrink(0);
     this.keep(0);
   }
 }

@@ -16,6 +16,7 @@ import { GROUP_BUGS } from './groups.ts';
 import { METADATA_BUGS } from './metadata.ts';
 import { MIRROR_BUGS } from './mirrors.ts';
 import { MOVING_BUGS } from './moving.ts';
+import { OVERLOAD_BUGS } from './overload.ts';
 import { PLACEMENT_BUGS } from './placement.ts';
 import { READING_BUGS } from './reading.ts';
 import { RETENTION_BUGS } from './retention.ts';
@@ -47,6 +48,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...TRANSACTION_BUGS,
   ...COMPACTION_BUGS,
   ...UNWELL_BUGS,
+  ...OVERLOAD_BUGS,
   ...BACKUP_BUGS,
   ...MIRROR_BUGS,
 ];

@@ -22,6 +22,11 @@ const BOUNDS = {
     why: 'Too many were in progress or waiting. Spread the clients over more nodes, or set connection quotas',
     command: 'walrus quota list',
   },
+  StalledClients: {
+    what: 'closed stalled connections whose memory others needed',
+    why: "Their clients stopped reading a response or sending a request. The node's log has addresses. If they are only slow, raise maxNodeInFlightBytes",
+    command: 'walrus cluster clients',
+  },
   RunningJobs: {
     what: 'handed over a partition before its jobs had finished',
     why: 'A planned move waits only for short jobs, so these were delivered again',

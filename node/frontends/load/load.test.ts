@@ -1,0 +1,85 @@
+/** What other clients see at a node's memory bound. `--focus crowd` checks the bound itself. */
+import { expect, test } from '@jest/globals';
+import { KIB, MIB, offset } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
+
+const { Fetch, Metadata, Produce } = KAFKA_APIS;
+const limits = { maxNodeInFlightBytes: MIB, maxConnectionInFlightBytes: MIB };
+/** Its response has about 50 KiB. */
+const LARGE_METADATA = {
+  topics: Array.from({ length: 200 }, (_, at) => ({ name: String(at).padEnd(240, 'x') })),
+};
+
+async function started(nodeCount = 1) {
+  const node = await new SecuredNode('off', { limits, nodeCount }).start();
+  const { memory } = node.clients.servers.get(node.cluster.machines.at(-1)!)!.shared;
+  const deaf = (length: number) =>
+    Array.from({ length }, () => {
+      const client = node.kafka();
+      client.stream.pause();
+      return client;
+    });
+  return { node, memory, deaf };
+}
+
+test('stalled readers are closed only for a waiting client, whose small requests pass', async () => {
+  const { node, deaf } = await started();
+  await node.wait(node.kafka().call(Produce, 9, produceOf(600 * KIB)));
+  const stalled = deaf(2);
+  for (const each of stalled) each.send(Fetch, 11, fetchFrom(0));
+  await node.run(100);
+  const client = node.binary();
+  const partitions = [{ topic: 'orders', partition: 0, offset: offset(0) }];
+  const fetched = client.call(APIS.Fetch, { maxWaitMs: 0, minBytes: 1, maxBytes: MIB, partitions });
+  for (let i = 0; i < 3; i += 1) {
+    await node.run(100);
+    const topic = { name: 'orders', partitions: 1, ifNotExists: true };
+    await node.cluster.settled(client.call(APIS.CreateTopic, topic), 500);
+  }
+  expect((await node.wait(fetched)).results).toMatchObject([{ nextOffset: 1 }]);
+  await node.run(20_000);
+  expect(stalled.filter(({ isClosed }) => isClosed)).toHaveLength(1);
+  expect(node.cluster.machines[0]!.parts!.bounds.recent).toEqual(['StalledClients']);
+});
+
+test('large descriptions take turns, and all are answered', async () => {
+  const { node, memory } = await started(3); // each waits for the metadata leader
+  await node.wait(node.kafka().call(Metadata, 1, LARGE_METADATA));
+  const calls = Array.from({ length: 10 }, () => node.kafka().call(Metadata, 1, LARGE_METADATA));
+  await node.cluster.runUntil(() => memory.descriptions.waitingCount > 0, 100);
+  for (const { topics } of await node.wait(Promise.all(calls))) expect(topics).toHaveLength(200);
+  expect(memory.descriptions.usedBytes).toBe(0);
+});
+
+test('unread descriptions take at most twice the limit', async () => {
+  const { node, memory, deaf } = await started();
+  const clients = deaf(50);
+  for (const each of clients) each.send(Metadata, 1, LARGE_METADATA);
+  await node.run(3000);
+  expect(clients.some(({ isClosed }) => isClosed)).toBe(true);
+  expect(memory.responses.usedBytes).toBeLessThanOrEqual(2 * MIB);
+});
+
+test('a throttled writer does not keep others at the door, and is not closed for it', async () => {
+  const { node, memory } = await started();
+  const quota = { principal: 'ann', changes: { produceBytesPerSecond: 64 * KIB } };
+  await node.wait(node.binary('root').call(APIS.AlterUserLimits, quota));
+  const request = { ...produceOf(600 * KIB), acks: 0 };
+  const frame = encodeRequest(Produce, { version: 9, correlationId: 9 }, request);
+  for (const user of ['ann', 'bob']) {
+    const client = node.kafka(user);
+    await node.wait(client.call(Metadata, 1, { topics: [] }));
+    for (let at = 0; at < frame.length; at += 20 * KIB) {
+      client.stream.write(frame.subarray(at, at + 20 * KIB));
+      await node.cluster.run(1);
+    }
+    expect(memory.door.arrivingBytes).toBeGreaterThan(0);
+  }
+  await node.run(1000);
+  const { responses } = await node.wait(node.kafka().call(Fetch, 11, fetchFrom(0)));
+  expect(responses[0]!.partitions[0]!.highWatermark).toBe(2);
+});
