@@ -52,7 +52,8 @@ const DEFAULTS = {
 
 /** After this time of silence, TCP checks whether the other end is still there. */
 const KEEP_ALIVE_MS = 30_000;
-const BACKLOG = 1024;
+/** Linux's default limit. A client that finds the queue full retries only after seconds. */
+const BACKLOG = 4096;
 /** Of a connection without a gate before it. */
 const PLAIN: Arrival = { security: null, refusal: null, first: null };
 

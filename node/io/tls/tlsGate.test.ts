@@ -207,6 +207,17 @@ describe('TlsGate', () => {
     expect(gate.plainCount).toBe(0);
   });
 
+  test('lets in every client of a crowd that begins its handshakes at once', async () => {
+    const { port } = await serve();
+    const sockets = Array.from({ length: 20 }, () => connectPlain(port));
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+    await ask(connectTls(port)); // all earlier ones are accepted
+    const replies = sockets.map((socket) =>
+      ask(tls.connect({ socket, host: '127.0.0.1', ca: authority.certificate })),
+    );
+    expect(await Promise.all(replies)).toEqual(sockets.map(() => HELLO));
+  });
+
   test('lets a silent connection begin its handshake late, but not stall in it', async () => {
     const { port } = await serve({ silentMsMax: 60_000, passMsMax: 500 });
     const [late, stalled] = [connectPlain(port), connectPlain(port)];

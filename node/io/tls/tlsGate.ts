@@ -2,16 +2,19 @@
  * Stands before a port that speaks TLS: tells TLS from other protocols by the first bytes, and lets
  * a connection pass when it is encrypted, or plain. Those that do not get so far in time are
  * closed; if there are too many of them, the oldest, so that slow strangers keep nobody out.
+ * Handshakes begin in order, a few in each turn, so a crowd gets in at a steady rate.
  */
 import type net from 'node:net';
 import tls from 'node:tls';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
+import { TURN_COST_MAX, WorkTurns } from '../../../base/scheduling/workTurns.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import type { StreamSecurity } from '../../../base/system/network.ts';
 import { tlsProblem } from '../../../base/certificates/tlsProblem.ts';
 import { DIALECT_BYTES_MAX, dialectOf } from '../../../protocol/dialect.ts';
+import { RealClock } from '../realClock.ts';
 import type { CertificateNamer } from './certificateUser.ts';
 import type { Certificates } from './certificates.ts';
 import { certificateOf } from './shownCertificate.ts';
@@ -20,7 +23,11 @@ import type { CertificateRule, ShownCertificate } from './shownCertificate.ts';
 /** The time for the handshake, and by default also for the first bytes. */
 const PASS_MS_MAX = 10_000;
 /** How many connections may be on their way through the gate. */
-const WAITING_COUNT_MAX = 1_000;
+const WAITING_COUNT_MAX = 4_096;
+/** How many of them may have begun a handshake, which takes memory. */
+const HANDSHAKE_COUNT_MAX = 1_000;
+/** A handshake takes one or two milliseconds. */
+const HANDSHAKE_COST = TURN_COST_MAX / 2;
 /** The shortest pause between two log lines about failed handshakes. */
 const LOG_EVERY_MS = 10_000;
 
@@ -63,6 +70,9 @@ export class TlsGate {
   readonly #server: tls.Server;
   /** By the other end, the oldest first. A handshake counts from its beginning. */
   readonly #waiting = new Map<string, Waiting>();
+  /** Those that have begun their handshake, the oldest first. */
+  readonly #handshakes = new Set<string>();
+  readonly #turns = new WorkTurns(new RealClock());
   #plainCount = 0;
   #plainTotal = 0;
   /** Of the handshakes. */
@@ -126,7 +136,7 @@ export class TlsGate {
         waitFor(passMsMax);
         socket.unshift(first);
         socket.allowHalfOpen = false; // who sends no more gives the handshake up
-        this.#server.emit('connection', socket);
+        void this.#beginHandshake(key, socket);
         return;
       }
       socket.off('close', onClose).off('error', ignore);
@@ -142,6 +152,17 @@ export class TlsGate {
     socket.resume();
   }
 
+  async #beginHandshake(key: string, socket: net.Socket): Promise<void> {
+    const turn = this.#turns.wait(true);
+    if (turn !== null) await turn;
+    if (socket.destroyed) return;
+    this.#turns.charge(HANDSHAKE_COST);
+    const [oldest] = this.#handshakes.size >= HANDSHAKE_COUNT_MAX ? this.#handshakes : [];
+    if (oldest !== undefined) this.#leave(oldest)?.socket.destroy();
+    this.#handshakes.add(key);
+    this.#server.emit('connection', socket);
+  }
+
   /** Ends the connections that are on their way. */
   close(): void {
     for (const { socket } of this.#waiting.values()) socket.destroy();
@@ -151,6 +172,7 @@ export class TlsGate {
     const waiting = this.#waiting.get(key);
     clearTimeout(waiting?.timer);
     this.#waiting.delete(key);
+    this.#handshakes.delete(key);
     return waiting;
   }
 
