@@ -62,6 +62,8 @@ function maySlow(
 export class SimNetwork {
   /** May be replaced at any time. */
   faults: NetworkFaults = CALM_NETWORK;
+  /** By address: how much longer every message from or to it takes. */
+  readonly distancesMs = new Map<string, number>();
   /** `sentBytes` leaves out probes, which do not depend on the load. */
   readonly counts = { sent: 0, sentBytes: 0, lost: 0, duplicated: 0 };
   readonly #scheduler: Scheduler;
@@ -192,6 +194,7 @@ export class SimNetwork {
     let delay = delayMs.min + this.#fraction() * (delayMs.max - delayMs.min);
     if (maySlow(this.faults, to, message) && chance(this.#random, slowProbability))
       delay += this.#fraction() * slowMs;
+    delay += (this.distancesMs.get(from.address) ?? 0) + (this.distancesMs.get(to) ?? 0);
     this.#scheduler.schedule(delay, () => {
       const endpoint = this.#endpoints.get(to);
       // A cut also affects messages in flight.

@@ -27,6 +27,8 @@ const SAMPLES_PER_PROBE = 2;
 const SAMPLES_PER_FULL_PROBE = 16;
 /** The lost time that makes a node unwell, unless the session timeout is longer. */
 const LOST_MS_MIN = 2500;
+/** After so many late heartbeats in a row, a node measures its round trips. */
+const LATE_COUNT_MIN = 3;
 /** How long a report counts. */
 const REPORT_MS_MAX = 1500;
 /** A link that is silent for this long gets new connections. TCP's own backoff reaches minutes. */
@@ -257,14 +259,22 @@ export class Health {
   }
 
   #tell(peers: readonly NodeRecord[], evidence: HealthEvidence, nowMs: number): void {
-    const { transport, rpc, session, metadata, self } = this.#options;
+    const { transport, rpc, session, metadata, self, clock } = this.#options;
     const probe = encodeProbe(session.isFresh, this.#sampleCount % SAMPLES_PER_FULL_PROBE === 0);
     const degraded = metadata.isLeader ? this.#probation.all(nowMs) : [];
+    // A late heartbeat may be the fault of either end. Reports show which links are slow.
+    const isLate = !metadata.isLeader && (rpc.lateHeartbeatCount ?? 0) >= LATE_COUNT_MIN;
+    const isDue = isLate || this.#reports.has(self.nodeId) || degraded.length > 0;
     for (const { nodeId, peerAddress } of peers) {
       transport.send(peerAddress, [probe]);
-      if (!this.#reports.has(self.nodeId) && degraded.length === 0) continue;
+      if (!isDue) continue;
       rpc.call(peerAddress, REPORT_HEALTH, { evidence, degraded }, REPORT_MS_MAX).then(
-        () => this.#links.get(nodeId)?.noteRunning(),
+        () => {
+          const atMs = clock.monotonicMs();
+          this.#links
+            .get(nodeId)
+            ?.noteRoundTrip(atMs - nowMs, atMs, SAMPLES_PER_PROBE * PERIOD.sampleMs);
+        },
         (error: unknown) => {
           if (!isWalrusError(error)) throw error; // otherwise, the next report repeats it
         },

@@ -7,6 +7,10 @@ import { LostTime, OUTAGE_MS_MAX, WINDOW_MS } from './lostTime.ts';
 
 /** So many bytes count as a probe. */
 const PROGRESS_BYTES = 32 * KIB;
+/** A round trip that is longer than between any two regions. */
+export const FAR_MS = 450;
+/** A busy node answers some reports in time, so only this many late ones in a row count. */
+const FAR_COUNT_MIN = 8;
 
 export class LinkWatch {
   /** The disk and boot of the peer. Another process gets another watch. */
@@ -21,6 +25,8 @@ export class LinkWatch {
   /** The peer's bytes at the last progress. */
   #receivedBytes = 0;
   #hasProbe = false;
+  /** The round trips since the last one that was not late. */
+  #farCount = 0;
 
   constructor(process: string) {
     this.process = process;
@@ -38,6 +44,16 @@ export class LinkWatch {
   /** The peer is heard over another connection, so a stall is not its death. */
   noteRunning(): void {
     this.#outageMs = 0;
+  }
+
+  /**
+   * A report was answered. It waits behind no records, so a full link does not make it late.
+   * @param intervalMs - The time between two reports.
+   */
+  noteRoundTrip(tookMs: number, nowMs: number, intervalMs: number): void {
+    this.noteRunning();
+    this.#farCount = tookMs < FAR_MS ? 0 : this.#farCount + 1;
+    if (this.#farCount >= FAR_COUNT_MIN) this.lost.add(intervalMs, nowMs);
   }
 
   /** @param period - The interval between samples, and the silence that is a stall. */

@@ -6,7 +6,7 @@ export const WINDOW_MS = 20_000;
 export const OUTAGE_MS_MAX = 1500;
 
 export class LostTime {
-  /** Oldest first, and at most one for each sample in the window. */
+  /** Oldest first, and at most one for each sample or report in the window. */
   readonly #losses: { readonly atMs: number; readonly lostMs: number }[] = [];
 
   add(lostMs: number, atMs: number): void {
