@@ -22,6 +22,7 @@ export type {
   TopicPartition,
 } from '../protocol/client/fetchPositions.ts';
 export type { ConnectedClient, ConnectedClients } from '../protocol/client/listClients.ts';
+export type { ClientLoad, TopClients } from '../protocol/client/topClients.ts';
 export type { TopicConsumer } from '../protocol/client/listConsumers.ts';
 export type { NodeDescription } from '../protocol/client/describeNodes.ts';
 export type { SegmentDescription } from '../protocol/client/describeTopic.ts';

@@ -170,6 +170,14 @@ groups:
         annotations:
           summary: The event loop of a Walrus node is saturated.
           description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) is {{ $value | humanizePercentage }} busy, with the cause {{ $labels.cause }}. For Core on most nodes, add nodes (placement.nodesPerHost). For HotPartition, add partitions or spread the keys. For CpuWait, raise the CPU limit or free cores. For Blocked, check the disk."
+      - alert: WalrusRequestsQueued
+        expr: max by (namespace, walrus_cluster, pod) (rate(walrus_request_queue_seconds_total[5m]) / rate(walrus_requests_total[5m]) > 1)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Requests wait in line on a Walrus node.
+          description: On {{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}), requests of one type wait over a second on average. walrus top lists the heaviest clients.
       - alert: WalrusConnectionsRefused
         expr: sum by (namespace, walrus_cluster, pod) (rate(walrus_connections_refused_total[5m])) > 0
         for: 10m

@@ -223,7 +223,7 @@ class NodeProcess implements RunningNode, AdminNode {
   }
 
   get eventLoop(): EventLoopLoad['status'] {
-    return this.#server?.load.status ?? null;
+    return this.#server?.eventLoop ?? null;
   }
 
   get groupLag(): GroupLag | null {

@@ -1,9 +1,11 @@
 /**
- * `walrus cluster clients` and `walrus topic consumers`. With `--json`, they print the results of
- * `listClients()` and `listTopicConsumers()`. An incomplete list has a note, and exit code 0.
+ * `walrus cluster clients`, `walrus top` and `walrus topic consumers`. With `--json`, they print
+ * the results of `listClients()`, `topClients()` and `listTopicConsumers()`. An incomplete list has
+ * a note, and exit code 0.
  */
 import { ageText } from '../../base/text/ageText.ts';
 import { quoted } from '../../base/text/quoting.ts';
+import { sizeText } from '../../base/units.ts';
 import type { CommandBody } from '../command.ts';
 import { argumentOf } from '../command.ts';
 
@@ -43,6 +45,30 @@ export const clusterClients: CommandBody = {
     for (const { nodeId, reason } of result.missingNodes)
       output.note(`The clients of node ${nodeId} are missing: ${reason}`);
     if (result.isTruncated) output.note('There are more clients: narrow the list with SEARCH');
+    return undefined;
+  },
+};
+
+export const top: CommandBody = {
+  args: [],
+  flags: {},
+  notes: [
+    'Each node reports 20 clients, with their rates in its last complete interval of ten seconds. The rates are those that `walrus quota set` limits.',
+  ],
+  async run(context) {
+    const { output } = context;
+    const result = await (await context.client()).admin.topClients();
+    const rows = result.clients.map((each) => [
+      String(each.nodeId),
+      ...[each.user, each.clientId, each.address].map(cellOf),
+      `${sizeText(each.produceBytesPerSecond)}/s`,
+      `${sizeText(each.consumeBytesPerSecond)}/s`,
+      `${each.requestsPerSecond}/s`,
+    ]);
+    const head = ['NODE', 'USER', 'CLIENT-ID', 'ADDRESS', 'PRODUCE', 'CONSUME', 'REQUESTS'];
+    output.table(result, [head, ...rows]);
+    for (const { nodeId, reason } of result.missingNodes)
+      output.note(`The clients of node ${nodeId} are missing: ${reason}`);
     return undefined;
   },
 };

@@ -6,6 +6,7 @@ import type { DescribeClusterResponse } from '../../protocol/client/describeClus
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
 import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { ConnectedClients } from '../../protocol/client/listClients.ts';
+import type { TopClients } from '../../protocol/client/topClients.ts';
 import type { TopicConsumer } from '../../protocol/client/listConsumers.ts';
 import type { MetadataResponse, TopicInfo } from '../../protocol/client/metadata.ts';
 import type { LostRange } from '../../protocol/client/lostRecords.ts';
@@ -407,6 +408,14 @@ export class Admin {
    */
   listClients(search = ''): Promise<ConnectedClients> {
     return this.#cluster.listClients(search);
+  }
+
+  /**
+   * Lists the 20 heaviest clients of each node, with their rates over ten seconds.
+   * @throws {WalrusError} FEATURE_UNAVAILABLE
+   */
+  topClients(): Promise<TopClients> {
+    return this.#cluster.topClients();
   }
 
   /**

@@ -20,6 +20,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
 import type { ConnectedClients } from '../../protocol/client/listClients.ts';
+import type { TopClients } from '../../protocol/client/topClients.ts';
 import { ACCEPTED_COUNT_MAX } from '../../protocol/client/lostRecords.ts';
 import type { LostRange } from '../../protocol/client/lostRecords.ts';
 import type { MarkDiskLostResponse } from '../../protocol/client/markDiskLost.ts';
@@ -73,6 +74,10 @@ export class ClusterAdmin {
   async listClients(search: string): Promise<ConnectedClients> {
     checkArgument('The search of listClients()', search, STRING);
     return await this.#requests.callNew(APIS.ListClients, { search });
+  }
+
+  topClients(): Promise<TopClients> {
+    return this.#requests.callNew(APIS.TopClients, {});
   }
 
   async transferLeadership(to?: number): Promise<number> {

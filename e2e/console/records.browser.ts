@@ -128,6 +128,8 @@ test("the console and the CLI list a topic's consumers and the connected clients
   await site.sees('Mozilla');
   await site.sees('shop');
   await site.look('clients');
+  await site.page.getByRole('link', { name: 'Heaviest' }).click();
+  await site.sees('Consume');
   expect(await cli('cluster clients shop')).toMatch(
     /^USER.*\n\S+ +127\.0\.0\.1 +binary +shop .*walrus \d.*\n$/,
   );

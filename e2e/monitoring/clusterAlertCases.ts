@@ -310,6 +310,24 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     silent: { series: eventLoop('0x10 1x7 0x20'), at: '22m' },
   },
   {
+    alert: 'WalrusRequestsQueued',
+    fires: {
+      series: {
+        [of(2, 'walrus_requests_total')]: '0+60x30',
+        [of(2, 'walrus_request_queue_seconds_total')]: '0+120x30',
+      },
+      at: '12m',
+      labels: POD,
+    },
+    silent: {
+      series: {
+        [of(2, 'walrus_requests_total')]: '0+60x30',
+        [of(2, 'walrus_request_queue_seconds_total')]: '0+30x30',
+      },
+      at: '20m',
+    },
+  },
+  {
     alert: 'WalrusConnectionsRefused',
     fires: {
       series: { [of(2, 'walrus_connections_refused_total')]: '0+6x30' },

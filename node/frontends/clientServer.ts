@@ -84,7 +84,7 @@ export class ClientServer {
       clients: this.#backend.clients.local,
     };
     this.http = options.http === undefined ? null : new HttpApi(this.shared, options.http);
-    parts.rpc.handle(EVENT_LOOP, () => this.load.status);
+    parts.rpc.handle(EVENT_LOOP, () => this.eventLoop);
     const release = new ClientRelease(context, this.#kafkaClients());
     parts.health.onSample(() => release.check());
   }
@@ -149,6 +149,12 @@ export class ClientServer {
       counts[dialect === 'BINARY' ? 'binary' : dialect === 'KAFKA' ? 'kafka' : 'text'] += 1;
     }
     return counts;
+  }
+
+  get eventLoop(): EventLoopLoad['status'] {
+    const { status } = this.load;
+    if (status === null || status.saturation === null) return status;
+    return { ...status, heaviestUser: this.#backend.clients.local.measure().heaviestUser() };
   }
 
   get traffic(): TrafficMeter {
@@ -232,6 +238,6 @@ function completePuts(
   error: WalrusError | null,
 ): void {
   // One observation per batch: one per record would cost more than the record itself.
-  metrics.requested('text', clock.monotonicMs() - startMs);
+  metrics.requested('text', 'PUT', clock.monotonicMs() - startMs);
   for (let i = 0; i < owners.length; i += 1) owners[i]?.put(slots[i] ?? 0, error);
 }

@@ -191,7 +191,7 @@ describe('the metrics', () => {
     metrics.read(5, 500);
     metrics.synced(0.2, 4096);
     metrics.committed(3);
-    metrics.requested('text', 3);
+    metrics.requested('text', 'PUT', 3);
     metrics.failed('text', 'DISK_FULL');
     metrics.failed('text', 'DISK_FULL');
     metrics.rolled('bytes');

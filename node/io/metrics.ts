@@ -7,6 +7,7 @@ import type { ErrorCode } from '../../base/errors.ts';
 import type { UserLimitName } from '../../base/access/userLimits.ts';
 import type { ClientProtocol, Metrics, Protocol } from '../metrics/metrics.ts';
 import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
+import { RequestMetrics } from './requestMetrics.ts';
 import { SlowedUsers } from './slowedUsers.ts';
 
 /**
@@ -67,6 +68,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #directBytes: Note;
   readonly #commitSeconds: Note;
   readonly #requestSeconds: Record<ClientProtocol, Note>;
+  readonly #requests: RequestMetrics;
   readonly #errors: Counter<'protocol' | 'code'>;
   readonly #rolls: Counter<'reason'>;
   readonly #expiredSegments: Counter<'reason'>;
@@ -110,6 +112,7 @@ export class PrometheusMetrics implements Metrics {
       'Time from accepting a batch to its commit by the ack quorum',
     );
     this.#requestSeconds = requestSecondsOf(registry);
+    this.#requests = new RequestMetrics(registry);
     this.#errors = counter('walrus_errors_total', 'Failed requests by code', ['protocol', 'code']);
     this.#rolls = byReason('walrus_segment_rolls_total', 'Led segments closed, by reason');
     this.#expiredSegments = byReason(
@@ -190,7 +193,8 @@ export class PrometheusMetrics implements Metrics {
     this.#commitSeconds(durationMs / 1000);
   }
 
-  requested(protocol: ClientProtocol, durationMs: number): void {
+  requested(protocol: ClientProtocol, type: string, durationMs: number, queuedMs = 0): void {
+    this.#requests.add(protocol, type, durationMs, queuedMs);
     this.#requestSeconds[protocol](durationMs / 1000);
   }
 

@@ -30,8 +30,8 @@ export interface Metrics {
   wroteDirect(bytes: number): void;
   /** The time from when the leader accepts a batch until the ack quorum has committed it. */
   committed(durationMs: number): void;
-  /** A request was answered. */
-  requested(protocol: ClientProtocol, durationMs: number): void;
+  /** A request was answered. @param queuedMs - The part that it waited behind other clients. */
+  requested(protocol: ClientProtocol, type: string, durationMs: number, queuedMs?: number): void;
   /** A request failed with this code. */
   failed(protocol: Protocol, code: ErrorCode): void;
   /** A segment that this node led was closed. */

@@ -90,6 +90,7 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   ListRules: {},
   AlterUserLimits: { principal: 'carl', changes: {} },
   ListClients: { search: '' },
+  TopClients: {},
   ListConsumers: { topic: 'orders', skip: 0 },
   ListUserLimits: {},
   CreateMirror: {

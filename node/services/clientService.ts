@@ -2,6 +2,7 @@
 import { inTurns } from '../../base/scheduling/sliced.ts';
 import type { ConnectedClients } from '../../protocol/client/listClients.ts';
 import type { ListConsumersResponse } from '../../protocol/client/listConsumers.ts';
+import type { TopClients } from '../../protocol/client/topClients.ts';
 import { onCluster, onGroup, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { consumersOf, describeConsumer, namedConsumer } from './admin/topicConsumers.ts';
@@ -15,6 +16,12 @@ export class ClientService extends Service {
   async list(principal: Principal, search: string): Promise<ConnectedClients> {
     this.guard.authorize(principal, 'ListClients', [onCluster('Describe')]);
     return await this.backend.clients.list(search);
+  }
+
+  /** Lists the heaviest clients of each node that responds. */
+  async top(principal: Principal): Promise<TopClients> {
+    this.guard.authorize(principal, 'TopClients', [onCluster('Describe')]);
+    return await this.backend.clients.top();
   }
 
   /**

@@ -215,6 +215,15 @@ export const CLUSTER_RULES: readonly Rule[] = [
       'For Core on most nodes, add nodes (placement.nodesPerHost). For HotPartition, add partitions or spread the keys. For CpuWait, raise the CPU limit or free cores. For Blocked, check the disk.',
   },
   {
+    alert: 'WalrusRequestsQueued',
+    severity: 'warning',
+    for: '10m',
+    expr: (select) =>
+      `max by (${CLUSTER}, pod) (rate(${select('walrus_request_queue_seconds_total')}[5m]) / rate(${select('walrus_requests_total')}[5m]) > 1)`,
+    summary: 'Requests wait in line on a Walrus node.',
+    description: `On {{ $labels.pod }} (${OF}), requests of one type wait over a second on average. walrus top lists the heaviest clients.`,
+  },
+  {
     alert: 'WalrusConnectionsRefused',
     severity: 'warning',
     for: '10m',

@@ -12,6 +12,16 @@ export const SATURATION_CAUSES = [
 ] as const;
 export type SaturationCause = (typeof SATURATION_CAUSES)[number];
 
+/** The user and the rate that have lately cost a node most. */
+export interface HeaviestUser {
+  readonly user: string;
+  /** The name of the quota that limits it. */
+  readonly rate: 'produceBytesPerSecond' | 'consumeBytesPerSecond' | 'requestsPerSecond';
+  readonly perSecond: number;
+  /** Of the estimated cost of all clients, from 0 to 1. */
+  readonly share: number;
+}
+
 /** Of the last minute. */
 export interface EventLoopStatus {
   /** The share of the time in which the loop was not idle, from 0 to 1. */
@@ -22,4 +32,6 @@ export interface EventLoopStatus {
   readonly saturation: SaturationCause | null;
   /** `topic/partition`, if one had most of the node's client traffic. */
   readonly hotPartition: string | null;
+  /** Only while it is saturated, and from release 0.7.0. */
+  readonly heaviestUser?: HeaviestUser | undefined;
 }

@@ -547,6 +547,23 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
       missingNodes: list(fc.record({ nodeId: node, reason: text })),
     }),
   ],
+  TopClients: [
+    fc.constant({}),
+    fc.record({
+      clients: list(
+        fc.record({
+          nodeId: node,
+          user: text,
+          clientId: text,
+          address: text,
+          produceBytesPerSecond: count,
+          consumeBytesPerSecond: count,
+          requestsPerSecond: count,
+        }),
+      ),
+      missingNodes: list(fc.record({ nodeId: node, reason: text })),
+    }),
+  ],
   ...MIRROR_SAMPLES,
   ListConsumers: [
     fc.record({ topic: name, skip: u32 }),

@@ -28,6 +28,7 @@ import { initProducer } from './initProducer.ts';
 import { joinGroup } from './joinGroup.ts';
 import { leaveGroup } from './leaveGroup.ts';
 import { listClients } from './listClients.ts';
+import { topClients } from './topClients.ts';
 import { listConsumers } from './listConsumers.ts';
 import { listGroups } from './listGroups.ts';
 import { listOffsets } from './listOffsets.ts';
@@ -109,6 +110,7 @@ export const APIS = {
   ListFailed: queues.listFailed,
   ResolveFailed: queues.resolveFailed,
   ListClients: listClients,
+  TopClients: topClients,
   ListConsumers: listConsumers,
   CreateMirror: mirrors.createMirror,
   AppendMirrored: mirrors.appendMirrored,

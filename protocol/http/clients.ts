@@ -23,6 +23,22 @@ export const CLIENTS = object({
 });
 export type Clients = ValueOf<typeof CLIENTS>;
 
+export const HEAVIEST_CLIENTS = object({
+  clients: list(
+    object({
+      nodeId: count,
+      user: string,
+      clientId: string,
+      address: string,
+      produceBytesPerSecond: count,
+      consumeBytesPerSecond: count,
+      requestsPerSecond: count,
+    }),
+  ),
+  missingNodes: list(object({ nodeId: count, reason: string })),
+});
+export type HeaviestClients = ValueOf<typeof HEAVIEST_CLIENTS>;
+
 export const CONSUMERS = object({
   total: count,
   consumers: list(

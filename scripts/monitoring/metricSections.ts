@@ -105,6 +105,7 @@ export const METRIC_NOTES: Readonly<Record<string, string>> = {
   walrus_operator_synced: '0 again if a watch has been inactive for five minutes.',
   walrus_raft_role: '`role` is `Leader`, `Follower`, `PreCandidate`, `Candidate` or `Learner`.',
   walrus_replicas: '`state` is `open`, `recovering`, `sealed`, `damaged` or `quarantined`.',
+  walrus_requests_total: '`type` is the name of the request. Text `PUT`s count once per batch.',
   walrus_request_seconds: '`protocol` is `text`, `binary` or `kafka`.',
   walrus_retention_bytes_total: RETENTION_REASONS,
   walrus_retention_segments_total: RETENTION_REASONS,

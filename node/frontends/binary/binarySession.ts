@@ -49,6 +49,7 @@ const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['nam
   'DescribeNodes',
   'ListGroups',
   'ListClients',
+  'TopClients',
   'ListConsumers',
   'DescribeGroup',
   'ListQueues',
@@ -245,7 +246,8 @@ export class BinarySession implements StreamHandlers {
 
   async #serve(header: RequestHeader, call: AnyRequest, sizeBytes: number): Promise<void> {
     const { clock, metrics } = this.#context;
-    const startMs = clock.monotonicMs();
+    const doorMs = this.#stream.memory.takeQueuedMs();
+    const startMs = clock.monotonicMs() - doorMs;
     const reservation = this.#budget.reservation();
     try {
       const dispatched = await this.#inOrder(call, reservation);
@@ -255,7 +257,8 @@ export class BinarySession implements StreamHandlers {
       else this.#context.onBug(error);
     }
     reservation.end();
-    metrics.requested('binary', clock.monotonicMs() - startMs);
+    const queuedMs = doorMs + reservation.memory.queuedMs;
+    metrics.requested('binary', call.name, clock.monotonicMs() - startMs, queuedMs);
     this.#ended(sizeBytes);
   }
 
@@ -323,7 +326,7 @@ export class BinarySession implements StreamHandlers {
     const { maxFrameBytes } = this.#context.limits;
     const leastBytes = this.#responseBytes.get(call.name) ?? maxFrameBytes;
     await reservation.take({ leastBytes, wantedBytes: leastBytes });
-    const admission = this.#stream.descriptions.admit(call.name);
+    const admission = this.#stream.descriptions.admit(call.name, reservation.memory);
     if (admission === null) return await this.#dispatch(call, reservation);
     const release = await admission;
     try {

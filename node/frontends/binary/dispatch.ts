@@ -126,6 +126,7 @@ const HANDLERS: Handlers = {
   ListConsumers: (request, { services, principal }) =>
     services.clients.consumers(principal, request),
   ListClients: ({ search }, { services, principal }) => services.clients.list(principal, search),
+  TopClients: (_request, { services, principal }) => services.clients.top(principal),
   DeleteGroup: ({ group }, { services, principal }) => services.groups.delete(principal, group),
   DeleteEmptyGroup: ({ group }, { services, principal }) =>
     services.groups.deleteIfEmpty(principal, group),

@@ -76,6 +76,7 @@ const SAMPLES: readonly [string, Access[], object?][] = [
   ['GET /groups', []],
   ['GET /topics/orders/consumers', [topic('Describe')]],
   ['GET /clients', [cluster('Describe')]],
+  ['GET /clients/top', [cluster('Describe')]],
   ['GET /groups/g', [group('Describe')]],
   ['GET /cluster', [cluster('Describe')]],
   ['DELETE /groups/g', [group('Delete')]],

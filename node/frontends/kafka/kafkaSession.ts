@@ -34,6 +34,8 @@ const NOTHING = new Uint8Array(0);
 interface Entry {
   readonly sizeBytes: number;
   readonly readMs: number;
+  /** How long it waited to be read. */
+  readonly doorMs: number;
   /** The request until it is begun. */
   frame: Uint8Array;
   /** What `frame` says, once it is decoded. */
@@ -216,6 +218,7 @@ export class KafkaSession implements StreamHandlers {
     const entry: Entry = {
       sizeBytes,
       readMs: this.#services.context.clock.monotonicMs(),
+      doorMs: this.#stream.memory.takeQueuedMs(),
       frame,
       received: null,
       response: null,
@@ -305,7 +308,7 @@ export class KafkaSession implements StreamHandlers {
     const { context } = this.#services;
     const startMs = context.clock.monotonicMs();
     const reservation = this.#budget.reservation();
-    const admission = this.#stream.descriptions.admit(served.name);
+    const admission = this.#stream.descriptions.admit(served.name, reservation.memory);
     const release = admission === null ? null : await admission;
     let answer: readonly Uint8Array[] = [];
     try {
@@ -336,7 +339,9 @@ export class KafkaSession implements StreamHandlers {
     entry.onSent = () => reservation.buffers.release();
     this.#writeReady();
     reservation.end();
-    context.metrics.requested('kafka', context.clock.monotonicMs() - startMs);
+    const durationMs = entry.doorMs + context.clock.monotonicMs() - startMs;
+    const queuedMs = entry.doorMs + reservation.memory.queuedMs;
+    context.metrics.requested('kafka', served.name, durationMs, queuedMs);
     this.#advance();
   }
 

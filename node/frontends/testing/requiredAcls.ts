@@ -109,6 +109,7 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   ListUsers: () => DESCRIBE_CLUSTER,
   ListRules: () => DESCRIBE_CLUSTER,
   ListClients: () => cluster('Describe'),
+  TopClients: () => cluster('Describe'),
   ListConsumers: ({ topic }) => [on('topic', 'Describe', topic)],
   CreateMirror: ({ name }) => [on('topic', 'Create', name), on('topic', 'Alter', name)],
   AppendMirrored: ({ topic }) => [on('topic', 'Write', topic), on('topic', 'Alter', topic)],

@@ -240,7 +240,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     const slot = this.#reserve(sizeBytes);
     const startMs = this.#context.clock.monotonicMs();
     const done: ReplyDone = (reply, handed) => {
-      this.#context.metrics.requested('text', this.#context.clock.monotonicMs() - startMs);
+      this.#context.metrics.requested('text', 'GET', this.#context.clock.monotonicMs() - startMs);
       if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
       const bytes = this.#encode(reply);
       if (reply.type !== 'ERR') this.#getBytes = Math.max(this.#getBytes ?? 0, bytes.length);
@@ -300,7 +300,11 @@ export class TextSession implements StreamHandlers, PutOwner {
     const done: ReplyDone = (reply, handed) => {
       this.#isBusy = false;
       if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
-      this.#context.metrics.requested('text', this.#context.clock.monotonicMs() - startMs);
+      this.#context.metrics.requested(
+        'text',
+        command.type,
+        this.#context.clock.monotonicMs() - startMs,
+      );
       this.#respond(slot, this.#encode(reply));
       this.#services.flusher.flush();
       this.#balance();

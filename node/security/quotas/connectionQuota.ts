@@ -49,6 +49,7 @@ export class ConnectionQuota {
     consumeBytesPerSecond: 0,
     requestsPerSecond: 0,
   };
+  #used: Record<Rate, number> | null = null;
 
   constructor(context: QuotaContext, caller: Pick<Caller, 'user' | 'address'>, owner: QuotaOwner) {
     this.#context = context;
@@ -122,7 +123,7 @@ export class ConnectionQuota {
     this.#user = user;
     this.#candidates = null;
     for (const rate of Object.keys(this.#early) as Rate[]) {
-      this.take(rate, this.#early[rate], rate === 'requestsPerSecond');
+      this.#chargeOrKeep(rate, this.#early[rate], rate === 'requestsPerSecond');
       this.#early[rate] = 0;
     }
     return null;
@@ -130,6 +131,21 @@ export class ConnectionQuota {
 
   /** @param isUrgent - The connection pays for this amount, but hardly waits for older debts. */
   take(rate: Rate, amount: number, isUrgent = false): void {
+    if (amount === 0) return;
+    this.#used ??= { produceBytesPerSecond: 0, consumeBytesPerSecond: 0, requestsPerSecond: 0 };
+    this.#used[rate] += amount;
+    this.#chargeOrKeep(rate, amount, isUrgent);
+  }
+
+  /** What the connection has used since the last call, with or without a quota; null if nothing. */
+  takeUsed(): Record<Rate, number> | null {
+    const used = this.#used;
+    this.#used = null;
+    return used;
+  }
+
+  /** Keeps the amount for later while the user is unknown. */
+  #chargeOrKeep(rate: Rate, amount: number, isUrgent: boolean): void {
     if (amount === 0) return;
     if (this.#user === null) {
       this.#early[rate] += amount;

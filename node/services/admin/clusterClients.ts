@@ -1,11 +1,13 @@
 /** Collects the clients of all nodes. It needs no metadata leader. */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { ConnectedClients } from '../../../protocol/client/listClients.ts';
-import { NODE_CLIENTS } from '../../../protocol/peer/clients.ts';
+import type { Api } from '../../../protocol/client/codec.ts';
+import type { TopClients } from '../../../protocol/client/topClients.ts';
+import { NODE_CLIENTS, NODE_TOP_CLIENTS } from '../../../protocol/peer/clients.ts';
 import { clusterView } from '../../controller/clusterView.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { LocalClients, mergeClients } from './localClients.ts';
-import type { ClientList } from './localClients.ts';
+import { heaviestFirst } from './clientUsage.ts';
 
 const TIMEOUT_MS = 1500;
 const SEARCH_LENGTH_MAX = 250;
@@ -16,12 +18,28 @@ export class ClusterClients {
   readonly local: LocalClients;
   readonly #context: ServerContext;
   readonly #collections = new Map<string, Promise<ConnectedClients>>();
+  /** Callers share the one in progress. */
+  #top: Promise<TopClients> | null = null;
 
   constructor(context: ServerContext) {
     const { parts, clock } = context;
     this.#context = context;
     this.local = new LocalClients(clock);
     parts.rpc.handle(NODE_CLIENTS, ({ search }) => this.local.list(parts.self.nodeId, search));
+    parts.rpc.handle(NODE_TOP_CLIENTS, () => ({
+      clients: this.local.measure().heaviest(parts.self.nodeId),
+    }));
+    parts.health.onSample(() => void this.local.measure());
+  }
+
+  top(): Promise<TopClients> {
+    this.#top ??= this.#askAll(NODE_TOP_CLIENTS, null)
+      .then(({ lists, missingNodes }) => ({
+        clients: heaviestFirst(lists.flatMap(({ clients }) => clients)),
+        missingNodes,
+      }))
+      .finally(() => (this.#top = null));
+    return this.#top;
   }
 
   /** @throws {WalrusError} MALFORMED, OVERLOADED */
@@ -41,14 +59,22 @@ export class ClusterClients {
   }
 
   async #collect(search: string): Promise<ConnectedClients> {
+    const { lists, missingNodes } = await this.#askAll(NODE_CLIENTS, { search });
+    return { ...mergeClients(lists), missingNodes };
+  }
+
+  async #askAll<Request, List>(
+    api: Api<Request, List>,
+    request: Request,
+  ): Promise<{ lists: List[] } & Pick<ConnectedClients, 'missingNodes'>> {
     const { parts } = this.#context;
-    const lists: ClientList[] = [];
+    const lists: List[] = [];
     const members = [...clusterView(parts, 'Memory').members.values()];
     const failures = members.map(async ({ record: { nodeId, peerAddress }, isAlive }) => {
       if (!isAlive && parts.session.isFresh && nodeId !== parts.self.nodeId)
         return [{ nodeId, reason: 'it is down' }];
       try {
-        lists.push(await parts.rpc.call(peerAddress, NODE_CLIENTS, { search }, TIMEOUT_MS));
+        lists.push(await parts.rpc.call(peerAddress, api, request, TIMEOUT_MS));
         return [];
       } catch (error) {
         if (!isWalrusError(error)) throw error;
@@ -57,6 +83,6 @@ export class ClusterClients {
       }
     });
     const missingNodes = (await Promise.all(failures)).flat();
-    return { ...mergeClients(lists), missingNodes };
+    return { lists, missingNodes };
   }
 }

@@ -3,13 +3,14 @@ import type { Clock } from '../../../base/system/clock.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { ConnectedClient, ConnectedClients } from '../../../protocol/client/listClients.ts';
 import type { Principal } from '../../security/principal.ts';
+import { ClientUsage } from './clientUsage.ts';
 
 /** For one list, and for the HTTP clients that a node remembers. */
 export const CLIENT_COUNT_MAX = 1000;
 /** An HTTP client has a user only during a request, so it stays listed this long after one. */
 export const LINGER_MS = 60_000;
 
-export type ClientList = Omit<ConnectedClients, 'missingNodes'>;
+type ClientList = Omit<ConnectedClients, 'missingNodes'>;
 type Identity = Pick<ConnectedClient, 'user' | 'address' | 'protocol' | 'clientId' | 'software'>;
 
 interface Recent {
@@ -23,10 +24,27 @@ export class LocalClients {
   readonly #open = new Map<Principal, { readonly protocol: string; readonly sinceMs: number }>();
   /** The least recently used first. */
   readonly #recent = new Map<string, Recent>();
+  readonly #usage: ClientUsage;
   #truncatedUntilMs = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#usage = new ClientUsage(clock.monotonicMs());
+  }
+
+  /** Ends the interval of the measurement if it is due. */
+  measure(): ClientUsage {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#usage.isDue(nowMs)) {
+      for (const [principal, { protocol }] of this.#open) this.#count(principal, protocol);
+      this.#usage.endInterval(nowMs);
+    }
+    return this.#usage;
+  }
+
+  #count(principal: Principal, protocol: string): void {
+    const amounts = principal.quota.takeUsed();
+    if (amounts !== null) this.#usage.add(identityOf(principal, protocol), amounts);
   }
 
   opened(principal: Principal, protocol: string): void {
@@ -37,6 +55,7 @@ export class LocalClients {
   closed(principal: Principal): void {
     const open = this.#open.get(principal);
     this.#open.delete(principal);
+    if (open !== undefined) this.#count(principal, open.protocol);
     if (open?.protocol !== 'http') return;
     const identity = identityOf(principal, open.protocol);
     const key = keyOf(identity);

@@ -1,4 +1,5 @@
 /** Walrus / Overview: is the cluster well, what goes through it, how fast, and what is refused. */
+import { REQUEST_PANELS } from './requestPanels.ts';
 import { GOOD_AT_ZERO, PLAIN, graph, quantiles, stat, table, thresholds } from './panel.ts';
 import type { Dashboard, Row } from './panel.ts';
 import { segmentsToCopy, segmentsWithoutQuorum } from './segmentPanels.ts';
@@ -155,6 +156,7 @@ const latency: Row = {
       queries: quantiles(ofCluster('walrus_sync_seconds_bucket'), ['p99'], ['pod']),
       thresholds: thresholds(0.1, 0.25),
     }),
+    ...REQUEST_PANELS,
   ],
 };
 

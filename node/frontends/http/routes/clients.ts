@@ -1,5 +1,5 @@
 /** Connected clients and the consumers of a topic. */
-import { CLIENTS, CONSUMERS } from '../../../../protocol/http/clients.ts';
+import { CLIENTS, CONSUMERS, HEAVIEST_CLIENTS } from '../../../../protocol/http/clients.ts';
 import { count, optional, string } from '../../../../protocol/http/schema.ts';
 import { TOPIC_NAME } from '../names.ts';
 import { route } from '../route.ts';
@@ -14,6 +14,14 @@ export const CLIENT_ROUTES = {
     },
     response: CLIENTS,
     handle: ({ services, principal }, { search = '' }) => services.clients.list(principal, search),
+  }),
+  topClients: route({
+    method: 'GET',
+    path: '/clients/top',
+    summary: 'Lists the 20 heaviest clients of each node, with their rates over ten seconds.',
+    params: {},
+    response: HEAVIEST_CLIENTS,
+    handle: ({ services, principal }) => services.clients.top(principal),
   }),
   listConsumers: route({
     method: 'GET',

@@ -1,4 +1,6 @@
 /** Nodes whose event loop is saturated, and the remedy for each cause. */
+import { quoted } from '../../../../base/text/quoting.ts';
+import { sizeText } from '../../../../base/units.ts';
 import type { EventLoopStatus } from '../../eventLoop.ts';
 import type { NodeFacts } from '../facts.ts';
 import type { Finding } from '../finding.ts';
@@ -8,6 +10,13 @@ type Remedy = Pick<Finding, 'why' | 'command'>;
 
 /** A node below this utilization could take much more. */
 const SPARE_UTILIZATION_MAX = 0.5;
+/** A quota for a user with a smaller share of the load would change little. */
+const HEAVY_SHARE_MIN = 0.25;
+const QUOTA_FLAGS = {
+  produceBytesPerSecond: '--produce',
+  consumeBytesPerSecond: '--consume',
+  requestsPerSecond: '--requests',
+};
 
 /** Reports each node that has been saturated for the last minute. */
 export function eventLoopsSaturated({ nodes }: { readonly nodes: readonly Loaded[] }): Finding[] {
@@ -15,7 +24,8 @@ export function eventLoopsSaturated({ nodes }: { readonly nodes: readonly Loaded
   return nodes.flatMap(({ nodeId, eventLoop = null }) => {
     if (eventLoop === null || eventLoop.saturation === null) return [];
     const what = `The event loop of node ${nodeId} was ${percent(eventLoop.utilization)} busy in the last minute`;
-    return { severity: 'warning', what, ...remedyFor(eventLoop, all) };
+    const remedy = remedyFor(eventLoop, all);
+    return { severity: 'warning', what, ...remedy, why: remedy.why + quotaAdvice(eventLoop) };
   });
 }
 
@@ -46,6 +56,17 @@ function remedyFor(own: EventLoopStatus, all: readonly EventLoopStatus[]): Remed
     why: 'A node uses one core, however idle its host is: add nodes, several per host (on Kubernetes, spec.replicas and spec.placement.nodesPerHost), or send larger batches',
     command: 'walrus node list',
   };
+}
+
+function quotaAdvice({ heaviestUser }: EventLoopStatus): string {
+  if (heaviestUser === undefined || heaviestUser.share < HEAVY_SHARE_MIN) return '';
+  const { user, rate, perSecond, share } = heaviestUser;
+  const count = Math.round(perSecond);
+  const amount = rate === 'requestsPerSecond' ? `${count} requests` : sizeText(count);
+  return (
+    `. About ${percent(share)} of its client load is from the user ${quoted(user)}, with ${amount} per second: ` +
+    `\`walrus quota set\` with ${QUOTA_FLAGS[rate]} limits that, and \`walrus top\` lists the clients`
+  );
 }
 
 function percent(share: number): string {

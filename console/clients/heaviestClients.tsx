@@ -1,0 +1,42 @@
+/** The clients that have lately used a node most. */
+import type { ReactNode } from 'react';
+import type { HeaviestClients as Heaviest } from '../../protocol/http/clients.ts';
+import { byteRate, rate } from '../lib/format.ts';
+import { useResource } from '../lib/useResource.ts';
+import { Empty, Loaded, Notice } from '../ui/layout.tsx';
+import { Table } from '../ui/table.tsx';
+
+/** One row for each client and node. */
+export function HeaviestClients(): ReactNode {
+  return (
+    <Loaded resource={useResource<Heaviest>('/clients/top')}>
+      {({ clients, missingNodes }) => (
+        <>
+          {missingNodes.map(({ nodeId, reason }) => (
+            <Notice
+              key={nodeId}
+              tone="warning"
+              title={`The clients of node ${nodeId} are missing:`}
+            >
+              {reason}.
+            </Notice>
+          ))}
+          <Table
+            rows={clients}
+            keyOf={(each) => JSON.stringify([each.nodeId, each.user, each.clientId, each.address])}
+            empty={<Empty title="No client was active in the last ten seconds" />}
+            columns={[
+              { title: 'User', value: (each) => each.user, className: 'short' },
+              { title: 'Client id', value: (each) => each.clientId || '–', className: 'short' },
+              { title: 'Address', value: (each) => each.address, className: 'short' },
+              { title: 'Node', number: (each) => each.nodeId },
+              { title: 'Produce', number: (each) => each.produceBytesPerSecond, format: byteRate },
+              { title: 'Consume', number: (each) => each.consumeBytesPerSecond, format: byteRate },
+              { title: 'Requests', number: (each) => each.requestsPerSecond, format: rate },
+            ]}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
