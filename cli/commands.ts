@@ -273,6 +273,10 @@ export const COMMANDS: readonly CommandEntry[] = entriesOf({
       summary: 'Diagnoses cluster problems and suggests fixes.',
       load: async () => (await import('./commands/doctor.ts')).doctor,
     },
+    top: {
+      summary: 'Lists the heaviest clients of each node.',
+      load: async () => (await import('./commands/clients.ts')).top,
+    },
     verify: {
       summary: 'Checks the replicas and objects of sealed segments for damage.',
       load: async () => (await import('./commands/verify.ts')).verify,

@@ -269,7 +269,9 @@ export function unknownCommand(commands: readonly Named[], words: readonly strin
     names.filter((name) => name.includes(' ')),
   );
   const isGroup = groupOf(commands, word).length > 0;
-  const near = isGroup ? nearPair : (nearWord ?? nearPair);
+  // "topc create" is not a misspelt "top".
+  const hasSubcommand = nearPair?.split(' ')[1] === words[1];
+  const near = isGroup || (hasSubcommand && words.length > 1) ? nearPair : (nearWord ?? nearPair);
   const given = isGroup || near?.includes(' ') === true ? pair : word;
   const meant = near ?? KAFKA_TOOLS.get(word);
   const hint = meant === undefined ? 'see walrus --help' : `did you mean "${meant}"?`;
