@@ -52,6 +52,12 @@ const nodeStatus = object({
     ),
   ),
   caughtUp: Type.Optional(described('Whether the node has caught up.', Type.Boolean())),
+  diskSeen: Type.Optional(
+    described(
+      'Whether an operator of 0.7.0 or later has seen the node run on its disk. Until then, replacing a missing disk needs confirmation if it holds any last replica, or beside other failures.',
+      Type.Boolean(),
+    ),
+  ),
   diskMissingSince: Type.Optional(
     described(
       "When the operator first saw that the node's host was deleted, or its volume was empty or gone. `spec.storage.lostDiskHold` counts from then.",

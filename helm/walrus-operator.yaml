@@ -1816,6 +1816,10 @@ spec:
                       caughtUp:
                         type: boolean
                         description: Whether the node has caught up.
+                      diskSeen:
+                        type: boolean
+                        description: Whether an operator of 0.7.0 or later has seen the node run on its disk. Until then, replacing a missing
+                          disk needs confirmation if it holds any last replica, or beside other failures.
                       diskMissingSince:
                         format: date-time
                         type: string

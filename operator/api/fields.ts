@@ -219,6 +219,7 @@ export const FIELDS: readonly string[] = [
   'status.nodes.zone',
   'status.nodes.diskId',
   'status.nodes.caughtUp',
+  'status.nodes.diskSeen',
   'status.nodes.diskMissingSince',
   'status.bootstrapServers',
   'status.listeners',

@@ -10,7 +10,7 @@ import { storeStatusOf } from './objectStore.ts';
 import { situationOf } from './situation.ts';
 import type { Place } from './situation.ts';
 import type { Plan } from './types.ts';
-import { missingSinceMs } from './volumes/missingDisk.ts';
+import { isDiskSeen, missingSinceMs } from './volumes/missingDisk.ts';
 
 export function statusOf(desired: Desired, observed: Observed, plan: Plan): WalrusClusterStatus {
   const { cluster, nowMs } = observed;
@@ -30,7 +30,11 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
     ...(desired.version === null ? {} : { targetVersion: desired.version }),
     ...(clusterId === null ? {} : { clusterId }),
     ...(leader === null ? {} : { leader: podName(cluster, leader) }),
-    nodes: places.map((place) => ({ ...nodeStatus(observed, place), ...holdOf(observed, place) })),
+    nodes: places.map((place) => ({
+      ...nodeStatus(observed, place),
+      ...(isDiskSeen(observed, place) && { diskSeen: true }),
+      ...holdOf(observed, place),
+    })),
     bootstrapServers: bootstrapAddressOf(cluster),
     ...listenersOf(observed),
     ...storeStatusOf(observed),

@@ -75,6 +75,46 @@ describe('a lost disk', () => {
   });
 });
 
+describe.each([
+  ['0.6.0', ['diskSeen']],
+  ['0.5.0', ['diskSeen', 'diskMissingSince']],
+] as const)('a disk that went missing under the operator of %s', (_release, fields) => {
+  function missing(trouble: string): ModelCluster {
+    const cluster = new ModelCluster(5);
+    settle(cluster);
+    cluster.nodes.fill(10);
+    if (trouble === 'a sole replica') cluster.nodes.sole.diskIds = ['disk-2'];
+    if (trouble === 'another failure') cluster.loseHost(4);
+    cluster.loseHost(2);
+    passes(cluster, 5);
+    return cluster;
+  }
+
+  function afterHold(cluster: ModelCluster): Plan['risky'] {
+    cluster.pass(true);
+    cluster.wait();
+    return cluster.pass(true).risky;
+  }
+
+  test.each(['a sole replica', 'another failure'])('needs confirmation with %s', (trouble) => {
+    expect(afterHold(missing(trouble))).toMatchObject({ type: 'ReplaceDisk', isByWord: false });
+    const cluster = missing(trouble);
+    cluster.forgetNodeStatus(fields);
+    expect(afterHold(cluster)).toBeNull();
+    cluster.losePod(2);
+    passes(cluster, 5);
+    expect(afterHold(cluster)).toBeNull();
+    cluster.giveWord(2);
+    expect(afterHold(cluster)).toMatchObject({ type: 'ReplaceDisk', diskId: 'disk-2' });
+  });
+
+  test('is replaced if the cluster can spare it', () => {
+    const cluster = missing('none');
+    cluster.forgetNodeStatus(fields);
+    expect(afterHold(cluster)).toMatchObject({ type: 'ReplaceDisk', diskId: 'disk-2' });
+  });
+});
+
 describe('a pod that cannot start on its host', () => {
   const refused = (words: string): Partial<PodView> => ({
     lastEnd: { isLost: false, exitCode: 1, reason: 'Error', words },

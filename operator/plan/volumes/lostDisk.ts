@@ -12,7 +12,7 @@ import { kubectl } from '../../desired/names.ts';
 import type { MemberStatus } from '../../../protocol/admin/types.ts';
 import type { ClaimView, PodView } from '../../observe/types.ts';
 import { isRecovered } from './forcedRecovery.ts';
-import { absenceOf, isConclusive, missingSinceMs } from './missingDisk.ts';
+import { absenceOf, isConclusive, isDiskSeen, missingSinceMs } from './missingDisk.ts';
 import type { Absence } from './missingDisk.ts';
 import { awaitsNewHost, failureCount } from '../hosts/lostHost.ts';
 import { wantedNodes } from '../move/moveState.ts';
@@ -47,6 +47,8 @@ interface Stranded {
   readonly member: MemberStatus;
   readonly absence: Absence;
   readonly missingMs: number;
+  /** It went missing under an earlier operator, so somebody may rely on that one's wait for confirmation. */
+  readonly predatesUpgrade: boolean;
 }
 
 interface Loss {
@@ -164,7 +166,8 @@ function strandedOf({ places, observed }: Situation): readonly Stranded[] {
     const absence = absenceOf(observed, place);
     if (pod === null || member === null || member.isAlive || absence === null) return [];
     const missingMs = observed.nowMs - (missingSinceMs(observed, place) ?? observed.nowMs);
-    return [{ ordinal, pod, member, absence, missingMs }];
+    const predatesUpgrade = member.isDiskLost !== true && !isDiskSeen(observed, place);
+    return [{ ordinal, pod, member, absence, missingMs, predatesUpgrade }];
   });
 }
 
@@ -180,7 +183,7 @@ function hasWord({ observed }: Situation, { member }: Stranded): boolean {
 /** Why a missing disk is not replaced now; null if it is. */
 function whyNotYet(situation: Situation, stranded: Stranded): string | null {
   const { observed, leader } = situation;
-  const { ordinal, member, missingMs } = stranded;
+  const { ordinal, missingMs } = stranded;
   const { storage } = observed.cluster.spec;
   const gone = strandedOf(situation).filter(({ absence }) => isConclusive(absence));
   const hosts = new Set(gone.flatMap(({ absence }) => absence.host ?? []));
@@ -192,7 +195,7 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
   if (ordinal > wantedNodes(observed))
     return `The node is being removed, and needs no new disk. ${way}`;
   if (isOverdue(situation, stranded)) return null;
-  const later = willBeOverdue(situation, member)
+  const later = willBeOverdue(situation, stranded)
     ? ` until ${EXTRA_HOLD_MINUTES} minutes after the hold`
     : '';
   const members = gone.map((each) => each.member);
@@ -201,7 +204,7 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
     return `The disks of nodes ${ids} are missing at the same time, so the operator replaces none${later}. ${back}. ${way}`;
   }
   if (storage.onLostDisk === 'Manual') return `spec.storage.onLostDisk is Manual. ${way}`;
-  const obstacle = whyOthersNotReady(situation, member);
+  const obstacle = whyKept(situation, stranded);
   if (obstacle !== null) return `${obstacle}${later && `, and waits for that${later}`}. ${way}`;
   const hold = storage.lostDiskHold ?? HOLD;
   if (missingMs > durationMs(hold)) return null;
@@ -209,16 +212,27 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
 }
 
 /** Whether further failures only delay the replacement, because it would cost no replicated record. */
-function willBeOverdue(situation: Situation, member: MemberStatus): boolean {
+function willBeOverdue(situation: Situation, { member, predatesUpgrade }: Stranded): boolean {
   const { cluster, admin } = situation.observed;
-  if (cluster.spec.storage.onLostDisk === 'Manual') return false;
+  if (predatesUpgrade || cluster.spec.storage.onLostDisk === 'Manual') return false;
   if (isManagedByHost(cluster) && awaitsNewHost(situation, member)) return false;
   return isCoveredByOthers(admin.cluster, member.diskId);
 }
 
-function isOverdue(situation: Situation, { member, missingMs }: Stranded): boolean {
+function isOverdue(situation: Situation, stranded: Stranded): boolean {
   const limitMs = holdMs(situation) + durationMs(`${EXTRA_HOLD_MINUTES}m`);
-  return missingMs > limitMs && willBeOverdue(situation, member);
+  return stranded.missingMs > limitMs && willBeOverdue(situation, stranded);
+}
+
+function whyKept(situation: Situation, stranded: Stranded): string | null {
+  const { member, absence, predatesUpgrade } = stranded;
+  const obstacle = whyOthersNotReady(situation, member);
+  if (obstacle !== null || !predatesUpgrade) return obstacle;
+  const { admin, cluster } = situation.observed;
+  const isNeeded = whyNeeded(admin.cluster, member.diskId, isManagedByHost(cluster)) !== null;
+  return isNeeded || absence.state === 'Unwritable'
+    ? 'This operator has never seen the disk, so it waits for confirmation'
+    : null;
 }
 
 function whyOthersNotReady(situation: Situation, member: MemberStatus): string | null {
