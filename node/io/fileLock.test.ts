@@ -108,3 +108,12 @@ describe('the lock of a data directory', () => {
     );
   });
 });
+
+test('the lock needs no disk space, apart from the optional name of its owner', () => {
+  const lock = new RealDisk(root).lock('lock');
+  const written = fs
+    .readdirSync(root)
+    .filter((name) => fs.statSync(path.join(root, name)).size > 0);
+  lock.release();
+  expect(written).toEqual(['lock.owner']);
+});

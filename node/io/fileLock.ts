@@ -24,6 +24,8 @@ import { WalrusError, messageOf } from '../../base/errors.ts';
 import { diskError } from './diskErrors.ts';
 
 const SQLITE_BUSY = 5;
+/** A journal file would need space, so a full disk could not be opened to free it. */
+const LOCK_SQL = 'PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE';
 
 /** The databases of all locks that are held: one that is garbage would be closed, and unlocked. */
 const held = new Set<DatabaseSync>();
@@ -63,7 +65,7 @@ function begin(file: string, { readOnly = false } = {}): DatabaseSync {
   try {
     const { DatabaseSync: Database } = loadSqlite();
     database = new Database(file, { timeout: 0, readOnly });
-    database.exec(readOnly ? 'BEGIN; SELECT * FROM sqlite_master' : 'BEGIN EXCLUSIVE');
+    database.exec(readOnly ? 'BEGIN; SELECT * FROM sqlite_master' : LOCK_SQL);
     return database;
   } catch (cause) {
     if (database?.isOpen === true) database.close();
