@@ -2,7 +2,7 @@
  * Runs the example of docs/embedded.md as it stands there, in a process of its own; and what a
  * killed process leaves.
  */
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,6 +19,7 @@ beforeEach(() => {
   folder = mkdtempSync(path.join(tmpdir(), 'walrus-embedded-'));
 });
 afterEach(() => {
+  jest.useRealTimers();
   rmSync(folder, { recursive: true });
 });
 
@@ -32,6 +33,15 @@ describe('the embedded engine', () => {
     writeFileSync(file, source.replace('walrus/embedded', ENTRY));
     const printed = execFileSync(NODE, [file], { cwd: folder, encoding: 'utf8' });
     expect(printed).toBe(output);
+  });
+
+  test('writes, commits and closes under fake timers', async () => {
+    jest.useFakeTimers();
+    const store = await openStore({ directory: folder });
+    const topic = store.topic('t');
+    for (let at = 0; at < 50; at += 1) expect(await topic.write('a')).toBe(at);
+    await topic.cursor('c').commit(50);
+    await store.close();
   });
 
   test.each([

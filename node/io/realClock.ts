@@ -1,4 +1,6 @@
 /** Real time (`base/system/clock.ts`). */
+// Not the global: with a test's fake timers, no write of an embedded store would ever finish.
+import { setImmediate } from 'node:timers';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 
 /** The longest delay that setTimeout takes; a longer one would fire at once. */

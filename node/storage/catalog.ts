@@ -11,7 +11,8 @@ import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { assert } from '../../base/assert.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
-import { replacementOf, writeOf } from '../../base/system/diskQueue.ts';
+import { replacementOf, writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
+import { runBlocking } from '../../base/system/operationRunner.ts';
 import { isWalrusError, messageOf, WalrusError } from '../../base/errors.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import {
@@ -28,6 +29,9 @@ import { addBlock, type ReplicaRecord } from './replicaRecord.ts';
 
 export const CATALOG_PATH = `${STORAGE_DIRECTORY}/catalog`;
 const NEW_PATH = `${CATALOG_PATH}.new`;
+/** Holds the space for a rewrite, which suffices for some 5,000 blocks and cursors. */
+const SPARE_PATH = `${CATALOG_PATH}.spare`;
+const SPARE_BYTES = 512 * KIB;
 /**
  * The file grows by this many zeros at a time, so that most syncs do not have to allocate space.
  */
@@ -64,6 +68,9 @@ export class Catalog {
   #writing: Writing | null = null;
   /** A rewrite has found no space, and its file is still there. */
   #hasLeftover = false;
+  #keepsSpare = false;
+  /** The file could not grow, so the next group rewrites it in the space of the spare. */
+  #needsSpare = false;
 
   private constructor(file: DiskFile) {
     this.#fileBytes = file.sizeBytes();
@@ -98,6 +105,16 @@ export class Catalog {
     disk.syncDirectory(STORAGE_DIRECTORY);
   }
 
+  /** Sets space aside, so that the catalog takes records even after others have filled the disk. */
+  keepSpare(disk: Disk): void {
+    this.#keepsSpare = true;
+    try {
+      runBlocking(disk, spareOperations());
+    } catch (error) {
+      if (!isWalrusError(error, 'DISK_FULL')) throw error;
+    }
+  }
+
   /** Bytes that are accepted but not written yet. */
   get pendingBytes(): number {
     return this.#pending.length;
@@ -118,6 +135,14 @@ export class Catalog {
     if (this.#pending.length === 0) return;
     if (this.#hasLeftover) plan.operations.push({ kind: 'remove', path: NEW_PATH });
     this.#hasLeftover = false;
+    if (replicas && this.#needsSpare) {
+      this.#needsSpare = false;
+      // In one commit, so that waiting records cannot take the space. The old file's is the next spare.
+      plan.operations.push({ kind: 'remove', path: SPARE_PATH });
+      this.#planRewrite(plan, replicas());
+      plan.operations.push(...spareOperations());
+      return;
+    }
     if (replicas && this.#tail + this.#pending.length > this.#rewriteAt) {
       this.#planRewrite(plan, replicas());
       return;
@@ -200,7 +225,7 @@ export class Catalog {
       // Fences and deletions may still fit into the present file.
       this.#hasLeftover = true;
       this.#rewriteAt = this.#tail + writing.records.length + REWRITE_BYTES_MIN;
-    }
+    } else this.#needsSpare = this.#keepsSpare && writing.fileBytes > this.#fileBytes;
     this.#writing = null;
     const later = this.#takePending();
     this.#pending.raw(writing.records).raw(later);
@@ -259,6 +284,13 @@ export class Catalog {
     this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * liveCount * RECORD_BYTES_TYPICAL);
     return state;
   }
+}
+
+function spareOperations(): DiskOperation[] {
+  return [
+    { kind: 'create', path: SPARE_PATH },
+    { ...writeOf(SPARE_PATH, new Uint8Array(SPARE_BYTES), 0), mayLackSpace: true },
+  ];
 }
 
 function writeReplica(writer: ByteWriter, replica: ReplicaRecord): void {

@@ -68,6 +68,8 @@ export interface OpenStorageOptions extends BootOptions {
    * lost.
    */
   readonly sync?: 'always' | 'none';
+  /** For a disk that other programs may fill: see `Catalog.keepSpare`. */
+  readonly isDiskShared?: boolean;
   /** The engine closes it. Default: writes block the caller's thread. */
   readonly queue?: DiskQueue;
   /** Whether streams may bypass the page cache (streamWriter.ts). Default: false. */
@@ -205,6 +207,7 @@ export class Engine implements StorageEngine {
       if (replica.damage) this.#damaged.add(id);
     }
     this.#context.snapshotFiles.recover(state);
+    if (options.isDiskShared === true) this.#catalog.keepSpare(this.#disk);
     this.#finishStart();
   }
 

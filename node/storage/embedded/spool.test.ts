@@ -179,3 +179,29 @@ test('damage at the end of a segment does not pass for a crash, which would drop
   expect([...again.records(1)]).toHaveLength(1);
   expect(await settle(again.write('next'))).toBe(2);
 });
+
+test.each(['always', 'none'] as const)(
+  'with sync %s, commits go on indefinitely after others have filled the disk',
+  async (sync) => {
+    const { clock, disk, topic, reopen, settle } = make(sync);
+    await settle(topic.writeFrom(Array<string>(2000).fill('a')));
+    disk.faults = { ...NO_FAULTS, capacityBytes: disk.usedBytes() };
+    const name = 'c'.repeat(255);
+    for (let next = 1; next <= 2000; next += 1) {
+      void topic.cursor(name).commit(next);
+      clock.advance(600);
+    }
+    expect(reopen().topic('t').cursor(name).committedOffset).toBe(2000);
+  },
+);
+
+test('a deleted record with a future timestamp affects neither lookups nor retention', async () => {
+  const { clock, topic, settle } = make();
+  const nowMs = Math.floor(clock.wallMs());
+  for (const aheadMs of [1e9, 0, 5000]) await settle(topic.append('a', nowMs + aheadMs));
+  await settle(topic.deleteBefore(1));
+  expect([0, 1, 5001].map((aheadMs) => topic.offsetAt(nowMs + aheadMs))).toEqual([1, 2, null]);
+  await settle(topic.setRetention({ maxAgeMs: 1000 }));
+  clock.advance(7000);
+  expect(topic.startOffset).toBe(3);
+});

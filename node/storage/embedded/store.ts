@@ -57,7 +57,11 @@ export function openEmbedded(options: OpenEmbeddedOptions): EmbeddedStore {
     throw new WalrusError('WRONG_DATA_DIR', message);
   }
   if (!identity) formatDisk({ disk, random, clusterId: EMBEDDED_CLUSTER_ID, nodeId: nodeId(1) });
-  const engine = openStorage({ ...options, expected: { clusterId: EMBEDDED_CLUSTER_ID } });
+  const engine = openStorage({
+    ...options,
+    isDiskShared: true,
+    expected: { clusterId: EMBEDDED_CLUSTER_ID },
+  });
   engine.noteRegistered(); // there is no metadata that could refuse it
   return new EmbeddedStore(options, engine);
 }

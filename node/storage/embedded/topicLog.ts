@@ -9,6 +9,7 @@ import { concatBytes } from '../../../base/binary/bytes.ts';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { KIB, MIB, offset, type Offset } from '../../../base/units.ts';
+import { baseOffsetOf, latestTimestampOf, splitBatches } from '../../../protocol/recordBatch.ts';
 import type { StoredReplica } from '../replica.ts';
 import type { ReadResult } from '../types.ts';
 import type { Directory, TopicEntry } from './directory.ts';
@@ -20,6 +21,7 @@ const SEGMENT_BYTES_MIN = 512 * KIB;
 const SEGMENT_BYTES_MAX = 256 * MIB;
 /** A last segment whose records are all deleted is only worth replacing from this size on. */
 const REPLACED_BYTES_MIN = 128 * KIB;
+const SCAN_BYTES = 64 * KIB;
 
 export interface LogHost {
   readonly directory: Directory;
@@ -154,10 +156,23 @@ export class TopicLog {
 
   findByTime(timestampMs: number): Offset | null {
     for (const segment of this.entry.segments) {
-      const found = segment.findByTime(timestampMs);
+      let found = segment.findByTime(timestampMs);
+      if (found !== null && found < this.startOffset) found = this.#scanKept(segment, timestampMs);
       if (found !== null) return offset(Math.max(found, this.startOffset));
     }
     return null;
+  }
+
+  /** The index only finds a segment's first match, which may be a deleted batch. */
+  #scanKept(segment: StoredReplica, timestampMs: number): Offset | null {
+    let from = this.startOffset;
+    while (from < segment.durableTail) {
+      const { bytes, nextOffset } = segment.read(from, segment.durableTail, SCAN_BYTES);
+      const batch = splitBatches(bytes).find((each) => latestTimestampOf(each) >= timestampMs);
+      if (batch) return baseOffsetOf(batch);
+      from = nextOffset;
+    }
+    return isBeingWritten(segment) ? from : null;
   }
 
   deleteBefore(wanted: number): void {
