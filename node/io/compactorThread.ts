@@ -5,6 +5,7 @@ import type { Clock, Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { Compactor, CompactorPort } from '../segments/compaction/compactor.ts';
+import { withoutPreloads } from './threadOptions.ts';
 
 /** How long the thread stays after a pass. */
 const IDLE_MS = 30_000;
@@ -61,6 +62,7 @@ export class CompactorThread implements CompactorPort {
     // The npm package runs compiled files.
     const file = new URL(`./compactorWorker${path.extname(import.meta.url)}`, import.meta.url);
     const worker = new Worker(file, {
+      ...withoutPreloads(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
     });
     worker.on('message', (reply: WorkerReply) => {

@@ -1,3 +1,4 @@
+import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -93,4 +94,26 @@ test('a queue can write more files than it keeps open', async () => {
   expect(new Set(names.map((name) => fs.readFileSync(path.join(root, name), 'utf8')))).toEqual(
     new Set(['AB']),
   );
+});
+
+test('the thread does not run the preloads of its process', () => {
+  const preload = path.join(root, 'agent.cjs');
+  fs.writeFileSync(preload, `require('node:fs').writeSync(1, 'loaded;');`);
+  const program = `import('./node/io/diskThread.ts').then(({ ThreadedDisk }) =>
+    new ThreadedDisk(process.argv[1]).openQueue().close())`;
+  const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(preload)}` };
+  expect(String(execFileSync(process.execPath, ['-e', program, root], { env }))).toBe('loaded;');
+});
+
+test.each([
+  [100, { status: 3 }],
+  [5000, { signal: 'SIGKILL' }],
+])('a process that exits %i ms into a commit ends with %j', (elapsedMs, end) => {
+  const program = `import('./node/io/diskThread.ts').then(({ ThreadedDisk }) => {
+    performance.now = () => 0;
+    new ThreadedDisk(process.argv[1]).openQueue().commit([], [], () => {});
+    performance.now = () => ${elapsedMs};
+    process.exit(3);
+  })`;
+  expect(spawnSync(process.execPath, ['-e', program, root])).toMatchObject(end);
 });

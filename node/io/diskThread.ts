@@ -4,6 +4,7 @@
  * take one round, and so cost the event loop one message each way.
  */
 import path from 'node:path';
+import process from 'node:process';
 import { Worker } from 'node:worker_threads';
 import { assert, assertDefined } from '../../base/assert.ts';
 import { messageOf, WalrusError } from '../../base/errors.ts';
@@ -27,11 +28,14 @@ import type {
   RoundReport,
 } from './diskMessages.ts';
 import { RealDisk, RealFile } from './realDisk.ts';
+import { withoutPreloads } from './threadOptions.ts';
 
 /** The bounds of a round. Only the part of the window that has been used takes memory. */
 const WINDOW_BYTES = 8 * MIB;
 const ROWS_MAX = 4096;
 const YOUNG_HEAP_MIB = 2;
+/** A process that exits does not wait for a round that has already taken this long. */
+const HUNG_ROUND_MS = 2000;
 
 interface Commit {
   readonly operations: readonly DiskOperation[];
@@ -67,6 +71,7 @@ class DiskThread implements DiskQueue {
   /** The first one is in flight. */
   readonly #commits: Commit[] = [];
   readonly #exited: Promise<void>;
+  #roundStartMs = 0;
   #isClosing = false;
   /** Set if the thread has died. */
   #failure: WalrusError | null = null;
@@ -81,8 +86,8 @@ class DiskThread implements DiskQueue {
         window: this.#window.buffer,
         table: this.#table.buffer,
       } satisfies DiskWorkerData,
-      execArgv: [],
       trackUnmanagedFds: false, // it hands descriptors to this thread
+      ...withoutPreloads(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
     });
     this.#worker.on('message', (reply: RoundReply) => this.#onReply(reply));
@@ -93,6 +98,17 @@ class DiskThread implements DiskQueue {
     });
     this.#exited = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
     this.#worker.unref();
+    const onExit = (): void => this.#killIfHung();
+    process.on('exit', onExit);
+    this.#worker.once('exit', () => process.off('exit', onExit));
+  }
+
+  /** Node.js joins its threads at exit, so only a signal ends a process whose disk hangs. */
+  #killIfHung(): void {
+    if (this.#commits.length === 0 || performance.now() - this.#roundStartMs < HUNG_ROUND_MS)
+      return;
+    process.stderr.write(`walrus: the disk of ${this.#root} hangs, so the process kills itself\n`);
+    process.kill(process.pid, 'SIGKILL');
   }
 
   commit(
@@ -138,6 +154,7 @@ class DiskThread implements DiskQueue {
     const paths: string[] = [];
     const others: OtherOperation[] = [];
     let start = 0;
+    this.#roundStartMs = performance.now();
     commit.first = commit.next;
     commit.rowCount = 0;
     while (commit.rowCount < ROWS_MAX && start + PAGE_BYTES <= WINDOW_BYTES) {

@@ -8,6 +8,7 @@ import type { Logger } from '../../base/system/log.ts';
 import { canEncode } from '../../protocol/compression/recompress.ts';
 import type { Recompressor } from '../../protocol/compression/recompress.ts';
 import type { Compression } from '../../protocol/recordBatch.ts';
+import { withoutPreloads } from './threadOptions.ts';
 
 /** Records are not objects here, so a small heap is enough. */
 const YOUNG_HEAP_MIB = 4;
@@ -44,7 +45,10 @@ export class RecompressorThread implements Recompressor {
   #start(): Worker {
     // The npm package runs compiled files.
     const file = new URL(`./recompressorWorker${path.extname(import.meta.url)}`, import.meta.url);
-    return new Worker(file, { resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB } })
+    return new Worker(file, {
+      ...withoutPreloads(),
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
+    })
       .on('message', (converted: Uint8Array) => this.#waiters.shift()?.(converted))
       .on('error', ({ message: reason }: Error) => {
         const message = "recompression has failed: waiting batches keep the producer's compression";
