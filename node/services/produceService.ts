@@ -82,7 +82,8 @@ export class TopicWriter {
 
   /** Appends batches. Calls for a partition that this node knows keep their order. */
   append(request: ProduceCall): Promise<Produced> {
-    return this.#backend.appender.produce(request, this.#admit(request));
+    const producerId = this.#admit(request);
+    return this.#backend.appender.produce(request, producerId);
   }
 
   /** The same without a promise. */
