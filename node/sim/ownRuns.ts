@@ -1,6 +1,7 @@
 /** The scenarios that are runs of their own, without the nemesis and the usual clients. */
+import type { ServerLimits } from '../start/serverContext.ts';
 import type { BankWorld } from './bank/kafkaCaller.ts';
-import { runCrowd } from './crowd.ts';
+import { CROWD_LIMITS, runCrowd } from './crowd.ts';
 import { runHastyUpgrade } from './hastyUpgrade.ts';
 import type { ScenarioKind } from './scenarios.ts';
 import { runUnwellHost } from './unwell/unwellHost.ts';
@@ -12,3 +13,8 @@ export const OWN_RUNS: Partial<Record<ScenarioKind, (world: BankWorld) => Promis
   hastyUpgrade: runHastyUpgrade,
   unwellHost: runUnwellHost,
 };
+
+/** How the limits of a run's nodes differ from the usual ones. */
+export function limitsOf(seed: number, focus: ScenarioKind | undefined): Partial<ServerLimits> {
+  return { alwaysRotateLeaders: seed % 2 === 1, ...(focus === 'crowd' && CROWD_LIMITS) };
+}

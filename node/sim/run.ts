@@ -27,10 +27,9 @@ import { checkSignals } from './checkers/signals.ts';
 import { SpreadChecker } from './checkers/spread.ts';
 import { StateMachineSafety } from './checkers/stateMachineSafety.ts';
 import type { SimPartition } from './clientPort.ts';
-import { CROWD_LIMITS } from './crowd.ts';
 import { runForcedRecovery } from './forcedRecovery.ts';
 import { GroupUser } from './groupUser.ts';
-import { OWN_RUNS } from './ownRuns.ts';
+import { OWN_RUNS, limitsOf } from './ownRuns.ts';
 import { History, TEXT_TOPIC, TextHistory, Violation } from './history.ts';
 import { isAnyLeaving } from './leavingScenarios.ts';
 import { LibraryUser } from './libraryUser.ts';
@@ -115,10 +114,7 @@ class SimRun {
       ...(this.#beginsEarlier ? { timing: UPGRADE_TIMING } : {}),
       ...(trace === undefined ? {} : { trace }),
     });
-    this.#clients = new SimClients(this.#cluster, {
-      alwaysRotateLeaders: seed % 2 === 1,
-      ...(focus === 'crowd' && CROWD_LIMITS),
-    });
+    this.#clients = new SimClients(this.#cluster, limitsOf(seed, focus));
     this.#store =
       plan && new StoreUser({ plan, bucket, cluster: this.#cluster, clients: this.#clients });
     const further = drawWorkloadPlan(seed, focus);

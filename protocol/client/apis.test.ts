@@ -24,6 +24,7 @@ import {
   encodeRequest,
   encodeResponse,
 } from './frames.ts';
+import { CLIENT_SAMPLES } from '../testing/clientSamples.ts';
 import { MIRROR_SAMPLES } from '../testing/mirrorSamples.ts';
 
 fc.configureGlobal({ numRuns: effort(30, 100) });
@@ -528,42 +529,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     fc.record({ diskId: hex, confirm: fc.boolean() }),
     fc.record({ nodeId: node, isLost: fc.boolean(), segments: u32, blocked: u32 }),
   ],
-  ListClients: [
-    fc.record({ search: text }),
-    fc.record({
-      clients: list(
-        fc.record({
-          user: text,
-          address: text,
-          protocol: text,
-          clientId: text,
-          software: text,
-          connections: u32,
-          connectedMs: count,
-          nodeIds: list(node),
-        }),
-      ),
-      isTruncated: fc.boolean(),
-      missingNodes: list(fc.record({ nodeId: node, reason: text })),
-    }),
-  ],
-  TopClients: [
-    fc.constant({}),
-    fc.record({
-      clients: list(
-        fc.record({
-          nodeId: node,
-          user: text,
-          clientId: text,
-          address: text,
-          produceBytesPerSecond: count,
-          consumeBytesPerSecond: count,
-          requestsPerSecond: count,
-        }),
-      ),
-      missingNodes: list(fc.record({ nodeId: node, reason: text })),
-    }),
-  ],
+  ...CLIENT_SAMPLES,
   ...MIRROR_SAMPLES,
   ListConsumers: [
     fc.record({ topic: name, skip: u32 }),
