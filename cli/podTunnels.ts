@@ -1,36 +1,47 @@
-/** One `kubectl port-forward` per pod. It ends with its pod, and the next client restarts it. */
+/** One `kubectl port-forward` per pod. One that has ended or is broken is started again. */
 import { execFile } from 'node:child_process';
 import { portForward } from './portForward.ts';
 
 const START_MS_MAX = 30_000;
 
+interface Tunnel {
+  readonly ready: Promise<number>;
+  /** null until it listens. */
+  localPort: number | null;
+  readonly stop: AbortController;
+}
+
 /** Returns a function that resolves with a pod's loopback port. The signal ends all tunnels. */
 export async function podTunnels(
   { namespace, port }: { readonly namespace: string; readonly port: number },
   signal: AbortSignal,
-): Promise<(pod: string) => Promise<number>> {
+): Promise<(pod: string, brokenPort?: number) => Promise<number>> {
   // Otherwise, `kubectl config use-context` would send later connections to another cluster.
   const context = await currentContext();
-  const tunnels = new Map<string, Promise<number>>();
-  const open = (pod: string): Promise<number> =>
-    new Promise((resolve, reject) => {
-      const overdue = new AbortController();
-      const timer = setTimeout(() => overdue.abort(), START_MS_MAX);
-      const forward = { context, namespace, pod, port, localPort: undefined };
-      void portForward(forward, AbortSignal.any([signal, overdue.signal]), (address) => {
+  const tunnels = new Map<string, Tunnel>();
+  const open = (pod: string): Tunnel => {
+    const { promise, resolve, reject } = Promise.withResolvers<number>();
+    const tunnel: Tunnel = { ready: promise, localPort: null, stop: new AbortController() };
+    const timer = setTimeout(() => tunnel.stop.abort(), START_MS_MAX);
+    const forward = { context, namespace, pod, port, localPort: undefined };
+    void portForward(forward, AbortSignal.any([signal, tunnel.stop.signal]), (address) => {
+      clearTimeout(timer);
+      tunnel.localPort = Number(address.split(':')[1]);
+      resolve(tunnel.localPort);
+    })
+      .then(() => reject(new Error(`The port-forward to ${pod} did not start in time`)), reject)
+      .finally(() => {
         clearTimeout(timer);
-        resolve(Number(address.split(':')[1]));
-      })
-        .then(() => reject(new Error(`The port-forward to ${pod} did not start in time`)), reject)
-        .finally(() => {
-          clearTimeout(timer);
-          tunnels.delete(pod);
-        });
-    });
-  return (pod) => {
-    const tunnel = tunnels.get(pod) ?? open(pod);
+        if (tunnels.get(pod) === tunnel) tunnels.delete(pod);
+      });
     tunnels.set(pod, tunnel);
     return tunnel;
+  };
+  return (pod, brokenPort) => {
+    const known = tunnels.get(pod);
+    if (known !== undefined && known.localPort !== brokenPort) return known.ready;
+    known?.stop.abort();
+    return open(pod).ready;
   };
 }
 

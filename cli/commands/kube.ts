@@ -155,7 +155,7 @@ export const kubeProxy: CommandBody = {
     let lastProblem = '';
     const proxy = new inspect.KafkaProxy({
       ...target,
-      tunnelTo: (nodeId) => tunnelTo(target.podOf(nodeId)),
+      tunnelTo: (nodeId, brokenPort) => tunnelTo(target.podOf(nodeId), brokenPort),
       onProblem(problem) {
         if (problem !== lastProblem) output.note(`walrus: ${problem}`);
         lastProblem = problem;

@@ -1,5 +1,7 @@
 /** The proxy in front of real nodes with TLS and required authentication. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { once } from 'node:events';
+import net from 'node:net';
 import { localCertificate } from '../../../cli/dev/certificate.ts';
 import { startCluster } from '../../../cli/dev/index.ts';
 import type { TestCluster } from '../../../cli/dev/index.ts';
@@ -31,6 +33,7 @@ function startProxy(port = 0, ca = cluster.tls === false ? '' : cluster.tls.ca):
 beforeAll(async () => {
   cluster = await startCluster({
     tls: true,
+    settings: { clientTls: 'optional' },
     topics: ['orders'],
     users: [{ name: 'ann', password: 'secret' }],
   });
@@ -71,6 +74,28 @@ test('one authenticated client admits no other', async () => {
   const wrong = new Wire({ user: 'ann', password: 'wrong' });
   await expect(wrong.send(bootstrap, 'Metadata', 9, {})).rejects.toThrow('cannot authenticate');
 });
+
+test.each([true, false])(
+  'no client notices a tunnel to a replaced pod (TLS: %s)',
+  async (hasTls) => {
+    const stale = net.createServer((socket) => socket.destroy());
+    await once(stale.listen(0, '127.0.0.1'), 'listening');
+    const stalePort = (stale.address() as net.AddressInfo).port;
+    const proxy = new KafkaProxy({
+      nodeIds: [1],
+      trust: hasTls && cluster.tls !== false ? { ...cluster.tls, servername: 'localhost' } : null,
+      tunnelTo: (_, broken) =>
+        Promise.resolve(broken === stalePort ? portOf(cluster.node(1).address) : stalePort),
+      onProblem: (problem) => problems.push(problem),
+    });
+    proxies.push(proxy);
+    try {
+      expect((await wire.send(await proxy.start(0), 'Metadata', 9, {})).brokers).toHaveLength(1);
+    } finally {
+      stale.close();
+    }
+  },
+);
 
 test('a client with TLS gets advice', async () => {
   await expect(new Wire(null, { tls: {} }).send(bootstrap, 'Metadata', 9, {})).rejects.toThrow();

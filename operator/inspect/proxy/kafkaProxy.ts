@@ -7,6 +7,8 @@ import net from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import tls from 'node:tls';
 import { messageOf } from '../../../base/errors.ts';
+import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
+import { apiVersions } from '../../../protocol/kafka/messages/apiVersions.ts';
 import { AddressRewriter } from './addressRewriter.ts';
 import type { Endpoint } from './addressRewriter.ts';
 import { framesOf } from './frames.ts';
@@ -14,6 +16,7 @@ import { framesOf } from './frames.ts';
 const LOOPBACK = '127.0.0.1';
 const CONNECTIONS_PER_PORT_MAX = 256;
 const CONNECT_MS_MAX = 15_000;
+const PROBE = encodeRequest(apiVersions, { version: 0, correlationId: 0, clientId: 'proxy' }, {});
 /** How connections end when a client or a node exits. */
 const DISCONNECTS = new Set(['ECONNRESET', 'EPIPE', 'ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR']);
 
@@ -22,8 +25,8 @@ export interface KafkaProxyOptions {
   readonly nodeIds: readonly number[];
   /** How to verify the nodes; null without TLS. */
   readonly trust: { readonly ca: string; readonly servername: string } | null;
-  /** Returns a loopback port that leads to the node's client port. */
-  readonly tunnelTo: (nodeId: number) => Promise<number>;
+  /** Returns a loopback port that leads to the node's client port, replacing a broken one. */
+  readonly tunnelTo: (nodeId: number, brokenPort?: number) => Promise<number>;
   readonly onProblem: (message: string) => void;
 }
 
@@ -33,7 +36,7 @@ export class KafkaProxy {
   readonly #endpoints = new Map<number, Promise<Endpoint>>();
   readonly #servers: net.Server[] = [];
   readonly #sockets = new Set<net.Socket>();
-  /** Rotates the bootstrap nodes, because a tunnel to a dead pod may still accept connections. */
+  /** Rotates the bootstrap nodes, so that an unresponsive one delays only some clients. */
   #turn = 0;
   #isClosed = false;
 
@@ -117,15 +120,38 @@ export class KafkaProxy {
     throw new Error(problem);
   }
 
+  /** A tunnel to a replaced pod still accepts a connection, and only then fails. */
   async #connect(nodeId: number): Promise<net.Socket> {
-    const { trust, tunnelTo } = this.#options;
-    const tunnel = { host: LOOPBACK, port: await tunnelTo(nodeId) };
+    const { tunnelTo } = this.#options;
+    const port = await tunnelTo(nodeId);
+    try {
+      return await this.#connectThrough(port);
+    } catch {
+      return await this.#connectThrough(await tunnelTo(nodeId, port));
+    }
+  }
+
+  async #connectThrough(port: number): Promise<net.Socket> {
+    // With TLS, the handshake proves that a node is there.
+    if (this.#options.trust === null) {
+      const probe = await this.#open(port);
+      probe.write(PROBE);
+      await Promise.race([once(probe, 'data'), once(probe, 'close')]);
+      if (probe.bytesRead === 0) throw new Error('the connection closed without a response');
+      probe.end();
+    }
+    return (await this.#open(port)).setTimeout(0).setNoDelay();
+  }
+
+  async #open(port: number): Promise<net.Socket> {
+    const { trust } = this.#options;
+    const tunnel = { host: LOOPBACK, port };
     const socket = trust === null ? net.connect(tunnel) : tls.connect({ ...tunnel, ...trust });
     this.#track(socket).setTimeout(CONNECT_MS_MAX, () => {
       socket.destroy(new Error(`no response within ${CONNECT_MS_MAX} ms`));
     });
     await once(socket, trust === null ? 'connect' : 'secureConnect');
-    return socket.setTimeout(0).setNoDelay();
+    return socket;
   }
 
   #track(socket: net.Socket): net.Socket {
