@@ -157,7 +157,7 @@ test("a listener gets its own client CA, and the proxy outlives the nodes' resta
       node ${ROOT}/cli/walrus.mjs put orders x --addr ${podIP}:9094 --tls-ca-file nodes.crt \\
         --tls-server-name walrus --tls-cert-file ${name}.crt --tls-key-file ${name}.key 2>&1 || true`);
   expect(await putAs('shop')).toContain('certificate-partners:shop is not authorized');
-  expect(await putAs('stranger')).not.toMatch(/certificate-partners|^OK/);
+  expect(await putAs('stranger')).toContain('not signed by a trusted CA');
   await shell.start(
     `kubectl walrus proxy --port 0 --tls-ca-file ${shell.directory}/nodes.crt`,
     /bootstrap/,

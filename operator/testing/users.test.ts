@@ -135,6 +135,22 @@ describe('client properties', () => {
     expectPassword(world, world.passwordIn(SECRET));
   });
 
+  test('are added to a Secret of 0.6.0 without setting the password again', async () => {
+    const world = await UserWorld.open();
+    world.declare('shop');
+    await world.run(1000);
+    const password = world.passwordIn(SECRET);
+    // In place, so that the Secret keeps the version in the user's status.
+    const data = world.server.find('Secret', NAMESPACE, SECRET)?.['data'] as Record<string, string>;
+    delete data['java.properties'];
+    delete data['librdkafka.properties'];
+    expect(world.textIn(SECRET, 'java.properties')).toBe('');
+    world.inCluster.passwords.set('shop', 'untouched');
+    await world.run(3 * MINUTE_MS);
+    expect(world.textIn(SECRET, 'java.properties')).toContain(password);
+    expect([world.reason('shop'), world.passwords]).toEqual(['AsDeclared', { shop: 'untouched' }]);
+  });
+
   test('omit a password that would add a line, and the status says so', async () => {
     const world = await UserWorld.open();
     world.putSecret('mine', 'a\ndebug=all');
