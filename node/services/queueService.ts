@@ -102,7 +102,7 @@ export class QueueService extends Service {
         const ready = names.filter((name) => !failures.has(name));
         const maxWaitMs = ready.length === names.length ? wanted.maxWaitMs : 0;
         const { memory } = reservation;
-        const grant = memory.reserve(wanted.bytes);
+        const grant = memory.reserve(Math.min(wanted.bytes, context.limits.maxFetchBytes));
         if (grant !== null) await grant;
         const expiry = memory.isLight
           ? null

@@ -137,7 +137,7 @@ export class ConnectionMemory {
   }
 
   #isStalledReader(): boolean {
-    if (this.node.isOverdrawn) return this.#unreadMs > REVIEW_MS;
+    if (this.node.isOverdrawnBeside(this.#unsentBytes)) return this.#unreadMs > REVIEW_MS;
     return this.node.needsReaders && this.#unreadMs > transferMsMax(this.#unsentBytes);
   }
 

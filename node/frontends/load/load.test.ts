@@ -55,13 +55,27 @@ test('large descriptions take turns, and all are answered', async () => {
   expect(memory.descriptions.usedBytes).toBe(0);
 });
 
-test('unread descriptions take at most twice the limit', async () => {
+test('unread descriptions take at most twice the limit, and one more', async () => {
   const { node, memory, deaf } = await started();
   const clients = deaf(50);
   for (const each of clients) each.send(Metadata, 1, LARGE_METADATA);
   await node.run(3000);
   expect(clients.some(({ isClosed }) => isClosed)).toBe(true);
-  expect(memory.responses.usedBytes).toBeLessThanOrEqual(2 * MIB);
+  expect(memory.responses.usedBytes).toBeLessThanOrEqual(2 * MIB + 50 * KIB);
+});
+
+test('a batch of over twice the limit can be read slowly', async () => {
+  const node = await new SecuredNode('off', {
+    limits: { maxNodeInFlightBytes: 256 * KIB },
+  }).start();
+  expect(await node.wait(node.text().ask(`PUT orders ${'x'.repeat(600 * KIB)}`))).toBe('OK');
+  const client = node.kafka();
+  client.stream.pause();
+  const fetched = client.call(Fetch, 11, fetchFrom(0));
+  await node.run(3000);
+  client.stream.resume();
+  const { responses } = await node.wait(fetched);
+  expect(responses[0]!.partitions[0]!.records!.length).toBeGreaterThan(600 * KIB);
 });
 
 test('a throttled writer does not keep others at the door, and is not closed for it', async () => {

@@ -45,8 +45,9 @@ export class NodeMemory {
     return this.connections.size > UNCROWDED_COUNT_MAX;
   }
 
-  get isOverdrawn(): boolean {
-    return this.responses.usedBytes > FILL_MAX * this.responses.limitBytes;
+  /** Leaves out a connection's own bytes, because one stored batch may exceed any limit. */
+  isOverdrawnBeside(ownBytes: number): boolean {
+    return this.responses.usedBytes - ownBytes > FILL_MAX * this.responses.limitBytes;
   }
 
   /** Whether unread responses keep others waiting: they also hold up the requests behind them. */
