@@ -14,7 +14,7 @@ import { Certificates } from './certificates.ts';
 import { NodeHosts } from './nodeHosts.ts';
 import { PeerNetwork } from './peerNetwork.ts';
 import { clientRule, peerRule } from './shownCertificate.ts';
-import { TlsGate } from './tlsGate.ts';
+import { CLIENT_WAITING_COUNT_MAX, TlsGate } from './tlsGate.ts';
 import type { TlsGateOptions } from './tlsGate.ts';
 import { registerTlsMetrics, totalOf } from './tlsMetrics.ts';
 
@@ -52,6 +52,7 @@ export class NodeTls {
         rule: asked === 'none' ? null : clientRule(asked === 'required'),
         clientCaFile: listener.clientCaFile,
         userOf: certificateNamer(listener, tlsReservedUsers, options.logger),
+        waitingCountMax: CLIENT_WAITING_COUNT_MAX,
         silentMsMax: SILENT_MS_MAX,
       });
       if (gate !== null) this.listenerGates.set(name, gate);

@@ -23,9 +23,9 @@ import type { CertificateRule, ShownCertificate } from './shownCertificate.ts';
 /** The time for the handshake, and by default also for the first bytes. */
 const PASS_MS_MAX = 10_000;
 /** How many connections may be on their way through the gate. */
-const WAITING_COUNT_MAX = 4_096;
-/** How many of them may have begun a handshake, which takes memory. */
-const HANDSHAKE_COUNT_MAX = 1_000;
+const WAITING_COUNT_MAX = 1_000;
+/** The same on a client port, where a fleet reconnects at once. */
+export const CLIENT_WAITING_COUNT_MAX = 4_096;
 /** A handshake takes one or two milliseconds. */
 const HANDSHAKE_COST = TURN_COST_MAX / 2;
 /** The shortest pause between two log lines about failed handshakes. */
@@ -70,8 +70,6 @@ export class TlsGate {
   readonly #server: tls.Server;
   /** By the other end, the oldest first. A handshake counts from its beginning. */
   readonly #waiting = new Map<string, Waiting>();
-  /** Those that have begun their handshake, the oldest first. */
-  readonly #handshakes = new Set<string>();
   readonly #turns = new WorkTurns(new RealClock());
   #plainCount = 0;
   #plainTotal = 0;
@@ -136,7 +134,7 @@ export class TlsGate {
         waitFor(passMsMax);
         socket.unshift(first);
         socket.allowHalfOpen = false; // who sends no more gives the handshake up
-        void this.#beginHandshake(key, socket);
+        void this.#beginHandshake(socket);
         return;
       }
       socket.off('close', onClose).off('error', ignore);
@@ -152,14 +150,11 @@ export class TlsGate {
     socket.resume();
   }
 
-  async #beginHandshake(key: string, socket: net.Socket): Promise<void> {
+  async #beginHandshake(socket: net.Socket): Promise<void> {
     const turn = this.#turns.wait(true);
     if (turn !== null) await turn;
     if (socket.destroyed) return;
     this.#turns.charge(HANDSHAKE_COST);
-    const [oldest] = this.#handshakes.size >= HANDSHAKE_COUNT_MAX ? this.#handshakes : [];
-    if (oldest !== undefined) this.#leave(oldest)?.socket.destroy();
-    this.#handshakes.add(key);
     this.#server.emit('connection', socket);
   }
 
@@ -172,7 +167,6 @@ export class TlsGate {
     const waiting = this.#waiting.get(key);
     clearTimeout(waiting?.timer);
     this.#waiting.delete(key);
-    this.#handshakes.delete(key);
     return waiting;
   }
 
