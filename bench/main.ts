@@ -23,6 +23,7 @@ import { FIRST_RECORD } from './items/firstRecord.ts';
 import { KAFKA_ITEMS } from './items/kafka.ts';
 import { KAFKA_FEATURE_ITEMS } from './items/kafkaFeatures.ts';
 import { LIFE_ITEMS } from './items/life.ts';
+import { FLEET_ITEMS } from './items/fleet.ts';
 import { MIRROR_ITEM } from './items/mirror.ts';
 import { MOVE_ITEMS } from './items/moves.ts';
 import { PEER_ITEMS } from './items/peers.ts';
@@ -69,6 +70,7 @@ const ITEMS: readonly BenchItem[] = [
   FIRST_RECORD,
   QUEUE_ITEM,
   MIRROR_ITEM,
+  ...FLEET_ITEMS,
   ...METADATA_ITEMS,
   ...SPOOL_ITEMS,
   ...PEER_ITEMS,
