@@ -118,7 +118,10 @@ export class NodeTls {
   #gate(
     port: Port,
     mode: string,
-    own: Pick<TlsGateOptions, 'rule' | 'clientCaFile' | 'userOf' | 'silentMsMax'>,
+    own: Pick<
+      TlsGateOptions,
+      'rule' | 'clientCaFile' | 'userOf' | 'silentMsMax' | 'waitingCountMax'
+    >,
   ): TlsGate | null {
     if (mode === 'off') return null;
     return new TlsGate({

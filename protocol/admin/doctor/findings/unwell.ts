@@ -6,7 +6,8 @@ import type { Check } from '../finding.ts';
 
 /** The metadata leader renews a lasting symptom several times within this. */
 const RECOVERED_MS_MIN = 2000;
-const CHECK_NETWORK = 'look for packet loss, a firewall, or an MTU that drops full-size packets';
+const CHECK_NETWORK =
+  'look for packet loss or delay, a firewall, or an MTU that drops full-size packets';
 
 export const SYMPTOMS: Readonly<
   Record<Degradation['symptom'], Readonly<Record<'what' | 'advice' | 'command', string>>>
