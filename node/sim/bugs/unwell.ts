@@ -11,7 +11,7 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     foundBy: ['RightNodeDegraded'],
     focus: 'unwellHost',
     seeds: 50,
-    knownSeed: 7,
+    knownSeed: 24,
     changes: [{ file: `${HEALTH}/verdict.ts`, find: 'limitOfMost(othersMs())', replace: '0' }],
   },
   {
