@@ -12,7 +12,7 @@ import { supports } from '../base/cluster/features.ts';
 import { BatchingClock } from '../base/scheduling/batchingClock.ts';
 import type { BufferPool } from '../base/binary/bufferPool.ts';
 import type { Clock } from '../base/system/clock.ts';
-import type { QueuedDisk } from '../base/system/disk.ts';
+import type { QueuedDisk } from '../base/system/diskQueue.ts';
 import { WalrusError } from '../base/errors.ts';
 import type { Logger } from '../base/system/log.ts';
 import type { PeerTransport } from '../base/system/network.ts';

@@ -22,6 +22,7 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'node/state/metadataModel': 'node/state/apply',
   'node/storage/earlierBlocks': 'node/storage/coldLog',
   'node/storage/embedded/model': 'node/storage/embedded/store',
+  'node/storage/embedded/spool': 'node/storage/embedded/store',
   'node/storage/journal': 'node/storage/recovery',
   'node/storage/streamWriter': 'node/storage/writePolicy',
   'operator/testing/pool': 'operator/plan/replication/budget',

@@ -15,8 +15,6 @@
  * cache. In between it uses a queue (diskQueue.ts).
  */
 import type { WalrusError } from '../errors.ts';
-import type { Clock } from './clock.ts';
-import type { DiskQueue } from './diskQueue.ts';
 
 /** The unit of direct writes. */
 export const PAGE_BYTES = 4096;
@@ -100,10 +98,4 @@ export interface Disk {
    * Absent, or always 0, where that is not known.
    */
   readonly deviceReadBytes?: (() => number) | undefined;
-}
-
-/** The disk of a running node. */
-export interface QueuedDisk extends Disk {
-  /** Opens a queue that works beside the event loop, and beside the other queues. */
-  openQueue(clock: Clock): DiskQueue;
 }

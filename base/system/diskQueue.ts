@@ -4,7 +4,8 @@
  * A queue names files by their paths, and has descriptors of its own.
  */
 import type { WalrusError } from '../errors.ts';
-import type { DiskFile } from './disk.ts';
+import type { Clock } from './clock.ts';
+import type { Disk, DiskFile } from './disk.ts';
 
 export interface WriteOperation {
   readonly kind: 'write';
@@ -98,4 +99,10 @@ export function replacementOf(path: string, temporary: string, bytes: Uint8Array
     { kind: 'rename', path: temporary, to: path },
     { kind: 'syncDirectory', path: path.slice(0, path.lastIndexOf('/')) },
   ];
+}
+
+/** The disk of a running node. */
+export interface QueuedDisk extends Disk {
+  /** Opens a queue that works beside the event loop, and beside the other queues. */
+  openQueue(clock: Clock): DiskQueue;
 }

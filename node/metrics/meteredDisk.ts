@@ -2,7 +2,7 @@
  * A disk that reports to the metrics how long the syncs of the storage engine's files take, and how
  * many bytes each one covers.
  */
-import type { QueuedDisk } from '../../base/system/disk.ts';
+import type { QueuedDisk } from '../../base/system/diskQueue.ts';
 import { bytesOfWrite } from '../../base/system/diskQueue.ts';
 import type { DiskOperation, DiskQueue } from '../../base/system/diskQueue.ts';
 import type { Metrics } from './metrics.ts';

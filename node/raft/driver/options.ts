@@ -1,6 +1,6 @@
 /** What a driver needs, and its limits. */
 import type { Clock } from '../../../base/system/clock.ts';
-import type { QueuedDisk } from '../../../base/system/disk.ts';
+import type { QueuedDisk } from '../../../base/system/diskQueue.ts';
 import type { WalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import type { Random } from '../../../base/system/random.ts';

@@ -1,6 +1,7 @@
 /** A storage engine whose page cache takes long, so that it writes streams directly. */
 import type { Clock } from '../../../base/system/clock.ts';
-import type { DiskFile, QueuedDisk } from '../../../base/system/disk.ts';
+import type { DiskFile } from '../../../base/system/disk.ts';
+import type { QueuedDisk } from '../../../base/system/diskQueue.ts';
 import type { Random } from '../../../base/system/random.ts';
 import { MIB } from '../../../base/units.ts';
 import { openStorage } from '../engine.ts';
