@@ -182,9 +182,9 @@ describe('resolveConfig()', () => {
       'Invalid peerHost "0.0.0.0": others need a host to connect to, give --peer-advertise-host',
       'Invalid raftHeartbeatTicks "4": it must be at most a third of raftElectionTicks (6)',
       'Invalid maxConnectionInFlightBytes "8MiB": it must be at least maxFrameBytes (16MiB), ' +
-        'raise --max-connection-in-flight-bytes as well',
+        'raise --max-connection-in-flight-bytes or lower --max-frame-bytes',
       'Invalid maxNodeInFlightBytes "1MiB": it must be at least maxConnectionInFlightBytes (8MiB), ' +
-        'raise --max-node-in-flight-bytes as well',
+        'raise --max-node-in-flight-bytes or lower --max-connection-in-flight-bytes',
     ]);
   });
 

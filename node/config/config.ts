@@ -113,9 +113,9 @@ function contradictions(settings: NodeSettings): string[] {
   for (const [larger, smaller] of NO_LESS_THAN) {
     if (settings[larger] >= settings[smaller]) continue;
     const [value, least] = [larger, smaller].map((name) => settingOf(name).format(settings[name]));
-    const [flag] = flagsOf(larger);
+    const advice = `raise --${flagsOf(larger)[0]} or lower --${flagsOf(smaller)[0]}`;
     problems.push(
-      `Invalid ${larger} "${value}": it must be at least ${smaller} (${least}), raise --${flag} as well`,
+      `Invalid ${larger} "${value}": it must be at least ${smaller} (${least}), ${advice}`,
     );
   }
   return problems;
