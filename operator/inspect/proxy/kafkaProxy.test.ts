@@ -108,3 +108,23 @@ test('it does not start with another CA, or on a port that is taken', async () =
   );
   await expect(startProxy(portOf(bootstrap))).rejects.toThrow(/EADDRINUSE.*--port/);
 });
+
+test("a restarted proxy keeps a node's port, unless that is taken", async () => {
+  for (const proxy of proxies.splice(0)) proxy.close(); // they might have the same node port
+  const address = await startProxy();
+  const nodePortThenStop = async (through = address): Promise<number> => {
+    const client = new Wire({ user: 'ann', password: 'secret' });
+    const { brokers } = await client.send(through, 'Metadata', 9, {});
+    client.close();
+    proxies.pop()!.close();
+    return brokers[0]!.port;
+  };
+  const port = await nodePortThenStop();
+  await startProxy(portOf(address));
+  expect(await nodePortThenStop(`127.0.0.1:${port}`)).toBe(port);
+
+  await using other = net.createServer();
+  await once(other.listen(port, '127.0.0.1'), 'listening');
+  await startProxy(portOf(address));
+  expect(await nodePortThenStop()).not.toBe(port);
+});

@@ -16,6 +16,10 @@ import { framesOf } from './frames.ts';
 const LOOPBACK = '127.0.0.1';
 const CONNECTIONS_PER_PORT_MAX = 256;
 const CONNECT_MS_MAX = 15_000;
+/** Each bootstrap port maps to a block of node ports, below the ephemeral range. */
+const NODE_PORT_MIN = 20_000;
+const BLOCK_COUNT = 100;
+const PORTS_PER_BLOCK = 100;
 const PROBE = encodeRequest(apiVersions, { version: 0, correlationId: 0, clientId: 'proxy' }, {});
 /** How connections end when a client or a node exits. */
 const DISCONNECTS = new Set(['ECONNRESET', 'EPIPE', 'ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR']);
@@ -32,12 +36,13 @@ export interface KafkaProxyOptions {
 
 export class KafkaProxy {
   readonly #options: KafkaProxyOptions;
-  /** By node id. A port opens when a response first names its node, so new nodes get one too. */
+  /** By node id. A new node's port opens when a response first names it. */
   readonly #endpoints = new Map<number, Promise<Endpoint>>();
   readonly #servers: net.Server[] = [];
   readonly #sockets = new Set<net.Socket>();
   /** Rotates the bootstrap nodes, so that an unresponsive one delays only some clients. */
   #turn = 0;
+  #bootstrapPort = 0;
   #isClosed = false;
 
   constructor(options: KafkaProxyOptions) {
@@ -58,6 +63,9 @@ export class KafkaProxy {
     }).catch((cause: unknown) => {
       throw new Error(`${messageOf(cause)}. Choose another port with --port`, { cause });
     });
+    this.#bootstrapPort = bootstrap.port;
+    // The clients of an earlier run may never ask the bootstrap port again.
+    for (const nodeId of nodeIds) await this.#endpointOf(nodeId);
     return `${bootstrap.host}:${bootstrap.port}`;
   }
 
@@ -68,9 +76,16 @@ export class KafkaProxy {
   }
 
   #endpointOf(nodeId: number): Promise<Endpoint> {
-    const endpoint = this.#endpoints.get(nodeId) ?? this.#listen(0, () => [nodeId]);
+    const endpoint = this.#endpoints.get(nodeId) ?? this.#listenFor(nodeId);
     this.#endpoints.set(nodeId, endpoint);
     return endpoint;
+  }
+
+  /** Prefers the same port in every run, because running clients reconnect to the one they know. */
+  #listenFor(nodeId: number): Promise<Endpoint> {
+    const block = this.#bootstrapPort % BLOCK_COUNT;
+    const port = NODE_PORT_MIN + block * PORTS_PER_BLOCK + (nodeId % PORTS_PER_BLOCK);
+    return this.#listen(port, () => [nodeId]).catch(() => this.#listen(0, () => [nodeId]));
   }
 
   async #listen(port: number, nodeIds: () => readonly number[]): Promise<Endpoint> {
