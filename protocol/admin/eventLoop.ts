@@ -20,6 +20,8 @@ export interface HeaviestUser {
   readonly perSecond: number;
   /** Of the estimated cost of all clients, from 0 to 1. */
   readonly share: number;
+  /** The user's client id with the highest such rate; '' stands for the clients without one. */
+  readonly client: { readonly id: string; readonly perSecond: number };
 }
 
 /** Of the last minute. */

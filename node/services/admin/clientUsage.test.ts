@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { MIB } from '../../../base/units.ts';
 import { eventLoopsSaturated } from '../../../protocol/admin/doctor/findings/eventLoop.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -36,4 +37,22 @@ test('doctor names the user whose many clients saturate a node, and the quota', 
   const eventLoop = { ...load, heaviestUser: usage.heaviestUser() };
   const [finding] = eventLoopsSaturated({ nodes: [{ nodeId: 1, eventLoop }] });
   expect(finding?.why).toMatch(/80% of its client load is from the user bob.*--consume/);
+});
+
+test.each([
+  [['hog', 'hog', 'shop'], '`walrus quota set anonymous --client-id=hog --consume 1024KiB`'],
+  [["it's $x"], `--client-id='it'\\''s $x' --consume 512KiB`],
+  [['a', 'b', 'c'], "`walrus quota set anonymous --client-id='*' --consume 512KiB`"],
+  [[''], '`walrus quota set anonymous --consume 512KiB` halves that, but slows all'],
+  [['two\nlines'], "--client-id='*'"],
+  [['shortened…'], "--client-id='*'"],
+])("doctor's quota for the client ids %j spares the user's others if it can", (ids, advice) => {
+  const usage = new ClientUsage(0);
+  const rates = { produceBytesPerSecond: 0, consumeBytesPerSecond: MIB, requestsPerSecond: 0 };
+  for (const [at, clientId] of ids.entries())
+    usage.add({ user: 'anonymous', clientId, address: String(at) }, rates);
+  usage.endInterval(1000);
+  const load = { utilization: 1, cpuShare: 1, saturation: 'Core', hotPartition: null } as const;
+  const eventLoop = { ...load, heaviestUser: usage.heaviestUser() };
+  expect(eventLoopsSaturated({ nodes: [{ nodeId: 1, eventLoop }] })[0]?.why).toContain(advice);
 });

@@ -64,7 +64,8 @@ export class ClientUsage {
       for (const rate of RATES) {
         const perSecond = clients.reduce((sum, client) => sum + client[rate], 0);
         const share = costOf(rate, perSecond) / total;
-        if (share > (heaviest?.share ?? 0)) heaviest = { user, rate, perSecond, share };
+        if (share > (heaviest?.share ?? 0))
+          heaviest = { user, rate, perSecond, share, client: heaviestId(clients, rate) };
       }
     }
     return heaviest;
@@ -74,6 +75,15 @@ export class ClientUsage {
 /** Sorts by an estimate of the time that each takes. */
 export function heaviestFirst<Client extends Amounts>(clients: readonly Client[]): Client[] {
   return clients.toSorted((a, b) => totalCostOf(b) - totalCostOf(a));
+}
+
+function heaviestId(clients: readonly (Who & Amounts)[], rate: Rate): HeaviestUser['client'] {
+  let heaviest = { id: '', perSecond: 0 };
+  for (const [id, same] of Map.groupBy(clients, ({ clientId }) => clientId)) {
+    const perSecond = same.reduce((sum, client) => sum + client[rate], 0);
+    if (perSecond > heaviest.perSecond) heaviest = { id, perSecond };
+  }
+  return heaviest;
 }
 
 function totalCostOf(amounts: Amounts): number {

@@ -1,7 +1,7 @@
 /** Nodes whose event loop is saturated, and the remedy for each cause. */
-import { quoted } from '../../../../base/text/quoting.ts';
-import { sizeText } from '../../../../base/units.ts';
-import type { EventLoopStatus } from '../../eventLoop.ts';
+import { quoted, shellWord } from '../../../../base/text/quoting.ts';
+import { KIB, sizeText } from '../../../../base/units.ts';
+import type { EventLoopStatus, HeaviestUser } from '../../eventLoop.ts';
 import type { NodeFacts } from '../facts.ts';
 import type { Finding } from '../finding.ts';
 
@@ -65,8 +65,23 @@ function quotaAdvice({ heaviestUser }: EventLoopStatus): string {
   const amount = rate === 'requestsPerSecond' ? `${count} requests` : sizeText(count);
   return (
     `. About ${percent(share)} of its client load is from the user ${quoted(user)}, with ${amount} per second: ` +
-    `\`walrus quota set\` with ${QUOTA_FLAGS[rate]} limits that, and \`walrus top\` lists the clients`
+    `${quotaFor(heaviestUser)}. \`walrus top\` lists the clients`
   );
+}
+
+/** All clients of a user share its quota, and without authentication, that is everybody. */
+function quotaFor({ user, rate, perSecond, client }: HeaviestUser): string {
+  const command = `walrus quota set ${shellWord(user) ?? 'USER'}`;
+  const halfOf = (amount: number): string => {
+    const half = Math.ceil(amount / 2);
+    return `${QUOTA_FLAGS[rate]} ${rate === 'requestsPerSecond' ? half : `${Math.ceil(half / KIB)}KiB`}`;
+  };
+  if (client.id === '')
+    return `\`${command} ${halfOf(perSecond)}\` halves that, but slows all clients of this user`;
+  // Nodes shorten a long id, which then matches no quota.
+  const canSingleOut = 2 * client.perSecond > perSecond && !client.id.endsWith('…');
+  const id = (canSingleOut ? shellWord(client.id) : null) ?? "'*'";
+  return `\`${command} --client-id=${id} ${halfOf(client.perSecond)}\` halves the rate of its heaviest client id, and spares light ones`;
 }
 
 function percent(share: number): string {
