@@ -7,6 +7,8 @@ import type { Ticket } from './requestDoor.ts';
 
 /** While others wait, a transfer may take this long, plus its time at the slowest rate. */
 const STALL_MS_MAX = 5000;
+/** For a request that was in line when a silent sender was closed: outages stall many at once. */
+const SUSPECT_SILENT_MS_MAX = 1000;
 const BYTES_PER_MS_MIN = (256 * KIB) / 1000;
 /** A request that takes longer waits for its sender or its partition, and leaves the window. */
 const WINDOW_MS_MAX = 500;
@@ -122,6 +124,7 @@ export class ConnectionMemory {
       this.#silentMs += REVIEW_MS;
     }
     if (!this.#isStalledReader() && !this.#isStalledWriter()) return;
+    if (this.isAwaited && this.#silentMs > STALL_MS_MAX) this.node.silenceFoundMs = this.#nowMs;
     this.node.noteEviction(this.#owner.remoteAddress, this.#unsentBytes + this.#requestBytes);
     this.#owner.destroy();
     this.close();
@@ -143,7 +146,9 @@ export class ConnectionMemory {
 
   #isStalledWriter(): boolean {
     if (!this.isAwaited) return false;
-    return this.#silentMs > STALL_MS_MAX || this.#arrivingMs > transferMsMax(this.#arrivedBytes);
+    const isSuspect = this.#askedMs < this.node.silenceFoundMs;
+    const silentMsMax = isSuspect ? SUSPECT_SILENT_MS_MAX : STALL_MS_MAX;
+    return this.#silentMs > silentMsMax || this.#arrivingMs > transferMsMax(this.#arrivedBytes);
   }
 
   get #nowMs(): number {

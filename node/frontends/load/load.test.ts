@@ -97,3 +97,25 @@ test('a throttled writer does not keep others at the door, and is not closed for
   const { responses } = await node.wait(node.kafka().call(Fetch, 11, fetchFrom(0)));
   expect(responses[0]!.partitions[0]!.highWatermark).toBe(2);
 });
+
+test('senders that stall together do not each delay a writer by five seconds', async () => {
+  const { node } = await started();
+  const request = { ...produceOf(600 * KIB), acks: 0 };
+  const frame = encodeRequest(Produce, { version: 9, correlationId: 9 }, request);
+  const begin = async () => {
+    const client = node.kafka();
+    client.stream.write(frame.subarray(0, 20 * KIB));
+    await node.run(10);
+    return client;
+  };
+  for (let i = 0; i < 8; i += 1) await begin();
+  (await begin()).stream.write(frame.subarray(20 * KIB));
+  await node.run(16_000);
+  const { responses } = await node.wait(node.kafka().call(Fetch, 11, fetchFrom(0)));
+  expect(responses[0]!.partitions[0]!.highWatermark).toBe(1);
+
+  const later = await begin();
+  await begin();
+  await node.run(4000);
+  expect(later.isClosed).toBe(false);
+});

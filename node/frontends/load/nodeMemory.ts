@@ -30,6 +30,8 @@ export class NodeMemory {
   /** The open connections. */
   readonly connections = new Set<{ review(): void }>();
   readonly context: MemoryContext;
+  /** When a sender was last closed after the longest silence that is allowed. */
+  silenceFoundMs = -Infinity;
   readonly #logThrottle = new LogThrottle(LOG_EVERY_MS);
   #isReviewPlanned = false;
 
