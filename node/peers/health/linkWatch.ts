@@ -11,6 +11,8 @@ const PROGRESS_BYTES = 32 * KIB;
 export const FAR_MS = 450;
 /** A busy node answers some reports in time, so only this many late ones in a row count. */
 const FAR_COUNT_MIN = 8;
+/** Distance delays every report alike. The delay of an overloaded node varies by more. */
+const JITTER_MS_MAX = 60;
 
 export class LinkWatch {
   /** The disk and boot of the peer. Another process gets another watch. */
@@ -25,8 +27,9 @@ export class LinkWatch {
   /** The peer's bytes at the last progress. */
   #receivedBytes = 0;
   #hasProbe = false;
-  /** The round trips since the last one that was not late. */
+  /** The round trips since the last one that was not late, or not steady. */
   #farCount = 0;
+  #roundTripMs = 0;
 
   constructor(process: string) {
     this.process = process;
@@ -52,7 +55,9 @@ export class LinkWatch {
    */
   noteRoundTrip(tookMs: number, nowMs: number, intervalMs: number): void {
     this.noteRunning();
-    this.#farCount = tookMs < FAR_MS ? 0 : this.#farCount + 1;
+    const isSteady = Math.abs(tookMs - this.#roundTripMs) <= JITTER_MS_MAX;
+    this.#roundTripMs = tookMs;
+    this.#farCount = tookMs >= FAR_MS && isSteady ? this.#farCount + 1 : 0;
     if (this.#farCount >= FAR_COUNT_MIN) this.lost.add(intervalMs, nowMs);
   }
 
