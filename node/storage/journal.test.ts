@@ -172,9 +172,9 @@ test('journaled records wait for space in their blocks, also through a crash', (
   const world = new JournalWorld(1, 2, { sizeBytes: MIB });
   const { disk } = world;
   const { faults } = disk;
-  for (let count = 0; count < 3; count += 1) world.append(1, 3 * MIB); // takes the zeroed chunks
   world.append(2, 13 * KIB);
-  world.clock.advance(1.5);
+  world.clock.run();
+  for (let count = 0; count < 3; count += 1) world.append(1, 3 * MIB); // takes the zeroed chunks
   world.append(2, 10 * KIB); // begins a block
   world.append(world.add());
   world.clock.advance(1.5);
