@@ -11,8 +11,8 @@
  * All methods throw WalrusError: DISK_FULL when there is no space (nothing written that counts),
  * DISK_FAILED for anything else (short write, I/O error, vanished file).
  *
- * These calls block, so a node uses them only while it starts and stops, and for reads from the page
- * cache. In between it uses a queue (diskQueue.ts).
+ * These calls block, so a node uses them only while it starts and stops, and for reads from the
+ * page cache. In between it uses a queue (diskQueue.ts).
  */
 import type { WalrusError } from '../errors.ts';
 

@@ -25,7 +25,9 @@ export class OperationRunner {
   readonly #clock: Pick<Clock, 'monotonicMs'> | undefined;
   /** In the order in which they were opened. */
   readonly #files = new Map<string, DiskFile>();
-  /** Written since their last sync. A later descriptor might not learn that writeback has failed. */
+  /**
+   * Written since their last sync. A later descriptor might not learn that writeback has failed.
+   */
   readonly #unsynced = new Set<string>();
 
   /** @param clock - Without one, writes are not timed. */

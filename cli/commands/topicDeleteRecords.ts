@@ -1,6 +1,6 @@
 /**
- * `walrus topic delete-records`. `--json`: `{ topic, partitions: [{ partition, logStartOffset }] }`.
- * With a time, it also has `isConfirmed` and `ranges: [{ partition, from, to, end }]`.
+ * `walrus topic delete-records`. `--json`: `{ topic, partitions: [{ partition, logStartOffset }]
+ * }`. With a time, it also has `isConfirmed` and `ranges: [{ partition, from, to, end }]`.
  */
 import { firstEffects } from '../../base/cluster/sideEffects.ts';
 import type { Admin, StartPosition } from '../../client/index.ts';

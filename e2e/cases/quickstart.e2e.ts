@@ -1,4 +1,6 @@
-/** Runs the commands of docs/kubernetes-quickstart.md from `helm install` on, and builds on them. */
+/**
+ * Runs the commands of docs/kubernetes-quickstart.md from `helm install` on, and builds on them.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import path from 'node:path';

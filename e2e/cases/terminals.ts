@@ -1,4 +1,6 @@
-/** Shells in the checkout that have kubectl, Helm and the plugin, as a reader of the manual does. */
+/**
+ * Shells in the checkout that have kubectl, Helm and the plugin, as a reader of the manual does.
+ */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
-/** What the event loop and a disk thread tell each other. The bytes to write are in shared memory. */
+/**
+ * What the event loop and a disk thread tell each other. The bytes to write are in shared memory.
+ */
 import type { ErrorCode, WalrusError } from '../../base/errors.ts';
 import type { DiskOperation, WriteOperation } from '../../base/system/diskQueue.ts';
 

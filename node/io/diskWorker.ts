@@ -61,8 +61,8 @@ function noteWrites(operations: readonly DiskOperation[]): WalrusError | null {
 }
 
 /**
- * Syncs two files at a time, one of them in libuv's pool. With the two loads of cold readers, a hung
- * disk thus leaves one of its four threads to DNS, TLS and compression.
+ * Syncs two files at a time, one of them in libuv's pool. With the two loads of cold readers, a
+ * hung disk thus leaves one of its four threads to DNS, TLS and compression.
  */
 async function syncAll(paths: readonly string[]): Promise<WalrusError | null> {
   const left = [...paths];

@@ -9,8 +9,8 @@ import type { AppendAck, AppendHeader } from '../../protocol/peer/append.ts';
 import { TABLE_ROWS_MAX, TableWriter, type TableType } from '../../protocol/peer/table.ts';
 
 /**
- * The batches of a table, unless one Append has more. A member stores nothing before the whole table
- * has arrived, and only a single Append may be a large message, which others overtake.
+ * The batches of a table, unless one Append has more. A member stores nothing before the whole
+ * table has arrived, and only a single Append may be a large message, which others overtake.
  */
 export const TABLE_BYTES_MAX = 512 * KIB;
 /** The rows of small tables share buffers: above 64 bytes, V8 allocates each outside its heap. */

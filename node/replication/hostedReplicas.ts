@@ -19,7 +19,10 @@ export interface Hosted {
   /** The leaders that get an answer when `durableTail` moves. */
   leaderAddress: string | null;
   isAckDue: boolean;
-  /** How often `committedOffset` has moved since somebody asked for it, as each reader does before it waits. */
+  /**
+   * How often `committedOffset` has moved since somebody asked for it, as each reader does before
+   * it waits.
+   */
   unreadCommits: number;
 }
 

@@ -103,7 +103,9 @@ export async function loadBackup(store: StoreReader, source: RestoreSource): Pro
   );
 }
 
-/** @throws {WalrusError} INVALID_CONFIG if a later backup was finished, and has lost its snapshot. */
+/**
+ * @throws {WalrusError} INVALID_CONFIG if a later backup was finished, and has lost its snapshot.
+ */
 async function checkLaterBackups(
   store: StoreReader,
   source: RestoreSource,

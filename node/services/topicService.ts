@@ -199,7 +199,8 @@ export class TopicService extends Service {
 
   /**
    * Deletes the records before an offset, or before the high watermark.
-   * With `sparesCompacted`, it rejects a topic whose only cleanup policy is `compact`, as Kafka does.
+   * With `sparesCompacted`, it rejects a topic whose only cleanup policy is `compact`, as Kafka
+   * does.
    */
   async deleteRecords(
     principal: Principal,

@@ -1,4 +1,6 @@
-/** How far the third replica of a stream of PUTs lags, and when followers learn what is committed. */
+/**
+ * How far the third replica of a stream of PUTs lags, and when followers learn what is committed.
+ */
 import { expect, test } from '@jest/globals';
 import { HOLD_MS_MAX } from '../replication/follower.ts';
 import { SimClients } from './simClients.ts';

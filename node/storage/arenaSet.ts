@@ -216,7 +216,9 @@ export class ArenaSet {
     arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
   }
 
-  /** Returns a write for a group. One that finds no space does not keep the others from the disk. */
+  /**
+   * Returns a write for a group. One that finds no space does not keep the others from the disk.
+   */
   writeOf(parts: readonly Uint8Array[], address: number, isDirect = false): WriteOperation {
     const arena = this.#arenaOf(address);
     const { path } = arena;

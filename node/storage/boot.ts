@@ -50,8 +50,8 @@ export function beginBoot(options: BootOptions): Superblock {
 }
 
 /**
- * The superblocks after `beginBoot`. Until the boot is registered, a change is durable on return, or
- * throws DISK_FAILED. From then on, it comes before the writes of the next group.
+ * The superblocks after `beginBoot`. Until the boot is registered, a change is durable on return,
+ * or throws DISK_FAILED. From then on, it comes before the writes of the next group.
  */
 export class BootedDisk {
   superblock: Superblock;

@@ -128,7 +128,8 @@ export class Catalog {
 
   /**
    * Adds the pending records to a group, or a new file if this one has grown.
-   * @param replicas - The present state, with the pending records. Without it, nothing is rewritten.
+   * @param replicas - The present state, with the pending records. Without it, nothing is
+   *   rewritten.
    */
   plan(plan: CommitPlan, replicas?: () => Iterable<ReplicaRecord>): void {
     assert(this.#writing === null, 'One group writes the catalog at a time');
@@ -137,7 +138,8 @@ export class Catalog {
     this.#hasLeftover = false;
     if (replicas && this.#needsSpare) {
       this.#needsSpare = false;
-      // In one commit, so that waiting records cannot take the space. The old file's is the next spare.
+      // In one commit, so that waiting records cannot take the space. The old file's is the next
+      // spare.
       plan.operations.push({ kind: 'remove', path: SPARE_PATH });
       this.#planRewrite(plan, replicas());
       plan.operations.push(...spareOperations());

@@ -17,8 +17,8 @@ export class CommitPlan {
 }
 
 /**
- * Work that comes before everything else in the next group, such as a new file that its writes need.
- * If a full disk interrupts it, it runs again from its start.
+ * Work that comes before everything else in the next group, such as a new file that its writes
+ * need. If a full disk interrupts it, it runs again from its start.
  */
 export interface CommitTask {
   readonly operations: readonly DiskOperation[];

@@ -1,7 +1,8 @@
 /**
  * Keeps readers of old data from stalling the node (docs/adr/0345). Reads are blocking calls, which
  * is fastest for what the page cache has. Unless that has lately served all of them, a reader of
- * old data is interrupted before it might block, the thread pool loads what it needs, and the reader starts over.
+ * old data is interrupted before it might block, the thread pool loads what it needs, and the
+ * reader starts over.
  *
  * A load only fills the page cache. What it reads is dropped, and the real read finds any failure.
  */

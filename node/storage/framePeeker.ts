@@ -18,7 +18,9 @@ const [MAGIC_WORD = 0] = new Uint32Array(new ByteWriter().u32(FRAME_MAGIC).finis
 export class FramePeeker {
   /** What the last successful `peek` found. */
   readonly frame: Frame = newFrame();
-  /** A start reads ahead. Later, what lies beyond a block's last frame would come from the device. */
+  /**
+   * A start reads ahead. Later, what lies beyond a block's last frame would come from the device.
+   */
   isStarting = true;
   readonly #arenas: ArenaSet;
   readonly #bytes = new Uint8Array(AHEAD_BYTES);

@@ -1,6 +1,6 @@
 /**
- * The free space of a disk, and what the arenas take of it, as last measured. Asking the file system
- * can block, so the queue does it, and callers get the figures of the measurement before.
+ * The free space of a disk, and what the arenas take of it, as last measured. Asking the file
+ * system can block, so the queue does it, and callers get the figures of the measurement before.
  *
  * Both are measured together. So the arenas' own growth never makes the spare space outdated: it
  * lowers what is free and what is promised alike. Only other writers do, and they may at any time.

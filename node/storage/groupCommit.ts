@@ -224,7 +224,9 @@ export class GroupCommit {
     return this.#marks.has(member);
   }
 
-  /** Accepts nothing more. Returns the last marks, which the caller writes once the queue is idle. */
+  /**
+   * Accepts nothing more. Returns the last marks, which the caller writes once the queue is idle.
+   */
   stop(): CommitPlan {
     const plan = new CommitPlan();
     this.#isStopped = true;

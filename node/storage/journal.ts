@@ -79,7 +79,9 @@ export class Journal {
   #liveDurable = START;
   #lastDataSequence = -Infinity;
   #isRecordDue = false;
-  /** Deleted holders. Their records are live until the next group is durable, or the one in flight. */
+  /**
+   * Deleted holders. Their records are live until the next group is durable, or the one in flight.
+   */
   #deleted: CommitMember[] = [];
   #deletedInFlight: CommitMember[] = [];
   #hasRecordInFlight = false;

@@ -4,9 +4,9 @@
  * A group with one small append is synced with a blocking call. Nobody else needs the thread at
  * that time, and the thread pool would add 25 to 90 us to about 100 us (docs/adr/0110). A group of
  * several appends is synced in the background, and the next group forms in the meantime. If a
- * blocking sync was slow, the next groups are synced in the background, because the program has other
- * work: only one group after a single stall, which every disk has now and then, twice as many each
- * time it is slow again, and half as many when it is not.
+ * blocking sync was slow, the next groups are synced in the background, because the program has
+ * other work: only one group after a single stall, which every disk has now and then, twice as many
+ * each time it is slow again, and half as many when it is not.
  */
 import { KIB } from '../../base/units.ts';
 

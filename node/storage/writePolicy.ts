@@ -1,10 +1,10 @@
 /**
  * Decides whether a block of a stream is written into the page cache or directly to the device.
  *
- * Both ways occupy the disk thread. The page cache is much quicker while it has the pages, or can get
- * them cheaply. It is slower than the device where it must first take them from a virtual machine's
- * host (docs/adr/0115). So the policy measures both, takes the cheaper way, and tries the other one
- * now and then. It never tries the device while the page cache is quick.
+ * Both ways occupy the disk thread. The page cache is much quicker while it has the pages, or can
+ * get them cheaply. It is slower than the device where it must first take them from a virtual
+ * machine's host (docs/adr/0115). So the policy measures both, takes the cheaper way, and tries the
+ * other one now and then. It never tries the device while the page cache is quick.
  */
 import { MIB } from '../../base/units.ts';
 

@@ -12,7 +12,9 @@ import type { Host } from './hostFit.ts';
 import type { CordonView, Observed } from './types.ts';
 import { volumeScope } from './volumes.ts';
 
-/** An operator of one namespace may not read hosts, and its denied requests would raise an alert. */
+/**
+ * An operator of one namespace may not read hosts, and its denied requests would raise an alert.
+ */
 const FORBIDDEN_PAUSE_MS = 600_000;
 /** How many hosts are searched for a free one. It exceeds the limit of `spec.replicas`. */
 const SEARCHED_HOSTS_MAX = 200;

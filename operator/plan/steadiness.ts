@@ -1,4 +1,6 @@
-/** Tells a cluster in which nodes trail or elect a leader from one in which a node does not serve. */
+/**
+ * Tells a cluster in which nodes trail or elect a leader from one in which a node does not serve.
+ */
 import { isLongUnknown } from './replication/fullyReplicated.ts';
 import type { Place, Situation } from './situation.ts';
 import { hasFullDisk } from './volumes/disks.ts';

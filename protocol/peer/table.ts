@@ -144,8 +144,8 @@ export function isAppendTable(bytes: Uint8Array): boolean {
 }
 
 /**
- * The checksum for the frame of a table of Appends. It covers the rows, and the fields of each batch
- * up to its own checksum, which covers the rest and which the member verifies.
+ * The checksum for the frame of a table of Appends. It covers the rows, and the fields of each
+ * batch up to its own checksum, which covers the rest and which the member verifies.
  * @param parts - The first has all rows, and no batch spans two.
  */
 export function checksumOfTable(parts: readonly Uint8Array[]): number {

@@ -1,7 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { SERVED } from './handlers.ts';
 
-/** The last version of Kafka 4.1, where the declared messages have a later one that is not served. */
+/**
+ * The last version of Kafka 4.1, where the declared messages have a later one that is not served.
+ */
 const OF_KAFKA_4_1: Readonly<Record<string, number>> = {
   ApiVersions: 4,
   DeleteGroups: 2,

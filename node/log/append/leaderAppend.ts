@@ -43,7 +43,9 @@ export function admissionOf(
   return markers.admit(leader, batch, isFresh);
 }
 
-/** Appends an admitted batch. The segment cuts it off at once, or at the seal with all behind it. */
+/**
+ * Appends an admitted batch. The segment cuts it off at once, or at the seal with all behind it.
+ */
 export function appendAsLeader(
   context: ServerContext,
   { topic, partition, segmentId }: PartitionName & { readonly segmentId: SegmentId },

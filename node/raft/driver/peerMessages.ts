@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes messages between servers. It attaches the bytes that the core only refers to,
- * and keeps the addresses in the messages. It holds messages back while they may depend on a promise
- * that is not durable yet.
+ * and keeps the addresses in the messages. It holds messages back while they may depend on a
+ * promise that is not durable yet.
  */
 import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
 import { logIndex } from '../../../base/units.ts';

@@ -243,8 +243,8 @@ export class RaftDriver implements RaftNode {
   }
 
   /**
-   * Confirms a boot of another server, which may learn of that after `whenDurable`. This server need
-   * not be admitted itself: otherwise, a cluster that was switched off could not start again.
+   * Confirms a boot of another server, which may learn of that after `whenDurable`. This server
+   * need not be admitted itself: otherwise, a cluster that was switched off could not start again.
    * @returns null, or the boot that was confirmed instead, in which case the new one is refused.
    * @throws {WalrusError} SHUTTING_DOWN
    */

@@ -3,8 +3,8 @@
  * starts, and run in the background from then on.
  *
  * An operation runs only after all that were added before it have succeeded. So a record may state
- * that something is durable as soon as the sync for it has been added. Nothing outside this disk may
- * learn that before `whenDone`.
+ * that something is durable as soon as the sync for it has been added. Nothing outside this disk
+ * may learn that before `whenDone`.
  */
 import type { WalrusError } from '../../../base/errors.ts';
 import type { Clock } from '../../../base/system/clock.ts';
@@ -52,7 +52,8 @@ export class OrderedWrites {
   }
 
   /**
-   * Adds operations that must succeed. With a queue, they begin at the next `whenDone` or `attempt`.
+   * Adds operations that must succeed. With a queue, they begin at the next `whenDone` or
+   * `attempt`.
    * @throws {WalrusError} `failure`
    */
   add(...operations: DiskOperation[]): void {
@@ -61,7 +62,9 @@ export class OrderedWrites {
     if (this.failure) throw this.failure;
   }
 
-  /** Calls back once all that was added has succeeded, which may be at once. Never after a failure. */
+  /**
+   * Calls back once all that was added has succeeded, which may be at once. Never after a failure.
+   */
   whenDone(done: () => void = () => undefined): void {
     this.#submit({ operations: this.#operations.splice(0), mayLackSpace: false, done });
   }

@@ -1,12 +1,12 @@
 /**
  * The durable half of Raft: hard state, entries and snapshots on a disk.
  *
- * Order of durability: the driver calls `append` (one write for all entries of a batch), then `sync`
- * (one for all batches since the last one). Changes reach the disk through `OrderedWrites`, so a
- * running server must wait for that before it relies on a sync.
- * Entries since the base are also kept in memory; the snapshot threshold bounds them. A
- * failed write or sync is final: every later call fails the same way, also that of the next
- * process: what is not proven to have been synced is written again at start (docs/adr/0160).
+ * Order of durability: the driver calls `append` (one write for all entries of a batch), then
+ * `sync` (one for all batches since the last one). Changes reach the disk through `OrderedWrites`,
+ * so a running server must wait for that before it relies on a sync. Entries since the base are
+ * also kept in memory; the snapshot threshold bounds them. A failed write or sync is final: every
+ * later call fails the same way, also that of the next process: what is not proven to have been
+ * synced is written again at start (docs/adr/0160).
  *
  * Files in the directory: `log-<sequence>` (format.ts), `snapshot-<index>` (snapshotFile.ts),
  * `spare-<n>`.

@@ -69,7 +69,10 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     return records;
   }
 
-  /** Resolves with true once there is a record to read, and with false after the signal or `close()`. */
+  /**
+   * Resolves with true once there is a record to read, and with false after the signal or
+   * `close()`.
+   */
   wait(options: WaitOptions = {}): Promise<boolean> {
     return this.#reader.wait(signalOf('wait()', options));
   }
@@ -93,7 +96,8 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
   }
 
   /**
-   * Records that everything before an offset is done. The position moves forward to it, if it is behind.
+   * Records that everything before an offset is done. The position moves forward to it, if it is
+   * behind.
    * @param next - The offset at which to continue after a restart. Default: the position.
    * @returns the promise of this turn's appends.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE beyond the durable records, DISK_FAILED

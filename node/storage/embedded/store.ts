@@ -25,7 +25,9 @@ import { UnseenErrors } from './unseenErrors.ts';
 
 /** Without syncs, waiting records are written as soon as they have this size. */
 const UNSYNCED_BYTES_MAX = 2 * MIB;
-/** What a node may have in its directory before it is formatted, or after losing its superblocks. */
+/**
+ * What a node may have in its directory before it is formatted, or after losing its superblocks.
+ */
 const NODE_FILES = ['raft/boots', 'cluster-creator', 'cluster-awaited', 'cluster-restoring'];
 
 export interface OpenEmbeddedOptions {
@@ -150,8 +152,8 @@ export class EmbeddedStore {
   }
 
   /**
-   * Removes a topic with all its records and cursors. This is durable with the next group, and only then is its
-   * space free.
+   * Removes a topic with all its records and cursors. This is durable with the next group, and only
+   * then is its space free.
    */
   deleteTopic(name: string): void {
     checkArgument('The name of a topic', name, STRING);

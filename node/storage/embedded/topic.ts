@@ -161,14 +161,17 @@ export class EmbeddedTopic {
     throw error;
   }
 
-  /** Accepts a record, and resolves with its offset when it is durable. It never throws, but rejects. */
+  /**
+   * Accepts a record, and resolves with its offset when it is durable. It never throws, but
+   * rejects.
+   */
   write(input: EmbeddedInput): Promise<Offset> {
     return this.#write(() => this.#writer.pushRecord(inputOf('write()', input)));
   }
 
   /**
-   * The same for a list of up to 16 MiB, of which all records are stored or none, also across a crash.
-   * Resolves with the offset of the first.
+   * The same for a list of up to 16 MiB, of which all records are stored or none, also across a
+   * crash. Resolves with the offset of the first.
    */
   writeAtomic(inputs: readonly EmbeddedInput[]): Promise<Offset> {
     return this.#write(() => {
@@ -192,8 +195,8 @@ export class EmbeddedTopic {
   }
 
   /**
-   * Appends all that a source yields, and waits whenever the disk is behind. Resolves with the number
-   * of records once all are durable. After a failure, those before it stay.
+   * Appends all that a source yields, and waits whenever the disk is behind. Resolves with the
+   * number of records once all are durable. After a failure, those before it stay.
    */
   async writeFrom(source: Iterable<EmbeddedInput> | AsyncIterable<EmbeddedInput>): Promise<number> {
     checkArgument('The source of writeFrom()', source, SOURCE);

@@ -15,8 +15,8 @@ export interface TopicHost extends LogHost, ReaderHost {
   /** Admits a whole list, so that `accept` is not interrupted by OVERLOADED. */
   admitList(bytes: number, accept: () => void): void;
   /**
-   * `TopicLog.reserve`, for a batch that is sealed at the end of the turn. After DISK_FULL, the rest of
-   * the turn gets the same error.
+   * `TopicLog.reserve`, for a batch that is sealed at the end of the turn. After DISK_FULL, the
+   * rest of the turn gets the same error.
    */
   reserve(log: TopicLog, batch: Sealable, batchBytes: number): number;
   /** The room that a batch has got or returned, which counts as pending. */
@@ -25,7 +25,9 @@ export interface TopicHost extends LogHost, ReaderHost {
   failTurn(error: WalrusError): void;
   /** A topic or its cursors are about to change in this turn. @throws {WalrusError} DISK_FAILED */
   change(log: TopicLog): void;
-  /** A promise that rejects. If nobody looks at it, the next `flushed()` or `close()` rejects too. */
+  /**
+   * A promise that rejects. If nobody looks at it, the next `flushed()` or `close()` rejects too.
+   */
   reject(error: WalrusError): Promise<never>;
   /** The promise of this turn. */
   flushed(): Promise<void>;

@@ -262,7 +262,9 @@ async function lives(): Promise<void> {
   }
 }
 
-/** A topic of several segments and cursors is deleted, and the catalog is torn at a random place. */
+/**
+ * A topic of several segments and cursors is deleted, and the catalog is torn at a random place.
+ */
 function tornDeletions(): void {
   for (let seed = 1; seed <= 40; seed += 1) {
     const clock = new ManualClock();

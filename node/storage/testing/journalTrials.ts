@@ -1,4 +1,6 @@
-/** Trials of the group commit, and of the journal's rules J1-J4. They throw when a rule is broken. */
+/**
+ * Trials of the group commit, and of the journal's rules J1-J4. They throw when a rule is broken.
+ */
 import assert from 'node:assert/strict';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { chance } from '../../../base/system/random.ts';
@@ -146,7 +148,9 @@ function deletedInFlight(): void {
   world.checkContent();
 }
 
-/** On a copy-on-write file system any write can find the disk full, not only one that grows a file. */
+/**
+ * On a copy-on-write file system any write can find the disk full, not only one that grows a file.
+ */
 function anyWriteLacksSpace(): void {
   const world = new JournalWorld(1);
   const { disk, random } = world;

@@ -65,7 +65,9 @@ function backlogOf({ observed: { admin } }: Situation): number {
   return (segments?.underReplicated ?? Infinity) - (replication?.lostUnreplicated ?? 0);
 }
 
-/** A refill of large segments shows no progress for long, and must not start over because of that. */
+/**
+ * A refill of large segments shows no progress for long, and must not start over because of that.
+ */
 function isOrdinaryRefill(situation: Situation, { member }: Place): boolean {
   return backlogOf(situation) > 0 && member?.degraded === undefined;
 }

@@ -87,7 +87,9 @@ function withoutLostUnreplicated(report: ReplicationStatus): ReplicationStatus {
   return { ...rest, state: replicationStateOf(rest) };
 }
 
-/** Whether the other disks are known to hold every record of the replicated topics at least once. */
+/**
+ * Whether the other disks are known to hold every record of the replicated topics at least once.
+ */
 export function isCoveredByOthers(status: ClusterStatus | null, diskId: string): boolean {
   const risk = riskOf(ofReplicatedTopics(status), diskId);
   return risk?.irreplaceable?.segments === 0 && reportOf(status)?.unreportedNodes.length === 0;

@@ -47,7 +47,10 @@ interface Stranded {
   readonly member: MemberStatus;
   readonly absence: Absence;
   readonly missingMs: number;
-  /** It went missing under an earlier operator, so somebody may rely on that one's wait for confirmation. */
+  /**
+   * It went missing under an earlier operator, so somebody may rely on that one's wait for
+   * confirmation.
+   */
   readonly predatesUpgrade: boolean;
 }
 
@@ -211,7 +214,9 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
   return `If the disk does not come back within ${hold}, the node gets a new one. ${way}`;
 }
 
-/** Whether further failures only delay the replacement, because it would cost no replicated record. */
+/**
+ * Whether further failures only delay the replacement, because it would cost no replicated record.
+ */
 function willBeOverdue(situation: Situation, { member, predatesUpgrade }: Stranded): boolean {
   const { cluster, admin } = situation.observed;
   if (predatesUpgrade || cluster.spec.storage.onLostDisk === 'Manual') return false;

@@ -75,7 +75,9 @@ function reuse(
   };
 }
 
-/** Says how to free a retained volume for a waiting pod, as a further sentence; '' if none exists. */
+/**
+ * Says how to free a retained volume for a waiting pod, as a further sentence; '' if none exists.
+ */
 export function retainedVolumeAdvice(observed: Observed, ordinal: number): string {
   const [volume] = observed.retainedVolumes ?? [];
   const isWaiting = observed.claims.some(
