@@ -296,9 +296,11 @@ async function replacedDisk(): Promise<void> {
   machine.disk.wipe();
   machine.replaceDisk = true;
   world.cluster.start(machine);
-  await world.until(
-    () => world.localStart(topic) === 20 && world.metadata.underReplicated.size === 0,
-  );
+  // Unlike a real disk's segments, these few bytes could be copied before the next eviction round.
+  machine.disk.hangSyncs('storage/arena');
+  await world.until(() => world.localStart(topic) === 20);
+  machine.disk.heal();
+  await world.until(() => world.metadata.underReplicated.size === 0);
   await world.checkLog(topic);
 }
 
