@@ -1,6 +1,6 @@
 /** Finds out what is committed (Raft §5.3, §5.4), and what the leader has to do after that. */
 import { logIndex } from '../../base/units.ts';
-import { isVoter, majority, quorumValue } from './configuration.ts';
+import { isVoter, quorumValue } from './configuration.ts';
 import { latestConfiguration } from './raft.ts';
 import type { Raft } from './raft.ts';
 import { advanceReads } from './readIndex.ts';
@@ -11,13 +11,9 @@ import type { ServerId } from './types.ts';
 
 /** The index that the logs of a majority of the voters have reached durably. */
 function replicatedIndex(raft: Raft): number {
-  const { voters, learners } = latestConfiguration(raft).configuration;
+  const { voters } = latestConfiguration(raft).configuration;
   const matchOf = (id: ServerId): number =>
     id === raft.id ? raft.persistedIndex : (raft.progress.get(id)?.matchIndex ?? 0);
-  if (raft.bugs.learnerCounted) {
-    const all = [...voters, ...learners].map(({ id }) => matchOf(id)).sort((a, b) => b - a);
-    return all[majority(voters.length) - 1] ?? 0;
-  }
   return quorumValue(voters.map(({ id }) => matchOf(id)));
 }
 
@@ -28,7 +24,7 @@ function replicatedIndex(raft: Raft): number {
 export function advanceCommit(raft: Raft): void {
   const index = logIndex(replicatedIndex(raft));
   if (index <= raft.commitIndex) return;
-  if (raft.trail.termAt(index) !== raft.currentTerm && !raft.bugs.commitOlderTerm) return;
+  if (raft.trail.termAt(index) !== raft.currentTerm) return;
   raft.commitIndex = index;
   broadcastEntries(raft);
   advanceReads(raft);

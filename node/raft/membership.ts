@@ -53,7 +53,6 @@ export function proposeMembership(raft: Raft, change: MembershipChange): void {
 function whyBlocked(raft: Raft): string | null {
   if (raft.transfer !== null)
     return 'Cannot change the membership: leadership is being handed over';
-  if (raft.bugs.concurrentMembershipChanges) return null;
   if (raft.trail.termAt(raft.commitIndex) !== raft.currentTerm)
     return 'Cannot change the membership: the leader has not committed an entry of its term yet';
   if (latestConfiguration(raft).index > raft.commitIndex)

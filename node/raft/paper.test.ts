@@ -5,7 +5,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { logIndex, term } from '../../base/units.ts';
 import type { LogIndex } from '../../base/units.ts';
-import type { Bugs } from './bugs.ts';
 import type { RaftEvent, RaftOutput } from './events.ts';
 import { statusOf } from './driver/status.ts';
 import { decodeMessage } from './messageCodec.ts';
@@ -393,8 +392,8 @@ describe('Replication (§5.3)', () => {
 });
 
 /** Figure 8, with three servers: an entry of an old term is on a majority, and still not safe. */
-function figure8(bugs: Partial<Bugs>): Story {
-  const story = new Story({ bugs, raftOptions: { appendBytesMax: 1 } });
+function figure8(): Story {
+  const story = new Story({ raftOptions: { appendBytesMax: 1 } });
   story.elect(1);
   story.cluster.propose(idOf(1)); // 3@2 on server 1 only
   story.drop();
@@ -426,21 +425,9 @@ function figure8(bugs: Partial<Bugs>): Story {
 
 describe('Committing entries of earlier terms (§5.4.2, Figure 8)', () => {
   test('"Raft never commits log entries from previous terms by counting replicas"', () => {
-    const story = figure8({});
+    const story = figure8();
     expect(story.raft(1)).toMatchObject({ role: 'Leader', currentTerm: 4, commitIndex: 0 });
     expect(story.raft(1).progress.get(idOf(3))?.matchIndex).toBe(3);
-  });
-
-  test('the planted bug commits, another leader overwrites, and the checker sees it', () => {
-    const story = figure8({ commitOlderTerm: true });
-    expect(story.raft(1).commitIndex).toBe(3);
-    story.drop();
-    story.cluster.crash(idOf(1));
-    story.cluster.restart(idOf(2));
-    story.forgetLeader(3);
-    story.run(2, { type: 'Campaign' }); // learns of term 4
-    story.settle(1);
-    expect(() => story.elect(2, 1)).toThrow(/LeaderCompleteness: leader 2\/d of term 5 lacks 3@2/);
   });
 });
 

@@ -8,8 +8,6 @@ import { assert } from '../../base/assert.ts';
 import type { Random } from '../../base/system/random.ts';
 import { logIndex, MIB, KIB, term } from '../../base/units.ts';
 import type { LogIndex, Term } from '../../base/units.ts';
-import { NO_BUGS } from './bugs.ts';
-import type { Bugs } from './bugs.ts';
 import { EMPTY_CONFIGURATION, isVoter } from './configuration.ts';
 import { newOutput } from './events.ts';
 import type { RaftOutput } from './events.ts';
@@ -77,7 +75,6 @@ export interface Raft {
   readonly id: ServerId;
   readonly options: RaftOptions;
   readonly random: Random;
-  readonly bugs: Bugs;
   /** Whether it may promise anything: votes, acknowledgements, leadership (ADR 0011). */
   isAdmitted: boolean;
 
@@ -155,12 +152,10 @@ export interface RaftConfig {
   readonly random: Random;
   readonly persisted: PersistedState;
   readonly options?: Partial<RaftOptions>;
-  /** Set by tests only. */
-  readonly bugs?: Partial<Bugs>;
 }
 
 /** Creates a server from the content of its disk. The state machine must be at the snapshot. */
-export function newRaft({ id, random, persisted, options, bugs }: RaftConfig): Raft {
+export function newRaft({ id, random, persisted, options }: RaftConfig): Raft {
   const trail = new Trail(persisted.baseIndex, persisted.baseTerm);
   const { snapshot, hardState } = persisted;
   const configurations: IndexedConfiguration[] = [
@@ -186,7 +181,6 @@ export function newRaft({ id, random, persisted, options, bugs }: RaftConfig): R
     id,
     options: { ...DEFAULT_RAFT_OPTIONS, ...options },
     random,
-    bugs: { ...NO_BUGS, ...bugs },
     isAdmitted: true,
     currentTerm: hardState.currentTerm,
     votedFor: hardState.votedFor,

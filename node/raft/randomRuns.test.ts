@@ -1,11 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { logIndex, term } from '../../base/units.ts';
 import { effort } from '../../base/testing/effort.ts';
-import type { Bugs } from './bugs.ts';
 import { leaderAppendOnly } from './testing/checkers/leaderAppendOnly.ts';
 import { runFigure8 } from './testing/figure8.ts';
 import { randomRun } from './testing/randomRun.ts';
-import type { RunKind } from './testing/randomRun.ts';
 import { memberOf } from './testing/simCluster.ts';
 import type { StepView } from './testing/simCluster.ts';
 
@@ -28,55 +26,19 @@ describe('A cluster under random faults', () => {
   });
 });
 
-/**
- * Each rule, switched off; the kind of run; the seeds within which a checker must notice; which one
- * does.
- */
-const BUGS: [keyof Bugs, RunKind, number, string][] = [
-  ['voteNotPersisted', 'Churn', 100, 'ElectionSafety'],
-  ['learnerCounted', 'Isolation', 20, 'CommittedIsDurable'],
-  ['concurrentMembershipChanges', 'Isolation', 40, 'LeaderCompleteness'],
-  ['ackBeforePersisted', 'Steady', 10, 'CommittedIsDurable'],
-  ['ackUnmatched', 'Churn', 20, 'CommittedIsDurable'],
-  ['readWithoutQuorum', 'Isolation', 50, 'ReadsAreLinearizable'],
-  ['voteForStaleLog', 'Churn', 20, 'LeaderCompleteness'],
-  ['commitBeyondMatch', 'Churn', 20, 'StateMachineSafety'],
-  ['prevTermNotCompared', 'Churn', 20, 'LogMatching'],
-];
-
-describe('A planted bug is found', () => {
-  test.each(BUGS.filter(([, , seedsMax]) => seedsMax <= effort(20, 100)))(
-    '%s in %s runs within %i seeds, by %s',
-    (bug, kind, seedsMax, wanted) => {
-      let found: string | null = null;
-      for (let seed = 1; seed <= seedsMax && found === null; seed += 1) {
-        const bugs = { [bug]: true };
-        found = randomRun({ seed, kind, steps: STEPS, bugs, requireProgress: false }).property;
-      }
-      expect(found).toBe(wanted);
-    },
-  );
-});
-
 describe('The Figure 8 scenario', () => {
   const seeds = Array.from({ length: RUNS }, (_, index) => index + 1);
 
   test('overwrites an entry that a majority had, and keeps every property', () => {
     for (const seed of seeds) {
-      const { oldTerm, finalTerms } = runFigure8(seed, {});
+      const { oldTerm, finalTerms } = runFigure8(seed);
       for (const finalTerm of finalTerms) expect(finalTerm).toBeGreaterThan(oldTerm);
-    }
-  });
-
-  test('finds the planted bug commitOlderTerm with every seed', () => {
-    for (const seed of seeds) {
-      expect(() => runFigure8(seed, { commitOlderTerm: true })).toThrow(/^LeaderCompleteness/);
     }
   });
 });
 
 test('Leader Append-Only is checked: a leader that writes below its end is noticed', () => {
-  // No rule can be switched off for it: only followers have code that removes entries, and it
+  // No bug can be planted for it: only followers have code that removes entries, and it
   // asserts that.
   const { id } = memberOf(1);
   const lead = (currentTerm: number, prevIndex: number): (() => void) => {

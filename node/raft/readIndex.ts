@@ -62,7 +62,6 @@ export function advanceReads(raft: Raft): void {
 
 /** The newest round that a majority of the voters has answered. */
 function completedRound(raft: Raft): number {
-  if (raft.bugs.readWithoutQuorum) return Number.MAX_SAFE_INTEGER;
   const { voters } = latestConfiguration(raft).configuration;
   return quorumValue(
     voters.map(({ id }) =>

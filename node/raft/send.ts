@@ -37,10 +37,8 @@ export function sendVote(
 
 /** Acknowledges entries that are both durable here and the same as in the leader's log. */
 export function sendMatch(raft: Raft, to: ServerId): void {
-  let matchIndex = logIndex(Math.min(raft.persistedIndex, raft.matchedIndex));
-  if (raft.bugs.ackBeforePersisted) matchIndex = raft.matchedIndex;
-  else if (raft.bugs.ackUnmatched) matchIndex = raft.persistedIndex;
-  else assert(matchIndex <= raft.persistedIndex, 'Only durable entries are acknowledged');
+  const matchIndex = logIndex(Math.min(raft.persistedIndex, raft.matchedIndex));
+  assert(matchIndex <= raft.persistedIndex, 'Only durable entries are acknowledged');
   send(raft, to, {
     type: 'AppendEntriesResponse',
     term: raft.currentTerm,

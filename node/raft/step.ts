@@ -143,9 +143,9 @@ function applied(raft: Raft, index: number): void {
 function finishOutput(raft: Raft, output: RaftOutput): void {
   const { savedHardState, currentTerm, votedFor } = raft;
   const isTermNew = currentTerm !== savedHardState.currentTerm;
-  const isVoteNew = votedFor !== savedHardState.votedFor && !raft.bugs.voteNotPersisted;
+  const isVoteNew = votedFor !== savedHardState.votedFor;
   if (isTermNew || isVoteNew) {
-    output.hardState = { currentTerm, votedFor: raft.bugs.voteNotPersisted ? null : votedFor };
+    output.hardState = { currentTerm, votedFor };
     raft.savedHardState = output.hardState;
   }
   // Entries are only applied once they are durable here, so a snapshot is never ahead of the log.

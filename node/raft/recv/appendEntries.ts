@@ -26,7 +26,7 @@ export function recvAppendEntries(raft: Raft, from: ServerId, message: AppendEnt
   // All committed entries are the same in the leader's log (Leader Completeness).
   raft.matchedIndex = logIndex(Math.max(raft.matchedIndex, lastNewIndex, raft.commitIndex));
   followCommit(raft, message, lastNewIndex);
-  if (!hasWritten || raft.bugs.ackBeforePersisted) sendMatch(raft, from);
+  if (!hasWritten) sendMatch(raft, from);
 }
 
 /**
@@ -35,8 +35,7 @@ export function recvAppendEntries(raft: Raft, from: ServerId, message: AppendEnt
  */
 function isConsistent(raft: Raft, { prevLogIndex, prevLogTerm }: AppendEntries): boolean {
   if (prevLogIndex <= raft.commitIndex) return true;
-  const term = raft.trail.termAt(prevLogIndex);
-  return raft.bugs.prevTermNotCompared ? term !== null : term === prevLogTerm;
+  return raft.trail.termAt(prevLogIndex) === prevLogTerm;
 }
 
 /**
@@ -63,8 +62,7 @@ function takeEntries(raft: Raft, { prevLogIndex, entries }: AppendEntries): bool
  * (step 5).
  */
 function followCommit(raft: Raft, { leaderCommit }: AppendEntries, lastNewIndex: number): void {
-  const limit = raft.bugs.commitBeyondMatch ? raft.trail.lastIndex : lastNewIndex;
-  const commitIndex = Math.min(leaderCommit, limit);
+  const commitIndex = Math.min(leaderCommit, lastNewIndex);
   raft.commitIndex = logIndex(Math.max(raft.commitIndex, commitIndex));
 }
 

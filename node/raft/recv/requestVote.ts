@@ -12,7 +12,7 @@ import type { ServerId } from '../types.ts';
  */
 export function recvRequestVote(raft: Raft, from: ServerId, request: RequestVote): void {
   if (!raft.isAdmitted) return; // it may not even record a vote
-  const isUpToDate = isLogUpToDate(raft, request) || raft.bugs.voteForStaleLog;
+  const isUpToDate = isLogUpToDate(raft, request);
   if (request.isPreVote) {
     sendVote(raft, from, request, isUpToDate && request.term > raft.currentTerm);
     return;

@@ -5,7 +5,6 @@
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { between, pick, SeededRandom } from '../../../base/system/random.ts';
-import type { Bugs } from '../bugs.ts';
 import { decodeMessage } from '../messageCodec.ts';
 import type { Raft } from '../raft.ts';
 import type { ServerId } from '../types.ts';
@@ -20,16 +19,12 @@ const PHASE_STEPS_MAX = 5000;
  * @returns The term of the disputed entry, and the term at its index on each server in the end.
  * @throws {Violation} when a property does not hold.
  */
-export function runFigure8(
-  seed: number,
-  bugs: Partial<Bugs>,
-): { oldTerm: number; finalTerms: (number | null)[] } {
+export function runFigure8(seed: number): { oldTerm: number; finalTerms: (number | null)[] } {
   const random = new SeededRandom(seed);
   const voters = Array.from({ length: pick(random, [3, 5]) }, (_, index) => index + 1);
   const cluster = new SimCluster({
     seed: random.uint32(),
     voters,
-    bugs,
     checkers: allCheckers(),
     persistAtOnce: true,
     // One entry per message, so that old entries can arrive without the new leader's no-op.

@@ -5,7 +5,6 @@
 import { AssertionError } from '../../../base/assert.ts';
 import { between, chance, pick, SeededRandom } from '../../../base/system/random.ts';
 import type { Random } from '../../../base/system/random.ts';
-import type { Bugs } from '../bugs.ts';
 import { membersOf } from '../configuration.ts';
 import { decodeMessage } from '../messageCodec.ts';
 import { latestConfiguration } from '../raft.ts';
@@ -105,7 +104,6 @@ function drawChurn(random: Random): Faults {
 export interface RandomRunOptions {
   readonly seed: number;
   readonly steps: number;
-  readonly bugs?: Partial<Bugs>;
   /** Drawn from the seed when absent. */
   readonly kind?: RunKind;
   /** Whether progress is required at the end. */
@@ -145,7 +143,7 @@ class RandomRun {
   #cuts = new Set<string>();
   #slow = new Set<ServerId>();
 
-  constructor({ seed, bugs, kind }: RandomRunOptions) {
+  constructor({ seed, kind }: RandomRunOptions) {
     this.#random = new SeededRandom(seed);
     const drawn = pick(this.#random, ['Steady', 'Churn', 'Isolation'] as const);
     this.#faults = drawFaults(this.#random, kind ?? drawn);
@@ -163,7 +161,6 @@ class RandomRun {
         electionTicksMax: 2 * electionTicksMin,
         appendBytesMax: pick(this.#random, [1, 60]),
       },
-      bugs: bugs ?? {},
       checkers: allCheckers(),
     });
   }

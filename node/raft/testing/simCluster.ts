@@ -5,7 +5,6 @@ import { crc32c } from '../../../base/binary/crc32c.ts';
 import { SeededRandom } from '../../../base/system/random.ts';
 import { logIndex, nodeId, term } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
-import type { Bugs } from '../bugs.ts';
 import { encodeConfiguration } from '../configuration.ts';
 import type { Envelope, RaftEvent, RaftOutput } from '../events.ts';
 import { decodeMessage, encodeMessage } from '../messageCodec.ts';
@@ -64,7 +63,6 @@ export interface SimClusterOptions {
   /** Numbers of servers that start empty. */
   readonly others?: readonly number[];
   readonly raftOptions?: Partial<RaftOptions>;
-  readonly bugs?: Partial<Bugs>;
   readonly checkers?: readonly Checker[];
   /** Whether log writes are durable at once. */
   readonly persistAtOnce?: boolean;
@@ -105,7 +103,6 @@ export class SimCluster {
         id: idOf(number),
         random: this.random.fork(),
         raftOptions: options.raftOptions ?? {},
-        bugs: options.bugs ?? {},
       });
       if (options.voters.includes(number))
         server.bootstrap({

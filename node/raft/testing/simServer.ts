@@ -8,7 +8,6 @@ import { crc32c } from '../../../base/binary/crc32c.ts';
 import type { Random } from '../../../base/system/random.ts';
 import { logIndex, term } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
-import type { Bugs } from '../bugs.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../entry.ts';
 import type { Entry } from '../entry.ts';
 import type { LogWrite } from '../events.ts';
@@ -40,7 +39,6 @@ export interface SimServerOptions {
   readonly id: ServerId;
   readonly random: Random;
   readonly raftOptions: Partial<RaftOptions>;
-  readonly bugs: Partial<Bugs>;
 }
 
 export function termOf(log: SimLog, index: number): number | null {

@@ -1,0 +1,109 @@
+/** Each rule of Raft is broken in a process of its own, and the expected checker must notice. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, test } from '@jest/globals';
+import { effort } from '../../base/testing/effort.ts';
+import { checkChanges, type SourceChange } from '../../base/testing/plant.ts';
+import type { RunKind } from './testing/randomRun.ts';
+
+const PROCESS_MS_MAX = 180_000;
+
+function change(file: string, find: string, replace: string): SourceChange {
+  return { file: `node/raft/${file}`, find, replace };
+}
+
+const MATCH = 'Math.min(raft.persistedIndex, raft.matchedIndex)';
+
+const CHANGES = {
+  voteNotPersisted: [
+    change('step.ts', 'votedFor !== savedHardState.votedFor', 'false'),
+    change('step.ts', '= { currentTerm, votedFor }', '= { currentTerm, votedFor: null }'),
+  ],
+  commitOlderTerm: [change('commit.ts', 'raft.trail.termAt(index) !== raft.currentTerm', 'false')],
+  learnerCounted: [
+    change(
+      'commit.ts',
+      'quorumValue(voters.map(({ id }) => matchOf(id)))',
+      `[...voters, ...latestConfiguration(raft).configuration.learners]
+        .map(({ id }) => matchOf(id)).sort((a, b) => b - a)[voters.length >> 1] ?? 0`,
+    ),
+  ],
+  concurrentMembershipChanges: [
+    change('membership.ts', 'raft.trail.termAt(raft.commitIndex) !== raft.currentTerm', 'false'),
+    change('membership.ts', 'latestConfiguration(raft).index > raft.commitIndex', 'false'),
+  ],
+  ackBeforePersisted: [
+    change('recv/appendEntries.ts', '!hasWritten', 'true'),
+    change('send.ts', MATCH, 'raft.matchedIndex'),
+    change('send.ts', 'matchIndex <= raft.persistedIndex', 'true'),
+  ],
+  ackUnmatched: [change('send.ts', MATCH, 'raft.persistedIndex')],
+  readWithoutQuorum: [
+    change('readIndex.ts', 'return quorumValue(', 'return Number.MAX_SAFE_INTEGER; quorumValue('),
+  ],
+  voteForStaleLog: [change('recv/requestVote.ts', '= isLogUpToDate(raft, request)', '= true')],
+  commitBeyondMatch: [
+    change(
+      'recv/appendEntries.ts',
+      'leaderCommit, lastNewIndex)',
+      'leaderCommit, raft.trail.lastIndex)',
+    ),
+  ],
+  prevTermNotCompared: [change('recv/appendEntries.ts', '=== prevLogTerm', '!== null')],
+};
+
+type Bug = keyof typeof CHANGES;
+
+/** The bug, the kind of run, the seeds within which a checker must notice, and which one does. */
+const SEARCHES: [Bug, RunKind, number, string][] = [
+  ['voteNotPersisted', 'Churn', 100, 'ElectionSafety'],
+  ['learnerCounted', 'Isolation', 20, 'CommittedIsDurable'],
+  ['concurrentMembershipChanges', 'Isolation', 40, 'LeaderCompleteness'],
+  ['ackBeforePersisted', 'Steady', 10, 'CommittedIsDurable'],
+  ['ackUnmatched', 'Churn', 20, 'CommittedIsDurable'],
+  ['readWithoutQuorum', 'Isolation', 50, 'ReadsAreLinearizable'],
+  ['voteForStaleLog', 'Churn', 20, 'LeaderCompleteness'],
+  ['commitBeyondMatch', 'Churn', 20, 'StateMachineSafety'],
+  ['prevTermNotCompared', 'Churn', 20, 'LogMatching'],
+];
+
+async function printedWith(bug: Bug, program: string): Promise<string> {
+  const source = `
+    import { plant } from './base/testing/plant.ts';
+    const assertPlanted = plant(${JSON.stringify(CHANGES[bug])});
+    const { randomRun } = await import('./node/raft/testing/randomRun.ts');
+    const { runFigure8 } = await import('./node/raft/testing/figure8.ts');
+    assertPlanted();
+    ${program}`;
+  return (await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', source]))
+    .stdout;
+}
+
+test.each(Object.entries(CHANGES))('%s applies to the source', (_, changes) => {
+  expect(() => checkChanges(changes)).not.toThrow();
+});
+
+test.each(SEARCHES.filter(([, , seedsMax]) => seedsMax <= effort(20, 100)))(
+  '%s is found in %s runs within %i seeds, by %s',
+  async (bug, kind, seedsMax, wanted) => {
+    const search = `
+      let found = null;
+      for (let seed = 1; seed <= ${seedsMax} && found === null; seed += 1)
+        found = randomRun({ seed, kind: '${kind}', steps: 1500, requireProgress: false }).property;
+      console.log(found);`;
+    expect(await printedWith(bug, search)).toBe(`${wanted}\n`);
+  },
+  PROCESS_MS_MAX,
+);
+
+test(
+  'the Figure 8 scenario finds commitOlderTerm with every seed',
+  async () => {
+    const count = effort(30, 120);
+    const runs = `
+    for (let seed = 1; seed <= ${count}; seed += 1)
+      try { runFigure8(seed); } catch (error) { console.log(error.message.split(':')[0]); }`;
+    expect(await printedWith('commitOlderTerm', runs)).toBe('LeaderCompleteness\n'.repeat(count));
+  },
+  PROCESS_MS_MAX,
+);
