@@ -198,18 +198,18 @@ ReplicaAppends(d) ==
     /\ UNCHANGED <<metaVars, leader, ackSent, recovery, status, synced, fence, fenceSynced,
                    bootEpoch, snapshot, ghostVars>>
 
-\* An fdatasync makes durable what was written before it. Log and fence may lie in two places, each
-\* with its own fdatasync, in either order. A crash may fall before or after each, and may keep any
-\* part of what was not durable.
+\* An fdatasync makes durable what was written before it began, and more may arrive meanwhile. Log
+\* and fence may lie in two places, each with its own fdatasync, in either order. A crash may fall
+\* before or after each, and may keep any part of what was not durable.
 SyncLog(d) ==
     /\ status[d] = "up" /\ synced[d] < Len(log[d])
-    /\ synced' = [synced EXCEPT ![d] = Len(log[d])]
+    /\ \E k \in (synced[d] + 1)..Len(log[d]) : synced' = [synced EXCEPT ![d] = k]
     /\ UNCHANGED <<metaVars, leader, ackSent, recovery, status, log, fence, fenceSynced,
                    bootEpoch, snapshot, ghostVars>>
 
 SyncFence(d) ==
     /\ status[d] = "up" /\ fenceSynced[d] # fence[d]
-    /\ fenceSynced' = [fenceSynced EXCEPT ![d] = fence[d]]
+    /\ \E e \in (fenceSynced[d] + 1)..fence[d] : fenceSynced' = [fenceSynced EXCEPT ![d] = e]
     /\ UNCHANGED <<metaVars, leader, ackSent, recovery, status, log, synced, fence, bootEpoch,
                    snapshot, ghostVars>>
 
@@ -220,9 +220,9 @@ DurableTail(d) ==
 
 \* W3 and W2: a durable batch is acknowledged, the first time and each time it comes again. The
 \* acknowledgement may leave after a fence has come: it was true before, and copies that recovery
-\* wrote to this member are as durable as any.
+\* wrote to this member are as durable as any. More may be durable than the member knows yet.
 ReplicaAcks(d) ==
-    LET k == DurableTail(d) IN
+    \E k \in 1..DurableTail(d) :
     /\ IsUp(d) /\ IsSentTo(d)
     /\ ackSent[d] < k /\ k <= Len(leader.log)
     /\ log[d][k] = leader.log[k]
@@ -358,17 +358,19 @@ Decide(e) ==
 \* not, a member or a spare. The request carries e: a disk with a later fence refuses it. A disk that
 \* an earlier recovery wrote to goes on where that one stopped. (Nodes raise the fence with the copy;
 \* that refuses more of what is old, and nothing needs it. The mutant asks for the very same fence.)
+\* The source may have failed since it was read, so only fairness asks for one.
 CopyWrites(e, d) ==
     LET content == recovery[e].content IN
     /\ recovery[e].phase = "copying" /\ d \notin recovery[e].holders
     /\ IsUp(d) /\ IsIntact(log[d]) /\ Len(log[d]) < Len(content)
     /\ fence[d] <= e \/ Mutant = "StaleCopyAccepted"
     /\ Mutant = "LaterCopyRefused" => fence[d] \in {0, e}
-    /\ \E s \in Disks : IsServing(s) /\ StartsWith(log[s], content)
     /\ log' = [log EXCEPT ![d] = @ \o SubSeq(content, Len(@) + 1, Len(content))]
     /\ fence' = [fence EXCEPT ![d] = IF Mutant = "LaterCopyRefused" THEN e ELSE @]
     /\ UNCHANGED <<metaVars, leader, ackSent, recovery, status, synced, fenceSynced, bootEpoch,
                    snapshot, ghostVars>>
+
+HasSource(e) == \E s \in Disks : IsServing(s) /\ StartsWith(log[s], recovery[e].content)
 
 \* R5: a copy counts when it is durable.
 CopyCounts(e, d) ==
@@ -387,15 +389,16 @@ OthersWithBytes(holders) ==
     ELSE {}
 
 \* R6: the compare-and-set of RECOVERING(e); the holders become the replicas. Raft may apply it
-\* long after it was proposed: nothing in it changes in the meantime.
+\* long after it was proposed: nothing in it changes in the meantime. The coordinator leaves out a
+\* holder that it could not read from, or whose response was lost.
 RecoverySeals(e) ==
+    \E holders \in SUBSET recovery[e].holders :
     /\ recovery[e].phase = "copying"
-    /\ Cardinality(recovery[e].holders) >= (IF Mutant = "CopiesOneShort" THEN W - 1 ELSE W)
+    /\ Cardinality(holders) >= (IF Mutant = "CopiesOneShort" THEN W - 1 ELSE W)
     /\ meta.state = "RECOVERING" \/ Mutant = "SealWithoutCompare"
     /\ meta.epoch = e \/ Mutant \in {"SealWithoutCompare", "SealIgnoresEpoch"}
     /\ meta' = [meta EXCEPT !.state = "SEALED", !.content = recovery[e].content,
-                            !.replicas = recovery[e].holders,
-                            !.planned = OthersWithBytes(recovery[e].holders)]
+                            !.replicas = holders, !.planned = OthersWithBytes(holders)]
     /\ UNCHANGED <<offers, registered, leader, ackSent, recovery, diskVars, snapshot, ghostVars>>
 
 \* The coordinator's node crashes or loses Raft's leadership and knows it; all it knew is gone.
@@ -471,13 +474,20 @@ OfferApplied(offer) ==
 
 \* S2, copying: from a replica to a disk that lacks it, a planned one or a replica that was behind at
 \* the seal. Bytes are copied as they are; whether they are right is seen before the disk is named.
-SealedCopyWrites(s, d) ==
+\* A piece may arrive after its source has failed, or on a node that has not yet heard that it is to
+\* delete its copy.
+Pieces(s) ==
     LET length == IF meta.state = "OPEN" THEN Len(log[s]) ELSE Min(Len(meta.content), Len(log[s])) IN
-    /\ IsRereplicated
-    /\ s # d /\ s \in meta.replicas /\ d \in meta.replicas \cup meta.planned
-    /\ IsServing(s) /\ IsUp(d)
-    /\ Len(log[d]) < length
-    /\ log' = [log EXCEPT ![d] = @ \o SubSeq(log[s], Len(@) + 1, length)]
+    {Prefix(meta.content, k) : k \in DOMAIN meta.content}
+        \cup (IF IsServing(s) /\ IsRereplicated THEN {Prefix(log[s], length)} ELSE {})
+
+SealedCopyWrites(s, d) ==
+    /\ IsRereplicated \/ ("rereplicate" \in Features /\ meta.state = "DELETED")
+    /\ s # d /\ s \in meta.replicas /\ d \in meta.replicas \cup meta.planned \cup meta.former
+    /\ IsUp(d)
+    /\ \E piece \in Pieces(s) :
+        /\ Len(log[d]) < Len(piece)
+        /\ log' = [log EXCEPT ![d] = @ \o SubSeq(piece, Len(@) + 1, Len(piece))]
     /\ UNCHANGED <<metaVars, leader, ackSent, recovery, status, synced, fence, fenceSynced,
                    bootEpoch, snapshot, ghostVars>>
 
@@ -532,9 +542,9 @@ ReplicaDeletes(d) ==
     /\ UNCHANGED <<metaVars, leader, ackSent, recovery, status, fence, fenceSynced, bootEpoch,
                    snapshot, ghostVars>>
 
-\* S3: a disk that has deleted its copy may be planned again.
+\* S3: a disk that has deleted its copy may be planned again. It may be down when that is applied.
 DeletionConfirmed(d) ==
-    /\ d \in meta.former /\ IsUp(d) /\ log[d] = <<>>
+    /\ d \in meta.former /\ log[d] = <<>>
     /\ meta' = [meta EXCEPT !.former = @ \ {d}]
     /\ UNCHANGED <<offers, registered, leader, ackSent, recovery, diskVars, snapshot, ghostVars>>
 
@@ -568,7 +578,7 @@ Crash(d) ==
     /\ \E kept \in synced[d]..Len(log[d]) :
         \E torn \in IF kept < Len(log[d]) /\ "torn" \in Faults THEN BOOLEAN ELSE {FALSE} :
             log' = [log EXCEPT ![d] = Prefix(@, kept) \o (IF torn THEN <<Bad>> ELSE <<>>)]
-    /\ \E f \in {fence[d], fenceSynced[d]} : fence' = [fence EXCEPT ![d] = f]
+    /\ \E f \in fenceSynced[d]..fence[d] : fence' = [fence EXCEPT ![d] = f]
     /\ leader' = [leader EXCEPT !.alive = @ /\ d # LeaderDisk]
     /\ UNCHANGED <<metaVars, ackSent, recovery, synced, fenceSynced, bootEpoch, snapshot,
                    ghostVars>>
@@ -721,7 +731,7 @@ Fairness ==
         /\ WF_vars(Decide(e)) /\ WF_vars(RecoverySeals(e))
         /\ \A d \in Disks :
             /\ WF_vars(ReplicaFences(d, e)) /\ WF_vars(ReplicaReports(d, e))
-            /\ WF_vars(CopyWrites(e, d)) /\ WF_vars(CopyCounts(e, d))
+            /\ WF_vars(HasSource(e) /\ CopyWrites(e, d)) /\ WF_vars(CopyCounts(e, d))
 
 FairSpec == Spec /\ Fairness
 

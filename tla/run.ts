@@ -14,6 +14,7 @@ import { parseTlcOutput } from './tlcOutput.ts';
 import { ToolchainError, findJava, findTlc } from './toolchain.ts';
 import { runTlc } from './tlc.ts';
 import type { TlcSetup } from './tlc.ts';
+import { validateTraces } from './traces/validate.ts';
 import { judge } from './verdict.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -91,9 +92,10 @@ async function main(): Promise<number> {
     process.stdout.write(`${USAGE}\n`);
     return 0;
   }
-  const jobs = selectJobs(readManifests(), options);
+  const jobs = options.traces ? [] : selectJobs(readManifests(), options);
   const tools = { java: findJava(process.env), jar: findTlc(process.env) };
   const setup: TlcSetup = { ...tools, directory: DIRECTORY, workers: options.workers };
+  if (options.traces) return (await validateTraces(options, setup)) ? 0 : 1;
   const verdicts = await runJobs(jobs, setup);
   print(verdicts, options);
   return verdicts.every(({ isPassed }) => isPassed) && verdicts.length > 0 ? 0 : 1;

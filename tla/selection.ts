@@ -5,6 +5,9 @@ import type { Manifest, Model, Mutant } from './manifest.ts';
 export interface Options {
   readonly large: boolean;
   readonly mutants: boolean;
+  readonly traces: boolean;
+  readonly seed: number;
+  readonly count: number;
   readonly share: { readonly index: number; readonly count: number } | undefined;
   readonly spec: string | undefined;
   readonly only: string | undefined;
@@ -22,6 +25,9 @@ export const USAGE = `Usage: npm run tla -- [options]
   (no option)        check all small models
   --large            check all large models
   --mutants          check that every mutant is caught and every witness is reached
+  --traces           validate runs of the code; with --mutants or --only, plant bugs in it
+  --seed N           the first seed of those runs (default 1)
+  --count N          how many runs for each specification (default 20)
   --share K/N        only the K-th of N shares (K from 1)
   --spec NAME        only this specification (Segment, Chain, Metadata, Rewrite, Markers, Cuts)
   --only NAME        only the model, mutant or witness of this name
@@ -44,6 +50,9 @@ export function parseOptions(args: readonly string[]): Options {
   const options: Draft = {
     large: false,
     mutants: false,
+    traces: false,
+    seed: 1,
+    count: 20,
     share: undefined,
     spec: undefined,
     only: undefined,
@@ -55,12 +64,15 @@ export function parseOptions(args: readonly string[]): Options {
   for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
     if (!applyFlag(options, arg)) applyValue(options, arg, rest.shift());
   }
+  if (options.traces && (options.json || options.large))
+    throw new UsageError('--traces cannot be combined with --json or --large');
   return options;
 }
 
 function applyFlag(options: Draft, arg: string): boolean {
   if (arg === '--large') options.large = true;
   else if (arg === '--mutants') options.mutants = true;
+  else if (arg === '--traces') options.traces = true;
   else if (arg === '--json') options.json = true;
   else if (arg === '--help') options.help = true;
   else return false;
@@ -68,14 +80,16 @@ function applyFlag(options: Draft, arg: string): boolean {
 }
 
 function applyValue(options: Draft, arg: string, value: string | undefined): void {
-  if (!['--share', '--spec', '--only', '--workers'].includes(arg)) {
+  if (!['--share', '--spec', '--only', '--workers', '--seed', '--count'].includes(arg)) {
     throw new UsageError(`Unknown option ${arg}`);
   }
   if (value === undefined) throw new UsageError(`${arg} needs a value`);
   if (arg === '--share') options.share = parseShare(value);
   else if (arg === '--spec') options.spec = value;
   else if (arg === '--only') options.only = value;
-  else options.workers = parsePositive(arg, value);
+  else if (arg === '--seed') options.seed = parsePositive(arg, value, 2 ** 31);
+  else if (arg === '--count') options.count = parsePositive(arg, value, 1_000_000);
+  else options.workers = parsePositive(arg, value, 99);
 }
 
 function parseShare(value: string): { index: number; count: number } {
@@ -86,9 +100,9 @@ function parseShare(value: string): { index: number; count: number } {
   return { index, count };
 }
 
-function parsePositive(arg: string, value: string): number {
-  if (/^[1-9]\d?$/.test(value)) return Number(value);
-  throw new UsageError(`${arg} wants a number from 1 to 99, not ${value}`);
+function parsePositive(arg: string, value: string, max: number): number {
+  if (/^[1-9]\d*$/.test(value) && Number(value) <= max) return Number(value);
+  throw new UsageError(`${arg} wants a number from 1 to ${max}, not ${value}`);
 }
 
 /**
@@ -134,7 +148,7 @@ function brokenJobs({ spec, mutants, witnesses }: Manifest): Job[] {
 }
 
 /** Every share holds a job of each specification, even where there are fewer jobs than shares. */
-function takeShare(jobs: readonly Job[], share: Options['share']): Job[] {
+export function takeShare<Item>(jobs: readonly Item[], share: Options['share']): Item[] {
   if (share === undefined) return [...jobs];
   const shares = Math.min(share.count, jobs.length);
   return jobs.filter((_, index) => index % shares === (share.index - 1) % shares);

@@ -4,6 +4,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { parseManifest } from './manifest.ts';
+import { TRACED_SPECS } from './traces/specs.ts';
 
 const DIRECTORY = new URL('.', import.meta.url);
 const ROOT = new URL('..', import.meta.url);
@@ -128,12 +129,13 @@ describe('the tables of models and mutants', () => {
     }
   });
 
-  test('every configuration belongs to a model, a mutant or a witness', () => {
+  test('every configuration belongs to a model, a mutant, a witness or traces', () => {
     const used = manifests.flatMap(({ models, mutants, witnesses }) =>
       [...models, ...mutants, ...witnesses].map(({ config }) => config),
     );
     const files = readdirSync(DIRECTORY).filter((file) => file.endsWith('.cfg'));
-    expect(new Set(files)).toEqual(new Set(used));
+    const traced = TRACED_SPECS.map(({ spec }) => `Trace${spec}.cfg`);
+    expect(new Set(files)).toEqual(new Set([...used, ...traced]));
   });
 
   test.each(manifests)('$spec: mutants violate what the manifest says', (manifest) => {

@@ -15,6 +15,16 @@ export interface TlcSetup {
   /** The folder of the specifications. */
   readonly directory: string;
   readonly workers: number;
+  /** It ends within seconds, before the JVM's optimizing compiler would pay off. */
+  readonly isShort?: boolean;
+}
+
+export interface TlcInput {
+  readonly module: string;
+  /** The text of the configuration. */
+  readonly config: string;
+  /** Further modules, by file name. */
+  readonly generated?: Readonly<Record<string, string>>;
 }
 
 /** The raw end of a run. */
@@ -32,6 +42,16 @@ export interface TlcRun {
  * @returns What TLC printed, and the time it took.
  */
 export async function runTlc(job: Job, setup: TlcSetup): Promise<TlcRun> {
+  const entry = job.kind === 'model' ? job.model : job.mutant;
+  const text = await readFile(join(setup.directory, entry.config), 'utf8');
+  const mutant = job.kind === 'mutant' ? { Mutant: `"${jobName(job)}"` } : {};
+  const config = narrow(job, overrideConstants(text, { ...entry.constants, ...mutant }));
+  return await runModule({ module: entry.module, config }, setup);
+}
+
+/** The same for input that no manifest lists. */
+export async function runModule(input: TlcInput, setup: TlcSetup): Promise<TlcRun> {
+  const { module, config } = input;
   const folder = await mkdtemp(join(tmpdir(), 'walrus-tla-'));
   // An interrupt ends the process without unwinding, and TLC's states may be gigabytes.
   const remove = (): void => {
@@ -39,7 +59,7 @@ export async function runTlc(job: Job, setup: TlcSetup): Promise<TlcRun> {
   };
   process.once('exit', remove);
   try {
-    const { config, module } = await prepare(job, setup.directory, folder);
+    await prepare(input, setup.directory, folder);
     const start = process.hrtime.bigint();
     const output = await runJava(setup.java, tlcArguments(setup, folder, module), folder);
     const seconds = Number(process.hrtime.bigint() - start) / 1e9;
@@ -51,20 +71,12 @@ export async function runTlc(job: Job, setup: TlcSetup): Promise<TlcRun> {
 }
 
 /** Copies the modules: TLC finds them beside the configuration and writes nothing into ours. */
-async function prepare(
-  job: Job,
-  directory: string,
-  folder: string,
-): Promise<{ config: string; module: string }> {
-  const entry = job.kind === 'model' ? job.model : job.mutant;
+async function prepare(input: TlcInput, directory: string, folder: string): Promise<void> {
   const modules = (await readdir(directory)).filter((file) => file.endsWith('.tla'));
   await Promise.all(modules.map((file) => copyFile(join(directory, file), join(folder, file))));
   await mkdir(join(folder, 'java'));
-  const text = await readFile(join(directory, entry.config), 'utf8');
-  const mutant = job.kind === 'mutant' ? { Mutant: `"${jobName(job)}"` } : {};
-  const config = narrow(job, overrideConstants(text, { ...entry.constants, ...mutant }));
-  await writeFile(join(folder, 'model.cfg'), config);
-  return { config, module: `${entry.module}.tla` };
+  for (const [name, text] of Object.entries({ ...input.generated, 'model.cfg': input.config }))
+    await writeFile(join(folder, name), text);
 }
 
 /** A witness may deny a claim that its configuration does not list: it is then checked alone. */
@@ -83,6 +95,7 @@ const HEAP_MIB = 2048;
 function tlcArguments(setup: TlcSetup, folder: string, module: string): string[] {
   return [
     '-XX:+UseParallelGC',
+    ...(setup.isShort === true ? ['-XX:TieredStopAtLevel=1'] : []),
     `-Xmx${HEAP_MIB}m`,
     // TLC unpacks the standard modules into the temporary folder under fixed names: two runs at
     // once would read each other's half-written files.
@@ -96,7 +109,7 @@ function tlcArguments(setup: TlcSetup, folder: string, module: string): string[]
     join(folder, 'states'),
     '-config',
     'model.cfg',
-    module,
+    `${module}.tla`,
   ];
 }
 

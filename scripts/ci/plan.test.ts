@@ -70,7 +70,7 @@ describe('plan()', () => {
 describe('planOnly()', () => {
   test.each([
     ['check/types', ['install', 'check/types']],
-    ['tla', ['install', 'tla/small', 'tla/mutants', 'tla/large']],
+    ['tla', ['install', 'tla/small', 'tla/mutants', 'tla/large', 'tla/traces', 'tla/trace-bugs']],
     ['k8s/cases/power', ['install', 'k8s-build', 'k8s/cases/power']],
   ])('selects %s with its setup', (name, wanted) => {
     expect(namesOf(planOnly(INPUT, [name]))).toEqual(wanted);

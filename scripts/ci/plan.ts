@@ -117,6 +117,8 @@ function wholeSearches(): Step[] {
     background('tla/small', 4, 'npm run tla'),
     background('tla/mutants', 6, 'npm run tla -- --mutants'),
     background('tla/large', 25, 'npm run tla -- --large'),
+    background('tla/traces', 20, 'npm run tla -- --traces --count 400'),
+    background('tla/trace-bugs', 3, 'npm run tla -- --traces --mutants'),
   ];
 }
 
@@ -125,6 +127,8 @@ function rotatingSearches({ turn, hasChangedSpec }: PlanInput): Step[] {
     background('sim/bugs', 2, `npm run sim -- --bugs --jobs 2 --share ${share(turn, 8)}`),
     background('tla/small', 1, `npm run tla -- --share ${share(turn, hasChangedSpec ? 1 : 5)}`),
     background('tla/mutants', 1, `npm run tla -- --mutants --share ${share(turn, 10)}`),
+    background('tla/traces', 2, 'npm run tla -- --traces'),
+    background('tla/trace-bugs', 1, `npm run tla -- --traces --mutants --share ${share(turn, 7)}`),
   ];
 }
 

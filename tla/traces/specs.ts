@@ -1,0 +1,5 @@
+/** The specifications that runs of the code are validated against. */
+import { SEGMENT } from './segment/spec.ts';
+import type { TracedSpec } from './types.ts';
+
+export const TRACED_SPECS: readonly TracedSpec[] = [SEGMENT];

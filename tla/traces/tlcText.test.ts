@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import { checkChanges } from '../../base/testing/plant.ts';
+import { TRACED_SPECS } from './specs.ts';
+import { actionsOf, rejectionsOf, toTla } from './tlcText.ts';
+import type { Trace } from './types.ts';
+
+const COMPLETED = 'Model checking completed. No error has been found.\n';
+const TRACE: Trace = {
+  seed: 7,
+  name: 'segment 3',
+  constants: {},
+  steps: [{ action: 'Crash' }, { action: 'Boot' }],
+};
+
+test('values become TLA+', () => {
+  expect(toTla({ a: [1, 'two', []], b: false })).toBe('[a |-> <<1, "two", <<>>>>, b |-> FALSE]');
+});
+
+test('a trace passes once TLC has consumed all of it', () => {
+  expect(rejectionsOf([TRACE], `"accepted 1 2"\n${COMPLETED}`)).toEqual([]);
+});
+
+test.each([
+  ['was cut off', '"accepted 1 2"\n'],
+  ['ended before the trace did', COMPLETED],
+  ['consumed only a part', `"accepted 1 1"\n${COMPLETED}`],
+  ['consumed another trace', `"accepted 11 2"\n${COMPLETED}`],
+  ['violated an invariant', '"accepted 1 2"\nError: Invariant TypeOK is violated.\n'],
+])('a search that %s is no pass', (_, output) => {
+  expect(rejectionsOf([TRACE], output)).toMatchObject([{ step: undefined }]);
+});
+
+test('a rejection has the seed, the furthest step, and what was allowed there', () => {
+  const output = `"stuck 1 0"\nearly\n"end"\n"stuck 1 1"\n{"DiskIsLost"}\n"end"\n${COMPLETED}`;
+  const [rejection] = rejectionsOf([TRACE], output);
+  expect(rejection?.step).toEqual({ action: 'Boot' });
+  expect(rejection?.text).toMatch(
+    /^seed 7, segment 3: step 2 is not allowed[^]*"Boot"[^]*DiskIsLost/,
+  );
+});
+
+test('the counts cover every action of Segment that is not for mutants', () => {
+  const text = readFileSync('tla/Segment.tla', 'utf8');
+  const next = text.slice(text.indexOf('LeaderNext =='), text.indexOf('Spec == Init'));
+  const others = /Next$|^(?:Disks|Epochs|LeaderResumes|LeaderThaws)$/;
+  const actions = next.match(/\b[A-Z]\w+/g)?.filter((name) => !others.test(name));
+  expect(new Set(actionsOf(readFileSync('tla/TraceSegment.tla', 'utf8')))).toEqual(
+    new Set(actions),
+  );
+});
+
+test.each(TRACED_SPECS.flatMap(({ bugs }) => bugs))(
+  '$name applies to the source',
+  ({ changes }) => {
+    expect(() => checkChanges(changes)).not.toThrow();
+  },
+);
