@@ -84,6 +84,24 @@ export function restoreLeaders(host: Host): Promise<void> {
   });
 }
 
+/**
+ * Waits until a new cluster places leaders on every node. A node votes before its first heartbeat,
+ * and would make up for the topics that it has missed by leading all of a later one.
+ */
+export async function awaitPlacement(host: Host, nodeCount: number): Promise<void> {
+  const existing = await persist(() => send(host, 'Metadata', 9, { topics: null }));
+  if (existing.topics.some(({ isInternal }) => !isInternal)) return;
+  await persist(async () => {
+    const name = 'placement';
+    const topics = [{ name, numPartitions: PARTITION_COUNT, replicationFactor: 3 }];
+    await send(host, 'CreateTopics', 5, { topics });
+    const found = await send(host, 'Metadata', 9, { topics, allowAutoTopicCreation: false });
+    await send(host, 'DeleteTopics', 4, { topicNames: [name] });
+    const leaders = new Set(found.topics[0]?.partitions.map(({ leaderId }) => leaderId));
+    assert(leaders.size === nodeCount, 'All nodes must lead partitions');
+  });
+}
+
 /** Creates a topic, and waits until the victim leads a part of it. */
 export function createTopic(victim: Host, name: string): Promise<void> {
   return persist(async () => {

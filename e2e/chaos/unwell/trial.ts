@@ -8,7 +8,13 @@ import { Application } from './application.ts';
 import type { ClientKind } from './application.ts';
 import { PARTITION_COUNT } from './flow.ts';
 import type { Host } from './hosts.ts';
-import { choosePatient, createTopic, prepareNames, restoreLeaders } from './setup.ts';
+import {
+  awaitPlacement,
+  choosePatient,
+  createTopic,
+  prepareNames,
+  restoreLeaders,
+} from './setup.ts';
 import { HEALING_MS_MAX, SETTLE_MS } from './verdict.ts';
 import type { FlowResult, TrialResult } from './verdict.ts';
 import { RETURN_TOPIC, checkStored, diagnose, timeReturn } from './walrusChecks.ts';
@@ -35,6 +41,7 @@ export async function runTrial(trial: Trial): Promise<TrialResult> {
   const { hosts, isKafka, fault, faultMs, directory, say } = trial;
   const patient = await choosePatient(hosts, fault.hitsLeader);
   const { victim } = patient;
+  if (!isKafka) await awaitPlacement(victim, hosts.length);
   await (isKafka ? restoreLeaders(victim) : createTopic(victim, RETURN_TOPIC));
   const applications = await startApplications(trial, patient);
   const load = setInterval(() => applications.forEach((each) => each.sendNext()), SEND_EVERY_MS);
