@@ -124,15 +124,15 @@ export default {
     ...['node/sim', 'e2e', 'bench'].map((folder) =>
       rule(
         `nobody-imports-${folder.replace('/', '-')}`,
-        `Nothing outside imports ${folder}, but tests and benchmarks.`,
-        { pathNot: `^(${folder}|bench)/|${TESTS}` },
+        `Nothing outside imports ${folder}, but tests, benchmarks and trace recorders.`,
+        { pathNot: `^(${folder}|bench|tla/traces)/|${TESTS}` },
         { path: `^${folder}/` },
       ),
     ),
     rule(
       'nobody-imports-tests',
-      'Only tests (and the simulator and benchmarks, which are tests) import tests.',
-      { pathNot: `${TESTS}|^(node/sim|e2e|bench)/` },
+      'Only tests (including the simulator, benchmarks and trace recorders) import tests.',
+      { pathNot: `${TESTS}|^(node/sim|e2e|bench|tla/traces)/` },
       { path: TESTS },
     ),
     rule(
