@@ -243,7 +243,9 @@ function isBroken(
     member?.damagedSegmentIds.includes(id) === false;
   const copies = ensemble.filter(({ diskId }) => isWhole(up.get(diskId))).length;
   const isHere = ensemble.some((at) => at.nodeId === restarted);
-  if (isHere && metadata.topics.get(topic)?.replication.replicas === 1) return false;
+  // A topic with one replica asks for no redundancy, and no restart matters once its disk is lost.
+  const isLost = ensemble.every(({ diskId }) => metadata.disks.get(diskId)?.state !== 'REGISTERED');
+  if ((isHere || isLost) && metadata.topics.get(topic)?.replication.replicas === 1) return false;
   if (state === 'SEALED') return isHere && isWhole(members.get(restarted)) && copies === 0;
   return state !== 'DELETED' && copies < ackQuorum;
 }
