@@ -25,6 +25,8 @@ let api: https.Server;
 let hasDefinition: boolean;
 let requests: number;
 let connections: number;
+/** The paths of the kinds that the operator has listed. */
+const kinds = new Set<string>();
 let operator: ChildProcess | null;
 
 beforeEach(async () => {
@@ -54,6 +56,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   const say = (status: number, body: object): void => {
     response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body));
   };
+  if (url.includes('limit=')) kinds.add(url.slice(0, url.indexOf('?')));
   if (headers.authorization !== `Bearer ${TOKEN}`) say(401, { message: 'Unauthorized' });
   else if (method !== 'GET') say(201, JSON.parse(Buffer.concat(chunks).toString()) as object);
   else if (/leases|openapi/.test(url)) say(404, { reason: 'NotFound' });
@@ -119,9 +122,10 @@ test(
     await isReady(port, /^503 .*"The CustomResourceDefinition walrusclusters.walrus.io is missing/);
     hasDefinition = true;
     await isReady(port, /^200 /);
-    // A list and a watch of each of ten kinds, and more, on a connection for each watch.
+    // Each kind's watch reuses the connection of a list. The requests for the lease and for the
+    // schema may overlap, and then take one each.
     expect(requests).toBeGreaterThan(20);
-    expect(connections).toBeLessThan(16);
+    expect(connections).toBeLessThanOrEqual(kinds.size + 2);
     operator?.kill('SIGTERM');
     expect(await once(operator as ChildProcess, 'exit')).toEqual([0, null]);
   },
