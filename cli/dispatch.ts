@@ -78,7 +78,8 @@ async function run(
   const { addresses, tls, signIn } = contactOf(given, env, inherited);
   setPresentTls(tls);
   setPresentEnvironment(env);
-  let client: Client | null = null;
+  // Concurrent calls share one client: another would stay open, and keep the process from ending.
+  let client: Promise<Client> | null = null;
   const context: CommandContext = {
     ...given,
     addresses,
@@ -94,7 +95,11 @@ async function run(
       const contact = { env, addresses, tls, signIn };
       return dispatch(line, { ...options, ...contact, streams, signal, isAtPrompt: true });
     },
-    client: async () => (client ??= await connected(context)),
+    client: () =>
+      (client ??= connected(context).catch((error: unknown) => {
+        client = null;
+        throw error;
+      })),
   };
   try {
     const running = command.run(context);
@@ -102,7 +107,10 @@ async function run(
       command.endsBySignal === true ? [running] : [running, interrupted(options.signal)];
     return (await Promise.race(ending)) ?? EXIT.ok;
   } finally {
-    (client as Client | null)?.abort();
+    void (client as Promise<Client> | null)?.then(
+      (open) => open.abort(),
+      () => undefined, // the command has got that error
+    );
   }
 }
 
