@@ -137,7 +137,7 @@ function* warningsOf(
     yield 'this backup has no cut: each partition ends with its last upload, which can tear transactions';
   if (incomplete.length > 0) {
     const names = listed(incomplete.map(({ topic, partition }) => `${topic}/${partition}`));
-    yield `these partitions were offline or behind, or lack an object, and may end before the others: ${names}`;
+    yield `these partitions were offline or behind, or lack an object, and may have holes or end before the others: ${names}`;
   }
   if (newer !== null)
     yield `a later backup, from ${new Date(newer.atMs).toISOString()}, has more records but is not one point in time: --restore-backup ${newer.name}`;

@@ -105,4 +105,5 @@ export const FIXED_SEEDS: readonly FixedSeed[] = [
   { seed: 3, focus: 'hastyUpgrade', reason: 'the signals with more nodes than replicas' },
   { seed: 501, focus: 'forcedRecovery', reason: 'a queue and a KIP-848 group continue afterwards' },
   { seed: 1542196, reason: 'a search by time ended at a follower that lagged, and found nothing' },
+  { seed: 1907141, reason: 'a cut lacks the end of a sealed segment, but has the next segment' },
 ];

@@ -1,4 +1,5 @@
 /** A restored cluster is its original at one point in time. */
+import type { RestoreReport } from '../../rescue/restore.ts';
 import { ACCOUNTS, CLERKS, DEBITS, RECEIPTS } from '../bank/books.ts';
 import type { Entry } from '../bank/books.ts';
 import { Violation } from '../history.ts';
@@ -16,11 +17,24 @@ export interface OriginalEntry extends Entry {
 
 export interface Restored {
   readonly logs: Logs;
-  /** The logs that were offline or behind. They may end early, also within a transaction. */
-  readonly incomplete: readonly string[];
+  /**
+   * The logs that were offline or behind, with the holes that the restore has reported in them.
+   * They may also end early, even within a transaction.
+   */
+  readonly incomplete: ReadonlyMap<string, RestoreReport['partitions'][number]['lost']>;
   readonly offsets: readonly CommittedOffset[];
   /** The virtual time before which it must have everything. */
   readonly pointMs: number;
+}
+
+/** What a report says about its incomplete logs. */
+export function incompleteLogs({ incomplete, partitions }: RestoreReport): Restored['incomplete'] {
+  return new Map(
+    incomplete.map(({ topic, partition }) => [
+      `${topic}-${partition}`,
+      partitions.find((each) => each.topic === topic && each.partition === partition)?.lost ?? [],
+    ]),
+  );
 }
 
 /** @throws {Violation} NoAbortedRead, CutPrefix, CutWhole, CutOffsets, CutComplete */
@@ -29,8 +43,9 @@ export function checkCut(original: readonly OriginalEntry[], restored: Restored)
   const visible = visibleTransactions(original, restored.logs);
   const isKept = ({ log, offset, transaction }: OriginalEntry): boolean =>
     offset < (restored.logs.get(log)?.end ?? 0) &&
+    !(incomplete.get(log) ?? []).some(({ from, to }) => from <= offset && offset < to) &&
     (transaction === undefined || visible.has(transaction));
-  for (const entry of original.filter((each) => !isKept(each) && !incomplete.includes(each.log))) {
+  for (const entry of original.filter((each) => !isKept(each) && !incomplete.has(each.log))) {
     const { transaction = '', acknowledgedMs = Infinity } = entry;
     if (visible.has(transaction))
       throw new Violation('CutWhole', `${transaction} is restored without ${placeOf(entry)}`);
@@ -44,13 +59,13 @@ export function checkCut(original: readonly OriginalEntry[], restored: Restored)
 
 function checkLogs(kept: readonly OriginalEntry[], { logs, incomplete }: Restored): void {
   for (const [name, log] of logs) {
-    const isWhole = !incomplete.includes(name);
+    const isWhole = !incomplete.has(name);
     const expected = kept.filter(
       (each) => each.log === name && (isWhole || each.transaction === undefined),
     );
     if (name !== ACCOUNTS.log) checkPrefix(expected, log);
     // Only the debits tell whether a transfer whose account is compacted away has committed.
-    else if (isWhole && !incomplete.includes(DEBITS.log)) checkTable(expected, log.entries);
+    else if (isWhole && !incomplete.has(DEBITS.log)) checkTable(expected, log.entries);
   }
 }
 
@@ -95,14 +110,14 @@ export function checkTable(history: readonly Entry[], entries: readonly Entry[])
 
 function checkOffsets({ logs, offsets, incomplete }: Restored): void {
   const beyond = offsets.find(
-    ({ log, offset }) => !incomplete.includes(log) && offset > (logs.get(log)?.end ?? 0),
+    ({ log, offset }) => !incomplete.has(log) && offset > (logs.get(log)?.end ?? 0),
   );
   if (beyond !== undefined)
     throw new Violation(
       'CutOffsets',
       `${beyond.group} is at ${placeOf(beyond)}, beyond the restored log`,
     );
-  if ([DEBITS, RECEIPTS].some(({ log }) => incomplete.includes(log))) return;
+  if ([DEBITS, RECEIPTS].some(({ log }) => incomplete.has(log))) return;
   const consumedTo = offsets.find(({ group }) => group === CLERKS)?.offset ?? 0;
   const [debits = [], receipts = []] = [DEBITS, RECEIPTS].map(({ log }) => logs.get(log)?.entries);
   const consumed = debits

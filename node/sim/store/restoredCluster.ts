@@ -8,8 +8,8 @@ import { ACCOUNTS, Books } from '../bank/books.ts';
 import type { Entry, Write } from '../bank/books.ts';
 import type { BankWorld } from '../bank/kafkaCaller.ts';
 import { Teller } from '../bank/teller.ts';
-import { checkCut, checkTable } from '../checkers/cut.ts';
-import type { OriginalEntry } from '../checkers/cut.ts';
+import { checkCut, checkTable, incompleteLogs } from '../checkers/cut.ts';
+import type { OriginalEntry, Restored } from '../checkers/cut.ts';
 import { CALM_MS_MAX } from '../calm.ts';
 import { Violation } from '../history.ts';
 import { SimClients } from '../simClients.ts';
@@ -133,18 +133,19 @@ export class RestoredCluster {
   }
 
   /** The logs that the restore's report names. Only faults excuse them. */
-  async #incomplete(): Promise<string[]> {
+  async #incomplete(): Promise<Restored['incomplete']> {
     const { cluster } = this.#world;
-    if (newestMetadata(cluster).tiering.ancestors.at(-1)?.incompleteCount === 0) return [];
+    if (newestMetadata(cluster).tiering.ancestors.at(-1)?.incompleteCount === 0) return new Map();
     const source = sourceOf(this.#copy);
     const clock = new SimClock(cluster.scheduler, new SimProcess(), { offsetMs: 0 });
     const store = this.#bucket.store.open(source.location, cluster.scheduler, clock);
     const backup = await cluster.settled(loadBackup(store, source));
-    const logs = previewRestore(backup, backup.atMs).incomplete.map(
-      ({ topic, partition }) => `${topic}-${partition}`,
-    );
+    const logs = incompleteLogs(previewRestore(backup, backup.atMs));
     if (this.#copy.dueMs === 0) return logs;
-    throw new Violation('CutComplete', `without faults, a cut lacks ${logs.join(', ')}`);
+    throw new Violation(
+      'CutComplete',
+      `without faults, a cut lacks ${[...logs.keys()].join(', ')}`,
+    );
   }
 
   /** The earliest virtual time at which some clock may have shown the backup's time. */

@@ -1,6 +1,6 @@
 /** PromiseKept: if `doctor` and `--verify` are content, a restore returns what they promised. */
 import type { RestoreReport } from '../../../rescue/restore.ts';
-import { checkCut } from '../../checkers/cut.ts';
+import { checkCut, incompleteLogs } from '../../checkers/cut.ts';
 import type { OriginalEntry, Restored } from '../../checkers/cut.ts';
 import { Violation } from '../../history.ts';
 
@@ -27,7 +27,7 @@ export function checkPromise(
     if (missed !== undefined)
       throw new Violation('PromiseKept', `${missed.log} is restored without ${missed.offset}`);
   }
-  checkCut(original, { logs, pointMs, incomplete: report.incomplete.map(logOf), offsets });
+  checkCut(original, { logs, pointMs, incomplete: incompleteLogs(report), offsets });
 }
 
 function logOf({ topic, partition }: RestoreReport['incomplete'][number]): string {
