@@ -17,6 +17,7 @@ import { clientRule, peerRule } from './shownCertificate.ts';
 import { CLIENT_WAITING_COUNT_MAX, TlsGate } from './tlsGate.ts';
 import type { TlsGateOptions } from './tlsGate.ts';
 import { registerTlsMetrics, totalOf } from './tlsMetrics.ts';
+import { WriteSlices } from './writeSlices.ts';
 
 const REFUSALS = {
   client: 'This port requires TLS: turn TLS on in the client (walrus: --tls)',
@@ -46,6 +47,7 @@ export class NodeTls {
     this.#certificates = certificates;
     const { peerTls, httpTls, tlsReservedUsers, seeds, join } = options.settings;
     this.#nodeHosts = new NodeHosts([...seeds, ...join]);
+    const slices = new WriteSlices();
     for (const listener of listenersOf(options.settings)) {
       const { name, tls, certificates: asked } = listener;
       const gate = this.#gate('client', tls, {
@@ -54,6 +56,7 @@ export class NodeTls {
         userOf: certificateNamer(listener, tlsReservedUsers, options.logger),
         waitingCountMax: CLIENT_WAITING_COUNT_MAX,
         silentMsMax: SILENT_MS_MAX,
+        slices,
       });
       if (gate !== null) this.listenerGates.set(name, gate);
     }
@@ -62,7 +65,7 @@ export class NodeTls {
     this.gates = {
       client: this.listenerGates.get(null) ?? null,
       peer: this.#gate('peer', peerTls, { rule: ofPeers }),
-      http: this.#gate('http', httpTls, { rule: null }),
+      http: this.#gate('http', httpTls, { rule: null, slices }),
     };
   }
 
@@ -120,7 +123,7 @@ export class NodeTls {
     mode: string,
     own: Pick<
       TlsGateOptions,
-      'rule' | 'clientCaFile' | 'userOf' | 'silentMsMax' | 'waitingCountMax'
+      'rule' | 'clientCaFile' | 'userOf' | 'silentMsMax' | 'slices' | 'waitingCountMax'
     >,
   ): TlsGate | null {
     if (mode === 'off') return null;

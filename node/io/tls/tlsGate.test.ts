@@ -17,6 +17,7 @@ import { Certificates } from './certificates.ts';
 import { clientRule, peerRule } from './shownCertificate.ts';
 import { TlsGate } from './tlsGate.ts';
 import type { TlsGateOptions } from './tlsGate.ts';
+import { WriteSlices } from './writeSlices.ts';
 
 const authority = makeCertificate({ name: 'authority' });
 const hosts = ['127.0.0.1'];
@@ -48,7 +49,11 @@ async function serve(options: Partial<TlsGateOptions> = {}, shown = node): Promi
   const clock = new RealClock();
   const certificates = await Certificates.open({ files, isForPeers: false, clock, logger: SILENT });
   const gate = new TlsGate({
-    ...{ certificates, plainRefusal: null, rule: null, logger: SILENT },
+    certificates,
+    plainRefusal: null,
+    rule: null,
+    logger: SILENT,
+    slices: new WriteSlices(),
     ...options,
   });
   const network = new TcpNetwork();

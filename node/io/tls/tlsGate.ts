@@ -19,6 +19,7 @@ import type { CertificateNamer } from './certificateUser.ts';
 import type { Certificates } from './certificates.ts';
 import { certificateOf } from './shownCertificate.ts';
 import type { CertificateRule, ShownCertificate } from './shownCertificate.ts';
+import type { WriteSlices } from './writeSlices.ts';
 
 /** The time for the handshake, and by default also for the first bytes. */
 const PASS_MS_MAX = 10_000;
@@ -41,6 +42,8 @@ export interface TlsGateOptions {
   readonly clientCaFile?: string;
   /** Names the users of a client listener. */
   readonly userOf?: CertificateNamer;
+  /** For a port with many connections. */
+  readonly slices?: WriteSlices;
   readonly logger: Logger;
   /** How long a connection may wait before its first bytes. */
   readonly silentMsMax?: number;
@@ -196,6 +199,7 @@ export class TlsGate {
       return;
     }
     socket.allowHalfOpen = true;
+    this.#options.slices?.apply(socket);
     const { rule, userOf = ({ name }: ShownCertificate) => name } = this.#options;
     const shown = rule === null ? null : certificateOf(socket);
     const user = shown?.problem === null ? userOf(shown) : null;
