@@ -54,7 +54,16 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
         const isLed = segment !== undefined && whyOffline(segment, context.parts) === null;
         const advertisedLeader = isLed ? advertisedLeaderOf(segment, context.parts) : null;
         const replicas = segment === undefined ? NO_REPLICAS : sets.of(segment, advertisedLeader);
-        return { ...each, ...replicas, advertisedLeader };
+        // Spreads are slow, and a Metadata request can list thousands of partitions.
+        return {
+          partition: each.partition,
+          leader: each.leader,
+          segmentId: each.segmentId,
+          logStartOffset: each.logStartOffset,
+          replicaNodes: replicas.replicaNodes,
+          inSyncNodes: replicas.inSyncNodes,
+          advertisedLeader,
+        };
       });
       return { ...info, factor: factorOf(topic), partitions };
     },

@@ -225,6 +225,10 @@ function layoutOf(entries: Entries, version: number): Layout {
 }
 
 function writeTagged(writer: KafkaWriter, fields: Entries, values: Values): void {
+  if (fields.length === 0) {
+    writer.uvarint(0);
+    return;
+  }
   const given = fields.filter(({ name, field }) => {
     const value = values[name];
     return value !== undefined && value !== field.absent;

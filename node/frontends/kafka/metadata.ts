@@ -198,7 +198,7 @@ function topicOf(
     partitions: partitions.map(
       ({ partition, segmentId, advertisedLeader, replicaNodes, inSyncNodes }) => ({
         partitionIndex: partition,
-        ...(advertisedLeader === null && { errorCode: KAFKA_ERROR.LEADER_NOT_AVAILABLE }),
+        errorCode: advertisedLeader === null ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : KAFKA_ERROR.NONE,
         leaderId: advertisedLeader ?? NO_LEADER,
         leaderEpoch: leaderEpochOf(segmentId),
         replicaNodes,
