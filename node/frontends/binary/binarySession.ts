@@ -258,7 +258,9 @@ export class BinarySession implements StreamHandlers {
     }
     reservation.end();
     const queuedMs = doorMs + reservation.memory.queuedMs;
-    metrics.requested('binary', call.name, clock.monotonicMs() - startMs, queuedMs);
+    const durationMs = clock.monotonicMs() - startMs;
+    this.#stream.memory.noteServed(call.name, sizeBytes, durationMs - queuedMs);
+    metrics.requested('binary', call.name, durationMs, queuedMs);
     this.#ended(sizeBytes);
   }
 

@@ -8,6 +8,7 @@
  * connection has closed and while the node stops: a producer with `acks=0` never sends it again.
  */
 import { type WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { TURN_COST_MAX } from '../../../base/scheduling/workTurns.ts';
 import type { StreamHandlers } from '../../../base/system/network.ts';
 import { FrameDecoder } from '../../../protocol/frame.ts';
 import { encodeResponse } from '../../../protocol/kafka/frames.ts';
@@ -28,6 +29,9 @@ import type { Served } from './handlers.ts';
 const REQUEST_BYTES = 512;
 /** Lengths are signed. */
 const FRAME_BYTES_MAX = 2 ** 31 - 1;
+/** One read can bring thousands of requests. Beyond this many, they take turns with others. */
+const UNPACED_COUNT_MAX = 16;
+const PIPELINED_COST = TURN_COST_MAX / 32;
 const NOTHING = new Uint8Array(0);
 
 /** A request from its arrival until its response is written. */
@@ -308,6 +312,7 @@ export class KafkaSession implements StreamHandlers {
     const { context } = this.#services;
     const startMs = context.clock.monotonicMs();
     const reservation = this.#budget.reservation();
+    if (this.#isAlone && this.#entries.length > UNPACED_COUNT_MAX) await this.#takeTurn();
     const admission = this.#stream.descriptions.admit(served.name, reservation.memory);
     const release = admission === null ? null : await admission;
     let answer: readonly Uint8Array[] = [];
@@ -341,8 +346,16 @@ export class KafkaSession implements StreamHandlers {
     reservation.end();
     const durationMs = entry.doorMs + context.clock.monotonicMs() - startMs;
     const queuedMs = entry.doorMs + reservation.memory.queuedMs;
+    this.#stream.memory.noteServed(served.name, entry.sizeBytes, durationMs - queuedMs);
     context.metrics.requested('kafka', served.name, durationMs, queuedMs);
     this.#advance();
+  }
+
+  /** The request was queued, so its bytes are a copy and stay valid meanwhile. */
+  async #takeTurn(): Promise<void> {
+    const { turns } = this.#services.context;
+    await turns.wait(true);
+    turns.charge(PIPELINED_COST);
   }
 
   /** Counts the response against the quota, and tells the client how long it has to wait. */

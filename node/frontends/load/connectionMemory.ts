@@ -3,7 +3,7 @@ import { KIB } from '../../../base/units.ts';
 import type { FrameDecoder } from '../../../protocol/frame.ts';
 import { OWN_BYTES_MAX } from '../../log/read/responseMemory.ts';
 import { type NodeMemory, REVIEW_MS } from './nodeMemory.ts';
-import type { Ticket } from './requestDoor.ts';
+import type { Lane, Ticket } from './requestDoor.ts';
 
 /** While others wait, a transfer may take this long, plus its time at the slowest rate. */
 const STALL_MS_MAX = 5000;
@@ -38,7 +38,9 @@ export class ConnectionMemory {
   #admittedMs = 0;
   /** As last reported by the session. */
   #inFlightBytes = 0;
-  /** What it has added to the door's window, and to the pool of responses. */
+  /** The lane that has last admitted it. */
+  #lane: Lane | null = null;
+  /** What it has added to that lane's window, and to the pool of responses. */
   #windowBytes = 0;
   #unsentBytes = 0;
   /** Counted in reviews, so that a pause of this node is not held against the client. */
@@ -86,6 +88,11 @@ export class ConnectionMemory {
     const queuedMs = this.#admittedMs - this.#askedMs;
     this.#askedMs = this.#admittedMs;
     return queuedMs;
+  }
+
+  /** A request has been answered, that long after it was begun. */
+  noteServed(name: string, sizeBytes: number, tookMs: number): void {
+    if (name.startsWith('Produce')) this.node.door.window.noteWrite(sizeBytes, tookMs);
   }
 
   noteUnsent(pendingBytes: number): void {
@@ -170,7 +177,7 @@ export class ConnectionMemory {
         this.#admittedMs = this.#nowMs;
         this.#arrivingMs = 0;
         this.#silentMs = 0;
-        if (door.usesWindow(ticket)) this.#setWindow(this.#windowBytes + sizeBytes);
+        this.#setWindow(this.#windowBytes + sizeBytes, ticket.lane);
         this.#owner.onAdmitted();
       },
     };
@@ -186,8 +193,10 @@ export class ConnectionMemory {
     this.#isAdmitted = false;
   }
 
-  #setWindow(bytes: number): void {
-    this.node.door.windowBytes += bytes - this.#windowBytes;
+  #setWindow(bytes: number, lane = this.#lane): void {
+    if (this.#lane !== null) this.#lane.windowBytes -= this.#windowBytes;
+    if (lane !== null) lane.windowBytes += bytes;
+    this.#lane = lane;
     this.#windowBytes = bytes;
   }
 }

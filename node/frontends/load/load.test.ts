@@ -1,5 +1,6 @@
 /** What other clients see at a node's memory bound. `--focus crowd` checks the bound itself. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import { concatBytes } from '../../../base/binary/bytes.ts';
 import { KIB, MIB, offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
@@ -118,4 +119,39 @@ test('senders that stall together do not each delay a writer by five seconds', a
   await begin();
   await node.run(4000);
   expect(later.isClosed).toBe(false);
+});
+
+test('the window shrinks while writes are slow, and grows back', async () => {
+  const { node, memory } = await started(3);
+  const client = node.kafka();
+  const write = () => client.call(Produce, 9, produceOf(600 * KIB));
+  await node.wait(write());
+  expect(memory.door.window.sizeBytes).toBe(MIB / 4);
+  for (const machine of node.cluster.machines.slice(0, 2)) node.cluster.pause(machine, 300);
+  await node.wait(write());
+  expect(memory.door.window.sizeBytes).toBe(MIB / 16);
+  for (let i = 0; i < 3; i += 1) await node.wait(write());
+  expect(memory.door.window.sizeBytes).toBe(MIB / 4);
+});
+
+test('pipelined requests take turns, and are all answered', async () => {
+  const { node, memory } = await started();
+  const client = node.kafka();
+  await node.wait(client.call(Metadata, 1, { topics: [] }));
+  const frames = Array.from({ length: 300 }, (_, at) =>
+    encodeRequest(Metadata, { version: 1, correlationId: 100 + at }, { topics: [] }),
+  );
+  const requested = jest.spyOn(
+    node.clients.servers.get(node.cluster.machines[0]!)!.shared.services.context.metrics,
+    'requested',
+  );
+  let firstTurnCount = 0;
+  requested.mockImplementationOnce(() =>
+    memory.context.clock.defer(() => (firstTurnCount = requested.mock.calls.length)),
+  );
+  client.stream.pause();
+  client.stream.write(concatBytes(frames));
+  await node.run(100);
+  expect(requested).toHaveBeenCalledTimes(300);
+  expect(firstTurnCount).toBeLessThan(100);
 });

@@ -4,9 +4,9 @@
  */
 import { KIB } from '../../../base/units.ts';
 import type { Budget } from '../../start/serverContext.ts';
+import { WriteWindow } from './writeWindow.ts';
 
-/** Shares of the limit. The window bounds what a small write can find ahead of it at a disk. */
-const WINDOW_SHARE = 1 / 4;
+/** Shares of the limit. */
 const SMALL_SHARE = 1 / 4;
 const SMALL_FILL_MAX = 1.25;
 const STRANGER_SHARE = 1 / 8;
@@ -22,17 +22,19 @@ export interface Ticket {
   onAdmitted(): void;
 }
 
-interface Lane {
+export interface Lane {
   /** Oldest first, and at most one for each connection. */
   readonly waiting: Set<Ticket>;
   /** The announced sizes of the admitted requests. */
   arrivingBytes: number;
+  /** The requests of connections that were lately admitted here, until they are answered. */
+  windowBytes: number;
   readonly isOpen: (arrivingBytes: number) => boolean;
 }
 
 export class RequestDoor {
-  /** The requests of connections that were lately admitted, until they are answered. */
-  windowBytes = 0;
+  /** Each lane has a window of this size. */
+  readonly window: WriteWindow;
   readonly #small: Lane;
   readonly #large: Lane;
   /** For clients that have yet to authenticate, so that they keep no user waiting. */
@@ -40,15 +42,13 @@ export class RequestDoor {
   readonly #smallBytesMax: number;
 
   constructor(budget: Budget, limitBytes: number) {
+    this.window = new WriteWindow(limitBytes);
     this.#smallBytesMax = Math.min(SMALL_BYTES_MAX, SMALL_CONNECTION_SHARE * limitBytes);
     this.#small = laneOf(
       (bytes) =>
         bytes < SMALL_SHARE * limitBytes && budget.inFlightBytes < SMALL_FILL_MAX * limitBytes,
     );
-    this.#large = laneOf(
-      (bytes) =>
-        bytes + budget.inFlightBytes < limitBytes && this.windowBytes < WINDOW_SHARE * limitBytes,
-    );
+    this.#large = laneOf((bytes) => bytes + budget.inFlightBytes < limitBytes);
     this.#strangers = laneOf((bytes) => bytes < STRANGER_SHARE * limitBytes);
   }
 
@@ -58,6 +58,10 @@ export class RequestDoor {
 
   get arrivingBytes(): number {
     return this.#small.arrivingBytes + this.#large.arrivingBytes + this.#strangers.arrivingBytes;
+  }
+
+  get windowBytes(): number {
+    return this.#small.windowBytes + this.#large.windowBytes + this.#strangers.windowBytes;
   }
 
   /** Whether a client waits here, and with it any heartbeat that it has sent since. */
@@ -71,10 +75,6 @@ export class RequestDoor {
   laneFor(bytes: number, isStranger: boolean): Lane {
     if (isStranger) return this.#strangers;
     return bytes <= this.#smallBytesMax ? this.#small : this.#large;
-  }
-
-  usesWindow({ lane }: Ticket): boolean {
-    return lane === this.#large;
   }
 
   enter(ticket: Ticket): void {
@@ -93,7 +93,7 @@ export class RequestDoor {
       for (const ticket of lane.waiting) {
         // A request that is alone may have any size.
         const bytes = lane.arrivingBytes === 0 ? 0 : lane.arrivingBytes + ticket.sizeBytes;
-        if (!lane.isOpen(bytes)) break;
+        if (!lane.isOpen(bytes) || lane.windowBytes >= this.window.sizeBytes) break;
         lane.waiting.delete(ticket);
         lane.arrivingBytes += ticket.sizeBytes;
         ticket.onAdmitted();
@@ -103,5 +103,5 @@ export class RequestDoor {
 }
 
 function laneOf(isOpen: Lane['isOpen']): Lane {
-  return { waiting: new Set(), arrivingBytes: 0, isOpen };
+  return { waiting: new Set(), arrivingBytes: 0, windowBytes: 0, isOpen };
 }

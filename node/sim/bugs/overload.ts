@@ -25,7 +25,11 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     focus: 'crowd',
     seeds: 20,
     changes: [
-      { file: 'node/frontends/load/requestDoor.ts', find: '!lane.isOpen(bytes)', replace: 'false' },
+      {
+        file: 'node/frontends/load/requestDoor.ts',
+        find: '!lane.isOpen(bytes) || lane.windowBytes >= this.window.sizeBytes',
+        replace: 'false',
+      },
     ],
   },
   {
