@@ -103,13 +103,14 @@ export class TopicWriter {
    * Appends batches without a producer id, behind those that their client has sent to an earlier
    * advertised leader (O7).
    */
-  appendInTurn(request: ProduceCall, origin: Origin): Promise<Produced> {
+  submitInTurn(request: ProduceCall, { connection, readMs }: Origin, done: OnProduced): void {
     const { topic, partition, batches } = request;
     assert(topic === this.#topic, 'A writer appends only to its own topic');
     this.#reauthorize();
-    const append = (held: Uint8Array): Promise<Produced> =>
-      this.#backend.appender.produce({ ...request, batches: held });
-    return this.#backend.handovers.pass({ topic, partition, batches, append, ...origin });
+    const { appender, handovers } = this.#backend;
+    const append = (held: Uint8Array, onProduced: OnProduced): void =>
+      appender.submit({ ...request, batches: held }, undefined, onProduced);
+    handovers.pass({ topic, partition, batches, append, connection, readMs }, done);
   }
 
   /** Why the topic would reject a batch for some of its records, which the error names; or null. */

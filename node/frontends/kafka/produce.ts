@@ -1,6 +1,6 @@
 /** Produce: each partition's batches go into the log as they are. */
 import { assertDefined } from '../../../base/assert.ts';
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { WalrusError } from '../../../base/errors.ts';
 import { invalidRecordsOf } from '../../../protocol/invalidRecords.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
@@ -85,7 +85,7 @@ export function produce(request: Request, call: KafkaCall): Promise<Response> {
 }
 
 async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
-  const responses = await new Promise<Written[]>((resolve, reject) => {
+  const responses = await new Promise<Written[]>((resolve) => {
     let pendingCount = 1;
     const onEnded = (): void => {
       pendingCount -= 1;
@@ -94,7 +94,7 @@ async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
     // All appends begin in this turn, in which the request's bytes are valid.
     const written = request.topicData.map((topic) => {
       pendingCount += topic.partitionData.length;
-      return appendToTopic(topic, { request, call, onEnded, onBug: reject });
+      return appendToTopic(topic, { request, call, onEnded });
     });
     onEnded();
   });
@@ -122,7 +122,6 @@ interface Writing {
   readonly call: KafkaCall;
   /** One of its partitions has its response. */
   readonly onEnded: () => void;
-  readonly onBug: (bug: unknown) => void;
 }
 
 function appendToTopic(
@@ -212,7 +211,7 @@ interface Write {
 function store(
   writer: TopicWriter,
   { topic, partition, batches, level }: Write,
-  { request: { acks, timeoutMs }, call, onBug }: Writing,
+  { request: { acks, timeoutMs }, call }: Writing,
   done: OnProduced,
 ): void {
   writer.checkSize(batches.length);
@@ -226,11 +225,7 @@ function store(
     timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
   };
   const hasNoProducerId = batches.length >= BATCH_HEADER_BYTES && producerIdOf(batches, 0) < 0;
-  if (!hasNoProducerId) {
-    writer.submit(request, done);
-    return;
-  }
-  writer
-    .appendInTurn(request, { connection: call.session, readMs: call.readMs })
-    .then(done, (error: unknown) => (isWalrusError(error) ? done(error) : onBug(error)));
+  if (hasNoProducerId)
+    writer.submitInTurn(request, { connection: call.session, readMs: call.readMs }, done);
+  else writer.submit(request, done);
 }

@@ -9,6 +9,7 @@
 import { sleep } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { WalrusError } from '../../../base/errors.ts';
+import { InProgress } from '../../../base/scheduling/inProgress.ts';
 import { MIB } from '../../../base/units.ts';
 import { FLUSH_PARTITION } from '../../../protocol/peer/forwarding.ts';
 import type { FlushRequest } from '../../../protocol/peer/forwarding.ts';
@@ -16,6 +17,7 @@ import type { ServerContext } from '../../start/serverContext.ts';
 import { isAwaited } from '../outage.ts';
 import type { PartitionName } from '../router.ts';
 import type { AppendQueues } from './appendQueues.ts';
+import type { OnProduced } from './appender.ts';
 import { FlushRequests } from './flushRequests.ts';
 import { LeaderHistory } from './leaderHistory.ts';
 import type { Tenure } from './leaderHistory.ts';
@@ -44,9 +46,9 @@ type Gate = Promise<WalrusError | null> | null;
 
 /** The batches without a producer id that reach this node for one partition. */
 interface Inflow {
-  /** Resolve once all that have arrived, or that were let into the queue, are decided. */
-  arrived: Promise<void>;
-  queued: Promise<void>;
+  /** The undecided ones among all that have arrived, and among those let into the queue. */
+  readonly arrived: InProgress;
+  readonly queued: InProgress;
   decidedMs: number;
   readonly lanes: WeakMap<ProducerConnection, Lane>;
   /** The lanes with pending batches. */
@@ -79,13 +81,11 @@ export interface Origin {
   readonly readMs: number;
 }
 
-interface Passage<Result> extends PartitionName, Origin {
+interface Passage extends PartitionName, Origin {
   /** Valid during the call only. */
   readonly batches: Uint8Array;
-  readonly append: (batches: Uint8Array) => Promise<Result>;
+  readonly append: (batches: Uint8Array, done: OnProduced) => void;
 }
-
-const ignore = (): void => undefined;
 
 export class Handovers {
   readonly #context: ServerContext;
@@ -112,37 +112,49 @@ export class Handovers {
   }
 
   /** Appends a batch once it cannot overtake the earlier ones of its client. */
-  pass<Result>(passage: Passage<Result>): Promise<Result> {
+  pass(passage: Passage, done: OnProduced): void {
     const tenure = this.#history.tenureOf(passage);
-    if (tenure === undefined) return this.#append(passage, passage.batches);
+    if (tenure === undefined) {
+      this.#append(passage, done);
+      return;
+    }
     const inflow = this.#inflowOf(passage);
     const lane = inflow.lanes.get(passage.connection) ?? this.#newLane(inflow, passage.connection);
     // A client that sent its batch before the change has not followed it.
     if (passage.readMs >= tenure.sinceMs) this.#closeGate(lane, tenure, passage);
     lane.readMs = passage.readMs;
-    const append = (batches: Uint8Array): Promise<Result> => {
-      const appended = this.#append(passage, batches);
-      inflow.queued = both(inflow.queued, appended.then(ignore, ignore));
-      return appended;
-    };
-    const held = lane.gate === null ? passage.batches : passage.batches.slice();
-    const result =
-      lane.gate?.then((error) => (error === null ? append(held) : Promise.reject(error))) ??
-      append(held);
-    const decided = (): void => {
+    lane.pendingCount += 1;
+    inflow.busy.add(lane);
+    const ticket = inflow.arrived.begin();
+    const decided: OnProduced = (result) => {
       lane.pendingCount -= 1;
       if (lane.pendingCount === 0) inflow.busy.delete(lane);
       inflow.decidedMs = this.#context.clock.monotonicMs();
+      inflow.arrived.end(ticket);
+      done(result);
     };
-    lane.pendingCount += 1;
-    inflow.busy.add(lane);
-    inflow.arrived = both(inflow.arrived, result.then(decided, decided));
-    return result;
+    if (lane.gate === null) {
+      this.#enqueue(inflow, passage, decided);
+      return;
+    }
+    const held = { ...passage, batches: passage.batches.slice() };
+    lane.gate
+      .then((error) => (error === null ? this.#enqueue(inflow, held, decided) : decided(error)))
+      .catch((bug: unknown) => this.#context.onBug(bug));
   }
 
-  #append<Result>(passage: Passage<Result>, batches: Uint8Array): Promise<Result> {
+  #enqueue({ queued }: Inflow, passage: Passage, done: OnProduced): void {
+    const ticket = queued.begin();
+    this.#append(passage, (result) => {
+      queued.end(ticket);
+      done(result);
+    });
+  }
+
+  #append(passage: Passage, done: OnProduced): void {
     const isReleased = passage.readMs <= this.#queues.releasedMs;
-    return isReleased ? Promise.reject(releasedError(passage)) : passage.append(batches);
+    if (isReleased) done(releasedError(passage));
+    else passage.append(passage.batches, done);
   }
 
   #newLane({ lanes }: Inflow, connection: ProducerConnection): Lane {
@@ -230,10 +242,10 @@ export class Handovers {
       const lanes = [...this.#connections.keys()].flatMap((each) => inflow.lanes.get(each) ?? []);
       if (isAgreed) await Promise.all(lanes.map((lane) => this.#awaitBacklog(lane, request)));
       await Promise.all([...inflow.busy].map(({ connection }) => connection.whenBegun()));
-      if (isAgreed) await inflow.arrived;
+      if (isAgreed) await inflow.arrived.whenEnded();
       await this.#awaitQuiet(inflow);
     }
-    await inflow.queued;
+    await inflow.queued.whenEnded();
   }
 
   /** If two nodes disagree about the leader, one is about to learn better. Is it this one? */
@@ -277,11 +289,11 @@ export class Handovers {
     const { clock } = this.#context;
     const untilMs = clock.monotonicMs() + QUIET_WAIT_MS_MAX;
     while (clock.monotonicMs() < untilMs) {
-      const { queued } = inflow;
-      await queued;
+      const { begunCount } = inflow.queued;
+      await inflow.queued.whenEnded();
       const leftMs = inflow.decidedMs + QUIET_MS - clock.monotonicMs();
       if (leftMs > 0) await sleep(clock, Math.ceil(leftMs));
-      else if (queued === inflow.queued) return;
+      else if (begunCount === inflow.queued.begunCount) return;
     }
   }
 }
@@ -291,15 +303,10 @@ async function firstError(gates: readonly Gate[]): Promise<WalrusError | null> {
   return errors.find((error) => error !== null) ?? null;
 }
 
-function both(one: Promise<void>, other: Promise<void>): Promise<void> {
-  return one.then(() => other);
-}
-
 function newInflow(): Inflow {
-  const done = Promise.resolve();
   return {
-    arrived: done,
-    queued: done,
+    arrived: new InProgress(),
+    queued: new InProgress(),
     decidedMs: -Infinity,
     lanes: new WeakMap(),
     busy: new Set(),
