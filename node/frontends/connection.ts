@@ -163,6 +163,10 @@ export class Connection implements StreamHandlers {
     session.onData(chunk);
   }
 
+  room(): Uint8Array | null {
+    return this.#session?.room?.() ?? null;
+  }
+
   readBytesMax(): number {
     return this.#stream.memory.readBytesMax;
   }

@@ -25,13 +25,13 @@ export interface Reader {
 /**
  * Makes an accepted socket read into a given buffer, as the option `onread` does for those that
  * connect. Without it, each read takes new memory: with TLS, every 16 KiB.
- * @param bytesMax - Asked now and after each read, for the size of the next one.
+ * @param next - Asked now and after each read, for the buffer of the next one.
  * @returns false, with `socket` unchanged, if that is not possible.
  */
 export function readInto(
   socket: net.Socket,
   { buffer, callback }: Reader,
-  bytesMax = (): number => Infinity,
+  next = (): Uint8Array => buffer,
 ): boolean {
   const inside = socket as unknown as SocketInside;
   const fields = Object.getOwnPropertySymbols(socket);
@@ -41,10 +41,6 @@ export function readInto(
   if (bufferField === undefined || callbackField === undefined) return false;
   if (handle?.useUserBuffer === undefined || socket.readableLength > 0) return false;
   const nextField = fields.find(({ description }) => description === 'kBufferGen');
-  const next = (): Uint8Array => {
-    const sizeBytes = bytesMax();
-    return sizeBytes < buffer.length ? buffer.subarray(0, sizeBytes) : buffer;
-  };
   const first = nextField === undefined ? buffer : next();
   if (nextField !== undefined) inside[nextField] = next;
   inside[bufferField] = first;

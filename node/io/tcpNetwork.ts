@@ -3,7 +3,7 @@
  *
  * - Reads go into ONE buffer for all connections: a chunk is valid during `onData` only, and libuv
  *   fills the buffer and calls back in one step, so no two connections can have bytes in it. An
- *   idle connection costs no buffer.
+ *   idle connection costs no buffer. The rest of a large frame goes straight into that frame.
  * - For incoming connections Node has no public way to give a socket such a buffer. Where the other
  *   way (socketShortcuts.ts) is closed, 'data' events do the same more slowly.
  */
@@ -159,7 +159,7 @@ export class TcpNetwork implements Network {
     const stream = new TcpStream(address, this.#turns, arrival);
     const isShared =
       this.#options.sharesBuffer &&
-      readInto(socket, this.#reader(stream), () => stream.readBytesMax);
+      readInto(socket, this.#reader(stream), () => stream.nextBuffer(this.#readBuffer));
     stream.attach(socket, { readsByEvents: !isShared });
     this.#keep(stream);
     stream.own(accept(stream));

@@ -128,10 +128,12 @@ export class TcpStream implements ByteStream {
     this.#closedCallbacks.push(callback);
   }
 
-  /** The most that the next read should take. */
-  get readBytesMax(): number {
-    if (this.#handlers === undefined) return FIRST_READ_BYTES;
-    return this.#handlers.readBytesMax?.() ?? Infinity;
+  /** Where the next read goes: the owner's room, which saves a copy, or else the shared buffer. */
+  nextBuffer(shared: Uint8Array): Uint8Array {
+    if (this.#handlers === undefined) return shared.subarray(0, FIRST_READ_BYTES);
+    const buffer = this.#handlers.room?.() ?? shared;
+    const sizeBytes = Math.min(shared.length, this.#handlers.readBytesMax?.() ?? Infinity);
+    return sizeBytes < buffer.length ? buffer.subarray(0, sizeBytes) : buffer;
   }
 
   /** Takes bytes from the socket. */

@@ -87,6 +87,7 @@ export class IncomingPeers {
       },
     });
     return {
+      room: () => decoder.room,
       onData: (chunk) => {
         const dialect = connection.isNew ? dialectOf(chunk.subarray(0, DIALECT_BYTES_MAX)) : null;
         if (dialect === 'BINARY' || dialect === 'HTTP') {

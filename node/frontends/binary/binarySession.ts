@@ -134,6 +134,10 @@ export class BinarySession implements StreamHandlers {
     return this.#inFlightCount === 0;
   }
 
+  room(): Uint8Array | null {
+    return this.#decoder.room;
+  }
+
   onData(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     const error = this.#decoder.push(chunk);

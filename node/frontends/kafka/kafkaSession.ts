@@ -124,6 +124,10 @@ export class KafkaSession implements StreamHandlers {
     this.#advance();
   }
 
+  room(): Uint8Array | null {
+    return this.#decoder.room;
+  }
+
   onData(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     this.#readBytes += chunk.length;

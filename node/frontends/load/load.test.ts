@@ -127,8 +127,12 @@ test('the window shrinks while writes are slow, and grows back', async () => {
   const write = () => client.call(Produce, 9, produceOf(600 * KIB));
   await node.wait(write());
   expect(memory.door.window.sizeBytes).toBe(MIB / 4);
-  for (const machine of node.cluster.machines.slice(0, 2)) node.cluster.pause(machine, 300);
-  await node.wait(write());
+  const peers = node.cluster.machines.slice(0, 2);
+  for (const peer of peers) peer.process!.pause();
+  const slow = write();
+  await node.run(300);
+  for (const peer of peers) peer.process!.resume();
+  await node.wait(slow);
   expect(memory.door.window.sizeBytes).toBe(MIB / 16);
   for (let i = 0; i < 3; i += 1) await node.wait(write());
   expect(memory.door.window.sizeBytes).toBe(MIB / 4);
