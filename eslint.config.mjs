@@ -44,7 +44,8 @@ export default tseslint.config(
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
       'max-params': ['error', 4],
       'max-depth': ['error', 3],
-      complexity: ['error', 12],
+      // A flat switch counts once, however many cases it has.
+      complexity: ['error', { max: 12, variant: 'modified' }],
       eqeqeq: 'error',
       'func-style': ['error', 'declaration', { allowArrowFunctions: true }],
       '@typescript-eslint/explicit-module-boundary-types': 'error',
@@ -84,6 +85,11 @@ export default tseslint.config(
       '@typescript-eslint/explicit-module-boundary-types': 'off',
       '@typescript-eslint/no-non-null-assertion': 'off',
     },
+  },
+  {
+    // Wiring, tables and flat switches are as long as the list of their parts.
+    files: ['cli/commands.ts', 'node/sim/run.ts', 'node/state/apply.ts', 'node/walrusNode.ts'],
+    rules: { 'max-lines': 'off', 'max-lines-per-function': 'off' },
   },
   {
     // These prove that programs with the names of earlier releases keep working.

@@ -56,7 +56,11 @@ describe('comparisons', () => {
     const baselineRates = [10, 20, 10];
     const subjectRates = [5, 20, 8];
     const item: Comparison = {
-      ...{ kind: 'comparison', name: 'a', title: 'A', unit: 'x/s', baselineName: 'B' },
+      kind: 'comparison',
+      name: 'a',
+      title: 'A',
+      unit: 'x/s',
+      baselineName: 'B',
       baseline() {
         order.push('B');
         return Promise.resolve({ rate: baselineRates.shift() ?? 0 });
@@ -106,8 +110,13 @@ test('one leg of Walrus serves all peers, and one that cannot be had is skipped'
   });
   const { comparisons } = await contest(
     {
-      ...{ kind: 'contest', name: 'a', title: 'A', unit: 'x/s', figure: 'rate' },
-      ...{ hasWarmUp: true, differences: [] },
+      kind: 'contest',
+      name: 'a',
+      title: 'A',
+      unit: 'x/s',
+      figure: 'rate',
+      hasWarmUp: true,
+      differences: [],
       subject: leg('W', { rate: 30, p50Ms: 1, p99Ms: 4 }),
       peers: [
         peer('A', { targetRatio: 3, targetP50Ratio: 0.5 }),

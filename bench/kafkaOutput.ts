@@ -34,7 +34,8 @@ export function parseConsumed(printed: string): Consumed {
   const lines = printed.trim().split('\n');
   const at = lines.findIndex((line) => line.includes(COUNT_COLUMN));
   const cells = (line = ''): string[] => line.split(',').map((cell) => cell.trim());
-  const [names, values] = [cells(lines[at]), cells(lines[at + 1])];
+  const names = cells(lines[at]);
+  const values = cells(lines[at + 1]);
   const valueOf = (name: string): number => Number(values[names.indexOf(name)]);
   const consumed = { count: valueOf(COUNT_COLUMN), recordsPerSecond: valueOf(RATE_COLUMN) };
   if (Object.values(consumed).some(Number.isNaN)) throw unknownOutput(printed);

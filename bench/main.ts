@@ -140,7 +140,9 @@ function share(
   };
   const endClusters = async (): Promise<void> => {
     const started = [shared, kafka, nats];
-    [shared, kafka, nats] = [null, null, null];
+    shared = null;
+    kafka = null;
+    nats = null;
     // What did not start has ended itself, and the items that need it have failed.
     for (const each of started) await (await each?.catch(() => null))?.end();
   };

@@ -57,7 +57,8 @@ export class MirrorLoad {
 
   /** Writes for as long as `goesOn` holds. */
   async write(goesOn: () => boolean, recordsPerSecond = Infinity): Promise<void> {
-    const [startMs, before] = [performance.now(), this.recordCount];
+    const startMs = performance.now();
+    const before = this.recordCount;
     while (goesOn()) {
       const partitionData = Array.from({ length: REQUEST_BATCHES }, (_, i) => {
         const number = this.#writtenAtMs.length + i;

@@ -149,13 +149,22 @@ function resultOf(
     subjects.map((sample, i) => (sample[figure] ?? NaN) / (baselines[i]?.[figure] ?? NaN));
   const latencyRatio = (figure: Contest['figure']): Spread | null =>
     ratiosOf(figure).some(Number.isNaN) ? null : spreadOf(ratiosOf(figure));
-  const [subject, baseline] = [sideOf(subjects), sideOf(baselines)];
+  const subject = sideOf(subjects);
+  const baseline = sideOf(baselines);
   const figures = {
-    ...{ unit, baseline, subject, ratio: spreadOf(ratiosOf('rate')) },
-    ...{ p50Ratio: latencyRatio('p50Ms'), p99Ratio: latencyRatio('p99Ms') },
+    unit,
+    baseline,
+    subject,
+    ratio: spreadOf(ratiosOf('rate')),
+    p50Ratio: latencyRatio('p50Ms'),
+    p99Ratio: latencyRatio('p99Ms'),
   };
   return {
-    ...{ kind: 'comparison', name, title, baselineName: other.baselineName, ...figures },
+    kind: 'comparison',
+    name,
+    title,
+    baselineName: other.baselineName,
+    ...figures,
     processorRatio:
       subject.processorRate === null || baseline.processorRate === null
         ? null

@@ -84,7 +84,12 @@ async function send(request: AdminRequest, tls: ClientTls | null): Promise<Admin
   const timeout = AbortSignal.timeout(timeoutMs);
   const signal = request.signal ? AbortSignal.any([request.signal, timeout]) : timeout;
   const options = {
-    ...{ host, port, path, method, agent: false, signal },
+    host,
+    port,
+    path,
+    method,
+    agent: false,
+    signal,
     headers: { 'content-type': 'application/json', ...adminTokenHeader(presentEnvironment()) },
   };
   try {

@@ -2,7 +2,6 @@
  * All commands, in the order of the help. A command's file is loaded when the command runs or its
  * help is shown, so that each start loads only what it needs.
  */
-/* eslint-disable max-lines -- one flat table */
 import { entriesOf } from './command.ts';
 import type { CommandEntry } from './command.ts';
 import type * as kubeCommands from './commands/kube.ts';

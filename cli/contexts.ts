@@ -16,8 +16,16 @@ import { decodeTextLeniently } from '../base/text/encoding.ts';
 
 /** The flags that a context holds. */
 export const CONTEXT_FLAGS = [
-  ...['addr', 'user', 'password-file', 'token-file', 'admin-token-file'],
-  ...['tls', 'tls-ca-file', 'tls-cert-file', 'tls-key-file', 'tls-server-name'],
+  'addr',
+  'user',
+  'password-file',
+  'token-file',
+  'admin-token-file',
+  'tls',
+  'tls-ca-file',
+  'tls-cert-file',
+  'tls-key-file',
+  'tls-server-name',
 ];
 /** In place of a name. */
 export const NO_CONTEXT = 'none';

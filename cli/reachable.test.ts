@@ -12,7 +12,8 @@ async function listen(): Promise<{ readonly server: net.Server; readonly address
 }
 
 test('firstReachable() passes over nodes that are down', async () => {
-  const [one, two] = [await listen(), await listen()];
+  const one = await listen();
+  const two = await listen();
   const addresses = [one.address, two.address];
   expect(await firstReachable(addresses)).toBe(one.address);
   one.server.close();

@@ -65,7 +65,8 @@ export function settingsOf(given: Given): TopicConfigUpdates {
 function configOf(pair: string): [string, string | null] {
   const at = pair.indexOf('=');
   if (at < 0) throw new UsageError(`--config must be NAME=VALUE, not ${JSON.stringify(pair)}`);
-  const [name, text] = [pair.slice(0, at), pair.slice(at + 1)];
+  const name = pair.slice(0, at);
+  const text = pair.slice(at + 1);
   if (text === 'default' && isConfigName(name)) return [name, null];
   const parsed = parseConfig(name, text);
   if (parsed.problem !== undefined) throw new UsageError(`--config ${parsed.problem}`);

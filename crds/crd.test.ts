@@ -43,8 +43,14 @@ function* within(schema: Schema, at: string): Generator<readonly [string, Schema
 
 /** Literal types, known in every field; here any schema is walked. */
 const SCHEMAS = Object.entries({
-  ...{ spec, status, topicSpec, topicStatus },
-  ...{ userSpec, userStatus, mirrorSpec, mirrorStatus },
+  spec,
+  status,
+  topicSpec,
+  topicStatus,
+  userSpec,
+  userStatus,
+  mirrorSpec,
+  mirrorStatus,
 }).map(([name, schema]) => [name, schema as unknown as Schema] as const);
 
 describe('the CustomResourceDefinitions', () => {

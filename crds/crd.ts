@@ -18,7 +18,8 @@ const READY = [
   { name: 'Status', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },
 ];
 const WHY = {
-  ...{ name: 'Why', type: 'string' },
+  name: 'Why',
+  type: 'string',
   jsonPath: '.status.conditions[?(@.type=="Ready")].message',
 };
 const AGE = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' };
@@ -123,7 +124,12 @@ interface Definition {
 /** Of the WalrusCluster. */
 export function customResourceDefinition(): unknown {
   return definitionOf({
-    ...{ kind: KIND, plural: PLURAL, shortName: 'wc', columns: CLUSTER_COLUMNS, spec, status },
+    kind: KIND,
+    plural: PLURAL,
+    shortName: 'wc',
+    columns: CLUSTER_COLUMNS,
+    spec,
+    status,
     description: `A cluster of Walrus, a distributed message streaming platform (${API_VERSION}).`,
     nameLengthMax: CLUSTER_NAME_LENGTH_MAX,
     rules: [nameRule('Services')],
@@ -137,8 +143,12 @@ export function customResourceDefinition(): unknown {
 
 export function topicResourceDefinition(): unknown {
   return definitionOf({
-    ...{ kind: TOPIC_KIND, plural: TOPIC_PLURAL, shortName: 'wtopic', columns: TOPIC_COLUMNS },
-    ...{ spec: topicSpec, status: topicStatus },
+    kind: TOPIC_KIND,
+    plural: TOPIC_PLURAL,
+    shortName: 'wtopic',
+    columns: TOPIC_COLUMNS,
+    spec: topicSpec,
+    status: topicStatus,
     description: `A topic of a WalrusCluster (${API_VERSION}).`,
     nameLengthMax: TOPIC_NAME_LENGTH_MAX,
   });
@@ -149,16 +159,26 @@ const USER_NAME_LENGTH_MAX = 200;
 
 export function userResourceDefinition(): unknown {
   return definitionOf({
-    ...{ kind: USER_KIND, plural: USER_PLURAL, shortName: 'wuser', columns: USER_COLUMNS },
-    ...{ spec: userSpec, status: userStatus, nameLengthMax: USER_NAME_LENGTH_MAX },
+    kind: USER_KIND,
+    plural: USER_PLURAL,
+    shortName: 'wuser',
+    columns: USER_COLUMNS,
+    spec: userSpec,
+    status: userStatus,
+    nameLengthMax: USER_NAME_LENGTH_MAX,
     description: `A user of a WalrusCluster (${API_VERSION}).`,
   });
 }
 
 export function mirrorResourceDefinition(): unknown {
   return definitionOf({
-    ...{ kind: MIRROR_KIND, plural: MIRROR_PLURAL, shortName: 'wmirror', columns: MIRROR_COLUMNS },
-    ...{ spec: mirrorSpec, status: mirrorStatus, nameLengthMax: CLUSTER_NAME_LENGTH_MAX },
+    kind: MIRROR_KIND,
+    plural: MIRROR_PLURAL,
+    shortName: 'wmirror',
+    columns: MIRROR_COLUMNS,
+    spec: mirrorSpec,
+    status: mirrorStatus,
+    nameLengthMax: CLUSTER_NAME_LENGTH_MAX,
     description: `Copies topics into a WalrusCluster, with the same offsets (${API_VERSION}).`,
     rules: [nameRule('pods')],
   });

@@ -19,9 +19,16 @@ const OWNED_SECTIONS = [
 /** What the operator decides, or takes from fields outside `spec.config`. */
 const OWNED: readonly string[] = [
   ...OWNED_SECTIONS.flatMap((section) => Object.keys(SECTIONS[section])),
-  ...['accessControl', 'superUsers', 'oidcIssuers', 'adminTokenFile'],
-  ...['aclSemantics', 'clientAuthentication', 'clientMechanisms', 'clientPlaintextCredentials'],
-  ...['metadataVoters', 'shutdownTimeout'],
+  'accessControl',
+  'superUsers',
+  'oidcIssuers',
+  'adminTokenFile',
+  'aclSemantics',
+  'clientAuthentication',
+  'clientMechanisms',
+  'clientPlaintextCredentials',
+  'metadataVoters',
+  'shutdownTimeout',
 ];
 
 /** Adds a field for every other setting that the operator does not own. */

@@ -10,8 +10,15 @@ const ID_MAX = 2 ** 31 - 1;
 
 /** The names of the operator's volumes. */
 export const OWN_VOLUMES = [
-  ...['data', 'tls', 'bundle', 'client-ca', 'access', 'issuers'],
-  ...['store-keys', 'store-ca', 'store-identity'],
+  'data',
+  'tls',
+  'bundle',
+  'client-ca',
+  'access',
+  'issuers',
+  'store-keys',
+  'store-ca',
+  'store-identity',
 ];
 
 const volumeName = described(

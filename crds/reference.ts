@@ -102,10 +102,24 @@ interface Declared {
 /** What people declare in a cluster. */
 function declared({ kind, manual, spec: ofSpec, ...rest }: Declared): readonly string[] {
   return [
-    ...[`## ${kind}`, '', `For usage, see ${manual}.`, ''],
-    ...[`### spec of a ${kind}`, '', ...fieldTable(ofSpec), '', ...ruleList(ofSpec), ''],
-    ...[`### status of a ${kind}`, '', ...fieldTable(rest.status), ''],
-    ...[`### Ready of a ${kind}`, '', ...reasonTable(rest.reasons), ''],
+    `## ${kind}`,
+    '',
+    `For usage, see ${manual}.`,
+    '',
+    `### spec of a ${kind}`,
+    '',
+    ...fieldTable(ofSpec),
+    '',
+    ...ruleList(ofSpec),
+    '',
+    `### status of a ${kind}`,
+    '',
+    ...fieldTable(rest.status),
+    '',
+    `### Ready of a ${kind}`,
+    '',
+    ...reasonTable(rest.reasons),
+    '',
   ];
 }
 
@@ -136,15 +150,24 @@ export function referenceDocument(): string {
     ]),
     '',
     ...declared({
-      ...{ kind: 'WalrusTopic', spec: topicSpec, status: topicStatus, reasons: TOPIC_REASONS },
+      kind: 'WalrusTopic',
+      spec: topicSpec,
+      status: topicStatus,
+      reasons: TOPIC_REASONS,
       manual: '[Topics](kubernetes-topics-users.md#topics)',
     }),
     ...declared({
-      ...{ kind: 'WalrusUser', spec: userSpec, status: userStatus, reasons: USER_REASONS },
+      kind: 'WalrusUser',
+      spec: userSpec,
+      status: userStatus,
+      reasons: USER_REASONS,
       manual: '[Users](kubernetes-topics-users.md#users)',
     }),
     ...declared({
-      ...{ kind: 'WalrusMirror', spec: mirrorSpec, status: mirrorStatus, reasons: MIRROR_REASONS },
+      kind: 'WalrusMirror',
+      spec: mirrorSpec,
+      status: mirrorStatus,
+      reasons: MIRROR_REASONS,
       manual: '[Mirroring](mirroring.md#on-kubernetes)',
     }),
   ].join('\n');

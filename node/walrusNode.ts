@@ -138,7 +138,10 @@ export class WalrusNode {
       if (!join.includes(address)) join.push(address);
     });
     this.#generationWatch = new GenerationWatch({
-      ...{ clock, logger, rpc: this.#rpc, generation: this.#generation },
+      clock,
+      logger,
+      rpc: this.#rpc,
+      generation: this.#generation,
       sessionTimeoutMs: options.timing.sessionTimeoutMs,
       node: () => ({
         clusterId: this.clusterId,
@@ -345,7 +348,8 @@ export class WalrusNode {
   #assemble(
     core: Pick<NodeParts, 'identity' | 'self' | 'storage' | 'raft' | 'metadata' | 'generation'>,
   ): NodeParts {
-    const { clock, logger } = this.#world;
+    const world = this.#world;
+    const { clock, logger, random } = world;
     const { identity, self, storage, raft, metadata } = core;
     const rpc = this.#rpc;
     const host = new ReplicaHost({
@@ -355,9 +359,12 @@ export class WalrusNode {
       metadata: () => metadata.metadata,
       sendAck: (address, ack) => this.#sender.sendAck(address, ack),
     });
-    const { timing, moves } = this.#options;
+    const { timing, moves, join, addresses } = this.#options;
     const session = new Heartbeat({
-      ...{ clock, logger, rpc, metadata },
+      clock,
+      logger,
+      rpc,
+      metadata,
       intervalMs: timing.heartbeatIntervalMs,
       leaseMs: timing.leaseMs,
       describe: () => nodeReport(this.parts, this.parts.drain.isDraining),
@@ -365,7 +372,14 @@ export class WalrusNode {
       onRefused: (error) => this.#refused(error),
     });
     raft.onChange(() => session.followLeader());
-    const space = new DiskSpace({ ...this.#world, ...core, marks: this.#options.space });
+    const space = new DiskSpace({
+      clock,
+      logger,
+      self,
+      storage,
+      metadata,
+      marks: this.#options.space,
+    });
     const segments = new SegmentManager({
       space,
       self,
@@ -376,8 +390,8 @@ export class WalrusNode {
       session,
       host,
       rpc,
-      metrics: this.#world.metrics,
-      buffers: this.#world.buffers,
+      metrics: world.metrics,
+      buffers: world.buffers,
       sendAppend: (to, header, batches, onReleased) => {
         const node = metadata.metadata.nodes.get(to.nodeId);
         if (node) this.#sender.sendAppend(node.peerAddress, header, batches, onReleased);
@@ -388,9 +402,28 @@ export class WalrusNode {
       },
     });
     const starvation = this.#starvation;
-    const watching = { ...this.#world, ...core, rpc, timing, starvation, session };
-    const health = new Health(watching);
-    const controller = new Controller({ ...watching, moves, health });
+    const health = new Health({
+      ...world,
+      self,
+      storage,
+      raft,
+      metadata,
+      rpc,
+      session,
+      starvation,
+      timing,
+    });
+    const controller = new Controller({
+      ...world,
+      raft,
+      metadata,
+      rpc,
+      session,
+      starvation,
+      health,
+      timing,
+      moves,
+    });
     serveReplicas(onceRegistered(rpc, storage), host, metadata);
     serveBoots({ rpc, identity, raft, metadata: () => metadata.metadata });
     rpc.handle(NODE_FACTS, () => nodeFacts({ storage, space, raft }, clock));
@@ -398,32 +431,54 @@ export class WalrusNode {
       clusterId: this.#peerId,
       leaderAddress: metadata.leaderAddress ?? '',
     }));
-    const leads = { ...core, clock, logger, session, segments, controller };
     const bounds = new ReachedBounds(clock, rpc);
-    const drain = new Drain({ ...leads, ...timing, bounds });
-    const remote = remoteAccess({ ...this.#world, ...core, settings: this.#options.tiering });
-    const made = { rpc, host, starvation, space, session, segments, controller, drain, remote };
-    const transactions = transactionParts({ ...this.#world, ...core, ...made, health });
-    const services = { ...core, ...made, bounds, health, ...transactions };
+    const drain = new Drain({
+      clock,
+      logger,
+      identity,
+      raft,
+      metadata,
+      session,
+      segments,
+      controller,
+      bounds,
+      leaderlessMs: timing.leaderlessMs,
+      heartbeatIntervalMs: timing.heartbeatIntervalMs,
+    });
+    const remote = remoteAccess({ ...world, self, metadata, settings: this.#options.tiering });
+    const transactions = transactionParts({
+      ...world,
+      self,
+      metadata,
+      rpc,
+      host,
+      session,
+      segments,
+      health,
+      remote,
+    });
+    const services = {
+      ...core,
+      ...transactions,
+      rpc,
+      host,
+      starvation,
+      space,
+      session,
+      segments,
+      controller,
+      drain,
+      remote,
+      bounds,
+      health,
+    };
     const stateMachine = this.#stateMachine;
-    const upkeep = upkeepParts({ ...this.#world, ...services, stateMachine }, this.#options);
-    const parts = { ...services, ...this.#watchers(core), ...upkeep };
-    routePeerMessages(rpc, parts);
-    return parts;
-  }
-
-  #watchers(core: Pick<NodeParts, 'identity' | 'raft'>): Pick<NodeParts, 'admission' | 'quorum'> {
-    return { admission: this.#admission(core), quorum: watchQuorum(core.raft, this.#world) };
-  }
-
-  #admission({ identity, raft }: Pick<NodeParts, 'identity' | 'raft'>): BootAdmission {
-    const { clock, random, logger } = this.#world;
-    const { join, addresses, timing } = this.#options;
-    return new BootAdmission({
+    const upkeep = upkeepParts({ ...world, ...services, stateMachine }, this.#options);
+    const admission = new BootAdmission({
       clock,
       random,
       logger,
-      rpc: this.#rpc,
+      rpc,
       identity,
       raft,
       join,
@@ -431,5 +486,8 @@ export class WalrusNode {
       patienceMs: timing.electionTicks * timing.raftTickMs,
       onRefused: (error) => this.#refused(error),
     });
+    const parts = { ...services, ...upkeep, admission, quorum: watchQuorum(raft, world) };
+    routePeerMessages(rpc, parts);
+    return parts;
   }
 }

@@ -79,8 +79,15 @@ function operatorOf(
   const clock = new RealClock();
   const access = new ClusterAccess();
   return new Operator({
-    ...{ access, makeVerifiers },
-    ...{ namespace, leaseNamespace, leaseName, identity, resyncMs, logger, clock },
+    access,
+    makeVerifiers,
+    namespace,
+    leaseNamespace,
+    leaseName,
+    identity,
+    resyncMs,
+    logger,
+    clock,
     api: new MeasuredKubeApi(api, clock, (request) => metrics.asked(request)),
     admin: new HttpAdminClient({
       port: settings.nodeHttpPort ?? HTTP_PORT,
@@ -104,7 +111,9 @@ function defaultsOf(settings: OperatorSettings): OperatorDefaults {
     ...(image === undefined ? {} : { image }),
     ...(podNamespace === undefined ? {} : { operatorNamespace: podNamespace }),
     ...(runbookUrl === undefined ? {} : { runbookUrl }),
-    ...{ imageRepository, hasPlatformUserIds, version: SOFTWARE_VERSION },
+    imageRepository,
+    hasPlatformUserIds,
+    version: SOFTWARE_VERSION,
   };
 }
 

@@ -45,7 +45,8 @@ function recordsOf(bytes: Uint8Array) {
   const all: Required<NewRecord>[] = [];
   while (records.next()) {
     const { timestampMs } = records;
-    const [key, value] = [records.key(), records.value()];
+    const key = records.key();
+    const value = records.value();
     all.push({ timestampMs, key, value, headers: records.headers() });
   }
   return all;

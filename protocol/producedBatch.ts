@@ -58,7 +58,8 @@ export function checkProducedBatch(
   demands: Demands = {},
 ): RecordFacts {
   if (isSparse(bytes, at)) {
-    const [count, delta] = [recordsCountOf(bytes, at), lastOffsetDeltaOf(bytes, at)];
+    const count = recordsCountOf(bytes, at);
+    const delta = lastOffsetDeltaOf(bytes, at);
     const message = `has ${count} records and lastOffsetDelta ${delta}: it must fill its offsets`;
     throw batchError({ kind: 'COUNT', message });
   }

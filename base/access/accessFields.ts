@@ -38,9 +38,18 @@ const RULE_FIELDS = {
   name: text,
   operation: choice(
     {
-      ...{ All: 1, Read: 2, Write: 3, Create: 4, Delete: 5, Alter: 6, Describe: 7, Operate: 8 },
+      All: 1,
+      Read: 2,
+      Write: 3,
+      Create: 4,
+      Delete: 5,
+      Alter: 6,
+      Describe: 7,
+      Operate: 8,
       // From feature level 4.
-      ...{ DescribeConfigs: 9, AlterConfigs: 10, IdempotentWrite: 11 },
+      DescribeConfigs: 9,
+      AlterConfigs: 10,
+      IdempotentWrite: 11,
     },
     'an operation',
   ),

@@ -17,7 +17,8 @@ describe('portableCrc32c()', () => {
   test('is combined from the checksums of two parts', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.nat(3000), (bytes, cut) => {
-        const [first, second] = [bytes.subarray(0, cut), bytes.subarray(cut)];
+        const first = bytes.subarray(0, cut);
+        const second = bytes.subarray(cut);
         const combined = combineCrc32c(native(first), native(second), second.length);
         expect(combined).toBe(native(bytes));
       }),

@@ -63,7 +63,8 @@ export function mappedName(rules: readonly MappingRule[], names: CertificateName
 /** As on Kafka, the pattern must match the whole input, and then every match is replaced. */
 function rewriter(pattern: string, replacement: string, letterCase: string): MappingRule['apply'] {
   const source = translatePattern(pattern);
-  const [whole, each] = [new RegExp(`^(?:${source})$`, 'u'), new RegExp(source, 'gu')];
+  const whole = new RegExp(`^(?:${source})$`, 'u');
+  const each = new RegExp(source, 'gu');
   const template = translateReplacement(replacement, groupsOf(source));
   return (input) => {
     if (!whole.test(input)) return null;

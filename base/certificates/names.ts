@@ -141,7 +141,8 @@ function childrenOf(element: Element | undefined): Element[] {
 function elementsOf(bytes: Uint8Array): Element[] {
   const elements: Element[] = [];
   for (let at = 0; at < bytes.length;) {
-    const [tag, size] = [present(bytes[at]), present(bytes[at + 1])];
+    const tag = present(bytes[at]);
+    const size = present(bytes[at + 1]);
     const isLong = size >= 0x80;
     const start = at + 2 + (isLong ? size - 0x80 : 0);
     const length = isLong

@@ -32,7 +32,10 @@ describe('pemBlocks()', () => {
   });
 
   const encrypted = createPrivateKey(node.key).export({
-    ...{ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' },
+    type: 'pkcs8',
+    format: 'pem',
+    cipher: 'aes-256-cbc',
+    passphrase: 'secret',
   });
   test.each([
     ['key', node.certificate, 'it only has a CERTIFICATE: are two files swapped?'],

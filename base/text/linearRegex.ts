@@ -159,7 +159,8 @@ function boundsOf(token: string): readonly [number, number] | null {
   const [all, sign, low, comma, high] = QUANTIFIER.exec(token) ?? [];
   if (all === undefined) return null;
   if (sign !== undefined) return [sign === '+' ? 1 : 0, sign === '?' ? 1 : Infinity];
-  const [min, max] = [Number(low), high === '' ? Infinity : Number(high)];
+  const min = Number(low);
+  const max = high === '' ? Infinity : Number(high);
   if (max < min) throw new SyntaxError(`${token} is empty`);
   return [min, comma === '' ? min : max];
 }

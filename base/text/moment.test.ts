@@ -36,11 +36,9 @@ describe('momentMs()', () => {
     const parts = [fc.nat(9999), fc.nat(14), fc.nat(32)] as const;
     fc.assert(
       fc.property(...parts, (year, month, day) => {
-        const [yearText, monthText, dayText] = [
-          String(year).padStart(4, '0'),
-          String(month).padStart(2, '0'),
-          String(day).padStart(2, '0'),
-        ];
+        const yearText = String(year).padStart(4, '0');
+        const monthText = String(month).padStart(2, '0');
+        const dayText = String(day).padStart(2, '0');
         const isThere = month >= 1 && month <= 12 && day >= 1 && day <= daysIn(year + 400, month);
         expect(momentMs(`${yearText}-${monthText}-${dayText}`) !== null).toBe(isThere);
       }),

@@ -20,7 +20,8 @@ export function editDistance(a: string, b: string): number {
       }
       row.push(best);
     }
-    [beforePrevious, previous] = [previous, row];
+    beforePrevious = previous;
+    previous = row;
   }
   return at(previous, b.length);
 }
@@ -35,7 +36,10 @@ export function nearest(name: string, known: readonly string[]): string | undefi
   let bestDistance = Math.floor(name.length * MAX_DISTANCE_SHARE) + 1;
   for (const candidate of known) {
     const distance = editDistance(name.toLowerCase(), candidate.toLowerCase());
-    if (distance < bestDistance) [best, bestDistance] = [candidate, distance];
+    if (distance < bestDistance) {
+      best = candidate;
+      bestDistance = distance;
+    }
   }
   return best;
 }

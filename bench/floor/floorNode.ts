@@ -90,7 +90,9 @@ function replicate(): void {
   if (waiting.length > 0 || groupBytes === 0 || collected.length < expectedCount) return;
   for (const follower of followers) fs.writeSync(descriptorOf(follower), group, 0, groupBytes);
   store(group, groupBytes);
-  [waiting, collected, groupBytes] = [collected, [], 0];
+  waiting = collected;
+  collected = [];
+  groupBytes = 0;
 }
 
 function lead(count: number, client: number): void {

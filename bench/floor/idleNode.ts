@@ -12,7 +12,8 @@ import process from 'node:process';
 const HOST = '127.0.0.1';
 const followerPorts = process.argv.slice(3);
 const BEAT_MS = 200;
-const [BEAT, ANSWER] = [Buffer.from('?'), Buffer.from('!')];
+const BEAT = Buffer.from('?');
+const ANSWER = Buffer.from('!');
 
 const peers: net.Socket[] = [];
 

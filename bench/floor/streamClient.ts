@@ -28,7 +28,8 @@ const COUNT_BYTES = 8;
 /** The rate of a count that something else raises, after a warm-up. */
 async function rateOf(count: () => number, seconds: number): Promise<Sample> {
   await new Promise((resolve) => setTimeout(resolve, WARM_UP_MS));
-  const [before, startMs] = [count(), performance.now()];
+  const before = count();
+  const startMs = performance.now();
   await new Promise((resolve) => setTimeout(resolve, 1000 * seconds));
   return { rate: (1000 * (count() - before)) / (performance.now() - startMs) };
 }
@@ -45,7 +46,9 @@ async function produce(address: string, recordBytes: number, seconds: number): P
   const length = WIDE_WINDOW_BYTES / BATCH_BYTES;
   const batches = Array.from({ length }, () => Buffer.alloc(BATCH_BYTES));
   const storedBytes = recordBytes + OVERHEAD_BYTES;
-  let [sent, acknowledged, from] = [0, 0, 0];
+  let sent = 0;
+  let acknowledged = 0;
+  let from = 0;
   const send = (): void => {
     for (; sent - acknowledged < batches.length; sent += 1) {
       const batch = batches[sent % batches.length] ?? Buffer.alloc(0);
@@ -73,7 +76,8 @@ async function consume(address: string, recordBytes: number, seconds: number): P
   const storedBytes = recordBytes + OVERHEAD_BYTES;
   keepFreedMemory();
   let fetch = Buffer.allocUnsafeSlow(FETCH_BYTES + READ_BYTES);
-  let [length, valueBytes] = [0, 0];
+  let length = 0;
+  let valueBytes = 0;
   const callback = (count: number): boolean => {
     length += count;
     if (length < FETCH_BYTES) return true;
@@ -82,7 +86,8 @@ async function consume(address: string, recordBytes: number, seconds: number): P
     for (let at = 0; at + storedBytes <= length; at += storedBytes) {
       valueBytes += new Uint8Array(buffer, at + OVERHEAD_BYTES, recordBytes).length;
     }
-    [fetch, length] = [Buffer.allocUnsafeSlow(FETCH_BYTES + READ_BYTES), 0];
+    fetch = Buffer.allocUnsafeSlow(FETCH_BYTES + READ_BYTES);
+    length = 0;
     return true;
   };
   const onread = { buffer: () => fetch.subarray(length), callback };

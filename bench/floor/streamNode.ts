@@ -49,7 +49,8 @@ function sync(): void {
   const bytes = writtenBytes;
   isSyncing = true;
   fs.fdatasync(log, () => {
-    [isSyncing, syncedBytes] = [false, bytes];
+    isSyncing = false;
+    syncedBytes = bytes;
     answer();
     sync();
   });

@@ -53,7 +53,9 @@ async function figuresOf(worker: Worker, order: Order, name: string, rounds: num
     );
   }
   const figure = (label: string, values: number[]): Figure => ({
-    ...{ label: `${name}: ${label}`, unit: 'us', values },
+    label: `${name}: ${label}`,
+    unit: 'us',
+    values,
   });
   return [
     figure(

@@ -13,6 +13,7 @@ export function hasLevelledOff(values: readonly number[]): boolean {
 
 /** Whether the ranges of two sides' rounds overlap, or nearly do. */
 export function isWithinNoise(one: readonly number[], other: readonly number[]): boolean {
-  const [a, b] = [spreadOf(one), spreadOf(other)];
+  const a = spreadOf(one);
+  const b = spreadOf(other);
   return a.min <= GAIN_MIN * b.max && b.min <= GAIN_MIN * a.max;
 }

@@ -32,23 +32,23 @@ function foldedExtents(): Extent[] {
   const foldNext = (): readonly Extent[] | null => foldable(extents, OBJECT_SIZES.pageLength);
   for (let at = 0; at < SEGMENT_COUNT; at += 1) {
     extents.push({
-      ...{
-        lineage: 0,
-        from: offset(at),
-        to: offset(at + 1),
-        objectId: randomHex(random, 8),
-        partCount: 128,
-      },
-      ...{
-        level: 0,
-        indexAt: MIB,
-        indexBytes: 45 * KIB,
-        indexCrc: random.uint32(),
-        sizeBytes: GIB,
-        segmentCount: 1,
-      },
-      ...{ maxTimestampMs: Date.now(), openedAtMs: Date.now(), sealedAtMs: Date.now() },
-      ...{ originId: segmentId(1), digest: randomHex(random, 8), isCompacted: false },
+      lineage: 0,
+      from: offset(at),
+      to: offset(at + 1),
+      objectId: randomHex(random, 8),
+      partCount: 128,
+      level: 0,
+      indexAt: MIB,
+      indexBytes: 45 * KIB,
+      indexCrc: random.uint32(),
+      sizeBytes: GIB,
+      segmentCount: 1,
+      maxTimestampMs: Date.now(),
+      openedAtMs: Date.now(),
+      sealedAtMs: Date.now(),
+      originId: segmentId(1),
+      digest: randomHex(random, 8),
+      isCompacted: false,
     });
     for (let run = foldNext(); run !== null; run = foldNext()) {
       const page = pageOf(run);

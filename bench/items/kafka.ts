@@ -41,7 +41,8 @@ async function alone<Result>(
   { durability }: Load,
   work: (side: Side) => Promise<Result>,
 ): Promise<Result> {
-  const [brokers, cluster] = [await context.kafka(), await context.cluster()];
+  const brokers = await context.kafka();
+  const cluster = await context.cluster();
   await warmKafka(context);
   const { driver } = brokers;
   const addresses = peer === 'kafka' ? brokers.addresses : cluster.addresses;
@@ -52,7 +53,8 @@ async function alone<Result>(
   const othersMs = (): number => others.reduce((sum, pid) => sum + processorMs(pid), 0);
   const side = peer === 'kafka' ? KAFKA_NAME : 'Walrus';
   return await context.quietly("Kafka's tools", side, async () => {
-    const [startMs, beforeMs] = [performance.now(), othersMs()];
+    const startMs = performance.now();
+    const beforeMs = othersMs();
     const result = await work({ driver, addresses, createTopic });
     const percent = (100 * (othersMs() - beforeMs)) / (performance.now() - startMs);
     context.say(`${peer} had its turn; the other side took ${percent.toFixed(1)} % of a core`);
@@ -126,7 +128,10 @@ function produceItem(name: string, targetRatio: number, load: Load): Comparison 
     });
   };
   return {
-    ...{ kind: 'comparison', name, unit: 'records/s', baselineName: load.durability.name },
+    kind: 'comparison',
+    name,
+    unit: 'records/s',
+    baselineName: load.durability.name,
     targetRatio,
     targetP99Ratio: 1,
     title: `Kafka's producer, ${recordBytes} B`,
@@ -154,7 +159,10 @@ function consumeItem(name: string, load: Load): Comparison {
       return { rate: consumed.recordsPerSecond };
     });
   return {
-    ...{ kind: 'comparison', name, unit: 'records/s', baselineName: KAFKA_NAME },
+    kind: 'comparison',
+    name,
+    unit: 'records/s',
+    baselineName: KAFKA_NAME,
     title: `Kafka's consumer, ${recordBytes} B`,
     baseline: (context) => leg(context, 'kafka'),
     subject: (context) => leg(context, 'walrus'),

@@ -72,7 +72,8 @@ async function sealDelays(context: BenchContext, side: Side, cluster: Cluster): 
   const durationMs = Math.round(1000 * context.seconds);
   const figures: Figure[] = [];
   for (const [what, plain] of Object.entries({ 'plain writes': 1, transactions: 0 })) {
-    const [startMs, startIndex] = [performance.now(), await cluster.metric(1, COMMIT_INDEX)];
+    const startMs = performance.now();
+    const startIndex = await cluster.metric(1, COMMIT_INDEX);
     const load = { isOver: false };
     const running = side.run('transact', { topic, producers: 16, durationMs, plain });
     const ended = running.finally(() => (load.isOver = true));
@@ -130,7 +131,8 @@ export const KAFKA_FEATURE_ITEMS: readonly Measurement[] = [
     title: 'transactions of one record, and rollovers beside them',
     async measure(context: BenchContext): Promise<Figure[]> {
       const [walrus, kafka] = await sidesOf(context);
-      const [brokers, cluster] = [await context.kafka(), await context.cluster()];
+      const brokers = await context.kafka();
+      const cluster = await context.cluster();
       const theirs = await transactionRates(context, kafka);
       const ours = await brokers.suspendedFor(async () => [
         ...(await transactionRates(context, walrus)),

@@ -161,8 +161,10 @@ const fresh: Measurement = {
     }
     return [
       {
-        ...{ label: 'from the start of the process until it serves', unit: 'ms' },
-        ...{ values: times, limit: 1000 },
+        label: 'from the start of the process until it serves',
+        unit: 'ms',
+        values: times,
+        limit: 1000,
       },
       { label: 'occupied on the disk', unit: 'MiB', values: occupied, limit: 64 },
     ];

@@ -50,7 +50,8 @@ async function commitCosts(cluster: Cluster, rounds: number): Promise<number[]> 
   const cpuMs = (): number =>
     cluster.ids.reduce((sum, id) => sum + processorMs(cluster.pidOf(id)), 0);
   const costOf = async (act: () => Promise<unknown>): Promise<number> => {
-    const [beforeMs, count] = [cpuMs(), ROUND_SECONDS * COMMITS_PER_SECOND];
+    const beforeMs = cpuMs();
+    const count = ROUND_SECONDS * COMMITS_PER_SECOND;
     for (let i = 0; i < count; i += 1) await Promise.all([act(), delay(1000 / COMMITS_PER_SECOND)]);
     return (cpuMs() - beforeMs) / count;
   };

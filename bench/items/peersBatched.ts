@@ -65,7 +65,10 @@ interface Rival extends Product, Pick<Peer, 'prepare' | 'targetRatio'> {
 
 function kafka(word: string, durability: KafkaDurability, targetRatio: number): Rival {
   return {
-    ...{ word, name: durability.name, targetRatio, lingerMs: LINGER_MS },
+    word,
+    name: durability.name,
+    targetRatio,
+    lingerMs: LINGER_MS,
     differences: [PREPARED_FILES, SEGMENTS, KAFKA_SYNCS, KAFKA_CLIENT, IDLE_CLUSTERS],
     prepare: warmUp,
     produce: (context, batches) => produceToKafka(context, durability, batches),
@@ -78,7 +81,9 @@ const KAFKAS = [SYNCED, kafka('cached', KAFKA_CACHED, 2)];
 const RIVALS: readonly Rival[] = [
   ...KAFKAS,
   {
-    ...{ word: 'jetstream', name: JETSTREAM_NAME, lingerMs: 0 },
+    word: 'jetstream',
+    name: JETSTREAM_NAME,
+    lingerMs: 0,
     differences: [JETSTREAM_SYNCS, PREPARED_FILES, SPARE_MEMBER, JETSTREAM_PIPELINE],
     prepare: (context) => context.nats(),
     async produce(context, { recordBytes, rate }) {
@@ -153,7 +158,10 @@ function batched(size: Size, rivals: readonly Rival[], partitions?: number): Con
     baseline: (context) => leg(context, rival),
   });
   return {
-    ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
+    kind: 'contest',
+    unit: 'records/s',
+    figure: 'rate',
+    hasWarmUp: true,
     name: `peers-${partitions === undefined ? 'batched' : 'spread'}-${size.name}`,
     title: `batched, ${size.title}${partitions === undefined ? '' : `, ${partitions} partitions`}`,
     roundsFactor: BATCHED_ROUNDS_FACTOR,
@@ -166,7 +174,10 @@ function batched(size: Size, rivals: readonly Rival[], partitions?: number): Con
 function steady({ name, title, recordBytes }: Size): Contest {
   const batches = { recordBytes, lingerMs: LINGER_MS, rate: STEADY_RATE };
   return {
-    ...{ kind: 'contest', unit: 'records/s', figure: 'p99Ms', hasWarmUp: false },
+    kind: 'contest',
+    unit: 'records/s',
+    figure: 'p99Ms',
+    hasWarmUp: false,
     name: `peers-steady-${name}`,
     title: `${STEADY_RATE.toLocaleString('en-US')} records/s, ${title}`,
     differences: SYNCED.differences,
@@ -196,7 +207,11 @@ function halfLoad(size: Size, rival: Rival): Contest {
     return sample;
   };
   return {
-    ...{ kind: 'contest', name, unit: 'records/s', figure: 'p99Ms', hasWarmUp: false },
+    kind: 'contest',
+    name,
+    unit: 'records/s',
+    figure: 'p99Ms',
+    hasWarmUp: false,
     title: `half load, ${size.title}`,
     differences: rival.differences,
     subject: (context) => leg(context, WALRUS),
@@ -228,7 +243,10 @@ function consuming(size: Size): Contest {
     };
   };
   return {
-    ...{ kind: 'contest', unit: 'records/s', figure: 'rate', hasWarmUp: true },
+    kind: 'contest',
+    unit: 'records/s',
+    figure: 'rate',
+    hasWarmUp: true,
     name: `peers-consume-${size.name}`,
     title: `consuming, ${size.title}`,
     roundsFactor: CONSUMING_ROUNDS_FACTOR,

@@ -133,7 +133,8 @@ function reading(name: string, addedMs: number): Measurement {
     withBucket(context, addedMs > 0, async ({ cluster, endpoint, proxy }) => {
       await produce(cluster, 'read', context.logMegabytes);
       const count = await untilUploaded(cluster, 'read');
-      const [sdk, object] = [sdkFor(endpoint), { Bucket: BUCKET, Key: 'plain' }];
+      const sdk = sdkFor(endpoint);
+      const object = { Bucket: BUCKET, Key: 'plain' };
       await sdk.putObject({ ...object, Body: Buffer.alloc(1000 * count, Buffer.concat(VALUES)) });
       proxy.delayMs = addedMs;
       const rateOf = async (read: () => Promise<unknown>): Promise<number> => {
@@ -199,7 +200,8 @@ async function writeSteadily(
 ): Promise<number> {
   const { client } = cluster;
   await client.admin.createTopic({ name: topic, partitions: 16, replicationFactor: 3 });
-  const [producer, values] = [await client.producer({ topic }), VALUES.slice(0, recordCount)];
+  const producer = await client.producer({ topic });
+  const values = VALUES.slice(0, recordCount);
   const startMs = performance.now();
   for (let done = 0; done < batchCount; done += 1) {
     await sleep(Math.max(0, startMs + (1000 * done) / BATCHES_PER_SECOND - performance.now()));

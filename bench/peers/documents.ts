@@ -22,7 +22,8 @@ export interface PeerResults {
 
 /** Replaces what is between the markers. @throws {Error} when one is missing. */
 export function replaceMarked(document: string, content: string, name = 'peers'): string {
-  const [first, last] = [`<!-- ${name}: begin -->`, `<!-- ${name}: end -->`];
+  const first = `<!-- ${name}: begin -->`;
+  const last = `<!-- ${name}: end -->`;
   const begin = document.indexOf(first);
   const end = document.indexOf(last, begin);
   if (begin < 0 || end < 0) throw new Error(`a document lacks ${first} or ${last}`);

@@ -16,7 +16,8 @@ export function problemOf(
   env: Readonly<Record<string, string>> = {},
 ): string | null {
   const { error, status, stderr } = spawnSync(program, args, {
-    ...{ encoding: 'utf8', timeout: FETCH_MS_MAX },
+    encoding: 'utf8',
+    timeout: FETCH_MS_MAX,
     env: { ...process.env, ...env },
   });
   if (error !== undefined) return `${program} cannot run (${error.message})`;

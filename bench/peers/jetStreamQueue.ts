@@ -40,10 +40,8 @@ export async function withWorkQueue<Result>(
       const consumers = await Promise.all(
         connections.map((each) => client.jetstream(each).consumers.get(name, CONSUMER)),
       );
-      const [publisher, payload] = [
-        client.jetstream(connections[0]),
-        new Uint8Array(load.recordBytes),
-      ];
+      const publisher = client.jetstream(connections[0]);
+      const payload = new Uint8Array(load.recordBytes);
       const fill = async (count: number): Promise<void> => {
         for (let left = count; left > 0; left -= IN_FLIGHT_COUNT) {
           await Promise.all(

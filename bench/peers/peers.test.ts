@@ -60,17 +60,23 @@ describe('the documents', () => {
   });
   const names = { name: 'peers-one', title: 'one' };
   const one: ContestResult = {
-    ...{ ...names, figure: 'p50Ms', differences: ['Syncs differ.'] },
+    ...names,
+    figure: 'p50Ms',
+    differences: ['Syncs differ.'],
     comparisons: [
       {
-        ...{ ...names, kind: 'comparison', unit: 'x/s', baselineName: 'B' },
-        ...{ subject: side(200, 1), baseline: side(100, 2), target: 'T', isMet: true },
-        ...{
-          ratio: spreadOf([2]),
-          p50Ratio: spreadOf([0.5]),
-          p99Ratio: null,
-          processorRatio: null,
-        },
+        ...names,
+        kind: 'comparison',
+        unit: 'x/s',
+        baselineName: 'B',
+        subject: side(200, 1),
+        baseline: side(100, 2),
+        target: 'T',
+        isMet: true,
+        ratio: spreadOf([2]),
+        p50Ratio: spreadOf([0.5]),
+        p99Ratio: null,
+        processorRatio: null,
       },
     ],
   };

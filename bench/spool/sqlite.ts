@@ -23,7 +23,8 @@ export async function openSqlite(directory: string, isSynced: boolean): Promise<
   });
   const at = (index: number): (typeof tables)[number] =>
     assertDefined(tables[index], 'The table exists');
-  const [begin, commit] = [db.prepare('BEGIN'), db.prepare('COMMIT')];
+  const begin = db.prepare('BEGIN');
+  const commit = db.prepare('COMMIT');
   const setCursor = db.prepare('REPLACE INTO cursors VALUES (?, ?)');
   let turn: Promise<void> | null = null;
   const transact = async (): Promise<void> => {

@@ -115,8 +115,13 @@ test.each([
 
 test('the result labels both latencies, and says that a rate was not reached', () => {
   const lines = reportLines({
-    ...{ mode: 'latency', topic: 't', records: 1500, bytes: 1_500_000, seconds: 2 },
-    ...{ targetRate: 1000, isRateReached: false },
+    mode: 'latency',
+    topic: 't',
+    records: 1500,
+    bytes: 1_500_000,
+    seconds: 2,
+    targetRate: 1000,
+    isRateReached: false,
     latencyMs: { p50: 250, p90: 450, p99: 495, p999: 499.5, max: 500 },
     uncorrectedLatencyMs: { p50: 1.2, p90: 1.5, p99: 2, p999: 3, max: 4 },
   });

@@ -178,7 +178,8 @@ describe('Histogram', () => {
   });
 
   test('corrected() adds one latency for each interval that a slow one took', () => {
-    const [measured, expected] = [new Histogram(), new Histogram()];
+    const measured = new Histogram();
+    const expected = new Histogram();
     measured.add(45);
     for (const ms of [45, 35, 25, 15]) expected.add(ms);
     expect(measured.corrected(10).percentiles()).toEqual(expected.percentiles());

@@ -40,7 +40,8 @@ export function withProgress<T>(
   output: Output,
   work: (show: (text: string) => void) => Promise<T>,
 ): Promise<T> {
-  let [text, notedMs] = ['', -Infinity];
+  let text = '';
+  let notedMs = -Infinity;
   const line = new ProgressLine(output.isJson, () => text);
   return work((news) => {
     text = news;

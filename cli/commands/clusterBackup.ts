@@ -59,14 +59,17 @@ function stageText({ stage, pendingSegments, pendingBytes }: BackupProgress): st
 }
 
 async function backUp(ask: Ask, show: (text: string) => void): Promise<BackupProgress> {
-  let [ticket, lastText, changedMs] = ['', '', performance.now()];
+  let ticket = '';
+  let lastText = '';
+  let changedMs = performance.now();
   for (;;) {
     const progress = (await ask('POST', '/backup', { ticket })) as BackupProgress;
     const { stage, failures } = progress;
     if (stage === 'Done') return progress;
     const text = stageText(progress);
     if (text !== lastText) changedMs = performance.now();
-    [ticket, lastText] = [progress.ticket, text];
+    ticket = progress.ticket;
+    lastText = text;
     show(text);
     const stalledMs = performance.now() - changedMs;
     const failure = failures.find(({ ageMs }) => Math.min(ageMs, stalledMs) >= FAILING_MS_MAX);

@@ -167,7 +167,8 @@ async function open(
     return await client.subscribe({ ...options, group, topics: [topic] });
   }
   return await client.consumer({
-    ...{ ...options, topic },
+    ...options,
+    topic,
     until: isGiven(context, 'follow') ? 'never' : 'latest',
     ...(group === undefined ? {} : { group }),
     ...(partitions === undefined ? {} : { partitions }),

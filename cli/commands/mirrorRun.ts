@@ -154,7 +154,8 @@ function loggerOf(output: Output): Logger {
 function showProgress(worker: MirrorWorker, output: Output): NodeJS.Timeout {
   const meter = new ProgressMeter();
   const textReadings = process.stdout.isTTY ? TERMINAL_READINGS : LOG_READINGS;
-  let [count, shown] = [0, ''];
+  let count = 0;
+  let shown = '';
   meter.read(worker.progress(), performance.now());
   return setInterval(() => {
     const progress = meter.read(worker.progress(), performance.now());
@@ -162,6 +163,7 @@ function showProgress(worker: MirrorWorker, output: Output): NodeJS.Timeout {
     count += 1;
     if (text === shown || (!output.isJson && count < textReadings)) return;
     output.result({ progress }, text);
-    [count, shown] = [0, text];
+    count = 0;
+    shown = text;
   }, READING_MS);
 }

@@ -113,7 +113,8 @@ export const queueAlter: CommandBody = {
   },
   notes: ['The queue need not exist yet. A TIME has a unit, as in `30s` or `5m`.'],
   async run(context) {
-    const [configs, deadLetterTopic] = [configsIn(context), textOf(context, 'dead-letter-topic')];
+    const configs = configsIn(context);
+    const deadLetterTopic = textOf(context, 'dead-letter-topic');
     if (deadLetterTopic === undefined && Object.keys(configs).length === 0)
       throw new UsageError('queue alter needs something to change');
     const group = argumentOf(context, 0);
@@ -162,7 +163,8 @@ export const queueReset: CommandBody = {
     'Stop the workers first. `--to latest` purges the queue, and `--to earliest` delivers everything again. Failed records are forgotten. A queue that does not exist is created.',
   ],
   async run(context) {
-    const [to, dryRun] = [textOf(context, 'to'), isGiven(context, 'dry-run')];
+    const to = textOf(context, 'to');
+    const dryRun = isGiven(context, 'dry-run');
     if (to === undefined)
       throw new UsageError('queue reset needs --to earliest, latest, an offset or a time');
     const reset = { ...placeOf(argumentOf(context, 1)), to: startPosition(to, Date.now()), dryRun };

@@ -38,7 +38,8 @@ export const clusterAdopt: CommandBody = {
   notes: [`${ADOPT_EFFECT} Objects in another store are never deleted. See docs/backup.md.`],
   async run(context) {
     checkConfirmed(context, ADOPT_EFFECT);
-    const [ask, clusterId] = [await askerOf(context), argumentOf(context, 0)];
+    const ask = await askerOf(context);
+    const clusterId = argumentOf(context, 0);
     context.output.result(
       await ask('POST', '/backup/adopt', { clusterId }),
       `adopted the objects of cluster ${clusterId}`,

@@ -72,7 +72,8 @@ export const topicRestore: CommandBody = {
       return undefined;
     }
     const request = requestOf(context);
-    const [ask, name] = [await askerOf(context), request.as ?? request.topic];
+    const ask = await askerOf(context);
+    const name = request.as ?? request.topic;
     if (isGiven(context, 'cancel')) {
       output.result(
         await ask('DELETE', `${PATH}/${encodeURIComponent(name)}`),
@@ -129,7 +130,10 @@ function requestOf(context: CommandContext): TopicRestoreRequest {
   const timeMs = time === undefined ? undefined : momentMs(time);
   if (timeMs === null) throw new UsageError('--time needs a time, such as 2026-03-01T12:00:00Z');
   return {
-    ...{ topic, timeMs, as: textOf(context, 'as'), backup: textOf(context, 'backup') },
+    topic,
+    timeMs,
+    as: textOf(context, 'as'),
+    backup: textOf(context, 'backup'),
     withGroups: isGiven(context, 'with-groups'),
     holdsRetention: isGiven(context, 'hold-retention'),
     // Absent unless given, because nodes up to release 0.5.0 reject them.

@@ -90,7 +90,8 @@ testOnLinux(
     const { dev, noted } = await started(base, dataDir);
     const second = walrus('dev', '--fresh', '--base-port', '1', '--data-dir', dataDir);
     await expect(done(second, 'a second one')).rejects.toThrow('DATA_DIR_LOCKED');
-    const [first, third] = [`127.0.0.1:${base + 1}`, `127.0.0.1:${base + 3}`];
+    const first = `127.0.0.1:${base + 1}`;
+    const third = `127.0.0.1:${base + 3}`;
     await done(walrus('topic', 'create', 't', '--addr', first), 'topic create');
 
     const produce = walrus('produce', 't', '--addr', first);

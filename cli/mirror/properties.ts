@@ -48,7 +48,8 @@ function* logicalLines(
   lines: readonly string[],
   isLiteral: boolean,
 ): Generator<{ text: string; line: number }> {
-  let [text, line] = ['', 0];
+  let text = '';
+  let line = 0;
   for (const [index, each] of [...lines, ''].entries()) {
     if (text === '' && /^(?:[#!]|$)/.test(each)) continue;
     if (text === '') line = index + 1;

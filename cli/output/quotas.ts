@@ -28,7 +28,8 @@ export function clientQuotaRows(clients: readonly ClientQuotas[], only?: string)
     .filter(({ user = ANY }) => only === undefined || user === only || user === ANY)
     .flatMap(({ user = '', clientId, quotas }) =>
       USER_LIMIT_NAMES.flatMap((name) => {
-        const [kind, value] = [USER_LIMITS[name], quotas[name]];
+        const kind = USER_LIMITS[name];
+        const value = quotas[name];
         const source = user === '' ? 'shared by all users' : 'set for the client id';
         return value === undefined
           ? []

@@ -2,9 +2,18 @@ import { expect, test } from '@jest/globals';
 import { tieringLines } from './tieringText.ts';
 
 const STATUS = {
-  ...{ isEnabled: true, location: 's3://b', failures: [], damaged: [], damagedCount: 0 },
-  ...{ localBytes: 0, remoteBytes: 0, remoteSegments: 0, pendingBytes: 0, oldestPendingMs: 0 },
-  ...{ lastBackupAtMs: null, restoredFrom: null },
+  isEnabled: true,
+  location: 's3://b',
+  failures: [],
+  damaged: [],
+  damagedCount: 0,
+  localBytes: 0,
+  remoteBytes: 0,
+  remoteSegments: 0,
+  pendingBytes: 0,
+  oldestPendingMs: 0,
+  lastBackupAtMs: null,
+  restoredFrom: null,
 };
 
 test.each([

@@ -26,7 +26,8 @@ export async function verifyTails(
     do {
       const { sizeBytes, damage, next } = (await ask(from)) as VerifiedTails;
       totals.bytes += sizeBytes;
-      [totals.damage, from] = [damage, next];
+      totals.damage = damage;
+      from = next;
     } while (from !== null && !signal.aborted);
   } catch (error) {
     if (!isWalrusError(error)) throw error;

@@ -258,7 +258,8 @@ export class Assignment {
     const wanted = new Set(share.map(keyOf));
     const leaving = this.reading.cursors.filter(({ read }) => !wanted.has(keyOf(read)));
     const isInHand = (cursor: Cursor): boolean => this.reading.isInHand(cursor);
-    const [inHand, idle] = [leaving.filter(isInHand), leaving.filter((each) => !isInHand(each))];
+    const inHand = leaving.filter(isInHand);
+    const idle = leaving.filter((each) => !isInHand(each));
     for (const cursor of leaving) this.reading.remove(cursor);
     for (const cursor of this.reading.cursors) this.commits.doubtful.delete(cursor);
     if (idle.length > 0) void this.#giveAway(idle);

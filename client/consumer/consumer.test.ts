@@ -635,10 +635,8 @@ describe('groups', () => {
 
   test('the last commit of a group wins, whichever consumer it comes from; a repeat is no error', async () => {
     const cluster = await filled(30);
-    const [one, two] = [
-      await consumerOf(cluster, { group: 'g' }),
-      await consumerOf(cluster, { group: 'g' }),
-    ];
+    const one = await consumerOf(cluster, { group: 'g' });
+    const two = await consumerOf(cluster, { group: 'g' });
     const at = (position: number) => [{ partition: 0, offset: offset(position) }];
     await cluster.until(one.commit(at(10)));
     let isLost = false;

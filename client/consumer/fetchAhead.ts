@@ -323,7 +323,8 @@ export class FetchAhead {
     partition.progressMs = this.#context.world.clock.monotonicMs();
     if (this.#isStopped || partition.isOver) return;
     partition.isAtEnd = result.nextOffset <= partition.fetchOffset;
-    const [start, readyCount] = [partition.fetchOffset, this.#ready.length];
+    const start = partition.fetchOffset;
+    const readyCount = this.#ready.length;
     const problem = this.#takeBatches(partition, result.batches);
     if (problem !== null) {
       this.#error ??= problem;

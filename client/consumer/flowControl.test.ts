@@ -72,7 +72,8 @@ scenario('under random pauses and seeks, each record follows its position', asyn
   for await (const { partition, offset } of consumer) {
     expect([offset, consumer.paused.includes(partition)]).toEqual([expected[partition], false]);
     expected[partition] = offset + 1;
-    const [other, choice] = [random.uint32() % 3, random.uint32() % 8];
+    const other = random.uint32() % 3;
+    const choice = random.uint32() % 8;
     if (choice === 0 || offset === 29) await consumer.seek((expected[other] = count % 30), [other]);
     if (choice === 1) consumer.pause([other]);
     if (choice === 1) void node.sleep(count % 20).then(() => consumer.resume([other]));
@@ -119,7 +120,8 @@ scenario('a paused member keeps its place, and gets later partitions paused', as
 scenario('onAssigned seeks before the first record, however long it takes', async (client) => {
   const topic = await node.topic(client, ['a', 'b', 'c']);
   const member = await client.subscribe({
-    ...{ group: topic, topics: [topic] },
+    group: topic,
+    topics: [topic],
     async onAssigned(partitions, subscription) {
       await node.sleep(10_000);
       await subscription.seek(2, partitions);
@@ -133,7 +135,9 @@ scenario('onRevoked ends, and can commit, before the next owner begins', async (
   const events: string[] = [];
   const join = (name: string) =>
     client.subscribe({
-      ...{ group: topic, topics: [topic], autoCommit: false },
+      group: topic,
+      topics: [topic],
+      autoCommit: false,
       onAssigned: ({ length }) => events.push(`${name} +${length}`),
       async onRevoked({ length }, subscription) {
         await node.sleep(8000);
@@ -169,8 +173,12 @@ scenario('a member that its group has forgotten hears onLost', async (client) =>
   const note = (event: string) => (all: readonly TopicPartition[]) => events.push([event, ...all]);
   const process = new SimProcess();
   await node.client({}, process).subscribe({
-    ...{ group: topic, topics: [topic], autoCommit: false },
-    ...{ onAssigned: note('assigned'), onRevoked: note('revoked'), onLost: note('lost') },
+    group: topic,
+    topics: [topic],
+    autoCommit: false,
+    onAssigned: note('assigned'),
+    onRevoked: note('revoked'),
+    onLost: note('lost'),
   });
   process.pause();
   await node.sleep(10_000);

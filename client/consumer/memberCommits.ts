@@ -93,7 +93,9 @@ export class MemberCommits {
     if (changed.length === 0) return true;
     const saving = changed.slice(0, SAVED_COUNT_MAX);
     const positions = saving.map(({ cursor: { read }, offset }) => ({
-      ...{ topic: read.topic, partition: read.partition, offset },
+      topic: read.topic,
+      partition: read.partition,
+      offset,
     }));
     if (!(await this.#member.save(positions))) return false;
     for (const { cursor, offset } of saving) {

@@ -192,7 +192,8 @@ describe('partitions', () => {
     two!.process.pause();
     await untilAllRead([one!, two!]);
     await cluster.run(2000);
-    const [slept, before] = [two!.read.length, one!.read.length];
+    const slept = two!.read.length;
+    const before = one!.read.length;
     two!.process.resume();
     await cluster.run(5000);
     await untilShared([one!, two!], [3, 3]);
@@ -333,7 +334,10 @@ test.each(effort([1], [1, 2, 3, 4, 5, 6, 7, 8]))(
 describe('a group', () => {
   const { JoinGroup, FindCoordinator } = KAFKA_APIS;
   const wishes = {
-    ...{ groupId: GROUP, sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 30_000, memberId: '' },
+    groupId: GROUP,
+    sessionTimeoutMs: 30_000,
+    rebalanceTimeoutMs: 30_000,
+    memberId: '',
     protocolType: 'consumer',
     protocols: [{ name: 'range', metadata: encodeUtf8('t') }],
   };

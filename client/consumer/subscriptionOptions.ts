@@ -70,7 +70,10 @@ export function settingsOf(options: GivenOptions): SubscriptionSettings {
   const from = startPosition('option "from" of subscribe()', at);
   checkArgument('Option "from" of subscribe()', from.type, SHARED_START);
   return {
-    ...{ ...DEFAULTS, maxWaitMs: MAX_WAIT_MS, sessionTimeoutMs: SESSION_TIMEOUT_MS, ...checked },
+    ...DEFAULTS,
+    maxWaitMs: MAX_WAIT_MS,
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    ...checked,
     topics: [...new Set(checked.topics)],
     from: from as SubscriptionSettings['from'],
   };

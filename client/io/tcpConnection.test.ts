@@ -30,13 +30,17 @@ test.each([false, true])('large frames are read into their own memory; TLS: %j',
   const { network } = systemWorld(isTls ? writeCertificate(directory, shown, issuer) : null);
   const frames: Uint8Array[] = [];
   const decoder = new FrameDecoder({
-    ...{ maxFrameBytes: 16 * MIB, trustedBytes: 8 * MIB, what: 'response' },
+    maxFrameBytes: 16 * MIB,
+    trustedBytes: 8 * MIB,
+    what: 'response',
     onFrame: (frame, isOwned) => frames.push(isOwned ? frame : frame.slice()),
   });
   let inPlaceBytes = 0;
   const error = await new Promise((onClose) => {
     network.connect(`127.0.0.1:${(server.address() as net.AddressInfo).port}`, {
-      ...{ onClose, onOpen: () => undefined, onDrain: () => undefined },
+      onClose,
+      onOpen: () => undefined,
+      onDrain: () => undefined,
       room: () => decoder.room,
       onData: (chunk) => {
         if (chunk.buffer === decoder.room?.buffer) inPlaceBytes += chunk.length;

@@ -34,7 +34,8 @@ const LOG = fc
     { minLength: 1, maxLength: 20, size: 'max' },
   )
   .map((steps) => {
-    let [endOffset, epoch] = [0, 0];
+    let endOffset = 0;
+    let epoch = 0;
     return steps.map(({ gap, election, kept, ...rest }): SourceBatch => {
       const baseOffset = endOffset + gap;
       const slots = isMarker(rest) ? [false] : kept;
@@ -78,7 +79,8 @@ function abortOf(log: readonly SourceBatch[], batch: SourceBatch): SourceBatch |
 }
 
 function expectStorable({ batches, baseOffset, endOffset, epoch }: BatchRun): void {
-  let [next, wasEmpty] = [baseOffset, false];
+  let next = baseOffset;
+  let wasEmpty = false;
   walkBatches(batches, (at) => {
     const batch = batches.subarray(at);
     const isEmpty = recordsCountOf(batch) === 0;
@@ -91,7 +93,8 @@ function expectStorable({ batches, baseOffset, endOffset, epoch }: BatchRun): vo
       spanOf(batch) > FILLED_GAP_MAX,
       isEmpty && wasEmpty,
     ]).toEqual([next, epoch, -1, 0, false, false, false]);
-    [next, wasEmpty] = [nextOffsetOf(batch), isEmpty];
+    next = nextOffsetOf(batch);
+    wasEmpty = isEmpty;
   });
   expect(next).toBe(endOffset);
 }

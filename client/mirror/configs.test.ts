@@ -8,13 +8,20 @@ const of = (configs: Record<string, string>) => mirroredSettings(new Map(Object.
 
 test('mirroredSettings() copies effective configs, but not those of the cluster', () => {
   const copied = {
-    ...{ 'retention.ms': '604800000', 'retention.bytes': '-1', 'cleanup.policy': 'compact,delete' },
-    ...{ 'max.message.bytes': '1048588', 'message.timestamp.type': 'CreateTime' },
+    'retention.ms': '604800000',
+    'retention.bytes': '-1',
+    'cleanup.policy': 'compact,delete',
+    'max.message.bytes': '1048588',
+    'message.timestamp.type': 'CreateTime',
     'segment.ms': '60000',
   };
   const others = {
-    ...{ 'min.insync.replicas': '2', 'local.retention.ms': '5', 'remote.storage.enable': 'true' },
-    ...{ 'segment.bytes': '1073741824', 'flush.ms': '1', 'confluent.tier.enable': 'true' },
+    'min.insync.replicas': '2',
+    'local.retention.ms': '5',
+    'remote.storage.enable': 'true',
+    'segment.bytes': '1073741824',
+    'flush.ms': '1',
+    'confluent.tier.enable': 'true',
   };
   const { settings, skipped } = of({ ...copied, ...others });
   expect([settings, skipped.map(({ name }) => name)]).toEqual([copied, Object.keys(others)]);

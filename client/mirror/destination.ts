@@ -265,7 +265,8 @@ function* inRequests(
     );
     if (filled + share > 1 && changes.length > 0) {
       yield changes;
-      [changes, filled] = [[], 0];
+      changes = [];
+      filled = 0;
     }
     changes.push(...set);
     filled += share;

@@ -18,7 +18,11 @@ function varlong(value: bigint): number[] {
 /** Each record has the key k and the value v. */
 function batchOf(times: readonly bigint[], logTime?: bigint): Uint8Array {
   const batch = encodeSourceBatch({
-    ...{ baseOffset: 0, endOffset: times.length, epoch: 1, producerId: 7, kind: 'plain' },
+    baseOffset: 0,
+    endOffset: times.length,
+    epoch: 1,
+    producerId: 7,
+    kind: 'plain',
     records: times.map((_, offset) => ({ offset, key: 'k', value: 'v', timestampMs: 0 })),
     logAppendTimeMs: logTime === undefined ? undefined : 0,
   });

@@ -329,7 +329,12 @@ export class Connection {
     this.#nextCorrelationId = id + 1 < CORRELATION_MODULUS ? id + 1 : FIRST_CORRELATION_ID;
     const untilMs = this.#world.clock.monotonicMs() + Math.max(timeoutMs, SLOWED_MS_MAX);
     this.#waiting.add(id, {
-      ...{ api, sizeBytes, timeoutMs, untilMs, head, reject },
+      api,
+      sizeBytes,
+      timeoutMs,
+      untilMs,
+      head,
+      reject,
       timer: this.#world.clock.setTimer(timeoutMs, () => this.#timedOut(id)),
       resolve: (value) => resolve(value as Response),
     });

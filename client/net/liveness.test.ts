@@ -115,7 +115,9 @@ test('a longer connectTimeoutMs allows a longer silence', async () => {
 test('an unwell node is left only for one that is well', async () => {
   const { cluster, node, pool, survives } = await waiting({});
   const other = cluster.node(1);
-  [node.isUnwell, other.isUnwell, other.isUp] = [true, true, false];
+  node.isUnwell = true;
+  other.isUnwell = true;
+  other.isUp = false;
   expect(await survives(10_000)).toBe(true);
   other.isUp = true;
   expect(await survives(10_000)).toBe(true);

@@ -155,7 +155,10 @@ export class ConnectionPool {
     let bestRank = rankOf(this.#node(best));
     for (const [address, node] of this.#nodes) {
       const rank = rankOf(node);
-      if (rank < bestRank) [best, bestRank] = [address, rank];
+      if (rank < bestRank) {
+        best = address;
+        bestRank = rank;
+      }
     }
     this.#preferred = best;
     return this.to(best);
@@ -174,7 +177,10 @@ export class ConnectionPool {
     for (const [other, node] of this.#nodes) {
       const rank = rankOf(node);
       const isSame = other === address || (given !== undefined && nodeIdOf(node) === given);
-      if ((isAlone || !isSame) && rank < bestRank) [best, bestRank] = [other, rank];
+      if ((isAlone || !isSame) && rank < bestRank) {
+        best = other;
+        bestRank = rank;
+      }
     }
     return best === null ? null : this.to(best);
   }

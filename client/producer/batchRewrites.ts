@@ -52,7 +52,9 @@ export function withoutInvalid(batch: Bytes, error: WalrusError): Remainder | nu
   while (records.next()) {
     if (invalid.has(records.offsetDelta) || records.sizeBytes > maxRecordBytes) continue;
     indexes.set(records.offsetDelta, builder.count);
-    const [key, value, headers] = [records.key(), records.value(), records.headers()];
+    const key = records.key();
+    const value = records.value();
+    const headers = records.headers();
     if (!builder.append({ key, value, headers, timestampMs: records.timestampMs })) return null;
   }
   if (builder.isEmpty || builder.count === records.count) return null;

@@ -120,7 +120,8 @@ function runsOf(outcomes: Outcome[]): Run[] {
   for (const { claim, outcome, reason } of outcomes.sort(
     (a, b) => a.claim.record.offset - b.claim.record.offset,
   )) {
-    const [last, from] = [runs.at(-1), claim.record.offset];
+    const last = runs.at(-1);
+    const from = claim.record.offset;
     const isAlike =
       last?.lockId === claim.lockId && last.outcome === outcome && last.reason === reason;
     if (isAlike && last.from + last.count === from) last.count = last.claims.push(claim);

@@ -13,9 +13,13 @@ export function failureLog(
   { clock, warn }: ClientWorld,
   group: string,
 ): (error: unknown, job?: JobPlace) => void {
-  let [sinceMs, count] = [-Infinity, 0];
+  let sinceMs = -Infinity;
+  let count = 0;
   return (error, job) => {
-    if (clock.monotonicMs() - sinceMs >= PERIOD_MS) [sinceMs, count] = [clock.monotonicMs(), 0];
+    if (clock.monotonicMs() - sinceMs >= PERIOD_MS) {
+      sinceMs = clock.monotonicMs();
+      count = 0;
+    }
     count += 1;
     if (count > LOGGED_COUNT_MAX) return;
     const what =

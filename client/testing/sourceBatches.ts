@@ -95,7 +95,8 @@ export function plainRecords(batches: Uint8Array): PlainRecord[] {
   const problem = walkBatches(batches, (at) => {
     if (isControl(batches, at)) return;
     for (const record = new RecordIterator(batches, at); record.next();) {
-      const [key, value] = [record.key(), record.value()];
+      const key = record.key();
+      const value = record.value();
       records.push({
         offset: record.offset,
         key: key === null ? '' : decodeUtf8(key),

@@ -77,7 +77,8 @@ function QuotaForm({ user, clientId, limits = {} }: Partial<Quota>): ReactNode {
     const changes = LIMITS.map(
       ({ name }) => [name, numberIn(values(name)) ?? (name in limits ? null : undefined)] as const,
     );
-    const [name, id] = [user ?? values('user'), clientId ?? values('clientId')];
+    const name = user ?? values('user');
+    const id = clientId ?? values('clientId');
     const body = Object.fromEntries(changes);
     if (id === '') await send('PATCH', withQuery('/quotas/-', { user: name }), body);
     else

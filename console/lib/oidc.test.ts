@@ -3,11 +3,9 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { calculatePKCECodeChallenge } from 'oauth4webapi';
 import { beginSignIn, finishSignIn, renewed } from './oidc.ts';
 
-const [SSO, LOGIN, CONSOLE] = [
-  'https://sso.test',
-  'https://login.test',
-  'https://ui.test/console/',
-];
+const SSO = 'https://sso.test';
+const LOGIN = 'https://login.test';
+const CONSOLE = 'https://ui.test/console/';
 const ISSUER = { name: 'corp', url: SSO, clientId: 'ui', scopes: 'openid', tokenOrigin: LOGIN };
 const DISCOVERY = {
   issuer: SSO,

@@ -34,7 +34,8 @@ export interface Credentials {
 /** Prepares the visit to the issuer's `url`. */
 export async function beginSignIn(issuer: SignInIssuer, redirectUri: string): Promise<Attempt> {
   const server = await discover(issuer);
-  const [state, verifier] = [oauth.generateRandomState(), oauth.generateRandomCodeVerifier()];
+  const state = oauth.generateRandomState();
+  const verifier = oauth.generateRandomCodeVerifier();
   const url = new URL(server.authorization_endpoint ?? '');
   if (!['https:', new URL(issuer.url).protocol].includes(url.protocol))
     throw new Error("The issuer's authorization endpoint needs HTTPS");

@@ -48,7 +48,10 @@ async function restore(values: Values): Promise<string> {
     incompletePartitions,
     gapPartitions = 0,
   } = await send<StartedRestore>('POST', PATH, {
-    ...{ topic: values('topic'), as: values('as') || undefined, timeMs, holdsRetention },
+    topic: values('topic'),
+    as: values('as') || undefined,
+    timeMs,
+    holdsRetention,
     withGroups: values('groups') === 'Restore',
   });
   return [

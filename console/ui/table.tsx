@@ -45,7 +45,8 @@ function sorted<Row>(
 ): readonly Row[] {
   if (value === undefined) return rows;
   return rows.toSorted((one, other) => {
-    const [a, b] = [value(one), value(other)];
+    const a = value(one);
+    const b = value(other);
     return sign * (typeof a === 'number' ? a - Number(b) : COLLATOR.compare(a, String(b)));
   });
 }

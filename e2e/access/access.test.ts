@@ -32,7 +32,8 @@ test(
       fs.writeFileSync(path.join(directory, name), text);
       return path.join(directory, name);
     };
-    const [passwordFile, tokenFile] = [fileOf('password', 'right\n'), fileOf('token', 'token\n')];
+    const passwordFile = fileOf('password', 'right\n');
+    const tokenFile = fileOf('token', 'token\n');
     const wrongFile = fileOf('wrong', 'wrong\n');
     const auditFile = path.join(directory, 'audit.log');
 

@@ -25,7 +25,8 @@ const ADMIN = holder('/O=Acme/CN=admin');
 const ANN = `--user ann --password-file ${secret}`;
 const PUT = { type: 'PUT', topic: 'orders', payload: 'x' } as const;
 let node: NodeProcess;
-let [mtls, mesh] = ['', ''];
+let mtls = '';
+let mesh = '';
 
 function holder(subject: string, ...hosts: string[]): string {
   const own = makeCertificate({

@@ -47,7 +47,8 @@ testOfHistory(
   async () => {
     released = await loadReleasedImage(sea.kube, RELEASE.commit);
     await sea.apply({
-      ...{ image: released, drainTimeout: '10s' },
+      image: released,
+      drainTimeout: '10s',
       config: { upgradeHold: '7d', httpApi: true, auditFile: '/audit/log' },
       listeners: { external: [{ name: 'web', type: 'ClusterIP', advertisedPort: 443 }] },
       security: { tls: { clients: 'Optional', nodes: 'Required' } },

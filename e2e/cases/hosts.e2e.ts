@@ -78,8 +78,10 @@ describe('a WalrusCluster under load, whose hosts vanish with their disks', () =
   test(
     'of two at once nothing is given up; when one is back, the node of the other gets a new disk by itself, while the operator is killed after each of its writes',
     async () => {
-      const [disks, before] = [await sea.disks(), await volumes()];
-      const [returning, lost] = [await hostOf(2), await hostOf(4)];
+      const disks = await sea.disks();
+      const before = await volumes();
+      const returning = await hostOf(2);
+      const lost = await hostOf(4);
       let killedAfter: readonly string[] = [];
       const report = await sea.underLoad(
         'lost',

@@ -30,13 +30,16 @@ async function inPod(
     ? []
     : ['--addr', address, '--tls-ca-file', '/id/ca.crt'];
   const container = {
-    ...{ name: 'walrus', image: sea.image },
+    name: 'walrus',
+    image: sea.image,
     args: [...command.split(' '), ...target],
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: [{ name: 'id', mountPath: '/id' }],
   };
   const spec = {
-    ...{ restartPolicy: 'Never', containers: [container], serviceAccountName: account },
+    restartPolicy: 'Never',
+    containers: [container],
+    serviceAccountName: account,
     securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
     volumes: [{ name: 'id', projected: { sources } }],
   };

@@ -62,7 +62,8 @@ describe('installed with kubectl', () => {
     expect(nodes.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3, 4, 5]);
     expect(nodes.filter(({ role }) => role === 'Voter')).toHaveLength(5);
     expect((await reef.pod(1)).metadata.uid).toBe(first.metadata.uid);
-    const [fourth, fifth] = [await reef.pod(4), await reef.pod(5)];
+    const fourth = await reef.pod(4);
+    const fifth = await reef.pod(5);
     expect(createdMs(fifth)).toBeGreaterThanOrEqual(readyMs(fourth));
   });
 });

@@ -6,7 +6,8 @@ const MS_MAX = 500_000;
 const TEST_MS_MAX = 2 * MS_MAX;
 const API_VERSION = 'walrus.io/v1alpha1';
 const RESTRICTED = {
-  ...{ allowPrivilegeEscalation: false, readOnlyRootFilesystem: true },
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
   capabilities: { drop: ['ALL'] },
 };
 
@@ -57,11 +58,17 @@ describe('a WalrusCluster that is secured', () => {
       { name: 'WALRUS_TLS_CA_FILE', value: '/user/ca.crt' },
     ];
     const container = {
-      ...{ name: 'walrus', image: sea.image, args, env, securityContext: RESTRICTED },
+      name: 'walrus',
+      image: sea.image,
+      args,
+      env,
+      securityContext: RESTRICTED,
       volumeMounts: [{ name: 'user', mountPath: '/user' }],
     };
     const spec = {
-      ...{ restartPolicy: 'Never', containers: [container], automountServiceAccountToken: false },
+      restartPolicy: 'Never',
+      containers: [container],
+      automountServiceAccountToken: false,
       securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
       volumes: [{ name: 'user', secret: { secretName } }],
     };

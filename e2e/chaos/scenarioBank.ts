@@ -53,7 +53,8 @@ class Bank {
 
   async work(teller: number): Promise<void> {
     for (let count = 1; this.isOpen; count += 1) {
-      const [name, startMs] = [`${teller}/${count}`, performance.now()];
+      const name = `${teller}/${count}`;
+      const startMs = performance.now();
       const outcome = await this.#transfer(teller, name, count % ABORT_EVERY !== 0);
       this.outcomes.set(name, outcome);
       if (outcome === 'committed') this.servedMs[teller] = startMs;

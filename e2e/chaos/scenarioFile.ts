@@ -54,7 +54,8 @@ export async function runFile(
   const killedNodeIds: number[] = [];
   const killedAt: number[] = [];
   const problems: string[] = [];
-  let [produceMs, consumeMs] = [0, 0];
+  let produceMs = 0;
+  let consumeMs = 0;
   let received = '';
   try {
     const startMs = performance.now();

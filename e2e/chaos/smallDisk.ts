@@ -41,7 +41,8 @@ export class SmallDisk {
   /** @throws {Error} when the machine lacks what it takes. */
   static mount(directory: string): SmallDisk {
     if (process.env[INSIDE] === undefined) throw new Error('it takes root on Linux');
-    const [image, mountPoint] = [path.join(directory, 'disk.ext4'), path.join(directory, 'disk')];
+    const image = path.join(directory, 'disk.ext4');
+    const mountPoint = path.join(directory, 'disk');
     fs.mkdirSync(mountPoint, { recursive: true });
     fs.writeFileSync(image, '');
     fs.truncateSync(image, SIZE_BYTES);

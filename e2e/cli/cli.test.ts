@@ -69,7 +69,8 @@ async function walrusProcess(args: readonly string[], input: string): Promise<Ou
     env: { ...process.env, WALRUS_ADDR: address },
     timeout: COMMAND_MS_MAX,
   });
-  let [out, err] = ['', ''];
+  let out = '';
+  let err = '';
   child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
   child.stderr.on('data', (chunk: Buffer) => (err += chunk.toString()));
   child.stdin.on('error', () => undefined); // a command that fails does not read on

@@ -118,7 +118,8 @@ test('a context supplies addresses and credentials, and only together', async ()
   for (const name of ['right', 'wrong']) {
     await shell(`context set ${name} --addr ${addr} --user ann --password-file ${fileWith(name)}`);
   }
-  const [served, rejected] = [/^0 TOPIC/, /^[1-9].*password/];
+  const served = /^0 TOPIC/;
+  const rejected = /^[1-9].*password/;
   process.env['WALRUS_PASSWORD'] = 'of another cluster';
   expect(await shell('topic list --context right')).toMatch(served);
   expect(await shell('context use wrong')).toMatch(/^0/);

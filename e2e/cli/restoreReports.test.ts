@@ -31,7 +31,10 @@ test(
     const [client = 0, peer = 0, http = 0] = await freePorts(3);
     const failures: string[] = [];
     const node = new NodeProcess({
-      ...{ nodeId: 1, command: [WALRUS, 'node'], ports: { client, peer, http }, logDir },
+      nodeId: 1,
+      command: [WALRUS, 'node'],
+      ports: { client, peer, http },
+      logDir,
       dataDir: path.join(logDir, 'node'),
       onUnexpectedEnd: (message) => failures.push(message),
     });

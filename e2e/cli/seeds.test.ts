@@ -14,7 +14,10 @@ const WITHIN_MS = 60_000;
 async function nodeIn(logDir: string, nodeId: number, failures: string[]): Promise<NodeProcess> {
   const [client = 0, peer = 0, http = 0] = await freePorts(3);
   return new NodeProcess({
-    ...{ nodeId, command: [WALRUS, 'node'], ports: { client, peer, http }, logDir },
+    nodeId,
+    command: [WALRUS, 'node'],
+    ports: { client, peer, http },
+    logDir,
     dataDir: path.join(logDir, `node-${nodeId}`),
     onUnexpectedEnd: (message) => failures.push(message),
   });
@@ -33,10 +36,8 @@ test(
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-seeds-'));
     const store = fs.mkdtempSync(path.join(directory, 'store-'));
     const failures: string[] = [];
-    const [empty, old] = [
-      await nodeIn(directory, 1, failures),
-      await nodeIn(directory, 2, failures),
-    ];
+    const empty = await nodeIn(directory, 1, failures);
+    const old = await nodeIn(directory, 2, failures);
     const flags = ['--restore-from', store, '--seeds', `${empty.peerAddress},${old.peerAddress}`];
     try {
       old.start(['--object-store', store]);

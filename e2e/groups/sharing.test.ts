@@ -91,7 +91,8 @@ testInFull(
       }
       await producer.close();
     })();
-    const [one, two] = [new Member(cluster.addresses), new Member(cluster.addresses)];
+    const one = new Member(cluster.addresses);
+    const two = new Member(cluster.addresses);
     members.push(one, two);
     await waitFor('two members share', SHARED_MS_MAX, async () => (await shares()) === '3,3');
     await pause(3000);

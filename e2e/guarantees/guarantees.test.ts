@@ -106,7 +106,8 @@ testInFull(
     await untilWhole();
     const [one, two, three] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
     const options = { topic: 'alone', deliveryTimeoutMs: 8000 };
-    const [fresh, active] = [await client.producer(options), await client.producer(options)];
+    const fresh = await client.producer(options);
+    const active = await client.producer(options);
     await active.deliver({ value: 'has a producer id' });
     await Promise.all([one.kill(), two.kill()]);
     const why = /quorum|majority|metadata leader/;

@@ -47,7 +47,8 @@ const KCAT: KafkaClient = {
 /** A program of this folder. */
 function program(name: string, codecs: readonly Codec[], command: Command): KafkaClient {
   return {
-    ...{ name, codecs },
+    name,
+    codecs,
     produce: (...args) => [...command, 'produce', ...args],
     consume: (address, group, topics) => [...command, 'consume', address, group, ...topics],
   };

@@ -103,7 +103,9 @@ class GroupTrial {
     await watched;
     const { repeatsCount, problems } = this.#deliveries;
     return {
-      ...{ writtenCount: this.#acknowledged.length, repeatsCount, pausesMs },
+      writtenCount: this.#acknowledged.length,
+      repeatsCount,
+      pausesMs,
       problems: [...problems, ...unanswered, ...missing],
     };
   }

@@ -84,7 +84,8 @@ class QueueTrial {
   }
 
   async run(jobCount: number): Promise<Outcome> {
-    const [{ name }, { cluster, client }] = [this.#kind, this.#place];
+    const { name } = this.#kind;
+    const { cluster, client } = this.#place;
     const deadLetterTopic = `${name}.dead`;
     const configs = {
       'share.auto.offset.reset': 'earliest',
@@ -151,7 +152,8 @@ class QueueTrial {
   }
 
   #startWorker(): void {
-    const [{ name, command }, { cluster, directory }] = [this.#kind, this.#place];
+    const { name, command } = this.#kind;
+    const { cluster, directory } = this.#place;
     const onDone = (job: string): void => {
       this.#done.add(job);
       this.#runCount += 1;

@@ -93,7 +93,9 @@ export async function startKafka(
   const java = javaCommand(javaFolder);
   const start = async (index: number): Promise<KafkaBroker> => {
     const at = (group: number): string => `${HOST}:${ports[group * count + index] ?? 0}`;
-    const [address, controller, saslAddress] = [at(0), at(1), at(2)];
+    const address = at(0);
+    const controller = at(1);
+    const saslAddress = at(2);
     const addressOf = (name: string): string => at(names.indexOf(name));
     const listeners = names
       .filter((name) => name !== 'CONTROLLER')

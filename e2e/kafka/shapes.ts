@@ -135,10 +135,8 @@ export async function runShapes(run: Run, readers: readonly Reader[]): Promise<v
   await readAll('hole-at-end');
   for (const topic of topics) await write(client, topic, ['later=1']);
   await waitFor('the tombstones that were last are gone', WAIT_MS_MAX, async () => {
-    const [some, none] = [
-      await linesOf(client, 'present-tombstone'),
-      await linesOf(client, 'present-all-deleted'),
-    ];
+    const some = await linesOf(client, 'present-tombstone');
+    const none = await linesOf(client, 'present-all-deleted');
     return some.length === 3 && none.length === 1;
   });
   await readAll('hole-within');

@@ -41,8 +41,11 @@ testInFull(
     const nodes = [1, 2, 3].map((nodeId, index) => {
       const [client = 0, peer = 0, http = 0, outside = 0] = ports.slice(4 * index);
       const node = new NodeProcess({
-        ...{ nodeId, command: WALRUS, ports: { client, peer, http } },
-        ...{ dataDir: path.join(directory, `data-${nodeId}`), logDir: directory },
+        nodeId,
+        command: WALRUS,
+        ports: { client, peer, http },
+        dataDir: path.join(directory, `data-${nodeId}`),
+        logDir: directory,
         onUnexpectedEnd: () => undefined,
       });
       cleanups.push(() => node.kill());

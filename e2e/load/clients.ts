@@ -69,7 +69,11 @@ export class LoadClients {
     this.readers = plan.topics.map((topic) => new LogReader({ world, addresses, topic }));
     this.#writers = plan.writers.map(({ writer, topic, kind }) => {
       const options = {
-        ...{ writer, world, addresses, topic, perSecond: PER_SECOND },
+        writer,
+        world,
+        addresses,
+        topic,
+        perSecond: PER_SECOND,
         recordBytesMax: RECORD_BYTES_MAX,
         onAcknowledged: (ack: Acknowledgement) => onAcknowledged(writer, ack),
       };

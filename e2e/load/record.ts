@@ -36,7 +36,8 @@ export function encodeRecord({ writer, sequence }: RecordName, sizeBytes: number
 export function decodeRecord(value: Uint8Array): RecordName | null {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   if (bytes.length < RECORD_HEADER_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
-  const [writer, sequence] = [bytes.readUInt32LE(4), bytes.readUInt32LE(8)];
+  const writer = bytes.readUInt32LE(4);
+  const sequence = bytes.readUInt32LE(8);
   const filler = bytes.subarray(RECORD_HEADER_BYTES);
   if (!filler.equals(fillerOf(writer, sequence, filler.length))) return null;
   return { writer, sequence };

@@ -230,7 +230,8 @@ describe('operators on a real API server', () => {
       return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
     };
     const renewed = (await list('leases', SYSTEM))[0]?.metadata.resourceVersion;
-    const [before, startedMs] = [await requests(), performance.now()];
+    const before = await requests();
+    const startedMs = performance.now();
     let renewals = 0;
     let seen = renewed;
     await waitFor('the lease is renewed', MS_MAX, async () => {

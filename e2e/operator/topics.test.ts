@@ -30,11 +30,16 @@ const TEST_MS_MAX = 120_000;
 const WAIT_MS_MAX = 60_000;
 const LEASE = 'system/operators';
 const METADATA = {
-  ...{ namespace: 'ocean', uid: 'u', resourceVersion: '1', generation: 1 },
+  namespace: 'ocean',
+  uid: 'u',
+  resourceVersion: '1',
+  generation: 1,
   creationTimestamp: '2026-01-01T00:00:00Z',
 };
 const CLUSTER = {
-  ...{ apiVersion: API_VERSION, kind: KIND, spec: { paused: false } },
+  apiVersion: API_VERSION,
+  kind: KIND,
+  spec: { paused: false },
   metadata: { ...METADATA, name: 'sea', annotations: { [OPERATOR_ANNOTATION]: LEASE } },
 } as unknown as WalrusCluster;
 
@@ -74,7 +79,11 @@ function reconciler(): TopicReconciler {
   const world = { api, term, logger: SILENT, clock: new RealClock() };
   return new TopicReconciler({
     mirrors: { selecting: () => [] },
-    ...{ ...world, deleted, lease: LEASE, connect: connectTopics, resyncMs: 1000 },
+    ...world,
+    deleted,
+    lease: LEASE,
+    connect: connectTopics,
+    resyncMs: 1000,
     applier: new Applier({ ...world, admin: {} as never }),
     events: new EventRecorder({ ...world, identity: 'a' }),
   });
@@ -90,7 +99,8 @@ const ACCESS = { tls: null, signIn: null };
 /** One pass. @returns the status, as far as it is not about times. */
 async function pass(spec: Partial<WalrusTopic['spec']>): Promise<Said> {
   const topic = {
-    ...{ apiVersion: API_VERSION, kind: 'WalrusTopic' },
+    apiVersion: API_VERSION,
+    kind: 'WalrusTopic',
     metadata: { ...METADATA, name: 'orders' },
     spec: { cluster: 'sea', deletionPolicy: 'Delete', ...spec },
     ...(status === undefined ? {} : { status }),
@@ -120,7 +130,9 @@ test(
       return !said.startsWith('Refused Not available yet');
     });
     expect(await pass({ partitions: 2, settings })).toEqual({
-      ...{ partitions: 2, ...settings, said: 'AsDeclared' },
+      partitions: 2,
+      ...settings,
+      said: 'AsDeclared',
       appliedSettings: ['retention', 'maxRecordBytes'],
     });
     const usual = (await client.admin.describeDefaultConfigs()).maxRecordBytes?.value;
@@ -168,7 +180,10 @@ test(
     const api = { request } as KubeApi;
     const world = { api, term, logger: SILENT, clock: new RealClock() };
     const users = new UserReconciler({
-      ...{ ...world, lease: LEASE, connect: connectTopics, resyncMs: 1000 },
+      ...world,
+      lease: LEASE,
+      connect: connectTopics,
+      resyncMs: 1000,
       applier: new Applier({ ...world, admin: {} as never }),
       events: new EventRecorder({ ...world, identity: 'a' }),
     });

@@ -78,7 +78,8 @@ function churn(
 ): Promise<JobReport[]> {
   const caFile = path.join(directory, 'tls', 'ca.crt');
   const reports = Object.entries(JOBS).map(async ([name, job]) => {
-    let [index, failedCount] = [0, 0];
+    let index = 0;
+    let failedCount = 0;
     for (; performance.now() < endMs; index += 1) {
       const address = addresses[index % addresses.length] ?? '';
       try {

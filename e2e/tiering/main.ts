@@ -132,8 +132,11 @@ async function original(): Promise<void> {
 async function startNode(nodeId: number, command: string[]): Promise<NodeProcess> {
   const [client = 0, peer = 0, http = 0] = await freePorts(3);
   const node = new NodeProcess({
-    ...{ nodeId, command: [WALRUS, ...command], ports: { client, peer, http } },
-    ...{ dataDir: path.join(directory, `node-${nodeId}`), logDir: directory },
+    nodeId,
+    command: [WALRUS, ...command],
+    ports: { client, peer, http },
+    dataDir: path.join(directory, `node-${nodeId}`),
+    logDir: directory,
     onUnexpectedEnd: (message) => assert.fail(message),
   });
   running.push(node);
@@ -177,7 +180,8 @@ async function rehearsal(): Promise<void> {
       .map((each) => each.split('\n')[0]);
     await server.sdk.deleteObject({ Bucket, Key: missing });
     await server.sdk.putObject({ Bucket, Key: truncated, Body: 'short' });
-    const [quick, deep] = [await verify(), await verify('--deep')];
+    const quick = await verify();
+    const deep = await verify('--deep');
     assert.deepEqual([quick.code, deep.code], [1, 1]);
     assert.match(quick.err, /the backup is damaged/);
     const { code, out } = await walrus(first.clientAddress, ['verify', 'log']);

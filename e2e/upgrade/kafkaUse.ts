@@ -14,7 +14,8 @@ export const NEW_TOPIC = 'stamped';
 export const NEW_GROUP = 'billing: v2';
 const USER = { name: 'bob', password: 'from the release' };
 const SETTINGS = { retentionMs: 86_400_000, maxRecordBytes: 5000 };
-const [IDLE_GROUP, BUSY_GROUP] = ['idle', 'busy'];
+const IDLE_GROUP = 'idle';
+const BUSY_GROUP = 'busy';
 const PAUSE_MS = 20;
 /** Kafka clients retry these. Any other code would reach the application. */
 const RETRIABLE = new Set<number>([

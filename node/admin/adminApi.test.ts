@@ -431,7 +431,7 @@ describe('can-restart', () => {
     // It is only said when the copies of the node that came back are whole.
     for (const segment of scenario.segments(victim!)) {
       const { host } = victim!.parts!;
-      const end = segment.endOffset ?? leader.parts!.host.committedOffset(segment);
+      const end = segment.endOffset ?? leader.parts!.host.highWatermark(segment);
       expect(host.replica(segment.segmentId)?.tail ?? segment.baseOffset).toBeGreaterThanOrEqual(
         end,
       );

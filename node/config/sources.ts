@@ -27,10 +27,18 @@ export interface CommandFlags {
 const SWITCHES = ['print-config', 'help'];
 /** Variables with the prefix of Walrus that other commands use. */
 const OTHER_VARIABLES = [
-  ...['WALRUS_CONFIG', 'WALRUS_ADDR', 'WALRUS_TLS', 'WALRUS_TLS_SERVER_NAME'],
-  ...['WALRUS_USER', 'WALRUS_PASSWORD', 'WALRUS_PASSWORD_FILE', 'WALRUS_NEW_PASSWORD'],
-  ...['WALRUS_TOKEN', 'WALRUS_TOKEN_FILE'],
-  ...['WALRUS_ADMIN_TOKEN', 'WALRUS_CONTEXT'],
+  'WALRUS_CONFIG',
+  'WALRUS_ADDR',
+  'WALRUS_TLS',
+  'WALRUS_TLS_SERVER_NAME',
+  'WALRUS_USER',
+  'WALRUS_PASSWORD',
+  'WALRUS_PASSWORD_FILE',
+  'WALRUS_NEW_PASSWORD',
+  'WALRUS_TOKEN',
+  'WALRUS_TOKEN_FILE',
+  'WALRUS_ADMIN_TOKEN',
+  'WALRUS_CONTEXT',
 ];
 /** How much of an unknown name a message repeats. */
 const SHOWN_LENGTH = 60;

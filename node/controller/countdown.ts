@@ -24,7 +24,8 @@ export class Countdown {
 
   /** The time left at the present rate; null while nothing is known. */
   get remainingMs(): number | null {
-    const [first, last] = [this.#samples[0], this.#samples.at(-1)];
+    const first = this.#samples[0];
+    const last = this.#samples.at(-1);
     if (first === undefined || last === undefined) return null;
     const gone = first.bytes - last.bytes;
     return gone <= 0 ? null : Math.round((last.bytes / gone) * (last.atMs - first.atMs));

@@ -22,7 +22,9 @@ async function start(kind: 'zone' | 'host', places: string, { seed = 1, metadata
       .map(({ id }) => cluster.machines[nodeOfServer(id) - 1]!)
       .sort((a, b) => a.nodeId - b.nodeId);
   return {
-    ...{ cluster, leader, voters },
+    cluster,
+    leader,
+    voters,
     spread: () => voters().map(placeOf).sort().join(''),
     at: (place: string) => cluster.machines.filter((machine) => placeOf(machine) === place),
   };

@@ -76,7 +76,9 @@ test('a lost voter is removed before its place is filled, so that a majority of 
 });
 
 describe('with fewer voters wanted, nextMembershipChange()', () => {
-  const [FIRST, LEADER, LAST] = [1, 2, 5];
+  const FIRST = 1;
+  const LEADER = 2;
+  const LAST = 5;
 
   interface Heard {
     readonly answered: readonly number[];

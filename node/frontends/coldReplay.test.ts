@@ -35,7 +35,9 @@ test.each([
     const world = await new TieredCluster({ nodeCount: 1, tiering }).start();
     const next = new Map((await evictedTopics(world, valueBytes)).map((name) => [name, 0]));
     const { traffic } = world.parts.remote.stores;
-    const [call, beforeBytes, startMs] = [world.via(), traffic.downloadedBytes, world.nowMs];
+    const call = world.via();
+    const beforeBytes = traffic.downloadedBytes;
+    const startMs = world.nowMs;
     while (next.size > 0) {
       const topics = [...next].map(([topic, fetchOffset]) => ({
         topic,

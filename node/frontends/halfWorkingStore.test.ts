@@ -32,7 +32,8 @@ const WELL = {
 
 test('small puts do not hide that large ones fail, and both continue', async () => {
   const world = await started(({ sizeBytes }) => (sizeBytes > LARGE_BYTES ? 'Failed' : null));
-  const [large, small] = [await world.topic(EVICTED), await world.topic(EVICTED)];
+  const large = await world.topic(EVICTED);
+  const small = await world.topic(EVICTED);
   await world.fill(large, 5, LARGE_BYTES);
   await world.fill(small, 5, LARGE_BYTES / 2);
   const findings = ['Backups fall behind, and segments stay on the disks'];

@@ -6,10 +6,14 @@ test('each scrape has every value so far, once', async () => {
   const registry = new Registry();
   const add = batchedCounter(registry, 'things_total', 'Things');
   const histogram = new BatchedHistogram({
-    ...{ name: 'size', help: 'Size', buckets: [1], registers: [registry] },
+    name: 'size',
+    help: 'Size',
+    buckets: [1],
+    registers: [registry],
     labelNames: ['kind'],
   });
-  const [small, large] = [histogram.series({ kind: 'a' }), histogram.series({ kind: 'b' })];
+  const small = histogram.series({ kind: 'a' });
+  const large = histogram.series({ kind: 'b' });
   expect(await registry.metrics()).toContain('size_count{kind="b"} 0');
   for (const count of [700, 1400]) {
     for (let i = 0; i < 700; i += 1) {

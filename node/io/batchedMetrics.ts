@@ -16,7 +16,9 @@ export function batchedCounter(
 ): (count: number) => void {
   let pending = 0;
   const counter: Counter = new Counter({
-    ...{ name, help, registers: [registry] },
+    name,
+    help,
+    registers: [registry],
     collect() {
       counter.inc(pending);
       pending = 0;

@@ -110,7 +110,8 @@ test('a new file with the descriptor of a closed one gets its own direct writes'
 
 test('only the last few files keep a second descriptor', () => {
   const files = Array.from({ length: 30 }, (_, i) => disk.create(`file-${i}`));
-  const [opened, closed] = [jest.spyOn(fs, 'openSync'), jest.spyOn(fs, 'closeSync')];
+  const opened = jest.spyOn(fs, 'openSync');
+  const closed = jest.spyOn(fs, 'closeSync');
   for (const each of files)
     for (const at of [0, PAGE_BYTES]) each.writeDirect([Uint8Array.of(1)], at);
   expect([opened.mock.calls.length, closed.mock.calls.length]).toEqual(
@@ -147,7 +148,9 @@ test('a replica that was written directly is whole after a restart', async () =>
   });
   const id = segmentId(1);
   const replica = engine.createReplica({
-    ...{ segmentId: id, token: TOKEN, baseOffset: offset(0) },
+    segmentId: id,
+    token: TOKEN,
+    baseOffset: offset(0),
     producerSnapshot: new Uint8Array(0),
   });
   const sums: number[] = [];

@@ -59,7 +59,11 @@ describe.each([false, true])('with TLS: %s', (isTls) => {
       .get('/stream', (_, response) => void response.write('event'))
       .get('/admin/v1/slow', (_, response) => admin.resolve(response));
     server = await startHttpServer({
-      ...{ host: '127.0.0.1', port: 0, registry: new Registry(), logger: SILENT, routes },
+      host: '127.0.0.1',
+      port: 0,
+      registry: new Registry(),
+      logger: SILENT,
+      routes,
       health: { live: () => OK, ready: () => OK },
       gate: isTls ? await newGate() : null,
       connectionCountMax: COUNT_MAX,

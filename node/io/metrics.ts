@@ -24,8 +24,13 @@ const GROUP_BYTES_BUCKETS = [1024, 4096, 16384, 65536, 262144, 1048576, 4194304]
  */
 const LAG_SAMPLE_MS = 60_000;
 const LAG_STATISTICS = [
-  ...['min_seconds', 'max_seconds', 'mean_seconds', 'stddev_seconds'],
-  ...['p50_seconds', 'p90_seconds', 'p99_seconds'],
+  'min_seconds',
+  'max_seconds',
+  'mean_seconds',
+  'stddev_seconds',
+  'p50_seconds',
+  'p90_seconds',
+  'p99_seconds',
 ];
 /**
  * Errors that clients get through no fault of their own. They exist from the start, because a rate

@@ -115,7 +115,9 @@ for (const sharesBuffer of [true, false]) {
 
     test('writeLast() keeps the order, also of what the system does not take at once', async () => {
       const large = new Uint8Array(20_000_000).map((_byte, i) => i % 251);
-      const [a, b, c] = [encodeUtf8('a'), encodeUtf8('b'), encodeUtf8('c')];
+      const a = encodeUtf8('a');
+      const b = encodeUtf8('b');
+      const c = encodeUtf8('c');
       const pending: number[] = [];
       const answers = [
         (stream: ByteStream) => stream.writeLast?.(a),
@@ -474,7 +476,8 @@ test('while DNS is silent, connections open to the known address, and end if it 
   const ask: AskSystem = (_host, _options, done) => answers.push(done);
   const lookup = jest.spyOn(dns, 'lookup').mockImplementation(ask as never);
   const network = new TcpNetwork();
-  const [first, second] = [new Recorder(), new Recorder()];
+  const first = new Recorder();
+  const second = new Recorder();
   network.connect(`sea-1:${port}`, first);
   answers.shift()?.(null, [{ address: '127.0.0.1', family: 4 }]);
   network.connect(`sea-1:${port}`, second);

@@ -119,7 +119,10 @@ export function registerStoreCounters(
     read: (traffic: StoreTraffic) => Record<string, number>,
   ): Counter =>
     new Counter({
-      ...{ name, help, labelNames: [label], registers: [registry] },
+      name,
+      help,
+      labelNames: [label],
+      registers: [registry],
       collect(): void {
         const traffic = source()?.traffic;
         this.reset();

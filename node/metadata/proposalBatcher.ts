@@ -101,7 +101,9 @@ export class ProposalBatcher<Item, Result> {
   #take(): Batch<Item, Result> {
     const { measure, countMax } = this.#options;
     const batch: Batch<Item, Result> = { items: [], callers: [] };
-    let [totalCount, totalBytes, takenCount] = [0, 0, 0];
+    let totalCount = 0;
+    let totalBytes = 0;
+    let takenCount = 0;
     for (const waiting of this.#waiting) {
       const item = waiting.read();
       if (item !== null) {

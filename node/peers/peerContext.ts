@@ -56,7 +56,8 @@ export const HELLO_TIMEOUT_MS = 5_000;
  */
 export function clusterMismatch(ours: string, theirs: string, peer: string): WalrusError | null {
   if (ours === theirs || ours === '' || theirs === '') return null;
-  const [own, other] = [splitPeerId(ours), splitPeerId(theirs)];
+  const own = splitPeerId(ours);
+  const other = splitPeerId(theirs);
   const problem =
     own.clusterId === other.clusterId
       ? `is separated from this one by a forced recovery (it has had ${generationNumber(other.generation)}, this node ${generationNumber(own.generation)}): see docs/disaster-recovery.md`

@@ -26,7 +26,7 @@ function setUp(isAllowed = true) {
     segmentId: segmentId(between(random, 1, 9)),
     token: randomHex(random, 16),
     diskId: DISK,
-    committedOffset: anyOffset(),
+    highWatermark: anyOffset(),
   });
   return {
     sent,

@@ -180,7 +180,8 @@ function readFields(reader: ByteReader, type: number): Message {
     case TYPE_NUMBERS.RequestVote:
       return readRequestVote(reader, term);
     case TYPE_NUMBERS.RequestVoteResponse: {
-      const [isPreVote, voteGranted] = [reader.bool(), reader.bool()];
+      const isPreVote = reader.bool();
+      const voteGranted = reader.bool();
       return { type: 'RequestVoteResponse', term, isPreVote, voteGranted };
     }
     case TYPE_NUMBERS.AppendEntries:
@@ -203,8 +204,10 @@ function readFields(reader: ByteReader, type: number): Message {
 }
 
 function readRequestVote(reader: ByteReader, term: Term): RequestVote {
-  const [isPreVote, isTransfer] = [reader.bool(), reader.bool()];
-  const [lastLogIndex, lastLogTerm] = [readIndex(reader), readTerm(reader)];
+  const isPreVote = reader.bool();
+  const isTransfer = reader.bool();
+  const lastLogIndex = readIndex(reader);
+  const lastLogTerm = readTerm(reader);
   return { type: 'RequestVote', term, isPreVote, isTransfer, lastLogIndex, lastLogTerm };
 }
 
@@ -222,7 +225,8 @@ function readAppendEntries(reader: ByteReader, term: Term): AppendEntries {
   const prevLogIndex = readIndex(reader);
   let lastTerm = readTerm(reader);
   const prevLogTerm = lastTerm;
-  const [leaderCommit, round] = [readIndex(reader), readNumber(reader)];
+  const leaderCommit = readIndex(reader);
+  const round = readNumber(reader);
   const entries = reader.list(readEntry);
   for (const entry of entries) {
     if (entry.term < lastTerm || entry.term > term) reader.fail('the terms of its entries fall');
@@ -242,7 +246,8 @@ function readOutcome(reader: ByteReader): AppendEntriesResponse['outcome'] {
     case MATCH:
       return { type: 'Match', matchIndex: readIndex(reader) };
     case CONFLICT: {
-      const [rejectedIndex, hintIndex] = [readIndex(reader), readIndex(reader)];
+      const rejectedIndex = readIndex(reader);
+      const hintIndex = readIndex(reader);
       return { type: 'Conflict', rejectedIndex, hintIndex, hintTerm: readTerm(reader) };
     }
     case STALE_TERM:
@@ -253,13 +258,13 @@ function readOutcome(reader: ByteReader): AppendEntriesResponse['outcome'] {
 }
 
 function readInstallSnapshot(reader: ByteReader, messageTerm: Term): InstallSnapshot {
-  const [index, snapshotTerm, configurationIndex] = [
-    readIndex(reader),
-    readTerm(reader),
-    readIndex(reader),
-  ];
+  const index = readIndex(reader);
+  const snapshotTerm = readTerm(reader);
+  const configurationIndex = readIndex(reader);
   const configuration = readConfiguration(reader);
-  const [sizeBytes, checksum, offset] = [readNumber(reader), reader.u32(), readNumber(reader)];
+  const sizeBytes = readNumber(reader);
+  const checksum = reader.u32();
+  const offset = readNumber(reader);
   const data = reader.bytes();
   if (offset + data.length > sizeBytes) reader.fail('a chunk goes beyond the end of the snapshot');
   return {
@@ -272,7 +277,9 @@ function readInstallSnapshot(reader: ByteReader, messageTerm: Term): InstallSnap
 }
 
 function readInstallSnapshotResponse(reader: ByteReader, term: Term): InstallSnapshotResponse {
-  const [round, index, nextOffset] = [readNumber(reader), readIndex(reader), readNumber(reader)];
+  const round = readNumber(reader);
+  const index = readIndex(reader);
+  const nextOffset = readNumber(reader);
   return { type: 'InstallSnapshotResponse', term, round, index, nextOffset };
 }
 

@@ -78,23 +78,6 @@ function dispatch(raft: Raft, event: RaftEvent): void {
     case 'TransferLeadership':
       transferLeadership(raft, event.to);
       return;
-    default:
-      dispatchRare(raft, event);
-  }
-}
-
-type FrequentEvent =
-  | 'Tick'
-  | 'Receive'
-  | 'Propose'
-  | 'Persisted'
-  | 'Applied'
-  | 'ReadIndex'
-  | 'ProposeMembership'
-  | 'TransferLeadership';
-
-function dispatchRare(raft: Raft, event: Exclude<RaftEvent, { type: FrequentEvent }>): void {
-  switch (event.type) {
     case 'SnapshotPersisted':
       snapshotPersisted(raft, event.snapshot);
       return;

@@ -57,9 +57,9 @@ export class AppendReceiver {
 
   /** The leader was told that the high watermark can wait. From now on, it cannot. */
   noteReader(hosted: Hosted): void {
-    const { unreadCommits, leaderAddress, committedOffset, replica } = hosted;
+    const { unreadCommits, leaderAddress, highWatermark, replica } = hosted;
     hosted.unreadCommits = 0;
-    if (unreadCommits < UNREAD_COMMITS || committedOffset >= replica.tail || replica.damage) return;
+    if (unreadCommits < UNREAD_COMMITS || highWatermark >= replica.tail || replica.damage) return;
     if (leaderAddress !== null) this.#respond(leaderAddress, hosted);
   }
 
@@ -116,7 +116,7 @@ export class AppendReceiver {
     const status = this.#store(found, message);
     // A damaged replica accepts nothing more, but may still serve what is intact and committed.
     const isKnown = status === 'OK' || found.replica.damage !== null;
-    if (isKnown) this.#setCommitted(message.segmentId, message.committedOffset);
+    if (isKnown) this.#setCommitted(message.segmentId, message.highWatermark);
     if (status === 'OK') {
       this.#respond(address, found);
     } else {

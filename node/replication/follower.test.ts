@@ -4,7 +4,7 @@ import type { AppendAck } from '../../protocol/peer/append.ts';
 import { Follower, PROBE_TIMEOUT } from './follower.ts';
 
 function ackOf(status: AppendAck['status'], tail: number): AppendAck {
-  const tails = { tail: offset(tail), durableTail: offset(tail), committedOffset: offset(0) };
+  const tails = { tail: offset(tail), durableTail: offset(tail), highWatermark: offset(0) };
   const ids = { segmentId: segmentId(1), token: '', diskId: 'd' };
   return { type: 'AppendAck', ...ids, status, ...tails };
 }

@@ -60,7 +60,7 @@ export class Follower {
   nextOffset: Offset;
   /** Everything below is durable on the member. Never goes back. */
   durableTail: Offset;
-  /** The committed offset that the member last reported, and the last one that was sent to it. */
+  /** The high watermark that the member last reported, and the last one that was sent to it. */
   committedKnown: Offset;
   committedSent: Offset;
   /** When the next message may be sent in `Probe`, or when silence is noticed in `Replicate`. */
@@ -150,7 +150,7 @@ export class Follower {
   /** Takes an answer, which may be an old one. */
   acknowledged(ack: AppendAck, nowMs: number): void {
     if (ack.durableTail > this.durableTail) this.durableTail = ack.durableTail;
-    this.committedKnown = ack.committedOffset; // may go back: a member forgets it when it restarts
+    this.committedKnown = ack.highWatermark; // may go back: a member forgets it when it restarts
     this.#unansweredProbes = 0;
     this.hasReaders = ack.status !== 'UNREAD';
     this.#isRefusing = ack.status === 'UNAVAILABLE';

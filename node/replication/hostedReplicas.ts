@@ -15,12 +15,12 @@ export interface Hosted {
   /** The producers' state up to the tail; null when it must be rebuilt, after a start. */
   producers: ProducerStates | null;
   /** What this node knows to be committed (W5); once sealed, the end. */
-  committedOffset: Offset;
+  highWatermark: Offset;
   /** The leaders that get an answer when `durableTail` moves. */
   leaderAddress: string | null;
   isAckDue: boolean;
   /**
-   * How often `committedOffset` has moved since somebody asked for it, as each reader does before
+   * How often `highWatermark` has moved since somebody asked for it, as each reader does before
    * it waits.
    */
   unreadCommits: number;
@@ -60,7 +60,7 @@ export class HostedReplicas {
     const hosted: Hosted = {
       replica,
       producers,
-      committedOffset: replica.baseOffset,
+      highWatermark: replica.baseOffset,
       leaderAddress: null,
       isAckDue: false,
       unreadCommits: 0,

@@ -9,11 +9,11 @@ export type MemberAnswer = Omit<AppendAck, 'type'>;
 /** Says how far a replica on this disk is. */
 export function answerOf(
   diskId: string,
-  { replica, committedOffset }: { readonly replica: Replica; readonly committedOffset: Offset },
+  { replica, highWatermark }: { readonly replica: Replica; readonly highWatermark: Offset },
   status: AppendStatus,
 ): MemberAnswer {
   const { segmentId, token, tail, durableTail } = replica;
-  return { segmentId, token, diskId, status, tail, durableTail, committedOffset };
+  return { segmentId, token, diskId, status, tail, durableTail, highWatermark };
 }
 
 /** The answer to a message for which this disk has no replica. */
@@ -23,5 +23,5 @@ export function refusalOf(
   status: AppendStatus,
 ): MemberAnswer {
   const none = offset(0);
-  return { segmentId, token, diskId, status, tail: none, durableTail: none, committedOffset: none };
+  return { segmentId, token, diskId, status, tail: none, durableTail: none, highWatermark: none };
 }

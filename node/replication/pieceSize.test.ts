@@ -3,7 +3,10 @@ import { PieceSize } from './pieceSize.ts';
 
 /** Two copies share a link, and each asks for its next piece when one arrives. */
 function copyOver(bytesPerMs: number, roundTripMs: number) {
-  let [nowMs, linkFreeMs, bytes, queueMs] = [0, 0, 0, 0];
+  let nowMs = 0;
+  let linkFreeMs = 0;
+  let bytes = 0;
+  let queueMs = 0;
   const size = new PieceSize({ monotonicMs: () => nowMs });
   const request = () => {
     const piece = size.next();

@@ -28,7 +28,8 @@ test('version 3 is read and written as release 0.4.0 did', () => {
       'a47e8d0300010000006680c6a47e8d030001000000186580c6a47e8d03000b00000000000000020a0002' +
       '0402001e6680c6a47e8d03000a00000000000000000a0002140210020c02040200',
   );
-  const [a, b] = [1_000_000_000_000_101, 1_000_000_000_000_102];
+  const a = 1_000_000_000_000_101;
+  const b = 1_000_000_000_000_102;
   expect(decodeSnapshot(bytes).transactions).toEqual({
     open: [
       { producerId: b, firstOffset: 8 },

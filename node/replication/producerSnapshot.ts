@@ -138,7 +138,9 @@ function readReleasedEntry(reader: ByteReader): ProducerEntry {
   const producerId = reader.u64();
   const epoch = reader.u16();
   const batches = reader.list((r) => {
-    const [baseSequence, lastSequence, baseOffset] = [r.u32(), r.u32(), r.u64()];
+    const baseSequence = r.u32();
+    const lastSequence = r.u32();
+    const baseOffset = r.u64();
     if (Math.max(baseSequence, lastSequence) >= SEQUENCE_MODULUS || baseOffset >= OFFSET_LIMIT) {
       r.fail(`a batch of producer ${producerId} is out of range`);
     }

@@ -184,7 +184,7 @@ describe('AppendReceiver.handleAppend()', () => {
     world.clock.run();
     statuses.length = 0;
     const append = (batches: Uint8Array): void => {
-      const at = { committedOffset: offset(0), firstOffset: offset(0) };
+      const at = { highWatermark: offset(0), firstOffset: offset(0) };
       host.receiver.handleAppend('one:1', { type: 'Append', ...header, ...at, batches });
     };
     const replica = host.replica(segment.segmentId)!;

@@ -40,7 +40,7 @@ export interface Copy {
   readonly producerSnapshot: Uint8Array;
 }
 
-type CommittedListener = (segmentId: SegmentId, committedOffset: Offset) => void;
+type CommittedListener = (segmentId: SegmentId, highWatermark: Offset) => void;
 
 const BUDGET_INTERVAL_MS = 10_000;
 
@@ -117,11 +117,11 @@ export class ReplicaHost {
    * The offset below which this node may serve an open segment; the segment's base when it knows
    * nothing.
    */
-  committedOffset(segment: SegmentRecord): Offset {
+  highWatermark(segment: SegmentRecord): Offset {
     const hosted = this.#replicas.find(segment.segmentId);
     if (hosted === undefined) return segment.baseOffset;
     this.receiver.noteReader(hosted);
-    const bound = segment.endOffset ?? hosted.committedOffset;
+    const bound = segment.endOffset ?? hosted.highWatermark;
     return offset(Math.min(bound, hosted.replica.tail));
   }
 
@@ -134,8 +134,8 @@ export class ReplicaHost {
    * The leader of the local replica, or a message from the leader, reports what is committed. The
    * value never goes back.
    */
-  setCommitted(segmentId: SegmentId, committedOffset: Offset): void {
-    if (this.#commit(segmentId, committedOffset)) this.#commitCount += 1;
+  setCommitted(segmentId: SegmentId, highWatermark: Offset): void {
+    if (this.#commit(segmentId, highWatermark)) this.#commitCount += 1;
   }
 
   /** The metadata say where the segment ends. */
@@ -144,12 +144,12 @@ export class ReplicaHost {
   }
 
   /** @returns whether that is news */
-  #commit(segmentId: SegmentId, committedOffset: Offset): boolean {
+  #commit(segmentId: SegmentId, highWatermark: Offset): boolean {
     const hosted = this.#replicas.find(segmentId);
-    if (hosted === undefined || committedOffset <= hosted.committedOffset) return false;
-    hosted.committedOffset = committedOffset;
+    if (hosted === undefined || highWatermark <= hosted.highWatermark) return false;
+    hosted.highWatermark = highWatermark;
     hosted.unreadCommits += 1;
-    this.#onCommitted(segmentId, offset(Math.min(committedOffset, hosted.replica.tail)));
+    this.#onCommitted(segmentId, offset(Math.min(highWatermark, hosted.replica.tail)));
     return true;
   }
 
@@ -331,7 +331,7 @@ export class ReplicaHost {
     range: { maxBytes: number; limit?: Offset; buffers?: BufferSource },
   ): ReadResult {
     const replica = this.replica(segment.segmentId);
-    const limit = range.limit ?? this.committedOffset(segment);
+    const limit = range.limit ?? this.highWatermark(segment);
     if (replica === undefined || (from > replica.tail && from < limit)) {
       const what = `segment ${segment.segmentId} from offset ${from}`;
       throw new WalrusError(

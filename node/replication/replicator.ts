@@ -51,7 +51,7 @@ export interface ReplicatorOptions {
   ): void;
   sendOpen(to: ReplicaPlace, open: Omit<Open, 'type'>): void;
   /** Of the leader, now. */
-  committedOffset(): Offset;
+  highWatermark(): Offset;
   /** The leader's copy cannot be read. */
   onUnreadable(error: WalrusError): void;
 }
@@ -112,14 +112,14 @@ export class Replicator {
   }
 
   #awaitsCommitted({ hasReaders, committedSent }: Follower): boolean {
-    return hasReaders && committedSent < this.#options.committedOffset();
+    return hasReaders && committedSent < this.#options.highWatermark();
   }
 
   /** Notes which members were needed, and tells them soon, unless an append does it first. */
   committedMoved(): void {
-    const committedOffset = this.#options.committedOffset();
+    const highWatermark = this.#options.highWatermark();
     for (const follower of this.followers) {
-      follower.isSpare = follower.durableTail < committedOffset;
+      follower.isSpare = follower.durableTail < highWatermark;
       if (follower.hasReaders) this.#tickIn(TICK_MS);
     }
   }
@@ -138,7 +138,7 @@ export class Replicator {
     });
   }
 
-  /** Sends what was held back, or the committed offset, to members that no append has reached. */
+  /** Sends what was held back, or the high watermark, to members that no append has reached. */
   #serveIdle(): void {
     const now = this.#options.clock.monotonicMs();
     let waitMs = Infinity;
@@ -178,7 +178,7 @@ export class Replicator {
     else if (follower.hasOutstanding || follower.durableTail < follower.nextOffset) {
       follower.timedOut();
       this.#probe(follower);
-    } else if (follower.committedKnown < this.#options.committedOffset()) {
+    } else if (follower.committedKnown < this.#options.highWatermark()) {
       this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
     }
   }
@@ -195,7 +195,7 @@ export class Replicator {
     const { clock, replica, segment } = this.#options;
     const now = clock.monotonicMs();
     // A lone record goes to all members at once, so that the faster ones decide its latency.
-    const isLone = replica.tail - this.#options.committedOffset() <= 1;
+    const isLone = replica.tail - this.#options.highWatermark() <= 1;
     const mayHold = !this.#isHurried && !isLone && segment.ackQuorum > 1;
     const freshBytes = this.#freshBytes;
     this.#isHurried = false;
@@ -300,11 +300,11 @@ export class Replicator {
       segmentId: this.#options.segment.segmentId,
       token: this.#options.segment.token,
       diskId: follower.place.diskId,
-      committedOffset: this.#options.committedOffset(),
+      highWatermark: this.#options.highWatermark(),
       firstOffset: follower.nextOffset,
     };
     follower.sent(what.endOffset, what.sizeBytes, this.#options.clock.monotonicMs());
-    follower.committedSent = header.committedOffset;
+    follower.committedSent = header.highWatermark;
     this.#options.sendAppend(follower.place, header, batches, onReleased);
   }
 

@@ -112,7 +112,7 @@ function ack(node: number, rest: Partial<AppendAck> = {}): void {
     status: 'OK',
     tail,
     durableTail: tail,
-    committedOffset: BASE,
+    highWatermark: BASE,
     ...rest,
   });
 }
@@ -184,7 +184,7 @@ describe('append()', () => {
     expect(answers).toEqual([]);
     ack(3, { tail: offset(104), durableTail: offset(102) });
     expect(answers).toEqual([100]);
-    expect(leader.committedOffset).toBe(102);
+    expect(leader.highWatermark).toBe(102);
     ack(2, { tail: offset(104) });
     expect(answers).toEqual([100, 102]);
   });
@@ -322,7 +322,7 @@ describe('members that lag', () => {
     expect(sent.find(({ to }) => to === 2)).toMatchObject({ offsets: [102] });
   });
 
-  test('an idle member hears of the committed offset by itself', async () => {
+  test('an idle member hears of the high watermark by itself', async () => {
     await openMembers();
     append();
     await scheduler.run(scheduler.nowMs + 1);
@@ -331,7 +331,7 @@ describe('members that lag', () => {
     ack(3);
     sent = [];
     await scheduler.run(scheduler.nowMs + 10);
-    expect(sent.map(({ to, header }) => [to, header.committedOffset])).toEqual([
+    expect(sent.map(({ to, header }) => [to, header.highWatermark])).toEqual([
       [2, 102],
       [3, 102],
     ]);
@@ -339,7 +339,7 @@ describe('members that lag', () => {
 });
 
 describe('the end', () => {
-  test('closing waits for what is under way, then freezes at the committed offset', async () => {
+  test('closing waits for what is under way, then freezes at the high watermark', async () => {
     await openMembers();
     append();
     let isDrained = false;
@@ -533,7 +533,7 @@ describe('a leader with nothing unanswered', () => {
     append();
     await pass(1);
     replica.sync();
-    for (const member of [2, 3]) ack(member, { committedOffset: leader.tail });
+    for (const member of [2, 3]) ack(member, { highWatermark: leader.tail });
     await pass(LEADER_TIMER_MS);
     sent = [];
   });

@@ -5,7 +5,7 @@
  * Invariants:
  * - A SegmentLeader lives as long as the process and its segment (W1); it is never made for a
  *   segment that an earlier process life led.
- * - committedOffset never goes back, and every acknowledgement lies at or below it (W5).
+ * - highWatermark never goes back, and every acknowledgement lies at or below it (W5).
  * - Once frozen it acknowledges nothing more until the seal is known from the metadata.
  * - It acknowledges only while its write lease holds; safety does not rest on that, fencing does.
  *
@@ -67,7 +67,7 @@ export interface RecordRoom {
 
 export interface SegmentLeaderOptions extends Omit<
   ReplicatorOptions,
-  'committedOffset' | 'onUnreadable'
+  'highWatermark' | 'onUnreadable'
 > {
   readonly producers: ProducerStates;
   readonly room: RecordRoom;
@@ -75,8 +75,8 @@ export interface SegmentLeaderOptions extends Omit<
   readonly unsettled?: Set<SegmentLeader>;
   /** Whether the metadata names this leader and the node's session is fresh at this moment. */
   isLeaseHeld(): boolean;
-  /** The committed offset moved. */
-  onCommitted(committedOffset: Offset): void;
+  /** The high watermark moved. */
+  onCommitted(highWatermark: Offset): void;
   /**
    * A member was fenced, or this node's disk failed. The leader stays frozen, and a recovery
    * decides.
@@ -97,7 +97,7 @@ export class SegmentLeader {
   };
   #timer: Timer | null = null;
   #state: LeaderState = 'Open';
-  #committedOffset: Offset;
+  #highWatermark: Offset;
   /** The end of the last batch that was acknowledged. */
   #acknowledgedOffset = 0;
   #recordCount = 0;
@@ -111,11 +111,11 @@ export class SegmentLeader {
     this.#options = options;
     this.segment = segment;
     this.#replica = replica;
-    this.#committedOffset = segment.baseOffset;
+    this.#highWatermark = segment.baseOffset;
     replica.onDurable(() => this.#advance());
     this.#replicator = new Replicator({
       ...options,
-      committedOffset: () => this.#committedOffset,
+      highWatermark: () => this.#highWatermark,
       onUnreadable: (error) => this.#depose(error), // another member must serve
     });
     this.#startTimer();
@@ -125,8 +125,8 @@ export class SegmentLeader {
     return this.#state;
   }
 
-  get committedOffset(): Offset {
-    return this.#committedOffset;
+  get highWatermark(): Offset {
+    return this.#highWatermark;
   }
 
   /**
@@ -134,7 +134,7 @@ export class SegmentLeader {
    * waits for all, a quorum for batches that the leader alone has acknowledged, otherwise none.
    */
   get awaitedMemberCount(): number {
-    if (this.#acknowledgedOffset > this.#committedOffset) return this.segment.ackQuorum;
+    if (this.#acknowledgedOffset > this.#highWatermark) return this.segment.ackQuorum;
     if (this.#pending.allButOne.size > 0) return this.followers.length;
     return this.#pending.all.size > 0 ? 1 + this.followers.length : 0;
   }
@@ -265,8 +265,8 @@ export class SegmentLeader {
   #advance(): void {
     if (this.#state === 'Frozen' || this.#state === 'Ended') return;
     const reached = this.#reachedBy(this.segment.ackQuorum);
-    if (reached > this.#committedOffset) {
-      this.#committedOffset = reached;
+    if (reached > this.#highWatermark) {
+      this.#highWatermark = reached;
       this.#options.onCommitted(reached);
       this.#replicator.committedMoved();
     }
@@ -292,9 +292,9 @@ export class SegmentLeader {
     switch (acks) {
       case 'leader':
         // A closing segment promises nothing that its seal might cut off.
-        return this.#state === 'Open' ? this.#replica.durableTail : this.#committedOffset;
+        return this.#state === 'Open' ? this.#replica.durableTail : this.#highWatermark;
       case 'quorum':
-        return this.#committedOffset;
+        return this.#highWatermark;
       case 'allButOne':
         return this.#reachedBy(Math.max(this.followers.length, this.segment.ackQuorum));
       case 'all':
@@ -310,7 +310,7 @@ export class SegmentLeader {
       return;
     }
     for (const acks of ACK_LEVELS) this.#answerReached(this.#pending[acks], acks);
-    const isDrained = this.#committedOffset === this.#replica.tail && this.awaitedMemberCount === 0;
+    const isDrained = this.#highWatermark === this.#replica.tail && this.awaitedMemberCount === 0;
     if (this.#state === 'Closing' && isDrained) this.#onDrained?.();
   }
 
@@ -378,9 +378,9 @@ export class SegmentLeader {
     );
     this.#state = 'Frozen';
     this.#onDrained = null;
-    const digest = this.#replica.digestAt(this.#committedOffset);
-    assert(digest !== null, 'The committed offset is a batch boundary of the leader');
-    return { tail: this.#committedOffset, digest };
+    const digest = this.#replica.digestAt(this.#highWatermark);
+    assert(digest !== null, 'The high watermark is a batch boundary of the leader');
+    return { tail: this.#highWatermark, digest };
   }
 
   /**
@@ -398,7 +398,7 @@ export class SegmentLeader {
     this.#replicator.stop();
     this.#onDrained = null;
     this.#replica.onDurable(null); // or the replica would keep this leader and its producers alive
-    const keepsCommitted = endOffset === null || isLossy || endOffset >= this.#committedOffset;
+    const keepsCommitted = endOffset === null || isLossy || endOffset >= this.#highWatermark;
     assert(keepsCommitted, 'A clean seal never ends below what was committed');
     this.#answerAll(endOffset ?? this.segment.baseOffset);
   }

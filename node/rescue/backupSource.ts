@@ -183,7 +183,8 @@ async function historyOf(
   };
   const highest = assertDefined(all.at(-1), 'There is a backup');
   const newest = all.reduce((a, b) => (b.atMs >= a.atMs ? b : a));
-  let [last, known] = [highest, await knownTo(highest)];
+  let last = highest;
+  let known = await knownTo(highest);
   // Within one history, the index counts, because clocks can be put back.
   if (last !== newest && !isAmong(known?.backups ?? [])(newest))
     [last, known] = [newest, await knownTo(newest)];

@@ -18,7 +18,8 @@ export function outcomesOf(batches: Iterable<Uint8Array>): (batch: Uint8Array) =
     if (baseOffsetOf(batch) !== expected) firstOffsets.clear();
     expected = nextOffsetOf(batch);
     if (!isOfTransaction(batch)) continue;
-    const [producerId, marker] = [producerIdOf(batch), markerOf(batch)];
+    const producerId = producerIdOf(batch);
+    const marker = markerOf(batch);
     const first = firstOffsets.get(producerId);
     if (marker !== null) {
       if (first !== undefined) outcomes.set(first, marker.isCommitted ? 'committed' : 'aborted');

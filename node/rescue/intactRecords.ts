@@ -44,7 +44,8 @@ function tryRead(replica: Replica, { from, to }: OffsetRange, maxBytes: number):
 /** Finds where damage ends, which may be millions of offsets later, by exponential search. */
 function afterDamage(replica: Replica, { from, to }: OffsetRange): Offset {
   const isBad = (at: number): boolean => tryRead(replica, { from: offset(at), to }, 1) === null;
-  let [bad, good] = [from as number, from + 1];
+  let bad = from as number;
+  let good = from + 1;
   while (good < to && isBad(good)) [bad, good] = [good, Math.min(to, 2 * good - from)];
   while (good - bad > 1) {
     const middle = bad + Math.floor((good - bad) / 2);

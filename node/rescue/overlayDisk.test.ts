@@ -26,9 +26,11 @@ test.each([1, 2, 3, 4, 5])(
     const random = new SeededRandom(seed);
     const source = diskWithFile();
     const { operations } = source.counts;
-    const [overlay, model] = [new OverlayDisk(source), diskWithFile()];
+    const overlay = new OverlayDisk(source);
+    const model = diskWithFile();
     for (let step = 1; step <= 30; step += 1) {
-      const [at, from] = [between(random, 0, 15_000), between(random, 0, 15_000)];
+      const at = between(random, 0, 15_000);
+      const from = between(random, 0, 15_000);
       const bytes = chance(random, 0.2)
         ? null
         : new Uint8Array(between(random, 1, 5000)).fill(step);

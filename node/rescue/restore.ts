@@ -209,7 +209,12 @@ function refound(backup: LoadedBackup, founding: Founding): RestoreReport {
   const heldTopicIds = source.holdsRetention === true ? topicIds : state.tiering.heldTopicIds;
   state.tiering = { ...NO_TIERING, ancestors, heldTopicIds };
   return {
-    ...{ clusterId, backupAtMs, name, incomplete, offsetGap, isCut: cuts.length > 0 },
+    clusterId,
+    backupAtMs,
+    name,
+    incomplete,
+    offsetGap,
+    isCut: cuts.length > 0,
     newer: origin.passedOver,
     missingSnapshots: backup.missingSnapshots ?? [],
     tailBytes: spans.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),

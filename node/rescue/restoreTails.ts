@@ -55,7 +55,8 @@ export interface Outlook {
 /** What the tails have by their indexes. @throws {WalrusError} As `restoreTails`. */
 export async function indexedRuns(reading: Reading): Promise<Outlook> {
   const { store, backup } = reading;
-  const [reader, promised] = [new TailReader(store, backup), promisedRuns(backup)];
+  const reader = new TailReader(store, backup);
+  const promised = promisedRuns(backup);
   const runs = new Map<SegmentId, Run>();
   const download = unlessDamaged(reading, (tail) => reader.piecesOf(tail));
   for await (const pieces of inOrder(backup.manifest.tails, TAILS_AT_ONCE, download)) {

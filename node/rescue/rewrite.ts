@@ -302,7 +302,8 @@ function balanceOf(
   let keptRecords = 0;
   const lost: { from: Offset; to: Offset }[] = [];
   for (const { segment, run } of found) {
-    const [from, to] = [offset(Math.max(start, run.to)), segment.endOffset ?? run.to];
+    const from = offset(Math.max(start, run.to));
+    const to = segment.endOffset ?? run.to;
     keptRecords += from - Math.max(start, run.from);
     if (to <= from) continue;
     const last = lost.at(-1);

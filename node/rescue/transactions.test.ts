@@ -104,7 +104,8 @@ test('a dump has only committed records, unless it is asked for all', () => {
     const storage = openStorage({ disk, clock, random: cluster.random, sync: 'none' });
     const lines: (string | null)[] = [];
     const options = {
-      ...{ topics: [topic], isUncommitted },
+      topics: [topic],
+      isUncommitted,
       onDamage: () => lines.push('damage'),
       onUndecided: ({ count }: { count: number }) => lines.push(`${count} undecided`),
     };

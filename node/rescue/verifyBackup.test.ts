@@ -121,7 +121,8 @@ test("a restored cluster's backup needs the objects of its original", async () =
   const copy = await world.restored({ nodeCount: 1 });
   await copy.until(() => copy.metadata.tiering.isEnabled);
   await copy.backUp();
-  const [{ objects }, source] = [copy.store, sourceOf(copy)];
+  const { objects } = copy.store;
+  const source = sourceOf(copy);
   assert.deepEqual((await verify(objects, 'Deep', { source })).verification.verdict, 'Intact');
   const [key = ''] = world.keysIn('topics');
   assert.deepEqual((await verify(without(objects, key), 'Quick', { source })).damaged, [

@@ -30,14 +30,20 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   InitProducer: {},
   Produce: { ...TOPIC, acks: 'quorum', timeoutMs: 100, batches: new Uint8Array(0) },
   Fetch: {
-    ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 1000 },
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxBytes: 1000,
     partitions: [{ ...TOPIC, offset: offset(0) }],
   },
   ListOffsets: { ...TOPIC, at: { type: 'latest' } },
   CommitPositions: { group: 'readers', positions: [{ ...TOPIC, offset: offset(0) }] },
   JoinGroup: {
-    ...{ group: 'readers', memberId: '', clientName: 'test', sessionTimeoutMs: 1000 },
-    ...{ topics: [{ topic: 'orders', partitionsCount: 1 }], reading: [] },
+    group: 'readers',
+    memberId: '',
+    clientName: 'test',
+    sessionTimeoutMs: 1000,
+    topics: [{ topic: 'orders', partitionsCount: 1 }],
+    reading: [],
   },
   Heartbeat: { group: 'readers', memberId: '', generation: 0, positions: [] },
   LeaveGroup: { group: 'readers', memberId: '' },
@@ -321,8 +327,12 @@ describe('with access control on', () => {
     await stage.signIn(stage.binary(), 'ann', 'right');
     await stage.run(61_000);
     const refusal = {
-      ...{ category: 'audit', event: 'refusal', user: 'b?ob?', outcome: 'refused' },
-      ...{ what: 'CreateTopic', on: 'Create on topic orders' },
+      category: 'audit',
+      event: 'refusal',
+      user: 'b?ob?',
+      outcome: 'refused',
+      what: 'CreateTopic',
+      on: 'Create on topic orders',
     };
     const byCertificate = { event: 'sign-in', outcome: 'done', what: 'certificate' };
     expect(stage.audit).toEqual([

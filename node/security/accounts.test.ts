@@ -27,7 +27,9 @@ async function started(options?: ConstructorParameters<typeof SecuredNode>[1]) {
 
 /** Connects as ann in each protocol. The function says which of the connections are served. */
 async function connections(node: SecuredNode, password = 'right') {
-  const [binary, kafka, text] = [node.binary(), node.kafka(), node.text(null)];
+  const binary = node.binary();
+  const kafka = node.kafka();
+  const text = node.text(null);
   await node.signIn(binary, 'ann', password);
   await node.wait(node.sasl(kafka, 'PLAIN', { password }));
   await node.wait(text.ask(`AUTH ann ${password}`));

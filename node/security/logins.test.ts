@@ -24,7 +24,9 @@ function requiring(policy: Partial<LoginPolicy> = {}): Promise<SecuredNode> {
 
 test('a client is served only after its login, and dropped without one', async () => {
   const node = await requiring();
-  const [ann, idle, kafka] = [node.binary(), node.kafka(), node.kafka()];
+  const ann = node.binary();
+  const idle = node.kafka();
+  const kafka = node.kafka();
   expect(await node.outcome(ann, LIST)).toBe('AUTHENTICATION_FAILED');
   await expect(node.wait(kafka.call(KAFKA_APIS.Metadata, 9, {}))).rejects.toMatchObject({
     code: 'CONNECTION_FAILED',

@@ -8,7 +8,8 @@ import { SecuredNode } from '../frontends/testing/securedNode.ts';
 import { onCluster, onGroup, onTopic } from './guard.ts';
 
 const { ListGroups, OffsetCommit, OffsetDelete, OffsetFetch } = KAFKA_APIS;
-const [groupId, group] = ['readers', 'readers'];
+const groupId = 'readers';
+const group = 'readers';
 const NAMES = ['orders', 'secret'];
 const TOPICS = NAMES.map((name) => ({
   name,

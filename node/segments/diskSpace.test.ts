@@ -33,12 +33,15 @@ test('nextLevel() ends a level only where there is clearly more room than where 
   const levels = [100, 99, 100, 149, 150, 99, 10, 9, 10, 14, 15, 149, 150, 5, 200].map(
     (roomBytes) => (level = nextLevel(level, roomBytes, marks)),
   );
-  const [e, l, f] = ['Enough', 'Low', 'Full'];
+  const e = 'Enough';
+  const l = 'Low';
+  const f = 'Full';
   expect(levels).toEqual([e, l, l, l, e, l, l, f, f, f, l, l, e, f, e]);
 });
 
 test('a level that changes every second applies at once, and is logged once', () => {
-  let [seconds, roomBytes] = [0, 0];
+  let seconds = 0;
+  let roomBytes = 0;
   const lines: string[] = [];
   const space = new DiskSpace({
     self: { nodeId: 1 },

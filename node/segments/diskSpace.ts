@@ -117,7 +117,8 @@ export class DiskSpace {
   }
 
   #log(roomBytes: number, nowMs: number): void {
-    const [level, last] = [this.#level, this.#logged];
+    const level = this.#level;
+    const last = this.#logged;
     if (SEVERITY[level] < SEVERITY[last.level] && nowMs - last.seenMs < SETTLED_MS) return;
     this.#logged = { level, seenMs: nowMs };
     if (level === last.level) return;

@@ -28,7 +28,8 @@ export class FillForecast {
 
   /** null: it does not fill, or has not been watched for long enough. */
   secondsUntilFull(): number | null {
-    const [first, last] = [this.#samples[0], this.#samples.at(-1)];
+    const first = this.#samples[0];
+    const last = this.#samples.at(-1);
     if (first === undefined || last === undefined || first === last) return null;
     const filledBytes = first.roomBytes - last.roomBytes;
     if (filledBytes < GROWTH_BYTES_MIN) return null;

@@ -40,13 +40,13 @@ export function* replicaReport(reporter: Omit<Reporter, 'raft' | 'space'>): Slic
   };
 }
 
-function trailingFollowers({ segment, followers, committedOffset }: SegmentLeader): Shortfall[] {
+function trailingFollowers({ segment, followers, highWatermark }: SegmentLeader): Shortfall[] {
   return followers
-    .filter(({ durableTail }) => durableTail < committedOffset)
+    .filter(({ durableTail }) => durableTail < highWatermark)
     .map(({ place, durableTail }) => ({
       segmentId: segment.segmentId,
       nodeId: place.nodeId,
       tail: durableTail,
-      end: committedOffset,
+      end: highWatermark,
     }));
 }

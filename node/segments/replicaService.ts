@@ -133,7 +133,7 @@ class ReplicaService {
     const replica = this.#host.replica(segmentId);
     if (segment === undefined || replica === undefined) return [];
     try {
-      const sizeBytes = replica.sizeAt(this.#host.committedOffset(segment));
+      const sizeBytes = replica.sizeAt(this.#host.highWatermark(segment));
       return sizeBytes === null ? [] : [{ segmentId, sizeBytes }];
     } catch (error) {
       if (!isWalrusError(error)) throw error;

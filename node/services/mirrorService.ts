@@ -77,7 +77,8 @@ export class MirrorService extends Service {
     principal: Principal,
     request: CreateMirrorRequest,
   ): Promise<{ readonly topicId: number }> {
-    const [create, alter] = [onTopic('Create', request.name), onTopic('Alter', request.name)];
+    const create = onTopic('Create', request.name);
+    const alter = onTopic('Alter', request.name);
     const audited = this.guard.authorizeChange(principal, 'CreateMirror', create, alter);
     return await audited(() => this.backend.mirrors.create(request));
   }

@@ -57,8 +57,11 @@ test('each record of every protocol is counted once, and open segments have a si
   const stored = await node.wait(client.admin.topicSize('mixed'));
   client.abort();
   expect(await countsOf('mixed')).toEqual({
-    ...{ ...NO_TRAFFIC, recordsIn: 3, bytesIn: sizeBytes },
-    ...{ recordsOut: 7, bytesOut: 2 * sizeBytes + 'one'.length },
+    ...NO_TRAFFIC,
+    recordsIn: 3,
+    bytesIn: sizeBytes,
+    recordsOut: 7,
+    bytesOut: 2 * sizeBytes + 'one'.length,
   });
   const { sizes, nodes } = await describeAs('root');
   expect(sizes.find(({ topic }) => topic === 'mixed')?.sizeBytes).toBe(stored.sizeBytes);

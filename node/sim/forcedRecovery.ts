@@ -148,7 +148,8 @@ class RecoveryRun {
     await this.#untilRestored();
     const { length } = history.appends;
     await this.#write();
-    const [before, after] = [history.appends.slice(0, length), history.appends.slice(length)];
+    const before = history.appends.slice(0, length);
+    const after = history.appends.slice(length);
     for (const machine of cluster.machines) {
       checkKept({ held, before, after }, await this.#readAll(machine));
     }
@@ -187,7 +188,8 @@ class RecoveryRun {
     const { segmentId, offset } = pick(random, held);
     const spots = batchSpots(survivor, segmentId);
     const at = spots.findLastIndex(({ baseOffset }) => baseOffset <= offset);
-    const [spot, next] = [spots[at], spots[at + 1]];
+    const spot = spots[at];
+    const next = spots[at + 1];
     if (spot?.isProven !== true || next === undefined) return held;
     rotBody(survivor, spot);
     return held.filter(

@@ -119,7 +119,11 @@ export class GroupUser {
     this.#startedCount += 1;
     const process = new SimProcess();
     const options: MemberOptions = {
-      ...{ cluster, clients, process, topic: this.#topic, partitionCount: partitions.length },
+      cluster,
+      clients,
+      process,
+      topic: this.#topic,
+      partitionCount: partitions.length,
       random: this.#random.fork(),
       clock: new SimClock(cluster.scheduler, process, { offsetMs: 1_700_000_000_000 }),
       name: `member-${this.#startedCount}`,

@@ -111,7 +111,8 @@ async function replaceDisk(world: BankWorld, machine: Machine): Promise<void> {
   machine.disk.wipe();
   machine.replaceDisk = true;
   await start(world, machine);
-  const [lost, announced] = [lostCount() - before, risk?.irreplaceable.segments ?? 0];
+  const lost = lostCount() - before;
+  const announced = risk?.irreplaceable.segments ?? 0;
   if (lost <= announced) return;
   const what = `the disk of node ${machine.nodeId} took ${lost} segments with it`;
   throw new Violation('SignalsTrue', `${what}, but ${announced} were called irreplaceable`);

@@ -82,7 +82,8 @@ export class KafkaMember implements SharingMember {
   }
 
   get #claim() {
-    const [memberId, generationId] = [this.#memberId, this.#generationId];
+    const memberId = this.#memberId;
+    const generationId = this.#generationId;
     return { ...GROUP, memberId, generationId, groupInstanceId: this.#groupInstanceId };
   }
 
@@ -101,7 +102,9 @@ export class KafkaMember implements SharingMember {
   async #join(): Promise<Joined | null> {
     const { topic, random } = this.#options;
     const request = {
-      ...{ ...this.#claim, sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: REBALANCE_MS },
+      ...this.#claim,
+      sessionTimeoutMs: SESSION_MS,
+      rebalanceTimeoutMs: REBALANCE_MS,
       protocolType: 'consumer',
       protocols: [{ name: 'range', metadata: encodeUtf8(topic) }],
     };
@@ -192,7 +195,9 @@ export class KafkaMember implements SharingMember {
   async #commit(generationIdOrMemberEpoch = this.#generationId): Promise<boolean> {
     if (this.#positions.size === 0) return true;
     const partitions = [...this.#positions].map(([partitionIndex, committedOffset]) => ({
-      ...{ partitionIndex, committedOffset, committedMetadata: null },
+      partitionIndex,
+      committedOffset,
+      committedMetadata: null,
     }));
     const topics = [{ name: this.#options.topic, partitions }];
     const request = { ...this.#claim, generationIdOrMemberEpoch, topics };

@@ -17,7 +17,8 @@ test('a leader drains and another leaves while a transaction is open, which then
   await world.start();
   const { cluster, clients } = world;
   const { name: topic } = await world.create({});
-  const [open, ended] = [new KafkaTransactor(world, 'a', 1), new KafkaTransactor(world, 'b', 2)];
+  const open = new KafkaTransactor(world, 'a', 1);
+  const ended = new KafkaTransactor(world, 'b', 2);
   const leaderOf = (): Machine | undefined => {
     const metadata = metadataOf(cluster);
     return metadata && machineOf(cluster, unsealedSegment(metadata, topic, 0)?.leader.nodeId ?? 0);

@@ -92,7 +92,7 @@ export class PipeliningUser {
     const leader = machine.parts?.segments
       .leaders()
       .find(({ segment }) => segment.segmentId === open.segmentId);
-    const end = leader?.committedOffset ?? open.baseOffset;
+    const end = leader?.highWatermark ?? open.baseOffset;
     const { portOf } = new ServerPorts(clients, (bug) => cluster.bugs.push(bug));
     const reader = {
       cluster,

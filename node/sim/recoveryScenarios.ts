@@ -165,7 +165,7 @@ export function failedSync(stage: Stage): number | null {
     stage.later(100, () => startAgain(broken));
   };
   const whenAcknowledged = (cached: number): void => {
-    const committed = leader.parts?.host.committedOffset(segment) ?? 0;
+    const committed = leader.parts?.host.highWatermark(segment) ?? 0;
     if (committed >= cached) loseBoth();
     else stage.later(POLL_MS, () => whenAcknowledged(cached));
   };

@@ -54,8 +54,10 @@ export function isRollBackDetectable(
   image: SimDiskState,
 ): boolean {
   const now = machine.disk.snapshotState();
-  const [own, then] = [bootsOf(now)?.own, bootsOf(image)?.own];
-  const [disk, diskThen] = [superblockOf(now), superblockOf(image)];
+  const own = bootsOf(now)?.own;
+  const then = bootsOf(image)?.own;
+  const disk = superblockOf(now);
+  const diskThen = superblockOf(image);
   if (!machine.isServing || !own || !then || !disk || !diskThen) return false;
   if (own.epoch <= then.epoch || disk.bootEpoch <= diskThen.bootEpoch) return false;
   const id = serverId(disk.nodeId, disk.diskId);

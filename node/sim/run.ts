@@ -104,7 +104,8 @@ class SimRun {
     this.#seed = seed;
     this.#random = new SeededRandom(seed);
     this.#plan = drawPlan(this.#random, focus);
-    const [plan, bucket] = [drawStorePlan(seed, focus), new Bucket(seed)];
+    const plan = drawStorePlan(seed, focus);
+    const bucket = new Bucket(seed);
     this.#cluster = new SimCluster({
       seed: this.#random.uint32(),
       ...this.#plan,
@@ -211,9 +212,13 @@ class SimRun {
     const watermarks = this.#watermarkReader(partitions);
     for (const client of [...producers, ...readers, watermarks]) client.start();
     this.#nemesis.start();
-    const [textUser, library] = [this.#textUser(), this.#libraryUser()];
-    const [pipelining, bank] = [this.#pipeliningUser(), new BankUser(this.#world, this.#plan)];
-    const [retention, group, workloads] = [this.#retention, this.#group, this.#workloads];
+    const textUser = this.#textUser();
+    const library = this.#libraryUser();
+    const pipelining = this.#pipeliningUser();
+    const bank = new BankUser(this.#world, this.#plan);
+    const retention = this.#retention;
+    const group = this.#group;
+    const workloads = this.#workloads;
     const users = { textUser, library, pipelining, bank, retention, group, workloads };
     for (const user of [...Object.values(users), this.#store]) user?.start();
     const unfinished = (): string[] => [

@@ -324,7 +324,8 @@ describe('binary clients of a cluster', () => {
   test('MarkDiskLost says what it would mean, is refused while the node is up, and may be repeated', async () => {
     const at = await world();
     await threeVoters(at);
-    const [one, victim] = [at.client(at.machines[0]!), at.machines[1]!];
+    const one = at.client(at.machines[0]!);
+    const victim = at.machines[1]!;
     await at.wait(one.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
     const { diskId } = victim.parts!.self;
     const mark = (confirm: boolean, id = diskId) =>

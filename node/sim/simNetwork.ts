@@ -220,9 +220,11 @@ export class SimNetwork {
  * As in the real handshake, nodes of different clusters learn only each other's id and standing.
  */
 function shakeHands(sender: Endpoint, receiver: Endpoint): boolean {
-  const [from, to] = [sender.membership, receiver.membership];
+  const from = sender.membership;
+  const to = receiver.membership;
   if (from === undefined || to === undefined) return true;
-  const [theirs, ours] = [from.clusterId(), to.clusterId()];
+  const theirs = from.clusterId();
+  const ours = to.clusterId();
   if (clusterMismatch(ours, theirs, sender.identity.address) === null) return true;
   const refusal = { clusterId: ours, address: receiver.identity.address, standing: to.standing() };
   to.onMismatch({ clusterId: theirs, address: sender.identity.address, standing: null });

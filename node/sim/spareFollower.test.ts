@@ -46,13 +46,13 @@ test('a follower learns the high watermark late without readers, and promptly wi
   const { cluster, stream, segment } = await start();
   const { host } = cluster.machines[segment.leader.nodeId % 3]!.parts!;
   let known = 0;
-  host.onCommitted((_, committedOffset) => (known = committedOffset));
+  host.onCommitted((_, highWatermark) => (known = highWatermark));
   await stream(100);
   await cluster.run(50);
   await stream(1);
   await cluster.run(50);
   expect(known).toBe(200);
-  host.committedOffset(segment); // as a fetch does before it waits
+  host.highWatermark(segment); // as a fetch does before it waits
   await cluster.run(HOLD_MS_MAX + 2 * SLACK_MS);
   expect(known).toBe(202);
   await stream(1);

@@ -168,8 +168,14 @@ test('an emptied disk without addresses creates no second cluster in place of th
   const disk = new SimDisk({ random: random.fork(), clock: new ManualClock() });
   const start = (replaceDisk: boolean): Promise<boolean> =>
     new DiskPreparation({
-      ...{ disk, random, logger: SILENT, nodeId: nodeId(1), clusterId: '' },
-      ...{ joins: false, replaceDisk, entry: {} as unknown as ClusterEntry }, // it asks nobody
+      disk,
+      random,
+      logger: SILENT,
+      nodeId: nodeId(1),
+      clusterId: '',
+      joins: false,
+      replaceDisk,
+      entry: {} as unknown as ClusterEntry, // it asks nobody
       generation: generationOn(disk, random),
     }).prepare();
   await expect(start(true)).rejects.toThrow(/second cluster. Add --seeds or --join/);

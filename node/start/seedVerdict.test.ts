@@ -7,8 +7,14 @@ const SETTINGS = { seeds: ['n1', 'n2'], clusterId: '', restore };
 
 function seed(nodeId: number, differs: Partial<SeedState> = {}): SeedState {
   return {
-    ...{ nodeId, address: `n${nodeId}`, isEmpty: true, replaceDisk: false },
-    ...{ flags: foundingFlagsOf(SETTINGS), clusterId: '', originId: '', hasLeader: false },
+    nodeId,
+    address: `n${nodeId}`,
+    isEmpty: true,
+    replaceDisk: false,
+    flags: foundingFlagsOf(SETTINGS),
+    clusterId: '',
+    originId: '',
+    hasLeader: false,
     ...differs,
   };
 }

@@ -55,7 +55,9 @@ export class Seeding {
     const { nodeId, addresses, replaceDisk, parts } = this.#options;
     const { identity, metadata } = parts() ?? {};
     return {
-      ...{ nodeId, address: addresses.peer, replaceDisk },
+      nodeId,
+      address: addresses.peer,
+      replaceDisk,
       isEmpty: this.#isUndecided,
       flags: foundingFlagsOf(this.#options),
       clusterId: identity?.clusterId ?? '',

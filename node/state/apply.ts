@@ -77,7 +77,6 @@ export function applyCommand(
   return result;
 }
 
-// eslint-disable-next-line complexity, max-lines-per-function -- one case a command: the length is that of the list of commands
 function dispatch(state: MutableMetadata, command: Command): ApplyResult {
   if (isTieringCommand(command)) return applyTiering(state, command);
   switch (command.type) {

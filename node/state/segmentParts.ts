@@ -24,7 +24,9 @@ export interface Part {
 export function* partsOf({ parts, baseOffset }: SegmentRecord): Generator<Part> {
   const numbers = numbersIn(parts ?? []);
   const next = (): number => numbers.next().value ?? 0;
-  let [end, sealedAtMs, sizeBytes] = [Number(baseOffset), 0, 0];
+  let end = Number(baseOffset);
+  let sealedAtMs = 0;
+  let sizeBytes = 0;
   for (const count of numbers) {
     end += count;
     sealedAtMs += 1000 * next();
@@ -34,20 +36,23 @@ export function* partsOf({ parts, baseOffset }: SegmentRecord): Generator<Part> 
 }
 
 function* numbersIn(bytes: Iterable<number>): Generator<number, undefined> {
-  let [value, unit] = [0, 1];
+  let value = 0;
+  let unit = 1;
   for (const byte of bytes) {
     value += (byte % 128) * unit;
     unit *= 128;
     if (byte >= 128) continue;
     yield value;
-    [value, unit] = [0, 1];
+    value = 0;
+    unit = 1;
   }
 }
 
 /** Encodes the parts of the segment that replaces these adjacent sealed ones. */
 export function mergedParts(inputs: readonly SegmentRecord[]): Uint8Array | null {
   const all: Part[] = [];
-  let [latestMs, bytesBefore] = [0, 0];
+  let latestMs = 0;
+  let bytesBefore = 0;
   for (const input of inputs) {
     const end = {
       endOffset: input.endOffset ?? input.baseOffset,

@@ -193,7 +193,8 @@ export class ShareTable {
 
   /** Replaces a record or, without one, removes it. */
   set({ group, topic, partition }: ShareName, progress: ShareProgress | null): void {
-    const [records, key] = [innerMap(this.#byGroup, group), `${topic}/${partition}`];
+    const records = innerMap(this.#byGroup, group);
+    const key = `${topic}/${partition}`;
     this.#count += Number(progress !== null) - Number(records.has(key));
     this.#rangeCount += (progress?.pending.length ?? 0) - (records.get(key)?.pending.length ?? 0);
     this.#keptCount += keptIn(progress).length - keptIn(records.get(key)).length;

@@ -133,7 +133,8 @@ export class TransactionTable {
   /** Replaces a record or, without one, removes it. */
   set(id: string, record: TransactionalId | null): void {
     const before = this.#byId.get(id);
-    const [gone, come] = [transactionsOf(before), transactionsOf(record)];
+    const gone = transactionsOf(before);
+    const come = transactionsOf(record);
     for (const each of without(gone, come)) this.#count(id, each, -1);
     for (const each of without(come, gone)) this.#count(id, each, 1);
     if (before?.open) this.#stage(id, before.open, -1);

@@ -252,7 +252,8 @@ describe('A disk without space', () => {
     trouble.write = 'DISK_FULL';
     world.replica(1).append(makeBatch(1), LEADER);
     steps(world, 20);
-    const [one, other] = [fenced(world, 1, 3), fenced(world, 2, 3)];
+    const one = fenced(world, 1, 3);
+    const other = fenced(world, 2, 3);
     world.engine.deleteReplica(segmentId(3));
     let deleted: unknown = 'waits';
     world.engine.flushCatalog((error) => (deleted = error?.code ?? 'durable'));
@@ -380,7 +381,8 @@ describe('A sync that has failed', () => {
   test('is met by a sync aside and by that of the group, both', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const [path] = world.disk.paths().filter((name) => name.includes('arena-'));
-    const [group, aside] = [world.disk.open(path!), world.disk.open(path!)];
+    const group = world.disk.open(path!);
+    const aside = world.disk.open(path!);
     world.disk.failSyncs();
     expect(codeOf(() => aside.sync())).toBe('DISK_FAILED');
     world.disk.heal();

@@ -19,7 +19,8 @@ test.each([1, 2, 3])('a replica that goes cold behaves as a warm one, seed %d', 
   for (const id of ids) world.create(id, 7);
   for (let round = 0; round < 30; round += 1) {
     if (round % 10 === 9) world.crash();
-    const [warm, cold] = [world.replica(1), world.replica(2)];
+    const warm = world.replica(1);
+    const cold = world.replica(2);
     warm.onDurable(() => undefined);
     const bytes = between(world.random, 1, 30 * seed * KIB);
     const batch = makeBatch(warm.tail, { bytes, timestampMs: round });

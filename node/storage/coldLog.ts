@@ -8,7 +8,10 @@ import type { ReplicaRecord } from './replicaRecord.ts';
 import type { StorageContext } from './storageContext.ts';
 
 /** Positions of the numbers that are read without unpacking, and of the record after them. */
-const [TAIL, SIZE_BYTES, BASE_OFFSET, RECORD] = [0, 1, 2, 3];
+const TAIL = 0;
+const SIZE_BYTES = 1;
+const BASE_OFFSET = 2;
+const RECORD = 3;
 /** A token is stored as four numbers of eight hex digits. */
 const TOKEN_DIGITS = 8;
 const TOKEN_STARTS = [0, 8, 16, 24];

@@ -78,8 +78,10 @@ export function findJournalRecords(file: Uint8Array, tag: Uint8Array): FoundReco
 function decodeRecord(bytes: Uint8Array): FoundRecord {
   const reader = new ByteReader(bytes, 'journal record');
   reader.skip(JOURNAL_TAG_BYTES);
-  const [crc, dataCrc] = [reader.u32(), reader.u32()];
-  const [sequence, firstLive] = [reader.u64(), reader.u64()];
+  const crc = reader.u32();
+  const dataCrc = reader.u32();
+  const sequence = reader.u64();
+  const firstLive = reader.u64();
   const table = new ByteReader(reader.raw(reader.u64() * JOURNAL_ENTRY_BYTES), 'journal record');
   const dataAt = reader.position;
   if (crc32cOfPart(bytes, DATA_CRC_AT, dataAt) !== crc) reader.fail('its checksum is wrong');

@@ -72,7 +72,8 @@ export class StoredReplica implements Replica {
 
   /** Packs the log if it is at rest, and has not been used since the last call. */
   cool(): void {
-    const [log, isUsed] = [this.#log, this.#isUsed];
+    const log = this.#log;
+    const isUsed = this.#isUsed;
     this.#isUsed = false;
     if (isUsed || log instanceof ColdLog || !log.isAtRest || this.damage) return;
     this.#log = new ColdLog(this.#context, log);

@@ -291,7 +291,10 @@ describe('the applier', () => {
     for (const action of actions) expect(await act(action)).toBeInstanceOf(Deposed);
     expect(await write({ type: 'Apply', object: statefulSet('two') })).toBeInstanceOf(Deposed);
     const events = new EventRecorder({
-      ...{ api: client, logger: SILENT, term, identity: 'a' },
+      api: client,
+      logger: SILENT,
+      term,
+      identity: 'a',
       clock: new SimClock(scheduler, new SimProcess(), { offsetMs: 0 }),
     });
     const event = { type: 'Normal' as const, reason: 'R', message: 'm' };
@@ -315,7 +318,10 @@ test('whatever it asks of the API server ends with its term', async () => {
   });
   await outcome((applier) => applier.writeStatus(cluster(), {} as WalrusClusterStatus));
   const events = new EventRecorder({
-    ...{ api: client, logger: SILENT, term, identity: 'a' },
+    api: client,
+    logger: SILENT,
+    term,
+    identity: 'a',
     clock: new SimClock(scheduler, new SimProcess(), { offsetMs: 0 }),
   });
   void events.record(cluster(), { type: 'Normal', reason: 'R', message: 'm' });
@@ -326,7 +332,10 @@ test('whatever it asks of the API server ends with its term', async () => {
 describe('the recorder of events', () => {
   function recorder(identity = 'a'): EventRecorder {
     return new EventRecorder({
-      ...{ api: client, logger: SILENT, term, identity },
+      api: client,
+      logger: SILENT,
+      term,
+      identity,
       clock: new SimClock(scheduler, new SimProcess(), { offsetMs: 0 }),
     });
   }

@@ -149,7 +149,6 @@ export class Applier {
   }
 
   /** Logs what was done, but not what was refused. */
-  // eslint-disable-next-line complexity -- a flat switch
   async #act(observed: Observed, action: RiskyAction): Promise<void> {
     const { cluster } = observed;
     switch (action.type) {

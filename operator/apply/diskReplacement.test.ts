@@ -8,8 +8,14 @@ import type { RiskyAction } from '../plan/types.ts';
 import { checkBudgetClosed, replaceDisk } from './diskReplacement.ts';
 
 const ACTION: RiskyAction & { type: 'ReplaceDisk' } = {
-  ...{ type: 'ReplaceDisk', ordinal: 2, diskId: 'd2', isByWord: false, isHostGone: true },
-  ...{ name: 'sea-2', uid: 'p2', resourceVersion: '7' },
+  type: 'ReplaceDisk',
+  ordinal: 2,
+  diskId: 'd2',
+  isByWord: false,
+  isHostGone: true,
+  name: 'sea-2',
+  uid: 'p2',
+  resourceVersion: '7',
   claim: { name: 'data-sea-2', uid: 'c2', volumeName: 'v2' },
 };
 

@@ -80,10 +80,17 @@ export class EventRecorder {
     const now = clock.wallMs();
     const time = new Date(now).toISOString();
     return {
-      ...{ apiVersion: EVENT.apiVersion, kind: EVENT.kind, type, reason, action: reason },
+      apiVersion: EVENT.apiVersion,
+      kind: EVENT.kind,
+      type,
+      reason,
+      action: reason,
       message: cutText(message, MESSAGE_BYTES_MAX),
       involvedObject: { apiVersion, kind, namespace, name, uid, resourceVersion },
-      ...{ firstTimestamp: time, lastTimestamp: time, eventTime: microTime(now), count: 1 },
+      firstTimestamp: time,
+      lastTimestamp: time,
+      eventTime: microTime(now),
+      count: 1,
       source: { component: 'walrus-operator' },
       reportingComponent: 'walrus.io/operator',
       reportingInstance: cutText(identity, INSTANCE_BYTES_MAX),

@@ -103,7 +103,8 @@ export class MirrorChildren {
   }
 
   async #keepAll(): Promise<MirrorJudgement | null> {
-    const [cluster, mirror] = [this.#cluster, this.#mirror];
+    const cluster = this.#cluster;
+    const mirror = this.#mirror;
     const name = workersNameOf(mirror);
     for (const kind of KINDS) {
       const found = await this.#read(kind, name);
@@ -135,7 +136,8 @@ export class MirrorChildren {
 
   async #keepWorkers(): Promise<MirrorJudgement | null> {
     const { api, defaults } = this.#options;
-    const [cluster, mirror] = [this.#cluster, this.#mirror];
+    const cluster = this.#cluster;
+    const mirror = this.#mirror;
     const sourceVersion = await this.#sourceVersion();
     if (typeof sourceVersion !== 'string') return sourceVersion;
     const { status } = (this.#found.get(USER_KIND) ?? {}) as Pick<WalrusUser, 'status'>;

@@ -47,7 +47,13 @@ export abstract class DeclaredObjects<T extends Declared> {
     this.options = options;
     const { api, clock, random, logger, namespace } = options;
     this.watch = new ListWatch({
-      ...{ api, clock, random, logger, namespace, kind: kindOf(kind), ifMissing },
+      api,
+      clock,
+      random,
+      logger,
+      namespace,
+      kind: kindOf(kind),
+      ifMissing,
       isOptional: true,
       onChange: (object, before) => {
         if (this.watch.objects.get(keyOf(object)) === object) this.found?.(object as unknown as T);
@@ -84,7 +90,10 @@ export abstract class DeclaredObjects<T extends Declared> {
   protected begin(work: (key: string) => Promise<number | null>): void {
     const { clock, random, onFailure, isSynced } = this.options;
     this.#queue = new WorkQueue({
-      ...{ clock, random, workers: WORKERS, onFailure },
+      clock,
+      random,
+      workers: WORKERS,
+      onFailure,
       work: async (key) => {
         // Objects of a list arrive one by one: all of them decide which one is followed.
         await Promise.resolve();

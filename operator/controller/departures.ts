@@ -17,8 +17,11 @@ const RETRY_MS = 30_000;
 const REFUSED_MAX = 1000;
 /** These are no real answers, or the node has left. The next pass sees what has become of it. */
 const PASSING: ReadonlySet<string> = new Set([
-  ...['NoAnswer', 'TlsFailed'],
-  ...['NoLeader', 'TIMED_OUT', 'UnknownNode'],
+  'NoAnswer',
+  'TlsFailed',
+  'NoLeader',
+  'TIMED_OUT',
+  'UnknownNode',
 ]);
 const TOO_OLD = 'the nodes run a version that cannot decommission nodes, so upgrade them first';
 

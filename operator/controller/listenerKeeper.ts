@@ -28,7 +28,9 @@ export async function keepListeners(
       if (!(error instanceof AdminRefusal)) throw error;
       const { namespace, name } = observed.cluster.metadata;
       logger.log('info', 'clients outside are not told yet where a node is', {
-        ...{ cluster: `${namespace}/${name}`, ordinal: order.ordinal, reason: messageOf(error) },
+        cluster: `${namespace}/${name}`,
+        ordinal: order.ordinal,
+        reason: messageOf(error),
       });
       return false;
     }

@@ -117,7 +117,11 @@ export class Operator {
     const { api, admin, access, clock, random, logger, leaseNamespace, leaseName } = options;
     this.#identity = `${options.identity}_${randomHex(random, IDENTITY_BYTES)}`;
     this.#election = new LeaderElection({
-      ...{ api, clock, random, logger, identity: this.#identity },
+      api,
+      clock,
+      random,
+      logger,
+      identity: this.#identity,
       namespace: leaseNamespace,
       name: leaseName,
       canLead: () => this.isSynced,
@@ -126,7 +130,9 @@ export class Operator {
     });
     this.#clusters = this.#watch(KIND, { keyOf, ifMissing: DEFINITION_MISSING });
     this.#definition = new DefinitionCheck({
-      ...{ api, clock, logger },
+      api,
+      clock,
+      logger,
       isInstalled: () => this.#clusters.isSynced,
     });
     const stores = this.#childWatches();
@@ -230,7 +236,11 @@ export class Operator {
   #watch(kind: string, { keyOf: key, ...options }: Watched): ListWatch {
     const { api, clock, random, logger, namespace } = this.#options;
     return new ListWatch({
-      ...{ api, clock, random, logger, namespace },
+      api,
+      clock,
+      random,
+      logger,
+      namespace,
       ...options,
       kind: kindOf(kind),
       onChange: (object, before) => {
@@ -248,7 +258,12 @@ export class Operator {
   #declaredIn(pods: ListWatch): DeclaredOptions {
     const { api, clock, random, logger, namespace } = this.#options;
     return {
-      ...{ api, clock, random, logger, namespace, isSynced: () => this.isSynced },
+      api,
+      clock,
+      random,
+      logger,
+      namespace,
+      isSynced: () => this.isSynced,
       clusterOf: (key) => {
         const found = this.#clusters.objects.get(key);
         return found === undefined ? null : asCluster(found);
@@ -268,7 +283,9 @@ export class Operator {
     const events = new EventRecorder({ api, clock, logger, term, identity: this.#identity });
     const reconciler = this.#reconciler(applier, events);
     this.#queue = new WorkQueue({
-      ...{ clock, random, workers: WORKERS },
+      clock,
+      random,
+      workers: WORKERS,
       work: (key) => this.#work(reconciler, key),
       onFailure: (key, error) => this.#failed(key, error),
     });
@@ -290,7 +307,13 @@ export class Operator {
       security,
       retiringHosts: new RetiringHosts({ ...this.#options, applier }),
       zones: new ZoneKeeper({ ...this.#options, applier }),
-      ...{ clock, random, logger, defaults, onAction, resyncMs, lease: this.lease },
+      clock,
+      random,
+      logger,
+      defaults,
+      onAction,
+      resyncMs,
+      lease: this.lease,
       onChangedAnswer: (change) =>
         logger.log(
           'warn',
@@ -299,7 +322,9 @@ export class Operator {
             ...change,
           },
         ),
-      ...{ observer: this.#observer, applier, events },
+      observer: this.#observer,
+      applier,
+      events,
     });
   }
 

@@ -189,8 +189,13 @@ export class Reconciler {
     const refusedAction = this.#refused.get(cluster.metadata.uid) ?? null;
     const answers = this.#answers;
     const given = {
-      ...{ desired: wanted, observed, newClusterId, refusedAction, answers },
-      ...{ remarks: kept.remarks, refusals: kept.refusals },
+      desired: wanted,
+      observed,
+      newClusterId,
+      refusedAction,
+      answers,
+      remarks: kept.remarks,
+      refusals: kept.refusals,
     };
     const first = plan(given);
     const { refused, remarks: ofWrites } = await this.#writeAll(observed, first.writes);

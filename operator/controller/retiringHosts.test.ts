@@ -10,7 +10,8 @@ const DELETED = { deletionTimestamp: '2026-01-01T00:00:00Z' };
 
 /** Each host has a pod of the same name. The budget allows one eviction in each pass. */
 function setUp(hosts: Record<string, object>, annotations = {}) {
-  const [read, evicted] = [[] as string[], [] as string[]];
+  const read = [] as string[];
+  const evicted = [] as string[];
   let allowed = 0;
   const keeper = new RetiringHosts({
     logger: SILENT,

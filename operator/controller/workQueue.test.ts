@@ -24,7 +24,9 @@ class Bench {
   constructor(workers = 2) {
     const clock = new SimClock(this.scheduler, new SimProcess(), { offsetMs: 0 });
     this.queue = new WorkQueue({
-      ...{ clock, random: new SeededRandom(1), workers },
+      clock,
+      random: new SeededRandom(1),
+      workers,
       work: (key) => this.#work(key),
       onFailure: (_key, error) => this.failures.push(error),
     });

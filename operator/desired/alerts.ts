@@ -41,7 +41,8 @@ function alertingRule(
     for: rule.for,
     labels: { severity },
     annotations: {
-      ...{ summary, description },
+      summary,
+      description,
       ...(runbook === null ? {} : { runbook_url: `${runbook}#${alert.toLowerCase()}` }),
     },
   };

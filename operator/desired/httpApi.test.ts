@@ -33,8 +33,14 @@ test('only httpNamespaces opens the http port to applications', () => {
 
 test("an issuer's options reach the nodes", () => {
   const issuer = {
-    ...{ name: 'corp', url: 'https://sso.example', audience: 'w/use', audienceClaim: 'scope' },
-    ...{ groupsClaim: 'g', clientId: 'ui', scopes: 'openid w/use', tokenOrigin: 'https://t.test' },
+    name: 'corp',
+    url: 'https://sso.example',
+    audience: 'w/use',
+    audienceClaim: 'scope',
+    groupsClaim: 'g',
+    clientId: 'ui',
+    scopes: 'openid w/use',
+    tokenOrigin: 'https://t.test',
   };
   const variables = environmentOf(clusterWith({ security: { oidcIssuers: [issuer] } }));
   expect(variables).toContainEqual({

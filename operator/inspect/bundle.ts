@@ -32,8 +32,14 @@ const METRICS_BYTES_MAX = MIB;
 const FILE_MODE = 0o600;
 
 const KINDS = [
-  ...['StatefulSet', 'Pod', 'PersistentVolumeClaim', 'Service', 'PodDisruptionBudget'],
-  ...['NetworkPolicy', 'PodMonitor', 'PrometheusRule'],
+  'StatefulSet',
+  'Pod',
+  'PersistentVolumeClaim',
+  'Service',
+  'PodDisruptionBudget',
+  'NetworkPolicy',
+  'PodMonitor',
+  'PrometheusRule',
 ] as const;
 /** Of all Kubernetes. Many users may not read them. */
 const SHARED = {

@@ -100,7 +100,9 @@ function isAbout({ involvedObject = {} }: EventObject, name: string): boolean {
 function told(event: EventObject): ToldEvent {
   const { type = '', reason = '', message = '', involvedObject: about = {} } = event;
   return {
-    ...{ type, reason, message: message.replaceAll(/\s+/g, ' ') },
+    type,
+    reason,
+    message: message.replaceAll(/\s+/g, ' '),
     atMs: lastSeenMs(event),
     about: `${about.kind}/${about.name}`,
   };

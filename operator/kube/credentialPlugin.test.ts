@@ -31,7 +31,10 @@ function infoFor(exec: object): unknown {
 describe('pluginOf()', () => {
   test('finds what a cloud has written, and tells it what kubectl does', () => {
     expect(found({ exec: AWS })).toMatchObject({
-      ...{ command: 'aws', args: ['eks', 'get-token'], isShell: false, installHint: '' },
+      command: 'aws',
+      args: ['eks', 'get-token'],
+      isShell: false,
+      installHint: '',
       env: { AWS_PROFILE: 'sea' },
     });
     const { apiVersion } = AWS;
@@ -57,12 +60,16 @@ describe('pluginOf()', () => {
     const expiresAtMs = Date.parse(expirationTimestamp);
     const status = { token: 'secret\n', expirationTimestamp };
     expect(read({ exec: AWS }, { status })).toEqual({
-      ...{ token: 'secret', certificate: null, expiresAtMs },
+      token: 'secret',
+      certificate: null,
+      expiresAtMs,
     });
     const pair = { clientCertificateData: 'C', clientKeyData: 'K' };
     const certificate = { cert: 'C', key: 'K' };
     expect(read({ exec: AWS }, `\uFEFF${JSON.stringify({ status: pair })}\r\n`)).toEqual({
-      ...{ token: null, certificate, expiresAtMs: null },
+      token: null,
+      certificate,
+      expiresAtMs: null,
     });
   });
 
@@ -72,7 +79,8 @@ describe('pluginOf()', () => {
     expect(found(user)).toMatchObject({ command: GCLOUD['cmd-path'], args, isShell: true });
     const credential = { access_token: 'secret', token_expiry: '2026-01-31T10:00:00Z' };
     expect(read(user, { credential })).toMatchObject({
-      ...{ token: 'secret', expiresAtMs: Date.parse('2026-01-31T10:00:00Z') },
+      token: 'secret',
+      expiresAtMs: Date.parse('2026-01-31T10:00:00Z'),
     });
     expect(() => read(user, { credential: {} })).toThrow('no token at {.credential.access_token}');
   });

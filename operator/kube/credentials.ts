@@ -79,7 +79,9 @@ function takeOver(config: KubeConfig): void {
       user.name === current?.name ? { ...user, exec: null, authProvider: null } : user,
     );
   config.loadFromOptions({
-    ...{ users, clusters: config.getClusters(), contexts: config.getContexts() },
+    users,
+    clusters: config.getClusters(),
+    contexts: config.getContexts(),
     currentContext: config.getCurrentContext(),
   });
 }

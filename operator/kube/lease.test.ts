@@ -24,9 +24,13 @@ function candidate(identity: string): Candidate {
   const client = new FakeClient({ server, scheduler, process, user: identity });
   const terms: Term[] = [];
   const election = new LeaderElection({
-    ...{ api: client, random: new SeededRandom(1), logger: SILENT, identity },
+    api: client,
+    random: new SeededRandom(1),
+    logger: SILENT,
+    identity,
     clock: new SimClock(scheduler, process, { offsetMs: 0 }),
-    ...{ namespace: 'system', name: 'lease' },
+    namespace: 'system',
+    name: 'lease',
     onStarted: (term) => terms.push(term),
     onStopped: () => {
       started.endings += 1;

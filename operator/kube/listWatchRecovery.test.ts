@@ -24,7 +24,10 @@ beforeEach(() => {
 
 function watchOf(api: KubeApi = client): ListWatch {
   const watch = new ListWatch({
-    ...{ api, random: new SeededRandom(1), logger: SILENT, namespace: null },
+    api,
+    random: new SeededRandom(1),
+    logger: SILENT,
+    namespace: null,
     clock: new SimClock(scheduler, new SimProcess(), { offsetMs: 0 }),
     kind: kindOf('Pod'),
     labelSelector: 'app=walrus',

@@ -7,7 +7,11 @@ import type { Credential, CredentialPlugin } from './credentialPlugin.ts';
 import { PluginCredentials } from './pluginCredentials.ts';
 
 const PLUGIN: CredentialPlugin = {
-  ...{ command: 'aws', args: [], env: {}, isShell: false, installHint: '' },
+  command: 'aws',
+  args: [],
+  env: {},
+  isShell: false,
+  installHint: '',
   read: (output) => JSON.parse(output) as Credential,
 };
 const FAILED = 'The credential plugin aws of the kubeconfig failed: no login';
@@ -24,9 +28,14 @@ let log: { level: string; message: string; fields: LogFields | undefined }[];
 
 beforeEach(() => {
   scheduler = new Scheduler();
-  [runs, durationMs, lifeMs, failure, log] = [0, 1000, 600_000, null, []];
+  runs = 0;
+  durationMs = 1000;
+  lifeMs = 600_000;
+  failure = null;
+  log = [];
   credentials = new PluginCredentials({
-    ...{ plugin: PLUGIN, run },
+    plugin: PLUGIN,
+    run,
     clock: new SimClock(scheduler, new SimProcess(), { offsetMs: 0 }),
     logger: { log: (level, message, fields) => void log.push({ level, message, fields }) },
   });

@@ -207,7 +207,12 @@ export class HttpAdminClient implements AdminClient {
       const own = token === '' ? this.#headers() : { 'x-walrus-admin-token': token };
       const { status, text } = await exchange(
         {
-          ...{ host, port: this.#port, method, path: `/admin/v1/${path}`, signal, agent: false },
+          host,
+          port: this.#port,
+          method,
+          path: `/admin/v1/${path}`,
+          signal,
+          agent: false,
           ...(tls === null ? {} : { ca: tls.ca, servername: tls.serverName }),
           headers: own,
         },

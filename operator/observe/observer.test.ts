@@ -22,7 +22,9 @@ const ID = 'c'.repeat(32);
 const HANG_MS = 2000;
 const CLUSTER = {
   metadata: {
-    ...{ name: 'sea', namespace: 'ocean', uid: 'u' },
+    name: 'sea',
+    namespace: 'ocean',
+    uid: 'u',
     annotations: { [CLUSTER_ID_ANNOTATION]: ID },
   },
   spec: { storage: { size: '1Gi' }, placement: {} },

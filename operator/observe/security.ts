@@ -99,7 +99,8 @@ export async function readSecrets(
   const textOf = (name: string, key: string): string => found.get(name)?.texts[key] ?? '';
   const keys = {
     ca: bundleOf(ofTls.map((name) => textOf(name, 'ca.crt'))),
-    ...{ token: textOf(access, TOKEN_KEY), password: textOf(access, PASSWORD_KEY) },
+    token: textOf(access, TOKEN_KEY),
+    password: textOf(access, PASSWORD_KEY),
   };
   const signer = own.includes(authority) ? textOf(authority, 'tls.crt') : '';
   const certificate = found.get(wanted);

@@ -281,7 +281,11 @@ export interface Observed {
 
 /** Of a cluster without TLS and access control. */
 export const NO_SECURITY: SecurityView = {
-  ...{ certificate: null, authority: null, hasAccess: false, foreign: [], problem: null },
+  certificate: null,
+  authority: null,
+  hasAccess: false,
+  foreign: [],
+  problem: null,
   isAuthorityRetained: false,
   isBundleDue: false,
 };

@@ -11,7 +11,9 @@ export function makeVerifiers(name: string, password: string): unknown {
 
 function jsonOf({ salt, iterations, storedKey, serverKey }: ScramVerifier): object {
   return {
-    ...{ salt: toBase64(salt), iterations },
-    ...{ storedKey: toBase64(storedKey), serverKey: toBase64(serverKey) },
+    salt: toBase64(salt),
+    iterations,
+    storedKey: toBase64(storedKey),
+    serverKey: toBase64(serverKey),
   };
 }

@@ -92,7 +92,10 @@ export function statefulSetView(object: Stored, cluster: WalrusCluster): Statefu
   return {
     ...childView('StatefulSet', object, cluster),
     replicas: spec.replicas ?? 1,
-    ...{ updateRevision, currentRevision, observedGeneration, generation },
+    updateRevision,
+    currentRevision,
+    observedGeneration,
+    generation,
     replacing: isReleased ? (annotations[REPLACING_ANNOTATION] ?? null) : null,
   };
 }

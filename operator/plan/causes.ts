@@ -15,8 +15,12 @@ export const MISSING_MS = 30_000;
 /** How many causes are told at once. */
 const TOLD_MAX = 3;
 const IMAGE_TROUBLES = new Set([
-  ...['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName'],
-  ...['ErrImageNeverPull', 'ImageInspectError', 'RegistryUnavailable'],
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'InvalidImageName',
+  'ErrImageNeverPull',
+  'ImageInspectError',
+  'RegistryUnavailable',
 ]);
 
 /** What a person has to look at if nodes are waited for; null if they run or are starting. */

@@ -58,9 +58,14 @@ const placement = fc.record(
 const specs: fc.Arbitrary<WalrusClusterSpec> = fc
   .tuple(optional, placement, fc.boolean())
   .map(([rest, where, networkPolicy]) => ({
-    ...{ replicas: 3, storage: { size: '1Gi' }, drainTimeout: '30s', paused: false, image: 'good' },
+    replicas: 3,
+    storage: { size: '1Gi' },
+    drainTimeout: '30s',
+    paused: false,
+    image: 'good',
     ...rest,
-    ...{ placement: where, networkPolicy },
+    placement: where,
+    networkPolicy,
   }));
 
 function clusterOf(spec: WalrusClusterSpec): WalrusCluster {
@@ -116,7 +121,9 @@ class Children {
     const [set] = this.#server.all('StatefulSet');
     const views = this.#all().map(([kind, object]) => childView(kind, object, cluster));
     return {
-      ...{ cluster, claims: [], admin: { cluster: null } },
+      cluster,
+      claims: [],
+      admin: { cluster: null },
       statefulSet: set === undefined ? null : statefulSetView(set, cluster),
       children: new Map(
         views.filter(({ kind }) => kind !== 'StatefulSet').map((view) => [keyOf(view), view]),

@@ -10,9 +10,18 @@ const BASE = new ModelCluster(3).observe();
 const STORE = { objectStore: { location: 's3://b', secretName: 'keys' } };
 const ORIGIN = { clusterId: 'a'.repeat(32), backupAtMs: 5000, missingRecords: 7 };
 const WELL: TieringStatus = {
-  ...{ isEnabled: true, location: 's3://b', failures: [], damagedCount: 0, damaged: [] },
-  ...{ localBytes: 1, remoteBytes: 2, remoteSegments: 1, pendingBytes: 3, oldestPendingMs: 3500 },
-  ...{ lastBackupAtMs: 1000, restoredFrom: null },
+  isEnabled: true,
+  location: 's3://b',
+  failures: [],
+  damagedCount: 0,
+  damaged: [],
+  localBytes: 1,
+  remoteBytes: 2,
+  remoteSegments: 1,
+  pendingBytes: 3,
+  oldestPendingMs: 3500,
+  lastBackupAtMs: 1000,
+  restoredFrom: null,
 };
 
 /** @param reported - null: no node knows the cluster. */
@@ -135,13 +144,14 @@ test.each([
   ['True Copying', { inheritedBytes: 1 }],
 ] as const)('the backups make the condition %s with %j', (expected, changes) => {
   const backup = {
-    ...{ restorableAtMs: 1, restorableAgeMs: 1, intervalMs: 5000, incompletePartitions: 0 },
-    ...{
-      inheritedFrom: ['s3://old'],
-      inheritedBytes: 0,
-      adoptionObstacle: null,
-      heldTopicCount: 0,
-    },
+    restorableAtMs: 1,
+    restorableAgeMs: 1,
+    intervalMs: 5000,
+    incompletePartitions: 0,
+    inheritedFrom: ['s3://old'],
+    inheritedBytes: 0,
+    adoptionObstacle: null,
+    heldTopicCount: 0,
     standing: 'Owner' as const,
     ...changes,
   };

@@ -38,7 +38,9 @@ function figuresOf(
   // Until the cluster uses the store, nothing counts as pending, as if all were uploaded.
   if (!tiering.isEnabled && remoteBytes === 0) return undefined;
   const figures = {
-    ...{ localBytes, remoteBytes, pendingBytes },
+    localBytes,
+    remoteBytes,
+    pendingBytes,
     oldestPendingSeconds: Math.ceil(oldestPendingMs / 1000),
     ...(lastBackupAtMs !== null && { lastBackupTime: new Date(lastBackupAtMs).toISOString() }),
   };

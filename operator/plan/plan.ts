@@ -105,16 +105,20 @@ export function plan(input: PlanInput): Plan {
   const missing = spec.paused ? writes : writes.filter(isOfTemplate);
   const situation = situationOf(observed, missing.length === 0, input.refusedAction);
   if (metadata.deletionTimestamp !== undefined) return planOf(situation, [DELETING]);
-  if (spec.paused) return planOf(situation, [...guarding(input, situation), ...keeping(situation)]);
+  if (spec.paused)
+    return planOf(situation, [
+      ...disruptionBudgetSteps(input, situation),
+      ...pausedReplacementSteps(situation),
+    ]);
   const taken = namesTaken(desired, observed);
-  if (taken !== null) return planOf(situation, [...guarding(input, situation), taken]);
+  if (taken !== null) return planOf(situation, [...disruptionBudgetSteps(input, situation), taken]);
   const identity = identify(situation, newClusterId);
   if (identity !== null) return planOf(situation, [identity]);
-  return planOf(situation, managing(input, situation, writes));
+  return planOf(situation, reconcileSteps(input, situation, writes));
 }
 
 /** Even while the operator changes nothing else, it keeps the budget, and lets drains finish. */
-function guarding(
+function disruptionBudgetSteps(
   { observed, answers = new Set() }: PlanInput,
   situation: Situation,
 ): readonly Step[] {
@@ -132,7 +136,7 @@ function budgetUnder(situation: Situation, steps: readonly Step[]): Budget {
   return budgetWithDrains(situation, budgetFor(situation, steps), locksBudget(steps));
 }
 
-function managing(
+function reconcileSteps(
   input: PlanInput,
   situation: Situation,
   writes: readonly Write[],
@@ -159,7 +163,10 @@ function managing(
   }
   const steps = wanted.map((step) => underBudget(situation, budget, step));
   // The budget is written first, so that no other write can fail before it.
-  return [keepBudget(observed, budget, answers), ...replacing(input, situation, { writes, steps })];
+  return [
+    keepBudget(observed, budget, answers),
+    ...stepsAfterTemplate(input, situation, { writes, steps }),
+  ];
 }
 
 function writesOf({ desired, observed, answers }: PlanInput, uid: string | null): readonly Write[] {
@@ -171,7 +178,7 @@ function writesOf({ desired, observed, answers }: PlanInput, uid: string | null)
  * The cluster was paused while a pod was being replaced. All other pods still have to be re-created
  * unchanged.
  */
-function keeping(situation: Situation): readonly Step[] {
+function pausedReplacementSteps(situation: Situation): readonly Step[] {
   const { uid, replacing = null } = situation.statefulSet ?? {};
   // Other changes that wait in the spec do not matter here.
   const next = replacedNext({ ...situation, isApplied: true }, []);
@@ -180,7 +187,7 @@ function keeping(situation: Situation): readonly Step[] {
 }
 
 /** A pod is restarted only once the StatefulSet is known to give it the wanted template. */
-function replacing(
+function stepsAfterTemplate(
   input: PlanInput,
   situation: Situation,
   { writes, steps }: { readonly writes: readonly Write[]; readonly steps: readonly Step[] },

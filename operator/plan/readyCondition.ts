@@ -17,7 +17,10 @@ export function readyCondition(
 ): Condition {
   const before = last?.conditions.find(({ type }) => type === 'Ready');
   return {
-    ...{ type: 'Ready', status, reason, message: cutText(message, MESSAGE_BYTES_MAX) },
+    type: 'Ready',
+    status,
+    reason,
+    message: cutText(message, MESSAGE_BYTES_MAX),
     observedGeneration: generation,
     lastTransitionTime:
       before?.status === status ? before.lastTransitionTime : new Date(nowMs).toISOString(),

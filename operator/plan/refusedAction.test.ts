@@ -6,8 +6,14 @@ import type { RiskyAction } from './types.ts';
 type Restart = RiskyAction & { readonly type: 'RestartPod' };
 
 const RESTART: Restart = {
-  ...{ type: 'RestartPod', ordinal: 2, name: 'sea-2', uid: 'u', isGated: true },
-  ...{ isWithinBudget: true, epoch: 1, why: 'a test' },
+  type: 'RestartPod',
+  ordinal: 2,
+  name: 'sea-2',
+  uid: 'u',
+  isGated: true,
+  isWithinBudget: true,
+  epoch: 1,
+  why: 'a test',
 };
 
 function step(risky: RiskyAction): Step {

@@ -24,7 +24,11 @@ function topic(
     apiVersion: 'walrus.io/v1alpha1',
     kind: 'WalrusTopic',
     metadata: {
-      ...{ name: 'orders', namespace: 'ocean', uid: 'u', resourceVersion: '1', generation: 2 },
+      name: 'orders',
+      namespace: 'ocean',
+      uid: 'u',
+      resourceVersion: '1',
+      generation: 2,
       creationTimestamp: '2026-01-01T00:00:00Z',
       ...metadata,
     },
@@ -33,7 +37,10 @@ function topic(
       ? {}
       : {
           status: {
-            ...{ observedGeneration: 1, topicName: 'orders', appliedSettings: [], conditions: [] },
+            observedGeneration: 1,
+            topicName: 'orders',
+            appliedSettings: [],
+            conditions: [],
             ...status,
           },
         }),
@@ -54,11 +61,16 @@ test.each([
   [{}, { name: 'orders', partitions: 1, settings: {} }],
   [
     {
-      ...{ topicName: 'Orders_v2', partitions: 6, replicas: 3 as const },
+      topicName: 'Orders_v2',
+      partitions: 6,
+      replicas: 3 as const,
       settings: { retention: 'unlimited', segmentAge: '90m', maxRecordBytes: '4MiB' },
     },
     {
-      ...{ name: 'Orders_v2', partitions: 6, replicas: 3, ackQuorum: 2 },
+      name: 'Orders_v2',
+      partitions: 6,
+      replicas: 3,
+      ackQuorum: 2,
       settings: { retentionMs: 'unlimited', segmentMs: 5_400_000, maxRecordBytes: 4 * 2 ** 20 },
     },
   ],
@@ -133,14 +145,22 @@ describe('topicStatusOf()', () => {
   const settings = { retention: '1d', segmentBytes: '1GiB' };
   const known = { topicId: 7, partitions: 3, replicas: 3, settings, appliedSettings: [] };
   const condition = (status: string, reason: string, message = '') => ({
-    ...{ type: 'Ready', status, reason, message, observedGeneration: 2, lastTransitionTime: NOW },
+    type: 'Ready',
+    status,
+    reason,
+    message,
+    observedGeneration: 2,
+    lastTransitionTime: NOW,
   });
 
   test('says what the topic has, and remembers which settings came from the spec', () => {
     const object = topic({ settings: { retention: '1d' } });
     const told = topicStatusOf(object, ['True', 'AsDeclared', ''], { found: FOUND, nowMs: NOW_MS });
     expect(told).toEqual({
-      ...{ observedGeneration: 2, topicName: 'orders', ...known, appliedSettings: ['retention'] },
+      observedGeneration: 2,
+      topicName: 'orders',
+      ...known,
+      appliedSettings: ['retention'],
       conditions: [condition('True', 'AsDeclared')],
     });
     // Somebody else has set it, and the spec could not change it: it is not the operator's.
@@ -148,7 +168,8 @@ describe('topicStatusOf()', () => {
       topic({ settings: { retention: '7d' } }),
       ['False', 'Refused', ''],
       {
-        ...{ found: FOUND, nowMs: NOW_MS },
+        found: FOUND,
+        nowMs: NOW_MS,
       },
     );
     expect(refused.appliedSettings).toEqual([]);

@@ -56,7 +56,8 @@ function rolls(last: Status | undefined, next: Status): readonly Event[] {
 }
 
 function moves(last: Status | undefined, next: Status): readonly Event[] {
-  const [before, now] = [last?.move?.name, next.move?.name];
+  const before = last?.move?.name;
+  const now = next.move?.name;
   if (now === before) return [];
   if (now !== undefined) return [normal('MoveStarted', `Moving all nodes to new volumes (${now})`)];
   return next.completedMove === before
@@ -68,7 +69,11 @@ const RECOVERED = normal('Recovered', 'All nodes are serving again');
 
 /** During these operations, a node that does not serve was not lost: it is starting or stopping. */
 const EXPECTED: ReadonlySet<string> = new Set([
-  ...['Roll', 'Bootstrap', 'ScaleOut', 'ReplaceVolumes', 'Delete'],
+  'Roll',
+  'Bootstrap',
+  'ScaleOut',
+  'ReplaceVolumes',
+  'Delete',
 ]);
 
 /** Nodes that are down, without the one that a rolling restart has stopped and new ones. */

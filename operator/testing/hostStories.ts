@@ -5,7 +5,8 @@ import { NAMESPACE } from './world.ts';
 
 const MINUTE_MS = 60_000;
 /** Of nodes 1 and 2, and of 3 and 4. */
-export const [HOST_A, HOST_B] = ['host-1', 'host-3'];
+export const HOST_A = 'host-1';
+export const HOST_B = 'host-3';
 const HOST_C = 'host-5';
 
 /** Starts three hosts with two nodes each, and waits until evictions are allowed. */

@@ -33,7 +33,8 @@ describe('two operators with many clusters', () => {
       await world.run(5000);
       expect(world.breaches).toEqual([]);
       expect(world.writes.length).toBeLessThanOrEqual(WRITES_MAX * NAMES.length);
-      const [writes, asked] = [world.writes.length, world.server.asked.length];
+      const writes = world.writes.length;
+      const asked = world.server.asked.length;
       await world.run(IDLE_MS);
       expect(world.writes.slice(writes)).toEqual([]);
       const requests = world.server.asked.slice(asked);

@@ -137,7 +137,8 @@ export class ModelAdmin implements AdminClient {
     diskId: string,
     isConfirmed: boolean,
   ): Promise<MarkDiskLostResponse> {
-    let [isLost, blocked] = [false, 0];
+    let isLost = false;
+    let blocked = 0;
     await this.#act('lost', host, ({ nodes }) => {
       isLost = nodes.lostDisks.has(diskId);
       const risk = nodes.clusterStatus()?.replication?.disks.find((each) => each.diskId === diskId);

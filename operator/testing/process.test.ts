@@ -30,7 +30,10 @@ const kinds = new Set<string>();
 let operator: ChildProcess | null;
 
 beforeEach(async () => {
-  [hasDefinition, requests, connections, operator] = [false, 0, 0, null];
+  hasDefinition = false;
+  requests = 0;
+  connections = 0;
+  operator = null;
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-operator-'));
   api = https.createServer({ key: KEY, cert: CERTIFICATE }, (request, response) => {
     requests += 1;

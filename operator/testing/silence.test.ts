@@ -76,7 +76,8 @@ test.each([
     world.startOperator('b');
   }
   await world.run(withinMs);
-  const [ready, available] = [conditionOf(world, 'Ready'), conditionOf(world, 'Available')];
+  const ready = conditionOf(world, 'Ready');
+  const available = conditionOf(world, 'Available');
   expect(ready).toMatchObject({ status: 'False', reason: 'NodesNotReady' });
   expect(ready?.message).toBe(
     'Not serving or not caught up: nodes 2, 3. Without them, the metadata has no leader: bring them back. ' +
@@ -86,7 +87,8 @@ test.each([
   for (const name of LOST) silence(world, name);
   await world.run(20_000);
   expect(conditionOf(world, 'Degraded')).toMatchObject({
-    ...{ status: 'True', reason: 'NodesDown' },
+    status: 'True',
+    reason: 'NodesDown',
     message:
       'Down: nodes 2, 3. Kubernetes has lost contact with the host host-of-sea-2 of sea-2, the host host-of-sea-3 of sea-3; ' +
       'see kubectl describe node host-of-sea-2 host-of-sea-3',

@@ -190,7 +190,8 @@ test('a host that is off is named, and after five minutes the way out', async ()
     },
   });
   world.kubernetes.statuses.set(`${NAME}-3`, {
-    ...{ ...STOPPED, ...container({ running: {} }) },
+    ...STOPPED,
+    ...container({ running: {} }),
     conditions: [
       { ...UNREADY, lastTransitionTime },
       { type: 'ContainersReady', status: 'True' },
@@ -213,7 +214,10 @@ test('a missing StorageClass is named, although only an event of the claim says 
   world.server.put({
     kind: 'Event',
     metadata: { namespace: NAMESPACE, name: 'e1' },
-    ...{ type: 'Warning', reason: 'ProvisioningFailed', message, involvedObject: claim },
+    type: 'Warning',
+    reason: 'ProvisioningFailed',
+    message,
+    involvedObject: claim,
   });
   world.startOperator('a');
   world.apply(NAME, { replicas: 3 });

@@ -68,7 +68,8 @@ test('a topic is created once its cluster is there, and follows its object', asy
   await world.run(1000);
   expect(world.ready('orders')).toBe('4 True AsDeclared');
   expect(world.inCluster.get('orders')?.settings).toEqual({
-    ...{ retentionMs: null, segmentBytes: 2 ** 20 },
+    retentionMs: null,
+    segmentBytes: 2 ** 20,
   });
   expect(world.events('orders')).toEqual([
     'This namespace has no WalrusCluster sea, or it is being deleted',

@@ -102,7 +102,10 @@ export class World {
     };
     const admin = new ModelAdmin({ kubernetes, scheduler, process, onAct });
     const operator = new Operator({
-      ...{ api: client, admin, logger: this.logger, random: this.#random.fork() },
+      api: client,
+      admin,
+      logger: this.logger,
+      random: this.#random.fork(),
       access: new ClusterAccess(),
       makeVerifiers: (_name, password) => password,
       connectTopics: (addresses) =>
@@ -111,7 +114,10 @@ export class World {
         Promise.resolve(this.users.connect(addresses, { kubernetes, scheduler, process }, onAct)),
       clock: new SimClock(scheduler, process, { offsetMs: WALL_MS }),
       defaults: { imageRepository: 'walrus', version: '1.0.0' },
-      ...{ namespace: null, leaseNamespace: LEASE_NAMESPACE, leaseName, identity: name },
+      namespace: null,
+      leaseNamespace: LEASE_NAMESPACE,
+      leaseName,
+      identity: name,
       resyncMs: RESYNC_S * 1000,
       onAction: ({ type }) => void this.actions.push(type),
       onFailure: () => undefined,

@@ -355,7 +355,9 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
   ],
   JoinGroup: [
     fc.record({
-      ...{ group: name, memberId: text, clientName: text },
+      group: name,
+      memberId: text,
+      clientName: text,
       sessionTimeoutMs: fc.integer({ min: 1000, max: 1_800_000 }),
       topics: list(fc.record({ topic: name, partitionsCount: u32 })),
       reading: share,
@@ -364,7 +366,9 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
   ],
   Heartbeat: [
     fc.record({
-      ...{ group: name, memberId: text, generation: u32 },
+      group: name,
+      memberId: text,
+      generation: u32,
       positions: list(fc.record({ ...topicPartition, offset: anOffset })),
     }),
     fc.record({ isSaved: fc.boolean(), mustJoin: fc.boolean() }),

@@ -16,7 +16,7 @@ const header = {
   segmentId: segmentId(2 ** 40),
   token: '0123456789abcdef0123456789abcdef',
   diskId: 'fedcba9876543210fedcba9876543210',
-  committedOffset: offset(12),
+  highWatermark: offset(12),
   firstOffset: offset(2 ** 53 - 1),
 };
 const ack = {
@@ -26,7 +26,7 @@ const ack = {
   status: 'GAP' as const,
   tail: offset(7),
   durableTail: offset(5),
-  committedOffset: offset(3),
+  highWatermark: offset(3),
 };
 
 test('an Append and its answer round-trip, in the documented sizes', () => {

@@ -12,7 +12,7 @@
  * | 2 | 8 | segmentId u64 |
  * | 10 | 16 | leader session token |
  * | 26 | 16 | diskId of the member that is meant |
- * | 42 | 8 | committedOffset u64 (W5) |
+ * | 42 | 8 | highWatermark u64 (W5) |
  * | 50 | 8 | firstOffset u64: where the batches begin; without batches: where the leader believes the tail is |
  * | 58 | - | record batches, one after the other, to the end of the message |
  *
@@ -39,7 +39,7 @@
  * | 42 | 1 | status, see APPEND_STATUS |
  * | 43 | 8 | tail u64 |
  * | 51 | 8 | durableTail u64: all below is durable on the member (W3) |
- * | 59 | 8 | committedOffset u64 that the member knows |
+ * | 59 | 8 | highWatermark u64 that the member knows |
  */
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import { offset, segmentId as toSegmentId } from '../../base/units.ts';
@@ -92,7 +92,7 @@ export interface AppendHeader {
   readonly segmentId: SegmentId;
   readonly token: string;
   readonly diskId: string;
-  readonly committedOffset: Offset;
+  readonly highWatermark: Offset;
   readonly firstOffset: Offset;
 }
 
@@ -119,7 +119,7 @@ export interface AppendAck {
   readonly status: AppendStatus;
   readonly tail: Offset;
   readonly durableTail: Offset;
-  readonly committedOffset: Offset;
+  readonly highWatermark: Offset;
 }
 
 export type ReplicationMessage = Append | AppendAck | Open;
@@ -133,7 +133,7 @@ export function encodeAppendHeader(header: AppendHeader): Uint8Array {
     .u64(header.segmentId)
     .raw(idBytes(header.token))
     .raw(idBytes(header.diskId))
-    .u64(header.committedOffset)
+    .u64(header.highWatermark)
     .u64(header.firstOffset)
     .finish();
 }
@@ -160,7 +160,7 @@ export function encodeAppendAck(ack: Omit<AppendAck, 'type'>): Uint8Array {
     .u8(APPEND_STATUS[ack.status])
     .u64(ack.tail)
     .u64(ack.durableTail)
-    .u64(ack.committedOffset)
+    .u64(ack.highWatermark)
     .view()
     .subarray(-APPEND_ACK_SIZE_BYTES);
 }
@@ -175,10 +175,10 @@ export function decodeReplicationMessage(message: Uint8Array): ReplicationMessag
   const token = readId(reader, message);
   const diskId = readId(reader, message);
   if (type === TYPE_APPEND) {
-    const committedOffset = offset(reader.u64());
+    const highWatermark = offset(reader.u64());
     const firstOffset = offset(reader.u64());
     const batches = reader.raw(reader.remaining);
-    return { type: 'Append', segmentId, token, diskId, committedOffset, firstOffset, batches };
+    return { type: 'Append', segmentId, token, diskId, highWatermark, firstOffset, batches };
   }
   if (type === TYPE_OPEN) {
     const producerSnapshot = reader.raw(reader.remaining);
@@ -189,7 +189,7 @@ export function decodeReplicationMessage(message: Uint8Array): ReplicationMessag
   if (status === undefined) return reader.fail('its status is unknown');
   const tail = offset(reader.u64());
   const durableTail = offset(reader.u64());
-  const committedOffset = offset(reader.u64());
+  const highWatermark = offset(reader.u64());
   reader.end();
   return {
     type: 'AppendAck',
@@ -199,7 +199,7 @@ export function decodeReplicationMessage(message: Uint8Array): ReplicationMessag
     status,
     tail,
     durableTail,
-    committedOffset,
+    highWatermark,
   };
 }
 

@@ -85,7 +85,7 @@ describe('the frame of a table of Appends', () => {
       segmentId: segmentId(1),
       token: 'ab'.repeat(16),
       diskId: 'cd'.repeat(16),
-      committedOffset: offset(5),
+      highWatermark: offset(5),
       firstOffset: offset(6),
     },
     0,
@@ -115,7 +115,8 @@ describe('the frame of a table of Appends', () => {
   });
 
   test("leaves the rest of a batch to the batch's checksum", () => {
-    const [large, small] = [batchOf(40_000), batchOf(4000)];
+    const large = batchOf(40_000);
+    const small = batchOf(4000);
     for (const at of [21, 30, 61, 2000]) {
       expect([at, finderOf(large, at), finderOf(small, at)]).toEqual([at, 'CRC', 'CRC']);
     }

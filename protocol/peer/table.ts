@@ -15,7 +15,7 @@
  * |---|---|---|---|
  * | 0 | 8 | segmentId u64 | the same |
  * | 8 | 16 | leader session token | the same |
- * | 24 | 8 | committedOffset u64 | the same |
+ * | 24 | 8 | highWatermark u64 | the same |
  * | 32 | 8 | firstOffset u64 | tail u64 |
  * | 40 | 8 | zeros | durableTail u64 |
  * | 48 | 4 | bytes of its batches u32 | status u32 |
@@ -66,7 +66,7 @@ export class TableWriter {
     this.rowCount += 1;
     setU64(view, at + COLUMN.SEGMENT, common.segmentId);
     setId(view, at + COLUMN.TOKEN, common.token);
-    setU64(view, at + COLUMN.COMMITTED, common.committedOffset);
+    setU64(view, at + COLUMN.COMMITTED, common.highWatermark);
     setU64(view, at + COLUMN.OFFSET, first);
     setU64(view, at + COLUMN.DURABLE, second);
     view.setUint32(at + COLUMN.LAST, last, true);
@@ -117,7 +117,7 @@ function appendAt(view: DataView, at: number, diskId: string, batches: Uint8Arra
     segmentId: segmentIdAt(view, at),
     token: idAt(view, at + COLUMN.TOKEN),
     diskId,
-    committedOffset: u64At(view, at + COLUMN.COMMITTED) as Offset,
+    highWatermark: u64At(view, at + COLUMN.COMMITTED) as Offset,
     firstOffset: u64At(view, at + COLUMN.OFFSET) as Offset,
     batches,
   };
@@ -134,7 +134,7 @@ function ackAt(view: DataView, at: number, diskId: string): AppendAck {
     status,
     tail: u64At(view, at + COLUMN.OFFSET) as Offset,
     durableTail: u64At(view, at + COLUMN.DURABLE) as Offset,
-    committedOffset: u64At(view, at + COLUMN.COMMITTED) as Offset,
+    highWatermark: u64At(view, at + COLUMN.COMMITTED) as Offset,
   };
 }
 

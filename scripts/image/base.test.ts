@@ -21,7 +21,8 @@ interface Made {
  */
 function elf({ cpu, interpreter = '', needed = [] }: Made): Buffer {
   const names = Buffer.from(['', interpreter, ...needed, ''].join('\0'));
-  const [namesAt, dynamicAt] = [64 + 3 * 56, 1024];
+  const namesAt = 64 + 3 * 56;
+  const dynamicAt = 1024;
   const entries = [...needed.map((name) => [1, names.indexOf(`\0${name}\0`) + 1]), [5, namesAt]];
   const file = Buffer.alloc(dynamicAt + (entries.length + 2) * 16);
   file.set([0x7f, 0x45, 0x4c, 0x46, 2, 1]);

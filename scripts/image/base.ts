@@ -108,7 +108,8 @@ function elfOf(file: string): Elf {
  */
 export function fileIn(dir: string, name: string): string | null {
   const rest = name.split('/');
-  let [at, links] = ['/', 0];
+  let at = '/';
+  let links = 0;
   for (let part = rest.shift(); part !== undefined; part = rest.shift()) {
     const next = path.posix.join(at, part);
     const stat = fs.lstatSync(path.join(dir, next), { throwIfNoEntry: false });

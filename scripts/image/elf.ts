@@ -46,7 +46,9 @@ export function readElf(file: Buffer): Elf | null {
 }
 
 function readSegments(file: Buffer): Segment[] {
-  const [start, size, count] = [word(file, 32), file.readUInt16LE(54), file.readUInt16LE(56)];
+  const start = word(file, 32);
+  const size = file.readUInt16LE(54);
+  const count = file.readUInt16LE(56);
   return Array.from({ length: count }, (_, index) => {
     const header = file.subarray(start + index * size, start + (index + 1) * size);
     return {

@@ -73,7 +73,11 @@ function manifestOf(library: Library, text: string): string {
   const manifest = {
     name: `walrus-${library.subpath}`,
     description: library.description,
-    ...{ version, license, type, engines, peerDependencies },
+    version,
+    license,
+    type,
+    engines,
+    peerDependencies,
     types: `./${library.entry}.d.ts`,
     exports: { '.': full['exports']?.[`./${library.subpath}`], './package.json': './package.json' },
     optionalDependencies: Object.fromEntries(

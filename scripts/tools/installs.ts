@@ -16,8 +16,13 @@ export const GIT_SOURCE = `git+file://${ROOT}`;
 
 const WANTED = [
   ...manualFiles(ROOT),
-  ...['package.json', 'dist/client/index.d.ts', 'dist/client/index.cjs', 'dist/cli/dev/index.cjs'],
-  ...['dist/node/io/embedded.cjs', 'cli/walrus.mjs', 'cli/kubectl-walrus.mjs'],
+  'package.json',
+  'dist/client/index.d.ts',
+  'dist/client/index.cjs',
+  'dist/cli/dev/index.cjs',
+  'dist/node/io/embedded.cjs',
+  'cli/walrus.mjs',
+  'cli/kubectl-walrus.mjs',
   ...['index.html', 'main.js', 'worker.js', 'style.css', 'logo.svg', 'licenses.txt'].map(
     (name) => `dist/console/${name}`,
   ),

@@ -74,7 +74,8 @@ function checkMac(mac: DerValue, content: Buffer, password: string): void {
 function decrypt(encrypted: DerValue, password: string): DerValue {
   const algorithm = encrypted.at(1);
   if (!algorithm.is(PBES2)) throw outdated('legacy encryption (RC2 or 3DES)');
-  const [derivation, scheme] = [algorithm.at(1, 0, 1), algorithm.at(1, 1)];
+  const derivation = algorithm.at(1, 0, 1);
+  const scheme = algorithm.at(1, 1);
   const hmac = derivation.children.find(({ encoded }) => encoded[0] === SEQUENCE);
   // The default is the first, SHA-1.
   const digest = DIGESTS.find(({ hmacId }) => hmac?.is(hmacId) ?? true);

@@ -49,8 +49,13 @@ const IMPLIED_BY: Readonly<Record<string, readonly number[]>> = {
   DescribeConfigs: [CODES.AlterConfigs],
 };
 const READ: AclBinding = {
-  ...{ resourceType: RESOURCES.topic, resourceName: 'orders', patternType: PATTERNS.literal },
-  ...{ principal: 'User:ann', host: '*', operation: CODES.Read, permissionType: EFFECTS.allow },
+  resourceType: RESOURCES.topic,
+  resourceName: 'orders',
+  patternType: PATTERNS.literal,
+  principal: 'User:ann',
+  host: '*',
+  operation: CODES.Read,
+  permissionType: EFFECTS.allow,
 };
 
 const HOST = '10.0.0.1';

@@ -16,7 +16,8 @@ type Script = Partial<ScriptedKafka['script']>;
 const TOPIC_ID = '-__7__v_-__7__v_-__7_w';
 
 async function check(script: Script, destination: Partial<DestinationFacts> = {}) {
-  const [kafka, findings] = [new ScriptedKafka(), new Findings()];
+  const kafka = new ScriptedKafka();
+  const findings = new Findings();
   Object.assign(kafka.script, script);
   const inventory = await kafka.wait(
     checkSource(kafka.source(), selectionOf({ topics: ['orders'] }), findings),
@@ -175,7 +176,8 @@ test('an import adds more ACLs than fit into a command, raises no quota, and can
 });
 
 test('wildcards that match nothing are reported', async () => {
-  const [kafka, findings] = [new ScriptedKafka(), new Findings()];
+  const kafka = new ScriptedKafka();
+  const findings = new Findings();
   const selection = selectionOf({ topics: ['ord*', 'ord.*'], groups: ['bill.*'] });
   await kafka.wait(checkSource(kafka.source(), selection, findings));
   const codes = findings.list().map(({ code }) => code);

@@ -55,7 +55,8 @@ export function offsetPairs(
 /** Limits offsets to the copied records (M5), and leaves out partitions whose end is unknown. */
 export function clamped(pairs: readonly OffsetPair[], ours: Ends): OffsetPair[] {
   return pairs.flatMap((pair) => {
-    const [{ source }, end] = [pair, ours[pair.partition]];
+    const { source } = pair;
+    const end = ours[pair.partition];
     if (end === undefined) return [];
     return source === undefined || source.offset <= end
       ? pair

@@ -66,7 +66,8 @@ export class FrameExchange {
     if (this.#failure !== null) throw this.#failure;
     assert(this.#pending === null, 'A connection to the source has one request at a time');
     const { clock } = this.#world;
-    let [timeouts, filled] = [0, 0];
+    let timeouts = 0;
+    let filled = 0;
     const onTimeout = (): void => {
       timeouts += 1;
       if (this.#filled === filled || timeouts === TIMEOUTS_MAX) {

@@ -16,8 +16,16 @@ import type { KafkaSourceOptions } from './brokers.ts';
 import { SOURCE_REQUESTS } from './requests.ts';
 
 const KAFKA_2_1 = {
-  ...{ Metadata: 7, Fetch: 10, ListOffsets: 4, OffsetForLeaderEpoch: 2, DescribeConfigs: 2 },
-  ...{ FindCoordinator: 2, ListGroups: 2, DescribeGroups: 2, OffsetFetch: 5, SaslAuthenticate: 0 },
+  Metadata: 7,
+  Fetch: 10,
+  ListOffsets: 4,
+  OffsetForLeaderEpoch: 2,
+  DescribeConfigs: 2,
+  FindCoordinator: 2,
+  ListGroups: 2,
+  DescribeGroups: 2,
+  OffsetFetch: 5,
+  SaslAuthenticate: 0,
 };
 const PLAIN = { mechanism: 'PLAIN', user: 'ann', password: 'hunter2' } as const;
 const BEARER = {

@@ -139,7 +139,11 @@ export class ScriptedKafka {
     this.openCount += 1;
     later(() => handlers.onOpen());
     return {
-      ...{ remoteAddress: address, pendingBytes: 0, pause: nothing, resume: nothing, end: nothing },
+      remoteAddress: address,
+      pendingBytes: 0,
+      pause: nothing,
+      resume: nothing,
+      end: nothing,
       destroy: () => void (this.openCount -= 1),
       write: (frame) => {
         const response = this.#respond(address, frame);

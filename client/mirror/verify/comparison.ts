@@ -63,7 +63,8 @@ class Cursor {
       this.#isEnded = nextOffset <= this.#nextOffset;
       if (isDeleted) this.start = nextOffset;
       this.#batches = batches.flatMap(splitBatches).reverse();
-      [this.#pageFrom, this.#nextOffset] = [this.#nextOffset, nextOffset];
+      this.#pageFrom = this.#nextOffset;
+      this.#nextOffset = nextOffset;
       this.advance();
     }
   }
@@ -97,7 +98,8 @@ class Pass {
   }
 
   async #merge(): Promise<string | null> {
-    const [source, here] = [this.#source, this.#here];
+    const source = this.#source;
+    const here = this.#here;
     for (;;) {
       if (source.needsPage || here.needsPage) await Promise.all([source.fill(), here.fill()]);
       const { record, offset: at } = source.offset <= here.offset ? source : here;
@@ -113,7 +115,8 @@ class Pass {
     const { offset: at } = record;
     if (this.#unmatched.size > 0) this.#unmatched.delete(keyHashOf(record));
     if (at >= this.#scope.to || at < this.#source.start) return null;
-    const [theirs, ours] = [this.#source.record, this.#here.record];
+    const theirs = this.#source.record;
+    const ours = this.#here.record;
     if (theirs?.offset !== at) return this.#alone(record, 'the source lacks');
     if (ours?.offset !== at)
       return at < this.#here.start ? null : this.#alone(record, 'this cluster lacks');

@@ -72,7 +72,8 @@ async function compareRecords(
   listed: MirroredTopic,
 ): Promise<Pick<VerifiedTopic, 'equalCount' | 'lag' | 'differences'>> {
   const differences: string[] = [];
-  let [equalCount, lag] = [0, 0];
+  let equalCount = 0;
+  let lag = 0;
   try {
     for await (const each of new Verifier(source, destination.requests, listed).partitions()) {
       equalCount += each.equalCount;

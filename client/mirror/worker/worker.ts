@@ -202,7 +202,8 @@ export class MirrorWorker {
       copies.forEach((copy) => copy.close());
       this.#copies.delete(topic);
     }
-    let [ownCount, allCount] = [0, 0];
+    let ownCount = 0;
+    let allCount = 0;
     for (const topic of topics) {
       const copies = this.#copies.get(topic) ?? new Map<number, PartitionCopier>();
       this.#copies.set(topic, copies);

@@ -34,7 +34,8 @@ export async function startKafka(
   const clusterId = newClusterId();
   const start = async (host: Host): Promise<void> => {
     const base = path.join(directory, `broker-${host.nodeId}`);
-    const [file, log] = [`${base}.properties`, `${base}.log`];
+    const file = `${base}.properties`;
+    const log = `${base}.log`;
     fs.writeFileSync(file, brokerSettings(host, hosts, base));
     const format = ['kafka.tools.StorageTool', 'format', '-t', clusterId, '-c', file];
     await outputOf([...javaCommand(java), ...format], log);

@@ -61,7 +61,8 @@ const OPERATIONS = [
 const DENIALS: readonly number[] = Object.entries(KAFKA_ERROR).flatMap(([name, code]) =>
   name.endsWith('AUTHORIZATION_FAILED') ? code : [],
 );
-const [TOPIC_CONFIGS, BROKER_CONFIGS] = [2, 4];
+const TOPIC_CONFIGS = 2;
+const BROKER_CONFIGS = 4;
 
 type Probe = { [Name in ApiName]: readonly [Name, number, Request<Name>] }[ApiName];
 

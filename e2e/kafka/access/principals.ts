@@ -74,7 +74,8 @@ export async function comparePrincipals(run: Run, seeds: readonly number[]): Pro
   const cases = seeds.flatMap((seed) => {
     const random = new SeededRandom(seed);
     return Array.from({ length: CASES_PER_SEED }, (_, at) => {
-      const [rules, der] = [at % 5 === 0 ? 'DEFAULT' : randomRule(random), randomSubject(random)];
+      const rules = at % 5 === 0 ? 'DEFAULT' : randomRule(random);
+      const der = randomSubject(random);
       return { seed, rules, der, own: ownResult(rules, der) };
     }).filter(({ own }) => own !== null);
   });

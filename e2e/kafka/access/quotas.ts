@@ -9,7 +9,8 @@ import { ALL_ACLS, MARKER, PASSWORD, TIMEOUT_MS } from './sides.ts';
 import type { Side } from './sides.ts';
 
 const KEY = 'producer_byte_rate';
-const [LOW, HIGH] = [65_536, 2 ** 39];
+const LOW = 65_536;
+const HIGH = 2 ** 39;
 /** More than either system lets a client burst at the low rate. */
 const RECORDS = batchOf([{ timestampMs: 1, value: 'x'.repeat(3 * LOW) }]);
 const FILTERS = [[], ['user'], ['client-id'], ['user', 'client-id']].flatMap((types) =>

@@ -16,7 +16,8 @@ import type { Session } from './session.ts';
 import { credentialOf } from './userScenarios.ts';
 
 /** The names in the samples. */
-const [TOPIC, GROUP] = ['orders', 'readers'];
+const TOPIC = 'orders';
+const GROUP = 'readers';
 const PASSWORD = 'secret';
 const BROKER_RESOURCE = 4;
 const DENIALS = new Map<number, string>([
@@ -78,7 +79,8 @@ const BROKER = { resourceType: BROKER_RESOURCE, resourceName: '1' };
 /** Those that are named after an API replace its sample. */
 const PROBES: readonly Probe[] = [
   probe('Produce', ['Produce', 9], {
-    ...{ acks: -1, timeoutMs: TIMEOUT_MS },
+    acks: -1,
+    timeoutMs: TIMEOUT_MS,
     topicData: [
       { name: TOPIC, partitionData: [{ records: batchOf([{ timestampMs: 1, value: '' }]) }] },
     ],

@@ -47,7 +47,8 @@ async function observeOutage(session: Session): Promise<void> {
   await observeOnce(session, 'Metadata', { topics }, (response) => ({
     brokerCount: response.brokers.length,
     topics: response.topics.map(({ name, errorCode, partitions }) => ({
-      ...{ name, errorCode },
+      name,
+      errorCode,
       partitions: partitions.map((each) => ({
         code: each.errorCode,
         hasLeader: each.leaderId !== NO_LEADER,
@@ -82,7 +83,8 @@ async function observeOnce<Name extends keyof typeof VERSIONS>(
     const isQuick = performance.now() - startMs < QUICK_MS_MAX;
     const shown = 'during the outage';
     session.record(name, request, response, {
-      ...{ version, shown },
+      version,
+      shown,
       view: () => ({ isQuick, result: view(response) }),
     });
   }

@@ -32,7 +32,8 @@ export interface Deliberate {
 export function compare(kafka: readonly Observation[], walrus: readonly Observation[]): Mismatch[] {
   const mismatches: Mismatch[] = [];
   for (let index = 0; index < Math.max(kafka.length, walrus.length); index += 1) {
-    const [expected, actual] = [kafka[index] ?? END, walrus[index] ?? END];
+    const expected = kafka[index] ?? END;
+    const actual = walrus[index] ?? END;
     const step = index + 1;
     if (expected.action !== actual.action) {
       const sides = { kafka: JSON.stringify(expected), walrus: JSON.stringify(actual) };

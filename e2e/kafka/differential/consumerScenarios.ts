@@ -158,7 +158,8 @@ async function rebalance(session: Session): Promise<void> {
 
 async function staticMembers(session: Session): Promise<void> {
   const [a, b] = await membersOf(session);
-  const [group, instanceId] = [session.prefix, 'pod-0'];
+  const group = session.prefix;
+  const instanceId = 'pod-0';
   await a.join('no member id', { memberId: '' });
   await a.join('no subscription', { subscribedTopicNames: null });
   await a.join('no rebalance timeout', { rebalanceTimeoutMs: -1 });

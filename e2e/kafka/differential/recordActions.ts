@@ -8,7 +8,9 @@ import { TIMEOUT_MS } from './session.ts';
 import type { Actions, Place, World } from './world.ts';
 
 const BASE_TIME_MS = 1_700_000_000_000;
-const [LATEST, EARLIEST, MAX_TIMESTAMP] = [-1, -2, -3];
+const LATEST = -1;
+const EARLIEST = -2;
+const MAX_TIMESTAMP = -3;
 /** Both systems recognize a retry of this many of a producer's latest batches. */
 const RETRY_WINDOW = 5;
 const EMPTY_FETCHES_MAX = 100;
@@ -190,7 +192,8 @@ async function deleteRecords(world: World): Promise<void> {
   const partitions = [{ partitionIndex: place.partition, offset: world.offset(place) }];
   const request = { topics: [{ name: place.name, partitions }], timeoutMs: TIMEOUT_MS };
   const { topics } = await world.observe('DeleteRecords', request, { writes: true });
-  const [topic, result] = [world.topics.get(place.name), topics[0]?.partitions[0]];
+  const topic = world.topics.get(place.name);
+  const result = topics[0]?.partitions[0];
   if (topic === undefined || result?.errorCode !== 0) return;
   topic.starts[place.partition] = result.lowWatermark;
   await world.settle();

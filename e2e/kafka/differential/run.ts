@@ -51,14 +51,18 @@ async function runIn(setup: Setup, run: Run, scenarios: readonly Scenario[]): Pr
   const { address, saslAddress } = assertDefined(brokers[0], 'There is a broker');
   const shared = { versions: await commonVersions(address, node), installed, directory };
   const kafka: Side = {
-    ...{ ...shared, name: 'Kafka', saslAddress },
+    ...shared,
+    name: 'Kafka',
+    saslAddress,
     addresses: brokers.map((broker) => broker.address),
     kill: async (nodeId) => {
       await brokers[nodeId - 1]?.process.stop('SIGKILL');
     },
   };
   const walrus: Side = {
-    ...{ ...shared, name: 'Walrus', saslAddress: node },
+    ...shared,
+    name: 'Walrus',
+    saslAddress: node,
     addresses: cluster.addresses,
     kill: async (nodeId) => {
       await cluster.nodes[nodeId - 1]?.kill();

@@ -7,7 +7,10 @@ import { configureGroup, describeEachWay } from './consumerScenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { type Session, TIMEOUT_MS, scripted } from './session.ts';
 
-const [ACCEPT, RELEASE, REJECT, RENEW] = [1, 2, 3, 4];
+const ACCEPT = 1;
+const RELEASE = 2;
+const REJECT = 3;
+const RENEW = 4;
 const RECORD_LIMIT_MODE = 1;
 
 /** The first offset, the last one, and the types. */
@@ -131,7 +134,8 @@ function withWorkers(
       'There is a leader',
     );
     const place = { address: `${host}:${port}`, topicId: topic?.topicId ?? '' };
-    const [a, b] = [new Worker(session, 'a', place), new Worker(session, 'b', place)];
+    const a = new Worker(session, 'a', place);
+    const b = new Worker(session, 'b', place);
     try {
       await a.join();
       await script(session, a, b);

@@ -22,7 +22,10 @@ const CONFIGS: Readonly<Record<string, readonly string[]>> = {
   'flush.messages': ['1', LONG_MAX, '0'],
   'no.such.config': ['1'],
 };
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
+const SET = 0;
+const DELETE = 1;
+const APPEND = 2;
+const SUBTRACT = 3;
 const SET_ON_TOPIC = 1;
 
 export function topicActions(world: World): Actions {

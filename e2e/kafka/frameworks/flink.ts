@@ -17,7 +17,8 @@ async function run(site: Site): Promise<string> {
       admin.createTopic({ name, partitions: 3, ifNotExists: true }),
     );
   }
-  const [folder, log] = [site.folder('flink'), site.file('flink.log')];
+  const folder = site.folder('flink');
+  const log = site.file('flink.log');
   const source = path.join(PROGRAMS, 'frameworks/Numbers.java');
   await outputOf(['javac', '-proc:none', '-cp', `${folder}/lib/*`, '-d', folder, source], log);
   const args = [servers, String(RECORDS), String(RECORDS_PER_SECOND)];

@@ -62,7 +62,8 @@ class Migration {
   }
 
   async run(): Promise<string> {
-    const [site, guide] = [this.#site, this.#guide];
+    const site = this.#site;
+    const guide = this.#guide;
     await this.#prepareSource();
     await this.#bringAccess();
     await this.#whileOnKafka(async () => {
@@ -93,7 +94,8 @@ class Migration {
   }
 
   async #prepareSource(): Promise<void> {
-    const [site, { address }] = [this.#site, this.#kafka];
+    const site = this.#site;
+    const { address } = this.#kafka;
     const topics = [INPUT, OUTPUT, 'orders'].map((name) => ({
       name,
       numPartitions: 3,
@@ -181,7 +183,8 @@ class Migration {
 
   /** Only `orders` is written on Walrus: a tombstone, an empty value, and binary data. */
   async #goBack(): Promise<void> {
-    const [site, guide] = [this.#site, this.#guide];
+    const site = this.#site;
+    const guide = this.#guide;
     const produce = `kcat -P -b ${this.#walrus} -t orders -K : -H trace=7`;
     await guide.shell(`echo a: | ${produce} -Z; printf 'b:\\nc:\\001\\t\\002\\n' | ${produce}`);
     await this.#worker?.stop();

@@ -50,7 +50,8 @@ async function streams(site: Site, address: string): Promise<void> {
 }
 
 async function connect(site: Site, address: string): Promise<void> {
-  const [source, sink] = [site.file('test.txt'), site.file('test.sink.txt')];
+  const source = site.file('test.txt');
+  const sink = site.file('test.sink.txt');
   fs.writeFileSync(source, 'foo\nbar\n');
   const offsets = { 'offset.storage.file.filename': site.file('connect.offsets') };
   const connector = (kind: string, configs: Record<string, string>): string =>

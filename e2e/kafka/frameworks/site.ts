@@ -130,7 +130,8 @@ export async function eventually<T>(
 /** @throws {Error} with both values, from where they differ. */
 export function expectEqual(what: string, found: unknown, expected: unknown): void {
   if (isDeepStrictEqual(found, expected)) return;
-  const [ours, theirs] = [JSON.stringify(found), JSON.stringify(expected)];
+  const ours = JSON.stringify(found);
+  const theirs = JSON.stringify(expected);
   let same = 0;
   while (same < ours.length && ours[same] === theirs[same]) same += 1;
   const from = Math.max(0, same - SHOWN_CHARACTERS_MAX / 10);

@@ -72,7 +72,8 @@ const TIME_WIDTH = 70;
 
 export function drawing({ title, placed, range }: Picture): string {
   const bottom = Math.max(...placed.map(({ gridPos }) => gridPos.y + gridPos.h));
-  const [width, height] = [24 * UNIT_WIDTH + GAP, HEAD + bottom * UNIT_HEIGHT + GAP];
+  const width = 24 * UNIT_WIDTH + GAP;
+  const height = HEAD + bottom * UNIT_HEIGHT + GAP;
   const parts = placed.map((each) => {
     const box = boxOf(each.gridPos);
     return each.type === 'row'
@@ -215,7 +216,9 @@ function graphBody(
   const plane: Plane = {
     x: (seconds) => area.left + ((seconds - start) / (end - start)) * (area.right - area.left),
     y: (value) => area.bottom - (value / top) * (area.bottom - ceiling),
-    ...{ top, left: area.left, right: area.right },
+    top,
+    left: area.left,
+    right: area.right,
   };
   const order =
     panelShown.isStacked === true ? [...lines.entries()].reverse() : [...lines.entries()];

@@ -4,7 +4,9 @@ import { CRASH_ONLY } from '../../sim/simDisk.ts';
 import { FAST_AFTER_MS, SLOW_AFTER_MS, SLOW_MS_MIN, SlowDisks } from './slowDisks.ts';
 import { Scenario } from '../testing/scenario.ts';
 
-const [ONE, TWO, THREE] = [nodeId(1), nodeId(2), nodeId(3)];
+const ONE = nodeId(1);
+const TWO = nodeId(2);
+const THREE = nodeId(3);
 
 /** Notes the times of three nodes twice, a while apart. */
 function noted(disks: SlowDisks, times: readonly (number | undefined)[], forMs: number): boolean {

@@ -41,7 +41,8 @@ test.each([
 ])('no leader changes if a CPU quota stalls %s for seconds', async (_, choose) => {
   const scenario = await Scenario.start({});
   await scenario.write(1);
-  const [before, starved] = [leadersOf(scenario), choose(scenario)];
+  const before = leadersOf(scenario);
+  const starved = choose(scenario);
   await throttle(scenario, starved);
   await pause(scenario, starved, 2500);
   await scenario.cluster.run(2000);

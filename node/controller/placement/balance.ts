@@ -31,7 +31,8 @@ export function segmentToMove(
   const healthy = candidates.filter(({ isHealthy }) => isHealthy);
   const able = healthy.filter(({ isDraining, isLeaving }) => !isDraining && !isLeaving);
   const ranked = able.toSorted((a, b) => a.ledCount - b.ledCount);
-  const [least, most] = [ranked[0], ranked.at(-1)];
+  const least = ranked[0];
+  const most = ranked.at(-1);
   if (least === undefined || most === undefined) return null;
   if (most.ledCount - least.ledCount <= IMBALANCE_MAX) return null;
   const tried = new Set<string>();

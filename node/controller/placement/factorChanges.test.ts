@@ -82,7 +82,8 @@ test('a lower factor keeps a replica that is whole', async () => {
 });
 
 test('a topic that follows the default is raised, and one with a factor is not', async () => {
-  const [following, fixed] = [await filled(1), await filled(1)];
+  const following = await filled(1);
+  const fixed = await filled(1);
   // As if it had been created without a factor on one node.
   for (const { parts } of world.cluster.machines) {
     Object.assign(parts!.metadata.metadata.topics.get(following)!, { requestedFactor: 0 });

@@ -35,9 +35,18 @@ const SEEDED = { seed: 1, numRuns: 150 };
 /** `a1 a1 b1`: nodes 1 and 2 on host 1 of zone a, node 3 in zone b. `differs` is by node id. */
 function nodesIn(layout: string, differs: Record<number, Partial<Candidate>> = {}): Candidate[] {
   return layout.split(' ').map((where, at) => ({
-    ...{ place: place(at + 1), zone: where.charAt(0), host: where.charAt(1), bootEpoch: 1 },
-    ...{ isHealthy: true, diskRank: 0, isDraining: false, isLeaving: false },
-    ...{ copyCount: 0, ledCount: 0, preferredCount: 0, ...differs[at + 1] },
+    place: place(at + 1),
+    zone: where.charAt(0),
+    host: where.charAt(1),
+    bootEpoch: 1,
+    isHealthy: true,
+    diskRank: 0,
+    isDraining: false,
+    isLeaving: false,
+    copyCount: 0,
+    ledCount: 0,
+    preferredCount: 0,
+    ...differs[at + 1],
   }));
 }
 
@@ -100,7 +109,8 @@ test('the greedy choice is the best of all ensembles, and is never rolled', () =
 test('spreading and balancing together come to rest at the best spread', () => {
   fc.assert(
     fc.property(aLayout, (layout) => {
-      const [cluster, nodes] = [clusterOf(8), nodesIn(layout)];
+      const cluster = clusterOf(8);
+      const nodes = nodesIn(layout);
       const ids = [...cluster.state.segments.keys()].slice(0, -1);
       const view = viewOf(cluster, nodes);
       const planners = [() => evenOut(view, () => MIB), () => spreadOut(view, ids)];

@@ -52,7 +52,8 @@ export function nextLeaderMoves(
   const moves: LeaderMove[] = [];
   while (moves.length < LEADER_MOVE_COUNT_MAX) {
     shares.sort((a, b) => a.count - b.count);
-    const [to, from] = [shares.find(({ diskRank }) => diskRank === bestRank), shares.at(-1)];
+    const to = shares.find(({ diskRank }) => diskRank === bestRank);
+    const from = shares.at(-1);
     if (to === undefined || from === undefined || from.count - to.count < 2) break;
     if (!hasBegun && from.count - to.count <= UNEVEN_RATIO * from.count) break;
     const segment = take(metadata, candidates, { from, to, isIdle });
@@ -77,7 +78,8 @@ function take(
     isIdle,
   }: { readonly from: LeaderLoad; readonly to: LeaderLoad } & Pick<Balancing, 'isIdle'>,
 ): SegmentRecord | undefined {
-  const [giving, taking] = [topicsOf(metadata, from), topicsOf(metadata, to)];
+  const giving = topicsOf(metadata, from);
+  const taking = topicsOf(metadata, to);
   const surplusOf = (topic: string): number =>
     (giving.get(topic)?.length ?? 0) - (taking.get(topic)?.length ?? 0);
   const ranked = [...giving]

@@ -69,7 +69,8 @@ function quorumsOf(view: ClusterView): Record<'voters' | 'partitions', Dependenc
   );
   const upAt = (places: readonly ReplicaPlace[]): Location[] =>
     places.map(({ diskId }) => up.get(diskId)).filter((one) => one !== undefined);
-  const [voters, partitions] = [new Dependencies(), new Dependencies()];
+  const voters = new Dependencies();
+  const partitions = new Dependencies();
   const voting = members.filter(({ role }) => role === 'Voter').map(({ record }) => record);
   voters.add(upAt(voting), majority(view.voters.length));
   for (const leader of metadata.unsealedByLeader.keys()) {

@@ -169,7 +169,7 @@ export class Scenario {
     const found: string[] = [];
     const { host } = machine.parts!;
     for (const segment of this.segments(machine)) {
-      const end = host.committedOffset(segment);
+      const end = host.highWatermark(segment);
       for (let at = segment.baseOffset; at < end;) {
         const { bytes, nextOffset } = host.read(segment, at, { maxBytes: 65_536 });
         for (const batch of splitBatches(bytes)) found.push(...valuesOf(batch));

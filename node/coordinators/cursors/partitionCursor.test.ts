@@ -53,7 +53,8 @@ function cursorOver(recordsCount: number, change: Change = (batch) => batch) {
 }
 
 const HERE = nodeId(1);
-const [OTHER, THIRD] = [nodeId(2), nodeId(3)];
+const OTHER = nodeId(2);
+const THIRD = nodeId(3);
 
 /** Takes one record. */
 function take(cursor: PartitionCursor, taker = HERE): number | string {

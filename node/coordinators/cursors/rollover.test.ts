@@ -33,7 +33,8 @@ test('a leader that has not applied its own seal does not report an empty topic'
   for (let at = 0; at < count; at += 1) await cluster.settled(get(stage, leader()));
   await cluster.run(1000);
 
-  const [old, { segmentId }] = [leader(), stage.segments().at(-1)!];
+  const old = leader();
+  const { segmentId } = stage.segments().at(-1)!;
   const stateOn = ({ parts }: Machine) => parts!.metadata.metadata.segments.get(segmentId)!.state;
   cluster.network.cut(controller.address, old.address);
   old.parts!.segments.closeAll();

@@ -73,7 +73,8 @@ export class CoordinatedGroup {
 
   /** Changes the type of the group before a request, as far as its members and state allow. */
   adapt(joinsAs: GroupType | undefined): void {
-    const [group, { metadata }] = [this.#group, this.#groupOptions];
+    const group = this.#group;
+    const { metadata } = this.#groupOptions;
     if (group.isEmpty) {
       if (joinsAs !== undefined) this.#become(joinsAs);
     } else if (group instanceof AssignedGroup) {

@@ -307,7 +307,8 @@ export class GroupCoordinator {
     if (this.#groups.has(name) || !this.isHere(name)) return;
     checkGroupLevel(this.#metadata, name);
     await this.#change(name, async () => {
-      const [context, memory] = [this.#context, this.#memory];
+      const context = this.#context;
+      const memory = this.#memory;
       const epoch = await this.#setCoordinator(name, context.parts.self.nodeId);
       if (epoch === null || this.#epochOf(name) !== epoch || this.#isStopped) return;
       const onClosed = (): void => void this.#groups.delete(name);
@@ -332,7 +333,10 @@ export class GroupCoordinator {
     const { metadata } = this.#context.parts;
     const expectedEpoch = this.#epochOf(group);
     const result = await metadata.propose({
-      ...{ type: 'NameCoordinator', group, nodeId, expectedEpoch },
+      type: 'NameCoordinator',
+      group,
+      nodeId,
+      expectedEpoch,
     });
     if (result.ok) return result.value.type === 'Coordinator' ? result.value.epoch : null;
     if (result.code === 'CONFLICT') return null;

@@ -61,7 +61,11 @@ export class Membership {
       return this.#rejoinOrThrow(group, response.problem, response.memberId);
     const { memberId, generation, protocolType, protocol } = response;
     const share = await this.#coordinator.sync(group, {
-      ...{ memberId, instanceId: null, generation, protocolType, protocol },
+      memberId,
+      instanceId: null,
+      generation,
+      protocolType,
+      protocol,
       assignments: this.#assignmentsOf(response),
     });
     if (share.problem !== null) return this.#rejoinOrThrow(group, share.problem, memberId);
@@ -146,7 +150,11 @@ function joinRequestOf(request: JoinGroupRequest, clientAddress: string): JoinRe
   const metadata = new ByteWriter();
   SUBSCRIPTION.write(metadata, { topics, reading });
   return {
-    ...{ memberId, instanceId: null, clientId, clientAddress, sessionTimeoutMs },
+    memberId,
+    instanceId: null,
+    clientId,
+    clientAddress,
+    sessionTimeoutMs,
     rebalanceTimeoutMs: sessionTimeoutMs + REJOIN_GRACE_MS,
     protocolType: PROTOCOL_TYPE,
     protocols: [{ name: LIBRARY_PROTOCOL, metadata: metadata.finish() }],

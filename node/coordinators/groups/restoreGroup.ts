@@ -25,7 +25,8 @@ export function restoreGroup(
 
 /** Describes a group that is not loaded, without its members. */
 export function describeStored(metadata: Metadata, group: string): GroupDescription {
-  const [type, members] = [groupTypeOf(metadata, group), metadata.groupMembers.get(group)];
+  const type = groupTypeOf(metadata, group);
+  const members = metadata.groupMembers.get(group);
   const record = groupRecordOf(metadata, group);
   if (type === 'classic') {
     const { state = 'Empty', protocolType = record.protocolType } = decodeMembers(members) ?? {};

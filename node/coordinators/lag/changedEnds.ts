@@ -33,7 +33,7 @@ export class ChangedEnds {
     const ends: { segmentId: SegmentId; endOffset: Offset }[] = [];
     for (const segmentId of segments.ledSegmentIds) {
       const segment = metadata.metadata.segments.get(segmentId);
-      const endOffset = segment === undefined ? null : host.committedOffset(segment);
+      const endOffset = segment === undefined ? null : host.highWatermark(segment);
       if (endOffset === null || endOffset === segment?.baseOffset) continue;
       const before = this.#known.get(segmentId);
       const end = before?.endOffset === endOffset ? before : { endOffset, version };

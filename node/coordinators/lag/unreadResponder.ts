@@ -78,7 +78,7 @@ export class UnreadResponder {
       topic,
       partition,
       sinceMs,
-      endOffset: context.parts.host.committedOffset(segment),
+      endOffset: context.parts.host.highWatermark(segment),
     };
     const progress = earlier?.progress ?? { firstOffset, isFinal: false };
     return { key, search: new UnreadSearch(this.#services, range, progress) };

@@ -36,7 +36,8 @@ export class FailureNotes {
   /** Returns the notes, and starts new ones. */
   take(stored: ShareProgress): FailureChanges {
     if (this.#failedCount + this.#forgotten.size === 0) return NO_FAILURES;
-    const [failedCount, kept] = [this.#failedCount, this.#kept.splice(0)];
+    const failedCount = this.#failedCount;
+    const kept = this.#kept.splice(0);
     const forgotten = [...keptIn(stored), ...kept]
       .map(({ offset }) => offset)
       .filter((offset) => this.#forgotten.has(offset));

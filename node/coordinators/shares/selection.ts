@@ -81,7 +81,8 @@ export class Selection {
   /** @returns whether later ranges may follow. */
   #addRetry(range: HeldRange): boolean {
     const { window, log, rules } = this.#source;
-    const [end, isAlone] = [range.from + range.count, isSuspect(range, rules.settings)];
+    const end = range.from + range.count;
+    const isAlone = isSuspect(range, rules.settings);
     if (isAlone && !this.#maySuspectGo(range)) return true;
     for (let at = range.from; at < end;) {
       const chunk = this.#freeCount > 0 ? log.chunkAt(at, 'retry', this.#demand.reads) : undefined;

@@ -211,7 +211,8 @@ export class ShareLog {
       name,
       wakeAt,
     } = this.#options;
-    const [moveCount, isCommitted] = [this.#moveCount, this.#isCommitted];
+    const moveCount = this.#moveCount;
+    const isCommitted = this.#isCommitted;
     this.#reading.add(purpose);
     const found = await reads.read(name, from, isCommitted).catch(asWalrusError);
     this.#reading.delete(purpose);

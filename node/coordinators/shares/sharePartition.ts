@@ -223,7 +223,8 @@ export class SharePartition {
    * @returns the positions of those that are not.
    */
   acknowledge(acks: readonly ShareAck[], isAtomic: boolean): number[] {
-    const [window, rules] = [this.#window, this.#rules()];
+    const window = this.#window;
+    const rules = this.#rules();
     const isValid = (ack: ShareAck): boolean =>
       (ack.outcome !== 'renew' || rules.settings.mayRenew) && holdsLock(window, ack);
     if (isAtomic && !acks.every(isValid)) return [...acks.keys()];
@@ -329,7 +330,7 @@ export class SharePartition {
   #wake(): void {
     for (const waiter of [...this.waiters]) waiter();
     if (this.#window.counts.Dead === 0 || this.#isBurying || this.#isClosed) return;
-    this.#bury().catch((bug: unknown) => this.#services.context.onBug(bug));
+    this.#writeDeadLetters().catch((bug: unknown) => this.#services.context.onBug(bug));
   }
 
   #tickAt(atMs: number): void {
@@ -361,7 +362,8 @@ export class SharePartition {
 
   /** Q5: a stuck worker does not keep the partition from moving. */
   #limitHandover(nowMs: number): void {
-    const [window, { parts, logger }] = [this.#window, this.#services.context];
+    const window = this.#window;
+    const { parts, logger } = this.#services.context;
     const jobCount = window.counts.InSession;
     const isAwaited = jobCount > 0 && isHandingOver(parts, this.name);
     this.#handoverSinceMs = isAwaited ? Math.min(this.#handoverSinceMs, nowMs) : Infinity;
@@ -374,7 +376,7 @@ export class SharePartition {
   }
 
   /** Q3: dead records are stored as such, then appended, and only then settled. */
-  async #bury(): Promise<void> {
+  async #writeDeadLetters(): Promise<void> {
     const { context, deadLetters } = this.#services;
     const rules = this.#rules();
     const { deadLetterTopic: target, deadLetterUser, copiesRecord } = rules.settings;

@@ -53,7 +53,8 @@ export class ShareWindow {
     const after: HeldRange[] = [];
     for (const range of before) {
       const end = range.from + range.count;
-      const [low, high] = [Math.max(from, range.from), Math.min(to, end)];
+      const low = Math.max(from, range.from);
+      const high = Math.min(to, end);
       if (low > range.from) after.push({ ...range, count: low - range.from });
       const changed = change(
         high - low === range.count ? range : { ...range, from: low, count: high - low },
@@ -98,7 +99,9 @@ export class ShareWindow {
   /** A copy to store. The metadata would ignore one that breaks an invariant. */
   snapshot(): { readonly nextOffset: number; readonly pending: readonly PendingRange[] } {
     const { Waiting, Locked, InSession, Dead } = this.counts;
-    let [end, lockedCount, otherCount] = [0, 0, 0];
+    let end = 0;
+    let lockedCount = 0;
+    let otherCount = 0;
     for (const range of this.#ranges) {
       assert(range.from >= end, 'Pending ranges are in order, and do not overlap');
       assert(range.count > 0, 'A pending range has records');
@@ -115,7 +118,8 @@ export class ShareWindow {
 
 /** The first position that meets a condition which all later ones meet too, or the length. */
 export function firstWhere<T>(items: readonly T[], isMet: (item: T) => boolean): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (isMet(items[middle] as T)) high = middle;

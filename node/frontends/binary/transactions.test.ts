@@ -67,7 +67,9 @@ async function hold(client: Client, topic: string, options: TransactionOptions =
 }
 
 test('commits to several topics, aborts on a throw, and reads its own commit', async () => {
-  const [client, a, b] = [connect(), await create(), await create()];
+  const client = connect();
+  const a = await create();
+  const b = await create();
   const move = (value: string) =>
     client.transaction(async (tx) => {
       await tx.send(a, { value });
@@ -83,11 +85,9 @@ test('commits to several topics, aborts on a throw, and reads its own commit', a
 });
 
 test('a failed record aborts the transaction, even if nobody awaits it', async () => {
-  const [client, a, compacted] = [
-    connect(),
-    await create(),
-    await create({ 'cleanup.policy': 'compact' }),
-  ];
+  const client = connect();
+  const a = await create();
+  const compacted = await create({ 'cleanup.policy': 'compact' });
   const run = client.transaction((tx) => {
     void tx.send(a, { value: 'x' });
     void tx.send(compacted, { value: 'keyless' });
@@ -100,7 +100,8 @@ test('a failed record aborts the transaction, even if nobody awaits it', async (
 });
 
 test('a send with the wrong arguments says what it takes', async () => {
-  const [client, topic] = [connect(), await create()];
+  const client = connect();
+  const topic = await create();
   const send = (first: unknown): Promise<void> =>
     world.wait(client.transaction((tx) => tx.send(first as string, undefined as never)));
   await expect(send({ topic, value: 'x' })).rejects.toThrow("tx.send('orders', { value })");
@@ -108,7 +109,8 @@ test('a send with the wrong arguments says what it takes', async () => {
 });
 
 test('readers neither hang on an open transaction nor miss it', async () => {
-  const [client, topic] = [connect(), await create()];
+  const client = connect();
+  const topic = await create();
   await world.wait(write(client, topic, ['first']));
   const end = await hold(client, topic);
   expect(await world.wait(read(topic))).toEqual(['first']);
@@ -122,7 +124,9 @@ test('readers neither hang on an open transaction nor miss it', async () => {
 });
 
 test('a timeout and an administrator abort one transaction; a successor fences the old', async () => {
-  const [client, topic, options] = [connect(), await create(), { transactionalId: 'id' }];
+  const client = connect();
+  const topic = await create();
+  const options = { transactionalId: 'id' };
   const aborted = { details: { outcome: 'aborted' } };
   const slow = await hold(client, topic, { ...options, timeoutMs: 1000 });
   await world.run(4000);
@@ -143,7 +147,8 @@ test('a timeout and an administrator abort one transaction; a successor fences t
 });
 
 test('a member waits for offsets that an open transaction has staged', async () => {
-  const [client, topic] = [connect(), await create()];
+  const client = connect();
+  const topic = await create();
   await world.wait(write(client, topic, ['a', 'b']));
   const raw = new SimBinaryClient(
     world.clients.streams,
@@ -159,10 +164,8 @@ test('a member waits for offsets that an open transaction has staged', async () 
   const member = await world.wait(
     client.subscribe({ group: 'late', topics: [topic], autoCommit: false }),
   );
-  const [first, all] = [
-    member[Symbol.asyncIterator]().next(),
-    read(topic, { group: 'late', autoCommit: false }),
-  ];
+  const first = member[Symbol.asyncIterator]().next();
+  const all = read(topic, { group: 'late', autoCommit: false });
   await world.run(15_000);
   await world.wait(raw.call(APIS.CommitTransaction, claim));
   expect([String((await world.wait(first)).value?.value), await world.wait(all)]).toEqual([
@@ -172,7 +175,8 @@ test('a member waits for offsets that an open transaction has staged', async () 
 });
 
 test('consume-transform-produce is exact through aborts, a rebalance and a failover', async () => {
-  const [input, output] = [await create({}, 4), await create({}, 2)];
+  const input = await create({}, 4);
+  const output = await create({}, 2);
   let attempts = 0;
   const work = async (client: Client): Promise<void> => {
     const consumer = await client.subscribe({ group: 'etl', topics: [input], autoCommit: false });
@@ -203,7 +207,9 @@ test('consume-transform-produce is exact through aborts, a rebalance and a failo
 });
 
 test('a member that has lost a partition cannot commit what it read there', async () => {
-  const [client, input, output] = [connect(), await create({}, 2), await create()];
+  const client = connect();
+  const input = await create({}, 2);
+  const output = await create();
   for (const partition of [0, 1]) {
     const producer = await world.wait(client.producer({ topic: input, partition }));
     await world.wait(producer.deliver({ value: 'x' }));
@@ -223,11 +229,9 @@ test('a member that has lost a partition cannot commit what it read there', asyn
 });
 
 test('a commit that no node confirms has an unknown outcome; client and table outlive the outage', async () => {
-  const [client, topic, keyed] = [
-    connect(),
-    await create(),
-    await create({ 'cleanup.policy': 'compact' }),
-  ];
+  const client = connect();
+  const topic = await create();
+  const keyed = await create({ 'cleanup.policy': 'compact' });
   const table = await world.wait(client.table(keyed));
   const end = await hold(client, topic, { timeoutMs: 20_000 });
   for (const machine of world.cluster.machines) world.cluster.kill(machine);
@@ -239,7 +243,8 @@ test('a commit that no node confirms has an unknown outcome; client and table ou
 });
 
 test('a table follows updates, tombstones and added partitions', async () => {
-  const [client, topic] = [connect(), await create({ 'cleanup.policy': 'compact' })];
+  const client = connect();
+  const topic = await create({ 'cleanup.policy': 'compact' });
   await world.wait(write(client, topic, ['a', 'b', 'c', 'd']));
   const table = await world.wait(client.table(topic));
   expect([table.size, String(table.get('a')), table.has('x')]).toEqual([4, 'a', false]);

@@ -11,13 +11,23 @@ const VERSIONS = [1, 2, 3];
 /** Until a new cluster has ACLs. */
 const LEVEL_MS_MAX = 10_000;
 const ALL = {
-  ...{ resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 },
-  ...{ resourceNameFilter: null, principalFilter: null, hostFilter: null },
+  resourceTypeFilter: 1,
+  patternTypeFilter: 1,
+  operation: 1,
+  permissionType: 1,
+  resourceNameFilter: null,
+  principalFilter: null,
+  hostFilter: null,
 };
 /** Read on the topic orders is allowed to alice. */
 const READ = {
-  ...{ resourceType: 2, resourceName: 'orders', resourcePatternType: 3 },
-  ...{ principal: 'User:alice', host: '*', operation: 3, permissionType: 3 },
+  resourceType: 2,
+  resourceName: 'orders',
+  resourcePatternType: 3,
+  principal: 'User:alice',
+  host: '*',
+  operation: 3,
+  permissionType: 3,
 };
 const CLUSTER = { resourceType: 4, resourceName: 'kafka-cluster' };
 
@@ -90,7 +100,8 @@ test.each(VERSIONS)('rules are added, shown and removed in version %d', async (v
 test('filters find what they find in Kafka', async () => {
   const named = (resourceName: string, resourcePatternType: number) => ({
     ...READ,
-    ...{ resourceName, resourcePatternType },
+    resourceName,
+    resourcePatternType,
   });
   await create([named('orders', 3), named('ord', 4), named('*', 3), named('orders', 4)]);
   const orders = { resourceNameFilter: 'orders' };
@@ -204,8 +215,12 @@ test.each([
     const own = await new SecuredNode('on', { security: { semantics } }).start();
     own.allow('ann', [{ operation: 'Delete', resource, name: '' }]);
     own.metadata.addRule({
-      ...{ principal: 'ann', effect: 'deny', operation: 'Describe' },
-      ...{ resource: 'topic', pattern: 'literal', name: 'orders' },
+      principal: 'ann',
+      effect: 'deny',
+      operation: 'Describe',
+      resource: 'topic',
+      pattern: 'literal',
+      name: 'orders',
     });
     const byName = [{ name: 'orders' }];
     const found = await own.wait(own.kafka('root').call(Metadata, 12, { topics: byName }));

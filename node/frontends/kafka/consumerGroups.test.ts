@@ -15,7 +15,8 @@ const JOIN = { rebalanceTimeoutMs: 2000, topicPartitions: [], subscribedTopicNam
 
 async function start(user = 'root') {
   const node = await new SecuredNode('on').start();
-  const [client, other] = [node.kafka(user), node.kafka(user)];
+  const client = node.kafka(user);
+  const other = node.kafka(user);
   await node.run(5);
   const beat = (memberId: string, request: Heartbeat) =>
     node.wait(

@@ -53,10 +53,14 @@ async function describe(
     );
     return {
       ...identityOf(member),
-      ...{ instanceId: member.instanceId, rackId, memberEpoch: epoch },
+      instanceId: member.instanceId,
+      rackId,
+      memberEpoch: epoch,
       memberType: isClassic ? MEMBER_TYPE.CLASSIC : MEMBER_TYPE.CONSUMER,
-      ...{ subscribedTopicNames: topics, subscribedTopicRegex: pattern },
-      ...{ assignment: assignmentOf(current), targetAssignment: assignmentOf(target) },
+      subscribedTopicNames: topics,
+      subscribedTopicRegex: pattern,
+      assignment: assignmentOf(current),
+      targetAssignment: assignmentOf(target),
     };
   });
   const { epoch } = found.assigned;

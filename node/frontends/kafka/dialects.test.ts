@@ -90,7 +90,9 @@ const READERS = {
       const read: Shown[] = [];
       const records = new RecordIterator(batch, 0);
       while (records.next()) {
-        const [key, value, headers] = [records.key(), records.value(), records.headers()];
+        const key = records.key();
+        const value = records.value();
+        const headers = records.headers();
         read.push(shown({ key, value, headers, timestampMs: records.timestampMs }));
       }
       return read;
@@ -156,7 +158,9 @@ describe('every client reads what', () => {
     expect(await wait(text().send(encodeUtf8(`PUT ${topic} größe`)))).toEqual(encodeUtf8('OK'));
     const [record] = await READERS.kafka(topic);
     expect(record).toEqual({
-      ...{ key: null, value: 'größe', headers: [] },
+      key: null,
+      value: 'größe',
+      headers: [],
       timestampMs: expect.any(Number),
     });
     expect(record!.timestampMs).toBeGreaterThan(0);

@@ -170,7 +170,8 @@ describe('a fetch session', () => {
 
   test('is not opened or grown beyond the memory limit, which a disconnect frees', async () => {
     const large = at(0, [...Array(700).keys()], 'x'.repeat(30_000));
-    const [first, second] = [new Consumer(stage.node()), new Consumer(stage.node())];
+    const first = new Consumer(stage.node());
+    const second = new Consumer(stage.node());
     await first.fetch(large);
     expect((await second.fetch(large)).news).toHaveLength(700);
     expect([first.sessionId, second.sessionId]).toEqual([1, 0]);
@@ -221,7 +222,7 @@ describe('a consumer with a zone', () => {
     const [leader, , follower] = members() as [Machine, Machine, Machine];
     const consumer = new Consumer(follower);
     const forwarded = jest.spyOn(FetchForwarder.prototype, 'forward');
-    const local = jest.spyOn(follower.parts!.host, 'committedOffset').mockReturnValue(offset(0));
+    const local = jest.spyOn(follower.parts!.host, 'highWatermark').mockReturnValue(offset(0));
     expect((await consumer.fetch(near(follower))).news).toEqual(['records, end 1']);
     expect(forwarded.mock.calls.length).toBe(1);
     leader.clock!.setTimer(40, () => local.mockRestore());

@@ -115,7 +115,9 @@ describe('a fetch from a local and a remote partition', () => {
       const partitions = [0, 1].map((partition) => ({ partition, partitionMaxBytes: 100_000 }));
       const startMs = cluster.scheduler.nowMs;
       await new SimKafkaClient(own.clients.streams, clientAddressOf(local!)).call(Fetch, 12, {
-        ...{ maxWaitMs: LONG_WAIT_MS, minBytes: 3000, maxBytes: 100_000 },
+        maxWaitMs: LONG_WAIT_MS,
+        minBytes: 3000,
+        maxBytes: 100_000,
         topics: [{ topic: WIDE, partitions }],
       });
       return cluster.scheduler.nowMs - startMs;

@@ -28,7 +28,11 @@ export async function consumerGroupHeartbeat(
     partitions.map((partition) => ({ topicId: topicNumberOf(topicId), partition })),
   );
   return await serve(groupId, call, {
-    ...{ type: 'consumer', memberId, epoch: request.memberEpoch, instanceId, rackId },
+    type: 'consumer',
+    memberId,
+    epoch: request.memberEpoch,
+    instanceId,
+    rackId,
     rebalanceTimeoutMs:
       rebalanceTimeoutMs < 0 ? null : Math.min(rebalanceTimeoutMs, REBALANCE_MS_MAX),
     topics: request.subscribedTopicNames,

@@ -53,9 +53,13 @@ function joinRequestOf(request: Join, { client, version }: KafkaCall): JoinReque
   const rebalanceTimeoutMs =
     requested <= 0 ? sessionTimeoutMs : Math.min(requested, REBALANCE_MS_MAX);
   return {
-    ...{ memberId: request.memberId, instanceId: request.groupInstanceId },
-    ...{ clientId: client.id, clientAddress: client.address },
-    ...{ sessionTimeoutMs, rebalanceTimeoutMs, protocolType: request.protocolType },
+    memberId: request.memberId,
+    instanceId: request.groupInstanceId,
+    clientId: client.id,
+    clientAddress: client.address,
+    sessionTimeoutMs,
+    rebalanceTimeoutMs,
+    protocolType: request.protocolType,
     // The request is valid until the first await only.
     protocols: request.protocols.map(({ name, metadata }) => ({
       name,
@@ -91,7 +95,9 @@ export async function syncGroup(
   const { groupId, protocolType, protocolName: protocol } = request;
   return await asMember(call, groupId, async (membership) => {
     const result = await membership.sync({
-      ...{ ...claimOf(request, call), protocolType, protocol },
+      ...claimOf(request, call),
+      protocolType,
+      protocol,
       assignments: new Map(
         request.assignments.map(({ memberId, assignment }) => [memberId, assignment.slice()]),
       ),

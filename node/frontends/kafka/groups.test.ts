@@ -18,7 +18,10 @@ const { OffsetCommit, OffsetFetch, OffsetDelete } = KAFKA_APIS;
 const { DescribeGroups, ListGroups, DeleteGroups } = KAFKA_APIS;
 const GROUP = { groupId: 'g' };
 const WISHES = {
-  ...{ ...GROUP, sessionTimeoutMs: 6000, rebalanceTimeoutMs: 10_000, protocolType: 'consumer' },
+  ...GROUP,
+  sessionTimeoutMs: 6000,
+  rebalanceTimeoutMs: 10_000,
+  protocolType: 'consumer',
   protocols: [{ name: 'range', metadata: encodeUtf8('t') }],
 };
 
@@ -86,7 +89,8 @@ const NOBODY = { memberId: '', generationId: -1 };
 test('members share the partitions, and commit what all protocols see', async () => {
   const id = await coordinatorAt(1);
   expect([await coordinatorAt(2), await coordinatorAt(3)]).toEqual([id, id]);
-  const [one, two] = [kafka(id), kafka(id)];
+  const one = kafka(id);
+  const two = kafka(id);
   const [leader, other] = await wait(Promise.all([join(one), join(two)]));
   expect([leader.generationId, other.generationId]).toEqual([1, 1]);
   expect(leader.members.map(({ memberId }) => memberId)).toEqual([leader.memberId, other.memberId]);
@@ -96,7 +100,11 @@ test('members share the partitions, and commit what all protocols see', async ()
   }));
   const share = (client: SimKafkaClient, { memberId, generationId }: typeof leader) =>
     client.call(SyncGroup, 5, {
-      ...{ ...GROUP, memberId, generationId, protocolType: 'consumer', protocolName: 'range' },
+      ...GROUP,
+      memberId,
+      generationId,
+      protocolType: 'consumer',
+      protocolName: 'range',
       assignments: memberId === leader.memberId ? assignments : [],
     });
   const shares = await wait(Promise.all([share(two, other), share(one, leader)]));

@@ -424,7 +424,9 @@ describe('settings', () => {
     changes: readonly (readonly [string, string | null, number])[],
   ) => {
     const configs = changes.map(([name, value, configOperation]) => ({
-      ...{ name, value, configOperation },
+      name,
+      value,
+      configOperation,
     }));
     const resources = [{ resourceType, resourceName, configs }];
     const answer = await wait(kafka(1).call(IncrementalAlterConfigs, 1, { resources }));

@@ -117,7 +117,8 @@ test("only a dead node's partitions move, to all others, and they return with it
 test('leaders are balanced after a scale-out and after a restart, and then stay', async () => {
   const ids = [1, 2, 3, 4, 5];
   const expectBalanced = async (): Promise<void> => {
-    const [t, u] = [await countsOf('t', ids), await countsOf('u', ids)];
+    const t = await countsOf('t', ids);
+    const u = await countsOf('u', ids);
     expect(t.map((count, at) => count + u[at]!)).toEqual([4, 4, 4, 4, 4]);
     expect([...t, ...u]).not.toContain(0);
   };
@@ -204,7 +205,8 @@ async function handOver(): Promise<[number, number]> {
 test('a batch to a new leader does not overtake those that the old one still has', async () => {
   const [old, heir] = await handOver();
   delayAppends(node(old), 200);
-  const [stale, fresh] = [connect(old), connect(heir)];
+  const stale = connect(old);
+  const fresh = connect(heir);
   const early = [send(stale), send(stale)];
   // This request keeps the next batch waiting in its connection.
   void stale.call(Metadata, 9, { topics: [] });

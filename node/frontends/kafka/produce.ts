@@ -60,7 +60,8 @@ function transactionalPart({ transactionalId, topicData }: Request) {
   );
   const first = sent[0]?.records;
   if (first === undefined) return null;
-  const [producerId, producerEpoch] = [producerIdOf(first), producerEpochOf(first)];
+  const producerId = producerIdOf(first);
+  const producerEpoch = producerEpochOf(first);
   return { transactionalId, producerId, producerEpoch, names: sent };
 }
 

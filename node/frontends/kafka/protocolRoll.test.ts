@@ -16,7 +16,9 @@ import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 
 const { ConsumerGroupHeartbeat, Heartbeat, JoinGroup, LeaveGroup, OffsetCommit, SyncGroup } =
   KAFKA_APIS;
-const [groupId, topic, PARTITIONS] = ['roll', 'topic-1', [0, 1, 2, 3, 4, 5]];
+const groupId = 'roll';
+const topic = 'topic-1';
+const PARTITIONS = [0, 1, 2, 3, 4, 5];
 const OWNED = list(struct({ topic: text, partitions: list(int32) }));
 const SUBSCRIPTION = struct({ version: int16, topics: list(text), data: bytes, owned: OWNED });
 
@@ -74,14 +76,19 @@ class Member {
 
   async #beat(memberEpoch: number): Promise<number> {
     const response = await this.#client.call(ConsumerGroupHeartbeat, 1, {
-      ...{ ...this.#claim, memberEpoch, instanceId: this.#instanceId },
-      ...{ rebalanceTimeoutMs: 60_000, subscribedTopicNames: [topic] },
+      ...this.#claim,
+      memberEpoch,
+      instanceId: this.#instanceId,
+      rebalanceTimeoutMs: 60_000,
+      subscribedTopicNames: [topic],
       topicPartitions:
         this.owned.length === 0 ? [] : [{ topicId: this.#topicId, partitions: this.owned }],
     });
     if (response.errorCode !== K.NONE) return response.errorCode;
     const { topicId = '', partitions = [] } = response.assignment?.topicPartitions[0] ?? {};
-    [this.#epoch, this.#topicId, this.owned] = [response.memberEpoch, topicId, partitions];
+    this.#epoch = response.memberEpoch;
+    this.#topicId = topicId;
+    this.owned = partitions;
     return K.NONE;
   }
 
@@ -94,7 +101,9 @@ class Member {
       owned: [{ topic, partitions: this.owned }],
     });
     const joined = await this.#client.call(JoinGroup, 5, {
-      ...{ ...this.#claim, sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000 },
+      ...this.#claim,
+      sessionTimeoutMs: 60_000,
+      rebalanceTimeoutMs: 60_000,
       protocolType: 'consumer',
       protocols: [{ name: this.#kind, metadata: concatBytes(writer.parts()) }],
     });

@@ -10,7 +10,9 @@ import { SecuredNode, math } from '../testing/securedNode.ts';
 const { AlterUserScramCredentials: Alter, DescribeUserScramCredentials: Describe } = KAFKA_APIS;
 const SALTED = { salt: encodeUtf8('salt'), iterations: 4097 };
 const [SHA256, SHA512] = (['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const).map((name, index) => ({
-  ...{ name: 'carl', mechanism: index + 1, ...SALTED },
+  name: 'carl',
+  mechanism: index + 1,
+  ...SALTED,
   saltedPassword: math.pbkdf2(name, encodeUtf8('right'), SALTED),
 })) as [object, object];
 const WRONG = K.SASL_AUTHENTICATION_FAILED;

@@ -16,7 +16,8 @@ import type { SessionHandle } from '../../services/queueService.ts';
 import { type KafkaCall, failureOf, orFailure } from './call.ts';
 
 const K = KAFKA_ERROR;
-const [FIRST_EPOCH, FINAL_EPOCH] = [0, -1];
+const FIRST_EPOCH = 0;
+const FINAL_EPOCH = -1;
 const WAIT_MS_MAX = 60_000;
 /** Clients fetch again at once after an error. */
 const ERROR_BACKOFF_MS = 100;
@@ -100,7 +101,8 @@ function enter(
   call: KafkaCall,
   changes: Pick<SessionClaim, 'added' | 'forgotten'>,
 ): SessionHandle | Outcome {
-  const [group, memberId] = [request.groupId ?? '', request.memberId ?? ''];
+  const group = request.groupId ?? '';
+  const memberId = request.memberId ?? '';
   if (
     group === '' ||
     groupIdProblem(group) !== null ||
@@ -152,7 +154,8 @@ function acksOf(batches: Named['acknowledgementBatches']) {
     if (firstOffset < end || span < 1 || ![1, span].includes(types.length)) return null;
     end = lastOffset + 1;
     for (const [at, type] of types.entries()) {
-      const [outcome, last] = [OUTCOMES[type], acks.at(-1)];
+      const outcome = OUTCOMES[type];
+      const last = acks.at(-1);
       if (outcome === undefined) return null;
       if (at > 0 && last?.outcome === outcome) last.count += 1;
       else acks.push({ from: firstOffset + at, count: span / types.length, outcome });

@@ -62,7 +62,8 @@ export async function listTransactions(
     const matches = pattern === null || pattern === '' ? undefined : linearRegex(pattern);
     const all = await call.services.transactions.list(call.principal, 'coordinated', matches);
     const nowMs = call.services.context.clock.wallMs();
-    const [states, producerIds] = [new Set(stateFilters), new Set(producerIdFilters)];
+    const states = new Set(stateFilters);
+    const producerIds = new Set(producerIdFilters);
     const transactionStates = all
       .filter(({ state }) => states.size === 0 || states.has(state))
       .filter(({ producerId }) => producerIds.size === 0 || producerIds.has(producerId))

@@ -96,7 +96,8 @@ describe.each([1, 2])('version %d', (version) => {
     ['a segment for each batch', { 'segment.entries': '1' }],
   ])('readers see what was committed, up to the first open transaction: %s', async (_, configs) => {
     const topic = await create(configs);
-    const [one, other] = [await begin(), await begin()];
+    const one = await begin();
+    const other = await begin();
     await run(one, 'commit', topic, 'a', 'b');
     await run(one, 'abort', topic, 'x', 'y');
     expect(await other.send(topic, 'c')).toBe(0);
@@ -111,7 +112,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a long poll ends when the transaction commits', async () => {
-    const [topic, producer] = [await create(), await begin()];
+    const topic = await create();
+    const producer = await begin();
     await producer.send(topic, 'a');
     const polls = NODES.map((node) => {
       const topics = [{ topic, partitions: [{ partitionMaxBytes: 1000 }] }];
@@ -133,7 +135,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('the library and GET read committed records, and no markers', async () => {
-    const [topic, producer] = [await create({ 'segment.entries': '3' }), await begin()];
+    const topic = await create({ 'segment.entries': '3' });
+    const producer = await begin();
     await run(producer, 'abort', topic, 'k=x');
     await run(producer, 'commit', topic, 'k=1', 'k=2');
     await run(producer, 'abort', topic, 'k=y');
@@ -156,7 +159,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a new producer fences the old one, and aborts its transaction', async () => {
-    const [topic, old] = [await create(), await begin()];
+    const topic = await create();
+    const old = await begin();
     await old.send(topic, 'x');
     const next = await begin(60_000, old.transactionalId);
     expect(await old.produce(topic, old.batch(topic, 'y'))).toBe(K.INVALID_PRODUCER_EPOCH);
@@ -169,7 +173,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a transaction is aborted at its timeout, and its producer continues', async () => {
-    const [topic, producer] = [await create(), await begin(2000)];
+    const topic = await create();
+    const producer = await begin(2000);
     await producer.send(topic, 'x');
     await write(topic, 'a');
     await world.run(3500);
@@ -184,7 +189,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a late batch does not open a transaction that nobody would end', async () => {
-    const [topic, producer] = [await create(), await begin()];
+    const topic = await create();
+    const producer = await begin();
     await producer.send(topic, 'x');
     const late = producer.batch(topic, 'y');
     await producer.end('abort');
@@ -196,7 +202,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a repeated end has the same result, and the opposite one fails', async () => {
-    const [topic, producer] = [await create(), await begin()];
+    const topic = await create();
+    const producer = await begin();
     await producer.send(topic, 'a');
     const before = producer.producer;
     for (const [outcome, code] of [
@@ -211,7 +218,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('offsets are unstable until the end, and only a commit publishes them', async () => {
-    const [name, producer] = [await create(), await begin()];
+    const name = await create();
+    const producer = await begin();
     const groupId = producer.transactionalId;
     const fetched = async (requireStable: boolean): Promise<number[]> => {
       const { topics } = await world.via(1)(OffsetFetch, 7, {
@@ -235,7 +243,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a transaction outlives its leader, and a successor writes the marker that is owed', async () => {
-    const [topic, producer] = [await create(), await begin()];
+    const topic = await create();
+    const producer = await begin();
     await producer.send(topic, 'a');
     for (const step of [() => producer.send(topic, 'b'), () => producer.end('commit')]) {
       const leader = leaderOf(topic);
@@ -252,7 +261,9 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a deleted topic leaves its transaction', async () => {
-    const [gone, topic, producer] = [await create(), await create(), await begin()];
+    const gone = await create();
+    const topic = await create();
+    const producer = await begin();
     await producer.send(gone, 'x');
     await world.via()(DeleteTopics, 5, { topicNames: [gone] });
     await run(producer, 'commit', topic, 'a');
@@ -265,7 +276,8 @@ describe.each([1, 2])('version %d', (version) => {
       'segment.entries': '1',
       'min.cleanable.dirty.ratio': '0',
     });
-    const [one, other] = [await begin(), await begin()];
+    const one = await begin();
+    const other = await begin();
     await run(one, 'commit', topic, 'a=1', 'b=1', 'a=2');
     await run(one, 'abort', topic, 'a=x', 'b');
     await other.send(topic, 'b=y');
@@ -281,7 +293,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('administrators see the state and the partitions', async () => {
-    const [topic, producer] = [await create(), await begin()];
+    const topic = await create();
+    const producer = await begin();
     const { transactionalId } = producer;
     const described = async () =>
       (await world.via(3)(DescribeTransactions, 0, { transactionalIds: [transactionalId] }))
@@ -304,7 +317,8 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('a recovered Flink job commits in version 1, whether or not it has committed before', async () => {
-    const [topic, producer] = [await create(), await begin()];
+    const topic = await create();
+    const producer = await begin();
     const resumed = new KafkaTransactor(world, producer.transactionalId, 1);
     expect(await producer.send(topic, 'a')).toBe(0);
     resumed.producer = producer.producer;
@@ -329,7 +343,9 @@ describe.each([1, 2])('version %d', (version) => {
   });
 
   test('an administrator finds a transaction by its first offset, and aborts all of it', async () => {
-    const [name, other, producer] = [await create(), await create(), await begin()];
+    const name = await create();
+    const other = await create();
+    const producer = await begin();
     const topics = [{ name, partitionIndexes: [0] }];
     const starts = async () =>
       (

@@ -34,7 +34,9 @@ const REQUESTS: readonly (readonly [Operation, AnyRequest])[] = [
     {
       name: 'Fetch',
       request: {
-        ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 1000 },
+        maxWaitMs: 0,
+        minBytes: 0,
+        maxBytes: 1000,
         partitions: [{ ...TOPIC, offset: offset(0) }],
       },
     },
@@ -81,7 +83,8 @@ export async function accessTrial(seed: number): Promise<void> {
 }
 
 async function connect(node: SecuredNode, user: string): Promise<Connections> {
-  const [binary, text] = [node.binary(), node.text(null)];
+  const binary = node.binary();
+  const text = node.text(null);
   await node.run(5);
   await node.signIn(binary, user, 'right');
   assert((await node.wait(text.ask(`AUTH ${user} right`))) === 'OK', 'The user must sign in');

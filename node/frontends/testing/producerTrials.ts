@@ -127,7 +127,8 @@ class World {
 export const CLUSTER_TRIALS = {
   async 'a large state survives rollovers, retention, power failures and failovers'() {
     const world = await new World().start();
-    const [idle, busy] = [(await world.init()).producerId, (await world.init()).producerId];
+    const idle = (await world.init()).producerId;
+    const busy = (await world.init()).producerId;
     await world.send(batchOf(idle, 0));
     await world.crowd(CROWD_COUNT, KAFKA_PRODUCER_ID_MIN);
     for (let sequence = 0; sequence < 5; sequence += 1) {

@@ -232,7 +232,11 @@ export class SecuredNode {
     for (const rule of [...this.metadata.rules]) this.metadata.removeRule(rule);
     for (const { operation, resource, name } of needs) {
       const rule: AccessRule = {
-        ...{ principal, resource, operation, pattern: 'literal', effect: 'allow' },
+        principal,
+        resource,
+        operation,
+        pattern: 'literal',
+        effect: 'allow',
         name: name === '' ? '*' : name,
       };
       this.metadata.addRule(rule);

@@ -14,8 +14,17 @@ import type { OidcWorld } from './issuerKeys.ts';
 import { fileProblem, readUserText } from '../../../client/io/userFile.ts';
 
 const ALGORITHMS = [
-  ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
-  ...['ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519'],
+  'RS256',
+  'RS384',
+  'RS512',
+  'PS256',
+  'PS384',
+  'PS512',
+  'ES256',
+  'ES384',
+  'ES512',
+  'EdDSA',
+  'Ed25519',
 ];
 /** How far an issuer's clock may be ahead. Expiry has no tolerance. */
 const CLOCK_SKEW_SECONDS = 60;

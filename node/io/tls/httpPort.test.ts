@@ -25,7 +25,11 @@ test('an http port with optional TLS answers both, also again on the same connec
   const gate = new TlsGate({ certificates, plainRefusal: null, rule: null, logger: SILENT });
   const check = { isOk: true, reasons: [] };
   const server = await startHttpServer({
-    ...{ host: '127.0.0.1', port: 0, registry: new Registry(), logger: SILENT, gate },
+    host: '127.0.0.1',
+    port: 0,
+    registry: new Registry(),
+    logger: SILENT,
+    gate,
     health: { live: () => check, ready: () => check },
   });
   const place = { host: '127.0.0.1', port: server.port, path: '/livez' };

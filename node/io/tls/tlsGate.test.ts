@@ -225,7 +225,8 @@ describe('TlsGate', () => {
 
   test('lets a silent connection begin its handshake late, but not stall in it', async () => {
     const { port } = await serve({ silentMsMax: 60_000, passMsMax: 500 });
-    const [late, stalled] = [connectPlain(port), connectPlain(port)];
+    const late = connectPlain(port);
+    const stalled = connectPlain(port);
     await once(late, 'connect');
     stalled.write(Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc]));
     await once(stalled.resume(), 'close');

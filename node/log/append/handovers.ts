@@ -195,7 +195,10 @@ export class Handovers {
     void gate.then((error) => {
       if (lane.gate === gate) lane.gate = null;
       // The next batch has to ask again.
-      if (error !== null) [lane.tenure, lane.readMs] = [null, -Infinity];
+      if (error !== null) {
+        lane.tenure = null;
+        lane.readMs = -Infinity;
+      }
     });
   }
 

@@ -155,10 +155,8 @@ function timestampRule(
   } = policyOf(context, topic);
   if (type === 'LogAppendTime' || (beforeMs ?? afterMs) === undefined) return null;
   const nowMs = context.clock.wallMs();
-  const [minMs, maxMs] = [
-    nowMs - Number(beforeMs ?? Infinity),
-    nowMs + Number(afterMs ?? Infinity),
-  ];
+  const minMs = nowMs - Number(beforeMs ?? Infinity);
+  const maxMs = nowMs + Number(afterMs ?? Infinity);
   if (minMs <= -TIMESTAMP_MS_END && maxTimestampOf(batch) <= maxMs) return null;
   return {
     isBrokenBy: ({ timestampMs: ms }) => ms !== -1 && (ms < minMs || ms > maxMs),

@@ -83,9 +83,10 @@ export class HighWatermarks {
 
   /** The highest high watermark that this node has seen. The true one is no lower. */
   known(name: PartitionName): Offset {
-    const [record, segment] = [this.#recordOf(name), this.#lastSegment(name)];
+    const record = this.#recordOf(name);
+    const segment = this.#lastSegment(name);
     if (record === undefined || segment === undefined) return offset(0);
-    const local = this.#context.parts.host.committedOffset(segment);
+    const local = this.#context.parts.host.highWatermark(segment);
     return offset(Math.max(local, record.logStartOffset, this.#highest.get(record) ?? 0));
   }
 
@@ -214,7 +215,7 @@ export class HighWatermarks {
     if (segment.state !== 'OPEN' || !this.#router.isMine(segment)) return undefined;
     const { host, segments } = this.#context.parts;
     const { segmentId, baseOffset } = segment;
-    const highWatermark = host.committedOffset(segment);
+    const highWatermark = host.highWatermark(segment);
     const stableOffset = this.#stableOffset(segment, highWatermark);
     if (stableOffset === null) return undefined;
     return {
@@ -249,7 +250,8 @@ export class HighWatermarks {
   }
 
   #noteOutage(name: PartitionName): void {
-    const [record, segment] = [this.#recordOf(name), this.#lastSegment(name)];
+    const record = this.#recordOf(name);
+    const segment = this.#lastSegment(name);
     if (record === undefined || segment === undefined) return;
     const waitedAtMs = this.#context.clock.monotonicMs();
     const sinceMs = this.#outageOf(name)?.sinceMs ?? waitedAtMs;

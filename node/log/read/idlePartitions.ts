@@ -41,7 +41,7 @@ export class IdlePartitions<Item> implements WakeUp {
     const { host, self } = context.parts;
     const segment = unsealedSegment(router.metadata, topic, partition);
     if (segment?.state !== 'OPEN' || !isMember(segment, self.diskId)) return false;
-    if (host.committedOffset(segment) !== offset) return false;
+    if (host.highWatermark(segment) !== offset) return false;
     const idle = this.#topics.get(topic) ?? {
       items: new Map<number, Item>(),
       unsubscribe: progress.onMove(topic, (moved) => this.#wake(topic, moved)),

@@ -136,7 +136,7 @@ export class LogReader {
       return { type: 'End', segment, highWatermark: segment.baseOffset };
     }
     if (segment.endOffset === null) {
-      const highWatermark = host.committedOffset(segment);
+      const highWatermark = host.highWatermark(segment);
       // A damaged replica cannot tell its end: it may have lost committed records.
       const isDamaged = host.replica(segment.segmentId)?.damage !== null;
       if (from >= highWatermark && !isDamaged) return { type: 'End', segment, highWatermark };
@@ -146,7 +146,7 @@ export class LogReader {
       // A member that lagged when the segment was closed has less than the sealed end.
       if (read.bytes.length === 0) return { type: 'Elsewhere', segment };
       const isSealed = segment.endOffset !== null;
-      const isCutShort = isSealed || read.nextOffset < host.committedOffset(segment);
+      const isCutShort = isSealed || read.nextOffset < host.highWatermark(segment);
       return { type: 'Batches', read, isCutShort };
     } catch (error) {
       if (!isWalrusError(error)) throw error;

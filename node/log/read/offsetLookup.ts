@@ -249,7 +249,8 @@ async function latestOf(
   fromMs: number,
 ): Promise<TimedOffset | null> {
   let latest: TimedOffset | null = null;
-  let [lowMs, highMs] = [fromMs, Number.MAX_SAFE_INTEGER];
+  let lowMs = fromMs;
+  let highMs = Number.MAX_SAFE_INTEGER;
   for (let atMs = fromMs; lowMs < highMs; atMs = lowMs + Math.floor((highMs - lowMs) / 2)) {
     const found = await since(atMs);
     if (found?.isFound === true) {

@@ -113,7 +113,7 @@ export class TimeSearch {
   #searchReplica(segment: SegmentRecord, timestampMs: number): FindTimeResponse | null {
     const { host, self } = this.#services.context.parts;
     const replica = host.replica(segment.segmentId);
-    const end = segment.endOffset ?? host.committedOffset(segment);
+    const end = segment.endOffset ?? host.highWatermark(segment);
     if (replica === undefined || !isMember(segment, self.diskId)) return null;
     if (replica.damage !== null || replica.tail < end) return null;
     try {

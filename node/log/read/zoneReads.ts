@@ -85,7 +85,7 @@ export class ZoneReads {
     const { host, self } = context.parts;
     const segment = unsealedSegment(router.metadata, topic, partition);
     if (segment === undefined || !isMember(segment, self.diskId)) return false;
-    return offset >= host.committedOffset(segment) && !router.isInOwnZone(segment.leader.nodeId);
+    return offset >= host.highWatermark(segment) && !router.isInOwnZone(segment.leader.nodeId);
   }
 
   #memberIn(zone: string, { topic, partition }: PartitionName): NodeId | undefined {
@@ -109,7 +109,7 @@ export class ZoneReads {
     if (nodeId === self.nodeId) {
       return partitions.filter(({ topic, partition, offset }) => {
         const segment = unsealedSegment(router.metadata, topic, partition);
-        return segment !== undefined && host.committedOffset(segment) >= offset;
+        return segment !== undefined && host.highWatermark(segment) >= offset;
       });
     }
     const address = router.addressOf(nodeId);

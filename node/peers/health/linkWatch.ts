@@ -68,7 +68,9 @@ export class LinkWatch {
     period: { readonly sampleMs: number; readonly stallMs: number },
   ): void {
     if (this.#hasProbe || receivedBytes - this.#receivedBytes >= PROGRESS_BYTES) {
-      [this.#silentMs, this.#outageMs, this.#hasProbe] = [0, 0, false];
+      this.#silentMs = 0;
+      this.#outageMs = 0;
+      this.#hasProbe = false;
       this.#receivedBytes = receivedBytes;
       return;
     }

@@ -15,7 +15,8 @@ test('the probation counts from the last symptom, and a restart ends it', () => 
 });
 
 test('each relapse doubles it up to its limit, under any leader, until the node is forgiven', () => {
-  let [leader, nowMs] = [new Probation(() => 1), 0];
+  let leader = new Probation(() => 1);
+  let nowMs = 0;
   const relapse = (afterMs: number): number => {
     leader.judge(unwell(2), 3, (nowMs += afterMs));
     const degraded = leader.all(nowMs);

@@ -8,7 +8,8 @@ import type { AdmissionState } from './admission.ts';
 import { judgeBoot, nextBoot } from './boot.ts';
 import type { OwnBoot } from './boot.ts';
 
-const [NONCE, OTHER_NONCE] = ['a'.repeat(32), 'b'.repeat(32)];
+const NONCE = 'a'.repeat(32);
+const OTHER_NONCE = 'b'.repeat(32);
 const drawNonce = (): string => NONCE;
 
 /** As of term 1, or another place in the log. */

@@ -143,7 +143,8 @@ export class BootTable {
     }
     const file = disk.open(path);
     file.sync(); // what is read below must be durable
-    const [first, second] = [readSlot(file, 0), readSlot(file, 1)];
+    const first = readSlot(file, 0);
+    const second = readSlot(file, 1);
     file.close();
     const newest = (second?.writes ?? -1) > (first?.writes ?? -1) ? second : first;
     if (newest === null) throw damaged(`both halves of ${path} are damaged`);

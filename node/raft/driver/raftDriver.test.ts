@@ -245,7 +245,8 @@ describe('RaftDriver', () => {
     const cluster = new Cluster([1]);
     await cluster.propose(1, 'warm');
     const { disk } = cluster.node(1);
-    const [writes, operations] = [disk.counts.writes, disk.counts.operations];
+    const writes = disk.counts.writes;
+    const operations = disk.counts.operations;
     const driver = cluster.driver(1);
     await cluster.settle(
       Promise.all(Array.from({ length: 50 }, (_, i) => driver.propose(encodeUtf8(`${i}`)))),

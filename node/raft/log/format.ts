@@ -107,8 +107,11 @@ export function decodeHeader(bytes: Uint8Array, path: string): SegmentHeader {
       'UNSUPPORTED_VERSION',
       `Cannot open ${path}: it has format version ${version}, this build knows ${FORMAT_VERSION}`,
     );
-  const [sequence, previousEnd, currentTerm] = [reader.u64(), reader.u64(), term(reader.u64())];
-  const [lastIndex, lastTerm] = [logIndex(reader.u64()), term(reader.u64())];
+  const sequence = reader.u64();
+  const previousEnd = reader.u64();
+  const currentTerm = term(reader.u64());
+  const lastIndex = logIndex(reader.u64());
+  const lastTerm = term(reader.u64());
   const votedFor = reader.text();
   return {
     sequence,

@@ -296,7 +296,8 @@ export class RaftLog {
 
   #writeRestart(): void {
     const { restart: type } = RECORD_TYPES;
-    const [index, term] = [this.#baseIndex, this.#baseTerm];
+    const index = this.#baseIndex;
+    const term = this.#baseTerm;
     this.#write([{ type, entryType: 0, term, index, payload: NO_PAYLOAD }]);
     this.sync();
   }

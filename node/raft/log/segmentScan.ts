@@ -44,7 +44,8 @@ function scanBytes(bytes: Uint8Array, path: string, knownEnd: number | null): Sc
   const seed = seedOf(header.sequence);
   const limit = knownEnd ?? bytes.length;
   const records: LogRecord[] = [];
-  let [end, provenEnd] = [HEADER_BYTES, HEADER_BYTES];
+  let end = HEADER_BYTES;
+  let provenEnd = HEADER_BYTES;
   while (end < limit) {
     const record = readRecord(bytes, end, seed);
     if (record === null) break;

@@ -85,8 +85,10 @@ function decodeSnapshotHeader(bytes: Uint8Array, path: string): SnapshotInfo & {
       `Cannot open ${path}: it has format version ${version}, this build knows ${FORMAT_VERSION}`,
     );
   const reader = new ByteReader(bytes.subarray(20, start), 'Raft snapshot');
-  const [index, snapshotTerm] = [logIndex(reader.u64()), term(reader.u64())];
-  const [configurationIndex, sizeBytes] = [logIndex(reader.u64()), reader.u64()];
+  const index = logIndex(reader.u64());
+  const snapshotTerm = term(reader.u64());
+  const configurationIndex = logIndex(reader.u64());
+  const sizeBytes = reader.u64();
   const checksum = reader.u32();
   const configuration = readConfiguration(reader);
   reader.end();

@@ -80,7 +80,8 @@ class Partition {
 export const STATE_TRIALS = {
   'retries are recognised after 100,000 producers, and the state stays within its budget'() {
     const partition = new Partition();
-    const [idle, busy] = [partition.newId(), partition.newId()];
+    const idle = partition.newId();
+    const busy = partition.newId();
     partition.send(idle, [0, 1, 2, 3, 4]);
     partition.crowd(100_000, [0, 1, 2, 3, 4]);
     partition.roll();
@@ -116,7 +117,8 @@ export const STATE_TRIALS = {
 
   'an evicted Walrus producer is rejected, and no other is'() {
     const partition = new Partition();
-    const [evicted, late] = [partition.newId(0), partition.newId(0)];
+    const evicted = partition.newId(0);
+    const late = partition.newId(0);
     partition.send(evicted, [0]);
     partition.crowd(1);
     partition.evict();
@@ -134,7 +136,9 @@ export const STATE_TRIALS = {
 
   'an evicted Kafka producer resumes with its oldest batch'() {
     const partition = new Partition();
-    const [id, wrapping, skipping] = [partition.newId(), partition.newId(), partition.newId()];
+    const id = partition.newId();
+    const wrapping = partition.newId();
+    const skipping = partition.newId();
     for (const each of [id, wrapping, skipping]) partition.send(each, [0]);
     partition.evict();
     deepEqual(partition.send(id, [2, 1, 2, 2]), ['Retry', 'Retry', 'Retry', 'Retry']);

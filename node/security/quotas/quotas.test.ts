@@ -53,7 +53,8 @@ async function timeOf(node: SecuredNode, client: SimTextClient, count: number, c
 describe('a user who exceeds a limit', () => {
   test('is slowed down without an error, and others do not notice', async () => {
     const node = await nodeWith({ loud: { produceBytesPerSecond: RATE } });
-    const [loud, quiet] = [await textOf(node, 'loud'), await textOf(node, 'quiet')];
+    const loud = await textOf(node, 'loud');
+    const quiet = await textOf(node, 'quiet');
     const alone = await timeOf(node, quiet, 1);
     const load = timeOf(node, loud, 100);
     for (let i = 0; i < 10; i += 1) {

@@ -37,10 +37,8 @@ test('any time can be restored, with the open segments', async () => {
 test('an open transaction holds up no backup, and is aborted', async () => {
   const world = await new TieredCluster().start();
   const topic = await world.topic(EVICTED);
-  const [open, good] = [
-    new KafkaTransactor(world, 'open', 1),
-    new KafkaTransactor(world, 'good', 1),
-  ];
+  const open = new KafkaTransactor(world, 'open', 1);
+  const good = new KafkaTransactor(world, 'good', 1);
   for (const each of [open, good]) await each.init(600_000);
   for (const key of 'abc')
     for (const each of [open, good]) await each.send(topic, `${key}=${each.transactionalId}`);
@@ -100,7 +98,8 @@ test('tails outlast their backup and their metadata leader', async () => {
 
 test('an offline partition is named, and stops no other', async () => {
   const world = await new TieredCluster().start();
-  const [topic, single] = [await world.topic({}), await world.topic({}, { replicationFactor: 1 })];
+  const topic = await world.topic({});
+  const single = await world.topic({}, { replicationFactor: 1 });
   await world.fill(single, 2);
   await world.nextCut();
   world.cluster.kill(world.machine(unsealedSegment(world.metadata, single, 0)!.leader.nodeId - 1));

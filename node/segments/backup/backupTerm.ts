@@ -107,7 +107,8 @@ export class BackupTerm {
   /** The newest point that is known to be restorable, and its age. */
   newest(nowMs: number): { readonly point: Stamp | undefined; readonly ageMs: number } {
     const { clock, settings } = this.#options;
-    const [point, ledMs] = [this.restorable ?? this.#earlier, clock.monotonicMs() - this.#sinceMs];
+    const point = this.restorable ?? this.#earlier;
+    const ledMs = clock.monotonicMs() - this.#sinceMs;
     // The last leader's cuts are not known here, so a failover alone must raise no alarm.
     const isUnknown = this.restorable === null && ledMs < settings.cutPatienceMs;
     return { point, ageMs: point === undefined || isUnknown ? ledMs : nowMs - point.atMs };
@@ -131,7 +132,10 @@ export class BackupTerm {
     this.#appliedCut = { index, atMs: command.nowMs, nodeIds };
   }
 
-  /** Returns a point of a requested backup from after an index, or has the next round take one. */
+  /**
+   * Requests a backup that starts after `index`. Returns its restore point once it is uploaded, and
+   * null until then.
+   */
   backupAfter(index: number): Restorable | null {
     const begunAt = this.#chain?.backup.index ?? 0;
     this.#requestedAfter = Math.max(this.#requestedAfter, index);
@@ -139,7 +143,7 @@ export class BackupTerm {
   }
 
   /** Has the next round check the tails and make a cut, because records are about to go. */
-  hurry(): void {
+  requestUrgentCut(): void {
     if (this.isCutting) this.#nextCut = { state: 'Urgent' };
   }
 

@@ -140,7 +140,8 @@ export class Backups {
     } = this.#options;
     const policy = backupPolicyOf(this.#options);
     const term = this.#presentTerm();
-    const [{ restorable, isCutting }, { point, ageMs }] = [term, term.newest(this.#nowMs)];
+    const { restorable, isCutting } = term;
+    const { point, ageMs } = term.newest(this.#nowMs);
     return {
       restorableAtMs: point?.atMs ?? null,
       restorableAgeMs: Math.max(0, Math.round(ageMs)),
@@ -202,7 +203,8 @@ export class Backups {
 
   async #cutNow(): Promise<null> {
     const { clock, stores, metadata } = this.#options;
-    const [term, index] = [this.#presentTerm(), metadata.metadata.lastApplied];
+    const term = this.#presentTerm();
+    const index = metadata.metadata.lastApplied;
     const deadlineMs = clock.monotonicMs() + CUT_NOW_TIMEOUT_MS;
     const isAwaited = (): boolean =>
       term.isCutting && stores.mayWrite && (term.restorable?.index ?? 0) <= index;
@@ -210,7 +212,7 @@ export class Backups {
     const { cutIntervalMs } = backupPolicyOf(this.#options);
     const { cutPatienceMs } = this.#options.settings;
     if (term.newest(this.#nowMs).ageMs > cutIntervalMs + cutPatienceMs) return null;
-    term.hurry();
+    term.requestUrgentCut();
     while (isAwaited() && clock.monotonicMs() < deadlineMs) await sleep(clock, CUTS_MS / 4);
     return null;
   }

@@ -9,8 +9,11 @@ const DAY_MS = 24 * HOUR_MS;
 /** Their indexes are 10, 20 and so on. */
 function backupsEvery(intervalMs: number, count: number): Backup[] {
   return Array.from({ length: count }, (_, at) => ({
-    ...{ index: logIndex(10 * (at + 1)), atMs: at * intervalMs },
-    ...{ isFinished: true, isRequested: false, folders: ['tails'] },
+    index: logIndex(10 * (at + 1)),
+    atMs: at * intervalMs,
+    isFinished: true,
+    isRequested: false,
+    folders: ['tails'],
   }));
 }
 

@@ -63,7 +63,8 @@ export class FullStore {
   #mark(): boolean {
     const { clock, stores, metadata } = this.#options;
     if (!stores.failures.list().some(({ problem }) => problem === 'Full')) {
-      [this.#marks, this.#tails] = [[], null];
+      this.#marks = [];
+      this.#tails = null;
       return false;
     }
     const atMs = clock.monotonicMs();

@@ -58,7 +58,8 @@ test('expired records are reported, and retention can be held', async () => {
 
 test('a full store loses only what has expired', async () => {
   const world = await new TieredCluster().start();
-  const [big, small] = [await world.topic(EVICTED), await world.topic(EVICTED)];
+  const big = await world.topic(EVICTED);
+  const small = await world.topic(EVICTED);
   await world.fill(big, 22);
   await world.nextCut();
   await world.fill(small, 10);

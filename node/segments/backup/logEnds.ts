@@ -29,7 +29,8 @@ export function logEndsOf(metadata: IndexedMetadata, leading: Leading): LogEnds 
     const { segmentId, topic, partition, baseOffset: from } = segment;
     const record = partitionRecord(metadata, topic, partition);
     if (record === undefined || !isTiered(settingsOf(metadata, topic))) continue;
-    const [first, last] = [firstPendingAt(metadata, record), record.segments.length - 1];
+    const first = firstPendingAt(metadata, record);
+    const last = record.segments.length - 1;
     if (sealed.length + last - first > SEALED_COUNT_MAX) {
       lagging.push(segmentId);
       continue;
@@ -75,5 +76,5 @@ function endOf(
     .filter((each) => leader.transactions.markerOffsetOf(each) === null)
     .map((each) => ({ ...each, segmentId }));
   // The markers that are not owed may not be committed yet.
-  return { to: decided.length === 0 ? leader.committedOffset : leader.tail, owed };
+  return { to: decided.length === 0 ? leader.highWatermark : leader.tail, owed };
 }

@@ -170,7 +170,8 @@ export class ObjectAudit {
 
   #note(part: Part): void {
     const { totals } = this.#options;
-    const [{ topic, partition }, { from, to }] = [part.at, part.extent];
+    const { topic, partition } = part.at;
+    const { from, to } = part.extent;
     totals.damagedCount += 1;
     if (totals.damaged.length < NAMED_COUNT_MAX)
       totals.damaged.push({ topic, partition, from, to, key: this.#keyOf(part) });

@@ -137,7 +137,8 @@ export class PartitionSource {
     const { segmentId, baseOffset } = segment;
     const { index, reader } = this.#reading;
     const { to: end, firstCut } = reader.spans.get(segmentId) ?? { to: baseOffset, firstCut: 0 };
-    let [at, cut] = [baseOffset, firstCut];
+    let at = baseOffset;
+    let cut = firstCut;
     const pieces = index.pieces.get(segmentId) ?? [];
     for await (const [piece, batches] of inOrder(pieces, PIECES_AT_ONCE, (each) =>
       this.#read(each),
@@ -221,7 +222,8 @@ class Outcomes {
 
   add(batches: Uint8Array): void {
     for (const batch of splitBatches(batches).filter((each) => isOfTransaction(each))) {
-      const [producerId, marker] = [producerIdOf(batch), markerOf(batch)];
+      const producerId = producerIdOf(batch);
+      const marker = markerOf(batch);
       if (marker !== null) {
         this.#decide(producerId, marker.isCommitted);
         continue;

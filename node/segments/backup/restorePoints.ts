@@ -172,7 +172,8 @@ export async function loadPoint(
     await manifestAt(store, cutKey(clusterId, backup, cut)),
   ];
   for await (const [cut, next] of inOrder(cuts, MANIFESTS_AT_ONCE, download)) {
-    const [key, from] = [cutKey(clusterId, backup, cut), cut === cuts[0] ? backup : cut];
+    const key = cutKey(clusterId, backup, cut);
+    const from = cut === cuts[0] ? backup : cut;
     if (typeof next === 'string') throw damaged(key, next, from);
     if (next.after > state.lastApplied)
       throw damaged(`the manifest before ${key}`, 'missing', from);

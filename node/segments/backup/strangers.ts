@@ -31,7 +31,8 @@ export function isAmong(backups: readonly Stamp[]): (backup: Stamp) => boolean {
 
 /** The backups of another history. One before all known ones is a late write, and is left out. */
 export function foreignBackups(listed: readonly Stamp[], { backups, claimedAtMs }: Known): Stamp[] {
-  const [isKnown, oldest] = [isAmong(backups), backups[0]?.index ?? 0];
+  const isKnown = isAmong(backups);
+  const oldest = backups[0]?.index ?? 0;
   return listed.filter((each) => !isKnown(each) && each.index >= oldest && each.atMs > claimedAtMs);
 }
 

@@ -200,7 +200,7 @@ export class TailUploads {
   }
 
   #committedTo(segment: SegmentRecord): Offset {
-    return segment.endOffset ?? this.#options.host.committedOffset(segment);
+    return segment.endOffset ?? this.#options.host.highWatermark(segment);
   }
 
   /** @returns null if it has been evicted, rewritten or deleted since the cut. */

@@ -72,7 +72,9 @@ export class TailWriter {
     this.#tails.push(tail);
     this.#puts.push(this.#put(tail, [...this.#content, index], this.#buffers));
     this.#buffers = new ResponseBuffers(this.#services.buffers);
-    [this.#pieces, this.#content, this.#position] = [[], [], 0];
+    this.#pieces = [];
+    this.#content = [];
+    this.#position = 0;
   }
 
   async #put(

@@ -90,9 +90,15 @@ test('a queue comes back with its finished, waiting and failed jobs, and its con
     reason: 'invalid',
   }));
   const update = {
-    ...{ ...name, expectedAt: world.metadata.shares.get(name)!.changedAt, writeId: 'w' },
-    ...{ nextOffset: 125, added: [waiting, locked], removed: [] },
-    ...{ failedCount: 112, kept, forgotten: [] },
+    ...name,
+    expectedAt: world.metadata.shares.get(name)!.changedAt,
+    writeId: 'w',
+    nextOffset: 125,
+    added: [waiting, locked],
+    removed: [],
+    failedCount: 112,
+    kept,
+    forgotten: [],
   };
   await world.propose({ type: 'UpdateSharesAndFailures', updates: [update] });
   await world.deleteTopic(topic);

@@ -47,7 +47,8 @@ function slicesOf(share: ShareProgress): QueueSlice[] {
   const forgottenCount = Math.max(0, (failures?.count ?? 0) - keptIn(share).length);
   const length = Math.ceil(Math.max(1, share.pending.length, keptIn(share).length) / SLICE_LENGTH);
   return Array.from({ length }, (_, at) => {
-    const [from, to] = [at * SLICE_LENGTH, (at + 1) * SLICE_LENGTH];
+    const from = at * SLICE_LENGTH;
+    const to = (at + 1) * SLICE_LENGTH;
     const pending = share.pending.slice(from, to).map(unlocked);
     const kept = keptIn(share).slice(from, to);
     const failedCount = kept.length + (at === 0 ? forgottenCount : 0);

@@ -115,8 +115,15 @@ test('a restore that begins below level 6 takes no options, and has the default 
   await world.deleteTopic(topic);
   await world.propose({
     type: 'BeginTopicRestore',
-    ...{ name: topic, source: topic, point, pointAtMs: 0, prefix: '0123456789' },
-    ...{ partitionCount: 1, sizeBytes: 0, withGroups: true, holdsRetention: false },
+    name: topic,
+    source: topic,
+    point,
+    pointAtMs: 0,
+    prefix: '0123456789',
+    partitionCount: 1,
+    sizeBytes: 0,
+    withGroups: true,
+    holdsRetention: false,
   });
   assert.equal((await endOf(world)).stage, 'Done');
   assert.deepEqual(await offsetsAfterWrite(world, topic), [0, 1, 2, 2e13]);

@@ -42,7 +42,8 @@ export function offsetsOf(
   deletions: readonly DeletedTopic[],
   offsetGap: number,
 ): PartitionOffsets[] {
-  const [spans, readers] = [neededSpans(point, topic.name), readerOffsetsOf(point.state)];
+  const spans = neededSpans(point, topic.name);
+  const readers = readerOffsetsOf(point.state);
   const owed = Map.groupBy(point.manifest.owed, ({ segmentId }) => segmentId);
   const backedUpEndOf = ({ segments, logStartOffset }: PartitionRecord): number => {
     const { segmentId, baseOffset } = segmentAt(point.state, segments, segments.length - 1);

@@ -36,7 +36,8 @@ test('a lost tail is uploaded again before a deletion', async () => {
 
 test('a missing tail fails only the topic whose records it had', async () => {
   const world = await new TieredCluster({ nodeCount: 1, tiering: LASTING }).start();
-  const [damaged, intact] = [await world.topic({}), await world.topic({})];
+  const damaged = await world.topic({});
+  const intact = await world.topic({});
   for (const topic of [damaged, intact, damaged]) {
     await world.fill(topic, 1);
     await world.nextCut();

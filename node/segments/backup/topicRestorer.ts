@@ -113,7 +113,8 @@ export class TopicRestorer {
     this.#check(request, nowMs);
     const found = await findTopic(this.#options, request);
     const { point, topic } = found;
-    const [summary, partitionCount] = [summaryOf(found, nowMs), topic.partitions.length];
+    const summary = summaryOf(found, nowMs);
+    const partitionCount = topic.partitions.length;
     const refusal = whyNotCreated(service.metadata, {
       name,
       partitions: partitionCount,
@@ -123,7 +124,12 @@ export class TopicRestorer {
     const deletions = await this.#deletionsOf(topic, name);
     const offsets = offsetsOf(found, deletions, offsetGap);
     const restore = await this.#beginOnce({
-      ...{ name, source, point: point.name, withGroups, holdsRetention, partitionCount },
+      name,
+      source,
+      point: point.name,
+      withGroups,
+      holdsRetention,
+      partitionCount,
       pointAtMs: point.atMs,
       prefix: randomHex(random, 5),
       sizeBytes: summary.sizeBytes,

@@ -172,10 +172,8 @@ test('a tombstone stays while a disk that is down may have the value', async () 
 test('the dirty ratio and both lags decide when records go', async () => {
   const young = await create({ 'min.compaction.lag.ms': '20000' });
   const lazy = { 'min.cleanable.dirty.ratio': '0.5' };
-  const [clean, late] = [
-    await create(lazy),
-    await create({ ...lazy, 'max.compaction.lag.ms': '12000' }),
-  ];
+  const clean = await create(lazy);
+  const late = await create({ ...lazy, 'max.compaction.lag.ms': '12000' });
   for (const topic of [young, clean, late]) await write(topic, 'a=1 b=1 c=1 d=1');
   await world.run(4000);
   for (const topic of [young, clean, late]) await write(topic, 'a=2');

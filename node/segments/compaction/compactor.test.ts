@@ -51,7 +51,8 @@ const aBatch = fc.record({
 type BatchPlan = typeof aBatch extends fc.Arbitrary<infer T> ? T : never;
 
 function logOf(plans: readonly BatchPlan[]): Uint8Array {
-  let [next, epoch] = [0, 1];
+  let next = 0;
+  let epoch = 1;
   const batches = plans.map(({ records, codec, isLogTime, isNewEpoch }) => {
     const producer = { producerId: 7, producerEpoch: 0, baseSequence: next };
     const batch = recompress(keyedBatch(records, producer), codec);
@@ -112,7 +113,8 @@ test('passes with a map of any size leave exactly the latest record of each key,
         expectWellFormed(output, all.length);
         expect(end).toBeGreaterThan(from);
         expect(hasGarbage).toBe(recordsIn(output).length < recordsIn(log).length);
-        [log, from] = [output, end];
+        log = output;
+        from = end;
       }
       const latest = all.filter(isLatest);
       expect(described(log)).toEqual(latest);

@@ -33,7 +33,7 @@ export class LeaderReport {
         const dueOffset = heldBytes > 0 ? Math.min(before, nextOffset) : before;
         if (durableTail < dueOffset) behind.add(place.nodeId);
       }
-      committed.set(segmentId, leader.committedOffset);
+      committed.set(segmentId, leader.highWatermark);
     });
     if (committed.size > leaders.size) {
       for (const segmentId of committed.keys()) {

@@ -33,7 +33,8 @@ export function whyNotNext(
   if (mirror === undefined || topic?.mirror?.state !== 'Mirroring') {
     return conflict('it is not being mirrored');
   }
-  const [baseOffset, epoch] = [baseOffsetOf(batch), partitionLeaderEpochOf(batch)];
+  const baseOffset = baseOffsetOf(batch);
+  const epoch = partitionLeaderEpochOf(batch);
   if (baseOffset !== tail) return conflict(`it ends at ${tail}, not at ${baseOffset}`);
   if (epoch === mirror.sourceEpoch) return null;
   return conflict(`it follows source epoch ${mirror.sourceEpoch}, not ${epoch}`);

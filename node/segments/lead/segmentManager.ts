@@ -335,7 +335,7 @@ export class SegmentManager implements SegmentAppender {
         const current = metadata.metadata.segments.get(segmentId);
         return session.isFresh && current !== undefined && this.#isMine(current);
       },
-      onCommitted: (committedOffset) => host.setCommitted(segmentId, committedOffset),
+      onCommitted: (highWatermark) => host.setCommitted(segmentId, highWatermark),
       onDeposed: (reason) => {
         this.#failures.set(segmentId, reason);
         logger.log('warn', 'this node no longer leads a segment', {

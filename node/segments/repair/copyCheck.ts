@@ -28,7 +28,8 @@ export function checkPiece(replica: Replica, segment: SegmentRecord, from: Offse
   const { bytes, nextOffset } = piece;
   const digest = parseDigest(before);
   for (let at = 0; at < bytes.length; at += batchSizeOf(bytes, at)) {
-    const [baseOffset, span] = [baseOffsetOf(bytes, at), spanOf(bytes, at)];
+    const baseOffset = baseOffsetOf(bytes, at);
+    const span = spanOf(bytes, at);
     chainDigest(digest, baseOffset, span, crcOf(bytes, at));
     if (baseOffset + span !== segment.endOffset) continue;
     const found = formatDigest(digest);
@@ -36,7 +37,8 @@ export function checkPiece(replica: Replica, segment: SegmentRecord, from: Offse
     const sealed = `it was sealed with ${segment.digest ?? 'none'}`;
     throw replica.condemn(`its digest at ${segment.endOffset} is ${found}, but ${sealed}`);
   }
-  const [found, stated] = [formatDigest(digest), replica.digestAt(nextOffset)];
+  const found = formatDigest(digest);
+  const stated = replica.digestAt(nextOffset);
   if (found === stated) return piece;
   const problem = `its digest at ${nextOffset} is ${found}, but it states ${stated ?? 'none'}`;
   throw replica.condemn(problem);

@@ -78,7 +78,10 @@ export class DownloadCache {
   usePart(key: string): void {
     const entry = this.#held.get(key);
     if (entry === undefined) this.use(key);
-    else [entry.usedAtMs, entry.isBegun] = [this.#clock.monotonicMs(), true];
+    else {
+      entry.usedAtMs = this.#clock.monotonicMs();
+      entry.isBegun = true;
+    }
   }
 
   /** Forgets an entry that has nothing to release. */

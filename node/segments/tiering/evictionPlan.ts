@@ -123,7 +123,8 @@ export class EvictionPlan {
 
   #evict(segment: SegmentRecord): void {
     const { topic, topicId, partition } = segment;
-    const [key, to] = [partitionKey(segment), nextBaseOffset(segment)];
+    const key = partitionKey(segment);
+    const to = nextBaseOffset(segment);
     if (to > (this.#commands.get(key)?.to ?? 0))
       this.#commands.set(key, { type: 'EvictSegments', topic, topicId, partition, to });
   }

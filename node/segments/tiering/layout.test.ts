@@ -50,7 +50,8 @@ test('a year of segments keeps a remote log short, and retention does not refold
   const [template] = fc.sample(anExtent, { seed: 1, numRuns: 1 }) as [Extent];
   const pages = new Map<Extent, readonly Extent[]>();
   const extents: Extent[] = [];
-  const [count, retainedCount] = [35_000, 9000];
+  const count = 35_000;
+  const retainedCount = 9000;
   let longest = 0;
   for (let at = 0; at < count; at += 1) {
     extents.push({ ...template, level: 0, from: offset(at), to: offset(at + 1) });

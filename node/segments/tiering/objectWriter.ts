@@ -146,7 +146,9 @@ export class ObjectWriter {
       this.#put(key, this.#pieces, this.#buffers).then(() => budget.release(reservedBytes)),
     );
     this.#buffers = new ResponseBuffers(this.#services.buffers);
-    [this.#pieces, this.#position, this.#reservedBytes] = [[], 0, 0];
+    this.#pieces = [];
+    this.#position = 0;
+    this.#reservedBytes = 0;
   }
 
   async #put(key: string, pieces: readonly Uint8Array[], buffers: ResponseBuffers): Promise<void> {

@@ -28,9 +28,19 @@ const OUTCOME_PAUSE_MS = 100;
 
 /** The metadata of every release discards an attempt that ends as a page without extents. */
 const EMPTY_PAGE = {
-  ...{ to: offset(0), level: 1, indexAt: 0, indexBytes: 0, indexCrc: 0 },
-  ...{ sizeBytes: 0, segmentCount: 0, maxTimestampMs: -1, openedAtMs: 0, sealedAtMs: 0 },
-  ...{ originId: segmentId(1), digest: OWN_PAGE_DIGEST, isCompacted: false },
+  to: offset(0),
+  level: 1,
+  indexAt: 0,
+  indexBytes: 0,
+  indexCrc: 0,
+  sizeBytes: 0,
+  segmentCount: 0,
+  maxTimestampMs: -1,
+  openedAtMs: 0,
+  sealedAtMs: 0,
+  originId: segmentId(1),
+  digest: OWN_PAGE_DIGEST,
+  isCompacted: false,
 };
 
 export interface StepServices extends WriterServices {
@@ -136,8 +146,14 @@ async function uploadSegment(
     }
     return {
       ...(await writer.finish()),
-      ...{ to: nextBaseOffset(segment), level: 0, sizeBytes, segmentCount: 1 },
-      ...{ originId, digest, isCompacted, openedAtMs },
+      to: nextBaseOffset(segment),
+      level: 0,
+      sizeBytes,
+      segmentCount: 1,
+      originId,
+      digest,
+      isCompacted,
+      openedAtMs,
       maxTimestampMs: writer.maxTimestampMs,
       sealedAtMs: Math.max(openedAtMs, segment.sealedAtMs ?? 0),
     };

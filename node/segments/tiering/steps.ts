@@ -100,7 +100,8 @@ export function foldable(
   pageLength: number,
   isBusy: (extent: Extent) => boolean = () => false,
 ): Extent[] | null {
-  let [topLevel, runLength] = [-1, 0];
+  let topLevel = -1;
+  let runLength = 0;
   for (const [at, extent] of extents.entries()) {
     if (extent.level !== extents[at - 1]?.level)
       runLength = extent.level > topLevel ? -pageLength : 0;

@@ -65,7 +65,8 @@ export class StoreFailures {
   note(scope: FailureScope, error: WalrusError, sizeBytes = 0): WalrusError {
     const { clock, logger } = this.#context;
     this.#expire();
-    const [known, lastMs] = [this.#byScope.get(scope), clock.monotonicMs()];
+    const known = this.#byScope.get(scope);
+    const lastMs = clock.monotonicMs();
     if (known === undefined)
       logger.log('warn', 'cannot use the object store', { scope, why: error.message });
     const { sinceMs = lastMs, passedBytes = -1, failedBytes = Infinity } = known ?? {};

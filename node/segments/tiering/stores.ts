@@ -147,7 +147,8 @@ export class Stores {
   }
 
   async #put(lineage: number, key: string, pieces: readonly Uint8Array[]): Promise<void> {
-    const [scope, sizeBytes] = [this.#scopeOf(lineage, 'Uploads'), sizeOfPieces(pieces)];
+    const scope = this.#scopeOf(lineage, 'Uploads');
+    const sizeBytes = sizeOfPieces(pieces);
     const isSmall = sizeBytes <= SMALL_BYTES_MAX;
     try {
       await this.#request(
@@ -241,7 +242,8 @@ export class Stores {
     };
     await this.#request(this.own, 'Writes', (store) => proveWritable(store, keys, MARKER));
     this.failures.clear('Writes');
-    [this.#isVerified, this.#hasWritten] = [true, true];
+    this.#isVerified = true;
+    this.#hasWritten = true;
   }
 
   #identify(lineage: number): Promise<Identification> {

@@ -48,7 +48,7 @@ export function reportOf({
   for (const segment of segmentsLedBy(metadata, self.nodeId)) {
     if (
       !isTiered(settingsOf(metadata, segment.topic)) ||
-      host.committedOffset(segment) === segment.baseOffset
+      host.highWatermark(segment) === segment.baseOffset
     )
       continue;
     oldestPendingMs = Math.max(oldestPendingMs, recordAgeMs(metadata, segment, clock.wallMs()));

@@ -106,7 +106,7 @@ export class MarkerScans {
   /** @returns false at the end of what is committed here. */
   #extend(segment: SegmentRecord, scan: Scan): boolean {
     const { host } = this.#options;
-    if (scan.to >= host.committedOffset(segment)) return false;
+    if (scan.to >= host.highWatermark(segment)) return false;
     const buffers = new ResponseBuffers(this.#options.buffers);
     try {
       const { bytes, nextOffset } = host.read(segment, scan.to, { maxBytes: SLICE_BYTES, buffers });

@@ -160,7 +160,7 @@ export class MarkerWriter {
     const done = new Map<DecidedTransaction, TransactionPartition[]>();
     for (const [leader, decided] of record === undefined ? [] : this.#ledOf(record)) {
       const last = decided.findLast(
-        (each) => (leader.transactions.markerOffsetOf(each) ?? Infinity) < leader.committedOffset,
+        (each) => (leader.transactions.markerOffsetOf(each) ?? Infinity) < leader.highWatermark,
       );
       if (last === undefined) continue;
       const { topic, topicId, partition } = leader.segment;

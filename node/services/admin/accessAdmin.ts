@@ -47,7 +47,8 @@ export class AccessAdmin {
     await this.#change((unchangedSince) => {
       const known = this.#metadata.metadata.users.get(name);
       const verifierOf = (hash: keyof CredentialChanges): ScramVerifier => {
-        const [before, after] = [known?.[hash] ?? NO_VERIFIER, changes[hash]];
+        const before = known?.[hash] ?? NO_VERIFIER;
+        const after = changes[hash];
         if (after === undefined || !isAbsent(after) || !isAbsent(before)) return after ?? before;
         throw new WalrusError('USER_NOT_FOUND', `User ${name} has no such credential to delete`);
       };

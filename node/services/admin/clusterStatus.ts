@@ -100,7 +100,10 @@ function segmentsAndReplicas(
 /** Without a look at every sealed segment: there may be a million of them. */
 function segmentCounts(view: ClusterView): ClusterStatus['segments'] {
   const { metadata } = view;
-  let [unsealed, unavailable, full, all] = [0, 0, 0, 0];
+  let unsealed = 0;
+  let unavailable = 0;
+  let full = 0;
+  let all = 0;
   const aliveCount = [...view.members.values()].filter(({ isAlive }) => isAlive).length;
   for (const { partitions, replication } of metadata.topics.values()) {
     // After a forced recovery, a segment has a quorum of one, but its successor needs the topic's.

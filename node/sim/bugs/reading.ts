@@ -16,7 +16,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: HOST,
-        find: 'const bound = segment.endOffset ?? hosted.committedOffset;',
+        find: 'const bound = segment.endOffset ?? hosted.highWatermark;',
         replace: 'const bound = segment.endOffset ?? hosted.replica.tail;',
       },
     ],
@@ -32,9 +32,9 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: HOST,
-        find: 'const bound = segment.endOffset ?? hosted.committedOffset;',
+        find: 'const bound = segment.endOffset ?? hosted.highWatermark;',
         replace:
-          'const bound = segment.endOffset === null ? hosted.committedOffset : hosted.replica.tail;',
+          'const bound = segment.endOffset === null ? hosted.highWatermark : hosted.replica.tail;',
       },
     ],
   },

@@ -28,8 +28,8 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
       },
       {
         file: 'node/replication/memberAnswers.ts',
-        find: 'status, tail, durableTail, committedOffset',
-        replace: 'status, tail, durableTail: tail, committedOffset',
+        find: 'status, tail, durableTail, highWatermark',
+        replace: 'status, tail, durableTail: tail, highWatermark',
       },
       {
         file: RECEIVER,

@@ -20,7 +20,8 @@ export async function checkReported(
   durationMs: number,
 ): Promise<void> {
   await cluster.run(durationMs - STALL_MS);
-  const [sinceMs, dead] = [cluster.scheduler.nowMs, deadRecordsIn(cluster)];
+  const sinceMs = cluster.scheduler.nowMs;
+  const dead = deadRecordsIn(cluster);
   await cluster.run(STALL_MS);
   const [client] = [...progressMs].find(([, atMs]) => atMs < sinceMs) ?? [];
   const [letter, group = ''] = [...deadRecordsIn(cluster)].find(([name]) => dead.has(name)) ?? [];

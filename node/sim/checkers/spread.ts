@@ -83,7 +83,8 @@ export class SpreadChecker {
   }
 
   #checkChange(metadata: IndexedMetadata, id: SegmentId): void {
-    const [before, segment] = [this.#seen.get(id), metadata.segments.get(id)];
+    const before = this.#seen.get(id);
+    const segment = metadata.segments.get(id);
     if (segment === undefined) return;
     this.#seen.set(id, segment);
     if (before?.state === 'SEALED') this.#checkCopy(metadata, before, segment);

@@ -128,7 +128,8 @@ export class StoreUser {
   }
 
   #trouble(): void {
-    const [{ cluster, random }, { store }] = [this.#world, this.#bucket];
+    const { cluster, random } = this.#world;
+    const { store } = this.#bucket;
     const some = (): number => pick(random, [0, 0, 0.05, 0.2]);
     const kind = pick(random, ['none', 'none', 'flaky', 'flaky', 'outage', 'partial'] as const);
     cluster.trace(null, `nemesis: the store's fault is now ${kind}`);
@@ -164,7 +165,8 @@ export class StoreUser {
   /** Reservoir sampling: each state of the bucket is as likely to be restored, however brief. */
   #sample(): void {
     if (this.#isCalm || !this.#isWhole) return;
-    const [{ copyCount }, seen] = [this.#plan, this.#changeCount];
+    const { copyCount } = this.#plan;
+    const seen = this.#changeCount;
     const slot = seen < copyCount ? seen : between(this.#world.random, 0, seen);
     if (slot < copyCount) this.#copies[slot] = this.#copy(0);
     this.#changeCount += 1;

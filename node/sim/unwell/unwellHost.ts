@@ -101,7 +101,8 @@ async function checkDiagnosis(cluster: SimCluster, victim: Machine, fault: strin
 /** @returns what ends the fault. */
 function afflict(patient: Patient, { strike, rhythmMs }: Ailment): () => void {
   if (rhythmMs === undefined) return strike(patient);
-  const [{ scheduler }, [badMs, goodMs]] = [patient.cluster, rhythmMs];
+  const { scheduler } = patient.cluster;
+  const [badMs, goodMs] = rhythmMs;
   let isCured = false;
   const relapse = (): void => {
     if (isCured) return;

@@ -35,7 +35,8 @@ export class ConsumerUser {
 
   /** Replaces members for some time. The last ones stay. */
   async run(busyMs: number): Promise<void> {
-    const [{ actors }, { random }] = [this, this.actors];
+    const { actors } = this;
+    const { random } = this.actors;
     const untilMs = actors.nowMs + busyMs;
     const topicId = await actors.createTopic(READERS.topic, READERS.partitionCount);
     const group = { actors, topicId, assignor: pick(random, ASSIGNORS), highestEpoch: 0 };
@@ -92,8 +93,10 @@ export class ConsumerUser {
   }
 
   async #stableView(): Promise<string> {
-    const [{ actors }, members] = [this, this.#members];
-    let [view, sinceMs] = ['', 0];
+    const { actors } = this;
+    const members = this.#members;
+    let view = '';
+    let sinceMs = 0;
     await eventually(actors.world.cluster, 'Progress', () => {
       if (view !== this.#view()) [view, sinceMs] = [this.#view(), actors.nowMs];
       const isEven =

@@ -148,7 +148,8 @@ export class AssignedConsumer extends Consumer {
   }
 
   #heartbeat(memberEpoch: number) {
-    const [{ memberId, owned: partitions }, { topicId, assignor }] = [this, this.group];
+    const { memberId, owned: partitions } = this;
+    const { topicId, assignor } = this.group;
     return this.call(KAFKA_APIS.ConsumerGroupHeartbeat, 1, {
       groupId,
       memberId,

@@ -143,7 +143,8 @@ export class JobQueue {
   async #fetch(partition: number, handle: Handler): Promise<void> {
     const actors = this.#actors;
     const leader = this.#leaders.get(partition) ?? (await this.#leaderOf(partition));
-    const [client, requestedMs] = [actors.connect(leader), actors.nowMs];
+    const client = actors.connect(leader);
+    const requestedMs = actors.nowMs;
     const memberId = `member-${(this.#sessionCount += 1)}`;
     let epoch = -1;
     const claim = (fields: object) => ({

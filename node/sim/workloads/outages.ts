@@ -26,7 +26,8 @@ export const OUTAGE_KINDS = Object.keys(OUTAGES) as OutageKind[];
 /** Strikes two or more machines, asks `doctor`, and lets the workload finish. */
 export async function runOutage(queue: QueueUser, kind: OutageKind): Promise<void> {
   const { actors } = queue;
-  const [{ paceMs }, { cluster, random }] = [actors, actors.world];
+  const { paceMs } = actors;
+  const { cluster, random } = actors.world;
   const createLetters =
     kind === 'noDeadLetterTopic' ? await cluster.settled(queue.setUpWithoutLetters()) : null;
   const countMax = cluster.machines.length - (kind === 'down' ? 1 : 0);

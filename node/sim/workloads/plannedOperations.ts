@@ -51,7 +51,8 @@ export async function runPlannedOperations(world: BankWorld): Promise<void> {
 }
 
 async function runJobs(actors: Actors, queue: JobQueue, isOver: () => boolean): Promise<void> {
-  const [produced, started] = [new Set<string>(), new Set<string>()];
+  const produced = new Set<string>();
+  const started = new Set<string>();
   const handle = async ({ record, send }: Job): Promise<void> => {
     if (started.has(record)) throw new Violation('JobsRunOnce', `job ${record} runs again`);
     started.add(record);
@@ -151,14 +152,16 @@ async function decommission(actors: Actors): Promise<void> {
 
 async function checkLeadersSettle(cluster: SimCluster): Promise<void> {
   const parts = assertDefined(cluster.machines[0]?.parts, 'The machine runs');
-  let [before, movedMs] = ['', 0];
+  let before = '';
+  let movedMs = 0;
   for (let elapsedMs = 0; elapsedMs < movedMs + STILL_MS; elapsedMs += POLL_MS) {
     const leaders = [...allPartitions(parts.metadata.metadata)]
       .map(({ at }) => shareLeaderOf(parts, at))
       .join();
     if (leaders !== before) {
       cluster.trace(null, `the leaders are ${leaders}`);
-      [before, movedMs] = [leaders, elapsedMs];
+      before = leaders;
+      movedMs = elapsedMs;
     }
     if (movedMs > MOVING_MS_MAX)
       throw new Violation('LeadersSettle', `a leader moves ${movedMs} ms after the last operation`);

@@ -59,7 +59,8 @@ export class QueueUser {
 
   /** The same, but deletes that topic. @returns how to create it again. */
   async setUpWithoutLetters(): Promise<() => Promise<unknown>> {
-    const [name, { actors }] = [await this.setUp(), this];
+    const name = await this.setUp();
+    const { actors } = this;
     const { cluster } = actors.world;
     // By its id, so that a late request cannot delete the next one.
     const { topicId } = await actors.persist(() =>

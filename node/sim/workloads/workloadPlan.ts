@@ -39,7 +39,8 @@ export function drawWorkloadPlan(
     forcedRecovery: seed < SEED_MIN ? null : { ...plan, hasQueue: true, hasConsumers: true },
   };
   if (focus !== undefined || seed < SEED_MIN) return (focus && focused[focus]) ?? null;
-  const [hasQueue, hasConsumers] = [chance(random, 0.2), chance(random, 0.2)];
+  const hasQueue = chance(random, 0.2);
+  const hasConsumers = chance(random, 0.2);
   const quietMs = chance(random, 0.03) ? between(random, 60_000, 200_000) : 0;
   const hasMirror = chance(new SeededRandom(seed + MIRROR_STREAM), 0.15);
   if (![hasQueue, hasConsumers, hasMirror, quietMs > 0].includes(true)) return null;

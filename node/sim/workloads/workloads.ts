@@ -59,7 +59,9 @@ export class Workloads {
 
   /** Once all other clients have ended. */
   async check(): Promise<void> {
-    const [{ cluster }, { quietMs, outage }, queue] = [this.#world, this.#plan, this.#queue];
+    const { cluster } = this.#world;
+    const { quietMs, outage } = this.#plan;
+    const queue = this.#queue;
     await cluster.run(quietMs);
     await this.#mirror?.check();
     await this.#consumers?.check();

@@ -18,11 +18,9 @@ test("an assigned zone lasts through restarts, and gives way to the node's own",
   const start = (zone: string): Command => ({
     type: 'RegisterNode',
     node: { ...nodeRecord(place), zone },
-    ...{
-      bootEpoch: (bootEpoch += 1),
-      bootNonce: 'b'.repeat(32),
-      sessionTimeoutMs: SESSION_TIMEOUT_MS,
-    },
+    bootEpoch: (bootEpoch += 1),
+    bootNonce: 'b'.repeat(32),
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
   });
   const assign = (zone: string): Command => ({ type: 'SetZone', nodeId: place.nodeId, zone });
   const commands = [

@@ -101,7 +101,8 @@ function whyNotStarted(
     ({ partition }) => state.shares.get({ group, topic: name, partition }) ?? [],
   );
   if (present.some(({ changedAt }) => changedAt > (resetsSince ?? Infinity))) return inUse(group);
-  const [newCount, max] = [starts.length - present.length, maxGroupsAt(state)];
+  const newCount = starts.length - present.length;
+  const max = maxGroupsAt(state);
   if (newCount === 0 || state.shares.count + newCount <= max) return null;
   return refuse(
     'LIMIT_REACHED',
@@ -137,7 +138,8 @@ function withFailures(
 ): ShareProgress {
   if (failedCount + forgotten.length === 0) return progress;
   const before = keptIn(progress);
-  const [renewed, gone] = [new Set(added.map(({ offset }) => offset)), new Set(forgotten)];
+  const renewed = new Set(added.map(({ offset }) => offset));
+  const gone = new Set(forgotten);
   const all = before
     .filter(({ offset }) => !renewed.has(offset))
     .concat(added)

@@ -119,7 +119,8 @@ function alterMissing(
   if (change.type === 'Uncopied') {
     // The report may have crossed the creation of the mirror.
     if (isMirroring && change.code !== 'NameTaken') return null;
-    const [mirror, message] = [storedText(change.mirror), storedText(change.message)];
+    const mirror = storedText(change.mirror);
+    const message = storedText(change.message);
     missingMirrors.noteUncopied({ topic, mirror, code: change.code, message, reportedAtMs: nowMs });
     return null;
   }

@@ -53,7 +53,8 @@ export class MutableMissingMirrors implements MissingMirrors {
   }
 
   write(writer: ByteWriter, version: number): void {
-    const [deleted, uncopied] = [[...this.deleted.values()], [...this.uncopied.values()]];
+    const deleted = [...this.deleted.values()];
+    const uncopied = [...this.uncopied.values()];
     STORED.write(writer, { deleted, uncopied }, version);
   }
 

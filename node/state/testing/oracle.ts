@@ -130,7 +130,8 @@ export class Oracle {
     const { segmentId, place, seenAt } = command;
     const isReplica = (segment: SegmentRecord | undefined): boolean =>
       segment?.ensemble.some(({ diskId }) => diskId === place.diskId) === true;
-    const [earlier, now] = [before.segments.get(segmentId), after.segments.get(segmentId)];
+    const earlier = before.segments.get(segmentId);
+    const now = after.segments.get(segmentId);
     const count = (segment: SegmentRecord | undefined): number =>
       segment?.ensemble.filter(({ diskId }) => isRegistered(before, diskId)).length ?? 0;
     assert(count(now) >= count(earlier), 'A copy must not cost a segment one of its replicas');

@@ -15,7 +15,8 @@ interface RewriteMaterial {
 }
 
 function makePlan(source: RewriteMaterial): Command | null {
-  const [first, plan] = [source.segment('SEALED'), source.plan()];
+  const first = source.segment('SEALED');
+  const plan = source.plan();
   if (first === null || plan === null) return null;
   return { type: 'PlanRewrite', firstInput: first.segmentId, plan };
 }

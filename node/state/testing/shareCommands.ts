@@ -86,7 +86,9 @@ export const SHARE_MAKERS: Record<ShareCommand['type'], [number, Maker]> = {
   ],
 };
 
-const [word, small, large] = [fc.string(), fc.nat(0xffff), fc.maxSafeNat()];
+const word = fc.string();
+const small = fc.nat(0xffff);
+const large = fc.maxSafeNat();
 const index = large.map(logIndex);
 const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 3 });
 const range = fc.record({

@@ -6,8 +6,12 @@ import type { TieringCommand } from '../tiering/fields.ts';
 
 const hexOf = (length: number) =>
   fc.uint8Array({ minLength: length, maxLength: length }).map((bytes) => toHex(bytes));
-const [large, small, objectId] = [fc.maxSafeNat(), fc.nat(2 ** 32 - 1), hexOf(8)];
-const [from, to, index] = [large.map(offset), large.map(offset), large.map(logIndex)];
+const large = fc.maxSafeNat();
+const small = fc.nat(2 ** 32 - 1);
+const objectId = hexOf(8);
+const from = large.map(offset);
+const to = large.map(offset);
+const index = large.map(logIndex);
 const aSegment = fc.integer({ min: 1 }).map(segmentId);
 const at = { topic: fc.string(), topicId: large, partition: small };
 const name = { lineage: fc.nat(65_535), from, objectId, partCount: small };
@@ -15,27 +19,52 @@ const attempt = fc.record({ ...name, nodeId: fc.integer({ min: 1 }).map(nodeId) 
 const damage = fc.record({ from, to, objectId, key: fc.string(), position: small });
 
 export const anExtent = fc.record({
-  ...{ ...name, to, level: fc.nat(255), indexAt: small, indexBytes: small, indexCrc: small },
-  ...{ sizeBytes: large, segmentCount: large, maxTimestampMs: fc.maxSafeInteger() },
-  ...{ openedAtMs: large, sealedAtMs: large },
-  ...{ originId: aSegment, digest: hexOf(8), isCompacted: fc.boolean() },
+  ...name,
+  to,
+  level: fc.nat(255),
+  indexAt: small,
+  indexBytes: small,
+  indexCrc: small,
+  sizeBytes: large,
+  segmentCount: large,
+  maxTimestampMs: fc.maxSafeInteger(),
+  openedAtMs: large,
+  sealedAtMs: large,
+  originId: aSegment,
+  digest: hexOf(8),
+  isCompacted: fc.boolean(),
 });
 
 const place = fc.record({ nodeId: fc.integer({ min: 1 }).map(nodeId), diskId: hexOf(16) });
 const few = <T>(each: fc.Arbitrary<T>) => fc.array(each, { maxLength: 2 });
-const [words, flag] = [fc.string(), fc.boolean()];
+const words = fc.string();
+const flag = fc.boolean();
 const staged = fc.record({
-  ...{ logStartOffset: from, end: to, nextOffset: to },
-  ...{ extents: few(anExtent), holes: few(fc.record({ from, to })) },
+  logStartOffset: from,
+  end: to,
+  nextOffset: to,
+  extents: few(anExtent),
+  holes: few(fc.record({ from, to })),
   groups: few(fc.record({ group: words, offset: from, text: words, isQueue: flag })),
 });
 const restore = {
-  ...{ name: words, source: words, point: words, pointAtMs: large, prefix: hexOf(5) },
-  ...{ partitionCount: small, sizeBytes: large, withGroups: flag, holdsRetention: flag },
+  name: words,
+  source: words,
+  point: words,
+  pointAtMs: large,
+  prefix: hexOf(5),
+  partitionCount: small,
+  sizeBytes: large,
+  withGroups: flag,
+  holdsRetention: flag,
 };
-const [deliveryCount, state] = [fc.nat(65_535), fc.constantFrom('Waiting', 'Locked', 'Dead')];
+const deliveryCount = fc.nat(65_535);
+const state = fc.constantFrom('Waiting', 'Locked', 'Dead');
 const queueSlice = fc.record({
-  ...{ group: words, partition: small, nextOffset: large, failedCount: large },
+  group: words,
+  partition: small,
+  nextOffset: large,
+  failedCount: large,
   configs: few(fc.record({ name: words, value: words })),
   pending: few(
     fc.record({ from, count: small, state, deliveryCount, label: words, retryAtMs: large }),
@@ -135,7 +164,9 @@ export const TIERING_ARBITRARIES = {
   }),
   FinishTopicRestore: fc.record({
     ...typed('FinishTopicRestore'),
-    ...{ topicId: large, nowMs: large, requestedFactor: fc.option(fc.nat(255)) },
+    topicId: large,
+    nowMs: large,
+    requestedFactor: fc.option(fc.nat(255)),
     replication: fc.record({ replicas: fc.nat(255), ackQuorum: fc.nat(255) }),
     settings: fc.record({ retentionMs: large }),
     plans: few(

@@ -86,8 +86,16 @@ export function recallSegment(
   segments.unshift(segmentId);
   state.putSegment({
     ...open,
-    ...{ segmentId, originId, token, baseOffset, endOffset, lossy, digest },
-    ...{ isCompacted, openedAtMs, sealedAtMs },
+    segmentId,
+    originId,
+    token,
+    baseOffset,
+    endOffset,
+    lossy,
+    digest,
+    isCompacted,
+    openedAtMs,
+    sealedAtMs,
     state: 'SEALED',
     partialPlaces: [],
     // Its size is recorded once a replica is complete.

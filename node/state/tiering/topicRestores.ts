@@ -179,7 +179,11 @@ function finish(
     checkPlans(state, { plans, replication });
   if (refusal !== null) return refusal;
   const topic: MutableTopic = {
-    ...{ name, topicId, replication, settings, createdAtMs: nowMs },
+    name,
+    topicId,
+    replication,
+    settings,
+    createdAtMs: nowMs,
     partitions: staged.map((each, at) => partitionOf(each, restore.plan?.offsets[at]?.lowestValid)),
     requestedFactor: command.requestedFactor ?? undefined,
   };

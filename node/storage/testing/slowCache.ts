@@ -19,7 +19,8 @@ export class SlowCache {
   #cacheMs = 0;
 
   constructor(disk: QueuedDisk, clock: Clock, random: Random) {
-    const [open, create] = [disk.open.bind(disk), disk.create.bind(disk)];
+    const open = disk.open.bind(disk);
+    const create = disk.create.bind(disk);
     disk.open = (path) => this.#watched(open(path));
     disk.create = (path) => this.#watched(create(path));
     const slowed: Clock = {
@@ -37,7 +38,8 @@ export class SlowCache {
   }
 
   #watched(file: DiskFile): DiskFile {
-    const [write, writeDirect] = [file.write.bind(file), file.writeDirect.bind(file)];
+    const write = file.write.bind(file);
+    const writeDirect = file.writeDirect.bind(file);
     file.write = (bytes, position) => {
       this.#cacheMs += (CACHE_MS_PER_MIB * bytes.length) / MIB;
       write(bytes, position);

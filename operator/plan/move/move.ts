@@ -81,8 +81,15 @@ function moveWithoutPod(situation: Situation, place: Place, claim: ClaimView): S
   const step = `giving node ${ordinal} a new disk`;
   return {
     risky: {
-      ...{ type: 'ReplaceDisk', ordinal, diskId: null, isByWord: false, isHostGone: false, claim },
-      ...{ name, uid, resourceVersion },
+      type: 'ReplaceDisk',
+      ordinal,
+      diskId: null,
+      isByWord: false,
+      isHostGone: false,
+      claim,
+      name,
+      uid,
+      resourceVersion,
     },
     operation: { kind: 'ReplaceVolumes', ordinal, step, blockedBy: null },
     requeueAfterMs: POLL_MS,

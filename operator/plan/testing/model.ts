@@ -365,7 +365,9 @@ export class ModelCluster {
       ip: null,
       hostIp: null,
       trouble: this.#troubleOf(pod),
-      ...{ explanation: '', lastEnd: null, isHostSilent: false },
+      explanation: '',
+      lastEnd: null,
+      isHostSilent: false,
       isUnscheduled: !pod.isStarted && this.#isHostless(pod.ordinal),
       schedulingGates: this.hostlessReason === 'SchedulingGated' ? ['example.com/quota'] : [],
       tls: NO_TLS,
@@ -394,10 +396,18 @@ export class ModelCluster {
     const { uid = '', clusterId = null, bootstrapDisk = null, size = null } = claim ?? {};
     const volumeName = this.#nodes.disks.get(ordinal)?.diskId ?? null;
     return {
-      ...{ ordinal, uid, resourceVersion: '1', clusterId, bootstrapDisk, volumeName },
+      ordinal,
+      uid,
+      resourceVersion: '1',
+      clusterId,
+      bootstrapDisk,
+      volumeName,
       volume: {
-        ...{ requested: size, capacity: volumeName === null ? null : size },
-        ...{ storageClass: 'disk', problem: '', fileSystemPendingSinceMs: null },
+        requested: size,
+        capacity: volumeName === null ? null : size,
+        storageClass: 'disk',
+        problem: '',
+        fileSystemPendingSinceMs: null,
       },
       name: claimName(this.#cluster, ordinal),
       phase: volumeName === null ? 'Pending' : 'Bound',
@@ -438,15 +448,20 @@ export class ModelCluster {
     const { image, clusterId } = imageAndIdOf(object);
     if (!this.#claims.has(ordinal))
       this.#claims.set(ordinal, {
-        ...{ uid: this.#next(), clusterId, bootstrapDisk: null },
+        uid: this.#next(),
+        clusterId,
+        bootstrapDisk: null,
         size: newVolumeOf(set.object)?.size ?? '',
       });
     const pod = { ordinal, uid: this.#next(), revision, image, clusterId };
     const { nowMs } = this;
     const times = { createdAtMs: nowMs, readyChangedAtMs: nowMs };
     this.#pods.set(ordinal, {
-      ...{ ...pod, ...times, goneByMs: null },
-      ...{ isStarted: false, isReady: false },
+      ...pod,
+      ...times,
+      goneByMs: null,
+      isStarted: false,
+      isReady: false,
     });
   }
 
@@ -537,7 +552,6 @@ export class ModelCluster {
     this.#statefulSet.apply(object);
   }
 
-  // eslint-disable-next-line complexity -- a flat switch
   #act(action: RiskyAction): void {
     switch (action.type) {
       case 'Bootstrap':

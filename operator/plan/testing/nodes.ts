@@ -318,7 +318,10 @@ export class ModelNodes {
     if (!this.#processes.has(ordinal) || disk === undefined) return null;
     const { diskId, clusterId } = disk;
     return {
-      ...{ nodeId: ordinal, diskId, clusterId, version: '1' },
+      nodeId: ordinal,
+      diskId,
+      clusterId,
+      version: '1',
       phase: this.#phaseOf(ordinal),
       isDiskReadOnly: false,
       startedAtMs: 0,
@@ -490,7 +493,11 @@ export class ModelNodes {
       nodeId,
       diskId,
       ...(host === undefined ? {} : { host }),
-      ...{ zone: '', version: '1', peerAddress: '', clientAddress: '', httpAddress: '' },
+      zone: '',
+      version: '1',
+      peerAddress: '',
+      clientAddress: '',
+      httpAddress: '',
       listeners: this.listeners.get(nodeId) ?? {},
       isAlive: this.isCredulous || this.isUp(nodeId),
       isDraining: this.#isDraining(nodeId),
@@ -500,7 +507,9 @@ export class ModelNodes {
       role: this.#roleOf(nodeId, diskId),
       // Only the leader knows it.
       isCaughtUp: this.#leader !== null && this.isCaughtUp(nodeId),
-      ...{ ledSegments: 0, replicas: 0, incompleteReplicas: 0 },
+      ledSegments: 0,
+      replicas: 0,
+      incompleteReplicas: 0,
     };
   }
 

@@ -75,14 +75,12 @@ export function replaceDisk(situation: Situation): Step | null {
   const isPlanned = situation.observed.cluster.status?.operation?.kind === 'ReplaceVolumes';
   return {
     risky: {
-      ...{
-        type: 'ReplaceDisk',
-        ordinal,
-        diskId,
-        isByWord,
-        isHostGone: state === 'HostGone',
-        claim,
-      },
+      type: 'ReplaceDisk',
+      ordinal,
+      diskId,
+      isByWord,
+      isHostGone: state === 'HostGone',
+      claim,
       name,
       uid,
       resourceVersion,

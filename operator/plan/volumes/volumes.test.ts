@@ -104,7 +104,7 @@ function observed({ size, storageClassName, volumes, expandable, said }: Case): 
     cluster: {
       ...found.cluster,
       spec: { ...spec, storage },
-      ...{ status: { ...status, conditions } as never },
+      status: { ...status, conditions } as never,
     },
     expandable: new Map(expandable === undefined ? [] : [['disk', expandable]]),
     claims: found.claims.map((claim) => withVolume(claim, volumeOf(volumes[claim.ordinal - 1]))),

@@ -105,9 +105,15 @@ const NOTHING_KNOWN: Facts = {
 };
 
 const SETUP = {
-  ...{ clientTls: 'off', peerTls: 'off', httpTls: 'required', accessControl: 'off' },
+  clientTls: 'off',
+  peerTls: 'off',
+  httpTls: 'required',
+  accessControl: 'off',
   access: { aclSemantics: 'kafka', listeners: [] },
-  ...{ hasPeers: true, seeds: ['a:1', 'b:1'], replaceDisk: false, autoCreateTopics: false },
+  hasPeers: true,
+  seeds: ['a:1', 'b:1'],
+  replaceDisk: false,
+  autoCreateTopics: false,
 };
 
 /** What differs from a cluster in which all is well, and what is said of it. */

@@ -112,7 +112,7 @@ class Run {
       if (known === undefined || !ensemble.some(({ diskId }) => diskId === host.diskId)) continue;
       this.recorder.at(segmentId, host.diskId, ({ trace, replica }) => {
         const from = offset(known.baseOffset + trace.seen.length);
-        if (from >= host.committedOffset(known)) return;
+        if (from >= host.highWatermark(known)) return;
         for (const batch of splitBatches(host.read(known, from, { maxBytes: 4096 }).bytes)) {
           trace.seen.push(trace.recordOf(batch));
           replica.emit('ReaderReads', { seen: [...trace.seen] });

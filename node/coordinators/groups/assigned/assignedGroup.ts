@@ -157,7 +157,8 @@ export class AssignedGroup implements Group {
     const wishOf = ({ topics, pattern, matched, assignor }: AssignedMember): string =>
       JSON.stringify([topics, pattern, matched, assignor]);
     const isReshaped = subscriptionOf(next).some((name) => {
-      const [was, is] = [this.#shapes.get(name), this.#options.metadata.topics.get(name)];
+      const was = this.#shapes.get(name);
+      const is = this.#options.metadata.topics.get(name);
       return was?.topicId !== is?.topicId || was?.partitionCount !== is?.partitions.length;
     });
     if (before === undefined || isReshaped || wishOf(before) !== wishOf(next)) this.#rebalance();

@@ -59,27 +59,30 @@ export class ClassicMembers implements ClassicProtocol {
     const problem = this.#whyUnidentified(request);
     if (problem !== null) return { problem, memberId };
     const result = this.#host.heartbeat({
-      ...{
-        type: 'consumer',
-        epoch: MEMBER_EPOCH.JOIN,
-        rackId: null,
-        pattern: null,
-        assignor: null,
-      },
-      ...{ memberId, instanceId, clientId, clientAddress, rebalanceTimeoutMs },
+      type: 'consumer',
+      epoch: MEMBER_EPOCH.JOIN,
+      rackId: null,
+      pattern: null,
+      assignor: null,
+      memberId,
+      instanceId,
+      clientId,
+      clientAddress,
+      rebalanceTimeoutMs,
       topics: subscription.topics,
       owned: idsOf(this.#host.metadata, subscription.owned),
       classic: subscriptionOf(request),
     });
     if (result.problem !== null) return { problem: result.problem, memberId };
     return {
-      ...{ problem: null, memberId, generation: result.epoch, protocolType: CONSUMER },
-      ...{
-        protocol: request.protocols[0]?.name ?? '',
-        leaderId: '',
-        members: [],
-        isAssigned: false,
-      },
+      problem: null,
+      memberId,
+      generation: result.epoch,
+      protocolType: CONSUMER,
+      protocol: request.protocols[0]?.name ?? '',
+      leaderId: '',
+      members: [],
+      isAssigned: false,
     };
   }
 

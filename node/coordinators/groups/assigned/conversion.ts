@@ -77,7 +77,8 @@ export function toConsumerGroup(metadata: Metadata, group: StoredGroup): StoredG
   const members: AssignedMember[] = [];
   const owners = new Map<string, AssignedMember>();
   for (const { subscription: classic, assignment, ...client } of stored.members) {
-    const [joined, assigned] = [subscriptionIn(classic.protocols), partitionsIn(assignment)];
+    const joined = subscriptionIn(classic.protocols);
+    const assigned = partitionsIn(assignment);
     if (joined === null || assigned === null) return null;
     const member = {
       ...newMember(client.id, client),

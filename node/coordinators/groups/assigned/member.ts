@@ -92,9 +92,21 @@ export function newMember(
   }: Pick<MemberHeartbeat, 'instanceId' | 'clientId' | 'clientAddress'>,
 ): AssignedMember {
   return {
-    ...{ id, instanceId, clientId, clientAddress, rackId: null, epoch: 0, previousEpoch: 0 },
-    ...{ rebalanceTimeoutMs: 0, topics: [], pattern: '', matched: [], assignor: null },
-    ...{ assigned: new Map(), revoking: new Map(), target: new Set() },
+    id,
+    instanceId,
+    clientId,
+    clientAddress,
+    rackId: null,
+    epoch: 0,
+    previousEpoch: 0,
+    rebalanceTimeoutMs: 0,
+    topics: [],
+    pattern: '',
+    matched: [],
+    assignor: null,
+    assigned: new Map(),
+    revoking: new Map(),
+    target: new Set(),
   };
 }
 

@@ -39,7 +39,8 @@ export class Reconciliation {
     assert(member.epoch <= groupEpoch, 'G2: no member is ahead of its group');
     const isRevoking = (): boolean => [...revoking.keys()].some((key) => owned?.has(key) ?? true);
     if (isReconciled(member, groupEpoch) || isRevoking()) return false;
-    const [epoch, count] = [member.epoch, assigned.size];
+    const epoch = member.epoch;
+    const count = assigned.size;
     this.release(revoking);
     for (const [key, since] of assigned) {
       if (target.has(key)) continue;

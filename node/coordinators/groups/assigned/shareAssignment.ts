@@ -49,10 +49,8 @@ export class ShareAssignment {
 
   /** Notes that a member hears of its partitions. @returns whether they are news to it. */
   tell(member: Subscriber, epoch: number): boolean {
-    const [before, keys] = [
-      this.#told.get(member),
-      this.of(member, epoch).map(partitionKey).join(),
-    ];
+    const before = this.#told.get(member);
+    const keys = this.of(member, epoch).map(partitionKey).join();
     this.#told.set(member, keys);
     return keys !== before;
   }

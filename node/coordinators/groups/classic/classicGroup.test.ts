@@ -17,10 +17,16 @@ function protocolOf(name: string, ...bytes: readonly number[]) {
 }
 
 const JOIN: JoinRequest = {
-  ...{ memberId: '', instanceId: null, clientId: 'app', clientAddress: 'somewhere' },
-  ...{ sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: REBALANCE_MS },
-  ...{ protocolType: 'consumer', protocols: [protocolOf('range', 1)] },
-  ...{ requiresKnownMemberId: false, supportsSkipAssignment: true },
+  memberId: '',
+  instanceId: null,
+  clientId: 'app',
+  clientAddress: 'somewhere',
+  sessionTimeoutMs: SESSION_MS,
+  rebalanceTimeoutMs: REBALANCE_MS,
+  protocolType: 'consumer',
+  protocols: [protocolOf('range', 1)],
+  requiresKnownMemberId: false,
+  supportsSkipAssignment: true,
 };
 
 function stage() {
@@ -66,7 +72,8 @@ function pair(second: Partial<JoinRequest> = {}) {
   const at = stage();
   const responses = [at.joining(), at.joining(second)] as const;
   at.clock.advance(2 * GROUP_INITIAL_DELAY_MS);
-  const [leader, other] = [joinedOf(responses[0]), joinedOf(responses[1])];
+  const leader = joinedOf(responses[0]);
+  const other = joinedOf(responses[1]);
   const assigned = { [leader.memberId]: 1, [other.memberId]: 2 };
   const synced = [at.syncing(other), at.syncing(leader, assigned)] as const;
   return { ...at, leader, other, synced };
@@ -171,7 +178,9 @@ describe('a group', () => {
 
   test('selects the most preferred protocol that all members support', () => {
     const { clock, joining } = stage();
-    const [a, b, c] = [protocolOf('a'), protocolOf('b'), protocolOf('c')];
+    const a = protocolOf('a');
+    const b = protocolOf('b');
+    const c = protocolOf('c');
     const first = joining({ protocols: [c, a, b] });
     joining({ protocols: [b, a] });
     joining({ protocols: [b, a] });

@@ -92,7 +92,8 @@ export class ClassicGroup implements Group {
   }
 
   stored(): StoredGroup {
-    const [state, { leaderId }] = [this.#state, this.#members];
+    const state = this.#state;
+    const { leaderId } = this.#members;
     if (state === 'Empty') return { ...this.#current, members: null };
     const members = this.#members.all().filter(({ isNew }) => !isNew);
     return {
@@ -171,7 +172,10 @@ export class ClassicGroup implements Group {
     const { instanceId, clientId, clientAddress } = request;
     const isExcused = (): boolean => this.#options.isThrottled(member.clientAddress);
     const member: Member = {
-      ...{ id, instanceId, clientId, clientAddress },
+      id,
+      instanceId,
+      clientId,
+      clientAddress,
       session: new Deadline(this.#options.clock, () => this.#onSessionTimeout(id), isExcused),
       subscription: subscriptionOf(request),
       assignment: NO_BYTES,

@@ -19,7 +19,11 @@ export function joinResponse(members: Members, current: Generation, member: Memb
   const { leaderId } = members;
   const listed = leaderId === member.id ? members.all() : [];
   return {
-    ...{ problem: null, ...current, memberId: member.id, leaderId, isAssigned: false },
+    problem: null,
+    ...current,
+    memberId: member.id,
+    leaderId,
+    isAssigned: false,
     members: listed.map((each) => ({
       memberId: each.id,
       instanceId: each.instanceId,

@@ -14,7 +14,9 @@ export const GROUP_SAMPLES: KafkaSamples = {
   FindCoordinator: { request: { key: 'readers' }, needs: onReaders('Describe') },
   JoinGroup: {
     request: {
-      ...{ groupId: 'readers', sessionTimeoutMs: 6000, protocolType: 'consumer' },
+      groupId: 'readers',
+      sessionTimeoutMs: 6000,
+      protocolType: 'consumer',
       protocols: [{ name: 'range' }],
     },
     needs: onReaders('Read'),

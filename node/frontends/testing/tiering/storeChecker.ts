@@ -133,7 +133,8 @@ export class StoreChecker {
   /** A cut can be restored from now on, or once its snapshot is there. */
   #onManifest(key: string, bytes: Uint8Array): void {
     const snapshot = key.slice(0, key.lastIndexOf('/')).replace('/cuts/', '/backups/');
-    const [state, named] = [this.#states.get(snapshot), this.#named.get(snapshot)];
+    const state = this.#states.get(snapshot);
+    const named = this.#named.get(snapshot);
     if (state === undefined || named === undefined) return;
     const { entries, tails, spans } = decodeChecked(MANIFEST, bytes, 'manifest');
     for (const { index, command } of entries)

@@ -79,7 +79,8 @@ async function everyProtocol(): Promise<void> {
 async function transactions(): Promise<void> {
   const world = await new TieredCluster().start();
   const topic = await world.topic(EVICTED);
-  const [good, bad] = [new KafkaTransactor(world, 'good', 2), new KafkaTransactor(world, 'bad', 2)];
+  const good = new KafkaTransactor(world, 'good', 2);
+  const bad = new KafkaTransactor(world, 'bad', 2);
   for (const each of [good, bad]) await each.init();
   for (const key of 'abcd')
     for (const each of [bad, good]) await each.send(topic, `${key}=${each.transactionalId}`);

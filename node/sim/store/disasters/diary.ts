@@ -32,7 +32,8 @@ export async function writeDiary(site: Site): Promise<OriginalEntry[]> {
   const entries: OriginalEntry[] = [];
   for (let left = between(random, 1, RECORD_COUNT_MAX); left > 0; left -= 1) {
     await caller.pause(PAUSE_MS_MAX);
-    const [key, value] = [`at-${caller.nowMs}`, 'v'.repeat(between(random, 1, 300))];
+    const key = `at-${caller.nowMs}`;
+    const value = 'v'.repeat(between(random, 1, 300));
     const write: Write = { to: DIARY, key, value };
     await teller.writeAlone(new Books().begin(key, [write], caller.nowMs));
     const { offset = -1 } = write;

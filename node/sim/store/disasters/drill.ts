@@ -129,7 +129,8 @@ export class Drill {
 
   /** Whichever node leads, no backup from now on goes before the longest retention is over. */
   #watchRetention(): void {
-    const [{ cluster, clusterId }, sinceMs] = [this.#site, this.#wallMs];
+    const { cluster, clusterId } = this.#site;
+    const sinceMs = this.#wallMs;
     this.#store.onChange = (key, bytes) => {
       if (bytes !== undefined || !key.includes(backupsFolder(clusterId))) return;
       const { atMs = 0 } = stampOf(key) ?? {};
@@ -155,7 +156,8 @@ export class Drill {
 
   /** The original returns after its objects were adopted, and deletes its topics. */
   async #reviveFormer(): Promise<void> {
-    const [former, { clusterId }] = [this.#former, this.#source];
+    const former = this.#former;
+    const { clusterId } = this.#source;
     if (former === null) return;
     this.#former = null;
     await askLeader(this.#site, DECIDE_ON_BACKUPS, { type: 'Adopt', clusterId });
@@ -167,7 +169,8 @@ export class Drill {
 
   /** Waits for two, so that one remains if the other is lost. */
   async #nextSnapshots(): Promise<void> {
-    const [{ cluster }, sinceMs] = [this.#site, this.#wallMs];
+    const { cluster } = this.#site;
+    const sinceMs = this.#wallMs;
     await eventually(cluster, 'BackupIntact', () => {
       const { backups } = newestMetadata(cluster).tiering;
       const later = backups.filter(({ isFinished, atMs }) => isFinished && atMs > sinceMs);
@@ -177,7 +180,8 @@ export class Drill {
 
   /** All disks are lost, perhaps a while after an object. */
   async #disaster(): Promise<Promised | null> {
-    const [site, random] = [this.#site, this.#random];
+    const site = this.#site;
+    const random = this.#random;
     const loss = chance(random, 0.3) ? this.#lose('Quick') : null;
     await site.cluster.run(between(random, 0, loss === null ? 1000 : UNNOTICED_MS_MAX));
     const dueMs = loss === null ? this.#promiseOfDoctor() : 0;

@@ -188,7 +188,8 @@ export class CutoverUser {
   }
 
   async #disturbGroups(): Promise<void> {
-    const [{ random }, app] = [this.#actors, this.#app];
+    const { random } = this.#actors;
+    const app = this.#app;
     const isNoticeable = app.model.listsAllGroups || this.#selection.namedGroups.length > 0;
     const fate = pick(random, ['hidden', 'deleted', 'rewound']);
     this.#trace(`${JOB} is ${fate}`);

@@ -101,7 +101,8 @@ export class MirrorUser {
     const { world } = this.#actors;
     await eventually(world.cluster, 'Progress', () => this.#checker.untrimmed());
     const passes = [...this.#replays.values()].map(async ({ topic, partition, log, next }) => {
-      const [replay, caller] = [newReplay(topic, partition, log), new KafkaCaller(world)];
+      const replay = newReplay(topic, partition, log);
+      const caller = new KafkaCaller(world);
       await this.#actors.repeat(
         () => replay.next >= next,
         () => this.#readNext(replay, caller),
@@ -150,7 +151,8 @@ export class MirrorUser {
     const actors = this.#actors;
     await actors.idle(500, 3000);
     const slot = between(actors.random, 0, this.#workers.length - 1);
-    const [worker, fault] = [this.#workers[slot], pick(actors.random, ['kill', 'pause'] as const)];
+    const worker = this.#workers[slot];
+    const fault = pick(actors.random, ['kill', 'pause'] as const);
     this.#trace(`nemesis: ${fault} worker ${slot}`);
     worker?.[fault]();
     await actors.idle(0, 3000);
@@ -229,7 +231,9 @@ export class MirrorUser {
   }
 
   async #promote(topic: ModelTopic): Promise<void> {
-    const [actors, checker, traffic] = [this.#actors, this.#checker, this.#traffic];
+    const actors = this.#actors;
+    const checker = this.#checker;
+    const traffic = this.#traffic;
     traffic.freeze(topic);
     checker.promoted = topic;
     const sides = simSides(actors.world, traffic.model);
@@ -288,7 +292,8 @@ export class MirrorUser {
   }
 
   async #changeHistory(topic: ModelTopic): Promise<void> {
-    const [{ random }, traffic] = [this.#actors, this.#traffic];
+    const { random } = this.#actors;
+    const traffic = this.#traffic;
     let log = topic.logs[0] as ModelLog;
     await this.#truncateAtTail(topic, log);
     const fate = chance(random, 0.75) ? 'truncated' : pick(random, ['recreated', 'deleted']);

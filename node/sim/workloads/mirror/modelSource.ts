@@ -172,7 +172,8 @@ export class ModelSource implements SourceClient {
   }
 
   async fetch({ partitions, maxWaitMs, maxBytes }: SourceFetch): Results<Fetched> {
-    const [{ clock, random }, model] = [this.#world, this.#model];
+    const { clock, random } = this.#world;
+    const model = this.#model;
     const isIdle = (asked: SourceFetch['partitions'][number]): boolean => {
       const log = model.logOf(asked);
       return !isFailure(log) && asked.offset >= log.stable;

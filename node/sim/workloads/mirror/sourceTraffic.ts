@@ -130,7 +130,8 @@ export class SourceTraffic {
   }
 
   async #disturb(isKnown: (topic: ModelTopic) => boolean): Promise<void> {
-    const [actors, { model }] = [this.#actors, this];
+    const actors = this.#actors;
+    const { model } = this;
     const { random } = actors;
     await actors.idle(300, 2000);
     const topic = pick(random, this.topics);

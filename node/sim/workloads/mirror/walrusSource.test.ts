@@ -82,11 +82,13 @@ function singleNode(seed: number): Promise<ConfiguredCluster> {
 }
 
 test('rolled, tiered, compacted and transactional topics keep their offsets', async () => {
-  const [from, to] = [await new TieredCluster().start(), await singleNode(2)];
+  const from = await new TieredCluster().start();
+  const to = await singleNode(2);
   const tiered = await from.topic(EVICTED);
   const table = await from.topic({ ...COMPACTED, 'delete.retention.ms': '3600000' });
   const ledger = await from.topic({ 'segment.entries': '2' });
-  const [one, two] = [new KafkaTransactor(from, 'one', 2), new KafkaTransactor(from, 'two', 2)];
+  const one = new KafkaTransactor(from, 'one', 2);
+  const two = new KafkaTransactor(from, 'two', 2);
   for (const each of [one, two]) await each.init();
   const write = async (): Promise<void> => {
     await from.fill(tiered, 10);
@@ -127,7 +129,8 @@ test('rolled, tiered, compacted and transactional topics keep their offsets', as
   expect(to.metadata.groups.get('g')?.get(tiered)?.get(0)?.offset).toBe(7);
 
   // A former mirror has empty batches for markers, and after a failover a hole at its end.
-  const [third, fourth] = [await singleNode(3), await singleNode(4)];
+  const third = await singleNode(3);
+  const fourth = await singleNode(4);
   expect(await mirror(to, third)).toEqual([]);
   const { topicId } = third.metadata.topics.get(ledger)!;
   await third.wait(
@@ -146,7 +149,8 @@ test('rolled, tiered, compacted and transactional topics keep their offsets', as
 });
 
 test('fail over, fail back and become a standby again, twice', async () => {
-  const [east, west] = [await singleNode(5), await singleNode(6)];
+  const east = await singleNode(5);
+  const west = await singleNode(6);
   const { name } = await east.create({});
   const values: string[] = [];
   const work = async (at: ConfiguredCluster): Promise<void> => {

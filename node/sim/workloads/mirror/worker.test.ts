@@ -11,7 +11,8 @@ test('a worker refuses another cluster, or the destination itself, and changes n
   const trial = await new Trial().start();
   trial.sourceLog('a');
   (await trial.work(2000)).stop();
-  const [before, other] = [trial.mirror('a'), new ModelCluster()];
+  const before = trial.mirror('a');
+  const other = new ModelCluster();
   other.create('b', 1);
   const run = (name: string) => trial.wait(trial.worker({ name }, trial.sides(other)).run());
   other.clusterId = trial.metadata.clusterId!;

@@ -2,8 +2,13 @@ import { expect, test } from '@jest/globals';
 import { transactionsOld } from './transactions.ts';
 
 const OPEN = {
-  ...{ transactionalId: 'my app', producerId: 1, producerEpoch: 0, state: 'Ongoing' as const },
-  ...{ timeoutMs: 900_000, startedAtMs: 0, ageMs: 400_000 },
+  transactionalId: 'my app',
+  producerId: 1,
+  producerEpoch: 0,
+  state: 'Ongoing' as const,
+  timeoutMs: 900_000,
+  startedAtMs: 0,
+  ageMs: 400_000,
   partitions: [{ topic: 'orders', partition: 2 }],
 };
 
