@@ -47,7 +47,7 @@ export async function runUnwell(options: ChaosOptions): Promise<boolean> {
   const trials: TrialResult[] = [];
   for (const fault of faults) {
     let trial = await attempt(fault);
-    for (let left = REPEAT_COUNT_MAX; left > 0 && !isKafka && isInconclusive(trial); left -= 1) {
+    for (let left = REPEAT_COUNT_MAX; left > 0 && isInconclusive(trial); left -= 1) {
       say(`repeating it, because the CPU was saturated: ${problemsOf(trial).join('; ')}`);
       trial = await attempt(fault);
     }

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { parseOptions } from '../options.ts';
 import { Flow, storageProblem } from './flow.ts';
-import { isInconclusive, problemsOf } from './verdict.ts';
+import { isInconclusive, problemsOf, tableOf } from './verdict.ts';
 
 test.each([
   [[1, 0, 2, 3, 4, 6, 5], null],
@@ -66,4 +66,18 @@ test('only slowness on a saturated machine is inconclusive', () => {
   const others = [{ idleShare: 0.5 }, { violations: ['1 duplicates'] }, { returnMs: 10 }];
   expect(isInconclusive(slow)).toBe(true);
   expect(others.filter((each) => isInconclusive({ ...slow, ...each }))).toEqual([]);
+});
+
+test("Kafka's slow trial on a saturated machine is inconclusive too, and its row shows why", () => {
+  const times = { p99Ms: 1200, worstMs: 9000, healingMs: 10, isStalled: false };
+  const trial = {
+    fault: 'mtu',
+    flows: [{ client: 'java', flow: 'jobs', ...times }],
+    diagnosis: null,
+    returnMs: null,
+    violations: [],
+    idleShare: 0.05,
+  };
+  expect(isInconclusive(trial)).toBe(true);
+  expect(tableOf([trial])).toContain('| mtu | java | 1.2 s | 9.0 s | 10 ms | 5 % |');
 });

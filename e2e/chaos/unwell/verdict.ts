@@ -67,15 +67,17 @@ export function tableOf(trials: readonly TrialResult[]): string {
     ...names.map((name) => `${name} p99`),
     'worst',
     'after healing',
+    'CPU idle',
     'doctor',
   ];
-  const rows = trials.flatMap(({ fault, flows, diagnosis, returnMs }) =>
+  const rows = trials.flatMap(({ fault, flows, diagnosis, returnMs, idleShare }) =>
     [...Map.groupBy(flows, ({ client }) => client)].map(([client, own], index) => [
       fault,
       client,
       ...names.map((name) => p99Text(own.find(({ flow }) => flow === name))),
       timeText(Math.max(...own.map(({ worstMs }) => worstMs))),
       timeText(Math.max(returnMs ?? 0, ...own.map(({ healingMs }) => healingMs))),
+      `${Math.round(100 * idleShare)} %`,
       diagnosis === null || index > 0 ? '' : `${timeText(diagnosis.afterMs)}: ${diagnosis.text}`,
     ]),
   );
