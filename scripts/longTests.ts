@@ -76,7 +76,7 @@ export const LONG_TESTS: Readonly<Record<string, string>> = {
   'node/security/temporaryFailures': 'node/security/passwordQueue',
   'node/segments/backup/backupTerm': 'node/frontends/mirrorBackups',
   'node/segments/backup/garbageCollection': 'node/segments/backup/expiry',
-  'node/segments/backup/ownership': 'node/frontends/mirrorBackups',
+  'node/segments/backup/ownership': 'node/segments/backup/mayDelete',
   'node/rescue/chosenGap': 'node/rescue/rescue',
   'node/segments/backup/topicCopy': 'node/segments/backup/topicOffsets',
   'node/segments/backup/topicRestorerBugs': 'node/segments/backup/topicOffsets',

@@ -3,96 +3,23 @@ import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { DECIDE_ON_BACKUPS } from '../../../protocol/peer/tiering.ts';
 import { recoverCluster } from '../../rescue/recover.ts';
-import type { TieringSettings } from '../tiering/settings.ts';
 import { SimClock, SimProcess } from '../../sim/simProcess.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
-import { reportOf, sourceOf } from '../../frontends/testing/tiering/backupFixtures.ts';
+import { sourceOf } from '../../frontends/testing/tiering/backupFixtures.ts';
+import {
+  cloneOf,
+  drop,
+  heirOf,
+  original,
+  runAll,
+  startBeside,
+} from '../../frontends/testing/tiering/sharedStore.ts';
 import {
   COMPACTED,
   EVICTED,
   TieredCluster,
   tableOf,
 } from '../../frontends/testing/tiering/tieredCluster.ts';
-
-async function original(nodeCount = 1, tiering: Partial<TieringSettings> = {}) {
-  const world = await new TieredCluster({ nodeCount, tiering }).start();
-  const topic = await world.topic(EVICTED, { replicationFactor: nodeCount });
-  await world.fill(topic, 24);
-  await world.backUp();
-  await world.run(3000);
-  return { world, topic };
-}
-
-/** A stopped cluster on a copy of the first disk, with the same store. */
-function cloneOf(world: TieredCluster, tiering: Partial<TieringSettings> = {}): TieredCluster {
-  const clone = new TieredCluster({
-    seed: 2,
-    nodeCount: world.cluster.machines.length,
-    store: world.store,
-    tiering,
-  });
-  clone.machine(0).disk.restoreState(world.machine(0).disk.snapshotState());
-  return clone;
-}
-
-async function startBeside(world: TieredCluster, other: TieredCluster): Promise<void> {
-  for (const { wall } of other.cluster.machines) wall.offsetMs = world.wallMs;
-  await other.cluster.startAll();
-}
-
-async function runAll(durationMs: number, ...worlds: TieredCluster[]): Promise<void> {
-  for (let leftMs = durationMs; leftMs > 0; leftMs -= 500)
-    for (const each of worlds) await each.run(500);
-}
-
-function drop(world: TieredCluster, topic: string): Promise<string> {
-  return world.propose({ type: 'DeleteTopic', ...world.metadata.topics.get(topic)! });
-}
-
-function standings(...worlds: TieredCluster[]): string {
-  return worlds.map(({ metadata }) => metadata.tiering.standing).join();
-}
-
-test('a copy of the disks stays out, and both clusters report it', async () => {
-  const { world, topic } = await original();
-  const clone = cloneOf(world);
-  await world.run(3000);
-  await startBeside(world, clone);
-  await drop(clone, topic);
-  await runAll(30_000, clone, world);
-  assert.deepEqual(await world.verify(topic), []);
-  assert.match(clone.findings, /is not backed up/);
-  assert.match(world.findings, /Another cluster with this id/);
-  await assert.rejects(clone.backUp(), /does not write there/);
-  await (await world.restored()).checkLog(topic, world.written.get(topic));
-  await world.ask(DECIDE_ON_BACKUPS, { type: 'Claim' });
-  await drop(world, topic);
-  await runAll(20_000, clone, world);
-  assert.equal(standings(world, clone), 'Owner,Copy');
-  assert.deepEqual(world.keysIn('topics'), []);
-});
-
-/** The original has written nothing since the copy, and the copy is in a hurry to delete. */
-test('a copy that writes first deletes nothing, and a restore asks which to take', async () => {
-  const { world, topic } = await original(1, { backupIntervalMs: 600_000 });
-  const clone = cloneOf(world, { backupIntervalMs: 200, backupRetentionMs: 200 });
-  await startBeside(world, clone);
-  await drop(clone, topic);
-  await clone.run(3000);
-  await runAll(15_000, world, clone);
-  assert.deepEqual(await world.verify(topic), []);
-  assert.equal(standings(world, clone), 'Shared,Shared');
-  const message = await reportOf(world).then(String, (error: unknown) => String(error));
-  const kept = [];
-  for (const [name] of message.matchAll(/\d+-\d{13}\.\d+/g))
-    kept.push((await reportOf(world, { name })).partitions.some((each) => each.topic === topic));
-  assert.deepEqual(kept.sort(), [false, true]);
-  await world.run(10_000);
-  await world.ask(DECIDE_ON_BACKUPS, { type: 'Claim' });
-  await runAll(5000, clone, world);
-  assert.equal(standings(world, clone), 'Owner,Copy');
-  await (await world.restored()).checkLog(topic, world.written.get(topic));
-});
 
 async function recoveredFrom(world: TieredCluster): Promise<TieredCluster> {
   const clone = cloneOf(world);
@@ -128,23 +55,6 @@ test('a recovery from an outdated disk leaves the newer backup alone', async () 
   await (await recovered.restored()).checkLog(topic, world.written.get(topic)!.slice(0, 24));
 });
 
-async function heirOf(
-  world: TieredCluster,
-  seed: number,
-  tiering: Partial<TieringSettings>,
-): Promise<TieredCluster> {
-  const heir = new TieredCluster({
-    seed,
-    nodeCount: 1,
-    store: world.store,
-    tiering,
-    restore: sourceOf(world),
-  });
-  await startBeside(world, heir);
-  await heir.nextCut();
-  return heir;
-}
-
 test('an inherited setting adopts nothing from an original that has run since', async () => {
   const { world, topic } = await original();
   const second = await world.topic(EVICTED);
@@ -171,22 +81,6 @@ test('adoption waits for another heir', async () => {
   await runAll(30_000, production, staging);
   assert.deepEqual(await production.verify(topic), []);
   assert.match(staging.findings, /objects are not deleted/);
-});
-
-test('an original that returns deletes nothing that its successor has adopted', async () => {
-  const { world, topic } = await original();
-  const successor = await heirOf(world, 2, {});
-  const { clusterId } = world.metadata;
-  await successor.ask(DECIDE_ON_BACKUPS, { type: 'Adopt', clusterId });
-  await drop(world, topic);
-  await world.ask(DECIDE_ON_BACKUPS, { type: 'Claim' });
-  await world.run(20_000);
-  assert.deepEqual(await successor.verify(topic), []);
-  assert.match(world.findings, /has adopted its objects/);
-  world.store.objects.delete(`sim/${clusterId}/successors/${successor.metadata.clusterId}`);
-  await world.until(
-    () => world.keysIn(`${clusterId}/topics`).length === 0 && world.findings === '',
-  );
 });
 
 test('a restore into another store becomes independent', async () => {
