@@ -28,10 +28,60 @@ jobs:
           path: dist/release/
           if-no-files-found: error
 
-  # A separate job, so that the scripts of npm packages never see the token.
-  publish:
+  # The only build of the published image. Later jobs accept no other digest.
+  image:
     needs: build
     if: ${{ !vars.IMAGE_REPOSITORY }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    outputs:
+      digest: ${{ steps.build.outputs.digest }}
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - id: build
+        shell: bash
+        run: |
+          docker buildx create --use
+          docker buildx build --platform linux/amd64,linux/arm64 --provenance=false \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --output "type=oci,dest=$RUNNER_TEMP/image.tar" .
+          digest=$(scripts/release/ociImage.sh digest "$RUNNER_TEMP/image.tar")
+          echo "digest=$digest" >> "$GITHUB_OUTPUT"
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: image
+          path: ${{ runner.temp }}/image.tar
+          if-no-files-found: error
+
+  test-image:
+    needs: image
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    permissions:
+      actions: read
+      contents: read
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - run: command -v skopeo || (sudo apt-get update && sudo apt-get install --yes skopeo)
+      - name: Start the image, and pass a record through it
+        shell: bash
+        env:
+          DIGEST: ${{ needs.image.outputs.digest }}
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh run download "$GITHUB_RUN_ID" --name image --dir "$RUNNER_TEMP"
+          scripts/release/ociImage.sh test "$RUNNER_TEMP/image.tar" "$DIGEST" "${GITHUB_REF_NAME#v}"
+
+  # A separate job, so that the scripts of npm packages never see the token.
+  publish:
+    needs: [image, test-image]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -45,14 +95,14 @@ jobs:
       - name: Push the image and the chart
         shell: bash
         env:
+          DIGEST: ${{ needs.image.outputs.digest }}
           GH_TOKEN: ${{ github.token }}
         run: |
           repository="ghcr.io/${GITHUB_REPOSITORY,,}"
           version="${GITHUB_REF_NAME#v}"
           gh run download "$GITHUB_RUN_ID" --name release --dir "$RUNNER_TEMP/release"
+          gh run download "$GITHUB_RUN_ID" --name image --dir "$RUNNER_TEMP"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-          docker buildx create --use
-          docker buildx build --platform linux/amd64,linux/arm64 --tag "$repository:$version" \
-            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --push .
+          scripts/release/ociImage.sh push "$RUNNER_TEMP/image.tar" "$DIGEST" "$repository:$version"
           helm push "$RUNNER_TEMP/release/walrus-chart-$version.tgz" "oci://$repository/charts"
