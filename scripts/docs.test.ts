@@ -121,6 +121,15 @@ test.each([
   expect(terms.filter((term) => !headings.includes(term))).toEqual([]);
 });
 
+test('no example lets npm fetch the unrelated package of the same name', () => {
+  const hazard = /npx walrus|npm (i|install) (-g|--global) (?!--prefix ).*walrus/g;
+  const blocks = manualFiles(ROOT)
+    .filter(isPage)
+    .flatMap((page) => read(page).match(/```[^]*?```/g) ?? []);
+  expect(blocks.join()).toContain('npx --no-install walrus');
+  expect(blocks.flatMap((block) => block.match(hazard) ?? [])).toEqual([]);
+});
+
 test('ADR 0002 lists every runtime dependency', () => {
   const manifest = fs.readFileSync(path.join(ROOT, 'package.json'), 'utf8');
   const { dependencies } = JSON.parse(manifest) as { dependencies: Record<string, string> };

@@ -19,7 +19,8 @@ if (isGlobal === 'true' && gitSources !== undefined) {
   const [source] = gitSources.split('\n').slice(-1);
   process.stderr.write(
     'walrus: this version of npm cannot install packages from git with --global. Pack it first, then install the file:\n' +
-      `  npm pack ${source} && npm install --global ./walrus-*.tgz\n`,
+      `  npm pack ${source} && npm install --global --prefix ~/.local/walrus ./walrus-*.tgz\n` +
+      '  export PATH="$HOME/.local/walrus/bin:$PATH"\n',
   );
   process.exit(1);
 }

@@ -26,5 +26,5 @@ test('a global install from git, which older versions of npm break, says what to
     _PACOTE_NO_PREPARE_: source,
   });
   expect(status).toBe(1);
-  expect(said).toContain(`npm pack ${source} && npm install --global`);
+  expect(said).toContain(`npm pack ${source} && npm install --global --prefix `);
 });

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { freeBasePort } from '../../base/testing/ports.ts';
@@ -61,9 +61,6 @@ beforeAll(async () => {
     cluster.stdout?.on('data', listen);
     cluster.stderr?.on('data', listen);
   });
-  // `npx walrus`, without the second that npx takes.
-  const launcher = `#!/bin/sh\nshift\nexec "${process.execPath}" "${ROOT}/cli/walrus.mjs" "$@"\n`;
-  writeFileSync(path.join(folder, 'npx'), launcher, { mode: 0o755 });
 }, START_MS_MAX + 5000);
 
 afterAll(async () => {
@@ -87,18 +84,20 @@ function atUsualSize(text: string): string {
 test('the tour has its steps', () => {
   expect(steps.length).toBeGreaterThanOrEqual(10);
   expect(steps[0]?.command).toBe('npm start');
+  expect(steps[1]?.command).toMatch(/^alias walrus=/);
 });
 
 test('every command of the tour prints what the README says', () => {
-  for (const { command, output } of steps.slice(1)) {
+  const alias = steps[1]!.command;
+  for (const { command, output } of steps.slice(2)) {
     const env = {
       ...process.env,
       // Not the developer's own contexts.
       XDG_CONFIG_HOME: folder,
-      PATH: `${folder}${path.delimiter}${process.env['PATH'] ?? ''}`,
+      PATH: `${path.dirname(process.execPath)}${path.delimiter}${process.env['PATH'] ?? ''}`,
       WALRUS_ADDR: `127.0.0.1:${basePort + 1}`,
     };
-    const printed = execFileSync('sh', ['-c', atOurPorts(command)], {
+    const printed = execFileSync('sh', ['-c', `${alias}\n${atOurPorts(command)}`], {
       env,
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
