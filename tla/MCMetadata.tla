@@ -37,8 +37,7 @@ PeaceInit ==
   /\ BeginWith([s \in Server |-> Disk(1, Leader, FirstLog)],
                [s \in Server |-> IF s = Leader THEN "Leader" ELSE "Follower"], Leader)
   /\ messages = { [type |-> "AppendEntries", term |-> 1, from |-> Leader,
-                   to |-> Server \ {Leader}, entries |-> FirstLog, leaderCommit |-> 0,
-                   firstIndex |-> 1] }
+                   to |-> Server \ {Leader}, entries |-> FirstLog, leaderCommit |-> 0] }
   /\ damaged = {}
   /\ elected = [t \in 1..MaxTerm |-> IF t = 1 THEN {Leader} ELSE {}]
 PeaceSpec == PeaceInit /\ [][Next]_vars
@@ -69,8 +68,7 @@ ChangeInit ==
       IN /\ BeginWith([s \in Server |-> Disk(1, Leader, IF s \in behind THEN FirstLog ELSE whole)],
                       [s \in Server |-> IF s = Leader THEN "Leader" ELSE "Follower"], None)
          /\ messages = { [type |-> "AppendEntries", term |-> 1, from |-> Leader,
-                          to |-> Server \ {Leader}, entries |-> whole, leaderCommit |-> 0,
-                          firstIndex |-> 1] }
+                          to |-> Server \ {Leader}, entries |-> whole, leaderCommit |-> 0] }
          /\ damaged = {}
          /\ elected = [t \in 1..MaxTerm |-> IF t = 1 THEN {Leader} ELSE {}]
 ChangeSpec == ChangeInit /\ [][Next]_vars

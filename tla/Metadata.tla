@@ -10,7 +10,8 @@
 (*     disk only when it boots. Hard state is written before any message that depends on it is   *)
 (*     sent. A crash between the two is a crash after which the message is never received, so    *)
 (*     the two are one step here, except where the node really goes on without waiting: a leader *)
-(*     sends an entry that it has not synced itself (Persist is a later step).                   *)
+(*     sends an entry that it has not synced itself (Persist is a later step), and with          *)
+(*     "lateSync" a follower appends, syncs and acknowledges in three steps.                     *)
 (*   - The network is the set `messages`. Nothing is ever taken out of it: a message may be      *)
 (*     received never, late, twice, in any order, also after its sender has crashed. A quorum of *)
 (*     replies is counted where it lies, in the network: each reply that has been sent may just  *)
@@ -35,6 +36,18 @@ CONSTANTS
   TimelyElections,    \* timers fire when due, apart from MaxEarlyTimeouts (FALSE: at any time)
   Unsteady            \* servers that may crash, or hear no leader until their election timer fires
 
+\* The code has all of these features, and its traces are validated with all (TraceMetadata). Each
+\* multiplies the states, so a model enables only those that it is about.
+\*   "lateSync"   A follower goes on before its writes are durable, and a sync may cover only the
+\*                oldest writes. Without it, a follower appends, syncs and acknowledges at once.
+\*   "heartbeat"  A message may convey only a term, a leader or an outdated commit index.
+\*   "giveUp"     At any time, a leader or candidate may step down and a follower lose its leader.
+\*   "anyChange"  Voters are demoted, lagging learners promoted and lost servers added, and servers
+\*                outside the configuration still hear the leader.
+CONSTANT Features
+ASSUME Features \subseteq {"lateSync", "heartbeat", "giveUp", "anyChange"}
+LateSync == "lateSync" \in Features
+
 \* How often the environment and the clients may act; terms are bounded for the same reason. They
 \* are guards rather than state constraints so that liveness may be checked as well.
 CONSTANTS
@@ -44,7 +57,8 @@ CONSTANTS
 VARIABLES
   disk,               \* durable: [currentTerm, votedFor, log, snapshotIndex, boot, heard], where
                       \* boot is [epoch, nonce, isAdmitted], and heard[p] the last boot of p
-                      \* that this member has confirmed
+                      \* that this member has confirmed. Only its `queue` is not durable: the log
+                      \* as each unsynced write will leave it, oldest first ("lateSync")
   currentTerm,        \* volatile copies of what is on the disk ...
   votedFor,
   log,                \* ... whose end may not be synced yet. The log is kept whole: entries up to
@@ -129,12 +143,26 @@ MayPromise(s) == admitted[s] \/ Mutant = "PromiseBeforeAdmission"
 PersistHardState(s, term, vote) ==
   disk' = [disk EXCEPT ![s].currentTerm = term, ![s].votedFor = vote]
 
+\* The queue of a server's disk once its log in memory has become lg.
+Queued(s, lg) == IF LateSync /\ lg # log[s] THEN Append(disk[s].queue, lg) ELSE disk[s].queue
+
+\* What a sync can make of the log on the disk.
+Unsynced(s) == IF LateSync \/ disk[s].log = log[s] THEN disk[s].queue ELSE <<log[s]>>
+
+Holds(lg, index, term) == index <= Len(lg) /\ lg[index].term = term
+
+\* An entry of the log survives any crash. The disk may still hold the entry that it replaces.
+IsSynced(s, index) ==
+  IF Mutant = "ReplacedEntryCounts" THEN index <= Len(disk[s].log)
+  ELSE /\ Holds(disk[s].log, index, log[s][index].term)
+       /\ \A i \in DOMAIN disk[s].queue : Holds(disk[s].queue[i], index, log[s][index].term)
+
 \* Every message of a higher term makes its receiver a follower of that term (paper, 5.1).
 TermOf(s, m) == Max(currentTerm[s], m.term)
 VoteIn(s, m) == IF m.term > currentTerm[s] THEN None ELSE votedFor[s]
 
 EmptyDisk ==
-  [currentTerm |-> 0, votedFor |-> None, log |-> <<>>, snapshotIndex |-> 0,
+  [currentTerm |-> 0, votedFor |-> None, log |-> <<>>, queue |-> <<>>, snapshotIndex |-> 0,
    boot |-> [epoch |-> 0, nonce |-> 0, isAdmitted |-> TRUE],
    heard |-> [p \in Server |-> [epoch |-> 0, nonce |-> 0]]]
 
@@ -170,24 +198,25 @@ Init ==
   /\ spent = [commands |-> 0, crashes |-> 0, losses |-> 0, rollBacks |-> 0, changes |-> 0,
               snapshots |-> 0, reads |-> 0, transfers |-> 0, earlyTimeouts |-> 0]
 
-\* What a leader sends, as one record: `to` all members, an AppendEntries for each `entries[i]` from
-\* `firstIndex` on, one entry a message, with leaderCommit as it was then or is now. It is sent in
-\* the step that makes it possible, since a message that is sent late, or not at all, is one that is
-\* received late, or not at all; the later record of a term holds the earlier ones. nextIndex is
-\* a guess of which any may be right. An empty AppendEntries (heartbeat) would say nothing that a
-\* repetition of the last entry does not say. The leader need not have synced what it sends.
+\* The code sends to a removed server until it knows that the removal is committed.
+Recipients(l, c) == (IF "anyChange" \in Features THEN Server ELSE Members(c)) \ {l}
+
+\* What a leader sends, as one record: `to` all members, an AppendEntries for each `entries[i]`
+\* (it keeps some below its snapshot), one entry a message, with leaderCommit as it was then or is
+\* now. It is sent in the step that makes it possible, since a message that is sent late, or not at
+\* all, is one that is received late, or not at all; the later record of a term holds the earlier
+\* ones. nextIndex is a guess of which any may be right. An empty AppendEntries (heartbeat) that
+\* matches is a repetition of the entry before it. The leader need not have synced what it sends.
 SendLog(l, lg, commit, snapshot) ==
   LET c == ConfigAt(lg, commit, snapshot)
       earlier == { m \in messages : /\ m.type = "AppendEntries"
                                     /\ m.from = l /\ m.term = currentTerm[l] }
       heard == UNION { m.to : m \in earlier }
-      first == { m.firstIndex : m \in earlier } \cup {snapshot + 1}
   IN messages' = (messages \ earlier)
        \cup { [type |-> "AppendEntries", term |-> currentTerm[l], from |-> l,
-               to |-> heard \cup (Members(c) \ {l}), entries |-> lg, leaderCommit |-> commit,
-               firstIndex |-> CHOOSE i \in first : \A j \in first : i <= j] }
+               to |-> heard \cup Recipients(l, c), entries |-> lg, leaderCommit |-> commit] }
        \cup { [type |-> "InstallSnapshot", term |-> currentTerm[l], from |-> l,
-               to |-> Members(c) \ {l}, snapshot |-> SubSeq(lg, 1, index)]
+               to |-> Recipients(l, c), snapshot |-> SubSeq(lg, 1, index)]
                  : index \in {snapshot} \ {0} }
 
 -----------------------------------------------------------------------------------------------
@@ -291,6 +320,7 @@ HandleRequestVote(s, m) ==
 \* A leader only appends (Leader Append-Only); it sends at once and syncs later.
 AppendToLog(l, entry) ==
   /\ log' = [log EXCEPT ![l] = Append(@, entry)]
+  /\ disk' = [disk EXCEPT ![l].queue = Queued(l, log'[l])]
   /\ SendLog(l, log'[l], commitIndex[l], snapshotIndex[l])
 
 \* A quorum voted for it. The leader's first act is an entry of its own term, not yet synced.
@@ -302,7 +332,7 @@ BecomeLeader(s) ==
      /\ leaderId' = [leaderId EXCEPT ![s] = IF CheckQuorum THEN s ELSE None]
      /\ AppendToLog(s, Entry(currentTerm[s], "noop", NoConfig))
      /\ elected' = [elected EXCEPT ![currentTerm[s]] = @ \cup {s}]
-     /\ UNCHANGED <<disk, currentTerm, votedFor, snapshotIndex, commitIndex, admitted, process,
+     /\ UNCHANGED <<currentTerm, votedFor, snapshotIndex, commitIndex, admitted, process,
                     environment, committed, served, spent>>
 
 \* A message of a higher term ends a leadership or a candidacy.
@@ -317,17 +347,35 @@ HandleHigherTerm(s, m) ==
   /\ UNCHANGED <<log, snapshotIndex, commitIndex, admitted, process, messages, environment,
                  history, spent>>
 
+\* Rejected votes and forwarded reads are not in `messages`, but they carry a term as well. So any
+\* server may hear of any term that a candidate has begun.
+LearnTerm(s) ==
+  /\ "heartbeat" \in Features /\ Running(s)
+  /\ \E m \in messages : m.type = "RequestVote" /\ HandleHigherTerm(s, m)
+
+StepDown(s) ==
+  /\ role' = [role EXCEPT ![s] = "Follower"]
+  /\ leaderId' = [leaderId EXCEPT ![s] = None]
+  /\ UNCHANGED <<disk, currentTerm, votedFor, log, snapshotIndex, commitIndex, admitted,
+                 process, messages, environment, history, spent>>
+
+\* A majority has rejected the candidate.
+AbandonElection(s) ==
+  "giveUp" \in Features /\ role[s] \in {"PreCandidate", "Candidate"} /\ StepDown(s)
+
+\* The minimum election timeout has passed in silence. The follower's own timer may fire later.
+ForgetLeader(s) ==
+  "giveUp" \in Features /\ role[s] = "Follower" /\ leaderId[s] # None /\ StepDown(s)
+
 \* Check-quorum, the leader's half. "No quorum answers within an election timeout" is: no quorum
 \* is left that could follow. Safety does not need it (a leader without a quorum commits nothing).
+\* With "giveUp", the answers may also be lost or late.
 CheckQuorumFails(l) ==
   LET mayFollow == { s \in Server : Running(s) /\ currentTerm[s] <= currentTerm[l] }
-  IN /\ CheckQuorum /\ Mutant # "NoCheckQuorum"
-     /\ role[l] = "Leader"
-     /\ ~Quorum(mayFollow, Config(l))
-     /\ role' = [role EXCEPT ![l] = "Follower"]
-     /\ leaderId' = [leaderId EXCEPT ![l] = None]
-     /\ UNCHANGED <<disk, currentTerm, votedFor, log, snapshotIndex, commitIndex, admitted,
-                    process, messages, environment, history, spent>>
+  IN /\ role[l] = "Leader"
+     /\ \/ CheckQuorum /\ Mutant # "NoCheckQuorum" /\ ~Quorum(mayFollow, Config(l))
+        \/ "giveUp" \in Features
+     /\ StepDown(l)
 
 \* Leadership transfer (thesis, 3.10): to a voter whose log is as long as the leader's own.
 SendTimeoutNow(l, target) ==
@@ -355,14 +403,14 @@ ClientRequest(l) ==
   /\ role[l] = "Leader"
   /\ AppendToLog(l, Entry(currentTerm[l], "command", NoConfig))
   /\ spent' = [spent EXCEPT !.commands = @ + 1]
-  /\ UNCHANGED <<disk, currentTerm, votedFor, snapshotIndex, role, leaderId, commitIndex,
+  /\ UNCHANGED <<currentTerm, votedFor, snapshotIndex, role, leaderId, commitIndex,
                  admitted, process, environment, history>>
 
-\* The fsync of what the leader appended ends (it may have lost the leadership meanwhile).
-Persist(s) ==
+\* The oldest writes become durable: by an fsync, or by chance before a crash.
+Persist(s, count) ==
   /\ Running(s)
-  /\ disk[s].log # log[s]
-  /\ disk' = [disk EXCEPT ![s].log = log[s]]
+  /\ count \in DOMAIN Unsynced(s)
+  /\ disk' = [disk EXCEPT ![s].log = Unsynced(s)[count], ![s].queue = SubSeq(@, count + 1, Len(@))]
   /\ UNCHANGED <<volatile, messages, environment, history, spent>>
 
 \* The acknowledgement of a follower; a higher one of the same term says all that a lower one says.
@@ -378,11 +426,23 @@ Acknowledge(s, m, matchIndex) ==
                 matchIndex |-> matchIndex]}
        ELSE UNCHANGED messages
 
-\* The log as it becomes in memory and, before the acknowledgement leaves, on the disk.
+AcknowledgeAtOnce(s, m, index) == IF LateSync THEN UNCHANGED messages ELSE Acknowledge(s, m, index)
+
+\* A follower acknowledges what is durable, and the same as in the log of its term's leader.
+AcknowledgeSynced(s, m, index) ==
+  /\ LateSync /\ MayPromise(s)
+  /\ m.term = currentTerm[s]
+  /\ Holds(log[s], index, m.entries[index].term)
+  /\ IsSynced(s, index) \/ Mutant = "AckBeforeFsync"
+  /\ Acknowledge(s, m, index)
+  /\ UNCHANGED <<disk, volatile, environment, history, spent>>
+
+\* The log as it becomes in memory and, at once or by a later Persist, on the disk.
 StoreLog(s, m, lg, snapshot) ==
   /\ log' = [log EXCEPT ![s] = lg]
-  /\ IF Mutant = "AckBeforeFsync" /\ Len(lg) > Len(log[s])
-       THEN PersistHardState(s, m.term, VoteIn(s, m))
+  /\ IF LateSync
+       THEN disk' = [disk EXCEPT ![s].currentTerm = m.term, ![s].votedFor = VoteIn(s, m),
+                                 ![s].queue = Queued(s, lg)]
        ELSE disk' = [disk EXCEPT ![s].currentTerm = m.term, ![s].votedFor = VoteIn(s, m),
                                  ![s].log = lg, ![s].snapshotIndex = snapshot]
 
@@ -397,6 +457,21 @@ FollowLeader(s, m) ==
   /\ votedFor' = [votedFor EXCEPT ![s] = VoteIn(s, m)]
   /\ role' = [role EXCEPT ![s] = "Follower"]
   /\ leaderId' = [leaderId EXCEPT ![s] = IF CheckQuorum THEN m.from ELSE None]
+
+\* A message that only tells who leads: a heartbeat, a chunk of a snapshot, or entries that arrive
+\* while a snapshot is being installed.
+HearLeader(s, m) ==
+  /\ "heartbeat" \in Features
+  /\ InTime(m) /\ m.term >= currentTerm[s] /\ IsNew(s, m)
+  /\ FollowLeader(s, m)
+  /\ PersistHardState(s, m.term, VoteIn(s, m))
+  /\ UNCHANGED <<log, snapshotIndex, commitIndex, admitted, process, messages, environment,
+                 history, spent>>
+
+\* How much the message with the entry at the index may call committed.
+LeaderCommits(m, index) ==
+  LET newest == Min(m.leaderCommit, index)
+  IN IF "heartbeat" \in Features THEN 0..newest ELSE {0, newest}
 
 \* AppendEntries at a follower (paper, 5.3 and figure 2). A conflicting suffix is cut off in a step
 \* of its own, without an answer: a crash may come between the cut and the append.
@@ -419,7 +494,7 @@ HandleAppendEntries(s, m, index, leaderCommit) ==
   IN /\ InTime(m)
      /\ m.term >= currentTerm[s]
      /\ \/ IsNew(s, m) \/ conflict
-        \/ matches /\ (~said \/ ~present \/ leaderCommit > commitIndex[s])
+        \/ matches /\ ((~LateSync /\ ~said) \/ ~present \/ leaderCommit > commitIndex[s])
         \/ Mutant = "TruncateMatching"
      /\ FollowLeader(s, m)
      /\ CASE ~matches ->
@@ -432,7 +507,7 @@ HandleAppendEntries(s, m, index, leaderCommit) ==
                /\ StoreLog(s, m, IF present /\ Mutant # "TruncateMatching" THEN log[s] ELSE appended,
                            snapshotIndex[s])
                /\ commitIndex' = [commitIndex EXCEPT ![s] = Max(@, leaderCommit)]
-               /\ Acknowledge(s, m, index)
+               /\ AcknowledgeAtOnce(s, m, index)
      /\ UNCHANGED <<snapshotIndex, admitted, process, environment, history, spent>>
 
 \* A message of an older term is answered with the newer one, so that a leader which cannot be
@@ -448,7 +523,7 @@ RefuseAppendEntries(s, m) ==
 Holders(l, index) ==
   { m.from : m \in { r \in Received("AppendReply", l) :
                        r.term = currentTerm[l] /\ r.matchIndex >= index } }
-  \cup (IF Len(disk[l].log) >= index \/ Mutant = "LeaderCountsUnsynced" THEN {l} ELSE {})
+  \cup (IF IsSynced(l, index) \/ Mutant = "LeaderCountsUnsynced" THEN {l} ELSE {})
 
 \* The history of what was committed. The first to commit an index says what is in it.
 Record(l, index) ==
@@ -476,11 +551,16 @@ AdvanceCommitIndex(l, index) ==
 Changes(l) ==
   LET c == Config(l)
       caughtUp == { s \in c.learners : commitIndex[l] = 0 \/ s \in Holders(l, commitIndex[l]) }
-  IN { [c EXCEPT !.learners = @ \cup {s}] : s \in Server \ (Members(c) \cup damaged) }
-     \cup { [voters |-> c.voters \cup {s}, learners |-> c.learners \ {s}] : s \in caughtUp }
+      any == "anyChange" \in Features
+      mayJoin == (IF any THEN Server ELSE Server \ damaged) \ Members(c)
+      mayVote == IF any THEN c.learners ELSE caughtUp
+      mayLeave == IF Cardinality(c.voters) > 1 THEN c.voters ELSE {}
+      mayStay == IF any THEN mayLeave ELSE {}
+  IN { [c EXCEPT !.learners = @ \cup {s}] : s \in mayJoin }
+     \cup { [voters |-> c.voters \cup {s}, learners |-> c.learners \ {s}] : s \in mayVote }
      \cup { [c EXCEPT !.learners = @ \ {s}] : s \in c.learners }
-     \cup { [c EXCEPT !.voters = @ \ {s}] : s \in IF Cardinality(c.voters) > 1 THEN c.voters
-                                                                              ELSE {} }
+     \cup { [c EXCEPT !.voters = @ \ {s}] : s \in mayLeave }
+     \cup { [voters |-> c.voters \ {s}, learners |-> c.learners \cup {s}] : s \in mayStay }
 
 \* Environment: no change makes it impossible to see that a disk was put back (see Detectable).
 StaysDetectable(c) ==
@@ -496,7 +576,7 @@ ProposeChange(l, c) ==
   /\ StaysDetectable(c)
   /\ AppendToLog(l, Entry(currentTerm[l], "config", c))
   /\ spent' = [spent EXCEPT !.changes = @ + 1]
-  /\ UNCHANGED <<disk, currentTerm, votedFor, snapshotIndex, role, leaderId, commitIndex,
+  /\ UNCHANGED <<currentTerm, votedFor, snapshotIndex, role, leaderId, commitIndex,
                  admitted, process, environment, history>>
 
 \* A leader that removed itself goes when the change is committed (thesis, 4.2.2), and asks a voter
@@ -514,17 +594,23 @@ RemovedLeaderStepsDown(l) ==
 -----------------------------------------------------------------------------------------------
 (* Snapshots and log compaction *)
 
+\* Where the state machine may be: it applies what is both committed and durable here.
+Applied(s) ==
+  CASE Mutant = "SnapshotBeyondCommit" -> {Len(log[s])}
+    [] LateSync -> { i \in 1..commitIndex[s] : IsSynced(s, i) }
+    [] OTHER -> {commitIndex[s]}
+
 \* The state machine is written at what it has applied, and the log is dropped up to there.
 TakeSnapshot(s) ==
-  LET index == IF Mutant = "SnapshotBeyondCommit" THEN Len(log[s]) ELSE commitIndex[s]
-  IN /\ spent.snapshots < MaxSnapshots
-     /\ Running(s)
+  /\ spent.snapshots < MaxSnapshots
+  /\ Running(s)
+  /\ \E index \in Applied(s) :
      /\ index > snapshotIndex[s]
      /\ snapshotIndex' = [snapshotIndex EXCEPT ![s] = index]
      /\ disk' = [disk EXCEPT ![s].snapshotIndex = index,
-                             ![s].log = SubSeq(log[s], 1, Max(index, Len(@)))]
+                             ![s].log = IF index > Len(@) THEN SubSeq(log[s], 1, index) ELSE @]
      /\ spent' = [spent EXCEPT !.snapshots = @ + 1]
-     /\ IF role[s] = "Leader" THEN SendLog(s, log[s], index, index)
+     /\ IF role[s] = "Leader" THEN SendLog(s, log[s], Max(index, commitIndex[s]), index)
                                ELSE UNCHANGED messages
      /\ UNCHANGED <<currentTerm, votedFor, log, role, leaderId, commitIndex, admitted, process,
                     environment, history>>
@@ -542,6 +628,7 @@ HandleInstallSnapshot(s, m) ==
                 r.from = s /\ r.term = m.term /\ r.matchIndex >= index
   IN /\ m.term >= currentTerm[s]
      /\ IsNew(s, m) \/ ~old \/ ~said
+     /\ LateSync => old \/ keep
      /\ FollowLeader(s, m)
      /\ IF old
           THEN /\ PersistHardState(s, m.term, VoteIn(s, m))
@@ -549,8 +636,22 @@ HandleInstallSnapshot(s, m) ==
           ELSE /\ StoreLog(s, m, lg, IF keep THEN snapshotIndex[s] ELSE index)
                /\ snapshotIndex' = [snapshotIndex EXCEPT ![s] = IF keep THEN @ ELSE index]
                /\ commitIndex' = [commitIndex EXCEPT ![s] = index]
-     /\ Acknowledge(s, m, index)
+     /\ AcknowledgeAtOnce(s, m, index)
      /\ UNCHANGED <<admitted, process, environment, history, spent>>
+
+\* A snapshot that has arrived becomes durable, and replaces the log and its unsynced writes. The
+\* follower may have voted in later terms meanwhile.
+PersistSnapshot(s, m) ==
+  LET index == Len(m.snapshot)
+  IN /\ LateSync
+     /\ role[s] = "Follower" /\ m.term <= currentTerm[s]
+     /\ index > commitIndex[s] /\ ~Holds(log[s], index, LastTerm(m.snapshot))
+     /\ log' = [log EXCEPT ![s] = m.snapshot]
+     /\ disk' = [disk EXCEPT ![s].log = m.snapshot, ![s].queue = <<>>, ![s].snapshotIndex = index]
+     /\ snapshotIndex' = [snapshotIndex EXCEPT ![s] = index]
+     /\ commitIndex' = [commitIndex EXCEPT ![s] = index]
+     /\ UNCHANGED <<currentTerm, votedFor, role, leaderId, admitted, process, messages,
+                    environment, history, spent>>
 
 -----------------------------------------------------------------------------------------------
 (* Read index (thesis, 6.4) *)
@@ -563,7 +664,7 @@ StartRead(l) ==
   /\ \/ TermAt(log[l], commitIndex[l]) = currentTerm[l]
      \/ Mutant = "ReadBeforeOwnTermCommit"
   /\ Send([type |-> "ReadProbe", term |-> currentTerm[l], from |-> l,
-           to |-> Members(Config(l)) \ {l}, id |-> spent.reads + 1, index |-> commitIndex[l],
+           to |-> Recipients(l, Config(l)), id |-> spent.reads + 1, index |-> commitIndex[l],
            required |-> Len(committed)])
   /\ spent' = [spent EXCEPT !.reads = @ + 1]
   /\ UNCHANGED <<disk, volatile, environment, history>>
@@ -618,12 +719,14 @@ Boot(s, d) ==
           ELSE /\ disk' = [disk EXCEPT ![s] = d]
                /\ UNCHANGED <<admitted, process, messages>>
 
+Durable(s) == [disk[s] EXCEPT !.queue = <<>>]
+
 \* Down time is time in which nothing is received, so that crash and boot are one step.
 Crash(s) ==
   /\ spent.crashes < MaxCrashes
   /\ Running(s) /\ s \in Unsteady
   /\ spent' = [spent EXCEPT !.crashes = @ + 1]
-  /\ Boot(s, disk[s])
+  /\ Boot(s, Durable(s))
   /\ UNCHANGED <<environment, history>>
 
 \* The disk dies or is emptied. What starts there has no superblock with this identity, so that
@@ -648,7 +751,7 @@ LoseDisk(s) ==
 CopyDisk(s) ==
   /\ spent.rollBacks < MaxRollBacks
   /\ image[s] = <<>> /\ Running(s) /\ s \in Unsteady
-  /\ image' = [image EXCEPT ![s] = <<disk[s]>>]
+  /\ image' = [image EXCEPT ![s] = <<Durable(s)>>]
   /\ UNCHANGED <<disk, volatile, messages, damaged, deaf, history, spent>>
 
 \* Every configuration that was ever written: a leader sends an entry in the step that appends it.
@@ -741,10 +844,12 @@ Receive(s, m) ==
     [] m.type = "TimeoutNow" -> HandleHigherTerm(s, m) \/ HandleTimeoutNow(s, m)
     [] m.type = "AppendEntries" ->
          \/ RefuseAppendEntries(s, m)
-         \/ \E index \in m.firstIndex..Len(m.entries) :
-              \E leaderCommit \in {0, Min(m.leaderCommit, index)} :
-                HandleAppendEntries(s, m, index, leaderCommit)
-    [] m.type = "InstallSnapshot" -> HandleInstallSnapshot(s, m)
+         \/ HearLeader(s, m)
+         \/ /\ m.term >= currentTerm[s]
+            /\ \/ \E index \in DOMAIN m.entries : AcknowledgeSynced(s, m, index)
+               \/ \E index \in DOMAIN m.entries : \E leaderCommit \in LeaderCommits(m, index) :
+                    HandleAppendEntries(s, m, index, leaderCommit)
+    [] m.type = "InstallSnapshot" -> HandleInstallSnapshot(s, m) \/ PersistSnapshot(s, m)
     [] m.type = "ReadProbe" -> HandleReadProbe(s, m)
     [] m.type = "Boot" -> HandleBoot(s, m)
     [] OTHER -> FALSE                           \* replies are counted where they lie
@@ -755,7 +860,7 @@ Proceed(s) ==
   \/ WinPreVote(s)
   \/ BecomeLeader(s)
   \/ CheckQuorumFails(s)
-  \/ Persist(s)
+  \/ \E count \in DOMAIN Unsynced(s) : Persist(s, count)
   \/ \E i \in 1..Len(log[s]) : AdvanceCommitIndex(s, i)
   \/ RemovedLeaderStepsDown(s)
   \/ \E m \in messages : m.type = "ReadProbe" /\ ServeRead(s, m)
@@ -785,7 +890,11 @@ Client(s) ==
 
 Fault(s) == Crash(s) \/ LoseDisk(s) \/ CopyDisk(s) \/ RollBack(s)
 
-Next == \E s \in Server : Handle(s) \/ Proceed(s) \/ ElectionTimeout(s) \/ Client(s) \/ Fault(s)
+Acts(s) ==
+  \/ Handle(s) \/ Proceed(s) \/ ElectionTimeout(s) \/ Client(s) \/ Fault(s)
+  \/ LearnTerm(s) \/ AbandonElection(s) \/ ForgetLeader(s)
+
+Next == \E s \in Server : Acts(s)
 
 Spec == Init /\ [][Next]_vars
 
@@ -910,6 +1019,7 @@ TypeOK ==
   /\ \A s \in Server :
        /\ disk[s].currentTerm = currentTerm[s]
        /\ disk[s].snapshotIndex = snapshotIndex[s]
-       /\ IsPrefix(disk[s].log, log[s])
+       /\ IF LateSync THEN log[s] = (<<disk[s].log>> \o disk[s].queue)[Len(disk[s].queue) + 1]
+                      ELSE IsPrefix(disk[s].log, log[s])
        /\ snapshotIndex[s] <= Len(disk[s].log)
 ================================================================================

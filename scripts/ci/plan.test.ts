@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
+import { TRACED_SPECS } from '../../tla/traces/specs.ts';
 import { sourceFiles } from '../sourceFiles.ts';
 import { FRAMEWORKS, KAFKA_SUITES } from './kafkaSuites.ts';
 import { NAMED_SUITES } from './kubernetes.ts';
@@ -52,6 +53,12 @@ describe('plan()', () => {
       expect(names).toContain('chaos/bank');
       expect(names.filter((name) => name.startsWith('kafka/frameworks/'))).toHaveLength(1);
     }
+  });
+
+  test('every commit plants one of the bugs that traces must catch', () => {
+    const bugCount = TRACED_SPECS.flatMap(({ bugs }) => bugs).length;
+    const step = plan(INPUT).find(({ name }) => name === 'tla/trace-bugs');
+    expect(step?.command).toMatch(new RegExp(`--share \\d+/${bugCount}$`));
   });
 
   test('a full run has every step of the rotation once, and shortens none', () => {

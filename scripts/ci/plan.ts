@@ -116,9 +116,9 @@ function wholeSearches(): Step[] {
     background('fuzz', 25, 'npm run fuzz'),
     background('tla/small', 4, 'npm run tla'),
     background('tla/mutants', 6, 'npm run tla -- --mutants'),
-    background('tla/large', 25, 'npm run tla -- --large'),
-    background('tla/traces', 20, 'npm run tla -- --traces --count 400'),
-    background('tla/trace-bugs', 3, 'npm run tla -- --traces --mutants'),
+    background('tla/large', 28, 'npm run tla -- --large'),
+    background('tla/traces', 27, 'npm run tla -- --traces --count 400'),
+    background('tla/trace-bugs', 4, 'npm run tla -- --traces --mutants'),
   ];
 }
 
@@ -128,7 +128,7 @@ function rotatingSearches({ turn, hasChangedSpec }: PlanInput): Step[] {
     background('tla/small', 1, `npm run tla -- --share ${share(turn, hasChangedSpec ? 1 : 5)}`),
     background('tla/mutants', 1, `npm run tla -- --mutants --share ${share(turn, 10)}`),
     background('tla/traces', 2, 'npm run tla -- --traces'),
-    background('tla/trace-bugs', 1, `npm run tla -- --traces --mutants --share ${share(turn, 7)}`),
+    background('tla/trace-bugs', 1, `npm run tla -- --traces --mutants --share ${share(turn, 14)}`),
   ];
 }
 

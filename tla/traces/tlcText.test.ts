@@ -50,6 +50,18 @@ test('the counts cover every action of Segment that is not for mutants', () => {
   );
 });
 
+test('TraceMetadata has every action of Metadata', () => {
+  const text = readFileSync('tla/Metadata.tla', 'utf8');
+  const next = text.slice(text.indexOf('Receive(s, m) =='), text.indexOf('Spec == Init'));
+  const groups = ['Acts', 'Receive', 'Handle', 'Proceed', 'Client', 'Fault'];
+  const parts = ['AskPreVotes', 'Campaign'];
+  const values = ['Running', 'Due', 'MayCampaign', 'Changes', 'Unsynced', 'LeaderCommits', 'Len'];
+  const actions = actionsOf(readFileSync('tla/TraceMetadata.tla', 'utf8'));
+  expect(new Set([...actions, ...groups, ...parts, ...values])).toEqual(
+    new Set(next.match(/\b[A-Z]\w+(?=\()/g)),
+  );
+});
+
 test.each(TRACED_SPECS.flatMap(({ bugs }) => bugs))(
   '$name applies to the source',
   ({ changes }) => {

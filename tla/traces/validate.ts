@@ -120,14 +120,15 @@ async function isCaught(
 /** @returns whether everything passed. @throws {UsageError} */
 export async function validateTraces(options: Options, setup: TlcSetup): Promise<boolean> {
   const results: boolean[] = [];
-  for (const traced of TRACED_SPECS.filter(({ spec }) => (options.spec ?? spec) === spec)) {
-    if (!options.mutants && options.only === undefined) {
-      results.push(...(await validate(traced, options, setup)));
-      continue;
-    }
-    const bugs = traced.bugs.filter(({ name }) => (options.only ?? name) === name);
-    for (const bug of takeShare(bugs, options.share))
-      results.push(await isCaught(traced.spec, bug, options, setup));
+  const specs = TRACED_SPECS.filter(({ spec }) => (options.spec ?? spec) === spec);
+  if (options.mutants || options.only !== undefined) {
+    const planted = specs
+      .flatMap(({ spec, bugs }) => bugs.map((bug) => ({ spec, bug })))
+      .filter(({ bug }) => (options.only ?? bug.name) === bug.name);
+    for (const { spec, bug } of takeShare(planted, options.share))
+      results.push(await isCaught(spec, bug, options, setup));
+  } else {
+    for (const traced of specs) results.push(...(await validate(traced, options, setup)));
   }
   if (results.length === 0) {
     const known = TRACED_SPECS.map(

@@ -12,7 +12,7 @@ import type { Raft, RaftOptions } from '../raft.ts';
 import type { MembershipChange, Role, ServerId } from '../types.ts';
 import { allCheckers } from './checkers/all.ts';
 import { idOf, memberOf, SimCluster, Violation } from './simCluster.ts';
-import type { Packet } from './simCluster.ts';
+import type { Checker, Packet } from './simCluster.ts';
 
 /** Small limits, so that every path is taken within few steps. */
 const RAFT_OPTIONS: Partial<RaftOptions> = {
@@ -49,6 +49,10 @@ interface Faults {
   readonly transfer: number;
   /** How eager the disks are. */
   readonly persist: number;
+  /** One disk at most is lost. Progress cannot be required after that. */
+  readonly diskLoss?: number;
+  /** The share of proposals that are left out, for shorter logs. */
+  readonly idle?: number;
 }
 
 /** Steady runs, runs in which leaders come and go, runs with a leader that is cut off. */
@@ -108,6 +112,12 @@ export interface RandomRunOptions {
   readonly kind?: RunKind;
   /** Whether progress is required at the end. */
   readonly requireProgress?: boolean;
+  /** The voters at the start. Drawn from the seed when absent. */
+  readonly voterCount?: number;
+  /** These replace what is drawn from the seed. */
+  readonly faults?: Partial<Faults>;
+  /** These see each step before the usual checkers. */
+  readonly observers?: readonly Checker[];
 }
 
 export interface RunResult {
@@ -143,14 +153,16 @@ class RandomRun {
   #cuts = new Set<string>();
   #slow = new Set<ServerId>();
 
-  constructor({ seed, kind }: RandomRunOptions) {
+  constructor(options: RandomRunOptions) {
+    const { seed, kind, faults, observers = [] } = options;
     this.#random = new SeededRandom(seed);
     const drawn = pick(this.#random, ['Steady', 'Churn', 'Isolation'] as const);
-    this.#faults = drawFaults(this.#random, kind ?? drawn);
+    this.#faults = { ...drawFaults(this.#random, kind ?? drawn), ...faults };
     const { serverCount, electionTicksMin } = this.#faults;
     const numbers = Array.from({ length: serverCount }, (_, i) => i + 1);
     this.#ids = numbers.map(idOf);
-    const voterCount = Math.min(pick(this.#random, [1, 2, 3, 3, 3, 4, 5]), serverCount);
+    const voterCount =
+      options.voterCount ?? Math.min(pick(this.#random, [1, 2, 3, 3, 3, 4, 5]), serverCount);
     this.#cluster = new SimCluster({
       seed: this.#random.uint32(),
       voters: numbers.slice(0, voterCount),
@@ -161,7 +173,7 @@ class RandomRun {
         electionTicksMax: 2 * electionTicksMin,
         appendBytesMax: pick(this.#random, [1, 60]),
       },
-      checkers: allCheckers(),
+      checkers: [...observers, ...allCheckers()],
     });
   }
 
@@ -181,6 +193,7 @@ class RandomRun {
   chaos(steps: number): void {
     for (let i = 0; i < steps; i += 1) {
       this.#rareEvents();
+      this.#maybeLoseDisk();
       const dice = this.#random.uint32() % 100;
       if (dice < 62) this.#deliverOne();
       else if (dice < 75) this.#tickOne();
@@ -242,6 +255,12 @@ class RandomRun {
     if (chance(this.#random, this.#faults.restartAtOnce)) this.#cluster.restart(id);
   }
 
+  #maybeLoseDisk(): void {
+    const { diskLoss } = this.#faults;
+    if (diskLoss === undefined || this.#cluster.lost.size > 0) return;
+    if (chance(this.#random, diskLoss)) this.#cluster.loseDisk(this.#anyId());
+  }
+
   #tickOne(): void {
     const id = this.#anyId();
     if (!this.#slow.has(id)) this.#cluster.run(id, { type: 'Tick' });
@@ -259,6 +278,8 @@ class RandomRun {
   }
 
   #propose(): void {
+    const { idle } = this.#faults;
+    if (idle !== undefined && chance(this.#random, idle)) return;
     const [id, count] = [this.#leaderOrAny(), between(this.#random, 1, 3)];
     this.#cluster.propose(id, count, count === 1 ? new Set() : undefined);
   }

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../base/system/random.ts';
 import { logIndex, nodeId, term } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import { encodeConfiguration } from '../configuration.ts';
-import type { Envelope, RaftEvent, RaftOutput } from '../events.ts';
+import type { Envelope, LogWrite, RaftEvent, RaftOutput } from '../events.ts';
 import { decodeMessage, encodeMessage } from '../messageCodec.ts';
 import type { Message } from '../messages.ts';
 import type { Raft, RaftOptions } from '../raft.ts';
@@ -44,6 +44,10 @@ export interface Checker {
   onStep?(view: StepView): void;
   /** After the output was acted on. */
   onActed?(view: StepView): void;
+  /** `surviving` are the unsynced writes that have reached the disk. */
+  onCrashed?(server: SimServer, surviving: readonly LogWrite[]): void;
+  onRestarted?(server: SimServer): void;
+  onDiskLost?(server: SimServer): void;
 }
 
 /** A property that does not hold. */
@@ -84,6 +88,8 @@ export class SimCluster {
   readonly checkers: readonly Checker[];
   readonly persistAtOnce: boolean;
   readonly #trace: ((line: string) => void) | undefined;
+  /** Servers that never start again. */
+  readonly lost = new Set<ServerId>();
   packets: Packet[] = [];
   stepCount = 0;
   nextCommand = 1;
@@ -233,12 +239,25 @@ export class SimCluster {
 
   /** Stops a server; `survivingWrites` of the writes that were not synced are there later. */
   crash(id: ServerId, survivingWrites = 0): void {
-    this.server(id).crash(survivingWrites);
+    const server = this.server(id);
+    if (server.raft === null) return;
+    const surviving = server.pendingWrites.slice(0, survivingWrites);
+    server.crash(survivingWrites);
+    for (const checker of this.checkers) checker.onCrashed?.(server, surviving);
+  }
+
+  /** A server's identity ends with its disk (I3). */
+  loseDisk(id: ServerId): void {
+    this.crash(id);
+    this.lost.add(id);
+    for (const checker of this.checkers) checker.onDiskLost?.(this.server(id));
   }
 
   restart(id: ServerId): void {
     const server = this.server(id);
-    if (server.raft === null) server.start();
+    if (server.raft !== null || this.lost.has(id)) return;
+    server.start();
+    for (const checker of this.checkers) checker.onRestarted?.(server);
   }
 
   #traceOutput(server: SimServer, output: RaftOutput): void {
