@@ -20,6 +20,7 @@ import {
   pack,
 } from '../../scripts/tools/installs.ts';
 import { doMainJob, requireLibraries, startOperator } from './mainJob.ts';
+import { avoidNamesake } from './namesake.ts';
 import { User } from '../../scripts/tools/installedCli.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
@@ -69,13 +70,17 @@ async function installAll(folder: string): Promise<Installed> {
 }
 
 async function main(folder: string): Promise<void> {
+  await step('the unrelated package on npm', avoidNamesake(path.join(folder, 'namesake')));
   const { fromGit, fromFile, oldNode, globalBin } = await installAll(folder);
   const ourNode = path.join(ROOT, 'node_modules', 'node', 'bin');
   const anywhere = new User(folder, ourNode, globalBin);
   assert.equal(await anywhere.run('walrus --version'), `walrus ${SOFTWARE_VERSION}\n`);
   const user = new User(fromFile, oldNode);
   for (const reader of [user, new User(fromGit, ourNode)])
-    assert.match(await reader.run('npx walrus docs docs/install.md#libraries'), /^## Libraries\n/);
+    assert.match(
+      await reader.run('npx --no-install walrus docs docs/install.md#libraries'),
+      /^## Libraries\n/,
+    );
   await step(
     'the main job, installed from the file, with the oldest Node.js',
     doMainJob(user, async (_, address) => {

@@ -11,16 +11,16 @@ export async function doMainJob(
   user: User,
   runPrograms: (user: User, address: string) => Promise<void>,
 ): Promise<void> {
-  const cluster = user.start('npx walrus dev');
+  const cluster = user.start('npx --no-install walrus dev');
   try {
     const addresses = await cluster.says(/cluster ready: (\S+)/);
     const url = await cluster.says(/console: (\S+)/);
     for (const file of ['', 'main.js', 'style.css'])
       assert.equal((await fetch(url + file, { method: 'HEAD' })).status, 200);
     user.export('WALRUS_ADDR', addresses);
-    await user.run('npx walrus topic create greetings');
-    await user.run('npx walrus produce greetings', 'hello\nworld\n');
-    assert.equal(await user.run('npx walrus consume greetings'), 'hello\nworld\n');
+    await user.run('npx --no-install walrus topic create greetings');
+    await user.run('npx --no-install walrus produce greetings', 'hello\nworld\n');
+    assert.equal(await user.run('npx --no-install walrus consume greetings'), 'hello\nworld\n');
     await runPrograms(user, addresses.split(',')[0] ?? '');
   } finally {
     await cluster.end();
@@ -51,7 +51,7 @@ export async function startOperator(user: User): Promise<void> {
   };
   fs.writeFileSync(path.join(user.folder, 'kubeconfig.json'), JSON.stringify(config));
   user.export('KUBECONFIG', 'kubeconfig.json');
-  const operator = user.start('npx walrus operator --host 127.0.0.1 --port 0');
+  const operator = user.start('npx --no-install walrus operator --host 127.0.0.1 --port 0');
   try {
     const httpPort = await operator.says(/http port (\d+)/);
     assert.equal((await fetch(`http://127.0.0.1:${httpPort}/livez`)).status, 200);
