@@ -4,7 +4,14 @@ import { allFound, runTestsWithBugs } from '../../../base/testing/plantedTrials.
 import type { TrialBugs } from '../../../base/testing/plantedTrials.ts';
 
 const BACKUP = 'node/segments/backup';
-const TESTS = ['backupTerm', 'buckets', 'garbageCollection', 'ownership', 'topicRestorer'];
+const TESTS = [
+  'backupTerm',
+  'buckets',
+  'garbageCollection',
+  'mayDelete',
+  'ownership',
+  'topicRestorer',
+];
 
 const BUGS: TrialBugs = {
   OwedMarkerOmitted: {
