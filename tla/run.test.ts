@@ -178,6 +178,14 @@ describe('selection', () => {
     expect(select('--large', '--spec', 'Big')).toEqual(['Big/large']);
   });
 
+  test.each([
+    ['--seed 5', '--seed does not apply without --traces'],
+    ['--traces --share 1/2', '--share does not apply to --traces'],
+    ['--traces --mutants --count 3', '--count does not apply to planted bugs'],
+  ])('does not ignore a part of %s', (line, message) => {
+    expect(() => parseOptions(line.split(' '))).toThrow(message);
+  });
+
   test('finds a single one by name', () => {
     expect(select('--only', 'Tiny1')).toEqual(['Tiny/Tiny1']);
   });

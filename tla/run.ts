@@ -101,8 +101,9 @@ async function main(): Promise<number> {
   return verdicts.every(({ isPassed }) => isPassed) && verdicts.length > 0 ? 0 : 1;
 }
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  process.once(signal, () => process.exit(130));
+// npm forwards signals, so one may arrive twice. Unhandled, the second would cut the cleanup short.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+  process.on(signal, () => process.exit(130));
 }
 try {
   process.exitCode = await main();

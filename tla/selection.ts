@@ -64,9 +64,19 @@ export function parseOptions(args: readonly string[]): Options {
   for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
     if (!applyFlag(options, arg)) applyValue(options, arg, rest.shift());
   }
-  if (options.traces && (options.json || options.large))
-    throw new UsageError('--traces cannot be combined with --json or --large');
+  const { mode, unused } = modeOf(options);
+  const ignored = unused.find((option) => args.includes(option));
+  if (ignored !== undefined) throw new UsageError(`${ignored} does not apply ${mode}`);
   return options;
+}
+
+/** An ignored option would report success for something other than what was asked. */
+function modeOf({ traces, mutants, only }: Options): { mode: string; unused: string[] } {
+  if (!traces) return { mode: 'without --traces', unused: ['--seed', '--count'] };
+  const forModels = ['--json', '--large', '--workers'];
+  return mutants || only !== undefined
+    ? { mode: 'to planted bugs', unused: [...forModels, '--count'] }
+    : { mode: 'to --traces', unused: [...forModels, '--share'] };
 }
 
 function applyFlag(options: Draft, arg: string): boolean {

@@ -123,7 +123,8 @@ function runJava(java: string, args: readonly string[], cwd: string): Promise<st
     const stop = (): void => {
       child.kill('SIGKILL');
     };
-    process.once('exit', stop);
+    // TLC must stop writing before its folder is removed.
+    process.prependOnceListener('exit', stop);
     child.stdout.on('data', keep);
     child.stderr.on('data', keep);
     child.once('error', reject);

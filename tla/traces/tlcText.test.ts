@@ -40,6 +40,20 @@ test('a rejection has the seed, the furthest step, and what was allowed there', 
   );
 });
 
+test('a violation is blamed on its own trace and step', () => {
+  const states = [0, 1].map(
+    (taken) => `State ${taken + 1}: <TraceNext>\n/\\ trace = 2\n/\\ taken = ${taken}\n`,
+  );
+  const output = `Error: Invariant TypeOK is violated.\n${states.join('\n')}`;
+  const rejections = rejectionsOf([TRACE, { ...TRACE, seed: 8 }], output);
+  expect(rejections.map(({ step }) => step?.action)).toEqual([undefined, 'Crash']);
+  expect(rejections[1]?.text).toContain('seed 8, segment 3: step 1 violates TypeOK');
+});
+
+test('a crash of the JVM is shown', () => {
+  expect(rejectionsOf([TRACE], 'No room for the heap\n')[0]?.text).toContain('No room');
+});
+
 test('the counts cover every action of Segment that is not for mutants', () => {
   const text = readFileSync('tla/Segment.tla', 'utf8');
   const next = text.slice(text.indexOf('LeaderNext =='), text.indexOf('Spec == Init'));

@@ -17,6 +17,8 @@ const BATCH_SEEDS = 20;
 const BUG_BATCH_SEEDS = 2;
 const BUG_SEEDS_MAX = 60;
 const SHOWN_REJECTIONS_MAX = 5;
+/** This many runs must reach every action at which a planted bug is rejected. */
+const COVERAGE_SEEDS_MIN = 20;
 
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -24,7 +26,10 @@ function say(line: string): void {
 
 async function record(spec: string, seed: number, count: number, bug = ''): Promise<Recording[]> {
   const args = [RECORDER, spec, String(seed), String(count), bug];
-  const { stdout } = await promisify(execFile)(process.execPath, args, RECORDER_LIMITS);
+  const running = promisify(execFile)(process.execPath, args, RECORDER_LIMITS);
+  const stop = (): void => void running.child.kill('SIGKILL');
+  process.once('exit', stop);
+  const { stdout } = await running.finally(() => process.off('exit', stop));
   return JSON.parse(stdout) as Recording[];
 }
 
@@ -46,9 +51,9 @@ async function follow(
   return rejections;
 }
 
-/** @returns for each seed whether it passed. */
+/** @returns for each seed whether it passed, and one more failure if they reached too little. */
 async function validate(
-  { spec }: TracedSpec,
+  { spec, bugs }: TracedSpec,
   options: Options,
   setup: TlcSetup,
 ): Promise<boolean[]> {
@@ -64,7 +69,7 @@ async function validate(
     );
     const traces = runs.flatMap((run) => run.traces);
     const rejections = await follow(spec, traces, setup);
-    for (const { text } of rejections.slice(0, SHOWN_REJECTIONS_MAX)) say(`${spec}, ${text}`);
+    show(spec, rejections);
     results.push(...runs.map((run) => judgeRun(spec, run, rejections)));
     const accepted = traces.filter((each) => !rejections.some(({ trace }) => trace === each));
     acceptedCount += accepted.length;
@@ -77,7 +82,28 @@ async function validate(
   say(
     `Never reached: ${actions.filter((action) => counts.get(action) === 0).join(', ') || 'none'}`,
   );
-  return results;
+  const isJudged = options.count >= COVERAGE_SEEDS_MIN && results.every(Boolean);
+  return isJudged && !coversBugs(spec, bugs, counts) ? [...results, false] : results;
+}
+
+/** Every prefix of a valid trace is valid, so TLC cannot tell that a recorder has gone silent. */
+function coversBugs(
+  spec: string,
+  bugs: readonly TraceBug[],
+  counts: ReadonlyMap<string, number>,
+): boolean {
+  const missed = bugs.map(({ rejectedAt }) => rejectedAt).filter((each) => counts.get(each) === 0);
+  if (missed.length > 0) say(`FAILED ${spec}: no run has recorded ${missed.join(', ')}`);
+  return missed.length === 0;
+}
+
+/** Faulty steps come first: a violation in one trace leaves the others without a verdict. */
+function show(spec: string, rejections: readonly Rejection[]): void {
+  const located = rejections.filter(({ step }) => step !== undefined);
+  const shown = located.slice(0, SHOWN_REJECTIONS_MAX);
+  const undecided = rejections.find(({ step }) => step === undefined);
+  if (undecided !== undefined) shown.push(undecided);
+  for (const { text } of shown) say(`${spec}, ${text}`);
 }
 
 function judgeRun(
@@ -102,18 +128,20 @@ async function isCaught(
   options: Options,
   setup: TlcSetup,
 ): Promise<boolean> {
+  let last: Rejection | undefined;
   for (let done = 0; done < BUG_SEEDS_MAX; done += BUG_BATCH_SEEDS) {
     const runs = await record(spec, options.seed + done, BUG_BATCH_SEEDS, name);
     const harmless = runs.flatMap(({ failure, traces }) => (failure === null ? traces : []));
-    const found = (await follow(spec, harmless, setup)).find(
-      ({ step }) => step?.action === rejectedAt,
-    );
+    const rejections = await follow(spec, harmless, setup);
+    last = rejections.at(-1) ?? last;
+    const found = rejections.find(({ step }) => step?.action === rejectedAt);
     if (found === undefined) continue;
     say(`ok     ${spec}/${name}: rejected at ${rejectedAt} with seed ${found.trace.seed}`);
     if (options.only !== undefined) say(found.text);
     return true;
   }
   say(`FAILED ${spec}/${name}: not rejected at ${rejectedAt} in ${BUG_SEEDS_MAX} runs`);
+  if (last !== undefined) say(last.text);
   return false;
 }
 
