@@ -20,7 +20,6 @@ import { ACCESS_ITEMS } from './items/access.ts';
 import { COLD } from './items/cold.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { FIRST_RECORD } from './items/firstRecord.ts';
-import { KAFKA_ITEMS } from './items/kafka.ts';
 import { KAFKA_FEATURE_ITEMS } from './items/kafkaFeatures.ts';
 import { LIFE_ITEMS } from './items/life.ts';
 import { FLEET_ITEMS } from './items/fleet.ts';
@@ -65,7 +64,6 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
 ];
 const ITEMS: readonly BenchItem[] = [
   ...DEFAULT_ITEMS,
-  ...KAFKA_ITEMS,
   ...KAFKA_FEATURE_ITEMS,
   FIRST_RECORD,
   QUEUE_ITEM,

@@ -31,7 +31,7 @@ export function usage(items: readonly string[]): string {
   --kills N            of the item failover, default 20
   --days N             how many of its 3,650 days the item years runs live, default 100
   --log-megabytes N    how much log the item restart has, default 1024
-  --partitions N       of each topic of the items kafka-* and the batched peers-*, default 1
+  --partitions N       of each topic of the batched peers-* items, default 1
   --data-dir DIR       a directory on the disk to be measured, default: the temporary one
   --json               the results as one JSON object on stdout
 
