@@ -30,8 +30,13 @@ export const KAFKA_IDLE_PERCENT = 25;
 const READY_MS_MAX = 300_000;
 /** Those of `kafka-server-start` and `kafka-run-class`. */
 const BROKER = [
-  ...['-Xms1g', '-Xmx1g', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'],
-  ...['-XX:InitiatingHeapOccupancyPercent=35', '-XX:+ExplicitGCInvokesConcurrent'],
+  '-Xms1g',
+  '-Xmx1g',
+  '-server',
+  '-XX:+UseG1GC',
+  '-XX:MaxGCPauseMillis=20',
+  '-XX:InitiatingHeapOccupancyPercent=35',
+  '-XX:+ExplicitGCInvokesConcurrent',
 ];
 
 /** With these settings, brokers that were suspended go on without an election. */

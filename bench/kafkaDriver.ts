@@ -82,8 +82,14 @@ export class KafkaDriver {
     this.#topicsCount += 1;
     const topic = `bench-kafka-${this.#topicsCount}`;
     await this.tool('TopicCommand', addresses, [
-      ...['--create', '--topic', topic, '--partitions', String(partitions)],
-      ...['--replication-factor', '3', ...settings.flatMap((setting) => ['--config', setting])],
+      '--create',
+      '--topic',
+      topic,
+      '--partitions',
+      String(partitions),
+      '--replication-factor',
+      '3',
+      ...settings.flatMap((setting) => ['--config', setting]),
     ]);
     const servers = `bootstrap.servers=${addresses.join(',')}`;
     await this.run('await', [`topic=${topic}`, `partitions=${partitions}`, servers]);

@@ -48,8 +48,16 @@ export async function startWalrus(
   const flags = profileDir === null ? [] : profilerFlags(profileDir);
   const { certFile, keyFile, caFile } = certificatesIn(directory);
   const tlsArgs = [
-    ...['--client-tls', 'required', '--peer-tls', 'required'],
-    ...['--tls-cert-file', certFile, '--tls-key-file', keyFile, '--tls-ca-file', caFile],
+    '--client-tls',
+    'required',
+    '--peer-tls',
+    'required',
+    '--tls-cert-file',
+    certFile,
+    '--tls-key-file',
+    keyFile,
+    '--tls-ca-file',
+    caFile,
   ];
   const args = [...(setup.hasTls ? tlsArgs : []), ...(other === null ? nodeArgs : [])];
   const cluster = await Cluster.start(directory, setup.nodeCount, args, {
@@ -77,8 +85,10 @@ export async function startKafka(directory: string, setup: Setup): Promise<Side>
   const tls = [
     'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL',
     'inter.broker.listener.name=PLAINTEXT',
-    ...['ssl.keystore.type=PEM', `ssl.keystore.location=${keyFile}`],
-    ...['ssl.truststore.type=PEM', `ssl.truststore.location=${caFile}`],
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.location=${keyFile}`,
+    'ssl.truststore.type=PEM',
+    `ssl.truststore.location=${caFile}`,
   ];
   const brokers = await KafkaBrokers.start(directory, setup.nodeCount, setup.hasTls ? tls : []);
   return {

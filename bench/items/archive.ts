@@ -92,7 +92,8 @@ export const ARCHIVE: Measurement = {
         const { tiering } = await cluster.status(1);
         return tiering?.isEnabled === true && tiering.remoteSegments >= count;
       });
-    const [times, heaps]: [number[], number[]] = [[], []];
+    const times: number[] = [];
+    const heaps: number[] = [];
     try {
       await untilArchived(0);
       for (let round = 0; round < rounds; round += 1) {

@@ -139,7 +139,8 @@ export const METADATA_ITEMS: readonly Measurement[] = [
     name: 'metadata-storm',
     title: 'Failover during a storm of commits, transactions and acknowledgements',
     async measure(context: BenchContext): Promise<Figure[]> {
-      const [idle, stormy]: [number[], number[]] = [[], []];
+      const idle: number[] = [];
+      const stormy: number[] = [];
       while (idle.length < context.rounds) {
         idle.push(await withCluster(context, 3, (cluster) => failoverMs(cluster, 0)));
         stormy.push(await withCluster(context, 3, (cluster) => failoverMs(cluster, STORM_CLIENTS)));

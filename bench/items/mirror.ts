@@ -66,12 +66,20 @@ const startMirrorMaker: Start = ({ source, topic }, address, directory) => {
     'heartbeats.topic',
   ];
   const lines = [
-    ...['clusters=a,b', `a.bootstrap.servers=${source}`, `b.bootstrap.servers=${address}`],
-    ...['a->b.enabled=true', `a->b.topics=${topic}`, `tasks.max=${os.availableParallelism()}`],
+    'clusters=a,b',
+    `a.bootstrap.servers=${source}`,
+    `b.bootstrap.servers=${address}`,
+    'a->b.enabled=true',
+    `a->b.topics=${topic}`,
+    `tasks.max=${os.availableParallelism()}`,
     'replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy',
-    ...['replication.factor=1', ...internal.map((name) => `${name}.replication.factor=1`)],
-    ...['emit.heartbeats.enabled=false', 'sync.topic.acls.enabled=false', 'offset.lag.max=100000'],
-    ...['plugin.discovery=service_load', 'a.consumer.isolation.level=read_committed'],
+    'replication.factor=1',
+    ...internal.map((name) => `${name}.replication.factor=1`),
+    'emit.heartbeats.enabled=false',
+    'sync.topic.acls.enabled=false',
+    'offset.lag.max=100000',
+    'plugin.discovery=service_load',
+    'a.consumer.isolation.level=read_committed',
     ...['compression.type=lz4', 'batch.size=65536', 'buffer.memory=134217728', 'linger.ms=20'].map(
       (each) => `b.producer.${each}`,
     ),
@@ -181,7 +189,9 @@ async function compare(context: BenchContext, load: MirrorLoad): Promise<Figure[
   return withLeg(context, load, startWorker, async (leg) => {
     const { rate, figures } = await copyRate(leg, 'worker');
     return [
-      ...[...peer.figures, peer.memory, ...figures],
+      ...peer.figures,
+      peer.memory,
+      ...figures,
       {
         label: "worker's share of MirrorMaker's time",
         unit: '',

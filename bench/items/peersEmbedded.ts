@@ -43,8 +43,13 @@ function rocksDb(recordBytes: number, kind: keyof typeof FIRST_GUESS): Peer {
       const store = path.join(directory, 'rocksdb');
       const count = Math.ceil(Math.min(rate * seconds, UNSYNCED_BYTES_MAX / recordBytes));
       const command = [
-        ...['db_bench', '--benchmarks=fillseq', `--db=${store}`, '--compression_type=none'],
-        ...[`--num=${count}`, '--key_size=8', `--value_size=${recordBytes}`],
+        'db_bench',
+        '--benchmarks=fillseq',
+        `--db=${store}`,
+        '--compression_type=none',
+        `--num=${count}`,
+        '--key_size=8',
+        `--value_size=${recordBytes}`,
         ...(kind === 'synced' ? ['--sync=1', '--histogram=1'] : [`--batch_size=${batchCount}`]),
       ];
       const child = startProgram(

@@ -30,7 +30,8 @@ async function figuresOf(
     context.seconds * (name === JETSTREAM_NAME ? JETSTREAM_RECORDS_PER_SECOND : RECORDS_PER_SECOND),
   );
   const cpuMs = (): number => pids.reduce((sum, pid) => sum + processorMs(pid), 0);
-  const [rates, costs]: [number[], number[]] = [[], []];
+  const rates: number[] = [];
+  const costs: number[] = [];
   const warmAtMs = performance.now() + 1000 * WARM_UP_LEGS * context.seconds;
   while (rates.length < context.rounds) {
     const isWarm = performance.now() >= warmAtMs;

@@ -142,7 +142,8 @@ function reading(name: string, addedMs: number): Measurement {
         await read();
         return count / (performance.now() - startMs);
       };
-      const [plain, own]: [number[], number[]] = [[], []];
+      const plain: number[] = [];
+      const own: number[] = [];
       for (let round = 0; round < context.rounds; round += 1) {
         plain.push(
           await rateOf(async () =>
@@ -230,7 +231,8 @@ function cutting(name: string, recordCount: number): Measurement {
     return (1000 * (used() - before)) / count;
   };
   const measure = async (context: BenchContext): Promise<Figure[]> => {
-    const [on, off]: [number[], number[]] = [[], []];
+    const on: number[] = [];
+    const off: number[] = [];
     for (let round = 0; round < context.rounds; round += 1) {
       for (const side of round % 2 === 0 ? [on, off] : [off, on])
         side.push(

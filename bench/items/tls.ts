@@ -22,9 +22,16 @@ async function startBoth(context: BenchContext): Promise<[Cluster, Cluster]> {
   const node = makeCertificate({ name: 'node', issuer: authority, hosts: ['127.0.0.1'] });
   const files = writeCertificate(path.join(context.directory, 'certificates'), node, authority);
   const settings = [
-    ...['--client-tls', 'required', '--peer-tls', 'required'],
-    ...['--tls-cert-file', files.certFile, '--tls-key-file', files.keyFile],
-    ...['--tls-ca-file', files.caFile],
+    '--client-tls',
+    'required',
+    '--peer-tls',
+    'required',
+    '--tls-cert-file',
+    files.certFile,
+    '--tls-key-file',
+    files.keyFile,
+    '--tls-ca-file',
+    files.caFile,
   ];
   const plain = await Cluster.start(`${directory}-off`, 3);
   try {

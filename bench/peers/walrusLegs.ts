@@ -139,9 +139,19 @@ export function produce(context: BenchContext, batches: Batches): Promise<Sample
   const { recordBytes, lingerMs, rate } = batches;
   return withTopic(context, context.partitions, (cluster, topic) =>
     runCommand(cluster, [
-      ...['produce', topic, '--record-bytes', recordBytes, '--batch-bytes', BATCH_BYTES],
-      ...['--duration', `${Math.round(1000 * context.seconds)}ms`, '--warm-up', `${WARM_UP_MS}ms`],
-      ...['--linger', `${lingerMs}ms`, ...(rate === undefined ? [] : ['--rate', rate])],
+      'produce',
+      topic,
+      '--record-bytes',
+      recordBytes,
+      '--batch-bytes',
+      BATCH_BYTES,
+      '--duration',
+      `${Math.round(1000 * context.seconds)}ms`,
+      '--warm-up',
+      `${WARM_UP_MS}ms`,
+      '--linger',
+      `${lingerMs}ms`,
+      ...(rate === undefined ? [] : ['--rate', rate]),
     ]),
   );
 }
@@ -155,8 +165,16 @@ export async function fill(
   const cluster = await context.cluster();
   const topic = await createTopic(cluster, context.partitions);
   await runCommand(cluster, [
-    ...['produce', topic, '--record-bytes', recordBytes, '--batch-bytes', BATCH_BYTES],
-    ...['--records', records, '--warm-up', '0'],
+    'produce',
+    topic,
+    '--record-bytes',
+    recordBytes,
+    '--batch-bytes',
+    BATCH_BYTES,
+    '--records',
+    records,
+    '--warm-up',
+    '0',
   ]);
   return () => runCommand(cluster, ['consume', topic, '--warm-up', `${WARM_UP_MS}ms`]);
 }
