@@ -16,6 +16,7 @@ import { KAFKA_IDLE_PERCENT, KafkaBrokers, PATIENT } from './kafkaBrokers.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
 import { THREADS } from './floor/threads.ts';
 import { runHeadline } from './headline/headline.ts';
+import { ROOT, versionOf } from './headline/sides.ts';
 import { ACCESS_ITEMS } from './items/access.ts';
 import { COLD } from './items/cold.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
@@ -45,6 +46,7 @@ import type { BenchOptions } from './options.ts';
 import { showResults } from './report.ts';
 import { compare, contest, measure } from './run.ts';
 import type { ComparisonResult, ContestResult, MeasurementResult } from './run.ts';
+import { writeSpool } from './spool/document.ts';
 import type { BenchContext, BenchItem } from './types.ts';
 
 /** What runs when nothing is named. */
@@ -99,6 +101,11 @@ function machineOf({ date, processor, memoryGiB, system, node }: Conditions): st
 function settingOf(before: Conditions, { rounds, seconds, partitions }: BenchOptions): string {
   const command = `npm run bench -- --peers --rounds ${rounds} --seconds ${seconds} --partitions ${partitions}`;
   return `${machineOf(before)}, \`${command}\``;
+}
+
+function spoolHeadingOf(before: Conditions, { rounds, seconds }: BenchOptions): string {
+  const command = `npm run bench -- --only spool --rounds ${rounds} --seconds ${seconds}`;
+  return `Walrus ${versionOf(ROOT)}, ${machineOf(before)}, \`${command}\`.`;
 }
 
 /** What the items of a run share: the clusters, started when the first one asks, and the notes. */
@@ -191,9 +198,10 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
       : `${JSON.stringify(all)}\n\n${tables}`,
   );
   if (failures.length > 0) process.exitCode = 1;
+  else if (options.writesSpool) writeSpool(ROOT, contests, spoolHeadingOf(before, options));
   if (!options.writesDocuments) return;
   const failed = failures.map((failure) => `Failed: ${failure.split('\n', 1).join('')}`);
-  const written = writeDocuments(path.resolve(import.meta.dirname, '..'), {
+  const written = writeDocuments(ROOT, {
     contests,
     notes: [...results.notes, ...failed],
     setting: settingOf(before, options),

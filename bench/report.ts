@@ -57,6 +57,11 @@ export function row(cells: readonly string[]): string {
   return `| ${cells.join(' | ')} |`;
 }
 
+/** A Markdown table. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [row(head), `|${'---|'.repeat(head.length)}`, ...rows.map(row)].join('\n');
+}
+
 /** The median, and the range if there is one. */
 export function show({ median, min, max }: Spread): string {
   const middle = shortNumber(median);

@@ -38,6 +38,15 @@ export function shortNumber(value: number): string {
   return threeFigures(value);
 }
 
+/** Three significant digits without a suffix, for a table whose headings have the units. */
+export function fullNumber(value: number): string {
+  if (!Number.isFinite(value)) return '-';
+  return value.toLocaleString('en-US', {
+    minimumSignificantDigits: 3,
+    maximumSignificantDigits: 3,
+  });
+}
+
 function threeFigures(value: number): string {
   const size = Math.abs(value);
   return value.toFixed(size >= 100 ? 0 : size >= 10 ? 1 : size >= 1 ? 2 : 3);

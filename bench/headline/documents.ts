@@ -1,31 +1,70 @@
 /** Writes the headline results into README.md and docs/benchmarks.md. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { replaceMarked } from '../peers/documents.ts';
-import type { SideResults } from './rows.ts';
+import { KAFKA_NAME } from '../kafkaDriver.ts';
+import { rewriteMarked } from '../peers/documents.ts';
+import { ratioChart } from './chart.ts';
+import { compareRows, selectRows } from './comparisons.ts';
+import type { Results } from './results.ts';
+import { joinPasses } from './rows.ts';
 import { sizingTable } from './sizing.ts';
-import { detailTable, scalingTable, summaryTable } from './tables.ts';
+import { comparisonTable, detailTable, failoverTable, problemsOf, warmUpTable } from './tables.ts';
 
 const PAGE = 'docs/benchmarks.md';
-const LEGEND =
-  'Ranges cover all rounds, ratios divide the medians, *level* means ranges within 5%, and CPU is Walrus / Kafka per operation ([method and hardware](docs/benchmarks.md#with-kafkas-java-client)).';
+const CHART = 'images/headline.svg';
+const CHART_TEXT = "Each workload's ratio to Kafka, in speed and in the busiest thread's CPU time";
+/** Each kind of load, for the README. */
+const README_SPEED_ROWS = ['commit-1', 'steady-16', 'transact-16', 'read-100', 'write-100'];
+const README_THREAD_ROWS = ['commit-1', 'read-100', 'write-100'];
 
-/** @param setting - The day, the machine and the command. */
-export function writeHeadline(root: string, sides: readonly SideResults[], setting: string): void {
-  rewrite(path.join(root, 'README.md'), 'headline', `${summaryTable(sides)}\n\n${LEGEND}`);
-  rewrite(path.join(root, PAGE), 'headline', `${setting}.\n\n${detailTable(sides)}`);
+/** The version, the day, the machine and the command. */
+export function headingOf({ version, machine, command }: Results): string {
+  return `Walrus ${version}, ${machine}, \`${command}\`.`;
 }
 
-/** The same for `--scaling`. */
-export function writeScaling(root: string, sides: readonly SideResults[], setting: string): void {
-  rewrite(path.join(root, PAGE), 'scaling', `${setting}.\n\n${scalingTable(sides)}`);
+/** Writes the tables and the chart. */
+export function writeHeadline(root: string, results: Results): void {
+  const sides = joinPasses(results.passes);
+  const speeds = compareRows(sides, 'values');
+  const tails = compareRows(sides, 'p99Ms');
+  const threads = compareRows(sides, 'threadMicros');
+  const problems = problemsOf(results.passes);
+
+  const chart = ratioChart(`Walrus ${results.version} beside ${KAFKA_NAME}`, [
+    { title: 'Throughput, or median latency', comparisons: speeds },
+    { title: "The busiest thread's CPU time", comparisons: threads },
+  ]);
+  fs.writeFileSync(path.join(root, 'docs', CHART), chart);
+
+  rewriteMarked(path.join(root, 'README.md'), 'headline', [
+    `![${CHART_TEXT}](docs/${CHART})`,
+    comparisonTable('Workload', [
+      ...selectRows(speeds, README_SPEED_ROWS),
+      ...selectRows(tails, []),
+    ]),
+    comparisonTable("The busiest thread's CPU time", selectRows(threads, README_THREAD_ROWS)),
+    headingOf(results),
+    ...problems,
+  ]);
+
+  const page = path.join(root, PAGE);
+  rewriteMarked(page, 'headline', [
+    headingOf(results),
+    ...problems,
+    `![${CHART_TEXT}](${CHART})`,
+    comparisonTable('Workload', [...speeds, ...tails]),
+  ]);
+  rewriteMarked(page, 'threads', [comparisonTable('Workload', threads)]);
+  rewriteMarked(page, 'failover', [failoverTable(sides)]);
+  rewriteMarked(page, 'warm-up', [warmUpTable(results.passes)]);
+  rewriteMarked(page, 'details', [detailTable(sides)]);
 }
 
 /** The same for `--sizing`. */
-export function writeSizing(root: string, sides: readonly SideResults[], setting: string): void {
-  rewrite(path.join(root, PAGE), 'sizing', `${setting}.\n\n${sizingTable(sides)}`);
-}
-
-function rewrite(file: string, marker: string, content: string): void {
-  fs.writeFileSync(file, replaceMarked(fs.readFileSync(file, 'utf8'), content, marker));
+export function writeSizing(root: string, results: Results): void {
+  rewriteMarked(path.join(root, PAGE), 'sizing', [
+    headingOf(results),
+    ...problemsOf(results.passes),
+    sizingTable(joinPasses(results.passes)),
+  ]);
 }

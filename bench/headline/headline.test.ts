@@ -1,15 +1,19 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { expect, test } from '@jest/globals';
+import { afterAll, expect, test } from '@jest/globals';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
-import { writeHeadline, writeScaling, writeSizing } from './documents.ts';
+import { ratioChart } from './chart.ts';
+import { compareRows, selectRows } from './comparisons.ts';
+import { writeHeadline, writeSizing } from './documents.ts';
 import { parseHeadlineOptions } from './options.ts';
 import { hasLevelledOff } from './levelRates.ts';
+import { openResults, remainingClusters, saveResults } from './results.ts';
+import type { Results } from './results.ts';
 import { joinPasses } from './rows.ts';
 import type { Figures } from './rows.ts';
 import { sizingTable } from './sizing.ts';
-import { summaryTable, targetTable } from './tables.ts';
+import { comparisonTable, scalingTable, targetTable } from './tables.ts';
 
 function figures(...values: number[]): Figures {
   return {
@@ -31,13 +35,94 @@ const SIDES = [
   { name: KAFKA_NAME, nodeCount: 3, rows: { 'write-16': figures(200), 'steady-16': figures(4) } },
 ];
 
-test('the summary shows level, lost and failed rows', () => {
-  const summary = summaryTable(SIDES);
-  expect(summary).toContain(
-    '| write, 16 partitions | 100 to 900/s | 200 to 200/s | level | 6.00 / 6.00 |',
-  );
-  expect(summary).toContain('16 partitions, p50 | 8.00 to 8.00 ms | 4.00 to 4.00 ms | **0.500** |');
-  expect(summary).toContain('| read, 16 partitions | failed | failed | - |');
+const RESULTS: Results = {
+  version: '1.2.3',
+  machine: 'today',
+  command: parseHeadlineOptions([]).command,
+  passes: [
+    {
+      name: 'Walrus',
+      nodeCount: 3,
+      rows: {
+        'write-100': figures(123_456),
+        'read-16': figures(400, 600),
+        'failover-10000': figures(4000, 5000),
+      },
+      warmUp: { seconds: 90, gain: 2, hasConverged: true },
+      failedRows: [],
+    },
+    {
+      name: KAFKA_NAME,
+      nodeCount: 3,
+      rows: { 'write-100': { ...figures(61_728), threadMicros: 1 } },
+      warmUp: { seconds: 400, gain: 5, hasConverged: false },
+      failedRows: ['read-16'],
+    },
+  ],
+};
+
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-headline-'));
+afterAll(() => {
+  fs.rmSync(root, { recursive: true });
+});
+
+test('a comparison shows level, lost and failed rows', () => {
+  const text = comparisonTable('Workload', compareRows(SIDES, 'values'));
+  expect(text).toContain('| write, 16 partitions | records/s | 300 | 200 | 1.50 | level |');
+  expect(text).toContain('16 partitions | ms, p50 | 8.00 | 4.00 | 0.50 | **Kafka** |');
+  expect(text).toContain('| read, 16 partitions | records/s | - | - | - | failed |');
+});
+
+test('a selection always includes the worst row', () => {
+  const selected = selectRows(compareRows(SIDES, 'values'), ['write-16']);
+  expect(selected.map(({ row }) => row.name)).toEqual(['steady-16', 'write-16']);
+});
+
+test('the chart draws a loss as long as a win by the same factor, on the other side', () => {
+  const ours = { ...SIDES[0]!, rows: { 'write-16': figures(400), 'steady-16': figures(8) } };
+  const comparisons = compareRows([ours, SIDES[1]!], 'values');
+  const chart = ratioChart('Title', [{ title: 'Speed', comparisons }]);
+  expect(chart).toMatch(/<rect class="Kafka" x="375" y="\d+" width="90"/);
+  expect(chart).toMatch(/<rect class="Walrus" x="465" y="\d+" width="90"/);
+  expect(chart).not.toContain('NaN');
+});
+
+test('the scaling table has only the busiest thread', () => {
+  expect(scalingTable(SIDES)).toContain('| Walrus | 2.00 | 2.00 |');
+});
+
+test('a run continues after its saved passes', () => {
+  const plan = (mode: 'headline' | 'scaling', savedCount: number): string =>
+    remainingClusters(['W', 'K'], mode, savedCount)
+      .map(({ side, passCount }) => side.repeat(passCount))
+      .join(' ');
+  expect([0, 1, 2, 3, 4].map((count) => plan('headline', count))).toEqual([
+    'W KK W',
+    'KK W',
+    'K W',
+    'W',
+    '',
+  ]);
+  expect(plan('scaling', 0)).toBe('W K');
+});
+
+test('saved results open unchanged, and only for the same measurement', () => {
+  const file = path.join(root, 'results.json');
+  const open = (...argv: string[]): Results =>
+    openResults(file, {
+      version: '2.0.0',
+      machine: 'later',
+      command: parseHeadlineOptions(argv).command,
+    });
+  expect(open().passes).toEqual([]);
+  saveResults(file, RESULTS);
+  expect(open('--results', file, '--step', '--no-write')).toEqual(RESULTS);
+  expect(() => open('--seconds', '9')).toThrow(RESULTS.command);
+  expect(() => open('--only', 'read')).toThrow('use those options');
+  for (const text of ['', '{}', 'null']) {
+    fs.writeFileSync(file, text);
+    expect(open).toThrow('does not hold results');
+  }
 });
 
 test('a warm-up lasts until two cycles bring no gain', () => {
@@ -95,17 +180,24 @@ test('setups name their nodes and TLS', () => {
 });
 
 test('a run rewrites the marked parts of the documents', () => {
-  const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-headline-'));
   const names = ['README.md', 'docs/benchmarks.md'];
   for (const name of names) fs.cpSync(name, path.join(root, name));
-  const rows = { 'write-100': figures(123), 'read-16': figures(456) };
-  for (const write of [writeHeadline, writeScaling, writeSizing])
-    write(root, [{ name: 'Walrus', nodeCount: 3, rows }], 'Today');
-  const [readme, page] = names.map((name) => fs.readFileSync(path.join(root, name), 'utf8'));
-  fs.rmSync(root, { recursive: true });
-  expect(readme).toContain('| write, 100 partitions | 123 to 123/s |');
-  expect(page).toContain('| `read-16` | Walrus | 456/s |');
-  expect(page).toContain('| **2.00** of 6.00 µs, at 123/s |');
+  fs.mkdirSync(path.join(root, 'docs/images'));
+  writeHeadline(root, RESULTS);
+  writeSizing(root, RESULTS);
+  const read = (name: string): string => fs.readFileSync(path.join(root, name), 'utf8');
+  for (const text of names.map(read)) {
+    expect(text).toContain('Walrus 1.2.3, today, `npm run bench -- --headline --rounds');
+    expect(text).toContain('100 partitions | records/s | 123,000 | 61,700 | 2.00 | Walrus |');
+    expect(text).toContain('100 partitions | µs per record | 2.00 | 1.00 | 0.50 | **Kafka** |');
+    expect(text).toContain(`A warm-up of ${KAFKA_NAME} hit its limit`);
+    expect(text).toContain(`\`read-16\` failed on ${KAFKA_NAME}`);
+  }
+  const page = read('docs/benchmarks.md');
+  expect(page).toContain('| `read-16` | Walrus | records/s | 500 | 400 | 600 |');
+  expect(page).toContain('| 10,000 | 2 | 4.00 | 5.00 |');
+  expect(page).toContain('| Walrus | 90 | 2.00 | converged |');
   expect(page).not.toContain('| target |');
   expect(page).toContain('| 3 nodes | failed |');
+  expect(read('docs/images/headline.svg')).toContain('Walrus 1.2.3 beside');
 });

@@ -5,21 +5,33 @@ import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { javaWithKafka } from '../kafkaDriver.ts';
 import { stopAll } from '../processes.ts';
-import { writeHeadline, writeScaling, writeSizing } from './documents.ts';
+import { headingOf, writeHeadline, writeSizing } from './documents.ts';
 import { SideRun } from './measure.ts';
 import { USAGE, parseHeadlineOptions } from './options.ts';
 import type { HeadlineOptions } from './options.ts';
+import { openResults, remainingClusters, saveResults } from './results.ts';
+import type { Results } from './results.ts';
 import { joinPasses } from './rows.ts';
-import type { SideResults } from './rows.ts';
 import { ROOT, startKafka, startWalrus, versionOf } from './sides.ts';
+import type { Side } from './sides.ts';
 import { sizingTable } from './sizing.ts';
-import { detailTable, scalingTable, targetTable } from './tables.ts';
+import { detailTable, problemsOf, scalingTable, targetTable, warmUpTable } from './tables.ts';
 
 const REPORTS = {
   headline: { summarize: targetTable, write: writeHeadline },
-  scaling: { summarize: scalingTable, write: writeScaling },
+  scaling: { summarize: scalingTable, write: null },
   sizing: { summarize: sizingTable, write: writeSizing },
 };
+
+type Start = (directory: string) => Promise<Side>;
+
+interface Run {
+  readonly options: HeadlineOptions;
+  readonly file: string;
+  readonly results: Results;
+  /** Those that have yet to be measured. */
+  readonly clusters: readonly { readonly side: Start; readonly passCount: number }[];
+}
 
 /** @param machine - The day and the machine, for the documents. */
 export async function runHeadline(argv: readonly string[], machine: string): Promise<void> {
@@ -27,43 +39,89 @@ export async function runHeadline(argv: readonly string[], machine: string): Pro
     process.stdout.write(USAGE);
     return;
   }
-  let options;
+  let run;
   try {
-    options = parseHeadlineOptions(argv);
-    // Both fail now rather than after minutes.
-    options.sides.forEach(versionOf);
-    javaWithKafka();
+    run = prepare(parseHeadlineOptions(argv), machine);
   } catch (error) {
     process.stderr.write(`${messageOf(error)}\n${USAGE}`);
     process.exitCode = 2;
     return;
   }
-  const sides = await measureSides(options);
-  const { rounds, seconds, warmUpSeconds, mode } = options;
-  const { summarize, write } = REPORTS[mode];
-  process.stdout.write(`${detailTable(sides)}\n\n${summarize(sides)}\n`);
-  const command = `npm run bench -- --headline${mode === 'headline' ? '' : ` --${mode}`} --rounds ${rounds} --seconds ${seconds} --warm-up ${warmUpSeconds}`;
-  if (options.writesDocuments) write(ROOT, sides, `${machine}, \`${command}\``);
+  const due = run.options.isStep ? run.clusters.slice(0, 1) : run.clusters;
+  if (due.length > 0) await measure({ ...run, clusters: due });
+  const leftCount = run.clusters.length - due.length;
+  if (leftCount > 0) say(`clusters left: ${leftCount}; run the same command again`);
+  else report(run);
 }
 
-async function measureSides(options: HeadlineOptions): Promise<SideResults[]> {
+function say(line: string): void {
+  process.stderr.write(`bench: ${line}\n`);
+}
+
+/** @throws {Error} now, for what would otherwise fail after minutes. */
+function prepare(options: HeadlineOptions, machine: string): Run {
+  const file =
+    options.resultsFile ?? path.join(ROOT, `.cache/bench/${options.mode}-${Date.now()}.json`);
+  const version = versionOf(ROOT);
+  const results = openResults(file, { version, machine, command: options.command });
+  const clusters = remainingClusters(startsOf(options), options.mode, results.passes.length);
+  if (clusters.length > 0) {
+    if (results.version !== version) {
+      throw new Error(
+        `${file} is from Walrus ${results.version}, not ${version}: use another file`,
+      );
+    }
+    options.sides.forEach(versionOf);
+    javaWithKafka();
+    saveResults(file, results);
+  }
+  return { options, file, results, clusters };
+}
+
+function startsOf(options: HeadlineOptions): Start[] {
+  const starts: Start[] = [];
+  for (const setup of options.setups) {
+    for (const root of [null, ...options.sides]) {
+      starts.push((directory) => startWalrus(directory, root, setup, options));
+    }
+    if (options.hasKafka && setup.nodeCount === 3) {
+      starts.push((directory) => startKafka(directory, setup));
+    }
+  }
+  return starts;
+}
+
+async function measure({ options, file, results, clusters }: Run): Promise<void> {
   const directory = fs.mkdtempSync(path.join(options.dataDir, 'walrus-bench-'));
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
       stopAll();
-      process.stderr.write(`bench: interrupted; data are left in ${directory}\n`);
+      say(`interrupted; data are left in ${directory}. Continue with --results ${file}`);
       process.exit(1);
     });
   }
-  const starts = options.setups.flatMap((setup) => [
-    ...[null, ...options.sides].map((root) => () => startWalrus(directory, root, setup, options)),
-    ...(options.hasKafka && setup.nodeCount === 3 ? [() => startKafka(directory, setup)] : []),
-  ]);
-  // Forwards and then backwards, which cancels a drift. The last side stays up for both passes.
-  const backwards = options.mode === 'headline' ? starts.toReversed() : [];
-  const passes: SideResults[] = [];
-  for (const start of [...starts, ...backwards.slice(1)]) {
-    passes.push(...(await new SideRun(await start(), options).run(start === backwards[0] ? 2 : 1)));
+  for (const { side: start, passCount } of clusters) {
+    await new SideRun(await start(directory), options).run(passCount, (pass) => {
+      results.passes.push(pass);
+      saveResults(file, results);
+      say(`saved pass ${results.passes.length} in ${file}`);
+    });
   }
-  return joinPasses(passes);
+}
+
+/** A failed row sets the exit code. */
+function report({ options, results }: Run): void {
+  const { passes } = results;
+  const sides = joinPasses(passes);
+  const { summarize, write } = REPORTS[options.mode];
+  const paragraphs = [
+    headingOf(results),
+    warmUpTable(passes),
+    detailTable(sides),
+    summarize(sides),
+    ...problemsOf(passes),
+  ];
+  process.stdout.write(`${paragraphs.join('\n\n')}\n`);
+  if (options.writesDocuments) write?.(ROOT, results);
+  if (passes.some(({ failedRows }) => failedRows.length > 0)) process.exitCode = 1;
 }

@@ -10,8 +10,9 @@ import { shortNumber, spreadOf } from '../stats.ts';
 import { hasLevelledOff } from './levelRates.ts';
 import type { HeadlineOptions } from './options.ts';
 import { profiled } from './profile.ts';
+import type { Pass, WarmUp } from './results.ts';
 import { isTimed } from './rows.ts';
-import type { Figures, Row, SideResults } from './rows.ts';
+import type { Figures, Row } from './rows.ts';
 import type { Side } from './sides.ts';
 import { describeFigures } from './tables.ts';
 
@@ -43,23 +44,24 @@ export class SideRun {
     this.#options = options;
   }
 
-  /** Warms up, makes passes over the rows, and ends the side. A failed row sets the exit code. */
-  async run(passCount: number): Promise<SideResults[]> {
-    const passes: SideResults[] = [];
+  /** Warms up, makes passes over the rows, and ends the side. */
+  async run(passCount: number, onPass: (pass: Pass) => void): Promise<void> {
     try {
-      await this.#warmUp();
-      while (passes.length < passCount)
-        passes.push(await this.#pass(passes.length === passCount - 1));
+      const warmUp = await this.#warmUp();
+      for (let index = 0; index < passCount; index += 1) {
+        const pass = await this.#pass(index === passCount - 1);
+        onPass(index === 0 && warmUp !== null ? { ...pass, warmUp } : pass);
+      }
     } finally {
       await this.#driver.end();
       await this.#side.end();
     }
-    return passes;
   }
 
-  async #pass(isLast: boolean): Promise<SideResults> {
+  async #pass(isLast: boolean): Promise<Pass> {
     const { name, killNode } = this.#side;
     const rows: Record<string, Figures> = {};
+    const failedRows: string[] = [];
     await this.#close();
     for (const row of this.#options.rows) {
       if (row.load === 'failover' && (killNode === null || !isLast)) continue;
@@ -69,11 +71,11 @@ export class SideRun {
         this.#say(`${row.name}: ${describeFigures(row, figures)}`);
       } catch (error) {
         this.#say(`${row.name}: FAILED: ${messageOf(error)}`);
-        process.exitCode = 1;
+        failedRows.push(row.name);
         await this.#close();
       }
     }
-    return { name, nodeCount: this.#side.pids.length, rows };
+    return { name, nodeCount: this.#side.pids.length, rows, failedRows };
   }
 
   #say(line: string): void {
@@ -84,7 +86,7 @@ export class SideRun {
    * Cycles through the kinds of load until their rates and costs are level. Single rounds cannot
    * tell: a JVM stays equally slow for many seconds while its compiler is behind.
    */
-  async #warmUp(): Promise<void> {
+  async #warmUp(): Promise<WarmUp | null> {
     const { rows, warmUpSeconds } = this.#options;
     const all = rows
       .filter(({ load }) => load !== 'failover')
@@ -94,18 +96,21 @@ export class SideRun {
         isNew: true,
       }));
     const kinds = new Map(all.map((row) => [[row.load, row.amount, row.compression].join(), row]));
-    const endMs = performance.now() + 1000 * warmUpSeconds;
+    if (kinds.size === 0) return null;
+    const startMs = performance.now();
     const scores: number[] = [];
-    while (kinds.size > 0 && !hasLevelledOff(scores)) {
-      if (performance.now() >= endMs) {
-        this.#say('the warm-up has ended before the rates were level');
-        return;
-      }
-      scores.push(await this.#cycle([...kinds.values()]));
-      this.#say(
-        `warm-up: ${shortNumber((scores.at(-1) ?? NaN) / (scores[0] ?? NaN))} times the first cycle`,
-      );
+    let seconds = 0;
+    let gain = NaN;
+    while (!hasLevelledOff(scores) && seconds < warmUpSeconds) {
+      const score = await this.#cycle([...kinds.values()]);
+      scores.push(score);
+      seconds = (performance.now() - startMs) / 1000;
+      gain = score / (scores[0] ?? NaN);
+      this.#say(`warm-up: ${shortNumber(gain)} times the first cycle`);
     }
+    const hasConverged = hasLevelledOff(scores);
+    this.#say(hasConverged ? 'the warm-up has converged' : 'the warm-up has hit its limit');
+    return { seconds, gain, hasConverged };
   }
 
   /** @returns the geometric mean of the rates, per second and per CPU time. */

@@ -17,6 +17,20 @@ const SCALING = { setups: '3,6,9,12,3-tls', only: 'commit-1,read-100,write-100,f
 const SIZING = { setups: '3,6,12,3-tls', only: 'node-fixed,node-read' };
 const PRESETS = { headline: {}, scaling: SCALING, sizing: SIZING };
 const NODE_COUNT_MAX = 24;
+const MEASURING_OPTIONS = [
+  'scaling',
+  'sizing',
+  'only',
+  'setups',
+  'no-kafka',
+  'side',
+  'node-arg',
+  'profile',
+  'data-dir',
+  'rounds',
+  'seconds',
+  'warm-up',
+];
 
 export interface HeadlineOptions {
   readonly mode: keyof typeof PRESETS;
@@ -32,13 +46,18 @@ export interface HeadlineOptions {
   readonly profileDir: string | null;
   readonly dataDir: string;
   readonly writesDocuments: boolean;
+  readonly resultsFile: string | undefined;
+  /** Whether to stop after one cluster. */
+  readonly isStep: boolean;
+  /** With every option that decides what is measured, so that it identifies a run. */
+  readonly command: string;
 }
 
 export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client, default settings on both sides
 
   --only ROW[,ROW]   only these rows; "write" means all write-*
   --setups N[,N-tls] clusters of so many nodes, with TLS or without; default 3. Kafka runs only on 3
-  --scaling          the busiest thread, from one pass of
+  --scaling          prints the busiest thread, from one pass of
                      --setups ${SCALING.setups} --only ${SCALING.only}
   --sizing           the sizing table, from one pass of
                      --setups ${SIZING.setups} --only ${SIZING.only} --no-kafka
@@ -50,8 +69,11 @@ export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client
   --rounds N         of each row in each of the two passes, default 2
   --warm-up N        the most seconds of load until a new cluster's rates are level, default 400
   --data-dir DIR     a directory on the disk to be measured, default: the temporary one
+  --results FILE     where each pass is saved, default: a new file in .cache/bench. The same command
+                     continues after the saved passes, and only renders them if none is missing
+  --step             with --results: stops after one cluster
   --no-write         leaves README.md and docs/benchmarks.md alone, as --only, --no-kafka,
-                     --setups, --node-arg and --profile do
+                     --scaling, --setups, --node-arg and --profile do
 
 ${ROWS.map(({ name, title }) => `  ${name.padEnd(18)} ${title}\n`).join('')}`;
 
@@ -71,7 +93,9 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
       seconds: { type: 'string', default: '2' },
       rounds: { type: 'string', default: '2' },
       'warm-up': { type: 'string', default: '400' },
-      'data-dir': { type: 'string', default: os.tmpdir() },
+      'data-dir': { type: 'string' },
+      results: { type: 'string' },
+      step: { type: 'boolean', default: false },
       'no-write': { type: 'boolean' },
     },
   });
@@ -80,6 +104,7 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     if (value >= 1 && value <= 600) return value;
     throw new Error(`--${name} must be a number in 1..600, not "${values[name]}"`);
   };
+  if (values.step && values.results === undefined) throw new Error('--step needs --results');
   const unusual = ['only', 'setups', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
   const mode = (['sizing', 'scaling'] as const).find((name) => values[name]) ?? 'headline';
   const { only, setups = '3' } = { ...PRESETS[mode], ...values };
@@ -97,9 +122,26 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     rounds: number('rounds'),
     warmUpSeconds: number('warm-up'),
     profileDir: values.profile === undefined ? null : path.resolve(values.profile),
-    dataDir: values['data-dir'],
+    dataDir: values['data-dir'] ?? os.tmpdir(),
     writesDocuments: unusual.every((name) => values[name] === undefined),
+    resultsFile: values.results,
+    isStep: values.step,
+    command: commandOf(values),
   };
+}
+
+function commandOf(
+  values: Readonly<Record<string, string | string[] | boolean | undefined>>,
+): string {
+  const words = ['npm run bench -- --headline'];
+  for (const name of MEASURING_OPTIONS) {
+    for (const value of [values[name]].flat()) {
+      if (value === true) words.push(`--${name}`);
+      if (typeof value === 'string')
+        words.push(`--${name}${value.startsWith('-') ? '=' : ' '}${value}`);
+    }
+  }
+  return words.join(' ');
 }
 
 function parseSetup(word: string): Setup {

@@ -47,17 +47,29 @@ export function isTimed({ load }: Row): boolean {
   return load === 'steady' || load === 'tail' || load === 'failover';
 }
 
+/** What a row counts. */
+export function operationOf({ load }: Row): string {
+  if (load === 'commit') return 'commit';
+  return load === 'transact' ? 'transaction' : 'record';
+}
+
+/** The unit of a row's `values`. */
+export function unitOf(row: Row): string {
+  if (row.load === 'failover') return 'ms';
+  return isTimed(row) ? 'ms, p50' : `${operationOf(row)}s/s`;
+}
+
 function rowOf(load: Row['load'], partitions: number, title: string): Row {
   return { name: `${load}-${partitions}`, title, load, partitions };
 }
 
 function steady(partitions: number): Row {
-  const title = `5,000 records/s, ${partitions} partition${partitions === 1 ? '' : 's'}, p50`;
+  const title = `latency at 5,000/s, ${partitions} partition${partitions === 1 ? '' : 's'}`;
   return { ...rowOf('steady', partitions, title), amount: 5000 };
 }
 
 function onNewTopic(row: Row): Row {
-  return { ...row, name: `new-${row.name}`, isNew: true };
+  return { ...row, name: `new-${row.name}`, title: `${row.title}, new topic`, isNew: true };
 }
 
 function ofOneNode(load: Row['load'], title: string): Row {
@@ -85,7 +97,7 @@ export const ROWS: readonly Row[] = [
   rowOf('write', 100, 'write, 100 partitions'),
   { ...rowOf('fixed', 100, 'write, 100 partitions, batches of 30 records'), amount: 30 },
   {
-    ...rowOf('fixed', 100, 'the same in reused disk space'),
+    ...rowOf('fixed', 100, 'write, 100 partitions, batches of 30, reused space'),
     name: 'reused-100',
     amount: 30,
     isNew: true,
@@ -96,7 +108,7 @@ export const ROWS: readonly Row[] = [
     amount: 30,
   },
   ofOneNode('read', 'read, one node of a loaded cluster'),
-  rowOf('tail', 1000, 'end to end, 1 busy partition of 1,000, p50'),
+  rowOf('tail', 1000, 'end to end, 1 busy partition of 1,000'),
   rowOf('write', 1000, 'write, 1,000 partitions'),
   { ...rowOf('fixed', 1000, 'write, 1,000 partitions, batches of 2 records'), amount: 2 },
   { ...rowOf('failover', 10_000, 'failover, 10,000 partitions'), isNew: true },

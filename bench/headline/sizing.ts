@@ -1,9 +1,9 @@
 /** Extrapolates a cluster's capacity from one node's costs. docs/benchmarks.md has the method. */
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { maxSegmentsAt } from '../../node/state/limits.ts';
+import { table } from '../report.ts';
 import { shortNumber } from '../stats.ts';
 import type { Figures, SideResults } from './rows.ts';
-import { table } from './tables.ts';
 
 const REPLICAS = 3;
 /** A byte goes to two followers and to one consumer. */

@@ -1,21 +1,14 @@
 /** The headline results as Markdown. The first side is this checkout. */
 import { KAFKA_NAME } from '../kafkaDriver.ts';
-import { row as line, show, verdict } from '../report.ts';
-import { shortNumber, spreadOf } from '../stats.ts';
-import { isWithinNoise } from './levelRates.ts';
-import { ROWS, isTimed } from './rows.ts';
+import { show, table, verdict } from '../report.ts';
+import { fullNumber, shortNumber, spreadOf } from '../stats.ts';
+import type { Comparison } from './comparisons.ts';
+import type { Pass } from './results.ts';
+import { ROWS, unitOf } from './rows.ts';
 import type { Figures, Row, SideResults } from './rows.ts';
-
-/** Each kind of load, for the README. */
-const SUMMARY_ROWS = /^(steady-16|write-(16|100)|read-16|commit-1|transact-16)$/;
 
 type Sides = readonly SideResults[];
 type Target = readonly [title: string, value: number, bound: 'at least' | 'at most', limit: number];
-
-/** A Markdown table. */
-export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
-}
 
 function medianOf(side: SideResults | undefined, name: string): number {
   return spreadOf(side?.rows[name]?.values ?? []).median;
@@ -29,40 +22,26 @@ function costOf(
   return side?.rows[name]?.[cost] ?? NaN;
 }
 
-function unitOf(row: Row): string {
-  return isTimed(row) ? ' ms' : '/s';
-}
-
 /** One line of progress. */
 export function describeFigures(
   row: Row,
   { values, cpuMicros, threadMicros, amplification }: Figures,
 ): string {
   const costs = `${shortNumber(cpuMicros)} µs of CPU (${shortNumber(threadMicros)} in one thread), ${shortNumber(amplification)} B written per B`;
-  return `${show(spreadOf(values))}${unitOf(row)}, ${costs}`;
+  return `${show(spreadOf(values))} ${unitOf(row)}, ${costs}`;
 }
 
-/** Walrus beside Kafka, on rolled topics, with lost rows in bold. */
-export function summaryTable(sides: Sides): string {
-  const pair = [sides[0], sides.find(({ name }) => name === KAFKA_NAME)];
-  const rows = ROWS.filter(({ name }) => SUMMARY_ROWS.test(name)).map((row) => {
-    const rounds = pair.map((side) => side?.rows[row.name]?.values ?? []);
-    const [ours = NaN, theirs = NaN] = pair.map((side) => medianOf(side, row.name));
-    const lead = isTimed(row) ? theirs / ours : ours / theirs;
-    const ratio = lead < 1 ? `**${shortNumber(lead)}**` : shortNumber(lead);
-    return [
-      row.title,
-      ...rounds.map((values) => (values.length === 0 ? 'failed' : rangeOf(values) + unitOf(row))),
-      isWithinNoise(rounds[0] ?? [], rounds[1] ?? []) ? 'level' : ratio,
-      pair.map((side) => shortNumber(costOf(side, row.name, 'cpuMicros'))).join(' / '),
-    ];
-  });
-  return table(['workload', 'Walrus', KAFKA_NAME, 'times as fast', 'server CPU, µs'], rows);
-}
-
-function rangeOf(values: readonly number[]): string {
-  const { min, max } = spreadOf(values);
-  return `${shortNumber(min)} to ${shortNumber(max)}`;
+/** Walrus beside Kafka, with lost rows in bold. */
+export function comparisonTable(title: string, comparisons: readonly Comparison[]): string {
+  const rows = comparisons.map(({ row, unit, walrus, kafka, ratio, ahead }) => [
+    row.title,
+    unit,
+    fullNumber(walrus),
+    fullNumber(kafka),
+    Number.isFinite(ratio) ? ratio.toFixed(2) : '-',
+    ahead === 'Kafka' ? '**Kafka**' : ahead,
+  ]);
+  return table([title, 'Unit', 'Walrus', KAFKA_NAME, 'Times as fast', 'Ahead'], rows);
 }
 
 /** Every figure of every side. */
@@ -71,27 +50,64 @@ export function detailTable(sides: Sides): string {
     sides.flatMap(({ name, rows: { [row.name]: figures } }) => {
       if (figures === undefined) return [];
       const { values, p99Ms, cpuMicros, threadMicros, amplification } = figures;
-      const others = [p99Ms, cpuMicros, threadMicros, amplification].map(shortNumber);
-      return [[`\`${row.name}\``, name, show(spreadOf(values)) + unitOf(row), ...others]];
+      const { median, min, max } = spreadOf(values);
+      const numbers = [median, min, max, p99Ms, cpuMicros, threadMicros, amplification];
+      return [[`\`${row.name}\``, name, unitOf(row), ...numbers.map(fullNumber)]];
     }),
   );
-  const costs = ['CPU per record, µs', 'busiest thread, µs', 'bytes written per byte'];
-  return table(['row', 'side', 'median (min-max)', 'p99, ms', ...costs], rows);
+  const costs = ['CPU, µs', 'Busiest thread, µs', 'Bytes written per byte'];
+  return table(['Row', 'Side', 'Unit', 'Median', 'Min', 'Max', 'p99, ms', ...costs], rows);
 }
 
-/** For each side and row, the CPU time of the busiest thread and of all nodes. */
+/** For each side and row, the CPU time of the busiest thread. */
 export function scalingTable(sides: Sides): string {
   const names = ROWS.map(({ name }) => name).filter((name) =>
     sides.some(({ rows }) => name in rows),
   );
   const cell = (figures: Figures | undefined): string =>
-    figures === undefined
-      ? 'failed'
-      : `**${shortNumber(figures.threadMicros)}** of ${shortNumber(figures.cpuMicros)} µs, at ${shortNumber(spreadOf(figures.values).median)}/s`;
+    figures === undefined ? 'failed' : fullNumber(figures.threadMicros);
   return table(
-    ['side', ...names.map((name) => `\`${name}\``)],
+    ['Busiest thread of', ...names.map((name) => `\`${name}\`, µs`)],
     sides.map((side) => [side.name, ...names.map((name) => cell(side.rows[name]))]),
   );
+}
+
+/** Each of this checkout's clusters fails over once. */
+export function failoverTable([ours]: Sides): string {
+  const rows = ROWS.filter(({ load }) => load === 'failover').map(({ name, partitions }) => {
+    const values = ours?.rows[name]?.values ?? [];
+    const { min, max } = spreadOf(values);
+    return [
+      fullNumber(partitions),
+      String(values.length),
+      fullNumber(min / 1000),
+      fullNumber(max / 1000),
+    ];
+  });
+  return table(['Partitions', 'Failovers', 'Fastest, s', 'Slowest, s'], rows);
+}
+
+/** How each cluster's warm-up ended, in running order. */
+export function warmUpTable(passes: readonly Pass[]): string {
+  const rows = passes.flatMap(({ name, warmUp }) => {
+    if (warmUp === undefined) return [];
+    const outcome = warmUp.hasConverged ? 'converged' : 'hit its limit';
+    return [[name, warmUp.seconds.toFixed(0), fullNumber(warmUp.gain), outcome]];
+  });
+  return table(['Cluster', 'Warm-up, s', 'Times its first cycle', 'Outcome'], rows);
+}
+
+/** What a reader of the figures must know, as sentences. */
+export function problemsOf(passes: readonly Pass[]): string[] {
+  const problems = new Set<string>();
+  for (const [index, { name, warmUp, failedRows }] of passes.entries()) {
+    if (warmUp?.hasConverged === false) {
+      problems.add(`A warm-up of ${name} hit its limit, so that side may be faster than shown.`);
+    }
+    for (const row of failedRows)
+      problems.add(`\`${row}\` failed on ${name} in pass ${index + 1}.`);
+  }
+  return [...problems];
 }
 
 /** The targets, and whether this run met them. */

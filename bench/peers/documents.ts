@@ -30,6 +30,14 @@ export function replaceMarked(document: string, content: string, name = 'peers')
   return `${document.slice(0, begin)}${first}\n\n${content.trim()}\n\n${document.slice(end)}`;
 }
 
+/** Replaces a marked part of a file with these paragraphs. */
+export function rewriteMarked(file: string, name: string, paragraphs: readonly string[]): void {
+  fs.writeFileSync(
+    file,
+    replaceMarked(fs.readFileSync(file, 'utf8'), paragraphs.join('\n\n'), name),
+  );
+}
+
 /**
  * @param root - Of the repository.
  * @returns the files that it has written: none if nothing was measured.

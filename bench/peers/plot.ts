@@ -28,18 +28,18 @@ const STYLE = `text{font:12px system-ui,sans-serif;fill:#24292f}.head{font-weigh
 /** Each group has its own scale, which begins at zero. */
 export function barChart(title: string, groups: readonly BarGroup[]): string {
   let y = MARGIN + BAR_HEIGHT;
-  const shapes = [text(MARGIN, y, title)];
+  const shapes = [svgText(MARGIN, y, title)];
   for (const group of groups) {
     y += LINE_HEIGHT + GROUP_GAP;
-    shapes.push(text(MARGIN, y, group.title, ' class="head"'));
+    shapes.push(svgText(MARGIN, y, group.title, ' class="head"'));
     const largest = Math.max(...group.bars.map(({ value }) => value));
     for (const [index, bar] of group.bars.entries()) {
       y += LINE_HEIGHT;
       const width = Math.round((BAR_WIDTH_MAX * bar.value) / largest) || 1;
       shapes.push(
-        text(BARS_AT - 8, y, bar.label, ' text-anchor="end"') +
+        svgText(BARS_AT - 8, y, bar.label, ' text-anchor="end"') +
           `<rect class="${index === 0 ? 'ours' : 'peer'}" x="${BARS_AT}" y="${y - BAR_HEIGHT + 1}" width="${width}" height="${BAR_HEIGHT}"/>` +
-          text(BARS_AT + width + 6, y, bar.text),
+          svgText(BARS_AT + width + 6, y, bar.text),
       );
     }
   }
@@ -53,7 +53,7 @@ ${shapes.join('\n')}
 `;
 }
 
-function text(x: number, y: number, content: string, attributes = ''): string {
+export function svgText(x: number, y: number, content: string, attributes = ''): string {
   return `<text x="${x}" y="${y}"${attributes}>${escaped(content)}</text>`;
 }
 

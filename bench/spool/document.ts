@@ -1,0 +1,35 @@
+/** Writes the results of the `spool` items into docs/benchmarks.md. */
+import path from 'node:path';
+import { rewriteMarked } from '../peers/documents.ts';
+import { table } from '../report.ts';
+import type { ContestResult } from '../run.ts';
+import { fullNumber } from '../stats.ts';
+
+/** @param heading - The version, the day, the machine and the command. */
+export function writeSpool(
+  root: string,
+  contests: readonly ContestResult[],
+  heading: string,
+): void {
+  const rows = contests.flatMap(({ title, comparisons }) =>
+    comparisons.map(({ baselineName, subject, baseline, ratio }) => [
+      title.replace('embedded, ', ''),
+      baselineName,
+      fullNumber(subject.rate.median),
+      fullNumber(baseline.rate.median),
+      (subject.rate.median / baseline.rate.median).toFixed(2),
+      ratio.min.toFixed(2),
+      ratio.max.toFixed(2),
+    ]),
+  );
+  const head = [
+    'Work',
+    'Peer',
+    'Walrus, records/s',
+    'Peer, records/s',
+    'Times as fast',
+    'In the worst round',
+    'In the best round',
+  ];
+  rewriteMarked(path.join(root, 'docs/benchmarks.md'), 'spool', [heading, table(head, rows)]);
+}
