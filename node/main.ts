@@ -376,7 +376,7 @@ class NodeProcess implements RunningNode, AdminNode {
     else {
       const { storage, metadata } = this.#node.parts;
       if (storage.health.state === 'READ_ONLY') reasons.push(storage.health.error.message);
-      if (awaitsFirstRaise(metadata.metadata, this.#clock.monotonicMs() - this.#registeredMs))
+      if (awaitsFirstRaise(metadata.state, this.#clock.monotonicMs() - this.#registeredMs))
         reasons.push('The new cluster is enabling its features');
     }
     return { isOk: reasons.length === 0, reasons };

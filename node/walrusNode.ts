@@ -247,7 +247,7 @@ export class WalrusNode {
     this.#checkRuns();
     this.#isRegistered = true;
     parts.session.start();
-    this.#starvation.start(() => parts.metadata.metadata.nodes.values());
+    this.#starvation.start(() => parts.metadata.state.nodes.values());
     parts.health.start();
     parts.host.receiver.announce();
     parts.repair.hold(false);
@@ -356,7 +356,7 @@ export class WalrusNode {
       storage,
       clock,
       logger,
-      metadata: () => metadata.metadata,
+      metadata: () => metadata.state,
       sendAck: (address, ack) => this.#sender.sendAck(address, ack),
     });
     const { timing, moves, join, addresses } = this.#options;
@@ -393,11 +393,11 @@ export class WalrusNode {
       metrics: world.metrics,
       buffers: world.buffers,
       sendAppend: (to, header, batches, onReleased) => {
-        const node = metadata.metadata.nodes.get(to.nodeId);
+        const node = metadata.state.nodes.get(to.nodeId);
         if (node) this.#sender.sendAppend(node.peerAddress, header, batches, onReleased);
       },
       sendOpen: (to, open) => {
-        const node = metadata.metadata.nodes.get(to.nodeId);
+        const node = metadata.state.nodes.get(to.nodeId);
         if (node) this.#bundler.send(node.peerAddress, [encodeOpen(open)]);
       },
     });
@@ -425,7 +425,7 @@ export class WalrusNode {
       moves,
     });
     serveReplicas(onceRegistered(rpc, storage), host, metadata);
-    serveBoots({ rpc, identity, raft, metadata: () => metadata.metadata });
+    serveBoots({ rpc, identity, raft, metadata: () => metadata.state });
     rpc.handle(NODE_FACTS, () => nodeFacts({ storage, space, raft }, clock));
     rpc.handle(CLUSTER_INFO, () => ({
       clusterId: this.#peerId,

@@ -112,7 +112,7 @@ async function untilShared(programs: readonly Program[], counts: readonly number
 }
 
 function coordinator(): Machine {
-  const { metadata } = cluster.machines.find(({ parts }) => parts !== null)!.parts!.metadata;
+  const metadata = cluster.machines.find(({ parts }) => parts !== null)!.parts!.metadata.state;
   const id = metadata.coordinators.get(GROUP)?.nodeId;
   return cluster.machines.find(({ nodeId }) => nodeId === id)!;
 }
@@ -124,7 +124,7 @@ beforeEach(async () => {
   await cluster.startAll();
   const isReady = ({ parts }: Machine): boolean =>
     parts?.session.stayingNodeIds.size === 3 &&
-    parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
+    parts.metadata.state.featureLevel === FEATURE_LEVEL_MAX;
   await cluster.runUntil(() => cluster.machines.every(isReady), 60_000);
   writer = newClient(new SimProcess(), 'writer');
   await wait(writer.admin.createTopic({ name: 't', partitions: PARTITIONS }));

@@ -292,7 +292,7 @@ describe('a new metadata leader', () => {
     admins.scenario.cluster.kill(other);
     const { sessions } = heir.parts!.controller;
     jest.spyOn(sessions, 'heard').mockReturnValue(true);
-    sessions.begin(heir.parts!.metadata.metadata, new Set());
+    sessions.begin(heir.parts!.metadata.state, new Set());
     expect(await admins.canRestart(heir, leader)).toMatchObject({ reason: 'MetadataQuorum' });
   });
 });

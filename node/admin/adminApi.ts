@@ -271,7 +271,7 @@ export class AdminApi {
   /** Begins to restore a topic. @throws {WalrusError} As above, and TOPIC_EXISTS. */
   async restoreTopic(body: unknown): Promise<StartedTopicRestore> {
     const request = topicRestoreOf(body);
-    checkRestoreOptions(request, this.#opened().metadata.metadata.featureLevel);
+    checkRestoreOptions(request, this.#opened().metadata.state.featureLevel);
     return await this.#askAboutBackups(RESTORE_TOPIC, request, RESTORE_TOPIC_TIMEOUT_MS);
   }
 
@@ -292,7 +292,7 @@ export class AdminApi {
     request: Request,
     timeoutMs: number,
   ): Promise<Response> {
-    checkLevel('OpenBackup', this.#opened().metadata.metadata.featureLevel);
+    checkLevel('OpenBackup', this.#opened().metadata.state.featureLevel);
     return await this.#askLeader(api, request, timeoutMs);
   }
 
@@ -359,7 +359,7 @@ export class AdminApi {
   async setZone(node: string, body: unknown): Promise<NodeZone> {
     const id = nodeIdOf(node);
     await this.#proposeForNode({ type: 'SetZone', nodeId: id, zone: zoneOf(body) });
-    return { zone: this.#opened().metadata.metadata.nodes.get(id)?.zone ?? '' };
+    return { zone: this.#opened().metadata.state.nodes.get(id)?.zone ?? '' };
   }
 
   async #proposeForNode(command: CommandOf<'SetListenerAddresses' | 'SetZone'>): Promise<void> {

@@ -49,7 +49,7 @@ export async function snapshotOf({
     },
     ledSegments: segments.ledSegmentIds.length,
     replicas: replicaCounts(parts),
-    topics: metadata.metadata.topics.size,
+    topics: metadata.state.topics.size,
     disk: {
       isReadOnly: storage.health.state === 'READ_ONLY',
       ...storage.usage(),
@@ -98,9 +98,9 @@ function clusterCounts(parts: NodeParts, count: ReplicaCount, nowMs: number): Cl
     replication: count.status,
     unavailable,
     mirrors: mirrorTotals(
-      parts.metadata.metadata.topics.values(),
+      parts.metadata.state.topics.values(),
       nowMs,
-      uncopiedTopics(parts.metadata.metadata.missingMirrors, nowMs),
+      uncopiedTopics(parts.metadata.state.missingMirrors, nowMs),
     ),
     disks: diskCounts(up),
     limitUsage: Object.fromEntries(
@@ -117,7 +117,7 @@ function clusterCounts(parts: NodeParts, count: ReplicaCount, nowMs: number): Cl
 }
 
 function oldestTransactionMs({ metadata }: NodeParts, nowMs: number): number {
-  const { unfinished, byId } = metadata.metadata.transactions;
+  const { unfinished, byId } = metadata.state.transactions;
   return [...unfinished]
     .flatMap((id) => transactionsOf(byId.get(id)))
     .reduce((ageMs, { startedAtMs }) => Math.max(ageMs, nowMs - startedAtMs), 0);
@@ -142,7 +142,7 @@ function diskCounts(nodes: readonly MemberStatus[]): ClusterCounts['disks'] {
 function replicaCounts({ storage, metadata }: NodeParts): Record<ReplicaState, number> {
   const counts = { open: 0, recovering: 0, sealed: 0, damaged: 0, quarantined: 0 };
   for (const replica of storage.eachReplica()) {
-    const state = metadata.metadata.segments.get(replica.segmentId)?.state;
+    const state = metadata.state.segments.get(replica.segmentId)?.state;
     if (state === undefined) counts.quarantined += 1;
     else if (replica.damage !== null) counts.damaged += 1;
     else if (state === 'OPEN') counts.open += 1;

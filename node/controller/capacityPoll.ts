@@ -28,8 +28,7 @@ export class CapacityPoll {
 
   pass(): void {
     const { clock, metadata } = this.#options;
-    if (clock.monotonicMs() < this.#nextMs || !supports(metadata.metadata, 'limitsByMemory'))
-      return;
+    if (clock.monotonicMs() < this.#nextMs || !supports(metadata.state, 'limitsByMemory')) return;
     this.#nextMs = clock.monotonicMs() + CAPACITY_INTERVAL_MS;
     void this.#poll().catch(ignored);
   }
@@ -37,7 +36,7 @@ export class CapacityPoll {
   /** A node that does not respond may be the smallest, and must be able to start again. */
   async #poll(): Promise<void> {
     const { rpc, metadata: service } = this.#options;
-    const { metadata } = service;
+    const metadata = service.state;
     const nodes = [...metadata.nodes.values()].filter(
       (node) => registeredDisk(metadata, node) !== undefined,
     );

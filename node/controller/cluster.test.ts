@@ -101,8 +101,8 @@ describe('limits', () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     const first = scenario.segment();
     for (const { parts } of scenario.cluster.machines) {
-      Object.defineProperty(parts!.metadata.metadata.segments, 'size', {
-        get: () => maxSegmentsAt(parts!.metadata.metadata),
+      Object.defineProperty(parts!.metadata.state.segments, 'size', {
+        get: () => maxSegmentsAt(parts!.metadata.state),
       });
     }
     await scenario.write(12);
@@ -268,7 +268,7 @@ describe('disks and nodes', () => {
     await scenario.cluster.runUntil(isWhole, 30_000);
     await scenario.cluster.run(2000);
     expect(victim.parts!.identity.diskId).not.toBe(oldDisk);
-    expect(victim.parts!.metadata.metadata.disks.get(oldDisk)?.state).toBe('LOST');
+    expect(victim.parts!.metadata.state.disks.get(oldDisk)?.state).toBe('LOST');
     expect(scenario.read(victim)).toEqual(values(28));
   });
 
@@ -296,7 +296,7 @@ describe('disks and nodes', () => {
     await scenario.cluster.run(500);
     const leader = scenario.metadataLeader();
     let isDone = false;
-    const { topicId } = leader.parts!.metadata.metadata.topics.get('t')!;
+    const { topicId } = leader.parts!.metadata.state.topics.get('t')!;
     void leader
       .parts!.metadata.propose({ type: 'DeleteTopic', name: 't', topicId })
       .then(() => (isDone = true));
@@ -306,7 +306,7 @@ describe('disks and nodes', () => {
     await scenario.cluster.runUntil(isEmpty, 5000);
     await scenario.cluster.run(1000);
     for (const machine of scenario.cluster.machines) {
-      expect(machine.parts!.metadata.metadata.segments.size).toBe(0);
+      expect(machine.parts!.metadata.state.segments.size).toBe(0);
       expect(machine.parts!.host.segmentIds()).toEqual([]);
     }
     const { storage } = leader.parts!;

@@ -62,7 +62,7 @@ export interface NodeView extends ClusterView {
 
 /** The parts of a node that a view is made from. */
 export interface ViewSources {
-  readonly metadata: { readonly metadata: IndexedMetadata };
+  readonly metadata: { readonly state: IndexedMetadata };
   readonly raft: Pick<RaftNode, 'status'>;
   readonly health: Pick<Health, 'degraded' | 'stalledLinks'>;
   /** What the metadata leader has told this node. */
@@ -81,7 +81,7 @@ export interface ViewSources {
  *   node leads. `Memory`: what any node remembers; no decision may rest on it.
  */
 export function clusterView(sources: ViewSources, from: 'Heartbeats' | 'Memory'): NodeView {
-  const { metadata } = sources.metadata;
+  const metadata = sources.metadata.state;
   const raft = sources.raft.status();
   const { currentTerm, leaderId, configuration } = raft;
   const isFresh = from === 'Heartbeats';

@@ -190,8 +190,7 @@ export class Controller {
       wallMs: () => this.#wallMs(),
       planNext: (segment) => this.#planner.successor(segment),
       freshPlaces: (segment, holders) => this.#planner.freshPlaces(segment, holders),
-      mayStillLead: (segment, index) =>
-        this.sessions.mayStillLead(segment, index, metadata.metadata),
+      mayStillLead: (segment, index) => this.sessions.mayStillLead(segment, index, metadata.state),
       isDegraded: (id) => this.sessions.health.isDegraded(id),
       isGone: (id) => this.#isGone(id),
       withhold: (segment, index) => this.sessions.withhold(segment, index),
@@ -200,7 +199,7 @@ export class Controller {
 
   /** Whether no process listens on a node's port. */
   #isGone(id: NodeId): boolean {
-    const address = this.#options.metadata.metadata.nodes.get(id)?.peerAddress;
+    const address = this.#options.metadata.state.nodes.get(id)?.peerAddress;
     return address !== undefined && this.#options.transport.isRefusing?.(address) === true;
   }
 
@@ -222,7 +221,7 @@ export class Controller {
     const raftPeers = new Set(progress.map(({ id }) => id));
     const { aliveNodeIds, stayingNodeIds } = this.#options.session;
     const draining = [...aliveNodeIds].filter((id) => !stayingNodeIds.has(id));
-    this.sessions.begin(this.#options.metadata.metadata, raftPeers, draining);
+    this.sessions.begin(this.#options.metadata.state, raftPeers, draining);
     this.#recoveries.begin();
     this.#planner.begin();
     this.roller.begin();
@@ -236,7 +235,7 @@ export class Controller {
 
   /** Checks everything once. Starts what needs to be done, and waits for none of it. */
   #pass(): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     for (const node of metadata.nodes.values()) {
       this.sessions.expect(node, metadata);
       if (this.#isGone(node.nodeId)) this.sessions.endGrace(node.nodeId);
@@ -267,7 +266,7 @@ export class Controller {
   async #changeMembership(): Promise<void> {
     if (this.#isChangingMembership) return;
     const { raft, metadata, logger } = this.#options;
-    const change = nextMembershipChange(raft.status(), metadata.metadata, this.sessions);
+    const change = nextMembershipChange(raft.status(), metadata.state, this.sessions);
     if (change === null) return;
     this.#isChangingMembership = true;
     try {
@@ -316,12 +315,12 @@ export class Controller {
     const propose = this.#options.metadata.asLeader();
     const { replacesLostDisk, bootEpoch, bootNonce, sessionTimeoutMs, ...node } = request;
     await this.#knowAll();
-    const earlier = this.#options.metadata.metadata.nodes.get(node.nodeId)?.diskId;
+    const earlier = this.#options.metadata.state.nodes.get(node.nodeId)?.diskId;
     if (replacesLostDisk && earlier !== undefined && earlier !== node.diskId) {
       await propose({ type: 'MarkDiskLost', diskId: earlier });
     }
     await propose({ type: 'RegisterNode', node, bootEpoch, bootNonce, sessionTimeoutMs });
-    this.sessions.expect(node, this.#options.metadata.metadata);
+    this.sessions.expect(node, this.#options.metadata.state);
     void this.#changeMembership();
   }
 

@@ -39,7 +39,7 @@ function levelsOf(world: World, holdMs: number) {
   const clock = new ManualClock();
   const current = { factsOf: world.factsOf };
   // A double: what does not raise the level only reads.
-  const metadata = { metadata: world.metadata } as unknown as MetadataService;
+  const metadata = { state: world.metadata } as unknown as MetadataService;
   const factsOf = (id: NodeId) => current.factsOf(id);
   return { clock, current, levels: new FeatureLevels({ clock, metadata, factsOf, holdMs }) };
 }

@@ -82,7 +82,7 @@ export class FeatureLevels {
 
   /** The command to propose now, or null. Called with every pass of the controller. */
   next(): CommandOf<'RaiseFeatureLevel'> | null {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const raise = possibleRaise(metadata, this.#options.factsOf);
     if (raise === null) this.#readySinceMs = null;
     else this.#readySinceMs ??= this.#options.clock.monotonicMs();
@@ -98,7 +98,7 @@ export class FeatureLevels {
   }
 
   status(): UpgradeStatus {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     return {
       featureLevel: metadata.featureLevel,
       featureLevelMax: FEATURE_LEVEL_MAX,
@@ -110,7 +110,7 @@ export class FeatureLevels {
   /** Raises the level now if every node is ready. @throws {WalrusError} As a proposal. */
   async finish(): Promise<UpgradeStatus> {
     const propose = this.#options.metadata.asLeader();
-    const raise = possibleRaise(this.#options.metadata.metadata, this.#options.factsOf);
+    const raise = possibleRaise(this.#options.metadata.state, this.#options.factsOf);
     if (raise !== null) await propose(raise);
     return this.status();
   }

@@ -61,7 +61,7 @@ test('an idle segment leaves a dead member alone, and fills it once it is back',
 test('1,000 partitions fail over in a few passes', async () => {
   const scenario = await Scenario.startSpread(1000);
   const leader = scenario.metadataLeader();
-  const { recovering, unsealedByLeader } = leader.parts!.metadata.metadata;
+  const { recovering, unsealedByLeader } = leader.parts!.metadata.state;
   const dead = scenario.running().find((each) => each !== leader)!;
   scenario.cluster.kill(dead);
   await scenario.cluster.runUntil(() => recovering.size > 0, 3000);

@@ -40,7 +40,7 @@ async function stage(
   { firstInput, writer }: StageSegmentRequest,
 ): Promise<StageSegmentResponse> {
   const propose = service.asLeader();
-  const { metadata } = service;
+  const metadata = service.state;
   const first = metadata.segments.get(firstInput);
   if (first?.state !== 'SEALED') {
     throw new WalrusError('CONFLICT', `Cannot rewrite segment ${firstInput}: it is gone`);

@@ -40,7 +40,7 @@ export class Rollovers {
 
   async #sealAndOpen(request: CloseSegmentRequest, propose: Propose): Promise<SegmentId> {
     const { segmentId, token, endOffset, digest } = request;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const segment = metadata.segments.get(segmentId);
     if (segment === undefined) {
       throw new WalrusError('SEGMENT_NOT_FOUND', `There is no segment ${segmentId} to close`);

@@ -53,7 +53,7 @@ export class TransactionTimeouts {
   }
 
   #timedOut(nowMs: number): TransactionStep[] {
-    const { byId, unfinished } = this.#options.metadata.metadata.transactions;
+    const { byId, unfinished } = this.#options.metadata.state.transactions;
     const seen = new Map<string, Sighting>();
     const steps: TransactionStep[] = [];
     for (const transactionalId of unfinished) {
@@ -72,7 +72,7 @@ export class TransactionTimeouts {
   }
 
   #expired(): TransactionStep[] {
-    const { byId, unfinished } = this.#options.metadata.metadata.transactions;
+    const { byId, unfinished } = this.#options.metadata.state.transactions;
     const nowMs = byId.size === 0 ? null : this.#options.wallMs();
     if (nowMs === null) return [];
     return [...this.#ids.next(byId, LOOKED_AT_COUNT_MAX)]

@@ -16,7 +16,7 @@ export async function setWantedVoters(
   service: MetadataService,
   metadataVoters: number,
 ): Promise<void> {
-  const { metadata } = service;
+  const metadata = service.state;
   if (metadata.config.metadataVoters === metadataVoters) return;
   const nodes = registeredPlaces(metadata).length;
   if (metadataVoters > nodes) {

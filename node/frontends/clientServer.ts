@@ -164,7 +164,7 @@ export class ClientServer {
   get topicMetrics(): TopicMetricsSource {
     const { parts, traffic } = this.#context;
     return {
-      names: () => parts.metadata.metadata.topics.keys(),
+      names: () => parts.metadata.state.topics.keys(),
       traffic: () => traffic.report(),
       sizes: async () =>
         parts.raft.status().role === 'Leader' ? await this.#backend.sizes.all() : [],
@@ -220,7 +220,7 @@ function contextOf(
     ...options,
     parts,
     quotas,
-    traffic: new TrafficMeter(options.clock, () => parts.metadata.metadata.topics),
+    traffic: new TrafficMeter(options.clock, () => parts.metadata.state.topics),
     budget: new Budget(options.limits.maxNodeInFlightBytes),
     turns: new WorkTurns(options.clock),
     noteBound: (name) => parts.bounds.note(name),

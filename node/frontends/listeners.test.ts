@@ -32,7 +32,7 @@ beforeAll(async () => {
   await cluster.startAll();
   const knowsAll = ({ parts }: Machine): boolean =>
     parts?.session.aliveNodeIds.size === 3 &&
-    parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
+    parts.metadata.state.featureLevel === FEATURE_LEVEL_MAX;
   await cluster.runUntil(() => cluster.machines.every(knowsAll), 10_000);
   for (const machine of cluster.machines) {
     clients.streams.listen(outsideOf(machine), machine.process!, (stream) =>
@@ -40,7 +40,7 @@ beforeAll(async () => {
     );
   }
   for (const machine of cluster.machines.slice(0, 2)) await announce(machine, 'outside');
-  const { lastApplied } = cluster.machines[0]!.parts!.metadata.metadata;
+  const { lastApplied } = cluster.machines[0]!.parts!.metadata.state;
   for (const { parts } of cluster.machines) await wait(parts!.metadata.applied(lastApplied, 5000));
 });
 afterEach(() => expect(cluster.bugs).toEqual([]));
@@ -100,7 +100,7 @@ test.each(LISTENERS)('Kafka clients of %s get its addresses', async (_name, addr
 test('a node that starts keeps what it was told, and forgets listeners that it no longer has', async () => {
   const machine = cluster.machines[2]!;
   const { metadata } = machine.parts!;
-  const stored = () => metadata.metadata.listenerAddresses.get(machine.nodeId);
+  const stored = () => metadata.state.listenerAddresses.get(machine.nodeId);
   const { nodeId } = machine;
   const told = { listener: 'told', address: 'told:1' };
   const addresses = [told, { listener: 'former', address: 'former:1' }];

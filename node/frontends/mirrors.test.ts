@@ -33,8 +33,7 @@ const codeOf = (call: Promise<unknown>) =>
     () => 'ok',
     (error: unknown) => (error as WalrusError).code,
   );
-const metadata = () =>
-  world.cluster.machines.find((each) => each.isRunning)!.parts!.metadata.metadata;
+const metadata = () => world.cluster.machines.find((each) => each.isRunning)!.parts!.metadata.state;
 
 function batchAt(at: number, epoch = -1, value = `v${at}`): Uint8Array {
   const batch = keyedBatch([{ key: 'k', value }]);

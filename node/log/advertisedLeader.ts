@@ -11,7 +11,7 @@ type Liveness = Pick<NodeSession, 'aliveNodeIds' | 'stayingNodeIds'>;
 
 interface NodeView {
   readonly session: Liveness;
-  readonly metadata: { readonly metadata: Metadata };
+  readonly metadata: { readonly state: Metadata };
 }
 
 /**
@@ -22,7 +22,7 @@ export function advertisedLeaderOf(
   segment: SegmentRecord,
   { session, metadata }: NodeView,
 ): NodeId | null {
-  const host = lockHostsOf(metadata.metadata, segment).find(
+  const host = lockHostsOf(metadata.state, segment).find(
     (id) => session.stayingNodeIds.has(id) || session.aliveNodeIds.size === 0,
   );
   return host ?? designatedLeaderOf(segment, session);

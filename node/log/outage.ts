@@ -12,7 +12,7 @@ import { isUnrecoverable } from '../state/loss.ts';
 import type { Metadata, SegmentRecord } from '../state/types.ts';
 
 interface View {
-  readonly metadata: { readonly metadata: Metadata };
+  readonly metadata: { readonly state: Metadata };
   readonly session: Pick<NodeSession, 'aliveNodeIds' | 'damagedNodes'>;
 }
 
@@ -36,7 +36,7 @@ export function isAwaited(
 
 function shortage(
   segment: SegmentRecord,
-  { metadata: { metadata }, session }: View,
+  { metadata: { state: metadata }, session }: View,
   needed: number,
 ): WalrusError | null {
   const { segmentId, ensemble } = segment;

@@ -46,7 +46,7 @@ export class Router {
   }
 
   get metadata(): IndexedMetadata {
-    return this.#parts.metadata.metadata;
+    return this.#parts.metadata.state;
   }
 
   /** The topic as it is known here. */

@@ -101,7 +101,7 @@ export class RaftMetadata implements MetadataService {
     }
   }
 
-  get metadata(): IndexedMetadata {
+  get state(): IndexedMetadata {
     return this.#options.stateMachine.metadata;
   }
 
@@ -122,7 +122,7 @@ export class RaftMetadata implements MetadataService {
   #addressOf(id: ServerId): string | null {
     const heard = this.#attached().heardAddressOf(id);
     if (heard !== null) return heard;
-    const node = this.metadata.nodes.get(nodeId(nodeOfServer(id)));
+    const node = this.state.nodes.get(nodeId(nodeOfServer(id)));
     if (node !== undefined) return node.peerAddress;
     const { configuration } = this.#attached().status();
     const members = [...configuration.voters, ...configuration.learners];
@@ -151,7 +151,7 @@ export class RaftMetadata implements MetadataService {
 
   async propose(command: Command, { isOwn = false } = {}): Promise<ApplyResult> {
     // A node that has just started may not have replayed the log up to the cluster's level.
-    if (levelOf(command.type) > this.metadata.featureLevel) await this.barrier();
+    if (levelOf(command.type) > this.state.featureLevel) await this.barrier();
     const deadlineMs = this.#options.clock.monotonicMs() + PROPOSE_TIMEOUT_MS;
     const bytes = this.#encode(command);
     for (;;) {
@@ -182,7 +182,7 @@ export class RaftMetadata implements MetadataService {
 
   /** @throws {WalrusError} FEATURE_UNAVAILABLE */
   #encode(command: Command): Uint8Array {
-    checkLevel(command.type, this.metadata.featureLevel);
+    checkLevel(command.type, this.state.featureLevel);
     const bytes = encodeCommand(command);
     // Only the partitions of a large topic may take more, up to Raft's limit.
     if (bytes.length <= MAX_COMMAND_BYTES || 'plans' in command) return bytes;
@@ -198,7 +198,7 @@ export class RaftMetadata implements MetadataService {
   ): Promise<LogIndex | null> {
     const { rpc } = this.#options;
     const raft = this.#attached();
-    const serverId = isOwn && supports(this.metadata, 'proposeOwn') ? raft.standing.id : undefined;
+    const serverId = isOwn && supports(this.state, 'proposeOwn') ? raft.standing.id : undefined;
     try {
       if (this.isLeader) return (await raft.propose(command, undefined, serverId)).index;
       const address = this.leaderAddress;

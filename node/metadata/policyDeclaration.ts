@@ -14,7 +14,7 @@ export async function declareOwnPolicies(
   nodeId: NodeId,
   own: Partial<Record<PolicyName, number>>,
 ): Promise<void> {
-  const { metadata } = service;
+  const metadata = service.state;
   if (!supports(metadata, 'nodePolicies') || !metadata.nodes.has(nodeId)) return;
   const values = POLICY_NAMES.flatMap((name) => {
     const value = own[name];

@@ -9,7 +9,7 @@ export type Propose = (command: Command) => Promise<ApplyValue>;
 
 /** The metadata as this node has applied it, and the way to change it. */
 export interface MetadataService {
-  readonly metadata: IndexedMetadata;
+  readonly state: IndexedMetadata;
   /** Whether this node is the Raft leader, as far as it knows. */
   readonly isLeader: boolean;
   /** The metadata leader's peer address; null when none is known. */

@@ -26,7 +26,7 @@ export const PIECE_TIMEOUT_MS = 10_000;
 
 export interface SegmentCopierOptions {
   readonly logger: Logger;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
   readonly rpc: PeerRpc;
   /** Where pieces are kept. */
   readonly buffers: BufferPool;
@@ -122,7 +122,7 @@ export class SegmentCopier {
   ): Read {
     const { metadata, rpc } = this.#options;
     const buffers = new ResponseBuffers(this.#options.buffers);
-    const address = registeredAddress(metadata.metadata, place);
+    const address = registeredAddress(metadata.state, place);
     const { diskId } = place;
     const { maxBytes, onArrival }: PieceRequest = nextPiece?.() ?? { maxBytes: PIECE_BYTES_MAX };
     const request = { segmentId, diskId, from, limit: end, maxBytes };

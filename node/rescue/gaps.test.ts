@@ -34,7 +34,7 @@ async function forcedRecovery(stage: KafkaCluster): Promise<void> {
 async function uncleanSeal(stage: KafkaCluster): Promise<void> {
   const { cluster } = stage;
   const { metadata } = stage.node().parts!;
-  const config = { ...metadata.metadata.config, metadataVoters: 5 };
+  const config = { ...metadata.state.config, metadataVoters: 5 };
   await cluster.settled(metadata.propose({ type: 'SetConfig', config }));
   await cluster.run(10_000);
   const { segmentId, ensemble, leader } = stage.segments()[0]!;

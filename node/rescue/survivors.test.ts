@@ -58,7 +58,7 @@ async function read(stage: KafkaCluster, to: Machine): Promise<number[]> {
 async function expectWhole(stage: KafkaCluster, machine: Machine): Promise<void> {
   await stage.cluster.run(30_000);
   expect(await read(stage, machine)).toEqual(ALL);
-  const { metadata } = machine.parts!.metadata;
+  const metadata = machine.parts!.metadata.state;
   expect([[...metadata.topics.keys()], metadata.underReplicated.size]).toEqual([[TOPIC], 0]);
   const unknown = stage.machines.flatMap(({ parts }) =>
     parts!.host

@@ -35,7 +35,7 @@ const BUGS: Readonly<Record<string, SourceChange>> = {
   },
   'a change of the rules is not noticed': {
     file: 'node/security/authorizer.ts',
-    find: 'this.isOff ? 0 : this.#metadata.metadata.accessVersion',
+    find: 'this.isOff ? 0 : this.#metadata.state.accessVersion',
     replace: '0',
   },
   'a user who is deleted goes on': {
@@ -47,7 +47,7 @@ const BUGS: Readonly<Record<string, SourceChange>> = {
     file: 'node/security/accounts.ts',
     find: '{ name, createdAt: user.createdAt, isRevoked: false }',
     replace: `((source) => ({ name, createdAt: user.createdAt, set isRevoked(_) {},
-      get isRevoked() { return !source.metadata.users.has(name); } }))(this.#source)`,
+      get isRevoked() { return !source.state.users.has(name); } }))(this.#source)`,
   },
 };
 

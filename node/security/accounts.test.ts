@@ -76,7 +76,7 @@ describe('a connection of a deleted user stays shut out', () => {
     const seen = new Set<string>();
     parts!.metadata.onApplied(({ isRestored }) => {
       if (isRestored) seen.add('snapshot');
-      if (!parts!.metadata.metadata.users.has('ann')) seen.add('deletion');
+      if (!parts!.metadata.state.users.has('ann')) seen.add('deletion');
     });
     node.cluster.network.isolate(address);
     await recreate(node);
@@ -149,9 +149,10 @@ test.each([
   metadata.lastApplied = logIndex(1);
   metadata.putUser(ANN);
   const listeners: ((change: MetadataChange) => void)[] = [];
-  const account = new Accounts({ metadata, onApplied: (each) => void listeners.push(each) }).of(
-    'ann',
-  );
+  const account = new Accounts({
+    state: metadata,
+    onApplied: (each) => void listeners.push(each),
+  }).of('ann');
   for (const step of steps.split(' ')) {
     metadata.lastApplied = logIndex(metadata.lastApplied + 1);
     if (step === '+ann') metadata.putUser(ANN);

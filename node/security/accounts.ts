@@ -18,7 +18,7 @@ export interface Account {
   isRevoked: boolean;
 }
 
-type AppliedMetadata = Pick<MetadataService, 'metadata' | 'onApplied'>;
+type AppliedMetadata = Pick<MetadataService, 'state' | 'onApplied'>;
 
 export class Accounts {
   readonly #source: AppliedMetadata;
@@ -28,13 +28,13 @@ export class Accounts {
 
   constructor(source: AppliedMetadata) {
     this.#source = source;
-    this.#seenIndex = source.metadata.lastApplied;
+    this.#seenIndex = source.state.lastApplied;
     source.onApplied((change) => this.#revokeDeleted(change));
   }
 
   /** The account that has this name now; null if there is no such user. */
   of(name: string): Account | null {
-    const user = this.#source.metadata.users.get(name);
+    const user = this.#source.state.users.get(name);
     if (user === undefined) return null;
     const known = this.#accounts.get(name);
     if (known !== undefined) return known;
@@ -44,7 +44,7 @@ export class Accounts {
   }
 
   #revokeDeleted({ index, isRestored }: MetadataChange): void {
-    const { users, accessRemovedAt } = this.#source.metadata;
+    const { users, accessRemovedAt } = this.#source.state;
     const seenIndex = this.#seenIndex;
     this.#seenIndex = index;
     if (accessRemovedAt <= seenIndex) return;

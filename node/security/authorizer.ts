@@ -101,7 +101,7 @@ export class Authorizer {
 
   /** What users may do is the same while this is. */
   get version(): number {
-    return this.isOff ? 0 : this.#metadata.metadata.accessVersion;
+    return this.isOff ? 0 : this.#metadata.state.accessVersion;
   }
 
   /** What the caller may not do of all that a request needs. */
@@ -121,7 +121,7 @@ export class Authorizer {
     const { user, address } = caller;
     this.audit.record({ event: 'refusal', user, address, outcome, what, on: showNeeds(missing) });
     if (!isRefused) return null;
-    const { rules } = this.#metadata.metadata;
+    const { rules } = this.#metadata.state;
     const isDenied = missing.some((need) => rules.denies(caller, need, this.semantics));
     return notAuthorized(caller, missing, isDenied ? DENIED_ADVICE : rulesFor(user, missing));
   }
@@ -134,18 +134,18 @@ export class Authorizer {
   /** Why an ACL or a quota for this name would match nobody; null if it can match. */
   whyUnmatched(name: string): string | null {
     const issuers = this.#issuerNames;
-    if (this.#metadata.metadata.users.has(name)) return null;
+    if (this.#metadata.state.users.has(name)) return null;
     const prefixes = issuers.flatMap((issuer) => [`${issuer}:`, groupPrincipal(issuer, '')]);
     if (prefixes.some((prefix) => name.startsWith(prefix))) return null;
     // ACLs may be prepared before single sign-on is turned on.
     if (issuers.length === 0 || !isGroupPrincipal(name))
-      return principalAdvice(name) ?? formAdvice(this.#metadata.metadata, name);
+      return principalAdvice(name) ?? formAdvice(this.#metadata.state, name);
     return `The issuer in Group:ISSUER:NAME must be one of oidcIssuers: ${issuers.join(', ')}`;
   }
 
   #allows(caller: Caller, access: Access): boolean {
     const { user, account } = caller;
-    const { metadata } = this.#metadata;
+    const metadata = this.#metadata.state;
     if (account?.isRevoked === true) return false;
     if (this.#superUsers.has(user) || isAllowed(metadata, caller, access, this.semantics))
       return true;

@@ -16,7 +16,7 @@ export function keepFormsDeclared(context: ServerContext, forms: readonly NameFo
   const value = bitsOfForms(forms);
   let isProposing = false;
   const check = (): void => {
-    const { metadata } = service;
+    const metadata = service.state;
     if (isProposing || declaredForms(metadata, nodeId) === value) return;
     if (!supports(metadata, 'nodePolicies') || !metadata.nodes.has(nodeId)) return;
     isProposing = true;

@@ -56,7 +56,7 @@ export class Passwords {
 
   /** Whether there is such a user. No client may find that out. */
   hasUser(userName: string): boolean {
-    return userOf(this.#metadata.metadata, userName) !== undefined;
+    return userOf(this.#metadata.state, userName) !== undefined;
   }
 
   /** Waits until this node knows all earlier changes of users. @returns false if it does not. */
@@ -78,7 +78,7 @@ export class Passwords {
 
   /** @param wanted - null for a password that is sent, which either mechanism can check. */
   credentialOf(userName: string, wanted: ScramMechanism | null): Credential {
-    const user = userOf(this.#metadata.metadata, userName);
+    const user = userOf(this.#metadata.state, userName);
     const lacksSha256 = user !== undefined && isAbsent(user.sha256);
     const mechanism = wanted ?? (lacksSha256 ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256');
     const verifier = user?.[SCRAM_MECHANISMS[mechanism].hash];
@@ -101,7 +101,7 @@ export class Passwords {
    * gets. Without users, there is nothing to hide.
    */
   #secret(): Uint8Array {
-    const { users } = this.#metadata.metadata;
+    const { users } = this.#metadata.state;
     let first: string | null = null;
     for (const name of users.keys()) if (first === null || name < first) first = name;
     const user = first === null ? undefined : users.get(first);

@@ -65,7 +65,7 @@ export function securityOf(
         : new Passwords({ math: options.scram, random: options.random, clock, metadata }),
     verifyToken: options?.verifyToken ?? null,
     quotas: new UserQuotas({ clock, metrics, metadata, semantics: authorizer.semantics }),
-    hasCaughtUp: () => isBootRegistered(metadata.metadata, identity),
-    hasUser: (name) => metadata.metadata.users.has(name),
+    hasCaughtUp: () => isBootRegistered(metadata.state, identity),
+    hasUser: (name) => metadata.state.users.has(name),
   };
 }

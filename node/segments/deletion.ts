@@ -50,7 +50,7 @@ export class Deletion {
   #run(): void {
     if (!this.#isStarted || this.#isRunning || this.#isStopped) return;
     const { metadata, diskId, host } = this.#options;
-    const due = segmentsToDelete(metadata.metadata, diskId).slice(0, CONFIRM_COUNT_MAX);
+    const due = segmentsToDelete(metadata.state, diskId).slice(0, CONFIRM_COUNT_MAX);
     if (due.length === 0) return;
     this.#isRunning = true;
     const segmentIds = due.map((segment) => segment.segmentId);

@@ -52,7 +52,7 @@ test('a level that changes every second applies at once, and is logged once', ()
       eachReplica: () => [],
       holdBack: () => undefined,
     },
-    metadata: { metadata: { topics: new Map() } },
+    metadata: { state: { topics: new Map() } },
     marks: { lowBytes: 100, fullBytes: 10 },
   } as unknown as DiskSpaceOptions);
   for (; seconds < 200; seconds += 1) {

@@ -62,7 +62,7 @@ export interface DiskSpaceOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly storage: Pick<StorageEngine, 'usage' | 'problem' | 'eachReplica' | 'holdBack'>;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
   readonly marks: SpaceMarks;
 }
 
@@ -159,7 +159,7 @@ export class DiskSpace {
 
   /** The topics on this disk with the bytes of their blocks, the largest first. */
   #fillers(): readonly Filler[] {
-    const { segments } = this.#options.metadata.metadata;
+    const { segments } = this.#options.metadata.state;
     const bytesOf = new Map<string, number>();
     for (const { segmentId, sizeBytes } of this.#options.storage.eachReplica()) {
       const topic = segments.get(segmentId)?.topic;

@@ -48,7 +48,7 @@ function start(answers: readonly string[]) {
     handle: () => undefined,
   };
   const metadata: MetadataService = {
-    metadata: new MutableMetadata(),
+    state: new MutableMetadata(),
     isLeader: false,
     get leaderAddress() {
       return world.leaderAddress;

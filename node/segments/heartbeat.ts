@@ -247,12 +247,12 @@ export class Heartbeat implements NodeSession {
   async #checkRefusal(): Promise<void> {
     const { metadata } = this.#options;
     const { nodeId, diskId, bootEpoch } = this.#options.describe();
-    const { leavingNodes, nodes } = metadata.metadata;
+    const { leavingNodes, nodes } = metadata.state;
     if (leavingNodes.has(nodeId) || !nodes.has(nodeId)) await this.#checkRemoval();
     if (this.#isStopped) return;
     await metadata.barrier();
-    const node = metadata.metadata.nodes.get(nodeId);
-    const disk = metadata.metadata.disks.get(diskId);
+    const node = metadata.state.nodes.get(nodeId);
+    const disk = metadata.state.disks.get(diskId);
     const isSame =
       node?.diskId === diskId && disk?.bootEpoch === bootEpoch && disk.state === 'REGISTERED';
     if (isSame) return;

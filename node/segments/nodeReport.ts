@@ -41,7 +41,7 @@ export function nodeReport(reporter: Reporter, isDraining: boolean): HeartbeatRe
     isDiskFull: space.level === 'Full',
     usedBytes: usage.usedBytes,
     isDraining,
-    damagedSegmentIds: mostUrgent(storage.damaged(), metadata.metadata),
+    damagedSegmentIds: mostUrgent(storage.damaged(), metadata.state),
     incompleteCopies: repair.incomplete().size,
     isCatchingUp: repair.isCatchingUp(),
     behindNodeIds: segments.takeBehindNodeIds(),

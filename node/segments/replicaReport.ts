@@ -12,13 +12,13 @@ import type { Reporter } from './nodeReport.ts';
 export function* replicaReport(reporter: Omit<Reporter, 'raft' | 'space'>): Sliced<ReplicaReport> {
   const { identity, storage, metadata, segments, repair } = reporter;
   const { nodeId, diskId, bootEpoch } = identity;
-  const appliedIndex = metadata.metadata.lastApplied;
+  const appliedIndex = metadata.state.lastApplied;
   const { hasChecked } = repair;
   const followers = segments.leaders().flatMap(trailingFollowers);
   const sealed: Shortfall[] = [];
   const unlisted: SegmentId[] = [];
   yield* visitEach(repair.incomplete(), (segmentId) => {
-    const segment = metadata.metadata.segments.get(segmentId);
+    const segment = metadata.state.segments.get(segmentId);
     if (segment?.state !== 'SEALED' || segment.endOffset === null) return;
     const tail = storage.replica(segmentId)?.tail ?? segment.baseOffset;
     const end = segment.endOffset;

@@ -89,7 +89,7 @@ class ReplicaService {
         `A request for disk ${diskId} reached the wrong one: ${here}`,
       );
     }
-    const segment = this.#metadata.metadata.segments.get(segmentId);
+    const segment = this.#metadata.state.segments.get(segmentId);
     if (segment === undefined) {
       throw new WalrusError(
         'SEGMENT_NOT_FOUND',
@@ -111,7 +111,7 @@ class ReplicaService {
    * the producers (ADR 0111).
    */
   sizeOf(segmentId: SegmentId): SegmentSizesResponse['sizes'] {
-    const segment = this.#metadata.metadata.segments.get(segmentId);
+    const segment = this.#metadata.state.segments.get(segmentId);
     if (segment?.state !== 'SEALED' || segment.endOffset === null) return [];
     const replica = this.#host.replica(segmentId);
     if (segment.endOffset === segment.baseOffset) {
@@ -129,7 +129,7 @@ class ReplicaService {
 
   /** The bytes below the high watermark: a seal may still cut off the rest. */
   committedSizeOf(segmentId: SegmentId): SegmentSizesResponse['sizes'] {
-    const segment = this.#metadata.metadata.segments.get(segmentId);
+    const segment = this.#metadata.state.segments.get(segmentId);
     const replica = this.#host.replica(segmentId);
     if (segment === undefined || replica === undefined) return [];
     try {
@@ -168,7 +168,7 @@ class ReplicaService {
 
   async copy(request: CopySegmentRequest): Promise<CopySegmentResponse> {
     const { segmentId, endOffset } = request;
-    if (this.#metadata.metadata.segments.has(segmentId)) this.segmentFor(request);
+    if (this.#metadata.state.segments.has(segmentId)) this.segmentFor(request);
     const durableTail = this.#host.takesCopy(segmentId)
       ? this.#host.copy(segmentId, request)
       : await this.#copyOnceNamed(request);

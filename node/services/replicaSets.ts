@@ -34,7 +34,7 @@ export function replicaSetSources({
   // A node that has just started has not heard who is alive.
   const isUp = (id: NodeId): boolean =>
     aliveNodeIds.has(id) || aliveNodeIds.size === 0 || id === parts.self.nodeId;
-  return { clock, metadata: parts.metadata.metadata, isUp };
+  return { clock, metadata: parts.metadata.state, isUp };
 }
 
 /** Whether a segment lacks a replica now. Its record only says whether it was given too few. */

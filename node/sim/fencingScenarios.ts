@@ -94,7 +94,7 @@ function letFenceThrough(stage: Stage, { leader, segment }: Cast, metadata: Mach
   const service = metadata.parts?.metadata;
   let isOpen = false;
   service?.onApplied(() => {
-    if (isOpen || service.metadata.segments.get(segment.segmentId)?.state !== 'RECOVERING') return;
+    if (isOpen || service.state.segments.get(segment.segmentId)?.state !== 'RECOVERING') return;
     isOpen = true;
     network.heal(metadata.address, leader.address);
     stage.later(0, () => {

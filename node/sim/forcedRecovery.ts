@@ -268,7 +268,7 @@ class RecoveryRun {
     const { cluster } = this.#world;
     const isRestored = ({ isServing, parts }: Machine): boolean => {
       if (!isServing || parts === null) return false;
-      const { metadata } = parts.metadata;
+      const metadata = parts.metadata.state;
       if (metadata.underReplicated.size + metadata.recovering.size > 0) return false;
       return parts.raft.status().configuration.voters.length === votersWanted(metadata);
     };
@@ -362,7 +362,7 @@ function drawFates({ machines }: SimCluster, survivor: Machine, random: Random) 
 }
 
 function metadataOn({ parts }: Machine): IndexedMetadata {
-  return assertDefined(parts, 'The machine runs').metadata.metadata;
+  return assertDefined(parts, 'The machine runs').metadata.state;
 }
 
 function partitionsOf(topic: string, length: number): SimPartition[] {

@@ -165,7 +165,7 @@ export class GroupUser {
   /** Acts as a node that found the group idle long ago, and whose proposal arrives only now. */
   #proposeExpiry(): void {
     const { parts, isServing } = pick(this.#random, this.#options.cluster.machines);
-    if (parts === null || !isServing || !parts.metadata.metadata.groupRecords.has(SHARING_GROUP))
+    if (parts === null || !isServing || !parts.metadata.state.groupRecords.has(SHARING_GROUP))
       return;
     parts.metadata
       .propose({ type: 'ExpireGroups', groups: [SHARING_GROUP], unchangedSince: logIndex(0) })

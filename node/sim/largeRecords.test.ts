@@ -71,11 +71,11 @@ testInFull(
       } as const;
       await cluster.settled(clientOf(at % 4).call(APIS.Produce, request));
     }
-    const first = [...cluster.machines[0]!.parts!.metadata.metadata.segments.values()][0]!;
+    const first = [...cluster.machines[0]!.parts!.metadata.state.segments.values()][0]!;
     const leader = cluster.machines[first.leader.nodeId - 1]!;
     cluster.kill(leader);
     const other = cluster.machines.find((machine) => machine !== leader)!;
-    const segment = () => other.parts!.metadata.metadata.segments.get(first.segmentId)!;
+    const segment = () => other.parts!.metadata.state.segments.get(first.segmentId)!;
     await cluster.runUntil(() => segment().state === 'SEALED', 20_000);
     cluster.start(leader);
     await cluster.runUntil(() => firstBadCopy(cluster) === null, 30_000);

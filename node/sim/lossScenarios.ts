@@ -15,7 +15,7 @@ export function mistakenLoss(stage: Stage): number | null {
   const leader = metadataLeader(cluster);
   if (!leader?.parts) return null;
   const { rpc, metadata } = leader.parts;
-  const elsewhere = [...metadata.metadata.segments.values()].filter(
+  const elsewhere = [...metadata.state.segments.values()].filter(
     ({ state, ensemble }) =>
       state === 'SEALED' && ensemble.every(({ nodeId }) => nodeId !== leader.nodeId),
   );

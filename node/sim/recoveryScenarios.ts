@@ -233,7 +233,7 @@ function isCountedOn(cluster: SimCluster, { nodeId, parts }: Machine): boolean {
   if (parts === null) return false;
   const { role, lastApplied, commitIndex } = parts.raft.status();
   if (role === 'Leader') return lastApplied < commitIndex;
-  const known = parts.metadata.metadata.segments;
+  const known = parts.metadata.state.segments;
   return [...(metadataOf(cluster)?.segments.values() ?? [])].some(
     ({ segmentId, state, leader }) =>
       state === 'OPEN' && leader.nodeId === nodeId && !known.has(segmentId),

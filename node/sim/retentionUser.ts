@@ -71,7 +71,7 @@ export class RetentionUser {
   watch({ metadata }: NodeParts): void {
     metadata.onApplied(() => {
       const { topic, partition } = PARTITION;
-      const start = partitionRecord(metadata.metadata, topic, partition)?.logStartOffset ?? 0;
+      const start = partitionRecord(metadata.state, topic, partition)?.logStartOffset ?? 0;
       if (start <= (this.#starts.at(-1)?.offset ?? 0)) return;
       this.#starts.push({ offset: start, atMs: this.#options.cluster.scheduler.nowMs });
     });
@@ -94,7 +94,7 @@ export class RetentionUser {
   async #alter(changes: TopicSettingChanges): Promise<void> {
     const { cluster, random } = this.#options;
     const { parts } = pick(random, cluster.machines);
-    const topic = parts?.metadata.metadata.topics.get(PARTITION.topic);
+    const topic = parts?.metadata.state.topics.get(PARTITION.topic);
     if (parts === null || topic === undefined) {
       await this.#sleep(RETRY_MS);
       await this.#alter(changes);

@@ -147,7 +147,7 @@ describe('binary clients of a cluster', () => {
     await at.wait(clients[0]!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
     for (let value = 0; value < 15; value += 1) await produceAll(at, clients[0]!, [value]);
     await at.cluster.run(1000);
-    const { segments } = at.machines[0]!.parts!.metadata.metadata;
+    const { segments } = at.machines[0]!.parts!.metadata.state;
     const sealed = [...segments.values()].find(({ state }) => state === 'SEALED')!;
     const holders = sealed.ensemble.map(({ nodeId }) => at.machines[nodeId - 1]!);
     const damage = (whole: Machine): void => {
@@ -369,7 +369,7 @@ describe('binary clients of a cluster', () => {
     for (let value = 0; value < 15; value += 1) await produceAll(at, one, [value]);
     await at.cluster.run(1000);
     for (const { parts } of at.machines) parts!.scrub.stop(); // or it may be the first to find it
-    const { segments } = at.machines[0]!.parts!.metadata.metadata;
+    const { segments } = at.machines[0]!.parts!.metadata.state;
     const { segmentId } = [...segments.values()].find(({ state }) => state === 'SEALED')!;
     const verify = (machine: Machine, from = 0) => {
       const { diskId } = machine.parts!.self;
@@ -484,7 +484,7 @@ describe('binary clients of a cluster', () => {
     const limits = { maxConnectionInFlightBytes: 256 * 1024, maxFrameBytes: 128 * 1024 };
     const at = await world({ nodeCount: 1, limits });
     const [machine] = at.machines;
-    const { metadata } = machine!.parts!.metadata;
+    const metadata = machine!.parts!.metadata.state;
     const rules = metadata as unknown as Pick<MutableMetadata, 'addRule'>; // what it is
     const rule = { resource: 'topic', pattern: 'literal', name: 'a'.repeat(200) } as const;
     for (let i = 0; i < 400; i += 1) {

@@ -61,7 +61,7 @@ async function drain(client: SimTextClient, topic: string): Promise<string[]> {
 }
 
 function leaderOf({ machines }: World, topic: string): Machine {
-  const metadata = machines.find((machine) => machine.isServing)?.parts?.metadata.metadata;
+  const metadata = machines.find((machine) => machine.isServing)?.parts?.metadata.state;
   const id = metadata?.topics.get(topic)?.partitions[0]?.segments.at(-1);
   const nodeId = id === undefined ? undefined : metadata?.segments.get(id)?.leader.nodeId;
   const found = machines.find((machine) => machine.nodeId === nodeId);

@@ -29,7 +29,7 @@ test('three nodes form a cluster with three metadata voters', async () => {
     console.log(lines.slice(-60).join('\n'));
     throw error;
   }
-  const nodes = cluster.machines.map((machine) => machine.parts?.metadata.metadata.nodes.size);
+  const nodes = cluster.machines.map((machine) => machine.parts?.metadata.state.nodes.size);
   expect(nodes).toEqual([3, 3, 3]);
 });
 

@@ -133,7 +133,7 @@ describe('a node that awaits its cluster', () => {
     expect(await ask(cluster, second, diskOf(second))).toBe('AlreadyBootstrapped');
     await cluster.runUntil(() => second.isServing, 10_000);
     expect(second.disk.exists('cluster-creator')).toBe(false);
-    expect(second.parts?.metadata.metadata.nodes.size).toBe(3);
+    expect(second.parts?.metadata.state.nodes.size).toBe(3);
     expect(second.nodeId).toBe(nodeId(2));
   });
 });

@@ -123,7 +123,7 @@ export async function beginByOperator(
   await cluster.run(BEGINNING_MS);
   await cluster.runUntil(() => cluster.machines.every(({ isServing }) => isServing), withinMs);
   for (const { nodeId, parts } of cluster.machines) {
-    const found = parts?.metadata.metadata.clusterId;
+    const found = parts?.metadata.state.clusterId;
     if (found === clusterId) continue;
     throw new Violation('OneCluster', `node ${nodeId} serves a cluster with the id "${found}"`);
   }

@@ -18,7 +18,7 @@ async function start() {
   await cluster.run(3000);
   await cluster.settled(clients.text(cluster.machines[0]!).ask(`REGISTER ${TOPIC}`));
   await cluster.run(100);
-  const [segment] = cluster.machines[0]!.parts!.metadata.metadata.segments.values();
+  const [segment] = cluster.machines[0]!.parts!.metadata.state.segments.values();
   const writer = clients.text(cluster.machines[segment!.leader.nodeId - 1]!);
   const tails = (): number[] =>
     cluster.machines.map(({ parts }) => parts!.host.replica(segment!.segmentId)!.tail);

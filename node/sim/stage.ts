@@ -53,7 +53,7 @@ export function termOf(machine: Machine): number {
 
 /** The metadata of the metadata leader. */
 export function metadataOf(cluster: SimCluster): Metadata | undefined {
-  return metadataLeader(cluster)?.parts?.metadata.metadata;
+  return metadataLeader(cluster)?.parts?.metadata.state;
 }
 
 /** Whether the metadata has a majority while some machines are away. */

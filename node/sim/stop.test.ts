@@ -72,7 +72,7 @@ test('a node that stops answers what is under way over an election, however slow
   const made = topics.flatMap((topic) => [`REGISTER ${topic}`, `PUT ${topic} early`]);
   await cluster.settled(Promise.all(made.map((command) => maker.ask(command))));
   await cluster.run(1000);
-  const { metadata } = leader.parts!.metadata;
+  const metadata = leader.parts!.metadata.state;
   const segments = topics.map((topic) => unsealedSegment(metadata, topic, 0)!);
   const segment = segments.find(({ leader: { nodeId } }) => nodeId !== leader.nodeId)!;
   const machine = cluster.machines[segment.leader.nodeId - 1]!;

@@ -32,7 +32,7 @@ class World {
   }
 
   get level(): number {
-    return this.cluster.machines[0]?.parts?.metadata.metadata.featureLevel ?? 0;
+    return this.cluster.machines[0]?.parts?.metadata.state.featureLevel ?? 0;
   }
 
   async wait<T>(promise: Promise<T>): Promise<T> {

@@ -77,7 +77,7 @@ export function beginEarlier(cluster: SimCluster): void {
 
 /** A cluster without topics gets there by itself, and one that is upgraded after a moment. */
 export async function reachLevel(cluster: SimCluster): Promise<void> {
-  const levelOf = ({ parts }: Machine): number => parts?.metadata.metadata.featureLevel ?? 0;
+  const levelOf = ({ parts }: Machine): number => parts?.metadata.state.featureLevel ?? 0;
   const isReached = (): boolean =>
     cluster.machines.every((machine) => levelOf(machine) === FEATURE_LEVEL_MAX);
   await cluster.runUntil(isReached, LEVEL_MS_MAX);

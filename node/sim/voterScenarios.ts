@@ -200,7 +200,7 @@ export function changeVoters(stage: Stage): number | null {
   if (!cluster.machines.every(({ isServing }) => isServing)) return null;
   const { length } = raft.status().configuration.voters;
   // Another change is in progress.
-  if (length !== metadata.metadata.config.metadataVoters) return null;
+  if (length !== metadata.state.config.metadataVoters) return null;
   const wanted = length === 3 ? 5 : 3;
   setWantedVoters(metadata, wanted).catch((error: unknown) => {
     if (!isWalrusError(error)) cluster.bugs.push(error);
@@ -210,7 +210,7 @@ export function changeVoters(stage: Stage): number | null {
       powerFail(stage, shuffled(stage.random, cluster.machines).slice(0, 2), 2000);
     });
   } else {
-    const isWanted = (): boolean => metadata.metadata.config.metadataVoters === wanted;
+    const isWanted = (): boolean => metadata.state.config.metadataVoters === wanted;
     whenTrue(stage, isWanted, () => killTwoOfFive(stage, leader), ELECTION_POLL_MS);
   }
   return CHANGE_VOTERS_MS;

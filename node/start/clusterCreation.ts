@@ -16,7 +16,7 @@ export async function createCluster(
   const isAuto = wanted.metadataVoters === AUTO_VOTERS;
   const config = isAuto ? { ...wanted, metadataVoters: AUTO_VOTERS_MAX } : wanted;
   // After a crash, or after others have joined, a repeat finds that this is already done.
-  while (metadata.metadata.clusterId === '') {
+  while (metadata.state.clusterId === '') {
     try {
       await metadata.propose({ type: 'Bootstrap', clusterId: identity.clusterId, config });
     } catch (error) {
@@ -28,15 +28,15 @@ export async function createCluster(
       await pause();
     }
   }
-  if (isAuto && metadata.metadata.nodes.size === 0) setAutoVotersLater(metadata, logger);
+  if (isAuto && metadata.state.nodes.size === 0) setAutoVotersLater(metadata, logger);
 }
 
 /** A cluster begins at feature level 1, which knows only fixed numbers. */
 function setAutoVotersLater(service: MetadataService, logger: Logger): void {
-  const initial = service.metadata.config;
+  const initial = service.state.config;
   let isProposed = false;
   service.onApplied(() => {
-    const { featureLevel, config } = service.metadata;
+    const { featureLevel, config } = service.state;
     if (isProposed || config !== initial || !supports({ featureLevel }, 'autoVoters')) return;
     isProposed = true;
     service

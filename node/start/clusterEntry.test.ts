@@ -92,7 +92,7 @@ test('the question at the last moment is no reason to end', async () => {
 const LEADERLESS = {
   metadata: {
     leaderAddress: null,
-    metadata: { nodes: new Map(), disks: new Map() },
+    state: { nodes: new Map(), disks: new Map() },
   } as unknown as MetadataService, // it is asked nothing else
   identity: { nodeId: 1, diskId: 'd', bootEpoch: 1, bootNonce: '' } as DiskIdentity,
   admission: { isAdmitted: true, over: Promise.resolve() },

@@ -232,7 +232,7 @@ export class ClusterEntry {
     const { host = '', clock, logger } = this.#options;
     const { metadata: service, identity } = registrant;
     const { nodeId, diskId, bootEpoch } = identity;
-    const { hosts, featureLevel } = service.metadata;
+    const { hosts, featureLevel } = service.state;
     if (this.#isStopped || (hosts.get(nodeId) ?? '') === host) return;
     try {
       if (supports({ featureLevel }, 'hostLabels')) {
@@ -247,9 +247,9 @@ export class ClusterEntry {
   }
 
   #isKnown({ metadata, identity }: Registrant): boolean {
-    const node = metadata.metadata.nodes.get(identity.nodeId);
+    const node = metadata.state.nodes.get(identity.nodeId);
     return (
-      isBootRegistered(metadata.metadata, identity) &&
+      isBootRegistered(metadata.state, identity) &&
       node?.peerAddress === this.#options.addresses.peer
     );
   }
@@ -260,7 +260,7 @@ export class ClusterEntry {
    */
   async confirm(registrant: Pick<Registrant, 'metadata' | 'identity'>): Promise<void> {
     const { metadata } = registrant;
-    const address = metadata.leaderAddress ?? (await this.#reachableLeader(metadata.metadata));
+    const address = metadata.leaderAddress ?? (await this.#reachableLeader(metadata.state));
     await this.#registerAt(address, registrant.identity, false);
   }
 

@@ -59,7 +59,7 @@ export class GenerationWatch {
   /** A recovered node contacts those that have not joined it: they may not know its address. */
   start(): void {
     const { clock, generation, node } = this.#options;
-    const metadata = node().parts?.metadata.metadata;
+    const metadata = node().parts?.metadata.state;
     if (generation.number === 0 || metadata === undefined) return;
     for (const each of metadata.nodes.values()) {
       if (registeredDisk(metadata, each) === undefined) void this.#contact(each.peerAddress);
@@ -79,7 +79,7 @@ export class GenerationWatch {
   standing(): GenerationStanding {
     const { parts } = this.#options.node();
     if (parts === null) return { hasQuorum: false, hasMostNodes: false };
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const hasMostNodes = 2 * registeredPlaces(metadata).length > metadata.nodes.size;
     return { hasQuorum: parts.session.isFresh, hasMostNodes };
   }

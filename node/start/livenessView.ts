@@ -12,7 +12,7 @@ export interface LivenessView {
 
 /** Reads the view from the node's own state, without a request. */
 export function livenessViewOf({ self, session, raft, metadata }: NodeParts): LivenessView {
-  const listeners = metadata.metadata.listenerAddresses.get(self.nodeId) ?? [];
+  const listeners = metadata.state.listenerAddresses.get(self.nodeId) ?? [];
   return {
     alive: session.isFresh ? [...session.aliveNodeIds] : [],
     voters: raft.status().configuration.voters.map(({ id }) => nodeOfServer(id)),

@@ -34,7 +34,7 @@ export async function announceListeners(own: OwnListeners, world: World): Promis
   const { clock, logger, metadata } = world;
   const { nodeId } = own;
   for (let lastWhy = ''; ;) {
-    const stored = metadata.metadata.listenerAddresses.get(nodeId) ?? [];
+    const stored = metadata.state.listenerAddresses.get(nodeId) ?? [];
     const addresses = addressesOf(own, stored);
     if (isSame(stored, addresses)) return;
     const why = await problemOf(

@@ -58,7 +58,7 @@ interface Found {
  */
 export async function restoreReplicas(parts: NodeParts, world: RestoreWorld): Promise<void> {
   const running = new ReplicaRestore(parts, world).run();
-  if (supports(parts.metadata.metadata, 'returningDisks')) {
+  if (supports(parts.metadata.state, 'returningDisks')) {
     await running;
     return;
   }
@@ -78,8 +78,8 @@ class ReplicaRestore {
     this.#world = world;
   }
 
-  get #metadata(): NodeParts['metadata']['metadata'] {
-    return this.#parts.metadata.metadata;
+  get #metadata(): NodeParts['metadata']['state'] {
+    return this.#parts.metadata.state;
   }
 
   async run(): Promise<void> {

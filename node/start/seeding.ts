@@ -61,7 +61,7 @@ export class Seeding {
       isEmpty: this.#isUndecided,
       flags: foundingFlagsOf(this.#options),
       clusterId: identity?.clusterId ?? '',
-      originId: metadata?.metadata.tiering.ancestors.at(-1)?.clusterId ?? '',
+      originId: metadata?.state.tiering.ancestors.at(-1)?.clusterId ?? '',
       hasLeader: typeof metadata?.leaderAddress === 'string',
     };
   }

@@ -190,7 +190,7 @@ test('a count that takes long is unknown at first, and stands only until a disk 
   const down = new Set([1]);
   const census = new Census({
     rpc: parts!.rpc,
-    metadata: { metadata: new World(3, 1000).state },
+    metadata: { state: new World(3, 1000).state },
     sessions: { beatOf: () => null, isAlive: (id) => !down.has(id), isStuck: () => false },
     clock: {
       monotonicMs: () => clock!.monotonicMs(),

@@ -31,7 +31,7 @@ const CATCH_UP_POLL_MS = 100;
 const RATE_WINDOW_MS = 120_000;
 
 export interface CensusOptions extends ReportPollOptions {
-  readonly metadata: { readonly metadata: IndexedMetadata };
+  readonly metadata: { readonly state: IndexedMetadata };
 }
 
 interface Finished {
@@ -122,7 +122,7 @@ export class Census {
   }
 
   get #metadata(): IndexedMetadata {
-    return this.#options.metadata.metadata;
+    return this.#options.metadata.state;
   }
 
   #evidence(appliedIndexMin = 0): CensusEvidence {

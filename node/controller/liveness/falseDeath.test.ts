@@ -14,7 +14,7 @@ import { Scenario } from '../testing/scenario.ts';
 const PARTITION_COUNT = 9;
 
 function openSegments(machine: Machine): readonly SegmentRecord[] {
-  const { segments } = machine.parts!.metadata.metadata;
+  const { segments } = machine.parts!.metadata.state;
   return [...segments.values()].filter(({ state }) => state === 'OPEN');
 }
 
@@ -23,7 +23,7 @@ function openSegments(machine: Machine): readonly SegmentRecord[] {
  * sealed.
  */
 function expectUntouched(scenario: Scenario, before: readonly SegmentRecord[]): void {
-  const { segments } = scenario.metadataLeader().parts!.metadata.metadata;
+  const { segments } = scenario.metadataLeader().parts!.metadata.state;
   const now = before.map(({ segmentId, leader }) => {
     const { state, epoch } = segments.get(segmentId)!;
     return { segmentId, leader: leader.nodeId, state, epoch };
@@ -90,7 +90,7 @@ describe('an election', () => {
     const killed = await killLeader(scenario);
     const own = ledBy(before, killed);
     expect(own).not.toEqual([]);
-    const { segments } = scenario.metadataLeader().parts!.metadata.metadata;
+    const { segments } = scenario.metadataLeader().parts!.metadata.state;
     const isOver = (): boolean => own.every(({ segmentId }) => segments.get(segmentId)!.epoch > 0);
     await scenario.cluster.runUntil(isOver, SILENT_MS);
   });
@@ -163,7 +163,7 @@ test('who is back keeps the segments whose recovery has not begun', async () => 
   const stalled = scenario.running().find((machine) => machine !== leader)!;
   const own = ledBy(openSegments(leader), stalled);
   expect(own.length).toBeGreaterThan(RECOVERY_COUNT_MAX);
-  const { segments } = leader.parts!.metadata.metadata;
+  const { segments } = leader.parts!.metadata.state;
   const recovered = () => own.filter(({ segmentId }) => segments.get(segmentId)!.epoch > 0);
   stalled.process!.pause();
   await scenario.cluster.runUntil(() => recovered().length > 0, 3000);

@@ -13,7 +13,7 @@ import { Scenario } from '../testing/scenario.ts';
 const LATE_MS = 300;
 
 function ledBy(scenario: Scenario, { nodeId }: Machine): readonly SegmentId[] {
-  const { segments } = scenario.metadataLeader().parts!.metadata.metadata;
+  const { segments } = scenario.metadataLeader().parts!.metadata.state;
   return [...segments.values()]
     .filter(({ state, leader }) => state === 'OPEN' && leader.nodeId === nodeId)
     .map(({ segmentId }) => segmentId);
@@ -23,7 +23,7 @@ function ledBy(scenario: Scenario, { nodeId }: Machine): readonly SegmentId[] {
 function isTaken(scenario: Scenario, ids: readonly SegmentId[]): boolean {
   return scenario
     .running()
-    .some(({ parts }) => ids.some((id) => parts!.metadata.metadata.segments.get(id)!.epoch > 0));
+    .some(({ parts }) => ids.some((id) => parts!.metadata.state.segments.get(id)!.epoch > 0));
 }
 
 /** Until the segments are taken from the node, which must not have a lease then. */
@@ -103,7 +103,7 @@ test('a node that is back goes on until it knows that it is replaced', async () 
   cluster.network.faults = { ...cluster.network.faults, ...late, slowTo: node.address };
   for (const release of held.splice(0)) release();
   const statesAt = ({ parts }: Machine): readonly (string | undefined)[] =>
-    ids.map((id) => parts!.metadata.metadata.segments.get(id)?.state);
+    ids.map((id) => parts!.metadata.state.segments.get(id)?.state);
   const isReplaced = (): boolean =>
     scenario.running().some((machine) => statesAt(machine).includes('SEALED'));
   await cluster.runUntil(isReplaced, 6000);

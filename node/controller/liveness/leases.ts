@@ -45,7 +45,7 @@ export class Leases {
     const { metadata, raft, sessions } = this.#options;
     checkLeads(metadata);
     const { currentTerm } = raft.standing;
-    const isRegistered = sessions.heard(beat, metadata.metadata);
+    const isRegistered = sessions.heard(beat, metadata.state);
     if (sessions.isWithheld(beat)) {
       throw new WalrusError(
         'METADATA_UNAVAILABLE',

@@ -66,7 +66,7 @@ describe('segmentToMove()', () => {
 
 /** How many segments that are open each of these nodes leads. */
 function ledBy(scenario: Scenario, nodeIds: readonly NodeId[]): number[] {
-  const { segments } = scenario.metadataLeader().parts!.metadata.metadata;
+  const { segments } = scenario.metadataLeader().parts!.metadata.state;
   const open = [...segments.values()].filter(({ state }) => state === 'OPEN');
   return nodeIds.map((id) => open.filter(({ leader }) => leader.nodeId === id).length);
 }
@@ -115,8 +115,8 @@ describe('leaderships', () => {
     const counts = ledBy(scenario, all);
     expect(counts.reduce((a, b) => a + b)).toBe(PARTITION_COUNT + 1);
     expect(spreadOf(counts)).toBeLessThanOrEqual(2);
-    const before = scenario.metadataLeader().parts!.metadata.metadata.nextSegmentId;
+    const before = scenario.metadataLeader().parts!.metadata.state.nextSegmentId;
     await scenario.cluster.run(60_000);
-    expect(scenario.metadataLeader().parts!.metadata.metadata.nextSegmentId).toBe(before);
+    expect(scenario.metadataLeader().parts!.metadata.state.nextSegmentId).toBe(before);
   });
 });

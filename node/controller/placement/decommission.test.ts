@@ -41,7 +41,7 @@ describe('a node that is decommissioned', () => {
         await cluster.run(500);
       }
       expect(hasLeft(machine)).toBe(true);
-      expect(scenario.metadataLeader().parts!.metadata.metadata.nodes.size).toBe(3);
+      expect(scenario.metadataLeader().parts!.metadata.state.nodes.size).toBe(3);
       expectWhole(scenario);
       // On its old disk it is told the same again.
       cluster.start(machine);
@@ -95,13 +95,13 @@ describe('a node that is decommissioned', () => {
     await setLeaving(scenario, other.nodeId);
     await setLeaving(scenario, other.nodeId, false);
     const { parts } = scenario.metadataLeader();
-    await cluster.runUntil(() => !parts!.metadata.metadata.nodes.has(victim.nodeId), 120_000);
+    await cluster.runUntil(() => !parts!.metadata.state.nodes.has(victim.nodeId), 120_000);
     expectWhole(scenario);
     await cluster.run(1000); // until every member knows that it has left
     cluster.start(victim);
     await cluster.runUntil(() => hasLeft(victim), 10_000);
     expect(other.isServing).toBe(true);
-    expect(parts!.metadata.metadata.nodes.size).toBe(4);
+    expect(parts!.metadata.state.nodes.size).toBe(4);
   });
 });
 

@@ -35,8 +35,8 @@ export async function setLeaving(
   isLeaving: boolean,
 ): Promise<void> {
   const propose = metadata.asLeader();
-  const isNew = isLeaving && !metadata.metadata.leavingNodes.has(nodeId);
-  if (isNew) checkFreeSpace(metadata.metadata, nodeId, spaceOf);
+  const isNew = isLeaving && !metadata.state.leavingNodes.has(nodeId);
+  if (isNew) checkFreeSpace(metadata.state, nodeId, spaceOf);
   try {
     await propose({ type: 'SetLeaving', nodeId, isLeaving, nowMs });
   } catch (error) {

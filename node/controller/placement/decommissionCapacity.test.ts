@@ -26,7 +26,7 @@ async function leave(spaces: readonly Space[]): Promise<boolean> {
   }
   let isProposed = false;
   const metadata = {
-    metadata: cluster.state,
+    state: cluster.state,
     asLeader: () => () => Promise.resolve(void (isProposed = true)),
   } as unknown as MetadataService; // a double: setLeaving() asks nothing else of it
   const spaceOf = (id: number): Space => spaces[id - 1];

@@ -86,7 +86,7 @@ test('a topic that follows the default is raised, and one with a factor is not',
   const fixed = await filled(1);
   // As if it had been created without a factor on one node.
   for (const { parts } of world.cluster.machines) {
-    Object.assign(parts!.metadata.metadata.topics.get(following)!, { requestedFactor: 0 });
+    Object.assign(parts!.metadata.state.topics.get(following)!, { requestedFactor: 0 });
   }
   await world.run(6000);
   expect([following, fixed].map((each) => segmentsOf(each)[0]!.ensemble.length)).toEqual([3, 1]);

@@ -49,7 +49,7 @@ export class FactorChanges {
 
   pass(): void {
     if (this.#isBusy) return;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { replicas } = defaultReplication(metadata);
     const topics = [...this.#topics.next(metadata.topics, TOPIC_COUNT_MAX)].filter(
       ({ requestedFactor, replication }) =>
@@ -74,7 +74,7 @@ export class FactorChanges {
         logger.log('info', 'a topic follows the default replication factor', { topic: name });
       }
       for (const id of ids) {
-        const segment = metadata.metadata.segments.get(id);
+        const segment = metadata.state.segments.get(id);
         if (segment?.state === 'SEALED') await this.#trim(segment, propose);
       }
     } catch (error) {
@@ -87,7 +87,7 @@ export class FactorChanges {
   /** Keeps the best placed replicas among those that are whole. */
   async #trim(segment: SegmentRecord, propose: Propose): Promise<void> {
     const { metadata, candidates } = this.#options;
-    const { replicas: wanted } = replicationOf(metadata.metadata, segment);
+    const { replicas: wanted } = replicationOf(metadata.state, segment);
     const { segmentId, ensemble } = segment;
     const left = candidatesAt(candidates(), ensemble).filter(({ isHealthy }) => isHealthy);
     const kept: Candidate[] = [];
@@ -104,7 +104,7 @@ export class FactorChanges {
       if (await this.#isWhole(segment, next.place).catch(unknown)) kept.push(next);
     }
     // The factor may have been raised again while the replicas were read.
-    if (!metadata.metadata.overReplicated.has(segmentId)) return;
+    if (!metadata.state.overReplicated.has(segmentId)) return;
     await propose({
       type: 'ReplaceReplicas',
       segmentId,
@@ -119,7 +119,7 @@ export class FactorChanges {
     place: ReplicaPlace,
   ): Promise<boolean> {
     const { rpc, metadata } = this.#options;
-    const address = registeredAddress(metadata.metadata, place);
+    const address = registeredAddress(metadata.state, place);
     if (address === null) return false;
     if (endOffset === baseOffset) {
       // Only a replica with the producer snapshot reports a size (ADR 0203).

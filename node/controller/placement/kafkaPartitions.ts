@@ -12,19 +12,19 @@ const PAST_WEIGHT = 0.9;
 const IDLE_AFTER_MS = 4500;
 
 export class KafkaPartitions {
-  readonly #service: { readonly metadata: Metadata };
+  readonly #service: { readonly state: Metadata };
   /** Kafka's bytes less all others. An idle partition keeps its balance. */
   readonly #balances = new WeakMap<PartitionRecord, number>();
   readonly #reportedMs = new WeakMap<PartitionRecord, number>();
 
-  constructor(service: { readonly metadata: Metadata }) {
+  constructor(service: { readonly state: Metadata }) {
     this.#service = service;
   }
 
   note({ topics }: ProtocolReport, nowMs: number): void {
     for (const { topic, partitions } of topics) {
       for (const { partition, isKafka, excessBytes } of partitions) {
-        const record = partitionRecord(this.#service.metadata, topic, partition);
+        const record = partitionRecord(this.#service.state, topic, partition);
         if (record === undefined) continue;
         this.#reportedMs.set(record, nowMs);
         const past = PAST_WEIGHT * (this.#balances.get(record) ?? 0);
@@ -34,13 +34,13 @@ export class KafkaPartitions {
   }
 
   has({ topic, partition }: SegmentRecord): boolean {
-    const record = partitionRecord(this.#service.metadata, topic, partition);
+    const record = partitionRecord(this.#service.state, topic, partition);
     return record !== undefined && (this.#balances.get(record) ?? 0) > 0;
   }
 
   /** Whether Kafka clients are writing to it now. */
   isBusy(segment: SegmentRecord, nowMs: number): boolean {
-    const record = partitionRecord(this.#service.metadata, segment.topic, segment.partition);
+    const record = partitionRecord(this.#service.state, segment.topic, segment.partition);
     const reportedMs = (record && this.#reportedMs.get(record)) ?? -Infinity;
     return nowMs - reportedMs < IDLE_AFTER_MS && this.has(segment);
   }

@@ -43,7 +43,7 @@ export class LeaderBalancer {
 
   /** The moves that are due. */
   next(candidates: readonly Candidate[], nowMs: number): readonly LeaderMove[] {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const imbalance = this.#imbalance ?? { sinceMs: nowMs, sampledMs: nowMs };
     const isIdle = (segment: SegmentRecord): boolean =>
       imbalance.unchanged?.has(segment.segmentId) === true &&
@@ -56,7 +56,7 @@ export class LeaderBalancer {
   }
 
   async #sample(imbalance: Imbalance, nowMs: number): Promise<void> {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     imbalance.sampledMs = nowMs;
     const open = [...metadata.unsealedByLeader.values()].flatMap((ids) =>
       [...ids].flatMap((id) => metadata.segments.get(id) ?? []),

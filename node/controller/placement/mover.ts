@@ -100,7 +100,7 @@ export class Mover {
   /** Takes the next steps, once a second. */
   pass(candidates: readonly Candidate[]): void {
     const { clock, metadata: service, spaceOf } = this.#options;
-    const { metadata } = service;
+    const metadata = service.state;
     const nowMs = clock.monotonicMs();
     const view: MoveView = { metadata, candidates, spaceOf };
     this.#spreader.pass(view);
@@ -138,7 +138,7 @@ export class Mover {
     const isHopeless = (diskId: string): boolean =>
       this.#isDownFor(diskId, nowMs, TARGET_PATIENCE_MS) ||
       candidates.some(({ place, isLeaving }) => place.diskId === diskId && isLeaving);
-    for (const { segmentId, to } of this.#options.metadata.metadata.moves.values()) {
+    for (const { segmentId, to } of this.#options.metadata.state.moves.values()) {
       if (!isHopeless(to.diskId)) continue;
       this.#options.propose({ type: 'DropCopies', segmentId, places: [to] });
     }
@@ -149,7 +149,7 @@ export class Mover {
    */
   #empty({ place }: Candidate, candidates: readonly Candidate[], nowMs: number): void {
     const { metadata: service, raft, roller, propose } = this.#options;
-    const { metadata } = service;
+    const metadata = service.state;
     const open = openSegmentsOn(metadata, place, candidates);
     for (const segment of open.slice(0, CLOSE_COUNT_MAX)) roller.ask(segment);
     const isVoter = raft
@@ -171,7 +171,7 @@ export class Mover {
 
   /** Q5: the node ends their locks in time, or else the next leader. */
   #hasRunningJobs(id: NodeId): boolean {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     return (
       this.#options.sessions.isAlive(id) &&
       metadata.shares.all().some((each) => lockHostsOf(metadata, each).includes(id))

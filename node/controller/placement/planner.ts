@@ -53,7 +53,7 @@ export class Planner {
     this.#random = random;
     metadata.onApplied(({ segments, isRestored }) => {
       for (const id of isRestored ? this.#plans.segmentIds : segments) {
-        if (openSegment(metadata.metadata, id) === null) this.#plans.delete(id);
+        if (openSegment(metadata.state, id) === null) this.#plans.delete(id);
       }
     });
   }
@@ -71,7 +71,7 @@ export class Planner {
 
   /** The disks, including the planned load. */
   candidates(): readonly Candidate[] {
-    const { metadata } = this.#metadata;
+    const metadata = this.#metadata.state;
     const { sessions, disks, evacuator } = this.#known;
     return gatherCandidates(metadata, sessions, disks, evacuator.nodeIds).map((each) =>
       this.#creations.addedTo(this.#plans.addedTo(each)),
@@ -85,12 +85,12 @@ export class Planner {
    */
   successor(segment: SegmentRecord): OpenPlan {
     this.#plans.delete(segment.segmentId);
-    const replication = replicationOf(this.#metadata.metadata, segment);
+    const replication = replicationOf(this.#metadata.state, segment);
     const kept = predecessorOf(segment, this.kafkaPartitions.has(segment));
     const heir = this.#heirs.get(segment.segmentId);
     const previous = heir === undefined ? kept : { ...kept, order: [heir, ...kept.order] };
     const plan = planOpen(this.candidates(), { replication, previous }, this.#random);
-    if (openSegment(this.#metadata.metadata, segment.segmentId) !== null)
+    if (openSegment(this.#metadata.state, segment.segmentId) !== null)
       this.#plans.add(segment, plan);
     return plan;
   }
@@ -120,7 +120,7 @@ export class Planner {
 
   /** Plans new replicas for some of the sealed segments that have too few. */
   repairs(): readonly CommandOf<'PlanCopies'>[] {
-    return nextCopies(this.#metadata.metadata, this.candidates(), this.#underReplicated);
+    return nextCopies(this.#metadata.state, this.candidates(), this.#underReplicated);
   }
 
   /**

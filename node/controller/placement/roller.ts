@@ -70,7 +70,7 @@ export class Roller {
 
   /** Checks once. */
   pass(candidates: readonly Candidate[], damaged: readonly DamagedCopy[]): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const nowMs = this.#options.clock.monotonicMs();
     const isOpen = (id: SegmentId): boolean => metadata.segments.get(id)?.state === 'OPEN';
     for (const [id, atMs] of this.#requestedMs) {
@@ -86,7 +86,7 @@ export class Roller {
   }
 
   #search(candidates: readonly Candidate[], damaged: readonly DamagedCopy[], nowMs: number): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     this.#nextSearchMs = nowMs + partitionCountOf(metadata) / SEARCHED_PER_MS;
     const toRoll = segmentsToRoll(metadata, candidates, damaged);
     // By turns, so that segments that never close do not keep the others waiting.
@@ -111,7 +111,7 @@ export class Roller {
   }
 
   #misplaced(candidates: readonly Candidate[], nowMs: number): SegmentRecord[] {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { kafkaPartitions: kafka } = this.#options.planner;
     const detours = segmentsWithDetour(metadata, candidates, (each) => kafka.isBusy(each, nowMs));
     return [...detours, segmentToMove(metadata, candidates, kafka)].filter((each) => each !== null);
@@ -120,7 +120,7 @@ export class Roller {
   /** Asks the leader of a segment to close it, unless it was asked a moment ago. */
   ask({ segmentId, leader, topic, partition }: SegmentRecord): void {
     const { rpc, logger, clock } = this.#options;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     if (this.#requestedMs.has(segmentId) || !hasRoomForSegment(metadata, topic, partition)) return;
     this.#requestedMs.set(segmentId, clock.monotonicMs());
     const address = metadata.nodes.get(leader.nodeId)?.peerAddress;

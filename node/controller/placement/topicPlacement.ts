@@ -48,7 +48,7 @@ export class TopicPlacement {
     const { wallMs, metadata: service, planner, knowAll } = this.#options;
     const propose = service.asLeader();
     await knowAll();
-    const { metadata } = service;
+    const metadata = service.state;
     const { replication, requestedFactor } = storedReplication(metadata, topic.replication);
     // Reject what can never work before looking for places: there is no point in retrying it.
     const refusal = whyNotCreated(metadata, { ...topic, replication });
@@ -94,14 +94,14 @@ export class TopicPlacement {
     const { wallMs, metadata: service, planner, knowAll } = this.#options;
     const propose = service.asLeader();
     await knowAll();
-    const topic = service.metadata.topics.get(name);
+    const topic = service.state.topics.get(name);
     if (topic === undefined) {
       throw new WalrusError('TOPIC_NOT_FOUND', `Topic ${name} does not exist`);
     }
     const { topicId, replication, partitions } = topic;
     const partitionCount = partitions.length;
     if (count === partitionCount) return;
-    checkCount(topic, count, maxTopicPartitionsAt(service.metadata));
+    checkCount(topic, count, maxTopicPartitionsAt(service.state));
     const plans = planner.topic(count - partitionCount, replication);
     const identity = { name, topicId };
     const nowMs = wallMs();

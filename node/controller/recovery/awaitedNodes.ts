@@ -37,12 +37,12 @@ export class AwaitedNodes {
    * that are still to come. Only the last segment that a forced recovery leaves has no boot.
    */
   holdsBack({ leaderBootEpoch }: SegmentRecord): boolean {
-    return leaderBootEpoch === 0 && this.#options.metadata.metadata.awaitedNodes.size > 0;
+    return leaderBootEpoch === 0 && this.#options.metadata.state.awaitedNodes.size > 0;
   }
 
   /** Gives up on the nodes whose time is over. They can still bring their records later. */
   pass(): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     if (metadata.awaitedNodes.size === 0 || this.#isProposing) return;
     const waitedMs = this.#options.clock.monotonicMs() - this.#sinceMs;
     const late = [...metadata.awaitedNodes].filter((id) => {

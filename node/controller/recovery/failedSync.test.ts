@@ -25,7 +25,7 @@ test('A record is not acknowledged by a copy whose sync failed before a restart'
   leader.disk.wipe(); // one disk is lost: as many as W = 2 survives
   cluster.start(broken!);
   cluster.start(away!);
-  const sealed = () => broken!.parts?.metadata.metadata.segments.get(segmentId);
+  const sealed = () => broken!.parts?.metadata.state.segments.get(segmentId);
   await cluster.runUntil(() => sealed()?.state === 'SEALED', 20_000);
   expect(sealed()!.endOffset!).toBeGreaterThan(outcome.offset!);
 });

@@ -58,7 +58,7 @@ beforeEach(() => {
   members = {};
   sources = [];
   const metadata = {
-    metadata: cluster.state,
+    state: cluster.state,
     asLeader: () => (command: Command) => {
       const result = cluster.apply(command);
       if (result.ok) return Promise.resolve(result.value);

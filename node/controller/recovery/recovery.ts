@@ -152,7 +152,7 @@ export class Recovery {
   #holeEnd(segment: SegmentRecord, tail: Offset, offsetGap: number | undefined): Offset {
     const unused = segment.baseOffset + HANDED_OUT_COUNT_MAX;
     if (offsetGap === undefined) return offset(unused);
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const read = readerOffsetsOf(metadata).get(`${segment.topic}/${segment.partition}`) ?? [];
     return offset(
       nextOffsetAfter(
@@ -168,9 +168,9 @@ export class Recovery {
     const epoch = found.epoch + 1;
     const { segmentId } = found;
     const { metadata } = this.#options;
-    const foundIndex = metadata.metadata.lastApplied;
+    const foundIndex = metadata.state.lastApplied;
     await propose({ type: 'BeginRecovery', segmentId, epoch });
-    const { segments, lastApplied } = metadata.metadata;
+    const { segments, lastApplied } = metadata.state;
     const segment = segments.get(segmentId);
     if (segment?.state !== 'RECOVERING' || segment.epoch !== epoch) {
       throw new WalrusError('CONFLICT', `Another recovery of segment ${segmentId} has begun`);
@@ -297,7 +297,7 @@ export class Recovery {
     segment: SegmentRecord,
     answers: readonly FenceEvidence[],
   ): Promise<readonly FenceEvidence[]> {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const found = [...answers];
     if (isUnrecoverable(metadata, segment) && supports(metadata, 'acceptedLoss')) {
       found.push(...(await remainsOf(this.#options, { ...segment, ensemble: [] })));
@@ -324,7 +324,7 @@ export class Recovery {
     { timeoutMs, takesDamaged, onSilent }: FenceOptions,
   ): Promise<FenceEvidence | null> {
     const { segmentId, token, epoch } = segment;
-    const address = registeredAddress(this.#options.metadata.metadata, place);
+    const address = registeredAddress(this.#options.metadata.state, place);
     if (address === null) return null;
     try {
       const request = { segmentId, token, epoch, diskId: place.diskId, takesDamaged };

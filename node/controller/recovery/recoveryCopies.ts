@@ -110,10 +110,7 @@ export class RecoveryCopies {
     if (this.#count > COPY_COUNT_MAX) await new Promise<void>((go) => this.#waiting.push(go));
     try {
       // S8: there may be no replica to read, not even an empty one.
-      if (
-        end.tail === segment.baseOffset &&
-        isUnrecoverable(this.#options.metadata.metadata, segment)
-      )
+      if (end.tail === segment.baseOffset && isUnrecoverable(this.#options.metadata.state, segment))
         await copy.take({ batches: NO_BYTES, nextOffset: end.tail, producerSnapshot: NO_BYTES });
       else await this.#copier.fill(segment, sources, copy);
       if (copy.next() === null) holders.push(to);
@@ -159,7 +156,7 @@ export class RecoveryCopies {
   ): Promise<CopySegmentResponse> {
     const { rpc, metadata } = this.#options;
     const { diskId } = to;
-    const address = registeredAddress(metadata.metadata, to);
+    const address = registeredAddress(metadata.state, to);
     if (address === null) throw useless(`disk ${diskId} no longer belongs to its node`);
     const { producerSnapshot, batches } = piece;
     const request = { segmentId, token, diskId, epoch, producerSnapshot, endOffset, batches };

@@ -76,7 +76,7 @@ export class RecoveryScheduler {
 
   /** Starts the recoveries and retries that are due. */
   pass(nowMs: number): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     this.#awaited.pass();
     this.#hasBacklog = this.#waiting.size > 0;
     this.#startWaiting();
@@ -129,7 +129,7 @@ export class RecoveryScheduler {
   }
 
   #retryRecovery(segmentId: SegmentId): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const segment = metadata.segments.get(segmentId);
     // If its leader has been heard from again in the meantime, it continues.
     if (segment !== undefined && isToBeRecovered(metadata, this.#options.sessions, segment)) {
@@ -169,7 +169,7 @@ export class RecoveryScheduler {
     confirmedEnd: Offset | null,
     offsetGap?: number,
   ): Promise<UncleanEnd> {
-    const segment = this.#options.metadata.metadata.segments.get(segmentId);
+    const segment = this.#options.metadata.state.segments.get(segmentId);
     if (segment === undefined) {
       throw new WalrusError('SEGMENT_NOT_FOUND', `There is no segment ${segmentId}`);
     }

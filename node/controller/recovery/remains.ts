@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT_MS = 2000;
 
 interface Peers {
   readonly rpc: PeerRpc;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
 }
 
 /**
@@ -27,8 +27,8 @@ export function remainsOf(
   segment: SegmentRecord,
 ): Promise<FenceEvidence[]> {
   return Promise.all(
-    remainingPlaces(metadata.metadata, segment).map(async (place) => {
-      const address = registeredAddress(metadata.metadata, place) ?? '';
+    remainingPlaces(metadata.state, segment).map(async (place) => {
+      const address = registeredAddress(metadata.state, place) ?? '';
       const request = { segmentId: segment.segmentId, diskId: place.diskId };
       try {
         return { place, ...(await rpc.call(address, REPLICA_END, request, REQUEST_TIMEOUT_MS)) };
@@ -55,7 +55,7 @@ export function serveRemains({
   host,
 }: Peers & { readonly host: ReplicaHost }): void {
   rpc.handle(REPLICA_END, async ({ segmentId, diskId }) => {
-    const segment = metadata.metadata.segments.get(segmentId);
+    const segment = metadata.state.segments.get(segmentId);
     if (segment === undefined || diskId !== host.diskId)
       throw new WalrusError('REPLICA_UNKNOWN', `This disk does not know segment ${segmentId}`);
     const replica = host.replica(segmentId);

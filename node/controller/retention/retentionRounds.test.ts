@@ -7,7 +7,7 @@ import { Scenario, TOPIC } from '../testing/scenario.ts';
 
 async function alter(scenario: Scenario, changes: TopicSettingChanges): Promise<void> {
   const { metadata } = scenario.metadataLeader().parts!;
-  const topicId = metadata.metadata.topics.get(TOPIC)!.topicId;
+  const topicId = metadata.state.topics.get(TOPIC)!.topicId;
   let isDone = false;
   void metadata
     .asLeader()({ type: 'AlterSettings', topic: { name: TOPIC, topicId }, changes })
@@ -16,7 +16,7 @@ async function alter(scenario: Scenario, changes: TopicSettingChanges): Promise<
 }
 
 function startIn(machine: Machine): number {
-  return partitionRecord(machine.parts!.metadata.metadata, TOPIC, 0)!.logStartOffset;
+  return partitionRecord(machine.parts!.metadata.state, TOPIC, 0)!.logStartOffset;
 }
 
 function copiesOn(machine: Machine): number {

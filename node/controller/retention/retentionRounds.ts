@@ -60,7 +60,7 @@ export class RetentionRounds {
   pass(): void {
     const { metadata, clock } = this.#options;
     if (this.#isDeleting || clock.monotonicMs() < this.#nextMs) return;
-    this.#round ??= this.#looks(metadata.metadata);
+    this.#round ??= this.#looks(metadata.state);
     const due = this.#continueRound(this.#round);
     if (due.length > 0) void this.#delete(due, metadata.asLeader());
   }
@@ -94,7 +94,7 @@ export class RetentionRounds {
     }: { readonly topic: TopicRecord; readonly partition: number; readonly open: SegmentRecord },
     toMeasure: SegmentRecord[],
   ): Look {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const settings = settingsOf(metadata, topic.name);
     if (settings.retentionBytes !== undefined) toMeasure.push(open);
     else if (settings.retentionMs === undefined)

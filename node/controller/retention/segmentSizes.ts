@@ -39,7 +39,7 @@ export class SegmentSizes {
 
   /** Requests the next sizes, unless it still waits for the last ones. */
   pass(): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     if (this.#isRequesting || !supports(metadata, 'segmentSizes')) return;
     if (this.#left.length === 0) this.#beginRound();
     if (this.#left.length === 0) return;
@@ -53,7 +53,7 @@ export class SegmentSizes {
     if (nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + SIZES_INTERVAL_MS;
     this.#round += 1;
-    this.#left = [...this.#options.metadata.metadata.unsized];
+    this.#left = [...this.#options.metadata.state.unsized];
   }
 
   async #learn(segmentIds: readonly SegmentId[]): Promise<void> {
@@ -82,7 +82,7 @@ export class SegmentSizes {
 
   /** Whom to query this time: one replica, or all of an empty segment. */
   #addressesFor(segmentId: SegmentId): readonly string[] {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const segment = metadata.segments.get(segmentId);
     if (segment === undefined) return [];
     const addresses = segment.ensemble.flatMap((place) => registeredAddress(metadata, place) ?? []);
@@ -92,7 +92,7 @@ export class SegmentSizes {
 
   /** The size of an empty segment deletes earlier snapshots, so it needs a quorum (ADR 0203). */
   #confirmed(responses: readonly SegmentSize[]): readonly SegmentSize[] {
-    const { segments } = this.#options.metadata.metadata;
+    const { segments } = this.#options.metadata.state;
     return [...Map.groupBy(responses, ({ segmentId }) => segmentId)].flatMap(([id, same]) => {
       const segment = segments.get(id);
       if (segment === undefined) return [];

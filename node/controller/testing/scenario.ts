@@ -97,7 +97,7 @@ export class Scenario {
   /** The newest view of the unsealed segment among running nodes. */
   segment(): SegmentRecord {
     const records = this.running().map((machine) =>
-      unsealedSegment(machine.parts!.metadata.metadata, TOPIC, 0),
+      unsealedSegment(machine.parts!.metadata.state, TOPIC, 0),
     );
     const newest = records.reduce((a, b) => ((b?.segmentId ?? 0) > (a?.segmentId ?? 0) ? b : a));
     if (newest === undefined) throw new Error('No unsealed segment');
@@ -105,7 +105,7 @@ export class Scenario {
   }
 
   segments(machine: Machine): SegmentRecord[] {
-    const { metadata } = machine.parts!.metadata;
+    const metadata = machine.parts!.metadata.state;
     return partitionRecord(metadata, TOPIC, 0)!.segments.map((id) => metadata.segments.get(id)!);
   }
 

@@ -73,7 +73,7 @@ function rejectReplicas({ parts }: Machine): () => void {
   const { storage } = parts!;
   const create = storage.createReplica.bind(storage);
   storage.createReplica = (options) => {
-    const { leader } = parts!.metadata.metadata.segments.get(options.segmentId)!;
+    const { leader } = parts!.metadata.state.segments.get(options.segmentId)!;
     if (leader.diskId === storage.identity.diskId) return create(options);
     throw new WalrusError('DISK_FULL', 'Scripted');
   };

@@ -21,7 +21,7 @@ export function committedReads(
   return {
     readHere(from, maxBytes) {
       const elsewhere = (): LocalRead & { readonly type: 'Elsewhere' } => {
-        const segment = segmentContaining(parts.metadata.metadata, name, from);
+        const segment = segmentContaining(parts.metadata.state, name, from);
         return { type: 'Elsewhere', segment: assertDefined(segment, 'It was just read') };
       };
       const attempt = parts.host.deviceReads.attempt(() => reader.readHere(name, from, maxBytes));

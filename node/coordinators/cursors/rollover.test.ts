@@ -35,7 +35,7 @@ test('a leader that has not applied its own seal does not report an empty topic'
 
   const old = leader();
   const { segmentId } = stage.segments().at(-1)!;
-  const stateOn = ({ parts }: Machine) => parts!.metadata.metadata.segments.get(segmentId)!.state;
+  const stateOn = ({ parts }: Machine) => parts!.metadata.state.segments.get(segmentId)!.state;
   cluster.network.cut(controller.address, old.address);
   old.parts!.segments.closeAll();
   await cluster.runUntil(() => stateOn(controller) === 'SEALED', 1000);

@@ -50,7 +50,7 @@ export class CoordinatedGroup {
     this.epoch = epoch;
     this.usedMs = clock.monotonicMs();
     let idCount = 0;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const members = metadata.groupMembers.get(name) ?? null;
     const stored = { ...groupRecordOf(metadata, name), members };
     this.#groupOptions = {
@@ -118,7 +118,7 @@ export class CoordinatedGroup {
   /** Stores the members after this turn, if the feature level allows it. */
   store(): void {
     const { context } = this.#options;
-    if (this.#isPlanned || !supports(context.parts.metadata.metadata, 'storedGroups')) return;
+    if (this.#isPlanned || !supports(context.parts.metadata.state, 'storedGroups')) return;
     this.#isPlanned = true;
     this.#storing = this.#storing
       .then(() => this.#propose())
@@ -135,7 +135,7 @@ export class CoordinatedGroup {
     const { metadata } = context.parts;
     const result = await metadata.propose(this.#command());
     if (!result.ok) this.close();
-    else if (metadata.metadata.groupMembers.get(group)?.length === 0 && !this.#hasWarned) {
+    else if (metadata.state.groupMembers.get(group)?.length === 0 && !this.#hasWarned) {
       this.#hasWarned = true;
       const what = 'the members of a group do not fit into the metadata';
       context.logger.log('warn', `${what}: it will rebalance if its coordinator changes`, {
@@ -151,7 +151,7 @@ export class CoordinatedGroup {
       type: 'StoreMembers',
       group,
       epoch,
-      unchangedSince: context.parts.metadata.metadata.lastApplied,
+      unchangedSince: context.parts.metadata.state.lastApplied,
       protocolType: label(protocolType),
       generation,
       members: (members?.length ?? 0) > MAX_COMMAND_PAYLOAD_BYTES ? new Uint8Array(0) : members,

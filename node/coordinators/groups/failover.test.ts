@@ -96,7 +96,7 @@ test('a replaced coordinator does not tell members that they are out', async () 
 test('members that die with their coordinator time out', async () => {
   await stablePair();
   await stage.failOver();
-  const { metadata } = stage.machine.parts!.metadata;
+  const metadata = stage.machine.parts!.metadata.state;
   await stage.cluster.runUntil(() => metadata.coordinators.size === 0, 200_000);
   expect([metadata.coordinators.size, metadata.groupRecords.size, metadata.membersBytes]).toEqual([
     0, 0, 0,

@@ -74,14 +74,14 @@ export class GroupCoordinator {
     this.#context = context;
     const { metadata } = context.parts;
     this.#committer = new OffsetCommitter(metadata, expiry, (commits) =>
-      commitCommandOf(metadata.metadata, commits),
+      commitCommandOf(metadata.state, commits),
     );
     metadata.onApplied((change) => this.#onApplied(change));
     this.#sweepLater();
   }
 
   get #metadata(): Metadata {
-    return this.#context.parts.metadata.metadata;
+    return this.#context.parts.metadata.state;
   }
 
   get #isLeaving(): boolean {

@@ -29,7 +29,7 @@ function stage({ groupRetentionMs = 0, level = 3 } = {}) {
     clock,
     limits: { groupRetentionMs },
     logger: { log: (_level: string, _message: string, { group }: LogFields) => logged.push(group) },
-    parts: { self: place(1), metadata: { metadata: state, isLeader: true, propose } },
+    parts: { self: place(1), metadata: { state, isLeader: true, propose } },
   } as unknown as ServerContext;
   const committer = new OffsetCommitter<OffsetsCommit>(
     context.parts.metadata,

@@ -57,7 +57,7 @@ export class GroupExpiry {
    */
   async evictFor(group: string): Promise<boolean> {
     const { clock, parts } = this.#context;
-    while (isFullFor(parts.metadata.metadata, group)) {
+    while (isFullFor(parts.metadata.state, group)) {
       if (clock.monotonicMs() < this.#nextEvictionMs) return false;
       this.#evicting ??= this.#evict().finally(() => (this.#evicting = null));
       await this.#evicting;
@@ -73,7 +73,7 @@ export class GroupExpiry {
   async evictQueuesFor(group: string): Promise<boolean> {
     const { clock, parts } = this.#context;
     if (clock.monotonicMs() < this.#nextQueueEvictionMs) return false;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const { groups, groupConfigs, shares } = metadata;
     const lacksConfigs = groupConfigs.size >= maxGroupsAt(metadata) && !groupConfigs.has(group);
     const full = lacksConfigs ? groupConfigs : shares;
@@ -92,7 +92,7 @@ export class GroupExpiry {
   }
 
   readonly #hasOffsets = (group: string): boolean =>
-    this.#context.parts.metadata.metadata.groups.has(group);
+    this.#context.parts.metadata.state.groups.has(group);
 
   async #evict(): Promise<void> {
     if (await this.#evictOldest(this.#hasOffsets)) return;
@@ -122,7 +122,7 @@ export class GroupExpiry {
   async #pass(): Promise<void> {
     await this.#declareRetention();
     const { clock, parts, limits } = this.#context;
-    const { metadata, isLeader } = parts.metadata;
+    const { state: metadata, isLeader } = parts.metadata;
     if (!isLeader || !supports(metadata, 'storedGroups')) return;
     const unchangedSince = metadata.lastApplied;
     const isNewlyIdle = (group: string): boolean =>
@@ -145,7 +145,7 @@ export class GroupExpiry {
     const { clock, parts } = this.#context;
     const nowMs = clock.wallMs();
     const found: IdleGroup[] = [];
-    for (const [group, { idleSinceMs }] of parts.metadata.metadata.groupRecords) {
+    for (const [group, { idleSinceMs }] of parts.metadata.state.groupRecords) {
       if (idleSinceMs === null || nowMs - idleSinceMs < atLeastMs) continue;
       if (isWanted(group)) found.push({ group, idleMs: nowMs - idleSinceMs });
     }
@@ -158,7 +158,7 @@ export class GroupExpiry {
    */
   async #expire(idle: readonly IdleGroup[], reason: 'limit' | 'retention'): Promise<number> {
     const { logger, parts } = this.#context;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const unchangedSince = metadata.lastApplied;
     const level = reason === 'limit' ? 'warn' : 'info';
     let count = 0;

@@ -88,7 +88,7 @@ export class OffsetCommitter<Commit extends AnyCommit = PositionsCommit> {
       if (outcome?.rejection?.code !== 'LIMIT_REACHED') return outcome;
       const group = commit()?.group;
       if (group === undefined) return null;
-      if (!isFullFor(this.#metadata.metadata, group)) spareRetries -= 1;
+      if (!isFullFor(this.#metadata.state, group)) spareRetries -= 1;
       if (spareRetries < 0 || !(await this.#expiry.evictFor(group))) return outcome;
     }
   }

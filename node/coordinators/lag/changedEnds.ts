@@ -32,7 +32,7 @@ export class ChangedEnds {
     const now = new Map<SegmentId, KnownEnd>();
     const ends: { segmentId: SegmentId; endOffset: Offset }[] = [];
     for (const segmentId of segments.ledSegmentIds) {
-      const segment = metadata.metadata.segments.get(segmentId);
+      const segment = metadata.state.segments.get(segmentId);
       const endOffset = segment === undefined ? null : host.highWatermark(segment);
       if (endOffset === null || endOffset === segment?.baseOffset) continue;
       const before = this.#known.get(segmentId);

@@ -155,7 +155,7 @@ test('lag is unknown while the leader is dead, and the response is not delayed',
   await world.create('t', { replicas: 1, ackQuorum: 1 });
   await world.write('t', 3);
   await world.commit('g', 't', 1);
-  const { metadata } = world.cluster.machines[0]!.parts!.metadata;
+  const metadata = world.cluster.machines[0]!.parts!.metadata.state;
   const { leader } = [...metadata.segments.values()].find(({ topic }) => topic === 't')!;
   const dead = world.cluster.machines[leader.nodeId - 1]!;
   world.cluster.crash(dead);

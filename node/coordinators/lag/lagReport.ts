@@ -79,7 +79,7 @@ export class LagReport {
 
   /** null on every node but the metadata leader, and before its first report. */
   get latest(): GroupLagReport | null {
-    const { isLeader, metadata } = this.#parts.metadata;
+    const { state: metadata, isLeader } = this.#parts.metadata;
     if (!isLeader || this.#latest === null) return null;
     const groups = this.#latest.groups.filter(({ group }) => metadata.groups.has(group));
     return { ...this.#latest, groups };
@@ -148,7 +148,7 @@ export class LagReport {
 
   /** Updates the groups that these changes affect, and returns all groups. */
   async #update(groups: ReadonlySet<string>, topics: ReadonlySet<string>): Promise<GroupTotal[]> {
-    const { metadata } = this.#parts.metadata;
+    const metadata = this.#parts.metadata.state;
     const totals = this.#lags;
     for (const group of groups) if (!metadata.groups.has(group)) totals.delete(group);
     let count = 0;
@@ -187,7 +187,7 @@ export class LagReport {
     offsets: ReadonlyMap<number, GroupPosition>,
     before: TopicLag = NO_LAG,
   ): TopicLag {
-    const { metadata } = this.#parts.metadata;
+    const metadata = this.#parts.metadata.state;
     const known = new Map(before.lagging.map((each) => [each.partition, each]));
     const lagging: Lagging[] = [];
     let records = 0;
@@ -260,7 +260,7 @@ export class LagReport {
     return {
       topic,
       partition,
-      records: countWithoutHoles(this.#parts.metadata.metadata, committed, { from, to }),
+      records: countWithoutHoles(this.#parts.metadata.state, committed, { from, to }),
       behindMs: oldestMs === null ? null : Math.max(0, context.clock.wallMs() - oldestMs),
       unmovedMs: moves.unmoved(group, committed).forMs,
     };

@@ -17,7 +17,7 @@ class Watched {
   readonly moves = new OffsetMoves({
     clock: this.clock,
     metadata: {
-      metadata: this.state,
+      state: this.state,
       onApplied: (listener) => void this.#listeners.push(listener),
     },
     isCurrent: () => this.isCurrent,

@@ -29,7 +29,7 @@ export interface Unmoved {
 export interface MovesOptions {
   readonly clock: Clock;
   readonly metadata: {
-    readonly metadata: IndexedMetadata;
+    readonly state: IndexedMetadata;
     onApplied(listener: (change: MetadataChange) => void): void;
   };
   /** Whether this node has caught up with the metadata, rather than replaying old commands. */
@@ -54,7 +54,7 @@ export class OffsetMoves {
   start(): void {
     this.#options.metadata.onApplied(({ groups, isRestored }) => {
       if (isRestored) for (const group of this.#seen.keys()) this.#touched.add(group);
-      const touched = isRestored ? this.#options.metadata.metadata.groups.keys() : groups;
+      const touched = isRestored ? this.#options.metadata.state.groups.keys() : groups;
       for (const group of touched) this.#touched.add(group);
       if (this.#touched.size > 0) this.#scheduleScan();
     });
@@ -80,8 +80,8 @@ export class OffsetMoves {
         return;
       }
       this.#beganMs = clock.monotonicMs();
-      this.#scannedIndex = metadata.metadata.lastApplied;
-      for (const group of metadata.metadata.groups.keys()) this.#touched.add(group);
+      this.#scannedIndex = metadata.state.lastApplied;
+      for (const group of metadata.state.groups.keys()) this.#touched.add(group);
     }
     let count = 0;
     for (const group of this.#touched) {
@@ -91,11 +91,11 @@ export class OffsetMoves {
       if (count === SLICE_COUNT) break;
     }
     if (this.#touched.size > 0) this.#scheduleScan(0);
-    else this.#scannedIndex = metadata.metadata.lastApplied;
+    else this.#scannedIndex = metadata.state.lastApplied;
   }
 
   #scanGroup(group: string): void {
-    const topics = this.#options.metadata.metadata.groups.get(group);
+    const topics = this.#options.metadata.state.groups.get(group);
     if (topics === undefined) {
       this.#seen.delete(group);
       return;

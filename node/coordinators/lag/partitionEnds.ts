@@ -29,7 +29,7 @@ export class PartitionEnds {
 
   /** Polls all nodes for changes. @returns the topics that have new records. */
   async refresh(): Promise<Set<string>> {
-    const { metadata } = this.#parts.metadata;
+    const metadata = this.#parts.metadata.state;
     for (const segmentId of this.#ends.keys()) {
       if (metadata.segments.get(segmentId)?.endOffset !== null) this.#ends.delete(segmentId);
     }
@@ -51,7 +51,7 @@ export class PartitionEnds {
       );
       this.#versions.set(nodeId, version);
       for (const { segmentId, endOffset } of ends) {
-        const segment = metadata.metadata.segments.get(segmentId);
+        const segment = metadata.state.segments.get(segmentId);
         if (segment?.state !== 'OPEN') continue;
         this.#ends.set(segmentId, endOffset);
         topics.add(segment.topic);
@@ -63,7 +63,7 @@ export class PartitionEnds {
 
   /** undefined if there is no such partition. */
   endOf(topic: string, partition: number): Offset | undefined {
-    const segment = unsealedSegment(this.#parts.metadata.metadata, topic, partition);
+    const segment = unsealedSegment(this.#parts.metadata.state, topic, partition);
     return segment === undefined
       ? undefined
       : (this.#ends.get(segment.segmentId) ?? segment.baseOffset);

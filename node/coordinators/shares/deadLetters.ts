@@ -90,7 +90,7 @@ export class DeadLetters {
   async #tryAppend(name: ShareName, topic: string, dead: readonly DeadRecord[]): Promise<boolean> {
     const { clock, parts } = this.#context;
     const partition =
-      name.partition % (parts.metadata.metadata.topics.get(topic)?.partitions.length ?? 1);
+      name.partition % (parts.metadata.state.topics.get(topic)?.partitions.length ?? 1);
     const builder = new RecordBatchBuilder({ maxBytes: FRAME_LIMIT_BYTES_MAX });
     const timestampMs = Math.floor(clock.wallMs());
     try {

@@ -98,13 +98,13 @@ export class LocalShares {
     let partition = this.#loaded.get(key);
     if (partition?.isCurrent !== true) {
       partition?.close();
-      const stored = parts.metadata.metadata.shares.get(name);
+      const stored = parts.metadata.state.shares.get(name);
       if (stored === undefined || !this.#mayServe(name)) return notShareLeader(name);
       partition = new SharePartition(this.#services, stored);
       this.#loaded.set(key, partition);
     }
     partition.usedMs = clock.monotonicMs();
-    const { idleSinceMs } = groupRecordOf(parts.metadata.metadata, name.group);
+    const { idleSinceMs } = groupRecordOf(parts.metadata.state, name.group);
     if (idleSinceMs !== null && clock.wallMs() - idleSinceMs > KEEP_ALIVE_MS)
       void partition.store();
     return partition;
@@ -233,7 +233,7 @@ export class LocalShares {
 
   /** A failed record is kept for as long as its topic has it. The next sweep retries. */
   #discardDeleted(stored: ShareProgress): void {
-    const { metadata } = this.#services.context.parts.metadata;
+    const metadata = this.#services.context.parts.metadata.state;
     const start = partitionRecord(metadata, stored.topic, stored.partition)?.logStartOffset ?? 0;
     if (keptIn(stored).some(({ offset }) => offset < start))
       void this.resolveFailed(stored, 'discard', (offset) => offset < start).catch(asWalrusError);
@@ -242,7 +242,7 @@ export class LocalShares {
   /** Releases the locks of a Kafka session. */
   endSession(group: string, lockId: string): void {
     this.sessionIds.delete(lockId);
-    for (const name of this.#services.context.parts.metadata.metadata.shares.ofGroup(group)) {
+    for (const name of this.#services.context.parts.metadata.state.shares.ofGroup(group)) {
       const partition = this.#loaded.get(shareKey(name));
       if (partition?.isCurrent === true)
         partition.release(({ label }) => label === lockId, 'The consumer closed its session.');
@@ -251,7 +251,7 @@ export class LocalShares {
 
   #sweepLater(): void {
     const { clock, parts } = this.#services.context;
-    if (this.#sweepTimer !== null || this.#isStopped || parts.metadata.metadata.shares.count === 0)
+    if (this.#sweepTimer !== null || this.#isStopped || parts.metadata.state.shares.count === 0)
       return;
     this.#sweepTimer = clock.setTimer(SWEEP_MS, () => {
       this.#sweepTimer = null;
@@ -263,7 +263,7 @@ export class LocalShares {
   /** Locks must expire, and dead letters be written, even if no worker comes after a failover. */
   #sweep(): void {
     const { clock, parts } = this.#services.context;
-    for (const stored of parts.metadata.metadata.shares.all()) {
+    for (const stored of parts.metadata.state.shares.all()) {
       const isBusy = stored.pending.some(({ state }) => state !== 'Waiting');
       if (isBusy && shareLeaderOf(parts, stored) === parts.self.nodeId) this.#open(stored);
       if (keptIn(stored).length > 0) this.#discardDeleted(stored);

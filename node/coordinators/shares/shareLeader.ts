@@ -10,7 +10,7 @@ export function shareLeaderOf(
   parts: NodeParts,
   { topic, partition }: PartitionName,
 ): NodeId | null {
-  const segment = unsealedSegment(parts.metadata.metadata, topic, partition);
+  const segment = unsealedSegment(parts.metadata.state, topic, partition);
   return segment === undefined ? null : advertisedLeaderOf(segment, parts);
 }
 
@@ -19,7 +19,7 @@ export function isHandingOver(
   { metadata, session, self, drain }: NodeParts,
   { topic, partition }: PartitionName,
 ): boolean {
-  const segment = unsealedSegment(metadata.metadata, topic, partition);
+  const segment = unsealedSegment(metadata.state, topic, partition);
   return (
     drain.holdsJobsBack ||
     segment === undefined ||

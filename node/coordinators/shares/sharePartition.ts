@@ -115,7 +115,7 @@ export class SharePartition {
   }
 
   get #metadata(): Metadata {
-    return this.#services.context.parts.metadata.metadata;
+    return this.#services.context.parts.metadata.state;
   }
 
   /** Whether this node still leads, and nobody else has changed or deleted the progress. */

@@ -52,7 +52,7 @@ export class ShareStore {
     const deadlineMs = clock.monotonicMs() + STORE_MS_MAX;
     for (;;) {
       await this.#batcher.submit(update).catch(() => null); // the metadata shows the outcome
-      const stored = parts.metadata.metadata.shares.get(update);
+      const stored = parts.metadata.state.shares.get(update);
       if (stored?.writeId === update.writeId) return stored;
       if (stored?.changedAt !== update.expectedAt || clock.monotonicMs() >= deadlineMs) return null;
       await sleep(clock, RETRY_MS);

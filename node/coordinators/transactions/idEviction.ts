@@ -54,7 +54,7 @@ export class IdEviction {
 
   async #evict(): Promise<boolean> {
     const { clock, logger, parts } = this.#context;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const limit = maxTransactionalIdsAt(metadata);
     if (metadata.transactions.byId.size < limit) return true;
     const ids = [...metadata.transactions.byId.values()];

@@ -118,9 +118,7 @@ describe('in a healthy cluster', () => {
       const { responses } = await stage.call(KAFKA_APIS.IncrementalAlterConfigs, { resources });
       expect(responses).toMatchObject([{ errorCode: 0 }]);
     }
-    expect(Object.values(stage.node().parts!.metadata.metadata.topicDefaults)).toEqual([
-      '86400000',
-    ]);
+    expect(Object.values(stage.node().parts!.metadata.state.topicDefaults)).toEqual(['86400000']);
   });
 
   test('config resources are listed by type', async () => {
@@ -141,7 +139,7 @@ test('a replica that leaves a decommissioned node is listed as a reassignment', 
   const { nodeId } = stage.segments()[0]!.ensemble.findLast((place) => place.nodeId !== 1)!;
   const client = new SimBinaryClient(stage.clients.streams, clientAddressOf(stage.node()));
   await stage.cluster.settled(client.call(APIS.DecommissionNode, { nodeId, isLeaving: true }));
-  await stage.cluster.runUntil(() => stage.node().parts!.metadata.metadata.moves.size > 0, 20_000);
+  await stage.cluster.runUntil(() => stage.node().parts!.metadata.state.moves.size > 0, 20_000);
   stage.cluster.network.isolate(stage.node().address); // so that it does not see the move end
   expect((await stage.call(ListPartitionReassignments, {})).topics).toMatchObject([
     { name: TOPIC, partitions: [{ removingReplicas: [nodeId], replicas: { length: 4 } }] },

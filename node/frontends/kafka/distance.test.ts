@@ -170,10 +170,10 @@ test('learners cost a commit no messages, and still read it at once', async () =
   const other = world.cluster.machines[6]!.parts!.metadata;
   const committedOffset = await commit();
   await world.wait(other.barrier());
-  expect(other.metadata.lastApplied).toBe(world.metadata.lastApplied);
+  expect(other.state.lastApplied).toBe(world.metadata.lastApplied);
   const { topics } = await world.via(6)(OffsetFetch, 7, { groupId, topics: null });
   expect(topics).toMatchObject([{ partitions: [{ committedOffset }] }]);
   await commit();
   await world.run(300);
-  expect(other.metadata.lastApplied).toBe(world.metadata.lastApplied);
+  expect(other.state.lastApplied).toBe(world.metadata.lastApplied);
 });

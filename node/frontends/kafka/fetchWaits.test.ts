@@ -105,7 +105,7 @@ describe('a fetch from a local and a remote partition', () => {
     });
     await cluster.run(200);
     const segmentOf = (index: number) =>
-      unsealedSegment(own.node().parts!.metadata.metadata, WIDE, index)!;
+      unsealedSegment(own.node().parts!.metadata.state, WIDE, index)!;
     const [local, remote] = [0, 1].map((index) => own.node(segmentOf(index).leader.nodeId));
     expect(local).not.toBe(remote);
     const produce = (index: number) =>

@@ -38,7 +38,7 @@ beforeEach(async () => {
   await cluster.startAll();
   const isReady = ({ parts }: Machine): boolean =>
     parts?.session.stayingNodeIds.size === 3 &&
-    parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
+    parts.metadata.state.featureLevel === FEATURE_LEVEL_MAX;
   await cluster.runUntil(() => cluster.machines.every(isReady), 60_000);
   const topic = { name: 't', partitions: 2, ifNotExists: true };
   await wait(binary().call(APIS.CreateTopic, topic));
@@ -204,5 +204,5 @@ test('another node takes over when the coordinator dies', async () => {
   await cluster.run(1000); // the others have heard of it, too
   const next = (await ask()).nodeId;
   const again = await wait(join(kafka(next)));
-  expect([again.errorCode, metadata.metadata.coordinators.get('g')?.nodeId]).toEqual([0, next]);
+  expect([again.errorCode, metadata.state.coordinators.get('g')?.nodeId]).toEqual([0, next]);
 });

@@ -150,7 +150,7 @@ test('topics that are created together spread, and deleting some moves only idle
   );
   const counts = () =>
     [1, 2, 3].map(
-      (id) => node(2).parts!.metadata.metadata.unsealedByPreferred.get(node(id).nodeId)?.size,
+      (id) => node(2).parts!.metadata.state.unsealedByPreferred.get(node(id).nodeId)?.size,
     );
   expect(counts()).toEqual([11, 11, 11]);
   const ledBy = (id: number) =>

@@ -38,7 +38,7 @@ test('a node that has just restarted does not call transactions unsupported', as
   cluster.network.isolate(follower.address);
   cluster.start(follower);
   await world.run(100);
-  expect(follower.parts?.metadata.metadata.featureLevel).toBeLessThan(4);
+  expect(follower.parts?.metadata.state.featureLevel).toBeLessThan(4);
   const response = world.connect(follower.nodeId - 1).call(KAFKA_APIS.InitProducerId, 5, INIT);
   await world.run(100);
   cluster.network.heal();

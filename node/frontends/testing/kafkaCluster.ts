@@ -46,7 +46,7 @@ export class KafkaCluster {
   }
 
   segments(): SegmentRecord[] {
-    const { metadata } = assertDefined(this.node().parts, 'The node runs').metadata;
+    const metadata = assertDefined(this.node().parts, 'The node runs').metadata.state;
     return [...metadata.segments.values()].filter(({ topic }) => topic === TOPIC);
   }
 

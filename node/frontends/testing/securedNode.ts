@@ -117,7 +117,7 @@ export class SecuredNode {
   }
 
   get metadata(): MutableMetadata {
-    return this.cluster.machines[0]?.parts?.metadata.metadata as MutableMetadata;
+    return this.cluster.machines[0]?.parts?.metadata.state as MutableMetadata;
   }
 
   /** @param certificateName - undefined: without TLS. */

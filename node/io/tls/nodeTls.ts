@@ -142,6 +142,6 @@ function memberAddresses(parts: NodeParts | null): string[] {
   const { voters, learners } = parts.raft.status().configuration;
   return [
     ...[...voters, ...learners].map(({ address }) => address),
-    ...[...parts.metadata.metadata.nodes.values()].map(({ peerAddress }) => peerAddress),
+    ...[...parts.metadata.state.nodes.values()].map(({ peerAddress }) => peerAddress),
   ];
 }

@@ -43,7 +43,7 @@ export class FlushRequests {
         if (!['TIMED_OUT', 'OVERLOADED'].includes(error.code)) end(null);
       };
       const ask = (): void => {
-        const address = parts.metadata.metadata.nodes.get(nodeId)?.peerAddress;
+        const address = parts.metadata.state.nodes.get(nodeId)?.peerAddress;
         const leftMs = untilMs - clock.monotonicMs();
         if (address === undefined) end(null);
         else if (leftMs <= 0) end(this.#giveUp(nodeId, request));

@@ -106,7 +106,7 @@ export class Handovers {
     rpc.handle(FLUSH_PARTITION, (request) => this.#flush(request).then(() => null));
     metadata.onApplied(({ isRestored, topics }) => {
       for (const name of isRestored ? this.#inflows.keys() : topics) {
-        if (!metadata.metadata.topics.has(name)) this.#inflows.delete(name);
+        if (!metadata.state.topics.has(name)) this.#inflows.delete(name);
       }
     });
   }

@@ -89,7 +89,7 @@ export class IncomingRuns {
   #onApplied(change: MetadataChange): void {
     const concernsAll = change.isRestored || change.disks.size + change.transactions.size > 0;
     this.#wake(concernsAll ? this.#holding.keys() : change.segments);
-    const { topics, nextSegmentId } = this.#context.parts.metadata.metadata;
+    const { topics, nextSegmentId } = this.#context.parts.metadata.state;
     for (const name of change.isRestored ? this.#topics.keys() : change.topics) {
       const senders = this.#topics.get(name);
       if (senders === undefined || topics.has(name)) continue;

@@ -48,7 +48,7 @@ export class LeaderHistory {
   }
 
   #onApplied({ isRestored, topics, segments }: MetadataChange): void {
-    const { metadata } = this.#context.parts.metadata;
+    const metadata = this.#context.parts.metadata.state;
     for (const name of isRestored ? this.#tenures.keys() : topics) {
       if (!metadata.topics.has(name)) this.#tenures.delete(name);
     }
@@ -59,7 +59,7 @@ export class LeaderHistory {
   }
 
   #observeAll(): void {
-    const { unsealedByLeader, segments } = this.#context.parts.metadata.metadata;
+    const { unsealedByLeader, segments } = this.#context.parts.metadata.state;
     for (const ids of unsealedByLeader.values()) {
       for (const id of ids) this.#observe(segments.get(id));
     }
@@ -71,7 +71,7 @@ export class LeaderHistory {
     last: Tenure | undefined,
   ): boolean {
     const { clock, parts } = this.#context;
-    if (!parts.metadata.metadata.shares.isConsumed(segment)) return false;
+    if (!parts.metadata.state.shares.isConsumed(segment)) return false;
     const isRecent =
       last?.leader !== leader || clock.monotonicMs() - last.sinceMs < LATE_LOCK_MS_MAX;
     return isRecent || leader !== designatedLeaderOf(segment, parts.session);

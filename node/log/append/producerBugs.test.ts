@@ -72,7 +72,7 @@ const BUGS: TrialBugs = {
   },
   IdRangeBeforeLevel: {
     file: IDS,
-    find: "supports(this.#metadata.metadata, 'manyProducers')",
+    find: "supports(this.#metadata.state, 'manyProducers')",
     replace: 'true',
     trial: 'in a mixed',
   },

@@ -54,7 +54,7 @@ export class ProducerIds {
   /** The same for a Kafka client, from Kafka's range once all nodes know that range. */
   async takeForKafka(): Promise<ProducerIdentity> {
     const identity = await this.take();
-    if (!supports(this.#metadata.metadata, 'manyProducers')) return identity;
+    if (!supports(this.#metadata.state, 'manyProducers')) return identity;
     return { ...identity, producerId: KAFKA_PRODUCER_ID_MIN + identity.producerId };
   }
 

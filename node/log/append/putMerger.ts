@@ -59,7 +59,7 @@ export class PutMerger {
 
   #onApplied(change: MetadataChange): void {
     if (this.#topics.size === 0) return;
-    const { metadata } = this.#services.context.parts.metadata;
+    const metadata = this.#services.context.parts.metadata.state;
     const touched = change.isRestored ? [...this.#topics.keys()] : change.topics;
     for (const name of touched) {
       const puts = this.#topics.get(name);

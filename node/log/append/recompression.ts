@@ -76,7 +76,7 @@ export class Recompression {
   }
 
   #topicIdOf({ topic }: PartitionName): number | undefined {
-    return this.#context.parts.metadata.metadata.topics.get(topic)?.topicId;
+    return this.#context.parts.metadata.state.topics.get(topic)?.topicId;
   }
 }
 

@@ -18,7 +18,7 @@ export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number 
 
 /** The highest limit of all topics: a frame's length is read before its topic is known. */
 export function raisedFrameLimit({ limits, parts }: ServerContext): number {
-  const { metadata } = parts.metadata;
+  const metadata = parts.metadata.state;
   let largestBytes = 0;
   for (const topic of metadata.topics.keys()) {
     largestBytes = Math.max(largestBytes, settingsOf(metadata, topic).maxRecordBytes ?? 0);

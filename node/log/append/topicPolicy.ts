@@ -26,7 +26,7 @@ import type { RecordRule } from './recordRules.ts';
 import { checkMirroredBatch } from '../../../protocol/mirroredBatch.ts';
 
 function policyOf({ parts }: ServerContext, topic: string): TopicSettings {
-  return settingsOf(parts.metadata.metadata, topic);
+  return settingsOf(parts.metadata.state, topic);
 }
 
 /** The largest batch that a Kafka client may send to a topic. */
@@ -207,7 +207,7 @@ export function replicasBeyondQuorum(context: ServerContext, topic: string): num
   const { 'min.insync.replicas': wanted } = policyOf(context, topic);
   if (wanted === undefined) return 0;
   const { replicas = 1, ackQuorum = 1 } =
-    context.parts.metadata.metadata.topics.get(topic)?.replication ?? {};
+    context.parts.metadata.state.topics.get(topic)?.replication ?? {};
   const count = Math.min(Number(wanted), replicas);
   return count > ackQuorum ? count : 0;
 }
@@ -222,7 +222,7 @@ export function ackLevelOf(
   segmentId: SegmentId,
   acks: Acks,
 ): AckLevel | WalrusError {
-  const segment = context.parts.metadata.metadata.segments.get(segmentId);
+  const segment = context.parts.metadata.state.segments.get(segmentId);
   if (segment === undefined || acks === 'leader') return acks;
   const { topic, partition, ensemble } = segment;
   const needed = replicasBeyondQuorum(context, topic);

@@ -56,7 +56,7 @@ export class LostReads {
 
   /** The same for a committed read that cannot find the marker of a finished transaction. */
   errorAfter(name: PartitionName, from: Offset): WalrusError | null {
-    const { metadata } = this.#context.parts.metadata;
+    const metadata = this.#context.parts.metadata.state;
     let segment = segmentContaining(metadata, name, from);
     for (let count = 0; segment !== undefined && count < FOLLOWED_COUNT_MAX; count += 1) {
       const error = this.errorAt(segment, Infinity);
@@ -68,12 +68,12 @@ export class LostReads {
 
   #keyOf(segment: SegmentRecord): SegmentRecord | PartitionRecord {
     if (segment.state === 'SEALED') return segment;
-    const { metadata } = this.#context.parts.metadata;
+    const metadata = this.#context.parts.metadata.state;
     return partitionRecord(metadata, segment.topic, segment.partition) ?? segment;
   }
 
   #isAtRisk(segment: SegmentRecord): boolean {
-    const { metadata } = this.#context.parts.metadata;
+    const metadata = this.#context.parts.metadata.state;
     if (metadata.awaitedNodes.size > 0) return false;
     if (segment.state !== 'SEALED') return isUnrecoverable(metadata, segment);
     const record = partitionRecord(metadata, segment.topic, segment.partition);
@@ -88,7 +88,7 @@ export class LostReads {
       const remains = await remainsOf(parts, segment);
       const onDisks = longestOf(segment, remains).tail;
       if (to !== null && onDisks >= to) return;
-      const tails = new BackupTails(parts.remote.stores, parts.metadata.metadata);
+      const tails = new BackupTails(parts.remote.stores, parts.metadata.state);
       const from = Math.max(onDisks, await tails.endOf(segment));
       if (to !== null && from >= to) return;
       const range = rangeText({ topic, partition, from, to });

@@ -16,7 +16,7 @@ export class LogProgress {
   constructor(parts: NodeParts) {
     const { metadata, host } = parts;
     host.onCommitted((segmentId) => {
-      const segment = metadata.metadata.segments.get(segmentId);
+      const segment = metadata.state.segments.get(segmentId);
       if (segment !== undefined) this.#wake(segment.topic, segment.partition);
     });
     metadata.onApplied((change) => {
@@ -24,7 +24,7 @@ export class LogProgress {
       const topics = change.isRestored ? [...this.#listeners.keys()] : change.topics;
       for (const topic of topics) this.#wake(topic);
       for (const segmentId of change.segments) {
-        const segment = metadata.metadata.segments.get(segmentId);
+        const segment = metadata.state.segments.get(segmentId);
         if (segment !== undefined && !change.topics.has(segment.topic)) this.#wake(segment.topic);
       }
     });

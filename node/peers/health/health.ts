@@ -44,7 +44,7 @@ export interface HealthOptions {
   readonly rpc: PeerRpc;
   readonly transport: PeerTransport;
   readonly self: { readonly nodeId: NodeId };
-  readonly metadata: { readonly metadata: Metadata; readonly isLeader: boolean };
+  readonly metadata: { readonly state: Metadata; readonly isLeader: boolean };
   readonly session: { readonly isFresh: boolean; readonly aliveNodeIds: ReadonlySet<NodeId> };
   readonly starvation: { readonly graceMs: number };
   readonly storage: { readonly syncAgeMs: number };
@@ -125,7 +125,7 @@ export class Health {
         const links = this.#reports.get(observer)?.evidence.links ?? [];
         return !links.some(({ nodeId, silentMs }) => nodeId === id && silentMs > 0);
       });
-    return [...metadata.metadata.nodes.keys()].filter(isHeard);
+    return [...metadata.state.nodes.keys()].filter(isHeard);
   }
 
   /** Calls back five times a second. */
@@ -143,7 +143,7 @@ export class Health {
     const dueMs = clock.monotonicMs() + delayMs;
     this.#timer = clock.setTimer(delayMs, () => {
       this.start();
-      if (supports(metadata.metadata, 'healthProbes')) this.#sample(dueMs);
+      if (supports(metadata.state, 'healthProbes')) this.#sample(dueMs);
     });
   }
 
@@ -155,7 +155,7 @@ export class Health {
     const { clock, metadata, self, storage, raft, cpuMs = () => 0 } = this.#options;
     const nowMs = clock.monotonicMs();
     const syncAgeMs = Math.max(storage.syncAgeMs, raft.syncAgeMs);
-    const peers = [...metadata.metadata.nodes.values()].filter((one) => one.nodeId !== self.nodeId);
+    const peers = [...metadata.state.nodes.values()].filter((one) => one.nodeId !== self.nodeId);
     this.#sampleCount += 1;
     this.#forget(peers, nowMs);
     this.#delays.add({ nowMs, lateMs: nowMs - dueMs, cpuMs: cpuMs(), syncAgeMs });
@@ -212,7 +212,7 @@ export class Health {
 
   #judge(nowMs: number): void {
     const { metadata, self } = this.#options;
-    const observations = this.#observations([...metadata.metadata.nodes.keys()]);
+    const observations = this.#observations([...metadata.state.nodes.keys()]);
     const unwell = new Map<number, Symptom>();
     for (const id of observations.nodeIds) {
       const symptom = symptomOf(id, observations);
@@ -240,7 +240,7 @@ export class Health {
     const { timing, metadata } = this.#options;
     return {
       nodeIds,
-      hosts: metadata.metadata.hosts,
+      hosts: metadata.state.hosts,
       evidence: new Map([...this.#reports].map(([id, { evidence }]) => [id, evidence])),
       lostMsMin: Math.max(LOST_MS_MIN, timing.sessionTimeoutMs),
     };
@@ -287,7 +287,7 @@ export class Health {
   }
 
   #bootEpochOf(nodeId: number): number | undefined {
-    const { nodes, disks } = this.#options.metadata.metadata;
+    const { nodes, disks } = this.#options.metadata.state;
     return disks.get(nodes.get(nodeId as NodeId)?.diskId ?? '')?.bootEpoch;
   }
 }

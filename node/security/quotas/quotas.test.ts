@@ -205,7 +205,7 @@ test('a request that outlives its connection does not count it again', () => {
   const metadata = new MutableMetadata();
   metadata.userLimits.set('bob', { connections: 1 });
   const clock = new SimClock(new Scheduler(), new SimProcess(), { offsetMs: 0 });
-  const quotas = new UserQuotas({ clock, metrics: NO_METRICS, metadata: { metadata } });
+  const quotas = new UserQuotas({ clock, metrics: NO_METRICS, metadata: { state: metadata } });
   const owner = { resumed: () => undefined, slowed: () => undefined };
   const connect = () =>
     new ConnectionQuota({ clock, quotas }, { user: 'bob', address: 'client:1' }, owner);

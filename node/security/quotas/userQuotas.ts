@@ -46,7 +46,7 @@ export interface AppliedQuota {
 
 export interface UserQuotasOptions {
   readonly clock: Clock;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
   readonly metrics: Metrics;
   readonly semantics?: AclSemantics;
 }
@@ -117,7 +117,7 @@ export class UserQuotas {
     candidates: readonly CandidateQuota[],
     name: UserLimitName,
   ): { limit: number; usageKey: string | null } | null {
-    const { userLimits } = this.#options.metadata.metadata;
+    const { userLimits } = this.#options.metadata.state;
     if (userLimits.size === 0) return null;
     for (const { key, usageKey } of candidates) {
       const limit = userLimits.get(key)?.[name];

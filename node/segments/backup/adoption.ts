@@ -28,7 +28,7 @@ function ancestorsFolder(clusterId: string): string {
 /** Tells the other clusters in the store whose objects this one needs. */
 export async function markAncestors({
   stores,
-  metadata: { metadata },
+  metadata: { state: metadata },
 }: AdoptionOptions): Promise<void> {
   for (const { clusterId, location } of metadata.tiering.ancestors) {
     if (location === '')
@@ -41,7 +41,7 @@ export async function markAncestors({
  * @param lineages - Those that the setting has adopted, besides those of an administrator.
  */
 export async function markAsSuccessor(
-  { stores, metadata: { metadata } }: AdoptionOptions,
+  { stores, metadata: { state: metadata } }: AdoptionOptions,
   lineages: readonly number[],
 ): Promise<void> {
   for (const [
@@ -67,7 +67,7 @@ export async function adoptedLineages(
   options: AdoptionOptions,
   nowMs: number,
 ): Promise<{ readonly lineages: readonly number[]; readonly obstacle: string | null }> {
-  const { metadata } = options.metadata;
+  const metadata = options.metadata.state;
   const policy = backupPolicyOf(options);
   const lineages: number[] = [];
   let obstacle: string | null = null;
@@ -85,10 +85,8 @@ async function obstacleTo(
   lineage: number,
   nowMs: number,
 ): Promise<string | null> {
-  const {
-    stores,
-    metadata: { metadata },
-  } = options;
+  const { stores } = options;
+  const metadata = options.metadata.state;
   const { backupIntervalMs } = backupPolicyOf(options);
   const store = stores.storeOf(stores.own);
   const line = metadata.tiering.ancestors.slice(lineage);

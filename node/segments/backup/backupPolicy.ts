@@ -9,7 +9,10 @@ type BackupPolicy = Pick<
 >;
 
 /** Returns the values that keep most. The retention is infinite until every node has declared. */
-export function backupPolicyOf({ metadata: { metadata }, settings }: TieringContext): BackupPolicy {
+export function backupPolicyOf({
+  metadata: { state: metadata },
+  settings,
+}: TieringContext): BackupPolicy {
   return {
     backupRetentionMs: appliedPolicy(metadata, 'backupRetention', settings.backupRetentionMs),
     backupIntervalMs: appliedPolicy(metadata, 'backupInterval', settings.backupIntervalMs),

@@ -94,7 +94,7 @@ export class BackupTerm {
   constructor(options: BackupTermOptions) {
     this.#options = options;
     this.#propose = options.metadata.asLeader();
-    this.#earlier = options.metadata.metadata.tiering.backups.findLast((each) => each.isFinished);
+    this.#earlier = options.metadata.state.tiering.backups.findLast((each) => each.isFinished);
     this.#sinceMs = options.clock.monotonicMs();
     this.#tails = new TermTails(options);
   }
@@ -116,7 +116,7 @@ export class BackupTerm {
 
   /** Whether restore points are cuts, also when nobody asks for a backup. */
   get isCutting(): boolean {
-    const { featureLevel } = this.#options.metadata.metadata;
+    const { featureLevel } = this.#options.metadata.state;
     return backupPolicyOf(this.#options).cutIntervalMs > 0 && supports({ featureLevel }, 'cuts');
   }
 
@@ -125,7 +125,7 @@ export class BackupTerm {
     this.#chain?.record(index, command.type, bytes);
     if (MILESTONES.includes(command.type)) this.#outdatedAt = index;
     if (command.type !== 'Cut') return;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const nodeIds = [...metadata.unsealedByLeader]
       .filter(([, ids]) => [...ids].some((id) => isPending(metadata, id)))
       .map(([nodeId]) => nodeId);
@@ -149,7 +149,7 @@ export class BackupTerm {
 
   /** Has the next round take a snapshot and check the tails, because objects may be missing. */
   startOver(): void {
-    this.#outdatedAt = this.#options.metadata.metadata.lastApplied;
+    this.#outdatedAt = this.#options.metadata.state.lastApplied;
   }
 
   /** @throws {WalrusError} A `storeError`. */
@@ -173,7 +173,7 @@ export class BackupTerm {
     if (finished === null) return null;
     const damage = await metadataDamage(
       stores.storeOf(stores.own),
-      metadata.metadata.clusterId,
+      metadata.state.clusterId,
       finished,
     );
     // One that has been replaced meanwhile may have expired.
@@ -224,7 +224,7 @@ export class BackupTerm {
     const { backupIntervalMs } = backupPolicyOf(this.#options);
     const { backup, isFull, isFinished } = this.#chain;
     // A proposal that seemed to fail may have begun another one.
-    const isLast = metadata.metadata.tiering.backups.at(-1)?.index === backup.index;
+    const isLast = metadata.state.tiering.backups.at(-1)?.index === backup.index;
     // The clocks may have been put back.
     const isOld =
       Math.abs(nowMs - backup.atMs) >= (isFinished ? backupIntervalMs : UNFINISHED_MS_MAX);
@@ -235,10 +235,8 @@ export class BackupTerm {
 
   /** @returns null if this cluster must not write. */
   async #open(nowMs: number): Promise<Chain | null> {
-    const {
-      metadata: { metadata },
-      ownership,
-    } = this.#options;
+    const { ownership } = this.#options;
+    const metadata = this.#options.metadata.state;
     if ((await ownership.check(nowMs)) === 'Copy') return null;
     if (this.#chain === null) await markAncestors(this.#options);
     const { isCutting } = this;
@@ -258,10 +256,8 @@ export class BackupTerm {
 
   /** @returns false if the cut is abandoned. The next one then covers it. */
   async #advance(chain: Chain): Promise<boolean> {
-    const {
-      metadata: { metadata },
-      clock,
-    } = this.#options;
+    const { clock } = this.#options;
+    const metadata = this.#options.metadata.state;
     assert(chain === this.#chain, 'Only the newest backup is continued');
     const { backup } = chain;
     const folder = backup.folders.at(-1);
@@ -295,7 +291,7 @@ export class BackupTerm {
 
   async #proposeCut(): Promise<AppliedCut> {
     const { clock, controller, metadata } = this.#options;
-    const before = metadata.metadata.lastApplied;
+    const before = metadata.state.lastApplied;
     const nowMs = controller.facts.wallMs() ?? Math.floor(clock.wallMs());
     await this.#propose({ type: 'Cut', nowMs });
     const cut = this.#appliedCut;

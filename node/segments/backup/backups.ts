@@ -134,10 +134,8 @@ export class Backups {
 
   /** On the metadata leader. @param inheritedBytes - By the present metadata. */
   status(inheritedBytes: number): BackupStatus {
-    const {
-      metadata: { metadata },
-      ownership,
-    } = this.#options;
+    const { ownership } = this.#options;
+    const metadata = this.#options.metadata.state;
     const policy = backupPolicyOf(this.#options);
     const term = this.#presentTerm();
     const { restorable, isCutting } = term;
@@ -160,10 +158,8 @@ export class Backups {
 
   /** The cluster is independent only once its newest restore point is. */
   #stillInherited(sizeBytes: number, restorableIndex: number): number {
-    const {
-      metadata: { metadata },
-      logger,
-    } = this.#options;
+    const { logger } = this.#options;
+    const metadata = this.#options.metadata.state;
     const known = this.#inherited;
     if (sizeBytes > 0) this.#inherited = { sizeBytes, endIndex: Infinity };
     else if (known.endIndex === Infinity) known.endIndex = metadata.lastApplied;
@@ -204,7 +200,7 @@ export class Backups {
   async #cutNow(): Promise<null> {
     const { clock, stores, metadata } = this.#options;
     const term = this.#presentTerm();
-    const index = metadata.metadata.lastApplied;
+    const index = metadata.state.lastApplied;
     const deadlineMs = clock.monotonicMs() + CUT_NOW_TIMEOUT_MS;
     const isAwaited = (): boolean =>
       term.isCutting && stores.mayWrite && (term.restorable?.index ?? 0) <= index;
@@ -222,7 +218,7 @@ export class Backups {
     const { metadata: service, settings } = this.#options;
     await service.barrier();
     checkLeads(service);
-    checkLevel('OpenBackup', service.metadata.featureLevel);
+    checkLevel('OpenBackup', service.state.featureLevel);
     if (!needsStore || settings.location !== '') return this.#nowMs;
     throw new WalrusError(
       'INVALID_CONFIG',
@@ -246,7 +242,7 @@ export class Backups {
         return;
       case 'ReleaseRetention': {
         const topicId =
-          action.topic === null ? null : service.metadata.topics.get(action.topic)?.topicId;
+          action.topic === null ? null : service.state.topics.get(action.topic)?.topicId;
         if (topicId === undefined)
           throw new WalrusError('TOPIC_NOT_FOUND', `Topic ${action.topic ?? ''} does not exist`);
         await service.asLeader()({ type: 'ReleaseRetention', topicId });

@@ -52,7 +52,7 @@ export class Chain {
     this.isContinuous = isContinuous;
     this.#options = options;
     this.backup = backup;
-    const { garbage, lastApplied } = options.metadata.metadata;
+    const { garbage, lastApplied } = options.metadata.state;
     const slices: Uint8Array[] = [];
     const encoding = visitEach(
       options.stateMachine.snapshot(),
@@ -113,7 +113,7 @@ export class Chain {
     );
     const manifest = { ...gathered, after: this.#after, entries, tails, spans };
     await stores.put(
-      cutKey(metadata.metadata.clusterId, this.backup, cut),
+      cutKey(metadata.state.clusterId, this.backup, cut),
       encodeChecked(MANIFEST, manifest),
     );
     this.cuts.push(cut);
@@ -137,7 +137,7 @@ export class Chain {
     if (this.#base === null) return;
     const { stores, metadata } = this.#options;
     const { slices, tombstones } = this.#base;
-    const keys = backupKeys(metadata.metadata.clusterId, this.backup);
+    const keys = backupKeys(metadata.state.clusterId, this.backup);
     if (tombstones.length > 0) await stores.put(keys.tombstones, encodeTombstones(tombstones));
     await stores.put(keys.snapshot, await slices);
     await propose({ type: 'FinishBackup', index: this.backup.index });

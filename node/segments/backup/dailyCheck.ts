@@ -67,14 +67,14 @@ export class DailyCheck {
       checkLeads(metadata);
       return stores.storeOf(lineage);
     };
-    await new ObjectAudit({ state: metadata.metadata, depth: 'Quick', storeOf, totals }).segments();
+    await new ObjectAudit({ state: metadata.state, depth: 'Quick', storeOf, totals }).segments();
     for (const each of totals.damaged) problems.push(await this.#confirm(each));
     return problems.find((each) => each !== null) ?? null;
   }
 
   /** Records may have expired meanwhile. Other damage is noted, so a replica is uploaded again. */
   async #confirm({ topic, partition, from, to }: DamagedObject): Promise<string | null> {
-    const topicId = this.#options.metadata.metadata.topics.get(topic)?.topicId;
+    const topicId = this.#options.metadata.state.topics.get(topic)?.topicId;
     if (topicId === undefined) return null;
     try {
       await checkObjects(this.#options, {

@@ -49,7 +49,7 @@ export async function advanceBackup(
     stores,
     failures,
   } = options;
-  const { metadata } = service;
+  const metadata = service.state;
   await service.barrier();
   checkLeads(service);
   checkLevel('BeginBackup', metadata.featureLevel);
@@ -101,7 +101,7 @@ type Backlog = Pick<
 
 /** Also asks for the open segments in it to be closed. */
 async function backlogBefore(
-  { clock, rpc, metadata: { metadata } }: FullBackupOptions,
+  { clock, rpc, metadata: { state: metadata } }: FullBackupOptions,
   cut: number,
 ): Promise<Backlog> {
   const segments: SegmentRecord[] = [];

@@ -28,19 +28,17 @@ export class FullStore {
   /** On the metadata leader. @param forgetTails - Called before tails are deleted. */
   async round(nowMs: number, forgetTails: () => void): Promise<void> {
     const { clock, stores, metadata: service } = this.#options;
-    const finished = service.metadata.tiering.backups.filter(({ isFinished }) => isFinished);
+    const finished = service.state.tiering.backups.filter(({ isFinished }) => isFinished);
     const last = finished.at(-1);
     if (!this.#mark() || last === undefined) return;
     this.#tails ??= new LastTails(clock);
-    await this.#tails.review(stores.storeOf(stores.own), service.metadata, last);
+    await this.#tails.review(stores.storeOf(stores.own), service.state, last);
     if (finished.length === 1) await this.#free(last, nowMs, forgetTails);
   }
 
   async #free(last: Backup, nowMs: number, forgetTails: () => void): Promise<void> {
-    const {
-      metadata: { metadata },
-      logger,
-    } = this.#options;
+    const { logger } = this.#options;
+    const metadata = this.#options.metadata.state;
     const index = this.#expiredIndex();
     if (index <= Math.max(this.#freedTo, last.index)) return;
     if (!(await mayCollect(this.#options, nowMs))) return;
@@ -70,7 +68,7 @@ export class FullStore {
     const atMs = clock.monotonicMs();
     const sinceMs = atMs - (this.#marks.at(-1)?.atMs ?? -Infinity);
     if (sinceMs < backupPolicyOf(this.#options).backupRetentionMs / MARK_COUNT) return false;
-    const index = metadata.metadata.lastApplied;
+    const index = metadata.state.lastApplied;
     this.#marks = [...this.#marks.slice(-MARK_COUNT), { index, atMs }];
     return true;
   }
@@ -88,7 +86,7 @@ export class FullStore {
     const {
       clusterId,
       tiering: { backups, claimedAtMs },
-    } = service.metadata;
+    } = service.state;
     const tails = this.#tails?.neededAt(index) ?? null;
     if (tails === null || last.atMs <= claimedAtMs) return 0; // its coverage is not known
     const store = stores.storeOf(stores.own);

@@ -24,7 +24,7 @@ export async function mayCollect(
   { ownership, metadata }: CollectorOptions,
   nowMs: number,
 ): Promise<boolean> {
-  const isRestoring = metadata.metadata.tiering.restores.some(({ stage }) => stage === 'Copying');
+  const isRestoring = metadata.state.tiering.restores.some(({ stage }) => stage === 'Copying');
   return !isRestoring && (await ownership.mayDelete(nowMs));
 }
 
@@ -33,7 +33,7 @@ export async function collectGarbage(options: CollectorOptions, nowMs: number): 
   const { metadata, logger, stores } = options;
   const next = (): BackupExpiry | null => {
     const { backupRetentionMs } = backupPolicyOf(options);
-    const expiry = nextExpiry(metadata.metadata.tiering, backupRetentionMs, nowMs);
+    const expiry = nextExpiry(metadata.state.tiering, backupRetentionMs, nowMs);
     return expiry?.heir === null || stores.isWritable ? expiry : null;
   };
   for (const propose = metadata.asLeader(); next() !== null;) {
@@ -58,7 +58,7 @@ async function deleteBackup(
   const {
     clusterId,
     tiering: { backups },
-  } = options.metadata.metadata;
+  } = options.metadata.state;
   const others = backups.filter((each) => each !== backup);
   assert(
     others.some(({ index, isFinished }) => isFinished && index > backup.index),
@@ -87,7 +87,7 @@ export async function settleTombstones(
   nowMs: number,
 ): Promise<void> {
   const { stores } = options;
-  const { clusterId } = options.metadata.metadata;
+  const { clusterId } = options.metadata.state;
   const { tombstones, deferred } = backupKeys(clusterId, backup);
   const keys = [tombstones, ...(await stores.list(stores.own, deferred))];
   // The tombstones of an unfinished one have stayed in the metadata, for the next.

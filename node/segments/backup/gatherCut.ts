@@ -121,7 +121,7 @@ function canStandIn(
 ): boolean {
   const problem = isWalrusError(error) ? storeProblemOf(error) : undefined;
   if (problem === undefined || problem === 'Full' || nodeId === self.nodeId) return false;
-  return stores.mayWrite && supports(metadata.metadata, 'standInUploads');
+  return stores.mayWrite && supports(metadata.state, 'standInUploads');
 }
 
 async function uploadOn(
@@ -143,7 +143,7 @@ async function checkShared(
   tail: TailObject | undefined,
 ): Promise<void> {
   if (tail === undefined || tail.nodeId === self.nodeId || !stores.isDirectory) return;
-  const key = tailKey(metadata.metadata.clusterId, tail);
+  const key = tailKey(metadata.state.clusterId, tail);
   if ((await stores.get(stores.own, key, { position: 0, sizeBytes: 1 })) !== null) return;
   const message = `${settings.location} lacks what node ${tail.nodeId} has just written there: all nodes must share the directory`;
   // No upload of this node disproves it.
@@ -157,7 +157,7 @@ async function call<Request, Response>(
   request: Request,
 ): Promise<Response> {
   for (let count = 1; ; count += 1) {
-    const node = metadata.metadata.nodes.get(nodeId);
+    const node = metadata.state.nodes.get(nodeId);
     if (node === undefined || !controller.sessions.isAlive(nodeId))
       throw new WalrusError('CONNECTION_FAILED', `Node ${nodeId} is down`);
     try {

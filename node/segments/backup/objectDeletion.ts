@@ -53,9 +53,7 @@ async function deleteObjects(
   { stores, metadata }: DeletionOptions,
   garbage: readonly Garbage[],
 ): Promise<void> {
-  const topics = new Map(
-    [...metadata.metadata.topics.values()].map((each) => [each.topicId, each]),
-  );
+  const topics = new Map([...metadata.state.topics.values()].map((each) => [each.topicId, each]));
   for (const { topicId, partition, objectId } of garbage) {
     const { extents, attempt } = remoteOf(topics.get(topicId)?.partitions[partition]);
     assert(

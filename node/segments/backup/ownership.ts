@@ -66,7 +66,7 @@ export class Ownership {
 
   /** Below the level that stores it, this is what the last check has found. */
   get standing(): Standing {
-    const { tiering, featureLevel } = this.#options.metadata.metadata;
+    const { tiering, featureLevel } = this.#options.metadata.state;
     return !supports({ featureLevel }, 'cuts') && this.#hasFoundTraces
       ? 'Shared'
       : tiering.standing;
@@ -77,7 +77,7 @@ export class Ownership {
     const { clock, metadata } = this.#options;
     const isClaim = command.type === 'SetStanding' && command.standing === 'Owner';
     if (!isClaim && command.type !== 'FinishBackup') return;
-    const isFirst = metadata.metadata.tiering.backups.filter((each) => each.isFinished).length < 2;
+    const isFirst = metadata.state.tiering.backups.filter((each) => each.isFinished).length < 2;
     if (isClaim || isFirst) this.#presence = { state: 'Established' };
     else if (this.#presence.state === 'Newcomer')
       this.#presence = { state: 'Announced', atMs: clock.monotonicMs() };
@@ -94,7 +94,7 @@ export class Ownership {
   /** @throws {WalrusError} A `storeError`. */
   async findSuccessors(): Promise<readonly string[]> {
     const { stores, metadata, logger } = this.#options;
-    const folder = successorsFolder(metadata.metadata.clusterId);
+    const folder = successorsFolder(metadata.state.clusterId);
     const keys = await stores.list(stores.own, folder);
     const found = keys.map((key) => key.slice(folder.length)).filter(isIdentifier);
     for (const successor of found.filter((each) => !this.#successors.includes(each)))
@@ -116,7 +116,7 @@ export class Ownership {
     if (this.standing === 'Copy') return 'Copy';
     const isNewcomer = this.#presence.state === 'Newcomer';
     const traces = await this.#traces(isNewcomer);
-    const { clusterId, featureLevel, tiering } = service.metadata;
+    const { clusterId, featureLevel, tiering } = service.state;
     this.#hasFoundTraces = traces.length > 0;
     if (traces.length === 0 || !supports({ featureLevel }, 'cuts')) return this.standing;
     const has = (kind: Trace['kind']): boolean => traces.some((each) => each.kind === kind);
@@ -134,7 +134,7 @@ export class Ownership {
   async claim(nowMs: number): Promise<void> {
     const { metadata: service, stores, logger } = this.#options;
     const traces = await this.#traces(true);
-    const { clusterId, tiering } = service.metadata;
+    const { clusterId, tiering } = service.state;
     // Backups up to this time may have another writer's cuts, so a full store keeps their tails.
     const isContested = traces.length > 0 || tiering.standing !== 'Owner';
     const claimedAtMs = isContested
@@ -159,13 +159,13 @@ export class Ownership {
   async #traces(withCuts: boolean): Promise<Trace[]> {
     const { metadata: service, stores } = this.#options;
     await service.barrier();
-    const { clusterId, tiering: before } = service.metadata;
+    const { clusterId, tiering: before } = service.state;
     const store = stores.storeOf(stores.own);
     const last = before.backups.at(-1);
     const keys = await store.list(backupsFolder(clusterId));
     const cuts = withCuts && last !== undefined ? await listCuts(store, clusterId, last) : [];
     await service.barrier();
-    const { backups, claimedAtMs, lastCut } = service.metadata.tiering;
+    const { backups, claimedAtMs, lastCut } = service.state.tiering;
     this.#isBackupMissing =
       last?.isFinished === true && !keys.includes(backupKeys(clusterId, last).snapshot);
     return [

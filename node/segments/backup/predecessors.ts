@@ -34,7 +34,7 @@ export class Predecessors {
     this.#dueAtMs = clock.monotonicMs() + RECHECK_MS;
     const found = await findPredecessors(
       stores.storeOf(stores.own),
-      metadata.metadata,
+      metadata.state,
       settings.ignoredBackups,
     );
     const [latest] = found;

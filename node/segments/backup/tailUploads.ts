@@ -92,7 +92,7 @@ export class TailUploads {
     this.#noted = {
       cut,
       tailCount: 0,
-      ends: logEndsOf(this.#options.metadata.metadata, this.#options),
+      ends: logEndsOf(this.#options.metadata.state, this.#options),
     };
   }
 
@@ -205,7 +205,7 @@ export class TailUploads {
 
   /** @returns null if it has been evicted, rewritten or deleted since the cut. */
   #listed(segmentId: SegmentId): SegmentRecord | null {
-    const segment = this.#options.metadata.metadata.segments.get(segmentId);
+    const segment = this.#options.metadata.state.segments.get(segmentId);
     return segment !== undefined && isListed(segment) ? segment : null;
   }
 
@@ -215,7 +215,7 @@ export class TailUploads {
       (segment.sizeBytes ?? 0) >= settings.tailBytes &&
       clock.wallMs() - (segment.sealedAtMs ?? Infinity) >= BACKLOG_MS &&
       segment.ensemble.some(({ nodeId }) => session.aliveNodeIds.has(nodeId)) &&
-      !awaitsTransaction(metadata.metadata, segment)
+      !awaitsTransaction(metadata.state, segment)
     );
   }
 }

@@ -86,7 +86,7 @@ export class TailWriter {
     try {
       await putPatiently(
         { stores, clock, checkWanted: () => this.#checkFolder() },
-        tailKey(metadata.metadata.clusterId, tail),
+        tailKey(metadata.state.clusterId, tail),
         content,
         buffers,
       );
@@ -99,7 +99,7 @@ export class TailWriter {
 
   /** A folder is emptied only once, so a tail that came after that would stay forever. */
   #checkFolder(): void {
-    const { backups } = this.#services.metadata.metadata.tiering;
+    const { backups } = this.#services.metadata.state.tiering;
     if (backups.at(-1)?.folders.includes(this.#name.folder) !== true)
       throw new WalrusError('CONFLICT', 'Another backup has begun');
   }

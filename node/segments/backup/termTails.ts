@@ -49,7 +49,7 @@ export class TermTails {
     if (this.#tails.state === 'Unread') return;
     const { stores, metadata } = this.#options;
     const { coverage } = this.#tails;
-    if (!(await isUsable(stores.storeOf(stores.own), metadata.metadata.clusterId, coverage)))
+    if (!(await isUsable(stores.storeOf(stores.own), metadata.state.clusterId, coverage)))
       this.#markDamaged(coverage);
   }
 
@@ -58,7 +58,7 @@ export class TermTails {
     if (this.#tails.state === 'Unread') return NO_TAILS;
     const { stores, metadata } = this.#options;
     const { coverage } = this.#tails;
-    const found = await verifyTails(stores.storeOf(stores.own), metadata.metadata, coverage, from);
+    const found = await verifyTails(stores.storeOf(stores.own), metadata.state, coverage, from);
     if (found.damage !== null) this.#markDamaged(coverage);
     return found;
   }
@@ -68,12 +68,8 @@ export class TermTails {
    * @param onDiscard - Called if damaged tails are given up, which ends the current backup.
    */
   async prepare(nowMs: number, onDiscard: () => void): Promise<string[]> {
-    const {
-      metadata: { metadata },
-      stores,
-      random,
-      logger,
-    } = this.#options;
+    const { stores, random, logger } = this.#options;
+    const metadata = this.#options.metadata.state;
     if (this.#tails.state === 'Unread') {
       const coverage = await storedCoverage(stores.storeOf(stores.own), metadata);
       this.#tails = { state: 'Intact', coverage };

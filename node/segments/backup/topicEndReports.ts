@@ -25,7 +25,7 @@ export interface EndReportOptions extends TieringContext {
 /** Reports from now on. Command listeners run before the leaders are ended. */
 export function reportTopicEnds(options: EndReportOptions): void {
   options.stateMachine.onCommand((index) => {
-    const deleted = options.metadata.metadata.tiering.deletedTopics.at(-1);
+    const deleted = options.metadata.state.tiering.deletedTopics.at(-1);
     if (deleted?.deletedAt !== index || deleted.ends === undefined) return;
     const { topicId } = deleted;
     const ends = endsOf(options, topicId);
@@ -36,7 +36,7 @@ export function reportTopicEnds(options: EndReportOptions): void {
 
 function endsOf({ segments, metadata }: EndReportOptions, topicId: number): Report['ends'] {
   const empty = segments.openingSegmentIds
-    .flatMap((id) => metadata.metadata.segments.get(id) ?? [])
+    .flatMap((id) => metadata.state.segments.get(id) ?? [])
     .filter(({ endOffset }) => endOffset === null)
     .map((segment) => ({ segment, tail: segment.baseOffset }));
   return [...empty, ...segments.leaders()]

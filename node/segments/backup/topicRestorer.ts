@@ -88,11 +88,11 @@ export class TopicRestorer {
   }
 
   get #restores(): readonly TopicRestore[] {
-    return this.#options.metadata.metadata.tiering.restores;
+    return this.#options.metadata.state.tiering.restores;
   }
 
   list(): TopicRestoreList {
-    const { deletedTopics } = this.#options.metadata.metadata.tiering;
+    const { deletedTopics } = this.#options.metadata.state.tiering;
     return {
       deleted: deletedTopics.map(({ name, seenAtMs }) => ({ name, seenAtMs })).reverse(),
       restores: this.#restores.map((each) => this.#statusOf(each)),
@@ -115,7 +115,7 @@ export class TopicRestorer {
     const { point, topic } = found;
     const summary = summaryOf(found, nowMs);
     const partitionCount = topic.partitions.length;
-    const refusal = whyNotCreated(service.metadata, {
+    const refusal = whyNotCreated(service.state, {
       name,
       partitions: partitionCount,
       ...this.#replicationOf(topic),
@@ -142,10 +142,10 @@ export class TopicRestorer {
   #check(request: TopicRestoreRequest, nowMs: number): void {
     const { metadata: service, stores } = this.#options;
     const { topic: source, as: name = source } = request;
-    checkRestoreOptions(request, service.metadata.featureLevel);
+    checkRestoreOptions(request, service.state.featureLevel);
     for (const each of [source, name]) checkTopicName(each);
     stores.checkWritable();
-    const existing = service.metadata.topics.get(name);
+    const existing = service.state.topics.get(name);
     if (existing !== undefined)
       throw new WalrusError(
         'TOPIC_EXISTS',
@@ -168,7 +168,7 @@ export class TopicRestorer {
   async #deletionsOf({ topicId }: TopicRecord, name: string): Promise<DeletedTopic[]> {
     const { metadata, clock } = this.#options;
     for (let waitedMs = 0; ; waitedMs += ENDS_POLL_MS) {
-      const deletions = deletionsOf(metadata.metadata, topicId, name);
+      const deletions = deletionsOf(metadata.state, topicId, name);
       const isAwaited = deletions.some(({ ends = [] }) => ends.includes(null));
       if (!isAwaited || waitedMs >= ENDS_MS_MAX) return deletions;
       await sleep(clock, ENDS_POLL_MS);
@@ -187,7 +187,7 @@ export class TopicRestorer {
       (each.plan?.offsetGap ?? DEFAULT_OFFSET_GAP) === plan.offsetGap &&
       (each.plan?.allowsPartial ?? false) === plan.allowsPartial;
     if (this.#restores.findLast(isSame)?.stage !== 'Copying') {
-      const hasPlans = supports(service.metadata, 'plannedTopicRestores');
+      const hasPlans = supports(service.state, 'plannedTopicRestores');
       await service.asLeader()(
         hasPlans
           ? { type: 'PlanTopicRestore', ...fields, plan }
@@ -285,7 +285,7 @@ export class TopicRestorer {
     replication: Replication;
     requestedFactor: number | null;
   } {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     return replication.replicas <= metadata.nodes.size
       ? { replication, requestedFactor: requestedFactor ?? null }
       : { replication: defaultReplication(metadata), requestedFactor: DEFAULT_FACTOR };
@@ -294,7 +294,7 @@ export class TopicRestorer {
   /** No topic, and so no backup, has ever had its objects. */
   async #cleanUp({ topicId, name, prefix, partitionCount, failure }: TopicRestore): Promise<void> {
     const { stores, metadata } = this.#options;
-    const { clusterId, topics } = metadata.metadata;
+    const { clusterId, topics } = metadata.state;
     assert(topics.get(name)?.topicId !== topicId, 'A failed restore has no topic');
     for (let partition = 0; partition < partitionCount; partition += 1) {
       const keys = await stores.list(

@@ -21,7 +21,7 @@ export interface BackedUpTopic {
 
 /** @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, or a `storeError`. */
 export async function findTopic(
-  { metadata: { metadata }, stores, clock }: TieringContext & { readonly stores: Stores },
+  { metadata: { state: metadata }, stores, clock }: TieringContext & { readonly stores: Stores },
   { topic: name, timeMs: untilMs, backup }: TopicRestoreRequest,
 ): Promise<BackedUpTopic> {
   const what = `Cannot restore topic ${name}`;

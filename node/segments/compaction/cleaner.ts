@@ -130,9 +130,9 @@ export class Cleaner {
   /** Topics may come and go meanwhile. */
   async *#ownPartitions(): AsyncGenerator<PartitionIdentity> {
     const { clock, metadata } = this.#options;
-    if (!supports(metadata.metadata, 'compaction')) return;
+    if (!supports(metadata.state, 'compaction')) return;
     let count = 0;
-    for (const { name: topic, topicId, partitions } of metadata.metadata.topics.values()) {
+    for (const { name: topic, topicId, partitions } of metadata.state.topics.values()) {
       const sealedMin = this.#isCompacted({ topic }) ? 1 : MERGE_COUNT_MIN;
       for (const [partition, { segments }] of partitions.entries()) {
         const at = { topic, topicId, partition };
@@ -150,7 +150,7 @@ export class Cleaner {
    * that time.
    */
   async #look(): Promise<Look> {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { lastApplied } = metadata;
     const deleting = withPendingDeletions(metadata);
     return { lastApplied, deleting, nowMs: await this.#clusterTime() };
@@ -166,7 +166,7 @@ export class Cleaner {
   }
 
   #isCompacted({ topic }: { readonly topic: string }): boolean {
-    return isCompacted(settingsOf(this.#options.metadata.metadata, topic));
+    return isCompacted(settingsOf(this.#options.metadata.state, topic));
   }
 
   #isMine(at: PartitionIdentity): boolean {
@@ -175,7 +175,7 @@ export class Cleaner {
   }
 
   #find({ topic: name, topicId, partition }: PartitionIdentity): Found | null {
-    const topic = this.#options.metadata.metadata.topics.get(name);
+    const topic = this.#options.metadata.state.topics.get(name);
     const record = topic?.partitions[partition];
     return topic?.topicId === topicId && record !== undefined ? { topic, record } : null;
   }
@@ -184,11 +184,11 @@ export class Cleaner {
     const { metadata, space, self } = this.#options;
     const found = this.#find(at);
     if (found === null || !this.#isMine(at)) return null;
-    const ledCount = metadata.metadata.unsealedByLeader.get(self.nodeId)?.size ?? 0;
+    const ledCount = metadata.state.unsealedByLeader.get(self.nodeId)?.size ?? 0;
     const shareBytes = volumeShareBytes(space.capacityBytes, ledCount);
     const isShortOfSpace =
       space.level !== 'Enough' || (this.#isCompacted(at) && this.#shortDisks.hold(found.record));
-    return planPass(metadata.metadata, found, { nowMs, shareBytes, isShortOfSpace });
+    return planPass(metadata.state, found, { nowMs, shareBytes, isShortOfSpace });
   }
 
   /** A3. It leaves out a partition that a pass works on, whose own progress would be refused. */
@@ -198,7 +198,7 @@ export class Cleaner {
     const key = partitionKey(at);
     if (progress === undefined || progress.changedAt > lastApplied) return;
     if (deleting.has(key) || this.#running.has(key)) return;
-    const configs = compactionConfigsOf(settingsOf(metadata.metadata, at.topic));
+    const configs = compactionConfigsOf(settingsOf(metadata.state, at.topic));
     const next = withSettled(progress, configs, nowMs);
     if (next !== null) await noteCompaction(metadata, at, progress, next);
   }
@@ -206,7 +206,7 @@ export class Cleaner {
   /** A staged segment blocks its partition's next rewrite, and the removal of its disks. */
   async #abortAbandoned(): Promise<void> {
     const { metadata, session, self } = this.#options;
-    for (const output of stagedSegments(metadata.metadata)) {
+    for (const output of stagedSegments(metadata.state)) {
       const { segmentId, leader: writer } = output;
       const isAbandoned =
         writer.nodeId === self.nodeId

@@ -22,7 +22,7 @@ const MEASURE_SHARE = 1 / 64;
 interface ReserveOptions {
   readonly clock: Clock;
   readonly storage: Pick<StorageEngine, 'eachReplica'>;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
 }
 
 export class CompactionReserve implements SpaceReserve {
@@ -37,7 +37,7 @@ export class CompactionReserve implements SpaceReserve {
 
   /** A recovery may use it too: its partition can be neither written nor compacted until then. */
   isOpenTo(segmentId: SegmentId): boolean {
-    const state = this.#options.metadata.metadata.segments.get(segmentId)?.state;
+    const state = this.#options.metadata.state.segments.get(segmentId)?.state;
     return state === 'STAGED' || state === 'RECOVERING';
   }
 
@@ -65,7 +65,7 @@ export class CompactionReserve implements SpaceReserve {
   }
 
   #largestBytes(): number {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const names = [...metadata.topics.keys()];
     const compacted = new Set(names.filter((name) => isCompacted(settingsOf(metadata, name))));
     if (compacted.size === 0) return 0;

@@ -24,7 +24,7 @@ export class ShortDisks {
   /** Whether one of them has a replica of a partition, as last heard. Never waits. */
   hold({ segments }: PartitionRecord): boolean {
     const { metadata, self } = this.#options;
-    const places = segments.flatMap((id) => metadata.metadata.segments.get(id)?.ensemble ?? []);
+    const places = segments.flatMap((id) => metadata.state.segments.get(id)?.ensemble ?? []);
     const holders = new Set(places.map(({ nodeId }) => nodeId));
     holders.delete(self.nodeId);
     for (const nodeId of holders) void this.#refresh(nodeId);
@@ -33,7 +33,7 @@ export class ShortDisks {
 
   async #refresh(nodeId: NodeId): Promise<void> {
     const { clock, metadata, rpc } = this.#options;
-    const address = metadata.metadata.nodes.get(nodeId)?.peerAddress;
+    const address = metadata.state.nodes.get(nodeId)?.peerAddress;
     const ageMs = clock.monotonicMs() - (this.#askedMs.get(nodeId) ?? -Infinity);
     if (address === undefined || ageMs < REFRESH_MS) return;
     this.#askedMs.set(nodeId, clock.monotonicMs());

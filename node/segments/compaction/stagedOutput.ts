@@ -82,7 +82,7 @@ export class StagedOutput {
       STAGE_TIMEOUT_MS,
     );
     await metadata.applied(logIndex(staged.index), STAGE_TIMEOUT_MS);
-    const segment = metadata.metadata.segments.get(staged.segmentId);
+    const segment = metadata.state.segments.get(staged.segmentId);
     if (segment?.state !== 'STAGED') {
       throw new WalrusError('CONFLICT', `The rewrite of segment ${firstInput} was aborted`);
     }
@@ -135,7 +135,7 @@ export class StagedOutput {
     const { rpc, metadata } = this.#services;
     const { segmentId, token } = this.#segment;
     const { diskId } = place;
-    const address = registeredAddress(metadata.metadata, place);
+    const address = registeredAddress(metadata.state, place);
     if (address === null) throw new WalrusError('CONFLICT', `Disk ${diskId} is lost`);
     const credentials = { segmentId, token, diskId, epoch: FENCE_EPOCH };
     const piece = { producerSnapshot: this.#producerSnapshot, endOffset: this.endOffset, batches };

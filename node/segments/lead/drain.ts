@@ -185,7 +185,7 @@ export class Drain {
     const { metadata, identity, segments } = this.#options;
     // A leader exists until this node knows of its seal.
     const led = new Set(segments.ledSegmentIds);
-    for (const segment of segmentsLedBy(metadata.metadata, identity.nodeId)) {
+    for (const segment of segmentsLedBy(metadata.state, identity.nodeId)) {
       if (isLeader(segment, identity)) led.add(segment.segmentId);
     }
     return led;
@@ -206,7 +206,7 @@ export class Drain {
   }
 
   #soleReplicas(): number {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { diskId } = this.#options.identity;
     let count = 0;
     for (const id of metadata.segmentsByDisk.get(diskId) ?? []) {

@@ -23,7 +23,7 @@ export interface MemberDisksOptions {
   readonly self: { readonly nodeId: NodeId };
   readonly clock: Clock;
   readonly rpc: PeerRpc;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
   readonly space: DiskSpace;
   readonly session: Pick<NodeSession, 'aliveNodeIds'>;
   leaders(): readonly SegmentLeader[];
@@ -109,7 +109,7 @@ export class MemberDisks {
 
   async #request(nodeId: NodeId): Promise<void> {
     const { rpc, metadata } = this.#options;
-    const address = metadata.metadata.nodes.get(nodeId)?.peerAddress;
+    const address = metadata.state.nodes.get(nodeId)?.peerAddress;
     try {
       if (address === undefined) this.#full.delete(nodeId);
       else this.#note(nodeId, await rpc.call(address, NODE_FACTS, null, REQUEST_TIMEOUT_MS));

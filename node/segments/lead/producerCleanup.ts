@@ -21,7 +21,7 @@ export function cleanUpProducers(service: MetadataService, host: ReplicaHost, cl
     const ids = isFirst || change.isRestored ? host.segmentIds() : change.segments;
     void inTurns(
       clock,
-      visitEach(ids, (id) => cleanUpTo(service.metadata, host, id)),
+      visitEach(ids, (id) => cleanUpTo(service.state, host, id)),
     );
     isFirst = false;
   });

@@ -16,7 +16,7 @@ function loaderFor(cluster: TestCluster): ProducerLoader {
   return new ProducerLoader({
     host,
     clock: { monotonicMs: () => 0 },
-    metadata: { metadata: cluster.state },
+    metadata: { state: cluster.state },
     logger: { log: () => undefined },
     buffers: new BufferPool({ maxFreeBytes: 0 }),
     rpc: {

@@ -33,14 +33,14 @@ export class ProducerLoader {
     this.#copier = new SegmentCopier(options);
     this.#resumptions = new ProducerResumptions(options.clock);
     options.rpc.handle(PRODUCER_SNAPSHOT, async ({ segmentId, endOffset }) => {
-      const segment = options.metadata.metadata.segments.get(segmentId);
+      const segment = options.metadata.state.segments.get(segmentId);
       if (segment === undefined) {
         throw new WalrusError(
           'SEGMENT_NOT_FOUND',
           `This node does not know segment ${segmentId} yet`,
         );
       }
-      const { featureLevel } = options.metadata.metadata;
+      const { featureLevel } = options.metadata.state;
       return { snapshot: await options.host.producersAt(segment, endOffset, featureLevel) };
     });
   }
@@ -63,7 +63,7 @@ export class ProducerLoader {
    * @throws {WalrusError} REPLICA_UNKNOWN when no replica can give it now.
    */
   async snapshotAfter(segment: SegmentRecord): Promise<Uint8Array> {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const present = metadata.segments.get(segment.segmentId);
     const next = present === undefined ? undefined : successorOf(metadata, present);
     if (next === undefined) throw unknownAt(segment);
@@ -74,7 +74,7 @@ export class ProducerLoader {
   async #before(segment: SegmentRecord): Promise<ProducerStates> {
     const unfolded: SegmentRecord[] = [];
     let states: ProducerStates | null = null;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { firstOffset } = remoteOf(partitionRecord(metadata, segment.topic, segment.partition));
     for (let at = segment; states === null;) {
       const previous = this.#predecessor(at);
@@ -99,7 +99,7 @@ export class ProducerLoader {
    * lost. An older state would reject the sequences with which producers continue.
    */
   #afterLoss(segment: SegmentRecord): ProducerStates | null {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { topic, partition, baseOffset, endOffset } = segment;
     const start = partitionRecord(metadata, topic, partition)?.logStartOffset ?? 0;
     const isDeleted = endOffset !== null && baseOffset < endOffset && endOffset <= start;
@@ -111,7 +111,7 @@ export class ProducerLoader {
     { topicId, partition, baseOffset, openedAtMs }: SegmentRecord,
     states: ProducerStates,
   ): void {
-    const { featureLevel, nextProducerId, transactions } = this.#options.metadata.metadata;
+    const { featureLevel, nextProducerId, transactions } = this.#options.metadata.state;
     states.transactions.lead(
       (id) => transactions.ofProducer({ topicId, partition }, id) !== undefined,
     );
@@ -139,7 +139,7 @@ export class ProducerLoader {
   }
 
   #predecessor(segment: SegmentRecord): SegmentRecord | undefined {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
     const at = ids.lastIndexOf(segment.segmentId); // the newest: found at once
     const id = at > 0 ? ids[at - 1] : undefined;
@@ -156,7 +156,7 @@ export class ProducerLoader {
     }
     const request = { segmentId: segment.segmentId, endOffset: end };
     for (const place of segment.ensemble) {
-      const address = this.#options.metadata.metadata.nodes.get(place.nodeId)?.peerAddress;
+      const address = this.#options.metadata.state.nodes.get(place.nodeId)?.peerAddress;
       if (address === undefined || place.diskId === host.diskId) continue;
       try {
         const { snapshot } = await rpc.call(

@@ -95,7 +95,7 @@ export class SegmentCloser {
 
   /** Closes a segment, even an empty one, if a change of its mirror waits for the seal. */
   closeIfAwaited(leader: SegmentLeader): void {
-    const awaited = awaitedSeal(this.#options.metadata.metadata, leader.segment);
+    const awaited = awaitedSeal(this.#options.metadata.state, leader.segment);
     if (leader.state !== 'Open' || awaited === null || awaited === 'LogStart') return;
     if (awaited === 'Cutover' || this.#canOpenSuccessor(leader))
       this.#closeInTurn(leader, 'mirror');
@@ -116,7 +116,7 @@ export class SegmentCloser {
 
   #whyFull(leader: SegmentLeader): RollReason | null {
     if (leader.state !== 'Open') return null;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const span = leader.tail - leader.segment.baseOffset;
     const shareBytes = volumeShareBytes(this.#options.space.capacityBytes, this.#leaders.size);
     const limits = segmentLimits(metadata, leader.segment.topic, shareBytes);
@@ -128,7 +128,7 @@ export class SegmentCloser {
   }
 
   #whyOld(leader: SegmentLeader): RollReason | null {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { topic, openedAtMs } = leader.segment;
     const ageMs = this.#options.clock.wallMs() - openedAtMs;
     const settings = settingsOf(metadata, topic);
@@ -141,7 +141,7 @@ export class SegmentCloser {
   }
 
   #canOpenSuccessor({ segment }: SegmentLeader): boolean {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     return hasRoomForSegment(metadata, segment.topic, segment.partition);
   }
 
@@ -176,7 +176,7 @@ export class SegmentCloser {
     const request = { segmentId, token, endOffset: end.tail, digest: end.digest };
     // The metadata decides the outcome. Until then, the leader stays frozen.
     while (!this.#isStopped && this.#leaders.get(segmentId) === leader) {
-      const current = this.#options.metadata.metadata.segments.get(segmentId);
+      const current = this.#options.metadata.state.segments.get(segmentId);
       if (current?.state !== 'OPEN') return;
       try {
         const address = this.#options.metadata.leaderAddress;

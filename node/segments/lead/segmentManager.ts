@@ -108,7 +108,7 @@ export class SegmentManager implements SegmentAppender {
 
   /** As LeaderReport. */
   takeUnledSegmentIds(): SegmentId[] {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const led = metadata.unsealedByLeader.get(this.#options.self.nodeId) ?? [];
     const isMine = (id: SegmentId): boolean => {
       const segment = metadata.segments.get(id);
@@ -155,7 +155,7 @@ export class SegmentManager implements SegmentAppender {
   stageOf(segmentId: SegmentId): LeaderStage {
     const leader = this.#leaders.get(segmentId);
     if (leader !== undefined) return leader.state === 'Open' ? 'Open' : 'Closed';
-    const { segments, nextSegmentId } = this.#options.metadata.metadata;
+    const { segments, nextSegmentId } = this.#options.metadata.state;
     const segment = segments.get(segmentId);
     const isMine = segment?.state === 'OPEN' && this.#isMine(segment);
     return isMine || segmentId >= nextSegmentId ? 'Opening' : 'Closed';
@@ -163,7 +163,7 @@ export class SegmentManager implements SegmentAppender {
 
   append(partition: AppendTarget, batch: Uint8Array, acks: AckLevel, done: AppendCallback): void {
     const segment = unsealedSegment(
-      this.#options.metadata.metadata,
+      this.#options.metadata.state,
       partition.topic,
       partition.partition,
     );
@@ -177,7 +177,7 @@ export class SegmentManager implements SegmentAppender {
     const leader = this.#leaders.get(segment.segmentId);
     if (leader?.state === 'Open') {
       const gate = partition.isMirrored === true ? whyNotNext : whyNotWritable;
-      const rejection = gate(this.#options.metadata.metadata, leader, batch);
+      const rejection = gate(this.#options.metadata.state, leader, batch);
       if (rejection === null) leader.append(batch, acks, done, partition.shared);
       else done(rejection, null);
       this.#closer.closeIfFull(leader);
@@ -191,7 +191,7 @@ export class SegmentManager implements SegmentAppender {
     readonly partition: number;
   }): WalrusError | null {
     const { metadata, host } = this.#options;
-    const segment = unsealedSegment(metadata.metadata, partition.topic, partition.partition);
+    const segment = unsealedSegment(metadata.state, partition.topic, partition.partition);
     if (segment === undefined) return null;
     const leader = this.#leaders.get(segment.segmentId);
     return [
@@ -211,7 +211,7 @@ export class SegmentManager implements SegmentAppender {
 
   #onApplied(change: MetadataChange): void {
     if (this.#isStopped) return;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const touched = change.isRestored
       ? [
           ...this.#leaders.keys(),
@@ -266,7 +266,7 @@ export class SegmentManager implements SegmentAppender {
     this.#opening.add(segmentId);
     try {
       const producers = await this.#loadProducers(segment);
-      const current = this.#options.metadata.metadata.segments.get(segmentId);
+      const current = this.#options.metadata.state.segments.get(segmentId);
       if (producers === null || current === undefined || !this.#isMine(current)) return;
       // If there already is a replica, a fence has created it, and a recovery is coming.
       if (this.#isStopped || this.#options.host.replica(segmentId) !== undefined) return;
@@ -280,7 +280,7 @@ export class SegmentManager implements SegmentAppender {
       });
       // A full disk may get space again before another node takes over.
       this.#options.clock.setTimer(OPEN_RETRY_MS, () => {
-        const current = this.#options.metadata.metadata.segments.get(segmentId);
+        const current = this.#options.metadata.state.segments.get(segmentId);
         if (!this.#isStopped) this.#follow(segmentId, current);
       });
     } finally {
@@ -306,7 +306,7 @@ export class SegmentManager implements SegmentAppender {
         });
       }
       await sleep(this.#options.clock, OPEN_RETRY_MS);
-      const current = this.#options.metadata.metadata.segments.get(segment.segmentId);
+      const current = this.#options.metadata.state.segments.get(segment.segmentId);
       if (this.#isStopped || current === undefined || !this.#isMine(current)) return null;
     }
   }
@@ -332,7 +332,7 @@ export class SegmentManager implements SegmentAppender {
       isDown: ({ nodeId }) => !session.aliveNodeIds.has(nodeId),
       room: this.#disks.roomOf(segment),
       isLeaseHeld: () => {
-        const current = metadata.metadata.segments.get(segmentId);
+        const current = metadata.state.segments.get(segmentId);
         return session.isFresh && current !== undefined && this.#isMine(current);
       },
       onCommitted: (highWatermark) => host.setCommitted(segmentId, highWatermark),

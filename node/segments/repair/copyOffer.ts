@@ -24,14 +24,14 @@ export async function offerCopy(
   segment: SegmentRecord,
 ): Promise<void> {
   const { segmentId } = segment;
-  const current = metadata.metadata.segments.get(segmentId);
+  const current = metadata.state.segments.get(segmentId);
   if (current?.state !== 'SEALED' || isMember(current, self.diskId)) return;
   if (!isWhole(replica, current)) {
     throw new WalrusError('REPLICA_UNKNOWN', `The replica of segment ${segmentId} is not complete`);
   }
   // In the same turn as the look at the replica: a later order to delete it has a higher index.
-  const seenAt = metadata.metadata.lastApplied;
-  const hasOffers = supports(metadata.metadata, 'replicaOffers');
+  const seenAt = metadata.state.lastApplied;
+  const hasOffers = supports(metadata.state, 'replicaOffers');
   const result = await metadata.propose(
     hasOffers
       ? { type: 'OfferCopy', segmentId, place: self, seenAt }
@@ -47,7 +47,7 @@ function isWhole(replica: Replica | undefined, { endOffset, digest }: SegmentRec
 
 /** What release 0.1.0 understands: this disk decides, and the metadata compares. */
 function releasedOffer(
-  { metadata }: MetadataService,
+  { state: metadata }: MetadataService,
   self: ReplicaPlace,
   segment: SegmentRecord,
 ): Command {

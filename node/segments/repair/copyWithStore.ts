@@ -44,7 +44,7 @@ export class CopyWithStore {
     try {
       await this.#copier.fill(segment, sources, target);
     } catch (error) {
-      const present = this.#options.metadata.metadata.segments.get(segment.segmentId);
+      const present = this.#options.metadata.state.segments.get(segment.segmentId);
       const isSame = present?.state === 'SEALED' && present.endOffset === segment.endOffset;
       if (!isWalrusError(error, 'REPLICA_UNKNOWN') || !isSame) throw error;
       const snapshot = needsSnapshot() ? this.#substituteSnapshot(present) : NO_BYTES;
@@ -55,7 +55,7 @@ export class CopyWithStore {
 
   /** A snapshot without producers if the true one is lost; null while a disk may still have it. */
   #substituteSnapshot(segment: SegmentRecord): Uint8Array | null {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const isAlone = remainingMembers(metadata, segment).every(
       ({ diskId }) => diskId === this.#options.self.diskId,
     );
@@ -68,7 +68,7 @@ export class CopyWithStore {
     target: CopyTarget,
     producerSnapshot: Uint8Array,
   ): Promise<void> {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { segmentId, topic, partition, baseOffset, endOffset } = segment;
     if (endOffset === baseOffset) {
       // A move must not exchange a replica that has a snapshot for one that has none.

@@ -220,7 +220,7 @@ test('a starting node does not bring back a replica that only its old metadata h
   cluster.network.cut(machine.address, leader.address); // so it cannot register
   cluster.start(machine);
   await cluster.runUntil(
-    () => machine.parts?.metadata.metadata.segments.get(segment.segmentId)?.state === 'SEALED',
+    () => machine.parts?.metadata.state.segments.get(segment.segmentId)?.state === 'SEALED',
     5000,
   );
   const { host, repair } = machine.parts!;

@@ -134,7 +134,7 @@ export class Repair {
     const incomplete = this.incomplete();
     if (!this.hasChecked) return true;
     if (incomplete.size > LOOKED_AT_COUNT_MAX) return true;
-    const { segments } = this.#options.metadata.metadata;
+    const { segments } = this.#options.metadata.state;
     for (const segmentId of incomplete) {
       const segment = segments.get(segmentId);
       if (segment !== undefined && this.#missesEnd(segment)) return true;
@@ -153,7 +153,7 @@ export class Repair {
   start(): void {
     this.#isStarted = true;
     const { clock, metadata, self } = this.#options;
-    const check = visitEach(segmentsOnDisk(metadata.metadata, self.diskId), (segment) => {
+    const check = visitEach(segmentsOnDisk(metadata.state, self.diskId), (segment) => {
       if (!this.#isStopped && this.#isIncomplete(segment)) this.#enqueue(segment.segmentId);
     });
     this.#checkCount += 1;
@@ -180,7 +180,7 @@ export class Repair {
       return;
     }
     for (const segmentId of change.segments) {
-      const segment = this.#options.metadata.metadata.segments.get(segmentId);
+      const segment = this.#options.metadata.state.segments.get(segmentId);
       if (segment !== undefined && this.#isIncomplete(segment)) this.#enqueue(segmentId);
     }
     this.#next();
@@ -194,7 +194,7 @@ export class Repair {
 
   /** A repair that keeps failing goes last. */
   #enqueue(segmentId: SegmentId): void {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const segment = metadata.segments.get(segmentId);
     if (segment === undefined || this.#delaysMs.get(segmentId) === RETRY_BACKOFF.maxMs) {
       this.#queue.add(segmentId, LAST_RANK);
@@ -229,13 +229,13 @@ export class Repair {
     return (
       this.#standsForPredecessors(segment) &&
       !this.#hasSnapshot(segment.segmentId) &&
-      keepsSnapshot(this.#options.metadata.metadata, segment)
+      keepsSnapshot(this.#options.metadata.state, segment)
     );
   }
 
   #standsForPredecessors(segment: SegmentRecord): boolean {
     const { segmentId, topic, partition, baseOffset, sizeBytes } = segment;
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     // Only with a snapshot does it get its size, which lets deleted predecessors go.
     if (sizeBytes === null && isBareHole(segment)) return true;
     if (sizeBytes !== 0) return false;
@@ -246,7 +246,7 @@ export class Repair {
 
   #needsSnapshot(segment: SegmentRecord): boolean {
     if (segment.endOffset === segment.baseOffset) return this.#missesSnapshot(segment);
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     return !this.#hasSnapshot(segment.segmentId) && keepsSnapshot(metadata, segment);
   }
 
@@ -266,7 +266,7 @@ export class Repair {
       // It is checked again when the present attempt ends.
       if (this.#running.has(segmentId) || this.#isLaterMove(segmentId)) continue;
       this.#queue.delete(segmentId);
-      const segment = this.#options.metadata.metadata.segments.get(segmentId);
+      const segment = this.#options.metadata.state.segments.get(segmentId);
       if (segment === undefined || !this.#isIncomplete(segment)) {
         this.#forget(segmentId);
         continue;
@@ -281,7 +281,7 @@ export class Repair {
 
   /** Whether a copy is throttled: it moves here, or the replication factor has been raised. */
   #isMove(segmentId: SegmentId): boolean {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const { diskId } = this.#options.self;
     if (!metadata.underReplicated.has(segmentId))
       return metadata.moves.get(segmentId)?.to.diskId === diskId;
@@ -432,7 +432,7 @@ export class Repair {
 
   /** Nodes that are down come last, because each costs a timeout. */
   #others(segment: SegmentRecord): CopySources {
-    const places = remainingMembers(this.#options.metadata.metadata, segment)
+    const places = remainingMembers(this.#options.metadata.state, segment)
       .filter(({ diskId }) => diskId !== this.#options.self.diskId)
       .sort((a, b) => Number(this.#mayBeUp(b)) - Number(this.#mayBeUp(a)));
     return { places, end: sealedTail(segment).tail, nextPiece: () => this.#nextPiece(segment) };

@@ -62,7 +62,7 @@ export class Scrub {
   /** Begins at a random replica, so that a node that restarts often still reaches all of them. */
   #beginPass(): void {
     const { metadata, diskId, random } = this.#options;
-    const ids = [...(metadata.metadata.segmentsByDisk.get(diskId) ?? [])];
+    const ids = [...(metadata.state.segmentsByDisk.get(diskId) ?? [])];
     const first = ids.length === 0 ? 0 : between(random, 0, ids.length - 1);
     this.#queue = [...ids.slice(first), ...ids.slice(0, first)].reverse();
     this.#at = null;
@@ -97,7 +97,7 @@ export class Scrub {
   /** Verifies the next piece; returns how many bytes were read. */
   #verify(segmentId: SegmentId): number {
     const { metadata, host, diskId } = this.#options;
-    const segment = metadata.metadata.segments.get(segmentId);
+    const segment = metadata.state.segments.get(segmentId);
     const replica = host.replica(segmentId);
     const isSealedHere = segment?.state === 'SEALED' && isMember(segment, diskId);
     if (!isSealedHere || replica?.damage !== null) {

@@ -138,7 +138,7 @@ export class Downloads {
   async #note(at: PartitionIdentity, damage: RemoteDamage, isDamaged: boolean): Promise<void> {
     const { metadata, logger } = this.#context;
     const { topic, topicId, partition } = at;
-    const record = partitionRecord(metadata.metadata, topic, partition);
+    const record = partitionRecord(metadata.state, topic, partition);
     if (
       record === undefined ||
       remoteOf(record).damage.some((each) => isSameSpot(each, damage)) === isDamaged

@@ -34,7 +34,7 @@ export class Evictor {
   /** @throws {WalrusError} The failures of a proposal. */
   async round(): Promise<void> {
     const { clock, metadata: service, controller, stores, failures } = this.#options;
-    const { metadata } = service;
+    const metadata = service.state;
     const nowMs = controller.facts.wallMs();
     if (nowMs === null || metadata.awaitedNodes.size > 0) return;
     const plan = new EvictionPlan(metadata, {
@@ -61,7 +61,7 @@ export class Evictor {
 
   #disks(): NodeFacts[] {
     const {
-      metadata: { metadata },
+      metadata: { state: metadata },
       controller: { facts, sessions },
     } = this.#options;
     return [...metadata.nodes.keys()].flatMap((id) => {

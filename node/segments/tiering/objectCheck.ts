@@ -39,7 +39,7 @@ export async function evictChecked(
   command: CommandOf<'EvictSegments'>,
 ): Promise<void> {
   const { metadata: service, stores, controller, rpc, self } = options;
-  const { metadata } = service;
+  const metadata = service.state;
   const record = partitionRecord(metadata, command.topic, command.partition);
   if (record === undefined || record.segments.length < 2) return;
   const last = segmentAt(
@@ -75,7 +75,7 @@ export async function checkObjects(
   options: CheckOptions,
   range: PartitionIdentity & OffsetSpan,
 ): Promise<void> {
-  const record = partitionRecord(options.metadata.metadata, range.topic, range.partition);
+  const record = partitionRecord(options.metadata.state, range.topic, range.partition);
   if (uploadedTo(record) < range.to)
     throw new WalrusError('CONFLICT', 'This node does not know the upload yet');
   const sources = segmentsIn(options.downloads, range, remoteOf(record).extents, range);

@@ -77,7 +77,7 @@ export class ObjectWriter {
       { from, objectId: randomHex(random, 8) },
       sizeBytes,
     );
-    const { attemptCount } = remoteOf(partitionRecord(metadata.metadata, at.topic, at.partition));
+    const { attemptCount } = remoteOf(partitionRecord(metadata.state, at.topic, at.partition));
     const attempt = { ...writer.#name, nodeId: self.nodeId };
     await proposeOrThrow(metadata, { type: 'BeginUpload', ...at, attemptCount, attempt });
     return writer;

@@ -138,8 +138,7 @@ export class RemoteReader {
     at: PartitionIdentity;
     record: PartitionRecord | undefined;
   } {
-    const { topicId = 0, partitions = [] } =
-      this.#context.metadata.metadata.topics.get(topic) ?? {};
+    const { topicId = 0, partitions = [] } = this.#context.metadata.state.topics.get(topic) ?? {};
     return { at: { topic, topicId, partition }, record: partitions[partition] };
   }
 
@@ -161,7 +160,7 @@ export class RemoteReader {
   }
 
   #readAhead(at: PartitionIdentity, chunk: Chunk): void {
-    const { metadata } = this.#context.metadata;
+    const metadata = this.#context.metadata.state;
     const record = assertDefined(this.#partition(at).record, 'The partition was just read');
     const end =
       segmentContaining(metadata, at, chunk.from)?.endOffset ?? localStartOf(metadata, record);

@@ -182,7 +182,7 @@ async function copyBatches(
       take: async ({ batches, nextOffset }) => {
         if (batches.length === 0) return;
         const { attempt } = remoteOf(
-          partitionRecord(metadata.metadata, segment.topic, segment.partition),
+          partitionRecord(metadata.state, segment.topic, segment.partition),
         );
         if (attempt?.objectId !== writer.objectId)
           throw new WalrusError('CONFLICT', 'The upload has been given up');

@@ -39,7 +39,7 @@ interface Remainder {
 /** On the metadata leader. @throws {WalrusError} The failures of a proposal. */
 export async function squeeze(options: SqueezeOptions): Promise<void> {
   const { clock, rpc, controller } = options;
-  const { metadata } = options.metadata;
+  const metadata = options.metadata.state;
   const isShort = ({ nodeId }: { readonly nodeId: NodeId }): boolean =>
     controller.sessions.isAlive(nodeId) &&
     (controller.facts.of(nodeId)?.space ?? 'Enough') !== 'Enough';

@@ -56,7 +56,7 @@ export class StandIns {
   /** @param failures - Of all nodes. @throws {WalrusError} if a handover fails. */
   async round(failures: readonly StoreFailure[]): Promise<void> {
     const {
-      metadata: { metadata, isLeader },
+      metadata: { state: metadata, isLeader },
       rpc,
       self,
     } = this.#options;
@@ -77,7 +77,7 @@ export class StandIns {
     if (clock.monotonicMs() < this.#nextHandoverMs) return;
     this.#nextHandoverMs = clock.monotonicMs() + HANDOVER_MS;
     const voters = raft.status().configuration.voters.map(({ id }) => nodeOfServer(id));
-    for (const { nodeId, peerAddress } of [...metadata.metadata.nodes.values()]) {
+    for (const { nodeId, peerAddress } of [...metadata.state.nodes.values()]) {
       if (!voters.includes(nodeId) || !this.uploaderIds.has(nodeId)) continue;
       const report = await rpc
         .call(peerAddress, TIERING_REPORT, null, REQUEST_TIMEOUT_MS)

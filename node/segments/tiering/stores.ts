@@ -79,7 +79,7 @@ export class Stores {
 
   /** The lineage of what this cluster writes. */
   get own(): number {
-    return this.#options.metadata.metadata.tiering.ancestors.length;
+    return this.#options.metadata.state.tiering.ancestors.length;
   }
 
   /** Whether the cluster's own store is the right one and can be read, even if it is full. */
@@ -111,12 +111,12 @@ export class Stores {
 
   /** Whether this cluster also is allowed to write there (C6). */
   get mayWrite(): boolean {
-    return this.isWritable && this.#options.metadata.metadata.tiering.standing !== 'Copy';
+    return this.isWritable && this.#options.metadata.state.tiering.standing !== 'Copy';
   }
 
   /** @throws {WalrusError} unless it is the right store, and this cluster may write there. */
   checkWritable(): void {
-    if (this.#options.metadata.metadata.tiering.standing === 'Copy')
+    if (this.#options.metadata.state.tiering.standing === 'Copy')
       throw new WalrusError('INVALID_CONFIG', IN_USE);
     if (this.isReachable) return;
     const [{ problem, message } = NOT_CHECKED] = this.failures.list();
@@ -201,10 +201,10 @@ export class Stores {
   async probe(): Promise<void> {
     const { clock, metadata, settings } = this.#options;
     const nowMs = clock.monotonicMs();
-    const { isEnabled } = metadata.metadata.tiering;
+    const { isEnabled } = metadata.state.tiering;
     const isWanted =
       settings.location === ''
-        ? isEnabled && isInUse(metadata.metadata)
+        ? isEnabled && isInUse(metadata.state)
         : isEnabled || metadata.isLeader;
     if (!isWanted) this.failures.forgetOutages();
     const isWell = this.isWritable && isEnabled && !this.#isSuspect;
@@ -219,7 +219,7 @@ export class Stores {
   async #check(): Promise<void> {
     const { metadata, clock, logger } = this.#options;
     const found = await this.#identify(this.own);
-    const mayMark = (): boolean => metadata.isLeader && !hasUploads(metadata.metadata);
+    const mayMark = (): boolean => metadata.isLeader && !hasUploads(metadata.state);
     if (found === 'Unknown' && !mayMark()) throw this.#wrongStore(this.own);
     if (found === 'ByBackup') {
       if (!this.hasLostMarker) logger.log('warn', 'the object store has lost its marker', {});
@@ -229,12 +229,12 @@ export class Stores {
     this.failures.clear('Own');
     this.#isVerified = found !== 'Unknown';
     if (!this.isWritable || found !== 'ByMarker') await this.#writeMarker(found);
-    if (!metadata.metadata.tiering.isEnabled) await metadata.propose({ type: 'EnableTiering' });
+    if (!metadata.state.tiering.isEnabled) await metadata.propose({ type: 'EnableTiering' });
   }
 
   async #writeMarker(found: Identification): Promise<void> {
     const { metadata, clock, self } = this.#options;
-    const { clusterId } = metadata.metadata;
+    const { clusterId } = metadata.state;
     const spare = `${clusterId}/probes/${self.nodeId}-${Math.floor(clock.wallMs())}`;
     const keys = {
       marker: CLUSTERS_FOLDER + clusterId,
@@ -251,7 +251,7 @@ export class Stores {
     return this.#request(lineage, this.#scopeOf(lineage, 'Own'), async (store) => {
       if ((await store.get(CLUSTERS_FOLDER + clusterId)) !== null) return 'ByMarker';
       const keys = new Set(await store.list(backupsFolder(clusterId)));
-      const { backups } = this.#options.metadata.metadata.tiering;
+      const { backups } = this.#options.metadata.state.tiering;
       // A newer one may have gone to an emptied or unmounted store just before this check.
       const oldest = backups.find(({ isFinished }) => isFinished);
       const hasOldest = oldest !== undefined && keys.has(backupKeys(clusterId, oldest).snapshot);
@@ -269,10 +269,8 @@ export class Stores {
   }
 
   #homeOf(lineage: number): Home {
-    const {
-      metadata: { metadata },
-      settings,
-    } = this.#options;
+    const { settings } = this.#options;
+    const metadata = this.#options.metadata.state;
     const { clusterId = metadata.clusterId, location = '' } =
       metadata.tiering.ancestors[lineage] ?? {};
     return { clusterId, location: location || settings.location };

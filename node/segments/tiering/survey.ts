@@ -38,7 +38,7 @@ export interface SurveyOptions extends TieringContext {
 
 /** What this node knows and the metadata does not. */
 export function reportOf({
-  metadata: { metadata },
+  metadata: { state: metadata },
   host,
   self,
   clock,
@@ -84,11 +84,8 @@ export async function survey(
   options: SurveyOptions,
   backupStatus: (inheritedBytes: number) => BackupStatus,
 ): Promise<TieringStatus> {
-  const {
-    clock,
-    settings,
-    metadata: { metadata },
-  } = options;
+  const { clock, settings } = options;
+  const metadata = options.metadata.state;
   const reports = await reportsOf(options);
   const oldestPendingMs = Math.max(0, ...reports.map((report) => report.oldestPendingMs));
   const totals = {
@@ -152,7 +149,7 @@ export async function survey(
 
 /** A node that does not respond is left out. */
 async function reportsOf({ rpc, metadata }: SurveyOptions): Promise<TieringReport[]> {
-  const requests = [...metadata.metadata.nodes.values()].map(async ({ peerAddress }) => {
+  const requests = [...metadata.state.nodes.values()].map(async ({ peerAddress }) => {
     try {
       return [await rpc.call(peerAddress, TIERING_REPORT, null, REPORT_TIMEOUT_MS)];
     } catch (error) {

@@ -100,10 +100,8 @@ export class Tiering {
   }
 
   #onApplied(changed: Iterable<SegmentId>): void {
-    const {
-      metadata: { metadata },
-      settings,
-    } = this.#options;
+    const { settings } = this.#options;
+    const metadata = this.#options.metadata.state;
     if (this.#isRunning) {
       for (const id of changed) {
         const segment = metadata.segments.get(id);
@@ -122,10 +120,10 @@ export class Tiering {
     const { stores, cache, metadata, controller } = options;
     const evictor = new Evictor({ ...options, failures: this.#failures });
     const scaled = (pauseMs: number) => () =>
-      pauseMs + MS_PER_SEGMENT * metadata.metadata.segments.size;
+      pauseMs + MS_PER_SEGMENT * metadata.state.segments.size;
     const withStore = (job: (nowMs: number) => Promise<void>) => async (): Promise<void> => {
       const nowMs = metadata.isLeader ? controller.facts.wallMs() : null;
-      if (nowMs !== null && stores.isReachable && metadata.metadata.tiering.isEnabled)
+      if (nowMs !== null && stores.isReachable && metadata.state.tiering.isEnabled)
         await job(nowMs);
     };
     this.#repeat(

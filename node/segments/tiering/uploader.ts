@@ -53,7 +53,7 @@ export class Uploader {
     }
     await inTurns(
       clock,
-      visitEach(allPartitions(metadata.metadata), ({ at }) => this.look(at)),
+      visitEach(allPartitions(metadata.state), ({ at }) => this.look(at)),
     );
   }
 
@@ -71,13 +71,8 @@ export class Uploader {
   }
 
   #ownStep(at: PartitionIdentity): Step | null {
-    const {
-      metadata: { metadata },
-      settings,
-      stores,
-      space,
-      self,
-    } = this.#options;
+    const { settings, stores, space, self } = this.#options;
+    const metadata = this.#options.metadata.state;
     if (metadata.topics.get(at.topic)?.topicId !== at.topicId) return null;
     const { pageLength } = settings;
     const step = nextStep(metadata, at, {
@@ -94,7 +89,7 @@ export class Uploader {
       metadata,
       standIns: { uploaderIds },
     } = this.#options;
-    const { attempt } = remoteOf(partitionRecord(metadata.metadata, at.topic, at.partition));
+    const { attempt } = remoteOf(partitionRecord(metadata.state, at.topic, at.partition));
     if (attempt !== null && uploaderIds.has(attempt.nodeId)) return attempt.nodeId;
     const isLarge = step.type === 'Upload' && (step.segment.sizeBytes ?? 0) >= LARGE_BYTES;
     const holders = isLarge ? step.segment.ensemble.map(({ nodeId }) => nodeId) : [];

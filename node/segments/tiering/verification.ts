@@ -23,7 +23,7 @@ export async function verifyRemote(
   start: Offset,
 ): Promise<VerifiedStep> {
   const { clock, metadata } = access;
-  const { topicId = 0, partitions = [] } = metadata.metadata.topics.get(topic) ?? {};
+  const { topicId = 0, partitions = [] } = metadata.state.topics.get(topic) ?? {};
   const record = partitions[partition];
   const from = Math.max(start, record?.logStartOffset ?? 0);
   const deadlineMs = clock.monotonicMs() + STEP_MS;

@@ -50,12 +50,12 @@ export class MarkerWriter {
 
   constructor(options: MarkerWriterOptions) {
     this.#options = options;
-    const all = (): Iterable<string> => options.metadata.metadata.transactions.unfinished;
+    const all = (): Iterable<string> => options.metadata.state.transactions.unfinished;
     options.metadata.onApplied((change) =>
       this.#visit(change.isRestored ? all() : change.transactions),
     );
     options.segments.onLeading(({ segment }) => {
-      const records = options.metadata.metadata.transactions.inPartition(segment);
+      const records = options.metadata.state.transactions.inPartition(segment);
       this.#visit(records.map(({ transactionalId }) => transactionalId));
     });
   }
@@ -74,7 +74,7 @@ export class MarkerWriter {
   admit(leader: SegmentLeader, batch: Uint8Array, isFresh: boolean): BatchAdmission {
     const { segment } = leader;
     const producer = { producerId: producerIdOf(batch), producerEpoch: producerEpochOf(batch) };
-    const { transactions } = this.#options.metadata.metadata;
+    const { transactions } = this.#options.metadata.state;
     const record = transactions.ofProducer(segment, producer.producerId);
     const open = record?.open ?? null;
     const isOpen = open !== null && isSame(open, producer) && hasPartition(open, segment);
@@ -118,7 +118,7 @@ export class MarkerWriter {
     const led = new Map<SegmentLeader, DecidedTransaction[]>();
     for (const each of decided) {
       for (const { topic, partition } of each.partitions) {
-        const segment = unsealedSegment(metadata.metadata, topic, partition);
+        const segment = unsealedSegment(metadata.state, topic, partition);
         const leader = segment && segments.leaderOf(segment.segmentId);
         if (leader !== undefined) led.set(leader, [...(led.get(leader) ?? []), each]);
       }
@@ -128,7 +128,7 @@ export class MarkerWriter {
 
   #visit(ids: Iterable<string>): void {
     if (this.#isStopped) return;
-    const { byId } = this.#options.metadata.metadata.transactions;
+    const { byId } = this.#options.metadata.state.transactions;
     for (const id of ids) {
       const record = byId.get(id);
       if (record === undefined || record.decided.length === 0) continue;
@@ -156,7 +156,7 @@ export class MarkerWriter {
   /** Reports the latest committed marker of each partition, which stands for the earlier ones. */
   async #report(transactionalId: string): Promise<void> {
     const { metadata, steps } = this.#options;
-    const record = metadata.metadata.transactions.byId.get(transactionalId);
+    const record = metadata.state.transactions.byId.get(transactionalId);
     const done = new Map<DecidedTransaction, TransactionPartition[]>();
     for (const [leader, decided] of record === undefined ? [] : this.#ledOf(record)) {
       const last = decided.findLast(

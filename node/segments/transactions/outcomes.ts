@@ -41,7 +41,7 @@ const REQUEST_TIMEOUT_MS = SEARCH_MS_MAX + 500;
 export interface OutcomesOptions extends MarkerScansOptions {
   readonly self: ReplicaPlace;
   readonly rpc: PeerRpc;
-  readonly metadata: Pick<MetadataService, 'metadata'>;
+  readonly metadata: Pick<MetadataService, 'state'>;
   readonly session: Pick<NodeSession, 'aliveNodeIds'>;
   readonly health: { isDegraded(nodeId: number): boolean };
   readonly remote: { readonly reader: Pick<RemoteReader, 'isCommitted'> };
@@ -62,7 +62,7 @@ export class Outcomes {
     this.#options = options;
     const scans = new MarkerScans(options);
     options.rpc.handle(NEXT_MARKERS, async ({ segmentId, diskId, from, producerIds }) => {
-      const segment = options.metadata.metadata.segments.get(segmentId);
+      const segment = options.metadata.state.segments.get(segmentId);
       const isHere = segment !== undefined && isListed(segment) && isMember(segment, diskId);
       if (!isHere || diskId !== options.self.diskId) {
         throw new WalrusError(
@@ -111,7 +111,7 @@ export class Outcomes {
     batches: readonly Uint8Array[],
     from: Offset,
   ): Promise<Decisions> {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     if (this.#wasEvicted(name, batches[0])) return await this.#askStore(name, batches);
     const first = batches[0] && segmentContaining(metadata, name, baseOffsetOf(batches[0]));
     // The batches then come from a segment that it has replaced, and their markers may be gone.
@@ -130,13 +130,13 @@ export class Outcomes {
 
   /** An object has the outcome of each transaction in it, also once the marker is lost. */
   #hasStoredOutcomes(segment: SegmentRecord): boolean {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     return isUploaded(partitionRecord(metadata, segment.topic, segment.partition), segment);
   }
 
   /** After a restore, the marker may be lost although the store has the outcome. */
   #wasEvicted({ topic, partition }: PartitionName, batch: Uint8Array | undefined): boolean {
-    const record = partitionRecord(this.#options.metadata.metadata, topic, partition);
+    const record = partitionRecord(this.#options.metadata.state, topic, partition);
     return (
       batch !== undefined &&
       baseOffsetOf(batch) < Math.min(remoteOf(record).evictedTo, uploadedTo(record))
@@ -175,7 +175,7 @@ export class Outcomes {
   }
 
   #after({ segmentId }: SegmentRecord): SegmentRecord | undefined {
-    const { metadata } = this.#options.metadata;
+    const metadata = this.#options.metadata.state;
     const present = metadata.segments.get(segmentId);
     return present && successorOf(metadata, present);
   }
@@ -195,7 +195,7 @@ export class Outcomes {
       return health.isDegraded(nodeId) ? 3 : 1 + Number(nodeId !== segment.leader.nodeId);
     };
     for (const place of segment.ensemble.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-      const address = registeredAddress(metadata.metadata, place);
+      const address = registeredAddress(metadata.state, place);
       if (address === null) continue;
       const request = { segmentId: segment.segmentId, diskId: place.diskId, from, producerIds };
       try {

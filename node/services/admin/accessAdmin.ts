@@ -45,7 +45,7 @@ export class AccessAdmin {
    */
   async alterCredentials(name: string, changes: CredentialChanges): Promise<void> {
     await this.#change((unchangedSince) => {
-      const known = this.#metadata.metadata.users.get(name);
+      const known = this.#metadata.state.users.get(name);
       const verifierOf = (hash: keyof CredentialChanges): ScramVerifier => {
         const before = known?.[hash] ?? NO_VERIFIER;
         const after = changes[hash];
@@ -62,13 +62,13 @@ export class AccessAdmin {
   /** All users by name, with their verifiers, which must not leave the node. */
   async users(): Promise<ReadonlyMap<string, UserRecord>> {
     await this.#metadata.barrier();
-    return this.#metadata.metadata.users;
+    return this.#metadata.state.users;
   }
 
   /** @throws {WalrusError} TOO_LARGE, and as `putUser` */
   async alterRules({ remove, add }: AlterRulesRequest): Promise<void> {
     await this.#change((unchangedSince) => {
-      const refusal = checkOperations([...remove, ...add], this.#metadata.metadata.featureLevel);
+      const refusal = checkOperations([...remove, ...add], this.#metadata.state.featureLevel);
       if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
       const type = [...remove, ...add].some(hasHost) ? 'AlterHostRules' : 'AlterRules';
       return { type, remove, add, unchangedSince };
@@ -77,7 +77,7 @@ export class AccessAdmin {
 
   async listRules(): Promise<ListRulesResponse> {
     await this.#metadata.barrier();
-    return { rules: sortedRules(this.#metadata.metadata.rules) };
+    return { rules: sortedRules(this.#metadata.state.rules) };
   }
 
   /** @throws {WalrusError} INVALID_CONFIG, LIMIT_REACHED, FEATURE_UNAVAILABLE */
@@ -91,7 +91,7 @@ export class AccessAdmin {
 
   async listUserLimits(): Promise<ListUserLimitsResponse> {
     await this.#metadata.barrier();
-    const { userLimits } = this.#metadata.metadata;
+    const { userLimits } = this.#metadata.state;
     const users = [...userLimits.keys()]
       .sort()
       .map((key) => ({ ...quotaEntityOf(key), limits: userLimits.get(key) ?? {} }));
@@ -100,15 +100,15 @@ export class AccessAdmin {
 
   async #change(commandAt: (now: LogIndex) => Command): Promise<void> {
     await this.#metadata.barrier();
-    const command = commandAt(this.#metadata.metadata.lastApplied);
-    checkGroups(command, this.#metadata.metadata);
+    const command = commandAt(this.#metadata.state.lastApplied);
+    checkGroups(command, this.#metadata.state);
     const result = await this.#metadata.propose(command);
     if (!result.ok) throw new WalrusError(result.code, result.message);
   }
 }
 
 /** Not checked when a command is applied: the log may have such commands of earlier releases. */
-function checkGroups(command: Command, { users, featureLevel }: MetadataService['metadata']): void {
+function checkGroups(command: Command, { users, featureLevel }: MetadataService['state']): void {
   if (command.type === 'PutUser') {
     const { name } = command.user;
     if (isGroupPrincipal(name) && !users.has(name))

@@ -97,7 +97,7 @@ export class ClusterAdmin {
   async #markAsLeader({ diskId, confirm }: MarkDiskLostRequest): Promise<MarkDiskLostResponse> {
     const { metadata, controller } = this.#context.parts;
     const propose = metadata.asLeader();
-    const disk = metadata.metadata.disks.get(diskId);
+    const disk = metadata.state.disks.get(diskId);
     if (disk === undefined) {
       const message = `Cannot mark disk ${diskId} lost: the cluster does not know it`;
       throw new WalrusError('DISK_REFUSED', `${message}; see \`walrus cluster status\``);
@@ -116,7 +116,7 @@ export class ClusterAdmin {
   async #countOn(diskId: string): Promise<Pick<MarkDiskLostResponse, 'segments' | 'blocked'>> {
     const { metadata, controller } = this.#context.parts;
     let segments = 0;
-    const work = visitEach(segmentsOnDisk(metadata.metadata, diskId), (segment) => {
+    const work = visitEach(segmentsOnDisk(metadata.state, diskId), (segment) => {
       if (isListed(segment) && isMember(segment, diskId)) segments += 1;
     });
     await inTurns(this.#context.clock, work);

@@ -52,7 +52,7 @@ function* segmentsHere(
   record: PartitionRecord,
 ): Generator<SegmentRecord> {
   for (const id of record.segments) {
-    const segment = metadata.metadata.segments.get(id);
+    const segment = metadata.state.segments.get(id);
     if (segment !== undefined && isMember(segment, self.diskId)) yield segment;
   }
 }

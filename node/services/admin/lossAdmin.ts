@@ -72,7 +72,7 @@ export class LossAdmin {
     checkOffsetGap(offsetGap);
     const { metadata } = this.#context.parts;
     await metadata.barrier();
-    if (!supports(metadata.metadata, 'chosenLossGap'))
+    if (!supports(metadata.state, 'chosenLossGap'))
       throw new WalrusError(
         'FEATURE_UNAVAILABLE',
         `A chosen offset gap ${needsLevelOf('chosenLossGap')}`,
@@ -85,15 +85,13 @@ export class LossAdmin {
     const { metadata, remote } = this.#context.parts;
     await metadata.barrier();
     checkLeads(metadata);
-    return ignoreBackup
-      ? null
-      : new BackupTails(remote.stores, metadata.metadata, SEARCHED_COUNT_MAX);
+    return ignoreBackup ? null : new BackupTails(remote.stores, metadata.state, SEARCHED_COUNT_MAX);
   }
 
   async #listAsLeader({ topic, ignoreBackup }: ListLostRecordsRequest): Promise<LostRanges> {
     const { metadata, controller } = this.#context.parts;
     const tails = await this.#begin(ignoreBackup);
-    if (topic !== null && !metadata.metadata.topics.has(topic))
+    if (topic !== null && !metadata.state.topics.has(topic))
       throw new WalrusError('TOPIC_NOT_FOUND', `Topic ${topic} does not exist`);
     const lost = (await controller.census.lostSegments()).filter(
       ({ segment }) => topic === null || segment.topic === topic,
@@ -121,7 +119,7 @@ export class LossAdmin {
   /** @throws {WalrusError} CORRUPT_SEGMENT if it is, but the partition cannot fall back on that. */
   #isInRemoteLog(segment: SegmentRecord): boolean {
     const { topic, partition, baseOffset, endOffset } = segment;
-    const record = partitionRecord(this.#context.parts.metadata.metadata, topic, partition);
+    const record = partitionRecord(this.#context.parts.metadata.state, topic, partition);
     if (endOffset === null || baseOffset >= uploadedTo(record)) return false;
     const [damage] = remoteOf(record).damage;
     if (damage === undefined || isUploaded(record, segment)) return true;
@@ -139,7 +137,7 @@ export class LossAdmin {
     if (ranges.length > ACCEPTED_COUNT_MAX)
       throw new WalrusError('MALFORMED', `A request has at most ${ACCEPTED_COUNT_MAX} ranges`);
     const tails = await this.#begin(ignoreBackup);
-    checkLevel('AcceptLoss', this.#context.parts.metadata.metadata.featureLevel);
+    checkLevel('AcceptLoss', this.#context.parts.metadata.state.featureLevel);
     const results = ranges.map((range) =>
       orObstacle(range, () => this.#retried(range, { tails, offsetGap })),
     );
@@ -159,7 +157,7 @@ export class LossAdmin {
 
   /** @returns the first offset that was given up; `listed.to` if none was. */
   async #giveUp(listed: LostRange, choices: Choices): Promise<Offset> {
-    const { metadata } = this.#context.parts.metadata;
+    const metadata = this.#context.parts.metadata.state;
     const segment = metadata.segments.get(listed.segmentId);
     if (segment === undefined || !isListed(segment)) return listed.to ?? listed.from;
     if (segment.topic !== listed.topic || segment.partition !== listed.partition) throw changed();
@@ -176,7 +174,7 @@ export class LossAdmin {
   async #endAt(segment: SegmentRecord, from: Offset, { tails, offsetGap }: Choices): Promise<void> {
     const { parts, logger } = this.#context;
     const { segmentId, topic, partition, endOffset: expectedEnd } = segment;
-    if (expectedEnd === null && !isUnrecoverable(parts.metadata.metadata, segment))
+    if (expectedEnd === null && !isUnrecoverable(parts.metadata.state, segment))
       throw new WalrusError('CONFLICT', `Segment ${segmentId} may still be recovered`);
     const remains = await remainsOf(parts, segment);
     const { tail: endOffset, digest } = longestOf(segment, remains);
@@ -212,8 +210,8 @@ export class LossAdmin {
   async #prepareFallback(segment: SegmentRecord): Promise<void> {
     const { metadata, controller, remote, rpc } = this.#context.parts;
     const { topic, topicId, partition } = segment;
-    const record = partitionRecord(metadata.metadata, topic, partition);
-    const open = unsealedSegment(metadata.metadata, topic, partition);
+    const record = partitionRecord(metadata.state, topic, partition);
+    const open = unsealedSegment(metadata.state, topic, partition);
     if (open?.state === 'OPEN') controller.roller.ask(open);
     const range = { topic, topicId, partition, from: offset(0), to: uploadedTo(record) };
     await checkObjects({ ...remote, rpc, controller }, range);

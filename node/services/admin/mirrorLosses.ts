@@ -24,7 +24,7 @@ export async function noteMirrorLoss(
   { parts, clock }: ServerContext,
   { topic, topicId }: SegmentRecord,
 ): Promise<void> {
-  const mirror = parts.metadata.metadata.topics.get(topic)?.mirror;
+  const mirror = parts.metadata.state.topics.get(topic)?.mirror;
   if (mirror?.state !== 'Mirroring' || mirror.losses.includes(GIVEN_UP)) return;
   // A full list would drop the loss, and --accept-losses would accept it unseen.
   const change: Level5Change =
@@ -41,7 +41,7 @@ export async function lossRejection(
   change: MirrorChange,
 ): Promise<WalrusError | null> {
   const { topic } = change;
-  if (change.type !== 'Promote' || !mayHaveLostRecords(context.parts.metadata.metadata, topic))
+  if (change.type !== 'Promote' || !mayHaveLostRecords(context.parts.metadata.state, topic))
     return null;
   try {
     const call = { api: APIS.ListLostRecords, request: { topic, ignoreBackup: false } };

@@ -227,7 +227,7 @@ export class TopicAdmin {
   async #awaitCut(name: string): Promise<void> {
     const {
       rpc,
-      metadata: { metadata, leaderAddress },
+      metadata: { state: metadata, leaderAddress },
     } = this.#context.parts;
     const hasCuts = metadata.tiering.lastCut.index > 0 && isTiered(settingsOf(metadata, name));
     if (hasCuts && leaderAddress !== null)

@@ -42,7 +42,7 @@ export class TopicSizes {
     await (this.#byTopicId === null
       ? this.#measuring
       : within(clock, WAIT_MS_MAX, this.#measuring));
-    return [...parts.metadata.metadata.topics.values()].map(({ name, topicId, partitions }) => ({
+    return [...parts.metadata.state.topics.values()].map(({ name, topicId, partitions }) => ({
       topic: name,
       topicId,
       sizeBytes: this.#byTopicId?.get(topicId) ?? 0,
@@ -53,7 +53,7 @@ export class TopicSizes {
   async #measure(): Promise<void> {
     this.#dueMs = Infinity;
     const { clock, parts } = this.#context;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const sizes = new Map<number, number>();
     const add = (topicId: number, sizeBytes: number): void =>
       void sizes.set(topicId, (sizes.get(topicId) ?? 0) + sizeBytes);

@@ -19,7 +19,7 @@ export class TopicWatch {
   constructor(context: ServerContext) {
     this.#context = context;
     const { metadata } = context.parts;
-    this.#since = metadata.metadata.lastApplied;
+    this.#since = metadata.state.lastApplied;
     metadata.onApplied((change) => this.#onApplied(change));
   }
 
@@ -28,7 +28,7 @@ export class TopicWatch {
     const { topic, metadataEpoch, maxWaitMs } = request;
     const { clock, parts } = this.#context;
     const changedAt = this.#changedAt.get(topic) ?? this.#since;
-    const isThere = parts.metadata.metadata.topics.has(topic);
+    const isThere = parts.metadata.state.topics.has(topic);
     if (!isThere || changedAt > metadataEpoch) return Promise.resolve();
     return new Promise((resolve) => {
       const waiting = this.#waiting.get(topic) ?? new Set();
@@ -55,8 +55,7 @@ export class TopicWatch {
       return;
     }
     for (const topic of topics) {
-      if (this.#context.parts.metadata.metadata.topics.has(topic))
-        this.#changedAt.set(topic, index);
+      if (this.#context.parts.metadata.state.topics.has(topic)) this.#changedAt.set(topic, index);
       else this.#changedAt.delete(topic);
       this.#wake(topic);
     }

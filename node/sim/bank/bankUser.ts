@@ -219,7 +219,7 @@ export class BankUser {
     const { cluster } = this.#world;
     const unfinished = (): string[] =>
       cluster.machines.flatMap(({ parts }) => [
-        ...(parts?.metadata.metadata.transactions.unfinished ?? []),
+        ...(parts?.metadata.state.transactions.unfinished ?? []),
       ]);
     await cluster.runWhile(() => unfinished().length > 0, CALM_MS_MAX);
     if (unfinished().length > 0) {

@@ -5,7 +5,7 @@ import type { PlantedBug } from './types.ts';
 /** As during an upgrade. Otherwise, U1 also removes a node whose syncs hang. */
 const NOBODY_DEGRADED = {
   file: 'node/peers/health/health.ts',
-  find: "supports(metadata.metadata, 'healthProbes')",
+  find: "supports(metadata.state, 'healthProbes')",
   replace: 'false',
 };
 
@@ -117,7 +117,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
         file: 'node/segments/deletion.ts',
         find: 'if (!this.#isStarted || this.#isRunning || this.#isStopped) return;',
         replace:
-          'const known = this.#options.metadata.metadata.segments;\n' +
+          'const known = this.#options.metadata.state.segments;\n' +
           'const unknown = this.#options.host.segmentIds().filter((id) => !known.has(id));\n' +
           'for (const id of unknown) this.#options.host.delete(id);\n' +
           '    if (!this.#isStarted || this.#isRunning || this.#isStopped) return;',

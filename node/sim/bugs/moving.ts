@@ -15,7 +15,7 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
       {
         file: 'node/segments/deletion.ts',
         find: 'if (due.length === 0) return;',
-        replace: `for (const move of metadata.metadata.moves.values()) {
+        replace: `for (const move of metadata.state.moves.values()) {
       if (move.from.diskId === diskId) host.delete(move.segmentId);
     }
     if (due.length === 0) return;`,
@@ -40,7 +40,7 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
         file: 'node/segments/repair/copyOffer.ts',
         find: 'if (!isWhole(replica, current)) {',
         replace:
-          'if (!isWhole(replica, current) && metadata.metadata.moves.get(segmentId)?.to.diskId !== self.diskId) {',
+          'if (!isWhole(replica, current) && metadata.state.moves.get(segmentId)?.to.diskId !== self.diskId) {',
       },
     ],
   },

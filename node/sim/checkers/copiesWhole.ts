@@ -45,7 +45,7 @@ function anyProblem(replica: Replica | undefined, segment: SegmentRecord): strin
 function firstProblem({ machines }: SimCluster, problemOf: Problem): string | null {
   for (const { nodeId, parts } of machines) {
     if (parts === null) return `node ${nodeId} is down`;
-    for (const segment of sealedSegmentsOn(parts.metadata.metadata, parts.self.diskId)) {
+    for (const segment of sealedSegmentsOn(parts.metadata.state, parts.self.diskId)) {
       const problem = problemOf(parts.host.replica(segment.segmentId), segment);
       if (problem !== null) return `node ${nodeId}, segment ${segment.segmentId}: ${problem}`;
     }

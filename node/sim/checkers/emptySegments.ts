@@ -19,7 +19,7 @@ function needlessIn(metadata: Metadata, { segments }: PartitionRecord): SegmentR
 export function checkEmptySegments({ machines }: SimCluster): void {
   for (const { nodeId, parts } of machines) {
     if (parts === null) continue;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     for (const partition of [...metadata.topics.values()].flatMap((topic) => topic.partitions)) {
       const segment = needlessIn(metadata, partition);
       if (segment === undefined) continue;

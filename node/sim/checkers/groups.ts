@@ -95,7 +95,7 @@ export class GroupWatch {
     coordinator.commit = async (name, claim, positions) => {
       if (name !== group || claim === null) return await commit(name, claim, positions);
       const epoch = epochAt(parts, group);
-      const isOver = claim.generation < groupRecordOf(parts.metadata.metadata, group).generation;
+      const isOver = claim.generation < groupRecordOf(parts.metadata.state, group).generation;
       const isOut = this.#isOut(coordinator, epoch, claim);
       const problem = await commit(name, claim, positions);
       // A removal that was never stored does not outlast its epoch.
@@ -150,9 +150,9 @@ export class GroupWatch {
       epoch = present;
       if (!isRestored && !groups.has(group)) return;
       // A run with an object store deletes its topics in the end.
-      if (!parts.metadata.metadata.topics.has(topic)) return;
+      if (!parts.metadata.state.topics.has(topic)) return;
       const found =
-        parts.metadata.metadata.groups.get(group)?.get(topic) ?? new Map<number, GroupPosition>();
+        parts.metadata.state.groups.get(group)?.get(topic) ?? new Map<number, GroupPosition>();
       this.#checkKept(found, index);
       for (const [partition, position] of found) {
         if (position.changedAt <= (this.#positions.get(partition)?.changedAt ?? 0)) continue;
@@ -185,7 +185,7 @@ export class GroupWatch {
 }
 
 function epochAt({ metadata }: NodeParts, group: string): number {
-  return metadata.metadata.coordinators.get(group)?.epoch ?? 0;
+  return metadata.state.coordinators.get(group)?.epoch ?? 0;
 }
 
 /**

@@ -28,7 +28,7 @@ export function watchLease(
   segments.append = (partition, batch, acks, done) => {
     append(partition, batch, acks, (error, outcome) => {
       if (outcome !== null && !isFresh()) {
-        const segment = segmentContaining(metadata.metadata, partition, outcome.baseOffset);
+        const segment = segmentContaining(metadata.state, partition, outcome.baseOffset);
         if (segment?.state !== 'SEALED') {
           const what = `node ${node.nodeId} acknowledged ${partition.topic}@${outcome.baseOffset}`;
           report(new Violation('LeaseHeld', `${what} after its session had lapsed`));

@@ -33,7 +33,7 @@ export class SurvivalWatch {
   /** Watches one process. */
   watch(coordinator: GroupCoordinator, parts: NodeParts): void {
     const { group, nowMs } = this.#options;
-    const { metadata } = parts.metadata;
+    const metadata = parts.metadata.state;
     const epoch = (): number => metadata.coordinators.get(group)?.epoch ?? 0;
     parts.metadata.onApplied(() => (this.#newestEpoch = Math.max(this.#newestEpoch, epoch())));
     this.#watchJoins(coordinator, parts);
@@ -67,7 +67,7 @@ export class SurvivalWatch {
     }
   }
 
-  #watchJoins(coordinator: GroupCoordinator, { metadata: { metadata } }: NodeParts): void {
+  #watchJoins(coordinator: GroupCoordinator, { metadata: { state: metadata } }: NodeParts): void {
     const { group, report } = this.#options;
     const join = coordinator.join.bind(coordinator);
     coordinator.join = async (name, request) => {

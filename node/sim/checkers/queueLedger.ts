@@ -46,7 +46,7 @@ export class QueueLedger {
 /** @throws {Violation} LocksBounded */
 export function checkLockCount({ machines }: SimCluster, countMax: number): void {
   for (const { partition, pending } of machines.flatMap(
-    ({ parts }) => parts?.metadata.metadata.shares.all() ?? [],
+    ({ parts }) => parts?.metadata.state.shares.all() ?? [],
   )) {
     const lockCount = pending.filter(isLocked).reduce((sum, { count }) => sum + count, 0);
     if (lockCount > countMax)

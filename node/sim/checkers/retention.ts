@@ -50,7 +50,7 @@ export function checkRetention(
 export function unknownCopy({ machines }: SimCluster): string | null {
   for (const { nodeId, parts } of machines) {
     if (parts === null) return `node ${nodeId} is down`;
-    const { segments } = parts.metadata.metadata;
+    const { segments } = parts.metadata.state;
     const isKept = (id: SegmentId): boolean => (segments.get(id)?.state ?? 'DELETED') !== 'DELETED';
     const unknown = parts.host.segmentIds().find((id) => !isKept(id));
     if (unknown !== undefined)

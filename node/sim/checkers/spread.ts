@@ -54,7 +54,7 @@ export class SpreadChecker {
       metadata.onApplied(({ index, segments }) => {
         if (index <= this.#index) return;
         this.#index = index;
-        for (const id of segments) this.#checkChange(metadata.metadata, id);
+        for (const id of segments) this.#checkChange(metadata.state, id);
       });
     });
   }
@@ -76,7 +76,7 @@ export class SpreadChecker {
     const { voters } = parts.raft.status().configuration;
     const voting = voters.map(({ id }) => ({ nodeId: nodeOfServer(id) }));
     if (voters.length !== 3 || this.#domainCount(voting) < DOMAIN_COUNT) return 'the voters';
-    const segment = [...parts.metadata.metadata.segments.values()].find(
+    const segment = [...parts.metadata.state.segments.values()].find(
       ({ state, ensemble }) => state !== 'DELETED' && this.#domainCount(ensemble) < DOMAIN_COUNT,
     );
     return segment ? `the replicas of ${segment.state} segment ${segment.segmentId}` : null;

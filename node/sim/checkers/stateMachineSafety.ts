@@ -21,7 +21,7 @@ export class StateMachineSafety {
   watch(nodeId: number, parts: NodeParts): void {
     parts.metadata.onApplied((change) => {
       if (change.isRestored) return;
-      const { segments, topics, nodes, disks } = parts.metadata.metadata;
+      const { segments, topics, nodes, disks } = parts.metadata.state;
       const touched = JSON.stringify(
         [
           sorted(change.segments).map((id) => segments.get(id) ?? id),

@@ -27,7 +27,7 @@ export function recordsOn(machine: Machine): HeldRecord[] {
   const held: HeldRecord[] = [];
   for (const replica of storage.replicas()) {
     const { segmentId, durableTail } = replica;
-    const sealedEnd = metadata.metadata.segments.get(segmentId)?.endOffset ?? Infinity;
+    const sealedEnd = metadata.state.segments.get(segmentId)?.endOffset ?? Infinity;
     const end = offset(Math.min(durableTail, sealedEnd));
     for (let at = replica.baseOffset; at < end;) {
       const { bytes, nextOffset } = replica.read(at, end, MIB);
@@ -63,7 +63,7 @@ export function checkNoneSkipped(early: readonly FinalLog[], later: readonly Fin
 
 /** Returns how far any node has counted. */
 export function highestIds({ machines }: SimCluster): Counters {
-  const states = machines.flatMap(({ parts }) => parts?.metadata.metadata ?? []);
+  const states = machines.flatMap(({ parts }) => parts?.metadata.state ?? []);
   return new Map(COUNTERS.map((name) => [name, Math.max(...states.map((state) => state[name]))]));
 }
 

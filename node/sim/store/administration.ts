@@ -33,7 +33,7 @@ export type Logs = ReadonlyMap<string, CommittedLog>;
 
 /** That of the running node that knows most. */
 export function newestMetadata({ machines }: SimCluster): MutableMetadata {
-  const all = machines.flatMap(({ parts }) => parts?.metadata.metadata ?? []);
+  const all = machines.flatMap(({ parts }) => parts?.metadata.state ?? []);
   const [newest] = all.sort((a, b) => b.lastApplied - a.lastApplied);
   assert(newest instanceof MutableMetadata, 'A node runs');
   return newest;

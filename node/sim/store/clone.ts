@@ -35,7 +35,7 @@ export async function runClone(clone: SimCluster): Promise<void> {
 /** Names the original as the owner. It must have noticed its clone. */
 export async function claimStore(original: SimCluster): Promise<void> {
   const { parts, address = '' } = metadataLeader(original) ?? {};
-  const standing = parts?.metadata.metadata.tiering.standing;
+  const standing = parts?.metadata.state.tiering.standing;
   if (!parts || standing !== 'Shared')
     throw new Violation(
       'StoreOwned',

@@ -24,7 +24,7 @@ export class FullStoreRule {
     this.#cluster = cluster;
     cluster.onOpened((_, { metadata }) =>
       metadata.onApplied(() => {
-        if (this.#history.length > 0) this.#note(metadata.metadata);
+        if (this.#history.length > 0) this.#note(metadata.state);
       }),
     );
   }
@@ -32,7 +32,7 @@ export class FullStoreRule {
   /** The store has rejected a request as full. */
   noteFull(): void {
     this.#lastFullMs = this.#cluster.scheduler.nowMs;
-    for (const { parts } of this.#cluster.machines) if (parts) this.#note(parts.metadata.metadata);
+    for (const { parts } of this.#cluster.machines) if (parts) this.#note(parts.metadata.state);
   }
 
   /** Whether a backup may now lose an object with these records. */

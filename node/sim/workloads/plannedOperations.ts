@@ -155,7 +155,7 @@ async function checkLeadersSettle(cluster: SimCluster): Promise<void> {
   let before = '';
   let movedMs = 0;
   for (let elapsedMs = 0; elapsedMs < movedMs + STILL_MS; elapsedMs += POLL_MS) {
-    const leaders = [...allPartitions(parts.metadata.metadata)]
+    const leaders = [...allPartitions(parts.metadata.state)]
       .map(({ at }) => shareLeaderOf(parts, at))
       .join();
     if (leaders !== before) {

@@ -107,7 +107,7 @@ export class Faults {
     partition,
     baseOffset,
   }: SegmentRecord): void {
-    const nodes = this.#coordinator()?.parts?.metadata.metadata.nodes;
+    const nodes = this.#coordinator()?.parts?.metadata.state.nodes;
     if (state !== 'SEALED' || nodes === undefined || nodes.size === 0) return;
     const { nodeId, diskId } = pick(this.#random, [...nodes.values()]);
     this.#propose(

@@ -108,7 +108,7 @@ class Run {
   #read(): void {
     const { host, metadata } = pick(this.cluster.random, this.#serving());
     for (const { segmentId, ensemble } of this.#segments()) {
-      const known = metadata.metadata.segments.get(segmentId);
+      const known = metadata.state.segments.get(segmentId);
       if (known === undefined || !ensemble.some(({ diskId }) => diskId === host.diskId)) continue;
       this.recorder.at(segmentId, host.diskId, ({ trace, replica }) => {
         const from = offset(known.baseOffset + trace.seen.length);

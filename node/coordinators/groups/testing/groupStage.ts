@@ -42,7 +42,7 @@ export class GroupStage {
     await this.cluster.startAll();
     const isReady = ({ parts }: Machine): boolean =>
       parts?.session.stayingNodeIds.size === 3 &&
-      parts.metadata.metadata.featureLevel === FEATURE_LEVEL_MAX;
+      parts.metadata.state.featureLevel === FEATURE_LEVEL_MAX;
     await this.cluster.runUntil(() => this.cluster.machines.every(isReady), 60_000);
     for (const name of ['t', 'u']) {
       await this.wait(

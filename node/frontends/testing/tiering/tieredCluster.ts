@@ -114,12 +114,12 @@ export class TieredCluster extends ConfiguredCluster {
   get parts(): NodeParts {
     const running = this.cluster.machines.flatMap(({ parts }) => parts ?? []);
     return running.reduce((a, b) =>
-      b.metadata.metadata.lastApplied > a.metadata.metadata.lastApplied ? b : a,
+      b.metadata.state.lastApplied > a.metadata.state.lastApplied ? b : a,
     );
   }
 
   override get metadata(): MutableMetadata {
-    const { metadata } = this.parts.metadata;
+    const metadata = this.parts.metadata.state;
     assert(metadata instanceof MutableMetadata);
     return metadata;
   }

@@ -113,7 +113,7 @@ export class Site implements BankWorld {
 
   #checkOrigin({ clusterId }: RestoreSource): void {
     for (const { nodeId, parts, isServing } of this.cluster.machines) {
-      const origin = parts?.metadata.metadata.tiering.ancestors.at(-1)?.clusterId;
+      const origin = parts?.metadata.state.tiering.ancestors.at(-1)?.clusterId;
       if (!isServing || origin === clusterId) continue;
       const served = origin === undefined ? 'an empty cluster' : `the backup of ${origin}`;
       throw new Violation('RightCluster', `node ${nodeId} serves ${served}, not ${clusterId}`);

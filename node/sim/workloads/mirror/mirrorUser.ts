@@ -56,8 +56,8 @@ export class MirrorUser {
     world.cluster.onOpened((_, { metadata }) =>
       metadata.onApplied(() => {
         try {
-          this.#checker.applied(metadata.metadata);
-          this.#cutovers.applied(metadata.metadata);
+          this.#checker.applied(metadata.state);
+          this.#cutovers.applied(metadata.state);
         } catch (error) {
           world.cluster.bugs.push(error);
         }
