@@ -12,6 +12,27 @@ const AMBIENT = [
   'console',
 ];
 
+const LITERAL = ':matches(ArrayExpression, ObjectExpression)';
+const DESTRUCTURING = "VariableDeclarator[id.type='ArrayPattern']";
+const TUPLE = 'ArrayExpression:not(:has(SpreadElement))';
+
+/** Syntax that only saves lines. */
+const COMPRESSED = [
+  {
+    selector: `SpreadElement > ${LITERAL}, SpreadElement > TSAsExpression > ${LITERAL}`,
+    message: 'List the items directly. To keep flags beside their values, use rows and .flat().',
+  },
+  {
+    selector: `${DESTRUCTURING} > ${TUPLE}, ${DESTRUCTURING} > TSAsExpression > ${TUPLE}`,
+    message: 'Declare each variable separately.',
+  },
+];
+
+const CURRENT_DATE = {
+  selector: "NewExpression[callee.name='Date'][arguments.length=0]",
+  message: 'Inject a Clock.',
+};
+
 const deterministic = {
   'no-restricted-globals': [
     'error',
@@ -23,13 +44,7 @@ const deterministic = {
     { object: 'Date', property: 'now', message: 'Inject a Clock.' },
     { object: 'crypto', property: 'randomUUID', message: 'Inject a Random.' },
   ],
-  'no-restricted-syntax': [
-    'error',
-    {
-      selector: "NewExpression[callee.name='Date'][arguments.length=0]",
-      message: 'Inject a Clock.',
-    },
-  ],
+  'no-restricted-syntax': ['error', ...COMPRESSED, CURRENT_DATE],
 };
 
 export default tseslint.config(
@@ -47,6 +62,7 @@ export default tseslint.config(
       // A flat switch counts once, however many cases it has.
       complexity: ['error', { max: 12, variant: 'modified' }],
       eqeqeq: 'error',
+      'no-restricted-syntax': ['error', ...COMPRESSED],
       'func-style': ['error', 'declaration', { allowArrowFunctions: true }],
       '@typescript-eslint/explicit-module-boundary-types': 'error',
       '@typescript-eslint/switch-exhaustiveness-check': [
@@ -90,6 +106,16 @@ export default tseslint.config(
     // Wiring, tables and flat switches are as long as the list of their parts.
     files: ['cli/commands.ts', 'node/sim/run.ts', 'node/state/apply.ts', 'node/walrusNode.ts'],
     rules: { 'max-lines': 'off', 'max-lines-per-function': 'off' },
+  },
+  {
+    // Spreads group the bytes of a WebAssembly instruction.
+    files: ['base/binary/crcFolding.ts'],
+    rules: { 'no-restricted-syntax': ['error', CURRENT_DATE] },
+  },
+  {
+    // These still group command-line flags with spreads.
+    files: ['bench/**/*.ts', 'node/io/tls/clientCa.test.ts'],
+    rules: { 'no-restricted-syntax': 'off' },
   },
   {
     // These prove that programs with the names of earlier releases keep working.

@@ -60,9 +60,14 @@ test('without TLS flags, a port that requires HTTPS is reached and verified', as
   const { certFile, keyFile, caFile } = writeCertificate(folder, own, issuer);
   const [client = 0, peer = 0, port = 0] = await freePorts(3);
   const argv = [
-    ...[`--client-port=${client}`, `--peer-port=${peer}`, `--http-port=${port}`],
-    ...[`--data-dir=${folder}/data`, `--log-file=${folder}/log`, '--http-tls=required'],
-    ...[`--tls-cert-file=${certFile}`, `--tls-key-file=${keyFile}`],
+    `--client-port=${client}`,
+    `--peer-port=${peer}`,
+    `--http-port=${port}`,
+    `--data-dir=${folder}/data`,
+    `--log-file=${folder}/log`,
+    '--http-tls=required',
+    `--tls-cert-file=${certFile}`,
+    `--tls-key-file=${keyFile}`,
   ];
   const node = await runNode(resolveConfig({ argv, env: {} }).settings);
   const ask = (env: Record<string, string>) => {

@@ -238,8 +238,11 @@ scenario('the channels trace a record from its producer to its consumer', async 
   const topic = await node.topic(client, []);
   const seen: Record<string, unknown[]> = {};
   const names = [
-    ...['walrus:send', 'walrus:receive', 'tracing:walrus:request:error'],
-    ...['tracing:walrus:produce:asyncEnd', 'tracing:walrus:transaction:asyncEnd'],
+    'walrus:send',
+    'walrus:receive',
+    'tracing:walrus:request:error',
+    'tracing:walrus:produce:asyncEnd',
+    'tracing:walrus:transaction:asyncEnd',
   ];
   const listener = (message: unknown, name: string | symbol): void => {
     (seen[String(name)] ??= []).push(message);

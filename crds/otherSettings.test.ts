@@ -28,10 +28,21 @@ test('a WalrusCluster can set every node setting, except those that the operator
   );
   expect(unset.toSorted()).toEqual(
     [
-      ...['clientAdvertisePort', 'peerAdvertisePort', 'httpAdvertisePort'], // as bound
-      ...['seeds', 'initialPeers', 'replaceDisk', 'clientListenerAddresses', 'metadataVoters'], // admin API
-      ...['tlsCertFile', 'tlsKeyFile'], // flags
-      'host', // K8S_NODE_NAME
+      // As bound:
+      'clientAdvertisePort',
+      'peerAdvertisePort',
+      'httpAdvertisePort',
+      // Through the admin API:
+      'seeds',
+      'initialPeers',
+      'replaceDisk',
+      'clientListenerAddresses',
+      'metadataVoters',
+      // As flags:
+      'tlsCertFile',
+      'tlsKeyFile',
+      // From K8S_NODE_NAME:
+      'host',
     ].sort(),
   );
 });

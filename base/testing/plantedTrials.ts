@@ -54,7 +54,8 @@ function runPlanted(load: string, bugs: TrialBugs): Promise<string[]> {
       asserted = 'ERR_ASSERTION';
     });
     for (const [name, { trial }] of bugs) {
-      [globalThis.planted, asserted] = [name, undefined];
+      globalThis.planted = name;
+asserted = undefined;
       const [, run] = trials.find(([each]) => each.startsWith(trial));
       const found = await outcome(run, 'code');
       console.log(name + ': ' + (asserted ?? found));

@@ -44,7 +44,12 @@ export const benchProduce: CommandBody = {
     'The first half of the warm-up uses small batches, so that per-batch code is JIT-compiled.',
     'Only acknowledged records count. Latency is reported only with `--rate`, since the buffers are otherwise always full. It is sampled evenly, up to 5000 records per second, and includes `--linger`. All connections share one thread, so use several machines to load a large cluster.',
     'Records have no keys, and go through `producer.sendValues`. A program that calls `send` for each record, or uses a Kafka client, is slower.',
-    ...[RUNTIME_NOTE, TEMPORARY_NOTE, WRITING_NOTE, SCHEDULE_NOTE, TIMER_NOTE, JSON_NOTE],
+    RUNTIME_NOTE,
+    TEMPORARY_NOTE,
+    WRITING_NOTE,
+    SCHEDULE_NOTE,
+    TIMER_NOTE,
+    JSON_NOTE,
   ],
   run: (context) => measureWriting(context, 'produce'),
 };
@@ -57,7 +62,12 @@ export const benchLatency: CommandBody = {
   ),
   notes: [
     'Each connection keeps one record in flight. Without `--rate`, corrected latencies are estimates: as in wrk and HdrHistogram, a slow response adds one sample per mean send interval. Use `--rate` for exact values.',
-    ...[SCHEDULE_NOTE, TIMER_NOTE, RUNTIME_NOTE, TEMPORARY_NOTE, WRITING_NOTE, JSON_NOTE],
+    SCHEDULE_NOTE,
+    TIMER_NOTE,
+    RUNTIME_NOTE,
+    TEMPORARY_NOTE,
+    WRITING_NOTE,
+    JSON_NOTE,
   ],
   run: (context) => measureWriting(context, 'latency'),
 };
@@ -94,7 +104,9 @@ export const benchConsume: CommandBody = {
   notes: [
     'Reads every value up to the current high watermark, without joining a group or committing offsets. Filling the temporary topic is not timed. Disk reads can be several times slower than cached reads: read a TOPIC twice to measure the cache, or use an older TOPIC to measure the disks.',
     'Reads with `consumer.batches()`. A program that iterates over single records, or uses a Kafka client, is slower.',
-    ...[RUNTIME_NOTE, TEMPORARY_NOTE, JSON_NOTE],
+    RUNTIME_NOTE,
+    TEMPORARY_NOTE,
+    JSON_NOTE,
   ],
   async run(context) {
     refuseWithTopic(context, [

@@ -105,16 +105,16 @@ export class LocalCluster {
     const others = ports.filter((each) => each !== own).map(({ peer }) => `${HOST}:${peer}`);
     const creates = id === 1 && !hasCluster(directory);
     return [
-      ...['--node-id', String(id)],
-      ...['--cluster-id', this.#clusterId],
-      ...['--data-dir', path.join(directory, `node-${id}`)],
-      ...['--log-file', this.logFileOf(id)],
-      ...['--client-port', String(own.client)],
-      ...['--peer-port', String(own.peer)],
-      ...['--http-port', String(own.http)],
-      ...(creates || others.length === 0 ? [] : ['--join', others.join(',')]),
-      ...this.setup.flags,
-    ];
+      ['--node-id', String(id)],
+      ['--cluster-id', this.#clusterId],
+      ['--data-dir', path.join(directory, `node-${id}`)],
+      ['--log-file', this.logFileOf(id)],
+      ['--client-port', String(own.client)],
+      ['--peer-port', String(own.peer)],
+      ['--http-port', String(own.http)],
+      creates || others.length === 0 ? [] : ['--join', others.join(',')],
+      this.setup.flags,
+    ].flat();
   }
 
   /**

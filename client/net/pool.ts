@@ -29,8 +29,14 @@ const REFUSED_MS = 5000;
 /** How long other nodes are preferred to one that was silent or unwell. */
 const AVOID_MS = 10_000;
 const READ_NAMES = [
-  ...(['Metadata', 'ListOffsets', 'StableOffset', 'FetchPositions'] as const),
-  ...(['ListGroups', 'DescribeTopic', 'DescribeGroup', 'DescribeSettings'] as const),
+  'Metadata',
+  'ListOffsets',
+  'StableOffset',
+  'FetchPositions',
+  'ListGroups',
+  'DescribeTopic',
+  'DescribeGroup',
+  'DescribeSettings',
 ] as const;
 /** Requests that change nothing. */
 const READS: ReadonlySet<number> = new Set(READ_NAMES.map((name) => APIS[name].apiKey));

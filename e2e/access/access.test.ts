@@ -70,8 +70,12 @@ test(
     cleanups.push(() => issuer.stop());
     await node.stop();
     await start(
-      ...['--oidc-issuers', issuer.setting()],
-      ...['--access-control', 'on', '--super-users', 'root,corp:admin'],
+      '--oidc-issuers',
+      issuer.setting(),
+      '--access-control',
+      'on',
+      '--super-users',
+      'root,corp:admin',
       '--admin-token-file',
       tokenFile,
     );

@@ -35,11 +35,13 @@ describe('a WalrusCluster of a packaged chart, with the image by its digest', ()
     const spec = { ...sea.smallSpec, image: undefined, replicas: 5, placement };
     const cluster = JSON.stringify({ enabled: true, name: sea.name, spec });
     const values = ['--set-json', `cluster=${cluster}`, '--set', `image.tag=pinned@${digest}`];
-    await sea.helm([
-      ...['install', 'walrus', chart, '--wait', '--timeout=120s', ...values],
-      ...['--set', `image.repository=${image.replace(/:.*/, '')}`],
-      ...['--set', `operator.watchNamespace=${sea.namespace}`],
-    ]);
+    await sea.helm(
+      [
+        ['install', 'walrus', chart, '--wait', '--timeout=120s', ...values],
+        ['--set', `image.repository=${image.replace(/:.*/, '')}`],
+        ['--set', `operator.watchNamespace=${sea.namespace}`],
+      ].flat(),
+    );
     await sea.whole(5);
   });
 

@@ -112,13 +112,15 @@ export class TestedCluster {
     { chart = CHART, image = this.image } = {},
   ): Promise<void> {
     const colon = image.lastIndexOf(':');
-    await this.helm([
-      ...['upgrade', '--install', 'walrus', chart, '--wait', '--timeout=120s'],
-      ...['--set', `image.repository=${image.slice(0, colon)}`],
-      ...['--set-string', `image.tag=${image.slice(colon + 1)}`],
-      ...['--set', `operator.watchNamespace=${this.namespace}`],
-      ...values,
-    ]);
+    await this.helm(
+      [
+        ['upgrade', '--install', 'walrus', chart, '--wait', '--timeout=120s'],
+        ['--set', `image.repository=${image.slice(0, colon)}`],
+        ['--set-string', `image.tag=${image.slice(colon + 1)}`],
+        ['--set', `operator.watchNamespace=${this.namespace}`],
+        values,
+      ].flat(),
+    );
   }
 
   async helm(args: readonly string[]): Promise<string> {

@@ -119,10 +119,10 @@ async function main(given: LocalOptions): Promise<boolean> {
     directory,
     command,
     settings: [
-      ...['--max-segment-entries', String(options.maxSegmentEntries)],
-      ...['--scrub-interval', '2s'], // so that rot is found within the run
-      ...(options.scenario === 'soak' ? prepareSoak(directory) : []),
-    ],
+      ['--max-segment-entries', String(options.maxSegmentEntries)],
+      ['--scrub-interval', '2s'], // so that rot is found within the run
+      options.scenario === 'soak' ? prepareSoak(directory) : [],
+    ].flat(),
     hasSpare: extras.includes('decommission'),
     dataDirs: new Map(smallDisk === null ? [] : [[SMALL_DISK_NODE, smallDisk.dataDir]]),
   });

@@ -94,12 +94,12 @@ export class NodeProcess {
     const child = spawn(
       process.execPath,
       [
-        ...this.command,
-        ...['--node-id', String(this.nodeId), '--data-dir', dataDir],
-        ...['--client-port', String(ports.client), '--peer-port', String(ports.peer)],
-        ...['--http-port', String(ports.http)],
-        ...settings,
-      ],
+        this.command,
+        ['--node-id', String(this.nodeId), '--data-dir', dataDir],
+        ['--client-port', String(ports.client), '--peer-port', String(ports.peer)],
+        ['--http-port', String(ports.http)],
+        settings,
+      ].flat(),
       { stdio: ['ignore', log, log], env: withoutSettings(process.env) },
     );
     fs.closeSync(log);

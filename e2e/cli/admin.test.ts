@@ -38,9 +38,9 @@ class Pods {
     this.nodes = nodes;
     const join = ['walrus-9.walrus.invalid:6001', ...nodes.map((node) => node.peerAddress)];
     this.#settings = [
-      ...['--cluster-id', CLUSTER_ID, '--join', join.join(',')],
-      ...['--shutdown-timeout', '3s'],
-    ];
+      ['--cluster-id', CLUSTER_ID, '--join', join.join(',')],
+      ['--shutdown-timeout', '3s'],
+    ].flat();
   }
 
   static async create(count = 3): Promise<Pods> {

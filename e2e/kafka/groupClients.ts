@@ -33,15 +33,17 @@ const KCAT: KafkaClient = {
   name: 'kcat',
   codecs: CODECS,
   isSilent: true,
-  produce: (address, topic, codec) => [
-    ...['kcat', '-P', '-b', address, '-t', topic, '-K', '\t', '-z', codec],
-    ...['-H', 'trace=abc', '-X', 'enable.idempotence=true'],
-  ],
-  consume: (address, group, topics) => [
-    ...['kcat', '-G', group, '-b', address, '-u', '-f', '%t\t%p\t%o\t%k\t%s\t%h\t%T\n'],
-    ...['-X', 'auto.offset.reset=earliest', '-X', 'auto.commit.interval.ms=500'],
-    ...['-X', 'session.timeout.ms=10000', ...topics],
-  ],
+  produce: (address, topic, codec) =>
+    [
+      ['kcat', '-P', '-b', address, '-t', topic, '-K', '\t', '-z', codec],
+      ['-H', 'trace=abc', '-X', 'enable.idempotence=true'],
+    ].flat(),
+  consume: (address, group, topics) =>
+    [
+      ['kcat', '-G', group, '-b', address, '-u', '-f', '%t\t%p\t%o\t%k\t%s\t%h\t%T\n'],
+      ['-X', 'auto.offset.reset=earliest', '-X', 'auto.commit.interval.ms=500'],
+      ['-X', 'session.timeout.ms=10000', ...topics],
+    ].flat(),
 };
 
 /** A program of this folder. */
@@ -66,24 +68,27 @@ function withConsumerProtocol(client: KafkaClient): KafkaClient {
 
 function javaClients(folder: string): KafkaClient[] {
   const java = javaCommand(folder);
-  const tool = (name: string, address: string, topic: string): Command => [
-    ...[...java, `org.apache.kafka.tools.${name}`],
-    ...['--bootstrap-server', address, '--topic', topic],
-  ];
+  const tool = (name: string, address: string, topic: string): Command =>
+    [
+      [...java, `org.apache.kafka.tools.${name}`],
+      ['--bootstrap-server', address, '--topic', topic],
+    ].flat();
   return [
     program('java', CODECS, [...java, path.join(PROGRAMS, 'KafkaClient.java')]),
     {
       name: 'java-verifiable',
       codecs: [],
       isEndless: true,
-      produce: (address, topic) => [
-        ...tool('VerifiableProducer', address, topic),
-        ...['--throughput', String(RECORDS_PER_SECOND)],
-      ],
-      consume: (address, group, topics) => [
-        ...tool('VerifiableConsumer', address, topics.join()),
-        ...['--group-id', group, '--reset-policy', 'earliest', '--verbose'],
-      ],
+      produce: (address, topic) =>
+        [
+          tool('VerifiableProducer', address, topic),
+          ['--throughput', String(RECORDS_PER_SECOND)],
+        ].flat(),
+      consume: (address, group, topics) =>
+        [
+          tool('VerifiableConsumer', address, topics.join()),
+          ['--group-id', group, '--reset-policy', 'earliest', '--verbose'],
+        ].flat(),
     },
   ];
 }

@@ -24,9 +24,9 @@ export async function runOauth(run: Run): Promise<void> {
   const shown = makeCertificate({ name: 'node', issuer: ca, hosts: ['127.0.0.1'] });
   const { caFile, certFile, keyFile } = writeCertificate(directory, shown, ca);
   const settings = [
-    ...['--access-control', 'on', '--super-users', 'corp:ann', '--oidc-issuers', issuer.setting()],
-    ...['--client-tls', 'optional', '--tls-cert-file', certFile, '--tls-key-file', keyFile],
-  ];
+    ['--access-control', 'on', '--super-users', 'corp:ann', '--oidc-issuers', issuer.setting()],
+    ['--client-tls', 'optional', '--tls-cert-file', certFile, '--tls-key-file', keyFile],
+  ].flat();
   const cluster = await startWalrus(directory, SEGMENT_RECORDS, { count: 1, settings });
   run.onEnd(() => cluster.end());
   const place = [cluster.addresses.join(), caFile, `${issuer.url}/token`] as const;
@@ -63,10 +63,10 @@ function javaProducer(
   ];
   fs.writeFileSync(file, properties.join('\n'));
   return [
-    ...javaCommand(run.installed.java),
+    javaCommand(run.installed.java),
     `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${url}`,
     'org.apache.kafka.tools.ProducerPerformance',
-    ...['--topic', 'orders', '--num-records', RECORD_COUNT, '--throughput', '5'],
-    ...['--record-size', '1', '--print-metrics', '--command-config', file],
-  ];
+    ['--topic', 'orders', '--num-records', RECORD_COUNT, '--throughput', '5'],
+    ['--record-size', '1', '--print-metrics', '--command-config', file],
+  ].flat();
 }

@@ -66,11 +66,11 @@ export async function startWalrus(
     directory,
     command: [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'],
     settings: [
-      ...['--max-segment-entries', String(segmentRecords), '--auto-create-topics'],
+      ['--max-segment-entries', String(segmentRecords), '--auto-create-topics'],
       // An overloaded host must not look like a node failure. Kafka's default is 9 seconds.
-      ...['--session-timeout', '10s'],
-      ...settings,
-    ],
+      ['--session-timeout', '10s'],
+      settings,
+    ].flat(),
   });
   // The admin API would need a token. A new cluster also reaches its level unasked, a little later.
   if (settings.includes('--access-control')) return cluster;

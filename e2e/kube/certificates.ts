@@ -30,12 +30,15 @@ export async function makeCertificates(spec: ClusterSpec): Promise<void> {
   await fs.writeFile(config, '[req]\ndistinguished_name=dn\n[dn]\n');
   const common = ['req', '-x509', '-config', config, '-days', DAYS, '-nodes', '-newkey', 'ec'];
   const base = [...common, '-pkeyopt', 'ec_paramgen_curve:prime256v1'];
-  await run('openssl', [
-    ...base,
-    ...files(pki, 'ca'),
-    ...['-subj', '/CN=walrus-kube'],
-    ...extensions('basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'),
-  ]);
+  await run(
+    'openssl',
+    [
+      base,
+      files(pki, 'ca'),
+      ['-subj', '/CN=walrus-kube'],
+      extensions('basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'),
+    ].flat(),
+  );
   await serviceAccountKey(pki);
   const ca = ['-CA', path.join(pki, 'ca.crt'), '-CAkey', path.join(pki, 'ca.key')];
   await Promise.all(

@@ -54,11 +54,13 @@ testInFull(
     });
     for (const [index, { node, port, address }] of nodes.entries()) {
       const members = nodes.slice(0, index).map((each) => each.node.peerAddress);
-      node.start([
-        ...['--client-listeners', `outside=${port}`],
-        ...['--client-listener-addresses', `outside=${address}`],
-        ...(index === 0 ? [] : ['--join', members.join(',')]),
-      ]);
+      node.start(
+        [
+          ['--client-listeners', `outside=${port}`],
+          ['--client-listener-addresses', `outside=${address}`],
+          index === 0 ? [] : ['--join', members.join(',')],
+        ].flat(),
+      );
       await waitFor('the node serves', WAIT_MS_MAX, () => node.isReady());
     }
     const inside = nodes.map(({ node }) => node.clientAddress);

@@ -85,10 +85,13 @@ async function installWithoutPods({ cluster, namespace }: OperatorPlace): Promis
     cluster instanceof LocalCluster ? path.join(pathsOf(cluster.spec.dir).bin, 'helm') : 'helm';
   const values = `operator.replicas=0,operator.watchNamespace=${namespace}`;
   const chart = path.join(ROOT, 'helm', 'walrus');
-  await run(helm, [
-    ...['upgrade', '--install', RELEASE, chart, '--set', values],
-    ...['--namespace', namespace, '--kubeconfig', cluster.kubeconfig],
-  ]);
+  await run(
+    helm,
+    [
+      ['upgrade', '--install', RELEASE, chart, '--set', values],
+      ['--namespace', namespace, '--kubeconfig', cluster.kubeconfig],
+    ].flat(),
+  );
 }
 
 async function kubeconfigOf({ cluster, namespace }: OperatorPlace): Promise<string> {

@@ -47,17 +47,18 @@ describe('a WalrusCluster on a real Kubernetes', () => {
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: restricted } },
     ]);
     const colon = image.lastIndexOf(':');
-    await helm([
-      'upgrade',
-      '--install',
-      'walrus',
-      CHART,
-      ...['--set', `image.repository=${image.slice(0, colon)}`],
-      ...['--set-string', `image.tag=${image.slice(colon + 1)}`],
-      ...['--set', `operator.watchNamespace=${NAMESPACE}`],
-      '--wait',
-      '--timeout=120s',
-    ]);
+    await helm(
+      [
+        'upgrade',
+        '--install',
+        'walrus',
+        CHART,
+        ['--set', `image.repository=${image.slice(0, colon)}`],
+        ['--set-string', `image.tag=${image.slice(colon + 1)}`],
+        ['--set', `operator.watchNamespace=${NAMESPACE}`],
+        ['--wait', '--timeout=120s'],
+      ].flat(),
+    );
     await cluster.apply([walrusCluster({})]);
     await ready();
   });

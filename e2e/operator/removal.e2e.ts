@@ -35,11 +35,13 @@ describe('nodes of a WalrusCluster that go', () => {
     isOurs = await isDefinitionOurs(cluster);
     const image = await loadSuiteImage(cluster);
     const colon = image.lastIndexOf(':');
-    await helm([
-      ...['upgrade', '--install', 'walrus', path.join(ROOT, 'helm', 'walrus')],
-      ...['--set', `image.repository=${image.slice(0, colon)}`, '--create-namespace'],
-      ...['--set-string', `image.tag=${image.slice(colon + 1)}`, '--wait', '--timeout=120s'],
-    ]);
+    await helm(
+      [
+        ['upgrade', '--install', 'walrus', path.join(ROOT, 'helm', 'walrus')],
+        ['--set', `image.repository=${image.slice(0, colon)}`, '--create-namespace'],
+        ['--set-string', `image.tag=${image.slice(colon + 1)}`, '--wait', '--timeout=120s'],
+      ].flat(),
+    );
     const resources = { requests: { cpu: '50m', memory: '128Mi' } };
     const placement = { allowSharedHosts: true };
     const spec = { replicas: 4, image, storage: { size: '1Gi' }, resources, placement };

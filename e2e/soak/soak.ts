@@ -42,10 +42,10 @@ export function prepareSoak(directory: string): string[] {
   const node = makeCertificate({ name: 'node', issuer, hosts: ['127.0.0.1'], validDays: 30 });
   const { certFile, keyFile, caFile } = writeCertificate(path.join(directory, 'tls'), node, issuer);
   return [
-    ...['--tls-cert-file', certFile, '--tls-key-file', keyFile, '--tls-ca-file', caFile],
-    ...['--client-tls', 'optional', '--peer-tls', 'required'],
-    ...['--group-retention', `${RETENTION_MS}ms`],
-  ];
+    ['--tls-cert-file', certFile, '--tls-key-file', keyFile, '--tls-ca-file', caFile],
+    ['--client-tls', 'optional', '--peer-tls', 'required'],
+    ['--group-retention', `${RETENTION_MS}ms`],
+  ].flat();
 }
 
 /** Runs all jobs side by side, and samples the nodes meanwhile. */

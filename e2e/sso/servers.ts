@@ -54,11 +54,16 @@ export function startKeycloak(directory: string, port: number): Promise<Stop> {
   const home = path.join(directory, 'keycloak');
   fs.cpSync(KEYCLOAK, home, { recursive: true });
   const args = [
-    ...['start', '--optimized', '--cache=local', '--http-host=127.0.0.1', `--https-port=${port}`],
+    'start',
+    '--optimized',
+    '--cache=local',
+    '--http-host=127.0.0.1',
+    `--https-port=${port}`,
     `--hostname=https://127.0.0.1:${port}`,
     `--https-certificate-file=${directory}/tls.crt`,
     `--https-certificate-key-file=${directory}/tls.key`,
-    ...['--bootstrap-admin-username=admin', '--bootstrap-admin-password=admin'],
+    '--bootstrap-admin-username=admin',
+    '--bootstrap-admin-password=admin',
   ];
   return start(path.join(home, 'bin/kc.sh'), args, (output) => output.includes('Listening on'));
 }

@@ -98,17 +98,21 @@ export async function startSeaweed(directory: string, host = HOST): Promise<Seaw
   const ports = await freePorts(names.length);
   const log = fs.openSync(path.join(directory, 'weed.log'), 'a');
   const args = [
-    ...[
-      '-logtostderr',
-      'server',
-      '-dir=.',
-      `-ip=${HOST}`,
-      `-ip.bind=${HOST}`,
-      '-master.telemetry=false',
-    ],
-    ...['-master.electionTimeout=1s', '-master.volumeSizeLimitMB=1024', '-volume.max=100'],
-    ...['-s3', `-s3.ip.bind=${host}`, '-s3.config=s3.json', '-s3.port.iceberg=0'],
-    ...[`-s3.cert.file=${certFile}`, `-s3.key.file=${keyFile}`],
+    '-logtostderr',
+    'server',
+    '-dir=.',
+    `-ip=${HOST}`,
+    `-ip.bind=${HOST}`,
+    '-master.telemetry=false',
+    '-master.electionTimeout=1s',
+    '-master.volumeSizeLimitMB=1024',
+    '-volume.max=100',
+    '-s3',
+    `-s3.ip.bind=${host}`,
+    '-s3.config=s3.json',
+    '-s3.port.iceberg=0',
+    `-s3.cert.file=${certFile}`,
+    `-s3.key.file=${keyFile}`,
     ...names.map((name, at) => `-${name}=${ports[at] ?? 0}`),
   ];
   const child = spawn(installSeaweed(), args, { cwd: directory, stdio: ['ignore', log, log] });

@@ -44,12 +44,14 @@ afterEach(async () => {
 
     const node = await loneNode(cwd);
     cleanups.push(() => node.kill());
-    node.start([
-      ...['--client-tls', 'required', '--tls-client-certificates', 'optional'],
-      ...['--tls-cert-file', at('tls.crt'), '--tls-key-file', at('tls.key')],
-      ...['--tls-ca-file', at('ca.crt'), '--audit-file', at('audit.log')],
-      ...['--access-control', 'on', '--super-users', 'node', '--admin-token-file', at('token')],
-    ]);
+    node.start(
+      [
+        ['--client-tls', 'required', '--tls-client-certificates', 'optional'],
+        ['--tls-cert-file', at('tls.crt'), '--tls-key-file', at('tls.key')],
+        ['--tls-ca-file', at('ca.crt'), '--audit-file', at('audit.log')],
+        ['--access-control', 'on', '--super-users', 'node', '--admin-token-file', at('token')],
+      ].flat(),
+    );
     await waitFor('the node serves', WAIT_MS_MAX, () => node.isReady());
     const askAs = async (name: string): Promise<string> => {
       const shown = { certFile: at(`${name}.crt`), keyFile: at(`${name}.key`) };

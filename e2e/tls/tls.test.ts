@@ -43,9 +43,9 @@ function writeNodeCertificate(directory: string): CertificateFiles {
 
 function settingsOf(files: CertificateFiles): string[] {
   return [
-    ...['--tls-cert-file', files.certFile, '--tls-key-file', files.keyFile],
-    ...['--tls-ca-file', files.caFile],
-  ];
+    ['--tls-cert-file', files.certFile, '--tls-key-file', files.keyFile],
+    ['--tls-ca-file', files.caFile],
+  ].flat();
 }
 
 async function startNodes(

@@ -36,7 +36,9 @@ const DEFAULT_MESSAGE_BYTES = 66 * MIB;
 
 /** The connections to one address. Each is opened with its first message. */
 type Lanes = readonly [usual: OutgoingPeer, urgent: OutgoingPeer, large: OutgoingPeer];
-const [USUAL, URGENT, LARGE] = [0, 1, 2] as const;
+const USUAL = 0;
+const URGENT = 1;
+const LARGE = 2;
 
 /** The transport between nodes over a `Network`. */
 export class StreamPeerTransport implements PeerTransport {

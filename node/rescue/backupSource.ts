@@ -186,8 +186,10 @@ async function historyOf(
   let last = highest;
   let known = await knownTo(highest);
   // Within one history, the index counts, because clocks can be put back.
-  if (last !== newest && !isAmong(known?.backups ?? [])(newest))
-    [last, known] = [newest, await knownTo(newest)];
+  if (last !== newest && !isAmong(known?.backups ?? [])(newest)) {
+    known = await knownTo(newest);
+    last = newest;
+  }
   if (known === null) return all;
   const rivals = foreignBackups(all, known).filter(
     ({ index }) => !isAfterRecovery(index, last.index),

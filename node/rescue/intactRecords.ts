@@ -46,7 +46,10 @@ function afterDamage(replica: Replica, { from, to }: OffsetRange): Offset {
   const isBad = (at: number): boolean => tryRead(replica, { from: offset(at), to }, 1) === null;
   let bad = from as number;
   let good = from + 1;
-  while (good < to && isBad(good)) [bad, good] = [good, Math.min(to, 2 * good - from)];
+  while (good < to && isBad(good)) {
+    bad = good;
+    good = Math.min(to, 2 * good - from);
+  }
   while (good - bad > 1) {
     const middle = bad + Math.floor((good - bad) / 2);
     if (isBad(middle)) bad = middle;

@@ -50,7 +50,8 @@ test('a leader drains and another leaves while a transaction is open, which then
   for (let offset = 0, end = 1; offset < end;) {
     const page = await world.wait(reader.fetch({ topic, partition: 0, log: topic }, offset, 1000));
     read.push(...page.entries.map(({ key, value }) => `${key}=${value}`));
-    [offset, end] = [page.nextOffset, page.highWatermark];
+    offset = page.nextOffset;
+    end = page.highWatermark;
   }
   expect(read).toEqual(['a=1', 'b=1', 'a=2']);
 });

@@ -155,7 +155,7 @@ describe('text clients of a cluster', () => {
         client.ask(word === 'PUT' ? `PUT ${topic} ${i}` : `${word} ${topic}`),
       );
       expect(await at.wait(Promise.all(replies))).toEqual([
-        ...['EMPTY', 'OK', 'OK', 'OK 1', 'OK 2', 'EMPTY', 'OK', 'OK 6'],
+        'EMPTY', 'OK', 'OK', 'OK 1', 'OK 2', 'EMPTY', 'OK', 'OK 6',
         expect.stringMatching(/^ERR unknown command/),
       ]);
     }

@@ -21,8 +21,8 @@ class Died extends Error {}
 
 /** Operations that change the disk: the process may die before each. */
 const CHANGES: readonly (string | symbol)[] = [
-  ...['create', 'rename', 'remove', 'syncDirectory', 'makeDirectory'],
-  ...['write', 'sync', 'truncate'],
+  'create', 'rename', 'remove', 'syncDirectory', 'makeDirectory',
+  'write', 'sync', 'truncate',
 ];
 
 function dyingAfter(disk: Disk, operations: number): { disk: Disk; count: () => number } {

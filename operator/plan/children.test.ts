@@ -15,8 +15,13 @@ import { childView, statefulSetView } from '../observe/views.ts';
 import { childWrites, keyOf } from './children.ts';
 
 const KINDS = [
-  ...['ServiceAccount', 'Service', 'PodDisruptionBudget', 'NetworkPolicy'],
-  ...['PodMonitor', 'PrometheusRule', 'StatefulSet'],
+  'ServiceAccount',
+  'Service',
+  'PodDisruptionBudget',
+  'NetworkPolicy',
+  'PodMonitor',
+  'PrometheusRule',
+  'StatefulSet',
 ];
 const PASSES_MAX = 3;
 

@@ -39,9 +39,19 @@ describe('operators', () => {
     const { writes, told } = await undisturbed();
     expect(writes).toBeGreaterThan(40);
     expect(told).toEqual([
-      ...['Bootstrapping', 'NodeJoined', 'NodeJoined'],
-      ...['RollStarted', 'RestartingPod', 'RestartingPod', 'RestartingPod', 'RollFinished'],
-      ...['ScalingOut', 'NodeJoined', 'ScalingOut', 'NodeJoined', 'ChangingVoters'],
+      'Bootstrapping',
+      'NodeJoined',
+      'NodeJoined',
+      'RollStarted',
+      'RestartingPod',
+      'RestartingPod',
+      'RestartingPod',
+      'RollFinished',
+      'ScalingOut',
+      'NodeJoined',
+      'ScalingOut',
+      'NodeJoined',
+      'ChangingVoters',
     ]);
   });
 

@@ -15,7 +15,8 @@ function moreOf(length: number): number[] {
 /** Random sequences, and what they stand for. The one at `badIndex` reaches before the block. */
 function blockOf(seed: number, badIndex = -1): { block: number[]; content: number[] } {
   const random = new SeededRandom(seed);
-  const [block, content]: [number[], number[]] = [[], []];
+  const block: number[] = [];
+  const content: number[] = [];
   for (let index = 0; index < 100; index += 1) {
     // Few literals make the output outgrow its first buffer.
     const length = index === 0 ? 40 : pick(random, seed % 2 === 0 ? LENGTHS : LENGTHS.slice(0, 11));

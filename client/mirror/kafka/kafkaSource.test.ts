@@ -49,10 +49,23 @@ test('a source can send only requests that read', () => {
     keys.includes(key) ? [name] : [],
   );
   expect(names.sort()).toEqual([
-    ...['ApiVersions', 'DescribeAcls', 'DescribeClientQuotas', 'DescribeConfigs', 'DescribeGroups'],
-    ...['DescribeLogDirs', 'DescribeShareGroupOffsets', 'DescribeUserScramCredentials', 'Fetch'],
-    ...['FindCoordinator', 'ListGroups', 'ListOffsets', 'Metadata', 'OffsetFetch'],
-    ...['OffsetForLeaderEpoch', 'SaslAuthenticate', 'SaslHandshake'],
+    'ApiVersions',
+    'DescribeAcls',
+    'DescribeClientQuotas',
+    'DescribeConfigs',
+    'DescribeGroups',
+    'DescribeLogDirs',
+    'DescribeShareGroupOffsets',
+    'DescribeUserScramCredentials',
+    'Fetch',
+    'FindCoordinator',
+    'ListGroups',
+    'ListOffsets',
+    'Metadata',
+    'OffsetFetch',
+    'OffsetForLeaderEpoch',
+    'SaslAuthenticate',
+    'SaslHandshake',
   ]);
   expect(keys).toHaveLength(names.length);
 });

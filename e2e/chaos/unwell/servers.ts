@@ -16,11 +16,11 @@ export async function startWalrus(hosts: readonly Host[], directory: string): Pr
   for (const host of hosts) await host.kill();
   for (const host of hosts) {
     const command = [
-      ...[process.execPath, WALRUS, 'node', '--node-id', String(host.nodeId)],
-      ...['--peer-host', '--client-host', '--http-host'].flatMap((flag) => [flag, host.ip]),
-      ...['--data-dir', path.join(directory, `data-${host.nodeId}`)],
-      ...['--seeds', hosts.map(({ peerAddress }) => peerAddress).join()],
-    ];
+      [process.execPath, WALRUS, 'node', '--node-id', String(host.nodeId)],
+      ['--peer-host', '--client-host', '--http-host'].flatMap((flag) => [flag, host.ip]),
+      ['--data-dir', path.join(directory, `data-${host.nodeId}`)],
+      ['--seeds', hosts.map(({ peerAddress }) => peerAddress).join()],
+    ].flat();
     host.start(command, path.join(directory, `node-${host.nodeId}.log`));
   }
 }

@@ -33,14 +33,13 @@ const KCAT_MODES = {
 const KCAT: Application = {
   name: 'kcat',
   modes: MODES,
-  produce: (servers, topic, mode) => [
-    ...['kcat', '-P', '-b', servers, '-t', topic, '-K', '\t'],
-    ...KCAT_MODES[mode],
-  ],
-  consume: (servers, group, topics) => [
-    ...['kcat', '-G', group, '-b', servers, '-u', '-f', '%t\t%p\t%o\t%k\t%s\n'],
-    ...['-X', 'auto.offset.reset=earliest', ...topics],
-  ],
+  produce: (servers, topic, mode) =>
+    [['kcat', '-P', '-b', servers, '-t', topic, '-K', '\t'], KCAT_MODES[mode]].flat(),
+  consume: (servers, group, topics) =>
+    [
+      ['kcat', '-G', group, '-b', servers, '-u', '-f', '%t\t%p\t%o\t%k\t%s\n'],
+      ['-X', 'auto.offset.reset=earliest', ...topics],
+    ].flat(),
 };
 
 function program(name: string, command: readonly string[]): Application {

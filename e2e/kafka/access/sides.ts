@@ -120,8 +120,10 @@ async function kafkaSide(run: Run, { caFile }: CertificateFiles): Promise<Side> 
   const keyStore = path.join(run.directory, 'server.pem');
   fs.writeFileSync(keyStore, SERVER.key + SERVER.certificate);
   const settings = [
-    ...['ssl.keystore.type=PEM', `ssl.keystore.location=${keyStore}`],
-    ...['ssl.truststore.type=PEM', `ssl.truststore.location=${caFile}`],
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.location=${keyStore}`,
+    'ssl.truststore.type=PEM',
+    `ssl.truststore.location=${caFile}`,
     'ssl.client.auth=required',
     `ssl.principal.mapping.rules=${RULES}`,
     'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -142,12 +144,12 @@ async function kafkaSide(run: Run, { caFile }: CertificateFiles): Promise<Side> 
 async function walrusSide(run: Run, files: CertificateFiles): Promise<Side> {
   const [sasl = 0, ssl = 0] = await freePorts(2);
   const settings = [
-    ...['--access-control', 'on', '--acl-semantics', 'kafka', '--super-users', `"${ADMIN}"`],
-    ...['--tls-cert-file', files.certFile, '--tls-key-file', files.keyFile],
-    ...['--tls-ca-file', files.caFile, '--tls-principal-mapping-rules', RULES],
-    ...['--client-listeners', `sasl=${sasl},ssl=${ssl}`, '--client-listener-settings'],
+    ['--access-control', 'on', '--acl-semantics', 'kafka', '--super-users', `"${ADMIN}"`],
+    ['--tls-cert-file', files.certFile, '--tls-key-file', files.keyFile],
+    ['--tls-ca-file', files.caFile, '--tls-principal-mapping-rules', RULES],
+    ['--client-listeners', `sasl=${sasl},ssl=${ssl}`, '--client-listener-settings'],
     'sasl.clientAuthentication=required,ssl.clientTls=required,ssl.tlsClientCertificates=required',
-  ];
+  ].flat();
   const cluster = await startWalrus(run.directory, 1000, { count: 1, settings });
   run.onEnd(() => cluster.end());
   const addresses = {

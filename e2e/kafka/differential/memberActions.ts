@@ -103,7 +103,10 @@ async function rebalance(world: World, group: Group): Promise<void> {
   const restart = first.groupInstanceId === null ? {} : { memberId: '' };
   const change = world.mostly<Request<'JoinGroup'>>(world.pick([{}, restart]), [
     ...[0, 5999, SESSION_MS + 1].map((sessionTimeoutMs) => ({ sessionTimeoutMs })),
-    ...[{ memberId: 'stranger' }, { protocols: [] }, { protocolType: '' }, { groupId: '' }],
+    { memberId: 'stranger' },
+    { protocols: [] },
+    { protocolType: '' },
+    { groupId: '' },
     ...(other.memberId === '' ? [] : [{ protocolType: 'other' }, { protocols: [{ name: 'x' }] }]),
   ]);
   const joining = start(first, change);

@@ -4,8 +4,18 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 
 /** Topology and timing: one broker and five nodes cannot agree on them. */
 const IGNORED = new Set([
-  ...['throttleTimeMs', 'brokers', 'clusterId', 'controllerId', 'nodeEndpoints', 'clientHost'],
-  ...['leaderId', 'leaderEpoch', 'currentLeader', 'replicaNodes', 'isrNodes', 'replicationFactor'],
+  'throttleTimeMs',
+  'brokers',
+  'clusterId',
+  'controllerId',
+  'nodeEndpoints',
+  'clientHost',
+  'leaderId',
+  'leaderEpoch',
+  'currentLeader',
+  'replicaNodes',
+  'isrNodes',
+  'replicationFactor',
 ]);
 /** Beside an error code, clients only read what the error is about. */
 const SUBJECTS = new Set(['name', 'resourceName', 'groupId', 'index', 'partitionIndex']);

@@ -32,8 +32,12 @@ const WAYS = [
     idempotent: false,
   },
 ].map((way, index) => ({
-  ...{ idempotent: true, ...way, topic: `${prefix}-${index}` },
-  ...{ acknowledged: [], failedCount: 0, stored: new Map() },
+  idempotent: true,
+  ...way,
+  topic: `${prefix}-${index}`,
+  acknowledged: [],
+  failedCount: 0,
+  stored: new Map(),
 }));
 
 let isSending = true;

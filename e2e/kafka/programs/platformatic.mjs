@@ -31,8 +31,12 @@ async function produce([topic, compression]) {
 
 async function read(consumer, topics) {
   const stream = await consumer.consume({
-    ...{ topics, mode: 'committed', fallbackMode: 'earliest', autocommit: 500 },
-    ...{ sessionTimeout: 10_000, heartbeatInterval: 500 },
+    topics,
+    mode: 'committed',
+    fallbackMode: 'earliest',
+    autocommit: 500,
+    sessionTimeout: 10_000,
+    heartbeatInterval: 500,
   });
   for await (const { topic, partition, offset, key, value, headers, timestamp } of stream) {
     const shown = [...headers].map((header) => header.join('='));

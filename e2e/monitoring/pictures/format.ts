@@ -4,8 +4,10 @@ import type { Unit } from '../../../scripts/monitoring/dashboards/panel.ts';
 function scaled(value: number, factor: number, names: readonly string[]): string {
   let left = value;
   let index = 0;
-  while (Math.abs(left) >= factor && index < names.length - 1)
-    [left, index] = [left / factor, index + 1];
+  while (Math.abs(left) >= factor && index < names.length - 1) {
+    left /= factor;
+    index += 1;
+  }
   return `${digits(left)}${names[index]}`;
 }
 

@@ -295,7 +295,8 @@ function path(
   const line = `<path d="${steps.join('')}" fill="none" stroke="${color}" stroke-width="1.4"/>`;
   if (!isFilled) return line;
   const floor = round(plane.y(0));
-  const [first = 0, last = 0] = [known[0]?.[0], known.at(-1)?.[0]];
+  const first = known[0]?.[0] ?? 0;
+  const last = known.at(-1)?.[0] ?? 0;
   const shape = `${steps.join('')}L${round(plane.x(last))} ${floor}L${round(plane.x(first))} ${floor}Z`;
   return `<path d="${shape.replaceAll(/(?<=.)M/g, 'L')}" fill="${color}" fill-opacity="0.35" stroke="none"/>${line}`;
 }

@@ -128,7 +128,9 @@ export class Selection {
 
   #addNew(): void {
     const { window, log, newCountMax } = this.#source;
-    for (let [at, leftCount] = [window.nextOffset, newCountMax]; ;) {
+    let at = window.nextOffset;
+    let leftCount = newCountMax;
+    for (;;) {
       const wanted = Math.min(this.#freeCount, leftCount);
       const chunk = wanted > 0 ? log.chunkAt(at, 'new', this.#demand.reads) : undefined;
       if (chunk === undefined) return;

@@ -127,7 +127,8 @@ beforeAll(async () => {
   http = await new HttpCluster('on', { nodeCount: 2, store: new SimStore(1) }).start();
   await http.run(3000); // for the first backup
   await http.putUser('root');
-  [ann, root] = [await signIn('ann'), await signIn('root')];
+  ann = await signIn('ann');
+  root = await signIn('root');
 });
 
 test('every route needs exactly its ACLs, and responds as documented', async () => {

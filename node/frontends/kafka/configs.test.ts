@@ -16,7 +16,10 @@ const {
   DeleteTopics,
   Metadata,
 } = KAFKA_APIS;
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3] as const;
+const SET = 0;
+const DELETE = 1;
+const APPEND = 2;
+const SUBTRACT = 3;
 const RULE = {
   principal: 'ann',
   resource: 'topic',

@@ -11,13 +11,20 @@ import type { Served } from './handlers.ts';
 import { shareFetch } from './shareFetch.ts';
 
 /** What a member sends to its coordinator to stay in a group. */
-const URGENT_KEYS: ReadonlySet<number> = new Set(
-  [
-    ...(['ApiVersions', 'Metadata', 'FindCoordinator', 'JoinGroup', 'SyncGroup'] as const),
-    ...(['Heartbeat', 'LeaveGroup', 'OffsetCommit', 'OffsetFetch'] as const),
-    ...(['ConsumerGroupHeartbeat', 'ShareGroupHeartbeat'] as const),
-  ].map((name) => KAFKA_APIS[name].key),
-);
+const URGENT_NAMES = [
+  'ApiVersions',
+  'Metadata',
+  'FindCoordinator',
+  'JoinGroup',
+  'SyncGroup',
+  'Heartbeat',
+  'LeaveGroup',
+  'OffsetCommit',
+  'OffsetFetch',
+  'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+] as const;
+const URGENT_KEYS: ReadonlySet<number> = new Set(URGENT_NAMES.map((name) => KAFKA_APIS[name].key));
 const NO_KEY = -1;
 
 function keyOf(frame: Uint8Array): number {

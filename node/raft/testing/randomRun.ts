@@ -280,7 +280,8 @@ class RandomRun {
   #propose(): void {
     const { idle } = this.#faults;
     if (idle !== undefined && chance(this.#random, idle)) return;
-    const [id, count] = [this.#leaderOrAny(), between(this.#random, 1, 3)];
+    const id = this.#leaderOrAny();
+    const count = between(this.#random, 1, 3);
     this.#cluster.propose(id, count, count === 1 ? new Set() : undefined);
   }
 

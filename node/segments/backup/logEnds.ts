@@ -22,8 +22,10 @@ export interface Leading {
 }
 
 export function logEndsOf(metadata: IndexedMetadata, leading: Leading): LogEnds {
-  const [sealed, open]: [SegmentRange[], SegmentRange[]] = [[], []];
-  const [offline, lagging]: [SegmentId[], SegmentId[]] = [[], []];
+  const sealed: SegmentRange[] = [];
+  const open: SegmentRange[] = [];
+  const offline: SegmentId[] = [];
+  const lagging: SegmentId[] = [];
   const owed: OwedMarker[] = [];
   for (const segment of segmentsLedBy(metadata, leading.self.nodeId)) {
     const { segmentId, topic, partition, baseOffset: from } = segment;

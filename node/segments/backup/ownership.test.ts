@@ -23,7 +23,8 @@ import {
 
 async function recoveredFrom(world: TieredCluster): Promise<TieredCluster> {
   const clone = cloneOf(world);
-  const [machine, { scheduler, random }] = [clone.machine(0), clone.cluster];
+  const machine = clone.machine(0);
+  const { scheduler, random } = clone.cluster;
   const clock = (machine.clock = new SimClock(scheduler, new SimProcess(), machine.wall));
   await clone.wait(recoverCluster({ disk: machine.disk, clock, random }, () => true));
   return clone;
@@ -75,7 +76,8 @@ test('an inherited setting adopts nothing from an original that has run since', 
 
 test('adoption waits for another heir', async () => {
   const { world, topic } = await original();
-  const [production, staging] = [await heirOf(world, 2, {}), await heirOf(world, 3, {})];
+  const production = await heirOf(world, 2, {});
+  const staging = await heirOf(world, 3, {});
   await staging.ask(DECIDE_ON_BACKUPS, { type: 'Adopt', clusterId: world.metadata.clusterId });
   await drop(staging, topic);
   await runAll(30_000, production, staging);
@@ -114,7 +116,9 @@ test('an eviction finds missing and short objects', async () => {
   await world.fill(topic, 16);
   await world.backUp();
   const keys = [...world.checker.keysOf(world.metadata)];
-  const [first, last, short] = [keys[0]!, keys[3]!, keys[4]!];
+  const first = keys[0]!;
+  const last = keys[3]!;
+  const short = keys[4]!;
   for (const key of [first, last]) world.store.objects.delete(key);
   world.store.objects.set(short, world.store.objects.get(short)!.slice(0, -1));
   await world.alter(topic, { 'local.retention.ms': '0' });

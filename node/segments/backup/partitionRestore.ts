@@ -61,7 +61,8 @@ export class PartitionRestore {
    * @throws {WalrusError} CORRUPT_SEGMENT, a `storeError`, and what `onProgress` throws.
    */
   async run(planned: Offset): Promise<CopiedPartition> {
-    let [last, count]: [Extent | null, number] = [null, 0];
+    let last: Extent | null = null;
+    let count = 0;
     const copy = (original: OriginalSegment): Promise<Extent | null> =>
       this.#copy(original, 2 * count++);
     for await (const extent of inOrder(this.#original.segments(), SEGMENTS_AT_ONCE, copy)) {

@@ -146,7 +146,8 @@ export class PartitionSource {
       const { from } = piece;
       if (from < at) continue;
       if (from > at) yield { from: at, to: from, content: this.#damageSince(cut) };
-      [at, cut] = [offset(Math.min(piece.to, end)), piece.cut];
+      at = offset(Math.min(piece.to, end));
+      cut = piece.cut;
       yield {
         from,
         to: at,

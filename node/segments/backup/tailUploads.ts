@@ -188,7 +188,8 @@ export class TailUploads {
           take: async ({ batches, nextOffset: to }) => {
             if (batches.length === 0) return;
             await writer.add({ segmentId, from: copied.to, to }, batches);
-            [copied.to, copied.sizeBytes] = [to, copied.sizeBytes + batches.length];
+            copied.to = to;
+            copied.sizeBytes += batches.length;
           },
         },
       );

@@ -98,7 +98,10 @@ export class ConsumerUser {
     let view = '';
     let sinceMs = 0;
     await eventually(actors.world.cluster, 'Progress', () => {
-      if (view !== this.#view()) [view, sinceMs] = [this.#view(), actors.nowMs];
+      if (view !== this.#view()) {
+        view = this.#view();
+        sinceMs = actors.nowMs;
+      }
       const isEven =
         members
           .map(({ owned }) => owned.length)

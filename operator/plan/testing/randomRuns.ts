@@ -61,8 +61,8 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     weight: 3,
     arbitrary: fc.record({
       type: fc.constantFrom(
-        ...(['losePod', 'deletePod', 'restartContainer'] as const),
-        ...(['loseHost', 'findHost', 'loseNode'] as const),
+        'losePod', 'deletePod', 'restartContainer',
+        'loseHost', 'findHost', 'loseNode',
       ),
       ordinal: fc.integer({ min: 1, max: 5 }),
     }),

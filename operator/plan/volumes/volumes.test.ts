@@ -80,8 +80,10 @@ const CASES: readonly Case[] = [
     volumes: ['10Gi', '10Gi', '10Gi'],
     said: 'VolumesCannotGrow',
     wanted: [
-      ...['GrowClaim 1 20Gi', 'growing the volume of node 1 from 10Gi to 20Gi'],
-      ...['ReplaceSet', 'replacing the StatefulSet, so that new nodes get the new volumes'],
+      'GrowClaim 1 20Gi',
+      'growing the volume of node 1 from 10Gi to 20Gi',
+      'ReplaceSet',
+      'replacing the StatefulSet, so that new nodes get the new volumes',
     ],
   },
   {

@@ -85,7 +85,11 @@ function place(rows: readonly Row[]): unknown[] {
     let x = 0;
     let lineHeight = 0;
     for (const panel of panels) {
-      if (x + panel.width > COLUMNS) [x, y, lineHeight] = [0, y + lineHeight, 0];
+      if (x + panel.width > COLUMNS) {
+        x = 0;
+        y += lineHeight;
+        lineHeight = 0;
+      }
       const h = HEIGHTS[panel.type];
       placed.push({ id: placed.length + 1, ...panelJson(panel, { x, y, w: panel.width, h }) });
       x += panel.width;

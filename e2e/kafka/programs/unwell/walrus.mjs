@@ -3,7 +3,9 @@ import { setTimeout } from 'node:timers/promises';
 import { connect } from '../../../../client/index.ts';
 import { inputLines } from '../lines.mjs';
 
-const [PARTITIONS, VALUE, ABORTED] = [6, 'v'.repeat(2000), -1];
+const PARTITIONS = 6;
+const VALUE = 'v'.repeat(2000);
+const ABORTED = -1;
 const [addresses, topic, group, workers, transactionalId] = process.argv.slice(2);
 // It begins with the victim, and learns of the other nodes from it.
 const client = await connect({ addresses: addresses.split(',').slice(0, 1) });

@@ -189,7 +189,8 @@ export class Drill {
     this.#source = { ...this.#source, clusterId: site.clusterId };
     site.stop();
     await site.cluster.run(this.#store.faults.delayMsMax);
-    [this.#former, this.#site] = [site, this.#newSite()];
+    this.#site = this.#newSite();
+    this.#former = site;
     return await this.#promise(loss, dueMs);
   }
 

@@ -61,7 +61,8 @@ export class CutoverUser {
   /** Checks each state of the metadata once. */
   applied(metadata: Metadata): void {
     if (metadata.lastApplied <= this.#checkedIndex) return;
-    [this.#newest, this.#checkedIndex] = [metadata, metadata.lastApplied];
+    this.#newest = metadata;
+    this.#checkedIndex = metadata.lastApplied;
     for (const { wall } of this.#actors.world.cluster.machines) {
       if (this.#wallOffsetMs === undefined) this.#wallOffsetMs = wall.offsetMs;
       if (wall.offsetMs !== this.#wallOffsetMs) this.#wallOffsetMs = null;
