@@ -8,7 +8,7 @@ import { BATCH_ATTRIBUTE, BATCH_FIELD, computeBatchCrc } from '../../protocol/re
 import type { Consumer } from './consumer.ts';
 import type { ConsumerOptions, SkippedRecords } from './consumerOptions.ts';
 import { FakeCluster } from '../testing/fakeCluster.ts';
-import type { Fate, Seen } from '../testing/fakeCluster.ts';
+import type { Fate, Seen } from '../testing/fakeSession.ts';
 import { bytesOf, numbered, readValues } from '../testing/records.ts';
 
 /** A cluster whose topic holds numbered records, three in each batch. */

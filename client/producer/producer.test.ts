@@ -13,7 +13,7 @@ import { RecordIterator } from '../../protocol/recordIterator.ts';
 import { EXPIRY_CHECK_MS, LEADERLESS_BACK_OFF_MAX_MS } from './partitionSender.ts';
 import type { Producer } from './producer.ts';
 import { FakeCluster } from '../testing/fakeCluster.ts';
-import type { Fate, Seen } from '../testing/fakeCluster.ts';
+import type { Fate, Seen } from '../testing/fakeSession.ts';
 import { bytesOf, numbered, sendNumbered } from '../testing/records.ts';
 
 /** A record more than one batch holds of these. */

@@ -10,57 +10,20 @@ import type { ByteStream, StreamHandlers } from '../../base/system/network.ts';
 import { SeededRandom } from '../../base/system/random.ts';
 import type { NodeId, Offset, SegmentId } from '../../base/units.ts';
 import { Scheduler } from '../../node/sim/scheduler.ts';
-import { APIS, spokenVersions } from '../../protocol/client/apis.ts';
+import { spokenVersions } from '../../protocol/client/apis.ts';
 import type { AwaitTopicRequest } from '../../protocol/client/awaitTopic.ts';
 import type { CommitPositionsRequest } from '../../protocol/client/commitPositions.ts';
 import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 import type { FetchRequest, FetchResult } from '../../protocol/client/fetch.ts';
 import type { AnyRequest } from '../../protocol/client/frames.ts';
-import {
-  decodeRequest,
-  decodeRequestHeader,
-  encodeFailure,
-  encodeResponse,
-} from '../../protocol/client/frames.ts';
-import type { ApiVersions } from '../../protocol/client/handshake.ts';
-import { CLIENT_MAGIC } from '../../protocol/dialect.ts';
-import { FrameDecoder } from '../../protocol/frame.ts';
 import { Client } from '../client.ts';
 import type { ClientOptions } from '../clientOptions.ts';
 import type { ClientWorld } from '../world.ts';
 import { FakeLog } from './fakeLog.ts';
+import { FakeSession, LIMIT_BYTES } from './fakeSession.ts';
+import type { Answer, FakeNode, Fate, Seen } from './fakeSession.ts';
 
-const LATENCY_MS = 1;
-const SLOWED_EVERY_MS = 1000;
-const LIMIT_BYTES = 8 * 1024 * 1024;
 const CLUSTER_ID = 'c'.repeat(32);
-
-/**
- * What a test makes of a request: serve it (undefined), answer with a failure, lose the connection
- * before or after it took effect, or never answer. `Slowed`: not either, but tell the client again
- * and again that it has to wait.
- */
-export type Fate = undefined | WalrusError | 'CloseBefore' | 'CloseAfter' | 'Silence' | 'Slowed';
-
-/** A request as a script sees it. */
-export interface Seen {
-  readonly node: FakeNode;
-  readonly call: AnyRequest;
-}
-
-export interface FakeNode {
-  readonly id: NodeId;
-  readonly address: string;
-  isUp: boolean;
-  isUnwell?: boolean;
-  clusterId: string;
-  apis: readonly ApiVersions[];
-  /** A larger request ends the connection. */
-  maxFrameBytes: number;
-  /** What it tells of that limit. */
-  maxBatchBytes: number;
-  connectionsCount: number;
-}
 
 /** A group's position, and the epoch in which it was set. */
 interface FakePosition {
@@ -88,7 +51,7 @@ export class FakeCluster {
   fetchStallMs = 0;
   hasQuorum = true;
   epoch = 1;
-  readonly #sessions = new Set<Session>();
+  readonly #sessions = new Set<FakeSession>();
   #nextProducerId = 1;
 
   constructor(nodesCount: number, seed = 1) {
@@ -192,7 +155,7 @@ export class FakeCluster {
 
   #connect(address: string, handlers: StreamHandlers & { onOpen(): void }): ByteStream {
     const node = this.nodes.find((each) => each.address === address);
-    const session: Session = new Session(this, node, handlers, () =>
+    const session: FakeSession = new FakeSession(this, node, handlers, () =>
       this.#sessions.delete(session),
     );
     this.#sessions.add(session);
@@ -355,152 +318,6 @@ export class FakeCluster {
   }
 }
 
-/** What an api answers with: its response, encoded by its own codec. */
-type Answer = WalrusError | object;
-
 function notFound(): WalrusError {
   return new WalrusError('TOPIC_NOT_FOUND', 'There is no such topic');
-}
-
-/** One connection, both ends of it. */
-class Session implements ByteStream {
-  readonly remoteAddress = 'fake:1';
-  readonly pendingBytes = 0;
-  readonly node: FakeNode | undefined;
-  readonly #cluster: FakeCluster;
-  readonly #handlers: StreamHandlers & { onOpen(): void };
-  readonly #onClose: () => void;
-  readonly #decoder: FrameDecoder;
-  #magicBytes = 0;
-  #stalledUntilMs = 0;
-  #isOver = false;
-
-  constructor(
-    cluster: FakeCluster,
-    node: FakeNode | undefined,
-    handlers: StreamHandlers & { onOpen(): void },
-    onClose: () => void,
-  ) {
-    this.node = node;
-    this.#cluster = cluster;
-    this.#handlers = handlers;
-    this.#onClose = onClose;
-    this.#decoder = new FrameDecoder({
-      maxFrameBytes: node?.maxFrameBytes ?? LIMIT_BYTES,
-      what: 'request',
-      onFrame: (frame) => this.#onFrame(frame.slice()),
-    });
-    this.#later(() => {
-      if (node?.isUp !== true) {
-        this.close();
-        return;
-      }
-      node.connectionsCount += 1;
-      handlers.onOpen();
-    });
-  }
-
-  write(bytes: Uint8Array): void {
-    const sent = bytes.slice(); // as the wire sees them: later changes do not count
-    this.#later(() => {
-      if (this.node?.isUp !== true) return;
-      const skipped = Math.min(CLIENT_MAGIC.length - this.#magicBytes, sent.length);
-      this.#magicBytes += skipped;
-      if (sent.length === skipped) return;
-      const refusal = this.#decoder.push(sent.subarray(skipped));
-      if (refusal !== null) this.#refuse(refusal);
-    });
-  }
-
-  pause(): void {
-    throw new Error('The client does not pause');
-  }
-
-  resume(): void {
-    throw new Error('The client does not pause');
-  }
-
-  end(): void {
-    this.destroy();
-  }
-
-  destroy(): void {
-    this.#isOver = true;
-    this.#onClose();
-  }
-
-  /** The connection is lost: both sides hear nothing more of each other. */
-  close(): void {
-    if (this.#isOver) return;
-    this.destroy();
-    this.#cluster.scheduler.schedule(LATENCY_MS, () => {
-      this.#handlers.onClose(new WalrusError('CONNECTION_FAILED', 'The fake closed it'));
-    });
-  }
-
-  /** Says why to no request, and ends. */
-  #refuse(error: WalrusError): void {
-    for (const part of encodeFailure(0, error)) this.#later(() => this.#handlers.onData(part));
-    this.#later(() => this.close());
-  }
-
-  #onFrame(frame: Uint8Array): void {
-    const node = this.node as FakeNode;
-    const header = decodeRequestHeader(frame);
-    const call = decodeRequest(frame, header);
-    const seen = { node, call };
-    this.#cluster.seen.push(seen);
-    const fate = this.#cluster.onRequest(seen);
-    if (fate === 'Silence') return;
-    if (fate === 'Slowed') {
-      this.#slowDown(node);
-      return;
-    }
-    if (fate === 'CloseBefore') {
-      this.close();
-      return;
-    }
-    const answer = fate instanceof WalrusError ? fate : this.#cluster.serve(node, call);
-    if (fate === 'CloseAfter') {
-      this.close();
-      return;
-    }
-    void Promise.resolve(answer).then((each) => this.#answer(call, header, each));
-  }
-
-  #slowDown(node: FakeNode): void {
-    const call = { name: 'Handshake', request: { clientName: '', clientVersion: '' } } as const;
-    void Promise.resolve(this.#cluster.serve(node, call)).then((sign) => {
-      this.#answer(call, { correlationId: 0 }, sign);
-    });
-    this.#cluster.scheduler.schedule(SLOWED_EVERY_MS, () => {
-      if (!this.#isOver) this.#slowDown(node);
-    });
-  }
-
-  #answer(call: AnyRequest, header: { correlationId: number }, answer: Answer): void {
-    const { correlationId } = header;
-    const parts =
-      answer instanceof WalrusError
-        ? encodeFailure(correlationId, answer)
-        : encodeResponse(APIS[call.name] as never, correlationId, answer as never);
-    // Cut in two, so that frames never arrive as they were written.
-    const pieces = parts.flatMap((part) => {
-      const middle = part.length >>> 1;
-      return [part.slice(0, middle), part.slice(middle)];
-    });
-    const { scheduler, fetchStallMs } = this.#cluster;
-    for (const piece of pieces) {
-      if (call.name === 'Fetch' && piece === pieces.at(-1))
-        this.#stalledUntilMs = Math.max(this.#stalledUntilMs, scheduler.nowMs + fetchStallMs);
-      const stallMs = Math.max(0, this.#stalledUntilMs - scheduler.nowMs);
-      this.#later(() => this.#handlers.onData(piece), stallMs);
-    }
-  }
-
-  #later(callback: () => void, stallMs = 0): void {
-    this.#cluster.scheduler.schedule(LATENCY_MS + stallMs, () => {
-      if (!this.#isOver) callback();
-    });
-  }
 }

@@ -2,20 +2,14 @@
  * Completes and repairs this disk's replicas of sealed segments (D1, S2): those that missed the end
  * of the segment while this node was down, those that the metadata leader has planned here, and
  * damaged ones. It copies what is missing from another replica and verifies the digest. Only then
- * does it propose this disk as a replica.
- *
- * A damaged replica is rebuilt beside the damaged one, piece by piece. Pieces that this disk can
- * still read come from here, the others from any replica that has them. So a segment can be
- * repaired even if all replicas are damaged, in different places. The new replica replaces the
- * damaged one only if it has the sealed digest. Otherwise, the damaged one stays, marked as
- * damaged, and the repair is tried again later.
+ * does it propose this disk as a replica. `rebuilder.ts` replaces the damaged ones.
  */
 import type { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { Backoff } from '../../../base/scheduling/backoff.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
-import type { Offset, SegmentId } from '../../../base/units.ts';
+import type { SegmentId } from '../../../base/units.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import type { MetadataChange } from '../../state/change.ts';
@@ -24,11 +18,8 @@ import { lacksOnlyNewReplicas } from '../../state/replicationFactor.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadSegmentResponse } from '../../../protocol/peer/replicas.ts';
-import { splitBatches } from '../../../protocol/recordBatch.ts';
 import { inTurns, visitEach } from '../../../base/scheduling/sliced.ts';
-import { PIECE_BYTES_MAX } from '../../replication/segmentCopier.ts';
-import type { CopySources, CopyTarget, PieceRequest } from '../../replication/segmentCopier.ts';
-import type { Rebuild, ReplicaTail } from '../../storage/types.ts';
+import type { CopySources, PieceRequest } from '../../replication/segmentCopier.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { keepsSnapshot } from '../lead/producerCleanup.ts';
 import type { RemoteAccess } from '../tiering/remoteAccess.ts';
@@ -37,6 +28,7 @@ import { PieceSize } from '../../replication/pieceSize.ts';
 import { CopyRate } from '../../replication/copyRate.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 import { CopyWithStore } from './copyWithStore.ts';
+import { Rebuilder, flushed, sealedTail } from './rebuilder.ts';
 import { RepairQueue } from './repairQueue.ts';
 import { LAST_RANK, repairRank } from '../../controller/placement/replicationPlan.ts';
 import { serveRemains } from '../../controller/recovery/remains.ts';
@@ -72,22 +64,13 @@ export interface RepairOptions {
   readonly moveBytesPerSecond: number;
 }
 
-/** The new replica of a damaged one, which is kept between attempts. */
-interface Renewal {
-  readonly rebuild: Rebuild;
-  /** Whether pieces may also come from the damaged replica. */
-  readonly usesOwn: boolean;
-}
-
 export class Repair {
   readonly #options: RepairOptions;
   readonly #copier: CopyWithStore;
+  readonly #rebuilder: Rebuilder;
   readonly #moveRate: CopyRate;
   readonly #pieceSize: PieceSize;
   readonly #queue = new RepairQueue();
-  readonly #renewals = new Map<SegmentId, Renewal>();
-  /** Segments whose last attempt used pieces of the damaged replica and got a wrong digest. */
-  readonly #doubted = new Set<SegmentId>();
   /** How long each segment waits after its next failure. */
   readonly #delaysMs = new Map<SegmentId, number>();
   readonly #running = new Set<SegmentId>();
@@ -103,6 +86,7 @@ export class Repair {
   constructor(options: RepairOptions) {
     this.#options = options;
     this.#copier = new CopyWithStore(options);
+    this.#rebuilder = new Rebuilder(options, this.#copier);
     serveRemains(options);
     this.#pieceSize = new PieceSize(options.clock);
     this.#moveRate = new CopyRate(options.clock, options.moveBytesPerSecond);
@@ -297,16 +281,15 @@ export class Repair {
   }
 
   #forget(segmentId: SegmentId): void {
-    this.#renewals.delete(segmentId);
+    this.#rebuilder.forget(segmentId);
     this.#delaysMs.delete(segmentId);
-    this.#doubted.delete(segmentId);
   }
 
   async #repair(segment: SegmentRecord): Promise<void> {
     const { segmentId } = segment;
     const isDamaged = this.#isDamaged(segmentId);
     try {
-      if (isDamaged) await this.#renew(segment);
+      if (isDamaged) await this.#rebuilder.rebuild(segment, this.#others(segment));
       else await this.#complete(segment);
       const { self, metadata, host } = this.#options;
       await offerCopy(metadata, self, host.replica(segmentId), segment);
@@ -350,7 +333,7 @@ export class Repair {
       },
       () => this.#needsSnapshot(segment),
     );
-    await this.#flushed();
+    await flushed(host);
     const digest = host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none';
     if (digest === sealed.digest) return;
     const problem = `its digest at ${sealed.tail} is ${digest}, but it was sealed with ${sealed.digest}`;
@@ -373,7 +356,7 @@ export class Repair {
     host.copy(segmentId, { epoch: null, ...piece });
     metrics.moved(bytes);
     const before = this.#lastSynced;
-    const synced = this.#flushed();
+    const synced = flushed(host);
     this.#lastSynced = synced.catch(() => undefined); // a disk that has failed rejects the next one
     await (areClientsWriting ? synced : before);
     const tookMs = clock.monotonicMs() - startMs;
@@ -387,47 +370,6 @@ export class Repair {
       this.#lastCommit = { count, atMs: last === null ? Number.NEGATIVE_INFINITY : nowMs };
     }
     return nowMs - (this.#lastCommit?.atMs ?? 0) < CLIENTS_MS;
-  }
-
-  /**
-   * Rebuilds a damaged replica, and replaces it once the new one is complete, durable and verified.
-   */
-  async #renew(segment: SegmentRecord): Promise<void> {
-    const { segmentId } = segment;
-    const { host, logger, metrics } = this.#options;
-    const { rebuild, usesOwn } = this.#renewalOf(segmentId);
-    try {
-      const target = this.#renewalTarget(segment, { rebuild, usesOwn });
-      await this.#copier.fill(segment, this.#others(segment), target);
-      await host.finishRebuild(segmentId, rebuild, sealedTail(segment));
-    } catch (error) {
-      if (!isWalrusError(error, 'REPLICA_UNKNOWN', 'OVERLOADED')) {
-        this.#giveUp(segmentId, rebuild);
-        // If the pieces from here were wrong, the next attempt takes them from other nodes, and the
-        // one after that from here again.
-        if (usesOwn && isWalrusError(error, 'CORRUPT_SEGMENT')) this.#doubted.add(segmentId);
-        else this.#doubted.delete(segmentId);
-      }
-      throw error;
-    }
-    this.#renewals.delete(segmentId);
-    logger.log('info', 'repaired a damaged replica', { segmentId });
-    metrics.repaired('done');
-  }
-
-  #renewalOf(segmentId: SegmentId): Renewal {
-    const found = this.#renewals.get(segmentId);
-    if (found !== undefined) return found;
-    const usesOwn = !this.#doubted.has(segmentId);
-    const renewal = { rebuild: this.#options.host.beginRebuild(segmentId), usesOwn };
-    this.#renewals.set(segmentId, renewal);
-    return renewal;
-  }
-
-  /** Frees what a new replica has taken. */
-  #giveUp(segmentId: SegmentId, rebuild: Rebuild): void {
-    rebuild.abandon();
-    this.#renewals.delete(segmentId);
   }
 
   /** Nodes that are down come last, because each costs a timeout. */
@@ -444,51 +386,5 @@ export class Repair {
     return isQuiet ? { maxBytes: this.#moveRate.quietPieceBytes } : this.#pieceSize.next();
   }
 
-  #renewalTarget(segment: SegmentRecord, { rebuild, usesOwn }: Renewal): CopyTarget {
-    const end = sealedTail(segment).tail;
-    const { deviceReads } = this.#options.host;
-    const append = async (batches: Uint8Array): Promise<void> => {
-      for (const batch of splitBatches(batches)) rebuild.append(batch);
-      await this.#flushed(); // only one piece at a time is in memory
-    };
-    return {
-      next: async () => {
-        while (rebuild.tail < end) {
-          const own = usesOwn
-            ? await deviceReads.run(() => this.#readOwn(segment, rebuild.tail))
-            : null;
-          if (own === null) return rebuild.tail;
-          await append(own);
-        }
-        return null;
-      },
-      take: ({ batches }) => append(batches),
-    };
-  }
-
-  /** null where the damaged replica is unreadable. */
-  #readOwn(segment: SegmentRecord, from: Offset): Uint8Array | null {
-    try {
-      const range = { maxBytes: PIECE_BYTES_MAX, limit: sealedTail(segment).tail };
-      const { bytes } = this.#options.host.read(segment, from, range);
-      return bytes.length === 0 ? null : bytes;
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      return null;
-    }
-  }
-
-  #flushed(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#options.host.flush((error) => {
-        if (error === null) resolve();
-        else reject(error);
-      });
-    });
-  }
 }
 
-/** Where a sealed segment ends, and with which digest. */
-function sealedTail({ endOffset, baseOffset, digest }: SegmentRecord): ReplicaTail {
-  return { tail: endOffset ?? baseOffset, digest: digest ?? '' };
-}

@@ -30,7 +30,7 @@ export const SEGMENT: TracedSpec = {
       changes: [
         {
           file: 'node/segments/repair/repair.ts',
-          find: 'await this.#flushed();\n    const digest',
+          find: 'await flushed(host);\n    const digest',
           replace: 'const digest',
         },
       ],
