@@ -15,7 +15,7 @@ export interface Kind {
   /** For a list: what each item may be. */
   readonly item?: Kind;
   /** Returns how an invalid value should be written, if that can be told. */
-  readonly mend?: (value: unknown) => string | undefined;
+  readonly suggest?: (value: unknown) => string | undefined;
   /** The option cannot be left out. */
   readonly isRequired?: boolean;
 }
@@ -61,7 +61,7 @@ export const BYTES: Kind = {
 export const DATA: Kind = {
   wanted: 'a string or bytes (Buffer, Uint8Array)',
   accepts: (value) => typeof value === 'string' || bytesOf(value) !== undefined,
-  mend: (value) => {
+  suggest: (value) => {
     if (value === undefined || value === null) return undefined;
     return typeof value === 'object' ? 'JSON.stringify(value)' : 'String(value)';
   },
@@ -83,7 +83,7 @@ export function number(min: number, max = Number.MAX_VALUE): Kind {
 export const NUMBER: Kind = {
   wanted: 'a number',
   accepts: (value) => typeof value === 'number',
-  mend: (value) => number(-Infinity).mend?.(value),
+  suggest: (value) => number(-Infinity).suggest?.(value),
 };
 
 function numeric(
@@ -97,7 +97,7 @@ function numeric(
   return {
     wanted: min === -Infinity ? what : `${what}${range}`,
     accepts,
-    mend: (value) => {
+    suggest: (value) => {
       if (value instanceof Date) return 'value.getTime()';
       const isText = typeof value === 'string' && value.trim() !== '';
       return (isText || typeof value === 'bigint') && accepts(Number(value))
@@ -163,7 +163,7 @@ export function checkObject(
 ): asserts given is Readonly<Record<string, unknown>> {
   if (isObject(given) && !ArrayBuffer.isView(given)) return;
   const { call, name, kind } = main;
-  const value = kind === undefined ? undefined : rightOf(kind, given);
+  const value = kind === undefined ? undefined : suggestionFor(kind, given);
   const right = call.replace('()', `({ ${name}: ${value ?? '...'} })`);
   throw invalid(`${call} takes an object, not ${shown(given)}: write ${right}`);
 }
@@ -188,15 +188,15 @@ function refusal(what: string, value: unknown, kind: Kind): WalrusError {
 }
 
 function hint(kind: Kind, value: unknown): string {
-  const right = rightOf(kind, value);
+  const right = suggestionFor(kind, value);
   return right === undefined ? '' : `: write ${right}`;
 }
 
 /** How a value should be written. If a list is needed, also for its only item. */
-function rightOf({ accepts, item, mend }: Kind, value: unknown): string | undefined {
+function suggestionFor({ accepts, item, suggest }: Kind, value: unknown): string | undefined {
   if (accepts(value)) return shown(value);
-  const only = item === undefined ? undefined : rightOf(item, value);
-  return only === undefined ? mend?.(value) : `[${only}]`;
+  const only = item === undefined ? undefined : suggestionFor(item, value);
+  return only === undefined ? suggest?.(value) : `[${only}]`;
 }
 
 /**

@@ -248,7 +248,7 @@ export class Client {
     if (this.#isOver) return;
     // Running jobs may still need the client.
     this.#closing ??= this.#queues.size === 0 ? this.#close() : this.#closeAfterJobs();
-    const timer = timeoutMs === Infinity ? null : this.#hurry(timeoutMs);
+    const timer = timeoutMs === Infinity ? null : this.#limitCloseTime(timeoutMs);
     await this.#closing.finally(() => timer?.cancel());
   }
 
@@ -258,7 +258,7 @@ export class Client {
   }
 
   /** Reduces the time for what still has to be done. */
-  #hurry(timeoutMs: number): Timer {
+  #limitCloseTime(timeoutMs: number): Timer {
     if (this.#isClosed) this.#closeProducers({ timeoutMs }); // otherwise jobs are using them
     return this.#context.world.clock.setTimer(timeoutMs + LATE_MS, () => {
       this.#overdueMs = timeoutMs;

@@ -70,7 +70,7 @@ const DEFAULTS = {
 const ADDRESS: Kind = {
   wanted: 'HOST:PORT of a node',
   accepts: (value) => typeof value === 'string' && addressOf(value) !== undefined,
-  mend: (value) => {
+  suggest: (value) => {
     if (typeof value !== 'string') return undefined;
     const likely = likelyAddresses(value).map((each) => `"${each}"`);
     return likely.length === 0 ? undefined : likely.join(', ');

@@ -86,7 +86,7 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
   await installNativeCrc32c(logger);
   installZlib(zlib);
   installEncoders(nativeEncoders(logger));
-  // Its timers end with the node.
+  // Scoped, so that stopping the node cancels all its timers.
   const clock = new ClockScope(new RealClock());
   const oidc = settings.oidcIssuers.length > 0 ? await import('./io/oidc/oidcVerifier.ts') : null;
   const verifyToken = await oidc?.oidcVerifier(settings.oidcIssuers, { clock, logger });
@@ -359,7 +359,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#announce(node.parts);
   }
 
-  /** The node serves. Those whom other nodes serve learn where its further listeners are. */
+  /** Publishes the addresses of its extra listeners, so that every node can advertise them. */
   #announce({ self, metadata }: NodeParts): void {
     this.#logger.log('info', 'the node serves', { client: this.clientAddress });
     const { clientListeners, clientListenerAddresses: addresses } = this.#settings;

@@ -161,10 +161,21 @@ export class WalrusNode {
     const parts = (): NodeParts | null => this.#parts;
     const pause = (ms: number): Promise<void> => entry.pause(ms);
     const founding = (this.#founding = new FoundingCheck(this.#options, { ...world, pause }));
-    const starting = { ...this.#options, disk, random, logger, entry, founding };
-    this.seeding = new Seeding({ ...starting, rpc: this.#rpc, parts });
+    this.seeding = new Seeding({
+      ...this.#options,
+      logger,
+      entry,
+      founding,
+      rpc: this.#rpc,
+      parts,
+    });
     this.#preparation = new DiskPreparation({
-      ...starting,
+      ...this.#options,
+      disk,
+      random,
+      logger,
+      entry,
+      founding,
       joins,
       restores: options.restore !== undefined,
       seeding: this.seeding,
@@ -218,9 +229,9 @@ export class WalrusNode {
    */
   async start(onOpened: (parts: NodeParts) => void = () => undefined): Promise<void> {
     const isCreator = await this.#preparation.prepare();
-    const patient = { ...this.#world, pause: (ms: number) => this.#entry.pause(ms) };
-    if (isCreator) await restoreIfNew(this.#options, this.#founding, patient);
-    this.#checkRuns(); // otherwise, a disk would be opened that nobody closes
+    const worldWithPause = { ...this.#world, pause: (ms: number) => this.#entry.pause(ms) };
+    if (isCreator) await restoreIfNew(this.#options, this.#founding, worldWithPause);
+    this.#throwIfStopped(); // otherwise, a disk would be opened that nobody closes
     this.#world.transport.dropStrangers?.();
     const parts = this.#open(isCreator);
     this.#parts = parts;
@@ -239,12 +250,12 @@ export class WalrusNode {
       parts.raft.stop(); // a refused disk promises nothing while the rest stops
       throw error;
     }
-    this.#checkRuns();
+    this.#throwIfStopped();
     this.seeding.warnIfNotRestored();
     this.#generationWatch.start();
     // Before the first heartbeat, so that nothing is placed on this disk, or deleted from it.
-    await restoreReplicas(parts, patient);
-    this.#checkRuns();
+    await restoreReplicas(parts, worldWithPause);
+    this.#throwIfStopped();
     this.#isRegistered = true;
     parts.session.start();
     this.#starvation.start(() => parts.metadata.state.nodes.values());
@@ -266,7 +277,7 @@ export class WalrusNode {
   }
 
   /** @throws {WalrusError} SHUTTING_DOWN */
-  #checkRuns(): void {
+  #throwIfStopped(): void {
     if (this.#isStopped) throw new WalrusError('SHUTTING_DOWN', 'The node is stopping');
   }
 

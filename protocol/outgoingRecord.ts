@@ -47,7 +47,7 @@ const PARTITION = wholeNumber(0);
 const HEADERS: Kind = {
   wanted: 'a plain object or a list of headers',
   accepts: Array.isArray,
-  mend: () => '[{ key: "name", value: "text" }]',
+  suggest: () => '[{ key: "name", value: "text" }]',
 };
 /** A lone surrogate would come back as another character. */
 const HEADER_KEY: Kind = {

@@ -51,7 +51,7 @@ function kindOf(name: string, kind: NumberKind, mayBeNull: boolean): Kind {
     wanted: [`${what} from ${min} to ${max}`, ...words].join(' or '),
     accepts: (value) =>
       isRight(value) || (value === WORD && mayBeUnlimited) || (value === null && mayBeNull),
-    mend: (value) => {
+    suggest: (value) => {
       if (value === Infinity && mayBeUnlimited) return `"${WORD}"`;
       const meant = typeof value === 'string' ? readQuantity(value, units) : undefined;
       return isRight(meant) ? String(meant) : undefined;

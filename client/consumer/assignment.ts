@@ -187,7 +187,7 @@ export class Assignment {
       this.#mustJoin = false;
       try {
         if (this.#isForgotten) await this.#dropOvertaken();
-        const share = await this.#member.join(this.#wishes());
+        const share = await this.#member.join(this.#joinRequest());
         if (share !== null) {
           await this.#take(share);
           return;
@@ -209,7 +209,7 @@ export class Assignment {
     }
   }
 
-  #wishes(): Parameters<GroupMember['join']>[0] {
+  #joinRequest(): Parameters<GroupMember['join']>[0] {
     const reading = this.owned.map(({ read }) => ({
       topic: read.topic,
       partition: read.partition,

@@ -384,12 +384,12 @@ describe('what cannot be read', () => {
     await consumerOf(cluster, { from: { ...from, offset: 3 }, until: 'latest' });
   });
 
-  /** Spoils the length of a record; with `mends` the checksum is right, as of a faulty producer. */
-  function spoil(cluster: FakeCluster, batch: number, mends: boolean): void {
+  /** Spoils the length of a record; with `fixesCrc` the checksum is right, as of a faulty producer. */
+  function spoil(cluster: FakeCluster, batch: number, fixesCrc: boolean): void {
     const { bytes } = cluster.log('t').batches[batch] as { bytes: Uint8Array };
     const last = bytes.length - RECORD_BYTES;
     bytes[last] = (bytes[last] ?? 0) ^ 1;
-    if (mends) writeInt32(bytes, BATCH_FIELD.CRC, computeBatchCrc(bytes, 0, bytes.length));
+    if (fixesCrc) writeInt32(bytes, BATCH_FIELD.CRC, computeBatchCrc(bytes, 0, bytes.length));
   }
   /** What a numbered record below 10 takes. */
   const RECORD_BYTES = 8;
@@ -416,9 +416,9 @@ describe('what cannot be read', () => {
     ['by batch', true, 3],
   ] as const)(
     'a group stays before a batch that it cannot read, %s, with a right checksum: %j',
-    async (way, mends, position) => {
+    async (way, fixesCrc, position) => {
       const cluster = await filled(9);
-      spoil(cluster, 1, mends);
+      spoil(cluster, 1, fixesCrc);
       for (let run = 0; run < 3; run += 1) {
         const consumer = await consumerOf(cluster, { group: 'g', until: 'latest' });
         const reading = ways[way]!(consumer);
@@ -426,7 +426,7 @@ describe('what cannot be read', () => {
         await expect(cluster.until(reading)).rejects.toMatchObject({
           code: 'CORRUPT_BATCH',
           message: expect.stringContaining(`Cannot read t/0 from offset ${place.offset}`),
-          details: expect.objectContaining(mends ? { ...place, nextOffset: 6 } : place),
+          details: expect.objectContaining(fixesCrc ? { ...place, nextOffset: 6 } : place),
         });
         await expect(cluster.until(readValues(consumer, 1))).rejects.toMatchObject({
           code: 'CORRUPT_BATCH',

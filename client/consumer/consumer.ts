@@ -322,7 +322,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     const current = (): ReadPartition => this.#reading.cursorOf(partition)?.read ?? partition;
     try {
       const { end, highWatermark: last } = await this.#endsOf(partition.partition);
-      if (start > last) throw isNamed ? this.#beyondEnd(start, last) : this.#stray(partition, last);
+      if (start > last)
+        throw isNamed ? this.#beyondEnd(start, last) : this.#beyondEndError(partition, last);
       current().end = end;
       this.#reading.ahead.changed();
     } catch (error) {
@@ -337,7 +338,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   }
 
   /** For a group whose position is beyond the end: it would wait for records that do not exist. */
-  #stray({ partition, fetchOffset }: ReadPartition, end: Offset): WalrusError {
+  #beyondEndError({ partition, fetchOffset }: ReadPartition, end: Offset): WalrusError {
     const { topic, group = '' } = this.#options;
     const message =
       `The committed offset of group ${group} in ${topic}/${partition} is ${fetchOffset}, beyond the end ${end}: ` +

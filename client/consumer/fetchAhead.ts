@@ -131,7 +131,7 @@ export class FetchAhead {
   }
 
   /** As `changed`, but no partition waits behind a long poll. */
-  hurry(): void {
+  fetchNow(): void {
     for (const each of this.#roomBytes() > 0 ? this.#partitions : []) {
       if (this.#isDue(each)) this.#pending.abandon(this.#routeOf(each));
     }

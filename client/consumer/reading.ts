@@ -100,7 +100,7 @@ export class Reading {
 
   setPaused(selectors: readonly PartitionSelector[], isPaused: boolean): void {
     for (const selector of selectors) this.ahead.pauses.set(selector, isPaused);
-    if (!isPaused) this.ahead.hurry();
+    if (!isPaused) this.ahead.fetchNow();
   }
 
   /** Continues at other offsets. Older records than `sinceMs` are skipped. */
@@ -112,7 +112,7 @@ export class Reading {
       cursor.sinceMs = sinceMs;
       this.#refetch(cursor, start);
     }
-    this.ahead.hurry();
+    this.ahead.fetchNow();
   }
 
   #refetch(cursor: Cursor, start: Offset): void {
@@ -284,7 +284,7 @@ export class Reading {
     cursor.done = Math.min(cursor.done, offset) as Offset;
     if (cursor.read.isOver) return;
     this.#refetch(cursor, offset);
-    this.ahead.hurry();
+    this.ahead.fetchNow();
   }
 
   /** Subscribers get the records as bytes, and cannot disturb the reading. */

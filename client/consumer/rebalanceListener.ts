@@ -61,7 +61,7 @@ export class RebalanceListener {
     }
     void this.#call('onAssigned', names).then(() => {
       for (const name of names) ahead.pauses.hold(name, -1);
-      ahead.hurry();
+      ahead.fetchNow();
     });
   }
 

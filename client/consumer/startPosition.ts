@@ -19,7 +19,7 @@ export const START_AT: Kind = {
     value === 'earliest' ||
     value === 'latest' ||
     (typeof value === 'object' && value !== null && 'type' in value),
-  mend: (value) => {
+  suggest: (value) => {
     if (value instanceof Date) return '{ type: "time", timestampMs: value.getTime() }';
     return OFFSET.accepts(value) ? `{ type: "offset", offset: ${String(value)} }` : undefined;
   },

@@ -93,7 +93,7 @@ export class Deliveries {
   }
 
   /** Reduces the time for batches in flight. */
-  hurry(untilMs: number): void {
+  shortenDeadlines(untilMs: number): void {
     for (const batch of this.#unsettled.values()) {
       batch.deadlineMs = Math.min(batch.deadlineMs, untilMs);
     }

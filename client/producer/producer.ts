@@ -30,7 +30,7 @@ export class Producer<Value = Data, Key = Data> {
   readonly #deliveries = new Deliveries();
   #closing: Promise<void> | null = null;
   /** Closing has a time limit. */
-  #isHurried = false;
+  #hasCloseDeadline = false;
   #isClosed = false;
 
   /** Created by `Client.producer`. */
@@ -146,9 +146,9 @@ export class Producer<Value = Data, Key = Data> {
     if (this.#isClosed) return;
     this.#closing ??= this.#close();
     if (timeoutMs < Infinity) {
-      this.#isHurried = true;
+      this.#hasCloseDeadline = true;
       // After `flush`, everything is in flight.
-      this.#deliveries.hurry(this.#context.world.clock.monotonicMs() + timeoutMs);
+      this.#deliveries.shortenDeadlines(this.#context.world.clock.monotonicMs() + timeoutMs);
     }
     await this.#closing;
   }
@@ -169,7 +169,7 @@ export class Producer<Value = Data, Key = Data> {
     }
     this.abort(closed('producer'));
     const failedRecords = this.counts.failedRecords - failedBefore;
-    if (this.#isHurried && failedRecords > 0) failure ??= this.#deliveries.lastFailure;
+    if (this.#hasCloseDeadline && failedRecords > 0) failure ??= this.#deliveries.lastFailure;
     if (failedRecords > 0 && failure !== null) throw notAcknowledged(failedRecords, failure);
     if (failure !== null) throw failure;
   }

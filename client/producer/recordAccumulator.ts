@@ -249,7 +249,7 @@ export class RecordAccumulator {
       this.#sendLarge(lane, error, (builder) => builder.append(record), told);
       return;
     }
-    this.#grew(lane, before);
+    this.#onRecordsAdded(lane, before);
     if (tell === null) return;
     const index = lane.builder.count - 1;
     lane.waiters.push({ index, resolve: tell.resolve, reject: tell.reject });
@@ -277,7 +277,7 @@ export class RecordAccumulator {
       throw recordTooLarge(Number(error.details['recordBytes']), this.maxValueBytes, error);
     }
     this.#bufferedBytes += builder.sizeBytes - BATCH_HEADER_BYTES;
-    this.#hand(lane, builder, waiters);
+    this.#handToSender(lane, builder, waiters);
   }
 
   /** The largest batch: the limit of topic or nodes or, until it is known, of this producer. */
@@ -287,13 +287,14 @@ export class RecordAccumulator {
     return Math.max(known, this.#topicBatchBytes, BATCH_BYTES_MIN);
   }
 
-  #grew(lane: Lane, before: number): void {
+  #onRecordsAdded(lane: Lane, before: number): void {
     this.#bufferedBytes += lane.builder.sizeBytes - before;
     if (lane.timer !== null || lane.isDue) return;
     const { lingerMs } = this.#options;
     lane.deadlineMs = this.#deadlineMs;
     if (lingerMs === 0) this.#sendSoon(lane);
-    else lane.timer = this.#context.world.clock.setTimer(lingerMs, () => this.#lingered(lane));
+    else
+      lane.timer = this.#context.world.clock.setTimer(lingerMs, () => this.#onLingerExpired(lane));
   }
 
   /** A caller that waits for each record would send nothing more while its batch lingers. */
@@ -307,11 +308,11 @@ export class RecordAccumulator {
     if (lane.isDue) return;
     lane.isDue = true;
     this.#context.world.clock.defer(() => {
-      if (lane.isDue) this.#lingered(lane);
+      if (lane.isDue) this.#onLingerExpired(lane);
     });
   }
 
-  #lingered(lane: Lane): void {
+  #onLingerExpired(lane: Lane): void {
     lane.isDue = false;
     lane.timer?.cancel();
     if (lane.sender.hasRoom) this.#seal(lane);
@@ -366,11 +367,11 @@ export class RecordAccumulator {
     lane.isHeld = false;
     const { waiters } = lane;
     lane.waiters = [];
-    this.#hand(lane, lane.builder, waiters);
+    this.#handToSender(lane, lane.builder, waiters);
   }
 
   /** Finishes a batch and hands it to the lane's sender. */
-  #hand(lane: Lane, builder: RecordBatchBuilder, waiters: readonly Waiter[]): void {
+  #handToSender(lane: Lane, builder: RecordBatchBuilder, waiters: readonly Waiter[]): void {
     const recordsCount = builder.count;
     const deadlineMs = builder === lane.builder ? lane.deadlineMs : this.#deadlineMs;
     const plain = builder.finish();

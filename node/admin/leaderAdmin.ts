@@ -100,12 +100,12 @@ export class LeaderAdmin {
     const { metadata, voters, ...view } = await this.#view();
     if (metadata.config.metadataVoters !== metadataVoters) {
       checkEpoch(view, epoch);
-      await this.#want(metadataVoters);
+      await this.#setVoterCount(metadataVoters);
     }
     return { metadataVoters, voters: voters.length };
   }
 
-  async #want(metadataVoters: number): Promise<void> {
+  async #setVoterCount(metadataVoters: number): Promise<void> {
     try {
       await setWantedVoters(this.#options.metadata, metadataVoters);
     } catch (error) {

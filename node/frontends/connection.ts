@@ -259,17 +259,17 @@ export class Connection implements StreamHandlers {
     const { metrics } = this.#services.context;
     if (dialect === 'TEXT') {
       metrics.failed('text', refusal.code);
-      this.#say(encodeTextReply({ type: 'ERR', message: failureText(refusal) }));
+      this.#writeAndEnd(encodeTextReply({ type: 'ERR', message: failureText(refusal) }));
     } else if (dialect === 'BINARY') {
       metrics.failed('binary', refusal.code);
-      this.#say(...encodeFailure(NO_CORRELATION_ID, refusal));
+      this.#writeAndEnd(...encodeFailure(NO_CORRELATION_ID, refusal));
     } else {
-      this.#say();
+      this.#writeAndEnd();
     }
   }
 
   /** The last message on this connection. */
-  #say(...parts: readonly Uint8Array[]): void {
+  #writeAndEnd(...parts: readonly Uint8Array[]): void {
     this.#isRejected = true;
     for (const part of parts) this.#stream.write(part);
     this.#stream.end();
@@ -282,6 +282,6 @@ export class Connection implements StreamHandlers {
       peer: this.#stream.remoteAddress,
     });
     metrics.failed('text', 'UNKNOWN_COMMAND');
-    this.#say(reply.slice());
+    this.#writeAndEnd(reply.slice());
   }
 }

@@ -124,7 +124,7 @@ export class DiskSpace {
     if (level === last.level) return;
     const what =
       level === 'Enough' ? 'the disk has free space again' : `the disk is ${NAMES[level]}`;
-    const named = level === 'Enough' ? [] : this.#fillers().slice(0, NAMED_TOPICS_MAX);
+    const named = level === 'Enough' ? [] : this.#largestTopics().slice(0, NAMED_TOPICS_MAX);
     const topics = named.map(describeFiller).join(', ');
     this.#options.logger.log(level === 'Enough' ? 'info' : 'warn', what, { roomBytes, topics });
   }
@@ -143,7 +143,7 @@ export class DiskSpace {
   #fullError(cause?: WalrusError): WalrusError {
     const { storage, self, marks } = this.#options;
     const { nodeId } = self;
-    const fillers = this.#fillers();
+    const fillers = this.#largestTopics();
     const usage = storage.usage();
     const { roomBytes, allocatedBytes } = usage;
     const reserves =
@@ -158,7 +158,7 @@ export class DiskSpace {
   }
 
   /** The topics on this disk with the bytes of their blocks, the largest first. */
-  #fillers(): readonly Filler[] {
+  #largestTopics(): readonly Filler[] {
     const { segments } = this.#options.metadata.state;
     const bytesOf = new Map<string, number>();
     for (const { segmentId, sizeBytes } of this.#options.storage.eachReplica()) {

@@ -74,7 +74,7 @@ export class MetadataStateMachine implements StateMachine {
     const command = this.#decode(index, bytes);
     const result = applyCommand(this.#state, index, command);
     for (const listener of this.#commandListeners) listener(index, command, bytes);
-    this.#tell(this.#state.changeAt(index));
+    this.#notifyListeners(this.#state.changeAt(index));
     return result;
   }
 
@@ -97,7 +97,7 @@ export class MetadataStateMachine implements StateMachine {
     assert(restored.lastApplied <= index, 'A snapshot must not hold what comes after it');
     return () => {
       this.#state.adopt(restored);
-      this.#tell(this.#state.changeAt(index, true));
+      this.#notifyListeners(this.#state.changeAt(index, true));
     };
   }
 
@@ -112,7 +112,7 @@ export class MetadataStateMachine implements StateMachine {
     }
   }
 
-  #tell(change: MetadataChange): void {
+  #notifyListeners(change: MetadataChange): void {
     for (const listener of this.#listeners) listener(change);
   }
 }

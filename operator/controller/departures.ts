@@ -67,11 +67,11 @@ export class Departures {
       this.#refused.set(uid, { departure, finding, atMs: nowMs });
       return [finding];
     }
-    await this.#tell(observed, departure);
+    await this.#recordEvent(observed, departure);
     return [];
   }
 
-  async #tell({ cluster }: Observed, departure: Departure): Promise<void> {
+  async #recordEvent({ cluster }: Observed, departure: Departure): Promise<void> {
     const { ordinal, isLeaving, isReturning } = departure;
     const purpose = isReturning ? 'give it a new volume' : 'remove it';
     const message = isLeaving

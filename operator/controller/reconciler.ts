@@ -132,7 +132,7 @@ export class Reconciler {
     const operator = operatorOf(cluster);
     if (operator === null) await this.#claim(cluster);
     else if (operator !== lease) await this.#leave(cluster, operator);
-    else return this.#keep(cluster);
+    else return this.#reconcileCluster(cluster);
     return null;
   }
 
@@ -177,7 +177,7 @@ export class Reconciler {
     await events.record(cluster, { type: 'Warning', reason: 'OtherOperator', message });
   }
 
-  async #keep(cluster: WalrusCluster): Promise<number> {
+  async #reconcileCluster(cluster: WalrusCluster): Promise<number> {
     const { observer, defaults, random, resyncMs, security } = this.#options;
     const observed = await observer.observe(cluster, desired(cluster, { defaults }));
     const kept = await security.keep(observed);

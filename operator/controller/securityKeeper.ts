@@ -104,11 +104,15 @@ export class SecurityKeeper {
     if (cluster.spec.paused || !hasAccessControl(cluster)) return true;
     if (password === undefined || host === null) return true;
     const last = this.#given.get(cluster.metadata.uid);
-    if (last?.password !== password) return await this.#give(observed, host, { password });
-    return observed.nowMs - last.atMs < KEPT_MS || (await this.#give(observed, host, last));
+    if (last?.password !== password)
+      return await this.#setOperatorPassword(observed, host, { password });
+    return (
+      observed.nowMs - last.atMs < KEPT_MS ||
+      (await this.#setOperatorPassword(observed, host, last))
+    );
   }
 
-  async #give(
+  async #setOperatorPassword(
     { cluster, nowMs }: Observed,
     host: string,
     { password, verifiers = this.#options.makeVerifiers(OPERATOR_USER, password) }: Wanted,

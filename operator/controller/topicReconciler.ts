@@ -126,9 +126,9 @@ export class TopicReconciler {
       for (const topic of topics) {
         const name = topicNameOf(topic);
         const holder = holders.get(name) ?? topic;
-        if (holder !== topic) await this.#tell(topic, declaredTwice(holder));
+        if (holder !== topic) await this.#writeStatus(topic, declaredTwice(holder));
         else if (
-          !(await this.#keep(admin, {
+          !(await this.#reconcileTopic(admin, {
             topic,
             info: infos.get(name) ?? null,
             paused,
@@ -148,7 +148,7 @@ export class TopicReconciler {
   }
 
   /** @returns whether the topic is known to be as far as it can come. */
-  async #keep(
+  async #reconcileTopic(
     admin: TopicAdmin,
     { topic, info, paused, listed, mirrored }: Visit,
   ): Promise<boolean> {
@@ -157,11 +157,11 @@ export class TopicReconciler {
     const verdict =
       found === null ? this.#awaiting(topic, listed) : this.#verdict(topic, found, isMirrored);
     if (verdict !== null) {
-      await this.#tell(topic, verdict, found);
+      await this.#writeStatus(topic, verdict, found);
       return found !== null;
     }
     if (paused) {
-      await this.#tell(topic, ['False', 'ClusterPaused', PAUSED], found);
+      await this.#writeStatus(topic, ['False', 'ClusterPaused', PAUSED], found);
       return true;
     }
     try {
@@ -173,7 +173,7 @@ export class TopicReconciler {
         });
     } catch (error) {
       if (!isWalrusError(error) || isSilence(error)) throw error;
-      await this.#tell(topic, ['False', 'Refused', error.message], found);
+      await this.#writeStatus(topic, ['False', 'Refused', error.message], found);
       // A new cluster has all features within seconds.
       return error.code !== 'FEATURE_UNAVAILABLE';
     }
@@ -199,7 +199,7 @@ export class TopicReconciler {
     const info = (await admin.listTopics()).find(({ name }) => name === topicNameOf(topic));
     const found = info === undefined ? null : await look(admin, info);
     if (found === null || changeOf(topic, found) !== null) return false;
-    await this.#tell(topic, judge(topic, found), found);
+    await this.#writeStatus(topic, judge(topic, found), found);
     return true;
   }
 
@@ -253,10 +253,10 @@ export class TopicReconciler {
   }
 
   async #tellAll(topics: readonly WalrusTopic[], judgement: TopicJudgement): Promise<void> {
-    for (const topic of topics) await this.#tell(topic, judgement);
+    for (const topic of topics) await this.#writeStatus(topic, judgement);
   }
 
-  async #tell(
+  async #writeStatus(
     topic: WalrusTopic,
     judgement: TopicJudgement,
     found: FoundTopic | null = null,

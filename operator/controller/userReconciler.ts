@@ -162,16 +162,17 @@ export class UserReconciler {
     for (const user of users) {
       const holder = holders.get(userNameOf(user)) ?? user;
       const conflict = nameConflict(visit.cluster, user, visit.known.names);
-      if (conflict !== null) await this.#tell(user, ['False', 'Reserved', conflict]);
-      else if (holder !== user) await this.#tell(user, ['False', 'DeclaredTwice', twice(holder)]);
-      else if (!(await this.#keep(visit, user))) areSettled = false;
+      if (conflict !== null) await this.#writeStatus(user, ['False', 'Reserved', conflict]);
+      else if (holder !== user)
+        await this.#writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
+      else if (!(await this.#reconcileUser(visit, user))) areSettled = false;
       visit.untold.delete(user.metadata.uid);
     }
     return areSettled;
   }
 
   /** @returns false if it is worth trying again soon. */
-  async #keep(visit: Visit, user: WalrusUser): Promise<boolean> {
+  async #reconcileUser(visit: Visit, user: WalrusUser): Promise<boolean> {
     const { untold } = visit;
     try {
       if (authenticationOf(user) === 'Password') await this.#keepWithPassword(visit, user);
@@ -181,7 +182,7 @@ export class UserReconciler {
       const isOfCluster = isWalrusError(error) && !isSilence(error);
       if (!isOfCluster && !isRefusal(error)) throw error;
       const latest = untold.get(user.metadata.uid) ?? user;
-      await this.#tell(latest, ['False', 'Refused', error.message]);
+      await this.#writeStatus(latest, ['False', 'Refused', error.message]);
       // A new cluster has all features within seconds.
       return !isOfCluster || error.code !== 'FEATURE_UNAVAILABLE';
     }
@@ -192,20 +193,20 @@ export class UserReconciler {
     const isThere = known.names.has(userNameOf(user));
     const password = await this.#secrets.passwordOf(cluster, user, { ca, isThere });
     if (password !== null && 'problem' in password) {
-      await this.#tell(user, ['False', 'SecretUnusable', password.problem]);
+      await this.#writeStatus(user, ['False', 'SecretUnusable', password.problem]);
       return;
     }
     await this.#setPassword(visit, user, password);
     const found = await this.#change(visit, user);
     const changed = untold.get(user.metadata.uid) ?? user;
     if (password === null) {
-      await this.#tell(changed, ['True', 'PasswordKept', keptMessage(user)], { found });
+      await this.#writeStatus(changed, ['True', 'PasswordKept', keptMessage(user)], { found });
       return;
     }
     const { secretName, version: passwordVersion } = password;
     const login = { ca, password: password.password };
     const remark = await this.#secrets.keepProperties(cluster, user, login);
-    await this.#tell(changed, ['True', 'AsDeclared', remark], {
+    await this.#writeStatus(changed, ['True', 'AsDeclared', remark], {
       found,
       secretName,
       passwordVersion,
@@ -220,14 +221,14 @@ export class UserReconciler {
     const missing = missingSupport(cluster, user);
     const hasClientCa = cluster.spec.security?.tls?.clientCaSecretName !== undefined;
     if (missing !== null || authenticationOf(user) !== 'Certificate' || hasClientCa) {
-      await this.#tell(changed, missing ?? ['True', 'AsDeclared', ''], { found });
+      await this.#writeStatus(changed, missing ?? ['True', 'AsDeclared', ''], { found });
       return;
     }
     const problem = await this.#certificates.keep(cluster, user, this.#options.clock.wallMs());
     const secretName = ownSecretOf(user);
     if (problem === null)
-      await this.#tell(changed, ['True', 'AsDeclared', ''], { found, secretName });
-    else await this.#tell(changed, ['False', 'SecretUnusable', problem], { found });
+      await this.#writeStatus(changed, ['True', 'AsDeclared', ''], { found, secretName });
+    else await this.#writeStatus(changed, ['False', 'SecretUnusable', problem], { found });
   }
 
   /** @returns what the cluster has then. */
@@ -284,10 +285,14 @@ export class UserReconciler {
   }
 
   async #tellAll(users: readonly WalrusUser[], judgement: UserJudgement): Promise<void> {
-    for (const user of users) await this.#tell(user, judgement);
+    for (const user of users) await this.#writeStatus(user, judgement);
   }
 
-  async #tell(user: WalrusUser, judgement: UserJudgement, facts: UserFacts = {}): Promise<void> {
+  async #writeStatus(
+    user: WalrusUser,
+    judgement: UserJudgement,
+    facts: UserFacts = {},
+  ): Promise<void> {
     const nowMs = this.#options.clock.wallMs();
     await this.#reports.write(user, userStatusOf(user, judgement, { facts, nowMs }));
   }

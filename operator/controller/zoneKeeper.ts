@@ -38,13 +38,13 @@ export class ZoneKeeper {
       if (pod === undefined || pod.nodeName === null) continue;
       const key = `${pod.uid} ${cluster.spec.placement.topologyKey}`;
       if (nowMs < (this.#settled.get(key) ?? 0)) continue;
-      const isKnown = await this.#tell(observed, { nodeId, zone }, pod.nodeName);
+      const isKnown = await this.#reportZone(observed, { nodeId, zone }, pod.nodeName);
       this.#settled.set(key, isKnown ? Infinity : nowMs + UNLABELED_MS);
     }
   }
 
   /** @returns whether the cluster knows the zone of the host now. */
-  async #tell(
+  async #reportZone(
     observed: Observed,
     node: { readonly nodeId: number; readonly zone: string },
     hostName: string,

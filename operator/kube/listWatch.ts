@@ -172,7 +172,7 @@ export class ListWatch {
   async #takeUp(error: KubeError, isLasting: boolean): Promise<void> {
     const isExpired = error.status === 410;
     if (isExpired || isLasting) this.#resourceVersion = null;
-    this.#tell(isExpired ? 'info' : 'warn', 'restarting a watch', error.message);
+    this.#logOnce(isExpired ? 'info' : 'warn', 'restarting a watch', error.message);
     await this.#pause(isExpired && this.#failures === 0 ? 0 : this.#backoffMs());
     this.#failures++;
   }
@@ -187,12 +187,12 @@ export class ListWatch {
     const { ifMissing = this.#notServed, random } = this.#options;
     this.#resourceVersion = null;
     this.#isSynced = false;
-    this.#tell('error', 'the operator waits', ifMissing);
+    this.#logOnce('error', 'the operator waits', ifMissing);
     await this.#pause(between(random, MISSING_RETRY_MS / 2, MISSING_RETRY_MS));
   }
 
   /** Logs the same problem only once, however often it occurs. */
-  #tell(level: LogLevel, message: string, reason: string): void {
+  #logOnce(level: LogLevel, message: string, reason: string): void {
     const { kind, logger } = this.#options;
     const isKnown = reason === this.#problem;
     this.#problem = reason;

@@ -75,7 +75,7 @@ export class PluginCredentials {
     }
     if (this.#valid === null) await this.#running;
     const valid = this.#valid;
-    const problem = this.#problem ?? this.#sentence('has given no credentials yet');
+    const problem = this.#problem ?? this.#problemMessage('has given no credentials yet');
     if (valid === null) throw new KubeError(0, 'NoCredentials', problem);
     return valid;
   }
@@ -102,7 +102,9 @@ export class PluginCredentials {
     const { plugin, run, clock } = this.#options;
     const late = new AbortController();
     const timers = [
-      clock.setTimer(SLOW_MS, () => this.#tell(`has not responded for ${SLOW_MS / 1000} s`)),
+      clock.setTimer(SLOW_MS, () =>
+        this.#reportProblem(`has not responded for ${SLOW_MS / 1000} s`),
+      ),
       clock.setTimer(RUN_MS_MAX, () => late.abort()),
     ];
     try {
@@ -135,16 +137,16 @@ export class PluginCredentials {
     const backoffMs = BACKOFF.delayMs(this.#failures);
     this.#failures += 1;
     this.#retryAtMs = this.#options.clock.monotonicMs() + backoffMs;
-    if (!this.#stop.signal.aborted) this.#tell(what);
+    if (!this.#stop.signal.aborted) this.#reportProblem(what);
   }
 
-  #sentence(what: string): string {
+  #problemMessage(what: string): string {
     return `The credential plugin ${this.#options.plugin.command} of the kubeconfig ${what}`;
   }
 
-  #tell(what: string): void {
+  #reportProblem(what: string): void {
     const { plugin, logger } = this.#options;
-    this.#problem = this.#sentence(what);
+    this.#problem = this.#problemMessage(what);
     const fields = { plugin: plugin.command, reason: this.#problem };
     logger.log('warn', 'no new credentials for the API server', fields);
   }

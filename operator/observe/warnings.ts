@@ -64,13 +64,13 @@ export class Warnings {
     const { namespace } = cluster.metadata;
     const found = new Map<string, string>();
     for (const subject of subjectsOf(cluster, waiting).slice(0, ASKED_MAX)) {
-      const text = await this.#about(namespace, subject);
+      const text = await this.#warningFor(namespace, subject);
       if (text !== '') found.set(`${subject.kind}/${subject.name}`, text);
     }
     return found;
   }
 
-  async #about(namespace: string, { kind, name, isBound = false }: Subject): Promise<string> {
+  async #warningFor(namespace: string, { kind, name, isBound = false }: Subject): Promise<string> {
     // One question for all claims and sets of a namespace. Pods may have too many events for that.
     const selected = {
       'involvedObject.kind': kind,

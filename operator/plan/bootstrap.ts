@@ -92,7 +92,7 @@ function notes(
  * For claims of later nodes, and of clusters that started with an earlier version. If the cluster
  * is created again, they show that it had started.
  */
-export function noteBegun(situation: Situation): Step | null {
+export function markClaimsStarted(situation: Situation): Step | null {
   if (situation.bootstrapDisk === null) return isProven(situation) ? notingAgain(situation) : null;
   const writes = hasBegun(situation) ? notes(situation, true) : [];
   return writes.length === 0 ? null : { writes, isLast: false };

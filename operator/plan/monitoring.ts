@@ -35,7 +35,7 @@ export function monitored({ observed }: Situation): Judgement<'Monitored'> {
 }
 
 /** Recorded once, when it is found. The condition keeps saying it. */
-export function tellOfMonitoring(situation: Situation): readonly Event[] {
+export function monitoringEvents(situation: Situation): readonly Event[] {
   const [, reason, message] = monitored(situation);
   const { conditions = [] } = situation.observed.cluster.status ?? {};
   const isKnown = conditions.some((last) => last.type === 'Monitored' && last.reason === reason);

@@ -7,7 +7,7 @@ import { MESSAGE_BYTES_MAX, cutText } from '../api/text.ts';
 import type { Budget } from '../desired/policies.ts';
 import type { Desired } from '../desired/types.ts';
 import type { Observed } from '../observe/types.ts';
-import { bootstrap, identify, noteBegun } from './bootstrap.ts';
+import { bootstrap, identify, markClaimsStarted } from './bootstrap.ts';
 import type { Answers } from './answers.ts';
 import { childWrites, namesTaken } from './children.ts';
 import { conditionsOf } from './conditions.ts';
@@ -17,17 +17,17 @@ import { reuseVolume } from './volumes/retainedVolumes.ts';
 import { forceRecovery } from './volumes/forcedRecovery.ts';
 import { replaceDisk } from './volumes/lostDisk.ts';
 import { finishDrain } from './hosts/hostDrain.ts';
-import { tellOfMonitoring } from './monitoring.ts';
+import { monitoringEvents } from './monitoring.ts';
 import { move } from './move/move.ts';
 import { labelSpare } from './move/spare.ts';
 import { forgetDisk } from './volumes/newVolumes.ts';
 import { budgetFor, budgetOf, keepBudget, locksBudget, underBudget } from './replication/budget.ts';
 import { recover } from './rollout/recovery.ts';
-import { inTurn, replacedNext, whileReplacing } from './rollout/replacing.ts';
+import { withRestartOnlyOf, replacedNext, whileReplacing } from './rollout/replacing.ts';
 import { withRefusal } from './refusedAction.ts';
 import type { RefusedAction } from './refusedAction.ts';
-import { roll, stillSaid } from './rollout/rolling.ts';
-import { keep, withRefusedDeparture } from './scale/scaleIn.ts';
+import { roll, carriedOverFindings } from './rollout/rolling.ts';
+import { cancelDecommission, withRefusedDeparture } from './scale/scaleIn.ts';
 import { scale } from './scale/scaling.ts';
 import { situationOf } from './situation.ts';
 import type { Situation } from './situation.ts';
@@ -63,7 +63,7 @@ export interface PlanInput {
 /** The order of a pass: steps that repair come before steps that can block. */
 const STEPS: readonly ((situation: Situation) => Step | null)[] = [
   labelSpare,
-  noteBegun,
+  markClaimsStarted,
   forceRecovery,
   bootstrap,
   forgetDisk,
@@ -73,7 +73,7 @@ const STEPS: readonly ((situation: Situation) => Step | null)[] = [
   finishDrain,
   relocateLaggard,
   recover,
-  keep,
+  cancelDecommission,
   scale,
   remountFull,
   move,
@@ -195,7 +195,7 @@ function stepsAfterTemplate(
   const next = replacedNext(situation, steps);
   const isGiven = next === (situation.statefulSet?.replacing ?? null);
   const written = { writes: isGiven ? writes : writesOf(input, next), isLast: false };
-  return [written, ...steps.map((step) => inTurn(step, isGiven ? next : null))];
+  return [written, ...steps.map((step) => withRestartOnlyOf(step, isGiven ? next : null))];
 }
 
 /** The next step is planned as usual, but waits until all children are as wanted. */
@@ -226,8 +226,10 @@ function planOf(situation: Situation, steps: readonly Step[]): Plan {
   const risky = steps.flatMap((step) => (step.risky === undefined ? [] : [step.risky]));
   assert(risky.length <= 1, 'one risky action in a pass');
   const findings = steps.flatMap((step) => step.findings ?? []);
-  const told = steps.filter((step) => step.operation !== undefined);
-  const operation = cut((told.find(({ isAside }) => isAside !== true) ?? told[0])?.operation);
+  const reported = steps.filter((step) => step.operation !== undefined);
+  const operation = truncated(
+    (reported.find(({ isAside }) => isAside !== true) ?? reported[0])?.operation,
+  );
   const delays = steps.flatMap(({ requeueAfterMs: ms }) => (ms === undefined ? [] : [ms]));
   return {
     writes: steps.flatMap((step) => step.writes ?? []),
@@ -235,10 +237,10 @@ function planOf(situation: Situation, steps: readonly Step[]): Plan {
     departure: departureOf(situation, steps),
     conditions: conditionsOf(situation, operation, [
       ...findings,
-      ...stillSaid(situation, findings),
+      ...carriedOverFindings(situation, findings),
     ]),
     operation,
-    events: [...tellOfMonitoring(situation), ...disprovedLossEvents(situation)],
+    events: [...monitoringEvents(situation), ...disprovedLossEvents(situation)],
     eventsOfRisky: steps.flatMap((step) => step.events ?? []),
     requeueAfterMs: delays.length === 0 ? null : Math.min(...delays),
   };
@@ -250,8 +252,8 @@ function departureOf({ observed }: Situation, steps: readonly Step[]): Departure
   return steps.find(({ departure }) => departure !== undefined)?.departure ?? null;
 }
 
-/** In the form of the status. */
-function cut(operation: Operation | undefined): Operation | null {
+/** Shortens the texts to what the status may hold. */
+function truncated(operation: Operation | undefined): Operation | null {
   if (operation === undefined) return null;
   const { step, blockedBy } = operation;
   return {

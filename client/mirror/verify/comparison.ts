@@ -117,15 +117,15 @@ class Pass {
     if (at >= this.#scope.to || at < this.#source.start) return null;
     const theirs = this.#source.record;
     const ours = this.#here.record;
-    if (theirs?.offset !== at) return this.#alone(record, 'the source lacks');
+    if (theirs?.offset !== at) return this.#checkUnmatched(record, 'the source lacks');
     if (ours?.offset !== at)
-      return at < this.#here.start ? null : this.#alone(record, 'this cluster lacks');
+      return at < this.#here.start ? null : this.#checkUnmatched(record, 'this cluster lacks');
     if (!isSame(theirs, ours)) return `the records at offset ${at} differ`;
     this.#equalCount += 1;
     return null;
   }
 
-  #alone(record: RecordIterator, what: string): string | null {
+  #checkUnmatched(record: RecordIterator, what: string): string | null {
     if (!this.#scope.isCompacted) return `${what} the record at offset ${record.offset}`;
     if (record.keyLength < 0 || record.valueLength < 0) return null;
     if (this.#unmatched.set(keyHashOf(record), record.offset).size <= UNMATCHED_KEYS_MAX)

@@ -3,13 +3,13 @@ import { sleep } from '../../../base/system/clock.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import { within } from '../../../base/scheduling/within.ts';
 
-/** The shortest pause, however often it is hurried. */
+/** The shortest pause, however often `runSoon` is called. */
 const PAUSE_MS_MIN = 250;
 
 export class Routine {
   readonly #clock: Clock;
   readonly #intervalMs: number;
-  #hurried = Promise.withResolvers<undefined>();
+  #wakeUp = Promise.withResolvers<undefined>();
 
   constructor(clock: Clock, intervalMs: number) {
     this.#clock = clock;
@@ -17,17 +17,17 @@ export class Routine {
   }
 
   /** Shortens the present or the next pause. */
-  hurry(): void {
-    this.#hurried.resolve(undefined);
+  runSoon(): void {
+    this.#wakeUp.resolve(undefined);
   }
 
   /** Runs until the task throws, or the clock ends. */
   async run(task: () => Promise<unknown>): Promise<never> {
     for (;;) {
-      this.#hurried = Promise.withResolvers();
+      this.#wakeUp = Promise.withResolvers();
       await task();
       await sleep(this.#clock, PAUSE_MS_MIN);
-      await within(this.#clock, this.#intervalMs - PAUSE_MS_MIN, this.#hurried.promise);
+      await within(this.#clock, this.#intervalMs - PAUSE_MS_MIN, this.#wakeUp.promise);
     }
   }
 }

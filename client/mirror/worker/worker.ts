@@ -137,14 +137,14 @@ export class MirrorWorker {
       fetcher: new SourceFetcher(this.#clock, source),
       history: new SourceHistory(this.#clock, source, catalog.clusterId),
       copied: this.#copied,
-      refresh: () => describing.hurry(),
+      refresh: () => describing.runSoon(),
     };
     let reporting: Routine | undefined = undefined;
     const listing = this.#repeat('Cannot list the mirrors', async () => {
       await catalog.readDestination();
       this.#assign(catalog, parts);
       // Only a report tells which mirror a new topic belongs to.
-      if (catalog.mirroring.some(({ listed }) => listed.mirror.mirror === '')) reporting?.hurry();
+      if (catalog.mirroring.some(({ listed }) => listed.mirror.mirror === '')) reporting?.runSoon();
     });
     this.#repeat('Cannot update the mirrors', () => this.#sendStates());
     this.#repeat('Cannot read configs', () => catalog.followConfigs({ isCopying: isFirst }));
@@ -158,7 +158,7 @@ export class MirrorWorker {
     if (!isFirst) return;
     const lag = new LagReporter(this.#sides, catalog, this.#notices);
     const offsets = new OffsetCopier(this.#sides, catalog, this.#notices);
-    this.#repeat('Cannot create topics', () => catalog.addMissing(() => listing.hurry()));
+    this.#repeat('Cannot create topics', () => catalog.addMissing(() => listing.runSoon()));
     this.#repeat('Cannot report the topics that are not copied', () =>
       catalog.reportUncopied(this.#options.name),
     );

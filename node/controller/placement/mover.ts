@@ -118,7 +118,7 @@ export class Mover {
     }
     this.evacuator.pass(view);
     this.#removeDiskless(metadata);
-    this.#even(view, nowMs);
+    this.#balanceDisks(view, nowMs);
   }
 
   #noteDown(candidates: readonly Candidate[], nowMs: number): void {
@@ -213,7 +213,7 @@ export class Mover {
   }
 
   /** Evens out the disks when nothing more urgent is under way. */
-  #even(view: MoveView, nowMs: number): void {
+  #balanceDisks(view: MoveView, nowMs: number): void {
     const { metadata, candidates } = view;
     const isDeleting = candidates.some(({ place }) => metadata.formerByDisk.has(place.diskId));
     const isSettled =

@@ -68,7 +68,7 @@ export class InFlight {
     // Records of a process that has ended are lost, whatever it received.
     const isRestarted = call.bootEpoch !== last.bootEpoch;
     if (!isRestarted && call.received === last.sequence) return [];
-    return this.#where(({ sequence }) => isRestarted || sequence === last.sequence);
+    return this.#offsetsWhere(({ sequence }) => isRestarted || sequence === last.sequence);
   }
 
   add(at: Offset, taker: NodeId, dueMs: number): void {
@@ -84,7 +84,7 @@ export class InFlight {
 
   /** Removes and returns the expired records. */
   removeDue(nowMs: number): Offset[] {
-    const due = this.#where(({ dueMs }) => dueMs <= nowMs);
+    const due = this.#offsetsWhere(({ dueMs }) => dueMs <= nowMs);
     for (const at of due) this.#held.delete(at);
     return due;
   }
@@ -93,7 +93,7 @@ export class InFlight {
     this.#held.clear();
   }
 
-  #where(matches: (held: Held) => boolean): Offset[] {
+  #offsetsWhere(matches: (held: Held) => boolean): Offset[] {
     return [...this.#held].filter(([, held]) => matches(held)).map(([at]) => at);
   }
 }

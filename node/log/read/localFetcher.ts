@@ -111,10 +111,11 @@ export class LocalFetcher {
           break;
         case 'Elsewhere':
           if (found.isInStore === true) return this.#fromStore(wanted, at, maxBytes, reservation);
-          return this.#elsewhere(found.segment, reservation === null);
+          return this.#redirectToReplicas(found.segment, reservation === null);
         case 'End':
           // A lagging replica must not hold its readers back.
-          if (isBehind(wanted, at)) return this.#elsewhere(found.segment, reservation === null);
+          if (isBehind(wanted, at))
+            return this.#redirectToReplicas(found.segment, reservation === null);
           return this.result(wanted, at, NO_BATCHES);
         case 'Batches': {
           const { bytes, nextOffset } = found.read;
@@ -144,7 +145,10 @@ export class LocalFetcher {
     return { ...this.result(wanted, at, NO_BATCHES), isDownloading: true };
   }
 
-  #elsewhere(segment: Parameters<Router['remoteReplicas']>[0], isPeer: boolean): PartitionRead {
+  #redirectToReplicas(
+    segment: Parameters<Router['remoteReplicas']>[0],
+    isPeer: boolean,
+  ): PartitionRead {
     const holders = this.#services.router.remoteReplicas(segment);
     if (holders.length === 0 || isPeer) {
       const what = `segment ${segment.segmentId}`;

@@ -70,7 +70,9 @@ export class ZoneReads {
     const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
     let trailing = partitions;
     for (let leftMs = CATCH_UP_MS; leftMs > 0; leftMs = deadlineMs - clock.monotonicMs()) {
-      trailing = trailing.filter((each) => isBehind(each, each.offset) && this.#trails(each));
+      trailing = trailing.filter(
+        (each) => isBehind(each, each.offset) && this.#isLocalReplicaBehind(each),
+      );
       if (trailing.length === 0) return;
       await waitForProgress(
         this.#services,
@@ -80,7 +82,7 @@ export class ZoneReads {
     }
   }
 
-  #trails({ topic, partition, offset }: PartitionFetch): boolean {
+  #isLocalReplicaBehind({ topic, partition, offset }: PartitionFetch): boolean {
     const { router, context } = this.#services;
     const { host, self } = context.parts;
     const segment = unsealedSegment(router.metadata, topic, partition);

@@ -164,9 +164,10 @@ export class Health {
     if (evidence.pausedMs + evidence.diskMs + links.length > 0)
       this.#reports.set(self.nodeId, { evidence, atMs: nowMs });
     this.#leftOutMs = this.#isLeftOut(peers) ? (this.#leftOutMs ?? nowMs) : null;
-    if (metadata.isLeader && this.#reports.size > 0) this.#judge(nowMs);
+    if (metadata.isLeader && this.#reports.size > 0) this.#assessNodes(nowMs);
     this.#logChanges(nowMs);
-    if (this.#sampleCount % SAMPLES_PER_PROBE === 0) this.#tell(peers, evidence, nowMs);
+    if (this.#sampleCount % SAMPLES_PER_PROBE === 0)
+      this.#sendProbesAndReports(peers, evidence, nowMs);
     for (const listener of this.#listeners) listener();
   }
 
@@ -210,7 +211,7 @@ export class Health {
     return 2 * (alike.length + 1) <= peers.length + 1;
   }
 
-  #judge(nowMs: number): void {
+  #assessNodes(nowMs: number): void {
     const { metadata, self } = this.#options;
     const observations = this.#observations([...metadata.state.nodes.keys()]);
     const unwell = new Map<number, Symptom>();
@@ -258,7 +259,11 @@ export class Health {
     this.#logged = degraded.map(({ nodeId }) => nodeId);
   }
 
-  #tell(peers: readonly NodeRecord[], evidence: HealthEvidence, nowMs: number): void {
+  #sendProbesAndReports(
+    peers: readonly NodeRecord[],
+    evidence: HealthEvidence,
+    nowMs: number,
+  ): void {
     const { transport, rpc, session, metadata, self, clock } = this.#options;
     const probe = encodeProbe(session.isFresh, this.#sampleCount % SAMPLES_PER_FULL_PROBE === 0);
     const degraded = metadata.isLeader ? this.#probation.all(nowMs) : [];

@@ -327,7 +327,7 @@ export class RaftDriver implements RaftNode {
       this.#isFlushScheduled = false;
       if (this.#isStopped) return;
       this.#startReads({ waitsForHeartbeat: false });
-      if (this.#reads.count > 0) this.#ticker.hurry();
+      if (this.#reads.count > 0) this.#ticker.resumeTicking();
       this.#flushProposals();
     });
   }

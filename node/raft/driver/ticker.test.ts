@@ -101,7 +101,7 @@ describe('Ticker', () => {
     const { clock, world, ticker } = start('Follower');
     clock.advance(150);
     world.hasReads = true;
-    ticker.hurry();
+    ticker.resumeTicking();
     clock.advance(200);
     expect(world.tickMs).toEqual([180, 230, 330]);
   });

@@ -61,7 +61,7 @@ export class Ticker {
   }
 
   /** A follower has begun a read, so it needs each tick in time. */
-  hurry(): void {
+  resumeTicking(): void {
     if (this.#options.raft.role === 'Leader' || this.#plannedCount <= 1) return;
     this.catchUp();
     this.plan();

@@ -68,7 +68,7 @@ export class Compactor {
   /** Whether `filter` would remove a record. */
   hasGarbage(batches: Uint8Array): boolean {
     return checked(batches).some((batch) => {
-      const verdicts = this.#judge(batch);
+      const verdicts = this.#verdictsOf(batch);
       return verdicts !== null && verdicts.keptCount < recordsCountOf(batch);
     });
   }
@@ -82,7 +82,7 @@ export class Compactor {
   filter(batches: Uint8Array): Uint8Array {
     const packer = assertDefined(this.#packer, 'An output is open');
     for (const batch of checked(batches)) {
-      const verdicts = this.#judge(batch);
+      const verdicts = this.#verdictsOf(batch);
       if (verdicts?.keptCount === 0) continue;
       packer.from(batch);
       const isIntact = verdicts?.keptCount === recordsCountOf(batch);
@@ -113,7 +113,7 @@ export class Compactor {
   }
 
   /** @returns null for a batch that cannot be decoded. */
-  #judge(batch: Uint8Array): Verdicts | null {
+  #verdictsOf(batch: Uint8Array): Verdicts | null {
     const decoded = decode(batch);
     if (decoded === null) return null;
     const isKept = new Uint8Array(decoded.count);

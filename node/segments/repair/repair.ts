@@ -93,7 +93,7 @@ export class Repair {
     options.metadata.onApplied((change) => this.#onApplied(change));
     options.host.onDamage((segmentId) => {
       // Not while the read that has found the damage is still running.
-      options.clock.defer(() => this.#look(segmentId));
+      options.clock.defer(() => this.#recheck(segmentId));
     });
   }
 
@@ -143,14 +143,14 @@ export class Repair {
     this.#checkCount += 1;
     void inTurns(clock, check).then(() => {
       this.#checkCount -= 1;
-      this.#next();
+      this.#startQueued();
     });
   }
 
   /** Begins no repair while held. A repair discards what a replica has beyond the sealed end. */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    this.#next();
+    this.#startQueued();
   }
 
   stop(): void {
@@ -167,13 +167,13 @@ export class Repair {
       const segment = this.#options.metadata.state.segments.get(segmentId);
       if (segment !== undefined && this.#isIncomplete(segment)) this.#enqueue(segmentId);
     }
-    this.#next();
+    this.#startQueued();
   }
 
-  #look(segmentId: SegmentId): void {
+  #recheck(segmentId: SegmentId): void {
     if (this.#isStopped) return;
     this.#enqueue(segmentId);
-    this.#next();
+    this.#startQueued();
   }
 
   /** A repair that keeps failing goes last. */
@@ -184,7 +184,7 @@ export class Repair {
       this.#queue.add(segmentId, LAST_RANK);
       return;
     }
-    const sources = this.#others(segment).places.filter((place) => this.#mayBeUp(place));
+    const sources = this.#sourcesOf(segment).places.filter((place) => this.#mayBeUp(place));
     this.#queue.add(segmentId, repairRank(metadata, segment, sources.length));
   }
 
@@ -243,7 +243,7 @@ export class Repair {
     return replica !== undefined && replica.damage !== null;
   }
 
-  #next(): void {
+  #startQueued(): void {
     if (this.#isHeld) return;
     for (const segmentId of this.#queue) {
       if (this.#isStopped || this.#running.size >= REPAIR_COUNT_MAX) return;
@@ -258,7 +258,7 @@ export class Repair {
       this.#running.add(segmentId);
       void this.#repair(segment).finally(() => {
         this.#running.delete(segmentId);
-        this.#next();
+        this.#startQueued();
       });
     }
   }
@@ -289,7 +289,7 @@ export class Repair {
     const { segmentId } = segment;
     const isDamaged = this.#isDamaged(segmentId);
     try {
-      if (isDamaged) await this.#rebuilder.rebuild(segment, this.#others(segment));
+      if (isDamaged) await this.#rebuilder.rebuild(segment, this.#sourcesOf(segment));
       else await this.#complete(segment);
       const { self, metadata, host } = this.#options;
       await offerCopy(metadata, self, host.replica(segmentId), segment);
@@ -308,7 +308,7 @@ export class Repair {
       ? (['warn', 'the repair of a damaged replica has to wait'] as const)
       : (['info', 'copying a segment has to wait'] as const);
     this.#options.logger.log(level, what, { segmentId, code, why: message, retryMs: delayMs });
-    this.#options.clock.setTimer(delayMs, () => this.#look(segmentId));
+    this.#options.clock.setTimer(delayMs, () => this.#recheck(segmentId));
   }
 
   /** Copies what is missing, makes it durable, and verifies it. */
@@ -318,7 +318,7 @@ export class Repair {
     const sealed = sealedTail(segment);
     await this.#copier.fill(
       segment,
-      this.#others(segment),
+      this.#sourcesOf(segment),
       {
         next: () => {
           const replica = host.replica(segmentId);
@@ -373,7 +373,7 @@ export class Repair {
   }
 
   /** Nodes that are down come last, because each costs a timeout. */
-  #others(segment: SegmentRecord): CopySources {
+  #sourcesOf(segment: SegmentRecord): CopySources {
     const places = remainingMembers(this.#options.metadata.state, segment)
       .filter(({ diskId }) => diskId !== this.#options.self.diskId)
       .sort((a, b) => Number(this.#mayBeUp(b)) - Number(this.#mayBeUp(a)));
@@ -385,6 +385,4 @@ export class Repair {
       this.#isMove(segmentId) && this.#areClientsWriting(this.#options.clock.monotonicMs());
     return isQuiet ? { maxBytes: this.#moveRate.quietPieceBytes } : this.#pieceSize.next();
   }
-
 }
-

@@ -66,10 +66,10 @@ export class Scrub {
     const first = ids.length === 0 ? 0 : between(random, 0, ids.length - 1);
     this.#queue = [...ids.slice(first), ...ids.slice(0, first)].reverse();
     this.#at = null;
-    this.#rest(0);
+    this.#scheduleNextStep(0);
   }
 
-  #rest(bytes: number): void {
+  #scheduleNextStep(bytes: number): void {
     const { clock, settings } = this.#options;
     const restMs = Math.max(REST_MS_MIN, (bytes / settings.bytesPerSecond) * 1000);
     this.#timer = clock.setTimer(restMs, () => this.#step());
@@ -91,7 +91,7 @@ export class Scrub {
       return;
     }
     this.#options.metrics.scrubbed(bytes);
-    this.#rest(bytes);
+    this.#scheduleNextStep(bytes);
   }
 
   /** Verifies the next piece; returns how many bytes were read. */

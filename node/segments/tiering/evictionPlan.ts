@@ -74,7 +74,7 @@ export class EvictionPlan {
     if (this.#lackingBytes.size === 0) return;
     let count = 0;
     for (const segment of evictableSegments(this.#metadata, record)) {
-      if (this.#relieves(segment)) this.#candidates.push(segment);
+      if (this.#freesNeededSpace(segment)) this.#candidates.push(segment);
       if ((count += 1) === EVICTED_COUNT_MAX) return;
     }
   }
@@ -86,7 +86,7 @@ export class EvictionPlan {
       ({ sealedAtMs }) => sealedAtMs ?? 0,
     );
     yield* visitEach(oldestFirst, (segment) => {
-      if (!this.#relieves(segment)) return;
+      if (!this.#freesNeededSpace(segment)) return;
       this.#evict(segment);
       for (const { diskId } of segment.ensemble) {
         const bytes = (this.#lackingBytes.get(diskId) ?? 0) - replicaBytes(segment.sizeBytes ?? 0);
@@ -117,7 +117,7 @@ export class EvictionPlan {
     return last;
   }
 
-  #relieves({ ensemble }: SegmentRecord): boolean {
+  #freesNeededSpace({ ensemble }: SegmentRecord): boolean {
     return ensemble.some(({ diskId }) => this.#lackingBytes.has(diskId));
   }
 

@@ -87,7 +87,7 @@ function isForgotten({ statefulSet, places }: Situation): boolean {
  * @param given - The pod that the StatefulSet is known to give the wanted template to. Others are
  *   restarted once they are named.
  */
-export function inTurn(step: Step, given: string | null): Step {
+export function withRestartOnlyOf(step: Step, given: string | null): Step {
   const { risky } = step;
   return risky?.type === 'RestartPod' && risky.uid !== given ? withoutAction(step) : step;
 }

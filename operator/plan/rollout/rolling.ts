@@ -213,7 +213,10 @@ function newRevisionFails(situation: Situation): Step | null {
 /**
  * For a pass that cannot decide: repeats the message about a pod that has not become ready since.
  */
-export function stillSaid(situation: Situation, findings: readonly Finding[]): readonly Finding[] {
+export function carriedOverFindings(
+  situation: Situation,
+  findings: readonly Finding[],
+): readonly Finding[] {
   const message = lastFailure(situation.observed);
   if (message === null || stillFailing(situation) === null) return [];
   if (findings.some(({ type }) => type === 'UpgradeBlocked')) return [];
@@ -365,8 +368,8 @@ function wayToHost({ observed }: Situation, { ordinal, name, trouble }: PodView)
 }
 
 function podWanted({ observed }: Situation, ordinal: number): Step {
-  const mend = 'Fix the cause, or set spec.replicas back if it is the last node';
-  const message = `${notMade(observed, ordinal)}. ${mend}`;
+  const advice = 'Fix the cause, or set spec.replicas back if it is the last node';
+  const message = `${notMade(observed, ordinal)}. ${advice}`;
   return blocked(null, { type: 'UpgradeBlocked', reason: 'NodeWithoutHost', message });
 }
 

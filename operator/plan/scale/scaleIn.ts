@@ -17,7 +17,7 @@ import type { Departure, Operation } from '../types.ts';
 const PROGRESS_MS = 5000;
 
 /** Cancels the decommission of a desired node, unless its volume is being replaced. */
-export function keep(situation: Situation): Step | null {
+export function cancelDecommission(situation: Situation): Step | null {
   const { observed, leader } = situation;
   const emptied = emptiedFor(situation);
   const ordinal = [...observed.admin.leaving.keys()].find(

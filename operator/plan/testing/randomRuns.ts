@@ -61,8 +61,12 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     weight: 3,
     arbitrary: fc.record({
       type: fc.constantFrom(
-        'losePod', 'deletePod', 'restartContainer',
-        'loseHost', 'findHost', 'loseNode',
+        'losePod',
+        'deletePod',
+        'restartContainer',
+        'loseHost',
+        'findHost',
+        'loseNode',
       ),
       ordinal: fc.integer({ min: 1, max: 5 }),
     }),
@@ -152,7 +156,7 @@ interface Start {
 }
 
 /** Whatever was in the way is over, and what can be had is wanted. */
-function mend(cluster: ModelCluster): void {
+function fix(cluster: ModelCluster): void {
   cluster.isCutOff = false;
   cluster.hostless.clear();
   cluster.lostHosts.clear();
@@ -173,7 +177,7 @@ function run(
     happen(cluster, event);
     check(cluster);
   }
-  mend(cluster);
+  fix(cluster);
   const { conditions, operation } = settle(cluster);
   check(cluster);
   // Nothing replaces it yet.

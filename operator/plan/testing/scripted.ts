@@ -155,7 +155,7 @@ export function checkMadeAgain(): void {
  * @throws {Error} that begins with the property that does not hold.
  */
 export function checkHostWanted(): void {
-  for (const mend of ['host', 'replicas', 'placement'] as const) {
+  for (const fix of ['host', 'replicas', 'placement'] as const) {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.hostless.add(4);
@@ -165,14 +165,14 @@ export function checkHostWanted(): void {
     passes(cluster);
     const waits = conditionOf(cluster.pass(), 'UpgradeBlocked');
     if (waits !== 'True NodeWithoutHost') throw new Error(`SaysWhatIsWanted: ${waits}`);
-    if (mend === 'replicas') cluster.change({ replicas: 3 });
-    if (mend === 'placement') {
+    if (fix === 'replicas') cluster.change({ replicas: 3 });
+    if (fix === 'placement') {
       const before = cluster.observe().pods[3]?.uid;
       cluster.change({ image: 'best' });
       passes(cluster);
       if (cluster.observe().pods[3]?.uid === before) throw new Error('Converges: node 4 is old');
     }
-    if (mend !== 'replicas') cluster.hostless.clear();
+    if (fix !== 'replicas') cluster.hostless.clear();
     checkEnd(cluster);
   }
 }

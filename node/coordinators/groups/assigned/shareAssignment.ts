@@ -69,31 +69,34 @@ export function assignShares(
   members: readonly Subscriber[],
   partitionsOf: (topic: string) => readonly LedPartition[],
 ): Map<string, PartitionId[]> {
-  const wishes = members.flatMap(({ id, topics }, at) =>
+  const subscriptions = members.flatMap(({ id, topics }, at) =>
     topics.map((topic) => ({ id, at, topic })),
   );
   const pools = Map.groupBy(
-    Map.groupBy(wishes, ({ topic }) => topic),
+    Map.groupBy(subscriptions, ({ topic }) => topic),
     ([, some]) => some.map(({ at }) => at).join(),
   );
   const assigned = new Map(members.map(({ id }): [string, PartitionId[]] => [id, []]));
   for (const pool of pools.values()) {
-    const takers = pool[0]?.[1] ?? [];
+    const subscribers = pool[0]?.[1] ?? [];
     const partitions = pool.flatMap(([topic]) => partitionsOf(topic));
-    if (partitions.length > takers.length) partitions.sort((a, b) => a.leader - b.leader);
-    for (const [at, { id }] of takers.entries()) {
-      for (const { topicId, partition } of partOf(partitions, at, takers.length))
+    if (partitions.length > subscribers.length) partitions.sort((a, b) => a.leader - b.leader);
+    for (const [at, { id }] of subscribers.entries()) {
+      for (const { topicId, partition } of partOf(partitions, at, subscribers.length))
         assigned.get(id)?.push({ topicId, partition });
     }
   }
   return assigned;
 }
 
-/** Each item has equally many seats, enough for all takers, who get consecutive ones. */
-function partOf<T>(items: readonly T[], at: number, takerCount: number): T[] {
+/**
+ * The consecutive items of the member at index `at`. Each item is split into equally many slots, at
+ * least one per member in total, so members share items only when they outnumber them.
+ */
+function partOf<T>(items: readonly T[], at: number, memberCount: number): T[] {
   if (items.length === 0) return [];
-  const seatCount = Math.ceil(takerCount / items.length);
-  const startOf = (taker: number): number =>
-    Math.floor((taker * seatCount * items.length) / takerCount) / seatCount;
+  const slotsPerItem = Math.ceil(memberCount / items.length);
+  const startOf = (member: number): number =>
+    Math.floor((member * slotsPerItem * items.length) / memberCount) / slotsPerItem;
   return items.slice(Math.floor(startOf(at)), Math.ceil(startOf(at + 1)));
 }
