@@ -396,7 +396,7 @@ describe('runPrompt()', () => {
     return { input, end };
   }
 
-  test('Ctrl-C clears a half-typed line and goes on', async () => {
+  test('Ctrl-C clears a half-typed line and continues', async () => {
     const lines: string[] = [];
     const { input, end } = start((argv) => {
       lines.push(argv.join(' '));

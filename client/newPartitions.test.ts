@@ -16,7 +16,7 @@ function cluster(): FakeCluster {
 }
 
 describe('a producer', () => {
-  test('spreads keys over all partitions, and goes on in order in each', async () => {
+  test('spreads keys over all partitions, and continues in order in each', async () => {
     const fake = cluster();
     const producer = await fake.until(fake.client().producer({ topic: 't' }));
     const send = async (keys: readonly string[]): Promise<void> => {
@@ -73,7 +73,7 @@ describe('a consumer', () => {
     expect(fake.positions.get('t/1')?.offset).toBe(options.group === undefined ? undefined : 10);
   });
 
-  test('of a group goes on where another one of it was', async () => {
+  test('of a group continues where another one of it was', async () => {
     const fake = cluster();
     const consumer = await fake.until(fake.client().consumer({ topic: 't', group: 'g' }));
     fake.addPartitions('t', 1);

@@ -72,7 +72,7 @@ describe('FrameDecoder', () => {
     expect(result.frames).toEqual([new Uint8Array([1, 2, 3])]);
   });
 
-  test('hands large collected frames over for good', () => {
+  test('hands large collected frames over permanently', () => {
     const a = new Uint8Array(200_000).fill(1);
     const b = new Uint8Array(150_000).fill(2);
     const small = new Uint8Array(50_000).fill(3);

@@ -98,7 +98,7 @@ describe('ProducerPipeline', () => {
     expect(log).toEqual(['a@1:0', 'b@1:1', 'pause', 'a@1:0']);
   });
 
-  test('a batch that fails for good burns the producer id; the others go on under a new one', () => {
+  test('a batch that fails permanently burns the producer id; the others continue under a new one', () => {
     const { pipeline, log, fail, settled } = setup();
     pipeline.add('a', 1);
     pipeline.add('b', 1);

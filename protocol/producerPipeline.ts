@@ -13,10 +13,10 @@
  *   stored (docs/adr/0114).
  * - After a failure, nothing is sent until all batches in flight have been answered. Then every
  *   batch that is not settled is sent again, from the oldest on, with the same sequences.
- * - If a batch is given up, because it failed for good or its time is over, its producer id cannot
- *   be used any more. The others continue with a new id. A batch that may have been stored under
- *   the old id is not sent again: its owner is told that the outcome is unknown, because the log
- *   could otherwise have it twice.
+ * - If a batch is given up, because it failed permanently or its time is over, its producer id
+ *   cannot be used any more. The others continue with a new id. A batch that may have been stored
+ *   under the old id is not sent again: its owner is told that the outcome is unknown, because the
+ *   log could otherwise have it twice.
  */
 import { assert } from '../base/assert.ts';
 import { WalrusError } from '../base/errors.ts';
@@ -53,8 +53,8 @@ export interface ProducerPipelineOptions<Batch, Outcome> {
   /** Sends a batch. Its outcome may be reported at once or later. */
   send(sending: Sending<Batch>): void;
   /**
-   * A batch is settled: it is stored, or has failed for good. Called once per batch, in any order.
-   * One with a wide window may be stored without an outcome.
+   * A batch is settled: it is stored, or has failed permanently. Called once per batch, in any
+   * order. One with a wide window may be stored without an outcome.
    */
   settled(batch: Batch, error: WalrusError | null, outcome: Outcome | null): void;
   /**

@@ -98,7 +98,7 @@ describe('docs/protocol.md', () => {
     }
   });
 
-  test('has every request with its fields: UPDATE_GOLDEN=1 writes them anew', () => {
+  test('has every request with its fields: UPDATE_GOLDEN=1 writes them again', () => {
     const table = requestTable(Object.values(APIS));
     const head = table.slice(0, table.indexOf('\n'));
     const from = doc.indexOf(head);

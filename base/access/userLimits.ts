@@ -1,7 +1,7 @@
 /**
  * How much of each node a user may take: the names, bounds and meanings of the limits, for the
  * metadata, the requests, the client library, the command line and the documentation. A user
- * without a limit has that of ANY (base/access/access.ts), which holds for each of them by itself.
+ * without a limit has that of ANY (base/access/access.ts), which holds for each of them separately.
  */
 import type { NamedNumbers, NumberChanges, NumberKinds } from '../configs/namedNumbers.ts';
 import { GIB, KIB } from '../units.ts';

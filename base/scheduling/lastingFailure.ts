@@ -47,7 +47,8 @@ const RETRIABLE_RANKS = {
 } as const satisfies Record<RetriableCode, number>;
 
 /**
- * The answer of a log to a batch after an earlier one has failed. The producer continues by itself.
+ * The answer of a log to a batch after an earlier one has failed. The producer continues
+ * automatically.
  */
 const CONSEQUENCES = {
   OUT_OF_ORDER_SEQUENCE: RANK.passing,

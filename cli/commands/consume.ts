@@ -255,7 +255,7 @@ class Consumption {
     try {
       if (this.#left > 0) await this.#writeAll();
       await this.#commit(0);
-      if ('stop' in this.#consumer) await this.#consumer.close(); // others go on at once
+      if ('stop' in this.#consumer) await this.#consumer.close(); // others continue at once
     } catch (error) {
       // Commit what is written, so that it is not repeated if the next run ends at the same record.
       if (isWalrusError(error) && !error.retriable) await this.#commit(0).catch(() => undefined);

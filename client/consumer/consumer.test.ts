@@ -55,7 +55,7 @@ describe('every record once, in order', () => {
     expect(await cluster.until(readValues(consumer, 17))).toEqual(numbered(30).slice(13));
   });
 
-  test('a loop that is left within a batch goes on with the rest of it', async () => {
+  test('a loop that is left within a batch continues with the rest of it', async () => {
     const cluster = await filled(30);
     const consumer = await consumerOf(cluster);
     const values: string[] = [];
@@ -291,7 +291,7 @@ describe('from a time', () => {
 });
 
 describe('records that have been deleted', () => {
-  /** A group that goes on at 10, where the log begins at 17 by now. */
+  /** A group that continues at 10, where the log begins at 17 by now. */
   async function overtaken(): Promise<FakeCluster> {
     const cluster = await filled(30);
     const reader = await consumerOf(cluster, { group: 'g' });
@@ -301,7 +301,7 @@ describe('records that have been deleted', () => {
     return cluster;
   }
 
-  test('a group goes on at the oldest record there is, and is told how many it missed', async () => {
+  test('a group continues at the oldest record there is, and is told how many it missed', async () => {
     const cluster = await overtaken();
     const seen: unknown[] = [];
     const onSkipped = (skipped: SkippedRecords): void => void seen.push(skipped);
@@ -602,7 +602,7 @@ describe('few requests, bounded memory', () => {
 });
 
 describe('groups', () => {
-  test('the next consumer goes on where the last one ended', async () => {
+  test('the next consumer continues where the last one ended', async () => {
     const cluster = await filled(30);
     const first = await consumerOf(cluster, { group: 'g' });
     await cluster.until(readValues(first, 7));

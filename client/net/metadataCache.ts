@@ -92,7 +92,7 @@ export class MetadataCache {
     const leastMs = REFRESH_MS_PER_PARTITION * (entry?.topic.partitions.length ?? 0);
     if (entry !== undefined && nowMs - entry.atMs < Math.max(olderThanMs, leastMs)) return;
     if (entry !== undefined) entry.atMs = nowMs;
-    // Only for clients that go on: a look-up keeps a short program from ending.
+    // Only for clients that continue: a look-up keeps a short program from ending.
     this.#pool.lookUpNames();
     // Callers that need the answer ask again after their next failure.
     this.refresh(topic).catch(() => undefined);

@@ -197,7 +197,7 @@ describe('the leader', () => {
 });
 
 describe('the producer id', () => {
-  test('an unknown producer goes on under a new id', async () => {
+  test('an unknown producer continues under a new id', async () => {
     const { cluster, producer } = await started();
     await cluster.until(producer.deliver({ value: bytesOf('0') }));
     cluster.log('t').forgetProducers();
@@ -283,7 +283,7 @@ describe('a change of the leader', () => {
 });
 
 describe('flush and close', () => {
-  test('flush waits for what was taken before it, not for what others go on sending', async () => {
+  test('flush waits for what was taken before it, not for what others continue sending', async () => {
     const { cluster, producer } = await started();
     const state = { isFlushed: false };
     void producer.sendValue(bytesOf('0'));
@@ -497,7 +497,7 @@ describe('the end of patience', () => {
     expect(Math.min(...waitedMs)).toBeGreaterThanOrEqual(deliveryTimeoutMs / 2);
   });
 
-  test('a record fails with what was in its way when its time is over, and the next one goes on', async () => {
+  test('a record fails with what was in its way when its time is over, and the next one continues', async () => {
     const { cluster, producer } = await started({ deliveryTimeoutMs: 2000 });
     cluster.onRequest = ({ call }) =>
       call.name === 'Produce' ? failure('NOT_ENOUGH_REPLICAS') : undefined;
@@ -765,7 +765,7 @@ describe("the nodes' limits", () => {
     await cluster.until(client.close(), 1000);
   });
 
-  test('a frame over the limit never leaves: what is under way to the node goes on', async () => {
+  test('a frame over the limit never leaves: what is under way to the node continues', async () => {
     const cluster = await limited(4096);
     cluster.node(0).maxBatchBytes = 100_000; // said wrongly
     const client = cluster.client();

@@ -89,7 +89,7 @@ describe('a WalrusCluster under load', () => {
     expect(report).toMatchObject(WHOLE);
   });
 
-  test('a new version that crashes stops at one pod, others that are made anew stay as they were, and reverting heals', async () => {
+  test('a new version that crashes stops at one pod, others that are re-created stay as they were, and reverting heals', async () => {
     const before = await sea.uids();
     const { image } = await sea.spec();
     const crashing = await loadCrashingImage(sea.kube);

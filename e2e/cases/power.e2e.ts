@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/gl
 import { pause } from '../../scripts/tools/wait.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
-/** How long a host is off: long enough for writers to go on without it. */
+/** How long a host is off: long enough for writers to continue without it. */
 const OFF_MS = 15_000;
 /** As docs/kubernetes.md says. */
 const OPERATOR_MS_MAX = 120_000;

@@ -353,7 +353,7 @@ describe('NodeProcess', () => {
     expect(ends).toEqual([]);
   });
 
-  test('frozen it answers nothing, thawed it goes on', async () => {
+  test('frozen it answers nothing, thawed it continues', async () => {
     const { node } = await fakeNode();
     node.start([]);
     await waitFor('ready', 10_000, () => node.isReady());

@@ -118,7 +118,9 @@ async function hurtDisks(
   }
 }
 
-/** Flips bits on a node's disk while it is down; it must find them and copy those segments anew. */
+/**
+ * Flips bits on a node's disk while it is down; it must find them and copy those segments again.
+ */
 async function rot(
   cluster: Cluster,
   node: NodeProcess,

@@ -1,4 +1,4 @@
-/** Faults that take their time: others come meanwhile, and the load goes on. */
+/** Faults that take their time: others come meanwhile, and the load continues. */
 import fs from 'node:fs';
 import { MIB } from '../../base/units.ts';
 import type { TopicConfigValues } from '../../client/index.ts';
@@ -78,7 +78,7 @@ export const decommission: LongFault = async (run, { choice }, meanwhile) => {
   return joined === null ? [node] : [node, joined];
 };
 
-/** It may take long, but must go on. @throws {DeadlineError} */
+/** It may take long, but must continue. @throws {DeadlineError} */
 async function untilLeft(cluster: Cluster, nodeId: number): Promise<void> {
   let least = Infinity;
   let movedMs = performance.now();

@@ -14,8 +14,8 @@ const INSIDE = 'CHAOS_MOUNTS';
 const UNSHARE = ['unshare', '--mount', '--propagation', 'private'];
 
 /**
- * Goes on as a program that may mount, which begins again with the same arguments. Returns when it
- * is that program, or when this user may not mount.
+ * Continues as a program that may mount, which begins again with the same arguments. Returns when
+ * it is that program, or when this user may not mount.
  */
 export function enterMountNamespace(): void {
   if (process.env[INSIDE] !== undefined) return;

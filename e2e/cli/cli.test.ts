@@ -431,7 +431,7 @@ testInFull(
   TEST_MS_MAX,
 );
 
-test('users and access rules, from the command line to the metadata', async () => {
+test('users and ACLs, from the command line to the metadata', async () => {
   const file = path.join(sharedDirectory, 'password');
   fs.writeFileSync(file, '\uFEFFsecret\r\n');
   const run = async (line: string): Promise<string> => {

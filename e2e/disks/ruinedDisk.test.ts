@@ -65,7 +65,7 @@ async function stopAndCopy(name: string): Promise<string> {
   return copy;
 }
 
-// Only the last test loses the disk: a second loss before the first is mended is more than a
+// Only the last test loses the disk: a second loss before the first is fixed is more than a
 // cluster survives.
 describe('a node is refused', () => {
   test(

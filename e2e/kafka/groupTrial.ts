@@ -22,7 +22,7 @@ const UNREAD_MAX = 500;
 const ASK_EVERY_MS = 500;
 /** New records that show that the group reads. */
 const STEP_RECORDS = 200;
-/** How long clients may take to go on, also on a slow machine. */
+/** How long clients may take to continue, also on a slow machine. */
 const STEP_MS_MAX = 120_000;
 const EXIT_MS_MAX = 60_000;
 

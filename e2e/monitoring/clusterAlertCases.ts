@@ -209,7 +209,7 @@ export const CLUSTER_ALERT_CASES: readonly AlertCase[] = [
     },
     silent: {
       series: {
-        [of(2, 'walrus_replicas', 'state="damaged"')]: '3x5 0x30', // made anew
+        [of(2, 'walrus_replicas', 'state="damaged"')]: '3x5 0x30', // rebuilt
         [of(2, 'walrus_replicas', 'state="sealed"')]: '99x30',
       },
       at: '16m',

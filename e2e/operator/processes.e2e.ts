@@ -249,7 +249,7 @@ describe('operators on a real API server', () => {
     }
   });
 
-  test('the one that leads is killed with kill -9: the other one goes on, and the first comes back as second', async () => {
+  test('the one that leads is killed with kill -9: the other one continues, and the first comes back as second', async () => {
     const leader = (await holder()).split('_')[0] ?? '';
     const index = operators.findIndex(({ name }) => name === leader);
     const other = operators[1 - index];
@@ -280,7 +280,7 @@ describe('operators on a real API server', () => {
     operators[index] = await start(leader);
   });
 
-  test('a StatefulSet that is gone and cannot be made anew is told of in the status, and comes once it can', async () => {
+  test('a StatefulSet that is gone and cannot be re-created is told of in the status, and comes once it can', async () => {
     const [name = ''] = CLUSTERS;
     const quota = {
       apiVersion: 'v1',

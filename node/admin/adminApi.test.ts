@@ -98,7 +98,7 @@ class Admins {
 }
 
 describe('drain', () => {
-  test('moves segments and the metadata to others while writes go on, and gets nothing new', async () => {
+  test('moves segments and the metadata to others while writes continue, and gets nothing new', async () => {
     const admins = await Admins.start({ maxSegmentEntries: 3 });
     const { scenario } = admins;
     await scenario.write(4);
@@ -327,7 +327,7 @@ describe('voters', () => {
     await setVoters(admins, asked, 5);
     expect(await votersOf(admins, asked)).toHaveLength(5);
     await setVoters(admins, asked, 3);
-    // Whoever leads goes on leading.
+    // Whoever leads continues leading.
     expect(scenario.metadataLeader()).toBe(leader);
     expect(await votersOf(admins, asked)).toContain(leader.nodeId);
     await setVoters(admins, asked, 1);

@@ -165,7 +165,7 @@ describe('failover', () => {
     expect(lonely.error?.code).toBe('SEGMENT_SEALED');
   });
 
-  test('R3: with fewer than F members it waits, and goes on when one returns', async () => {
+  test('R3: with fewer than F members it waits, and continues when one returns', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(5);
     const [one, two] = scenario.followers() as [never, never];
@@ -246,7 +246,7 @@ describe('failover', () => {
 });
 
 describe('disks and nodes', () => {
-  test('I1, I3: an emptied disk is refused; once declared lost its segments are copied anew', async () => {
+  test('I1, I3: an emptied disk is refused; once declared lost its segments are copied again', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(23);
     const victim = scenario.followers()[0]!;
@@ -272,7 +272,7 @@ describe('disks and nodes', () => {
     expect(scenario.read(victim)).toEqual(values(28));
   });
 
-  test('W6, W7: with a node down the ensemble of three goes on, and a fourth node is rolled in', async () => {
+  test('W6, W7: with a node down the ensemble of three continues, and a fourth node is rolled in', async () => {
     const scenario = await Scenario.start({ nodeCount: 4 });
     await scenario.write(5);
     const member = scenario.cluster.machines.find(

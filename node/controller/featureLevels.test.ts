@@ -69,7 +69,7 @@ test.each([
   expect(levels.status()).toMatchObject({ nodesBehind, finalInMs: null });
 });
 
-test('the time begins anew when a node goes back to its earlier version', () => {
+test('the time starts over when a node goes back to its earlier version', () => {
   const { clock, current, levels } = levelsOf(world(MAX, MAX, MAX), 1000);
   levels.next();
   clock.advance(900);

@@ -44,7 +44,7 @@ describe('PacedBarrier', () => {
     expect(begunMs).toHaveLength(3);
   });
 
-  test('goes on after one that failed', async () => {
+  test('continues after one that failed', async () => {
     const { clock, begunMs, paced } = start();
     for (let count = 0; count < 5; count += 1) {
       const waiting = paced.wait();

@@ -111,7 +111,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.received).toHaveLength(1);
   });
 
-  test('loses what was under way at a reset and goes on by itself', async () => {
+  test('loses what was under way at a reset and continues automatically', async () => {
     const { clock, network, a, b } = await pair();
     for (let round = 0; round < 50; round += 1) {
       say(a, b, `before ${round}`);
@@ -174,7 +174,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     ]);
   });
 
-  test('connects anew to a peer that gets messages and has fallen silent', async () => {
+  test('reconnects to a peer that gets messages and has fallen silent', async () => {
     const { clock, network, a, b } = await pair();
     say(a, b, 'ping');
     say(b, a, 'pong');

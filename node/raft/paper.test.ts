@@ -598,7 +598,7 @@ describe('Snapshots (§7)', () => {
     expect(story.raft(1).progress.get(idOf(3))?.state).toBe('Replicate');
   });
 
-  test('a transfer goes on after a lost chunk, and begins anew after a restart of the follower', () => {
+  test('a transfer continues after a lost chunk, and starts over after a restart of the follower', () => {
     const story = compacted();
     story.tick(1, 2);
     for (let i = 0; i < 200 && story.raft(3).incoming === null; i += 1) {

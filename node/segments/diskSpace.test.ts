@@ -93,7 +93,7 @@ function fill({ disk }: Machine): void {
 }
 
 describe('a cluster with full disks', () => {
-  test('goes on with the others, and leaves the full one out of the lead', async () => {
+  test('continues with the others, and leaves the full one out of the lead', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(3);
     const full = scenario.leader();
@@ -103,7 +103,7 @@ describe('a cluster with full disks', () => {
     await scenario.write(20);
   });
 
-  test('says which disks are full and what fills them, and goes on once there is space', async () => {
+  test('says which disks are full and what fills them, and continues once there is space', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(3);
     scenario.cluster.machines.forEach(fill);

@@ -1,7 +1,7 @@
 /**
  * How much room this node's disk has for records, and what follows from it. `Low`: the metadata
  * leader has other disks lead and take new segments. `Full`: the node stores no more records.
- * Reads, deletions and the metadata go on in either case; the storage engine keeps a reserve for
+ * Reads, deletions and the metadata continue in either case; the storage engine keeps a reserve for
  * them. Each level ends only once there is clearly more room than where it began.
  */
 import type { Clock } from '../../base/system/clock.ts';

@@ -1,5 +1,5 @@
 /**
- * When a disk is full if it goes on filling as in the last hours. Bursts, deletions and segments
+ * When a disk is full if it continues filling as in the last hours. Bursts, deletions and segments
  * that come and go are smoothed over the whole window.
  */
 import { MIB } from '../../base/units.ts';

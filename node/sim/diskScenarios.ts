@@ -19,7 +19,9 @@ export function fullDisks({ cluster, random }: Stage): number | null {
   return between(random, 500, 2000);
 }
 
-/** The disk of a leader is full, and stays so. The others have room, so writes must go on there. */
+/**
+ * The disk of a leader is full, and stays so. The others have room, so writes must continue there.
+ */
 export function fullLeader(stage: Stage): number | null {
   const { cluster, random, isUndisturbed } = stage;
   const cast = drawSegment(stage);

@@ -137,7 +137,7 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     streams: CALM_STREAMS,
     endsWithPowerFailure: false,
   },
-  // They go on until the disk has long been full.
+  // They continue until the disk has long been full.
   fullLeader: { recordsPerProducer: 400, paceMs: 100 },
   changeVoters: { isFiveFold: true, recordsPerProducer: 400, paceMs: 100 },
   lateProposals: { libraryCount: 400, recordsPerProducer: 50 },
@@ -219,4 +219,3 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     faultDurationMs: { min: 50, max: 2000 },
   },
 };
-

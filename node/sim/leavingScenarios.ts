@@ -1,4 +1,4 @@
-/** Nodes that leave the cluster and come back empty, while everything else goes on (S6). */
+/** Nodes that leave the cluster and come back empty, while everything else continues (S6). */
 import { isWalrusError } from '../../base/errors.ts';
 import { chance, pick } from '../../base/system/random.ts';
 import { setLeaving } from '../controller/placement/decommission.ts';

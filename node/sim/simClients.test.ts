@@ -155,7 +155,14 @@ describe('text clients of a cluster', () => {
         client.ask(word === 'PUT' ? `PUT ${topic} ${i}` : `${word} ${topic}`),
       );
       expect(await at.wait(Promise.all(replies))).toEqual([
-        'EMPTY', 'OK', 'OK', 'OK 1', 'OK 2', 'EMPTY', 'OK', 'OK 6',
+        'EMPTY',
+        'OK',
+        'OK',
+        'OK 1',
+        'OK 2',
+        'EMPTY',
+        'OK',
+        'OK 6',
         expect.stringMatching(/^ERR unknown command/),
       ]);
     }
@@ -410,7 +417,7 @@ describe('bad input', () => {
     expect(server!.inFlightBytes).toBe(0);
   });
 
-  test('a node with too much under way says so and goes on', async () => {
+  test('a node with too much under way says so and continues', async () => {
     const limits = { maxNodeInFlightBytes: 20_000 };
     const at = await world({ nodes: 1, limits });
     const client = at.clients.text(at.machines[0]!);

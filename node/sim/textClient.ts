@@ -42,7 +42,7 @@ export class SimTextUser {
     this.#get();
   }
 
-  /** Stops sending GETs by itself. */
+  /** Stops sending GETs automatically. */
   stop(): void {
     this.#isStopped = true;
   }

@@ -10,7 +10,7 @@ import type { Stage } from './stage.ts';
 
 /** An upgrade can be taken back for a moment only, so that the level rises within a run. */
 export const UPGRADE_TIMING = { ...SIM_TIMING, upgradeHoldMs: 500 };
-/** It goes on until the producers are done. */
+/** It continues until the producers are done. */
 const UPGRADE_MS_MAX = 20_000;
 const POLL_MS = 10;
 const LEVEL_MS_MAX = 5000;
@@ -75,7 +75,7 @@ export function beginEarlier(cluster: SimCluster): void {
   });
 }
 
-/** A cluster without topics gets there by itself, and one that is upgraded after a moment. */
+/** A cluster without topics gets there automatically, and one that is upgraded after a moment. */
 export async function reachLevel(cluster: SimCluster): Promise<void> {
   const levelOf = ({ parts }: Machine): number => parts?.metadata.state.featureLevel ?? 0;
   const isReached = (): boolean =>

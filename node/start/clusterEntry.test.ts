@@ -69,7 +69,7 @@ test('awaitCluster() gives up at once when all others are of another cluster', a
   expect(asked).toEqual(['a:6001', 'b:6001']);
 });
 
-test('awaitCluster() goes on while another member may still come up', async () => {
+test('awaitCluster() continues while another member may still come up', async () => {
   const down = new WalrusError('CONNECTION_FAILED', 'nobody listens on b:6001');
   const { clock, asked, entry } = entryWith(['a:6001', 'b:6001'], {
     'a:6001': [FOREIGN, FOREIGN],

@@ -1,6 +1,6 @@
 /**
- * A process that dies at any disk operation on its way to a cluster leaves a disk that goes on from
- * there.
+ * A process that dies at any disk operation on its way to a cluster leaves a disk that continues
+ * from there.
  */
 import { expect, test } from '@jest/globals';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
@@ -21,8 +21,14 @@ class Died extends Error {}
 
 /** Operations that change the disk: the process may die before each. */
 const CHANGES: readonly (string | symbol)[] = [
-  'create', 'rename', 'remove', 'syncDirectory', 'makeDirectory',
-  'write', 'sync', 'truncate',
+  'create',
+  'rename',
+  'remove',
+  'syncDirectory',
+  'makeDirectory',
+  'write',
+  'sync',
+  'truncate',
 ];
 
 function dyingAfter(disk: Disk, operations: number): { disk: Disk; count: () => number } {

@@ -24,7 +24,7 @@ test('step() leaves behind what hangs, and names it', async () => {
   expect(lines).toEqual([['warn', message, { step: 'closing the disk', waitedMs: 100 }]]);
 });
 
-test('step() names what fails, and goes on', async () => {
+test('step() names what fails, and continues', async () => {
   const { shutdown, lines } = newShutdown();
   const failing = (): Promise<void> => Promise.reject(new Error('no such file'));
   expect(await shutdown.step('closing the disk', 100, failing)).toBe(true);

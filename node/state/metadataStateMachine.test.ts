@@ -74,7 +74,7 @@ describe('MetadataStateMachine', () => {
     ['version', [9, 6, 0, 0, 0, 0], 'UNSUPPORTED_VERSION'],
     ['type', [1, 200], 'UNSUPPORTED_VERSION'],
     ['layout', [1, 4, 9], 'MALFORMED'],
-  ])('stops for good at a command with an unknown %s', (_what, bytes, code) => {
+  ])('stops permanently at a command with an unknown %s', (_what, bytes, code) => {
     const machine = machineWith(SETUP);
     const before = snapshotOf(machine);
     const error = thrownBy(() => machine.apply(logIndex(9), new Uint8Array(bytes)));

@@ -106,7 +106,7 @@ export function segmentContaining(
 }
 
 /**
- * Where a reader at an offset goes on: at the oldest record if those before it are deleted, and
+ * Where a reader at an offset continues: at the oldest record if those before it are deleted, and
  * after a hole (S4).
  */
 export function nextReadable(

@@ -28,8 +28,8 @@ export const BOOTSTRAP_DISK_ANNOTATION = `${GROUP}/bootstrap-disk`;
 export const OPERATOR_ANNOTATION = `${GROUP}/operator`;
 
 /**
- * A person's word that the disk with this id is lost for good. It stays without effect on any other
- * disk.
+ * A user's confirmation that the disk with this id is permanently lost. It has no effect on any
+ * other disk.
  */
 export const LOST_DISK_ANNOTATION = `${GROUP}/lost-disk`;
 

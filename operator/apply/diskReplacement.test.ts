@@ -77,7 +77,7 @@ describe('the disk of a node', () => {
     expect(await replace()).toEqual(ALL);
   });
 
-  test('goes on after a crash in the midst, when its copies are missing', async () => {
+  test('continues after a crash in the midst, when its copies are missing', async () => {
     loss = { isLost: true, blocked: 0 };
     underReplicated = 3;
     expect(await replace()).toEqual(ALL);

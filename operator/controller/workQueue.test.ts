@@ -71,7 +71,7 @@ describe('a work queue', () => {
     expect([bench.mostAtOnce, bench.isTorn, bench.queue.depth]).toEqual([2, false, 0]);
   });
 
-  test('waits longer after each failure, up to a minute, and begins anew after a success', async () => {
+  test('waits longer after each failure, up to a minute, and starts over after a success', async () => {
     const bench = new Bench();
     bench.failing.add('a');
     bench.queue.add('a');

@@ -6,7 +6,7 @@ import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
 
-/** For people: how to go on. */
+/** For people: how to continue. */
 const NAMED_MAX = 20;
 
 export interface Question {

@@ -146,7 +146,7 @@ describe('a leader election', () => {
     expect(b.election.isLeading).toBe(true);
   });
 
-  test('goes on trying while the API server does not answer', async () => {
+  test('continues trying while the API server does not answer', async () => {
     const a = candidate('a');
     a.client.isCut = true;
     await run(60_000);

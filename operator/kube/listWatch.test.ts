@@ -76,7 +76,7 @@ function start(
   return { watch, clock, changes };
 }
 
-/** Lets everything that waits for nothing but its turn go on. */
+/** Lets everything that waits for nothing but its turn continue. */
 async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -110,7 +110,7 @@ describe('a list and watch', () => {
     expect(watch.objects.get('ocean/a')).toMatchObject({ apiVersion: 'v1', kind: 'Pod' });
   });
 
-  test('goes on after a broken watch where it was, with a back-off', async () => {
+  test('continues after a broken watch where it was, with a back-off', async () => {
     const api = new FakeApi();
     api.lists.push(page([], '5'));
     api.watches.push(
@@ -140,7 +140,7 @@ describe('a list and watch', () => {
     expect(changes).toEqual(['a@1', 'b@2', 'a@1']);
   });
 
-  test('a silent watch is taken for dead, and what it may have missed is read anew', async () => {
+  test('a silent watch is taken for dead, and what it may have missed is read again', async () => {
     const api = new FakeApi();
     api.lists.push(page([], '5'), page([], '7'));
     const { clock } = start(api);
@@ -157,7 +157,7 @@ describe('a list and watch', () => {
     api.lists.push(page([pod('a', '1')], '5'), page([pod('a', '1')], '9'));
     const { watch, clock } = start(api);
     await settled();
-    clock.advance(299_000); // the silent watch is aborted, but nothing has been read anew
+    clock.advance(299_000); // the silent watch is aborted, but nothing has been read again
     expect(watch.isSynced).toBe(true);
     clock.advance(2000);
     expect(watch.isSynced).toBe(false);
@@ -186,7 +186,7 @@ describe('a list and watch', () => {
     expect(delays[3]).toBeGreaterThan((delays[0] ?? 0) * 2);
   });
 
-  test('of an API that may be missing goes on without it, and notices when it comes and goes', async () => {
+  test('of an API that may be missing continues without it, and notices when it comes and goes', async () => {
     const api = new FakeApi();
     const missing = new KubeError(404, 'NotFound', 'the server could not find it');
     api.lists.push(missing, missing, page([pod('a', '1')], '5'), missing, missing);

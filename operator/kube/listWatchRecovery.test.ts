@@ -55,7 +55,7 @@ function names(watch: ListWatch): readonly string[] {
 }
 
 describe('a list and watch', () => {
-  test('lists anew when the server has forgotten where it was', async () => {
+  test('lists again when the server has forgotten where it was', async () => {
     put('a');
     const watch = watchOf();
     await run(1000);

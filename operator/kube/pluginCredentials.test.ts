@@ -119,7 +119,7 @@ describe('the credentials of a plugin', () => {
     expect([await asked(2000), runs]).toEqual(['2', 2]);
   });
 
-  test('that the API server refuses are made anew, unless they are new', async () => {
+  test('that the API server refuses are re-created, unless they are new', async () => {
     await asked(1000);
     const refuse = async (): Promise<void> => credentials.refused(await credentials.get());
     await refuse();

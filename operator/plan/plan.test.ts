@@ -398,7 +398,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('no node is restarted while the nodes refuse it, and the roll goes on once they do not', () => {
+  test('no node is restarted while the nodes refuse it, and the roll continues once they do not', () => {
     expect(conditionOf(checkRefused(), 'UpgradeBlocked')).toBe('True RestartRefused');
   });
 

@@ -40,7 +40,7 @@ interface Schema {
 }
 
 describe('without the definition of WalrusCluster', () => {
-  test('an operator says what is missing, waits, and goes on when it is there', async () => {
+  test('an operator says what is missing, waits, and continues when it is there', async () => {
     const world = new World();
     const watch = world.server.onRequest;
     let isInstalled = false;

@@ -46,7 +46,7 @@ function objects(world: World): readonly string[] {
 jest.setTimeout(STORY_MS_MAX);
 
 describe('an operator', () => {
-  test('goes on without an API that is missing, and notices when it comes and goes', async () => {
+  test('continues without an API that is missing, and notices when it comes and goes', async () => {
     let isThere = false;
     const world = worldWith(() => (isThere ? null : new KubeError(404, 'NotFound', 'not found')));
     await world.settle(NAME, 10 * MINUTE_MS);

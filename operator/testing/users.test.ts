@@ -235,7 +235,7 @@ test('a user goes with its object, also if no operator runs then, and nothing ke
   expect(world.breaches).toEqual([]);
 });
 
-test('an object that is made anew is about a new user, with another password', async () => {
+test('an object that is re-created is about a new user, with another password', async () => {
   const world = await UserWorld.open();
   world.declare('shop', { rules: [WRITE] });
   await world.run(1000);

@@ -59,7 +59,7 @@ test.each([
   'patch persistentvolumeclaims data-sea-3',
   'delete statefulsets sea',
   'create statefulsets sea',
-])('an operator that dies after it did %s: the next one goes on', async (write) => {
+])('an operator that dies after it did %s: the next one continues', async (write) => {
   const world = await begun();
   const before = podUids(world);
   let hasDied = false;

@@ -367,7 +367,9 @@ export interface UpgradeStatus {
   readonly featureLevelMax: number;
   /** Nodes that run an earlier version than that, or have not been heard from. */
   readonly nodesBehind: readonly number[];
-  /** The time until the level rises by itself; null while a node is behind, and when it is done. */
+  /**
+   * The time until the level rises automatically; null while a node is behind, and when it is done.
+   */
   readonly finalInMs: number | null;
 }
 
@@ -388,7 +390,7 @@ export interface GroupPositionStatus {
   /** The next record to read. */
   readonly offset: number;
   readonly logStartOffset: number;
-  /** Records that the group has not read are deleted: it goes on at `logStartOffset`. */
+  /** Records that the group has not read are deleted: it continues at `logStartOffset`. */
   readonly isBelowStart: boolean;
   /** null, as all that follows, while it is unknown. */
   readonly endOffset: number | null;

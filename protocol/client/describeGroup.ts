@@ -27,7 +27,7 @@ const POSITION = struct({
   offset: OFFSET,
   /** The oldest record that is kept. */
   logStartOffset: OFFSET,
-  /** Records that the group has not read are deleted: it goes on at `logStartOffset`. */
+  /** Records that the group has not read are deleted: it continues at `logStartOffset`. */
   isBelowStart: bool,
   /** Where the partition ends. Like all that follows, it is missing while it is unknown. */
   endOffset: omissible(OFFSET),

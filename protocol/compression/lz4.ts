@@ -33,7 +33,7 @@ const FLAG = {
 const CONTENT_SIZE_BYTES = 8;
 const CHECKSUM_BYTES = 4;
 const PLAIN_BLOCK = 2 ** 31;
-/** A length of four bits that goes on. */
+/** A length of four bits that continues. */
 const LONG = 15;
 const COPY_BYTES_MIN = 4;
 /** `copyWords` moves this much at a time, so it may run over the end by less. */

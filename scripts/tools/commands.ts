@@ -75,7 +75,7 @@ export async function tryRun(command: string, args: readonly string[]): Promise<
   }
 }
 
-/** Starts a program that goes on when this process ends; its output is appended to a file. */
+/** Starts a program that continues when this process ends; its output is appended to a file. */
 export function start(command: string, args: readonly string[], log: string): void {
   const fd = fs.openSync(log, 'a');
   try {

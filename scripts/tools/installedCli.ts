@@ -30,7 +30,7 @@ export class User {
     return run('sh', ['-c', line], { cwd: this.folder, env: this.#env, input });
   }
 
-  /** Starts a command line that goes on. */
+  /** Starts a command line that continues. */
   start(line: string): Running {
     const options = { cwd: this.folder, env: this.#env };
     // In a group of its own, which gets signals as from a terminal.

@@ -73,7 +73,7 @@ describe('of a node that is cut off', () => {
   });
 });
 
-test('a node that is back goes on until it knows that it is replaced', async () => {
+test('a node that is back continues until it knows that it is replaced', async () => {
   const scenario = await Scenario.startSpread(9);
   const { cluster } = scenario;
   const leader = scenario.metadataLeader();

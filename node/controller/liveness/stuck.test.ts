@@ -1,4 +1,4 @@
-/** A node that lives and applies nothing: what it leads, or is to lead, goes on with others. */
+/** A node that lives and applies nothing: what it leads, or is to lead, continues with others. */
 import { describe, expect, test } from '@jest/globals';
 import { nodeOfServer } from '../../raft/types.ts';
 import type { Machine } from '../../sim/simCluster.ts';

@@ -199,7 +199,7 @@ describe('run()', () => {
     expect(clock.monotonicMs() - beganMs).toBeGreaterThanOrEqual(LEADER_KNOWS_MS_MAX + leaseMs);
   });
 
-  test('begins anew when its leader has a lease for longer than it waits', async () => {
+  test('starts over when its leader has a lease for longer than it waits', async () => {
     for (const node of [1, 2, 3]) members[node] = { tail: 10 };
     leaderKnowsMs = Number.POSITIVE_INFINITY;
     leaseMs = LEADER_GONE_MS_MAX;

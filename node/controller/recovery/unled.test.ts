@@ -1,4 +1,6 @@
-/** An open segment whose leader cannot go on is never left at that: another node goes on (W6). */
+/**
+ * An open segment whose leader cannot continue is never left at that: another node continues (W6).
+ */
 import { describe, expect, test } from '@jest/globals';
 import { WalrusError } from '../../../base/errors.ts';
 import { offset, segmentId } from '../../../base/units.ts';
@@ -33,7 +35,7 @@ async function fill({ cluster }: Scenario, { disk, parts }: Machine): Promise<vo
   await cluster.runUntil(() => parts!.storage.usage().roomBytes === 0, 1000);
 }
 
-describe('a leader that cannot go on is replaced', () => {
+describe('a leader that cannot continue is replaced', () => {
   test('when one read of its log fails, while a member catches up', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(3);

@@ -1,4 +1,4 @@
-/** Retention in a cluster: segments, copies and their space go, and whoever reads goes on. */
+/** Retention in a cluster: segments, copies and their space go, and whoever reads continues. */
 import { describe, expect, test } from '@jest/globals';
 import type { TopicSettingChanges } from '../../../base/configs/topicSettings.ts';
 import type { Machine } from '../../sim/simCluster.ts';

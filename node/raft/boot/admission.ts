@@ -32,7 +32,7 @@ export interface BootAnswer {
 export type AdmissionState =
   | { readonly type: 'Waiting' }
   | { readonly type: 'Admitted' }
-  /** For good: this disk is not what its server has promised by. */
+  /** Permanent: this disk is not what its server has promised by. */
   | { readonly type: 'Refused'; readonly by: ServerId; readonly refusal: string };
 
 export class Admission {

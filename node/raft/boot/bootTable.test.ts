@@ -159,7 +159,7 @@ describe('BootTable', () => {
     expect(crashes).toBeGreaterThan(effort(40, 200));
   });
 
-  test('goes on with the half that is whole, and names it when both are damaged', () => {
+  test('continues with the half that is whole, and names it when both are damaged', () => {
     const disk = newDisk();
     const table = begin(disk);
     table.hear(idOf(2), { epoch: 5, nonce: NONCE });

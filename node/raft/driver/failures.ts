@@ -43,7 +43,7 @@ export function errorOf(rejection: Rejection | null): WalrusError {
 
 /**
  * What may have to be written. While the log has no space for it, it is dropped, as if the server
- * were paused: others take over, and it goes on once there is space.
+ * were paused: others take over, and it continues once there is space.
  */
 export const NEEDS_SPACE: ReadonlySet<RaftEvent['type']> = new Set<RaftEvent['type']>([
   'Tick',

@@ -150,7 +150,7 @@ class Cluster {
     throw new Error('no leader');
   }
 
-  /** Waits for a promise while time goes on. */
+  /** Waits for a promise while time continues. */
   async settle<T>(promise: Promise<T>, limitMs = 20_000): Promise<T> {
     const state = { isDone: false };
     const mark = (): void => {
@@ -403,7 +403,7 @@ describe('RaftDriver', () => {
     cluster.stop();
   });
 
-  test('stops for good when its disk fails, and says so once', async () => {
+  test('stops permanently when its disk fails, and says so once', async () => {
     const cluster = new Cluster([1]);
     await cluster.propose(1, 'a');
     cluster.node(1).disk.failAfter(1);

@@ -35,7 +35,7 @@
  * | 40     | n     | payload: of the entry; votedFor (hard state); padded to 8 bytes     |
  *
  * An entry whose index is not behind the last one replaces everything from its index on. `restart`
- * voids all entries: the log goes on after (index, term), the end of a snapshot. `mark` only says
+ * voids all entries: the log continues after (index, term), the end of a snapshot. `mark` only says
  * what is durable.
  */
 import { ByteReader, ByteWriter } from '../../../base/binary/bytes.ts';

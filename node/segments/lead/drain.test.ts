@@ -54,7 +54,7 @@ describe('a node that stops', () => {
   });
 });
 
-test('writes go on after a drain of the metadata leader, however long the session time-out is', async () => {
+test('writes continue after a drain of the metadata leader, however long the session time-out is', async () => {
   const scenario = await Scenario.start({ maxSegmentEntries: 3, sessionTimeout: '30s' });
   await scenario.cluster.run(1000);
   const { clock, parts } = scenario.metadataLeader();

@@ -1,4 +1,4 @@
-/** Whoever waits in vain for a record to be stored is told what somebody has to mend. */
+/** Whoever waits in vain for a record to be stored is told what somebody has to fix. */
 import { describe, expect, test } from '@jest/globals';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Machine } from '../../sim/simCluster.ts';
@@ -61,7 +61,7 @@ describe('what keeps a record from being stored', () => {
   });
 });
 
-test('a segment whose nodes are down names them until enough are up to go on without its leader', () => {
+test('a segment whose nodes are down names them until enough are up to continue without its leader', () => {
   const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)));
   const up = (...ids: number[]) => new Set(ids.map(nodeId));
   expect(recoveryObstacle(cluster.segment(1), up())).toBeNull(); // it has its leader

@@ -50,7 +50,7 @@ async function untilRepaired(scenario: Scenario, segment: SegmentRecord): Promis
 }
 
 describe('a damaged copy of a sealed segment', () => {
-  test('is found by the scrub, and made anew from another replica', async () => {
+  test('is found by the scrub, and rebuilt from another replica', async () => {
     const { scenario, segment } = await withSealed();
     const [victim] = membersOf(scenario, segment);
     const passes = victim!.parts!.scrub.passCount;
@@ -60,7 +60,7 @@ describe('a damaged copy of a sealed segment', () => {
     await untilRepaired(scenario, segment);
   });
 
-  test('is found at a start, shown by every node, and made anew', async () => {
+  test('is found at a start, shown by every node, and rebuilt', async () => {
     const { scenario, segment } = await withSealed();
     const [victim, ...others] = membersOf(scenario, segment);
     const spot = batchSpots(victim!, segment.segmentId)[4]!;
@@ -121,7 +121,7 @@ describe('a damaged copy of a sealed segment', () => {
     await untilRepaired(scenario, segment);
   });
 
-  test('is made anew again after a crash at any moment of it', async () => {
+  test('is rebuilt after a crash at any moment of it', async () => {
     const { scenario, segment } = await withSealed();
     const [victim] = membersOf(scenario, segment) as [Machine];
     for (let delayMs = 1; delayMs < 40; delayMs += 10) {
@@ -139,7 +139,7 @@ describe('a damaged copy of a sealed segment', () => {
 });
 
 describe('a damaged copy of an open segment', () => {
-  test('takes nothing more; the segment is rolled, and then it is made anew', async () => {
+  test('takes nothing more; the segment is rolled, and then it is rebuilt', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(15);
     await scenario.cluster.run(500);
@@ -160,7 +160,7 @@ describe('a damaged copy of an open segment', () => {
     await scenario.write(1);
   });
 
-  test('of the leader: it gives up, a recovery seals what the others have, and writes go on', async () => {
+  test('of the leader: it gives up, a recovery seals what the others have, and writes continue', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(15);
     await scenario.cluster.run(500);

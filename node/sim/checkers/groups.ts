@@ -1,5 +1,5 @@
 /**
- * A group with members, seen at its coordinators and in the metadata while a run goes on: who has
+ * A group with members, seen at its coordinators and in the metadata while a run continues: who has
  * which partition, whose commits are taken, and where the group is.
  */
 import type { GenerationClaim, GroupDescription } from '../../coordinators/groups/group.ts';

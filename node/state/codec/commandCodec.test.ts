@@ -8,7 +8,7 @@ import { COMMAND_TYPES, anyCommand, commandOf } from '../testing/commandArbitrar
 import { COMMAND_NUMBERS, decodeCommand, encodeCommand } from './commandCodec.ts';
 import { COMMAND_FIELDS } from './commandFields.ts';
 
-test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 writes them anew', () => {
+test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 writes them again', () => {
   const byNumber = COMMAND_TYPES.toSorted((a, b) => COMMAND_NUMBERS[a] - COMMAND_NUMBERS[b]);
   const rows = byNumber.map(
     (type) =>

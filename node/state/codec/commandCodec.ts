@@ -8,7 +8,7 @@
  * |  2 |      | the command's fields: docs/metadata-format.md |
  *
  * Nothing may follow. The Raft log checksums its entries, so there is no checksum here. A version
- * or type that is not known is refused, never guessed: a node that skipped it would go on with
+ * or type that is not known is refused, never guessed: a node that skipped it would continue with
  * another state than its peers. Whatever `encodeCommand` takes, `decodeCommand` reads: what cannot
  * be read never gets into the log.
  */

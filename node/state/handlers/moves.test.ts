@@ -100,7 +100,7 @@ describe('an offered copy', () => {
     cluster.ok(move(4, 2), offer(2), confirm(4)); // and all went back
     expect(state()).toEqual([[1, 2, 3], [], [], 0]);
     expect(cluster.apply(late)).toMatchObject({ code: 'CONFLICT' });
-    cluster.ok(move(2, 4)); // planned anew, with nothing copied yet
+    cluster.ok(move(2, 4)); // planned again, with nothing copied yet
     expect(cluster.apply(late)).toMatchObject({ code: 'CONFLICT' });
     expect(state()).toEqual([[1, 2, 3], [4], [], 1]);
   });

@@ -53,7 +53,7 @@ describe('a pod that is replaced', () => {
   });
 });
 
-describe('a pod that is made anew', () => {
+describe('a pod that is re-created', () => {
   test('comes back as it was also when all is paused while another one is replaced', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);

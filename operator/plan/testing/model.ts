@@ -599,7 +599,7 @@ export class ModelCluster {
     this.#nodes.changeDisk(action.ordinal);
   }
 
-  /** By itself, the operator gives up one disk at a time, whose host is gone. */
+  /** Unattended, the operator gives up one disk at a time, whose host is gone. */
   #checkLoss({ ordinal, diskId, isByWord }: RiskyAction & { type: 'ReplaceDisk' }): void {
     const disk = this.#nodes.disks.get(ordinal);
     if (diskId === null ? disk?.isMember !== true : isByWord) return;
@@ -626,7 +626,7 @@ export class ModelCluster {
     return isOne && ready.length < (this.#statefulSet?.replicas ?? 0);
   }
 
-  /** Ready, of this generation: scripts go on. */
+  /** Ready, of this generation: scripts continue. */
   #checkReady({ conditions }: Plan): void {
     const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
     const old = [...this.#pods.values()].find(({ image }) => image !== this.spec.image);

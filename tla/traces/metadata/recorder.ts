@@ -19,7 +19,7 @@ export class Recorder implements Checker {
   readonly #states = new Map<ServerId, ServerState>();
   /** For each element of the specification's disk queue, the id of the write that it is part of. */
   readonly #queues = new Map<ServerId, number[]>();
-  /** Steps that only send. The specification's network repeats messages by itself. */
+  /** Steps that only send. The specification's network repeats messages automatically. */
   readonly #sent = new Set<string>();
   readonly #readsByTerm = new Map<number, TermReads>();
   #readCount = 0;
