@@ -9,6 +9,7 @@ import { Empty, Header, Loaded, Notice, Tabs } from '../ui/layout.tsx';
 import { Filter, Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
 import { HeaviestClients } from './heaviestClients.tsx';
+import { MissingNodes } from './missingNodes.tsx';
 
 type Client = Clients['clients'][number];
 
@@ -48,15 +49,7 @@ function ConnectedClients(): ReactNode {
     <Loaded resource={useResource<Clients>(withQuery('/clients', { search: filter?.trim() }))}>
       {({ clients, isTruncated, missingNodes }) => (
         <>
-          {missingNodes.map(({ nodeId, reason }) => (
-            <Notice
-              key={nodeId}
-              tone="warning"
-              title={`The clients of node ${nodeId} are missing:`}
-            >
-              {reason}.
-            </Notice>
-          ))}
+          <MissingNodes nodes={missingNodes} />
           {isTruncated && (
             <Notice tone="info" title="There are more clients.">
               Narrow the list with the filter.

@@ -3,8 +3,9 @@ import type { ReactNode } from 'react';
 import type { HeaviestClients as Heaviest } from '../../protocol/http/clients.ts';
 import { byteRate, rate } from '../lib/format.ts';
 import { useResource } from '../lib/useResource.ts';
-import { Empty, Loaded, Notice } from '../ui/layout.tsx';
+import { Empty, Loaded } from '../ui/layout.tsx';
 import { Table } from '../ui/table.tsx';
+import { MissingNodes } from './missingNodes.tsx';
 
 /** One row for each client and node. */
 export function HeaviestClients(): ReactNode {
@@ -12,15 +13,7 @@ export function HeaviestClients(): ReactNode {
     <Loaded resource={useResource<Heaviest>('/clients/top')}>
       {({ clients, missingNodes }) => (
         <>
-          {missingNodes.map(({ nodeId, reason }) => (
-            <Notice
-              key={nodeId}
-              tone="warning"
-              title={`The clients of node ${nodeId} are missing:`}
-            >
-              {reason}.
-            </Notice>
-          ))}
+          <MissingNodes nodes={missingNodes} />
           <Table
             rows={clients}
             keyOf={(each) => JSON.stringify([each.nodeId, each.user, each.clientId, each.address])}

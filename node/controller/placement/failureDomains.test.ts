@@ -27,6 +27,7 @@ import { Planner } from './planner.ts';
 import { nextCopies } from './replicationPlan.ts';
 import { SURVEY_COUNT_MAX, SpreadSurvey, Topology } from './spreadSurvey.ts';
 import { Sweep } from '../sweep.ts';
+import { candidate } from '../testing/candidate.ts';
 
 const THREE = { replicas: 3, ackQuorum: 2 };
 const DOWN = { isHealthy: false };
@@ -34,20 +35,15 @@ const SEEDED = { seed: 1, numRuns: 150 };
 
 /** `a1 a1 b1`: nodes 1 and 2 on host 1 of zone a, node 3 in zone b. `differs` is by node id. */
 function nodesIn(layout: string, differs: Record<number, Partial<Candidate>> = {}): Candidate[] {
-  return layout.split(' ').map((where, at) => ({
-    place: place(at + 1),
-    zone: where.charAt(0),
-    host: where.charAt(1),
-    bootEpoch: 1,
-    isHealthy: true,
-    diskRank: 0,
-    isDraining: false,
-    isLeaving: false,
-    copyCount: 0,
-    ledCount: 0,
-    preferredCount: 0,
-    ...differs[at + 1],
-  }));
+  return layout.split(' ').map((where, at) =>
+    candidate(at + 1, {
+      place: place(at + 1),
+      zone: where.charAt(0),
+      host: where.charAt(1),
+      bootEpoch: 1,
+      ...differs[at + 1],
+    }),
+  );
 }
 
 /** Six nodes, with sealed segments and an open one on nodes 1, 2 and 3. */

@@ -10,23 +10,7 @@ import {
   withoutLeaving,
 } from './placement.ts';
 import type { Candidate, DiskRank, Placement, Predecessor } from './placement.ts';
-
-function candidate(id: number, rest: Partial<Candidate> = {}): Candidate {
-  return {
-    place: { nodeId: nodeId(id), diskId: `disk-${id}` },
-    bootEpoch: id,
-    zone: '',
-    host: `host-${id}`,
-    isHealthy: true,
-    diskRank: 0,
-    isDraining: false,
-    isLeaving: false,
-    copyCount: 0,
-    ledCount: 0,
-    preferredCount: 0,
-    ...rest,
-  };
-}
+import { candidate } from '../testing/candidate.ts';
 
 const THREE = { replicas: 3, ackQuorum: 2 };
 const avoid = (id: number): Predecessor => ({ leader: nodeId(id), isAvoided: true, order: [] });
