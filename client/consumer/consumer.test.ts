@@ -384,7 +384,7 @@ describe('what cannot be read', () => {
     await consumerOf(cluster, { from: { ...from, offset: 3 }, until: 'latest' });
   });
 
-  /** Spoils the length of a record; with `fixesCrc` the checksum is right, as of a faulty producer. */
+  /** Corrupts a record's length. With `fixesCrc` the checksum matches, as from a bad producer. */
   function spoil(cluster: FakeCluster, batch: number, fixesCrc: boolean): void {
     const { bytes } = cluster.log('t').batches[batch] as { bytes: Uint8Array };
     const last = bytes.length - RECORD_BYTES;
