@@ -102,6 +102,11 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
     verifyToken,
   });
   await node.listen();
+  // The caller reports a start that fails.
+  node.registered.then(
+    () => logger.stopBlocking(),
+    () => undefined,
+  );
   return node;
 }
 

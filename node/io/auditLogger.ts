@@ -6,5 +6,7 @@ import { ConsoleLogger } from './consoleLogger.ts';
 /** @throws {WalrusError} INVALID_CONFIG when the file for the audit log cannot be opened. */
 export function auditLoggerOf({ auditFile, nodeId: id }: NodeSettings, logger: Logger): Logger {
   if (auditFile === '') return logger;
-  return new ConsoleLogger({ level: 'info', file: auditFile, fields: { nodeId: id } });
+  const audit = new ConsoleLogger({ level: 'info', file: auditFile, fields: { nodeId: id } });
+  audit.stopBlocking();
+  return audit;
 }

@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import process from 'node:process';
 import { WalrusError, messageOf } from '../../base/errors.ts';
 import type { LogFields, LogLevel, Logger } from '../../base/system/log.ts';
+import { BackgroundLines, lossNotice } from './backgroundLines.ts';
 
 const SEVERITY: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3 };
 
@@ -20,17 +21,28 @@ export interface ConsoleLoggerOptions {
   readonly write?: (line: string) => void;
 }
 
-/** Writes log lines synchronously, so that the last lines of a dying process are not lost. */
+/** Writes synchronously at first, because a start can keep the event loop busy for long. */
 export class ConsoleLogger implements Logger {
   readonly #least: number;
   readonly #fields: LogFields;
-  readonly #write: (line: string) => void;
+  readonly #fd: number;
+  #isBlocking = true;
+  #write: (line: string) => void;
 
   /** @throws {WalrusError} INVALID_CONFIG when the log file cannot be opened. */
   constructor(options: ConsoleLoggerOptions) {
     this.#least = SEVERITY[options.level];
     this.#fields = options.fields ?? {};
-    this.#write = options.write ?? lineWriter(openTarget(options.file ?? ''));
+    this.#fd = openTarget(options.file ?? '');
+    this.#write = options.write ?? lineWriter(this.#fd);
+  }
+
+  /** From now on, no line waits for a disk. Pipes and terminals are still written directly. */
+  stopBlocking(): void {
+    if (!this.#isBlocking || !fs.fstatSync(this.#fd).isFile()) return;
+    this.#isBlocking = false;
+    const lines = new BackgroundLines(this.#fd);
+    this.#write = (line) => lines.write(line);
   }
 
   log(level: LogLevel, message: string, fields: LogFields = {}): void {
@@ -64,10 +76,8 @@ export function lineWriter(
 ): (line: string) => void {
   let lost = 0;
   return (line) => {
-    const text =
-      lost === 0 ? line : `${JSON.stringify({ level: 'warn', linesLost: lost })}\n${line}`;
     try {
-      writeSync(fd, text);
+      writeSync(fd, lossNotice(lost) + line);
       lost = 0;
     } catch {
       lost += 1;
