@@ -93,9 +93,6 @@ export interface Disk {
   lock(path: string): DiskLock;
   /** Free bytes of the file system below. */
   freeBytes(): number;
-  /**
-   * How many bytes this process has read from devices, because the page cache did not have them.
-   * Absent, or always 0, where that is not known.
-   */
-  readonly deviceReadBytes?: (() => number) | undefined;
+  /** Whether all of it is in memory, so that no read can wait for a device. */
+  readonly isCached?: boolean | undefined;
 }

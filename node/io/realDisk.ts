@@ -19,23 +19,11 @@ import { diskError, guarded } from './diskErrors.ts';
 import { errnoOf } from './errno.ts';
 import { lockFile } from './fileLock.ts';
 
+const { O_CREAT, O_EXCL, O_NOATIME, O_RDONLY, O_RDWR } = fs.constants;
+
+const FILE_MODE = 0o640;
 /** The largest pwrite that Linux does in one call (MAX_RW_COUNT, with 4 KiB pages). */
 const MAX_IO_BYTES = 0x7ffff000;
-/** The unit in which Linux counts the reads of a process (`ru_inblock`). */
-const SECTOR_BYTES = 512;
-
-/** The count sums up all threads, which takes about as long as a read from the page cache. */
-const READ_COUNT_AGE_MS_MAX = 10;
-
-const readCount = { bytes: 0, atMs: -Infinity };
-
-function deviceReadBytes(): number {
-  if (performance.now() - readCount.atMs >= READ_COUNT_AGE_MS_MAX) {
-    readCount.bytes = SECTOR_BYTES * process.resourceUsage().fsRead;
-    readCount.atMs = performance.now();
-  }
-  return readCount.bytes;
-}
 
 export class RealFile implements DiskFile {
   readonly #path: string;
@@ -185,7 +173,6 @@ export class RealFile implements DiskFile {
 
 /** The file system below a data directory. */
 export class RealDisk implements Disk {
-  readonly deviceReadBytes = deviceReadBytes;
   readonly #root: string;
   /** Files are opened for reading only: for the source of an OverlayDisk. */
   readonly #isReadOnly: boolean;
@@ -237,18 +224,18 @@ export class RealDisk implements Disk {
   }
 
   create(relative: string): DiskFile {
-    return this.#openWith(relative, 'wx+', 'create');
+    return this.#openWith(relative, O_RDWR | O_CREAT | O_EXCL, 'create');
   }
 
   open(relative: string): DiskFile {
-    return this.#openWith(relative, this.#isReadOnly ? 'r' : 'r+', 'open');
+    return this.#openWith(relative, this.#isReadOnly ? O_RDONLY : O_RDWR, 'open');
   }
 
-  #openWith(relative: string, flags: string, verb: string): DiskFile {
+  #openWith(relative: string, flags: number, verb: string): DiskFile {
     const full = this.#resolve(relative);
     return new RealFile(
       full,
-      guarded(verb, full, () => fs.openSync(full, flags, 0o640)),
+      guarded(verb, full, () => openWithoutAccessTime(full, flags)),
     );
   }
 
@@ -290,6 +277,16 @@ export class RealDisk implements Disk {
       `A path stays below the data directory: ${relative}`,
     );
     return full;
+  }
+}
+
+/** Even a cached read updates the access time, which can wait for the file system's journal. */
+function openWithoutAccessTime(full: string, flags: number): number {
+  try {
+    return fs.openSync(full, process.platform === 'linux' ? flags | O_NOATIME : flags, FILE_MODE);
+  } catch (error) {
+    if (errnoOf(error) !== 'EPERM') throw error;
+    return fs.openSync(full, flags, FILE_MODE); // only a file's owner may use that flag
   }
 }
 

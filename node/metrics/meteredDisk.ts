@@ -24,7 +24,7 @@ export function meteredDisk(disk: QueuedDisk, metrics: DiskMetrics): QueuedDisk 
     lock: (path) => disk.lock(path),
     freeBytes: () => disk.freeBytes(),
     openQueue: (clock) => meteredQueue(disk.openQueue(clock), metrics),
-    deviceReadBytes: disk.deviceReadBytes,
+    isCached: disk.isCached,
   };
 }
 

@@ -30,13 +30,14 @@ export class ProducerFolds {
 
   /**
    * The encoded state of everything below `end`, a batch boundary of the replica.
+   * @param base - The replica's producer snapshot.
    * @throws {WalrusError} As Replica.read; REPLICA_UNKNOWN when no batch ends there.
    */
-  at(replica: Replica, end: Offset): Promise<Uint8Array> {
+  at(replica: Replica, base: Uint8Array, end: Offset): Promise<Uint8Array> {
     const { segmentId } = replica;
     const found = this.#folds.get(segmentId);
     if (found?.end === end) return found.snapshot;
-    const fold: Fold = { end, snapshot: this.#fold(replica, end) };
+    const fold: Fold = { end, snapshot: this.#fold(replica, base, end) };
     fold.snapshot.catch(() => {
       if (this.#folds.get(segmentId) === fold) this.#folds.delete(segmentId);
     });
@@ -54,8 +55,8 @@ export class ProducerFolds {
     this.#folds.delete(segmentId);
   }
 
-  async #fold(replica: Replica, end: Offset): Promise<Uint8Array> {
-    const producers = ProducerStates.decode(replica.producerSnapshot);
+  async #fold(replica: Replica, base: Uint8Array, end: Offset): Promise<Uint8Array> {
+    const producers = ProducerStates.decode(base);
     for (let at = replica.baseOffset; at < end;) {
       const { bytes, nextOffset } = await replica.deviceReads.run(() =>
         replica.read(at, end, FOLD_SLICE_BYTES),

@@ -145,7 +145,7 @@ describe('ReplicaHost.producersAt()', () => {
       host.producersAt(segment, offset(COUNT)),
       host.producersAt(segment, offset(COUNT)),
     ];
-    await Promise.resolve();
+    await new Promise((resolve) => setImmediate(resolve));
     expect(reads).toHaveLength(1);
     while (world.clock.step()) await new Promise((resolve) => setImmediate(resolve));
     const [one, two] = await Promise.all(asked);

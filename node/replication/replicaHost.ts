@@ -267,7 +267,7 @@ export class ReplicaHost {
     // The replica was created by a fence, which did not know the earlier producers. Their state
     // comes with the records (ADR 0111).
     const { replica } = hosted;
-    const isKnown = producerSnapshot.length === 0 || replica.producerSnapshot.length > 0;
+    const isKnown = producerSnapshot.length === 0 || replica.hasProducerSnapshot;
     if (!isKnown && replica.damage === null) {
       const producers = ProducerStates.decode(producerSnapshot);
       replica.learnProducers(producerSnapshot);
@@ -354,11 +354,12 @@ export class ReplicaHost {
     }
     const { replica } = hosted;
     if (hosted.producers !== null && replica.tail === end) return hosted.producers.encode(level);
-    if (replica.producerSnapshot.length === 0 || replica.damage !== null) {
+    const snapshot = await this.deviceReads.run(() => replica.producerSnapshot);
+    if (snapshot.length === 0 || replica.damage !== null) {
       throw askAnother(`does not know the producers of segment ${segment.segmentId}`);
     }
-    if (isRewritten(segment)) return replica.producerSnapshot; // it is that of the end (A1)
-    const producers = ProducerStates.decode(await this.#folds.at(replica, end));
+    if (isRewritten(segment)) return snapshot; // it is that of the end (A1)
+    const producers = ProducerStates.decode(await this.#folds.at(replica, snapshot, end));
     if (replica.tail === end) hosted.producers ??= producers;
     return producers.encode(level);
   }

@@ -286,7 +286,9 @@ export class Replicator {
     follower.awaitsDisk = true;
     void done.then(() => {
       follower.awaitsDisk = false;
-      if (!this.#isStopped) this.#pump(follower);
+      if (this.#isStopped) return;
+      if (follower.isOpened) this.#pump(follower);
+      else this.#sendOpen(follower);
     });
   }
 
@@ -318,11 +320,17 @@ export class Replicator {
   }
 
   #sendOpen(follower: Follower): void {
+    const { replica } = this.#options;
+    const producerSnapshot = replica.deviceReads.attempt(() => replica.producerSnapshot);
+    if (producerSnapshot instanceof Loading) {
+      this.#continueAfter(producerSnapshot, follower);
+      return;
+    }
     this.#options.sendOpen(follower.place, {
       segmentId: this.#options.segment.segmentId,
       token: this.#options.segment.token,
       diskId: follower.place.diskId,
-      producerSnapshot: this.#options.replica.producerSnapshot,
+      producerSnapshot,
     });
   }
 }

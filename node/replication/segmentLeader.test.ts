@@ -349,7 +349,19 @@ describe('the end', () => {
     replica.sync();
     ack(2);
     expect(isDrained).toBe(true);
-    expect(leader.freeze()).toEqual({ tail: 102, digest: (102).toString(16).padStart(16, '0') });
+    expect(await leader.freeze()).toEqual({
+      tail: 102,
+      digest: (102).toString(16).padStart(16, '0'),
+    });
+  });
+
+  test('a leader that ends while it reads its digest proposes nothing', async () => {
+    await openMembers();
+    leader.beginClose(() => undefined);
+    const end = leader.freeze();
+    expect(leader.state).toBe('Frozen');
+    leader.end(null, false);
+    await expect(end).rejects.toMatchObject({ code: 'SEGMENT_SEALED' });
   });
 
   test('takes no batch more when it is as long as a segment can be', () => {
@@ -363,7 +375,7 @@ describe('the end', () => {
     append();
     append();
     leader.beginClose(() => undefined);
-    expect(leader.freeze().tail).toBe(BASE);
+    expect((await leader.freeze()).tail).toBe(BASE);
     replica.sync();
     ack(2);
     expect(answers).toEqual([]);
@@ -382,7 +394,7 @@ describe('the end', () => {
     let isDrained = false;
     leader.beginClose(() => (isDrained = true));
     expect([isDrained, answers]).toEqual([false, [100]]); // it waits for the third, as long as its owner does
-    expect(leader.freeze().tail).toBe(106);
+    expect((await leader.freeze()).tail).toBe(106);
     ack(3, { tail: offset(104) });
     leader.end(offset(106), false);
     expect(answers).toEqual([100, 102, 'TIMED_OUT']);

@@ -371,14 +371,17 @@ export class SegmentLeader {
   /**
    * Stops the acknowledgements and returns the end to propose. Records beyond it stay undecided.
    */
-  freeze(): ReplicaTail {
+  async freeze(): Promise<ReplicaTail> {
     assert(
       this.#state === 'Closing' || this.#state === 'Frozen',
       'A leader freezes while it closes',
     );
     this.#state = 'Frozen';
     this.#onDrained = null;
-    const digest = this.#replica.digestAt(this.#highWatermark);
+    const digest = await this.#replica.deviceReads.run(() => {
+      if (this.#state !== 'Ended') return this.#replica.digestAt(this.#highWatermark);
+      throw new WalrusError('SEGMENT_SEALED', `Segment ${this.segment.segmentId} has ended`);
+    });
     assert(digest !== null, 'The high watermark is a batch boundary of the leader');
     return { tail: this.#highWatermark, digest };
   }

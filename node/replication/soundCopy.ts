@@ -6,6 +6,7 @@ import type { Clock } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { MIB } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
+import { Loading } from '../storage/deviceReads.ts';
 import type { Replica, ReplicaTail } from '../storage/types.ts';
 
 /** Bytes that are read in one turn of the event loop. */
@@ -25,13 +26,13 @@ export function readSound(
   let lowest = Infinity;
   const step = (from: Offset): void => {
     try {
-      const sound = replica.soundTail();
-      if (from >= sound.tail) {
-        done(null, sound);
-        return;
-      }
-      const { nextOffset } = replica.read(from, sound.tail, SLICE_BYTES);
-      clock.defer(() => step(nextOffset));
+      const piece = replica.deviceReads.attempt(() => {
+        const sound = replica.soundTail();
+        return from >= sound.tail ? sound : replica.read(from, sound.tail, SLICE_BYTES);
+      });
+      if (piece instanceof Loading) void piece.done.then(() => step(from));
+      else if ('nextOffset' in piece) clock.defer(() => step(piece.nextOffset));
+      else done(null, piece);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       const at = Number(error.details['offset'] ?? Infinity);

@@ -28,32 +28,35 @@ const READ_BYTES_MAX = 4 * 1024 * 1024;
 /** Registers the handlers. */
 export function serveReplicas(rpc: PeerRpc, host: ReplicaHost, metadata: MetadataService): void {
   const service = new ReplicaService(host, metadata);
+  const { deviceReads } = host;
   rpc.handle(FENCE_SEGMENT, (request) => service.fence(request));
   rpc.handle(COPY_SEGMENT, (request) => service.copy(request));
-  rpc.handle(READ_SEGMENT, (request, _from, buffers) =>
-    host.deviceReads.run(() => {
-      const segment = service.segmentFor(request);
-      const maxBytes = Math.min(request.maxBytes, READ_BYTES_MAX);
-      const { bytes, nextOffset } = host.read(segment, request.from, {
-        maxBytes,
-        limit: request.limit,
-        buffers,
-      });
-      const producerSnapshot = snapshotFor(host.replica(segment.segmentId), request.from);
-      return { nextOffset, producerSnapshot, batches: bytes };
-    }),
-  );
+  rpc.handle(READ_SEGMENT, async (request, _from, buffers) => {
+    const { segmentId, from, limit } = request;
+    const maxBytes = Math.min(request.maxBytes, READ_BYTES_MAX);
+    const producerSnapshot = await deviceReads.run(() =>
+      snapshotFor(host.replica(segmentId), from),
+    );
+    const { bytes, nextOffset } = await deviceReads.run(() =>
+      host.read(service.segmentFor(request), from, { maxBytes, limit, buffers }),
+    );
+    return { nextOffset, producerSnapshot, batches: bytes };
+  });
   rpc.handle(SEGMENT_SIZES, async ({ segmentIds }) => {
-    const sizes = segmentIds.slice(0, SEGMENT_SIZES_COUNT_MAX).flatMap((id) => service.sizeOf(id));
+    const lookups = segmentIds
+      .slice(0, SEGMENT_SIZES_COUNT_MAX)
+      .map((id) => deviceReads.run(() => service.sizeOf(id)));
+    const sizes = (await Promise.all(lookups)).flat();
     const withRecords = sizes.filter(({ sizeBytes }) => sizeBytes > 0);
     if (withRecords.length === sizes.length) return { sizes };
     // The size of an empty segment promises that its snapshot is durable (ADR 0203).
     const error = await new Promise((resolve) => host.flushCatalog(resolve));
     return { sizes: error === null ? sizes : withRecords };
   });
-  rpc.handle(COMMITTED_SIZES, ({ segmentIds }) => ({
-    sizes: segmentIds.flatMap((id) => service.committedSizeOf(id)),
-  }));
+  rpc.handle(COMMITTED_SIZES, async ({ segmentIds }) => {
+    const lookups = segmentIds.map((id) => deviceReads.run(() => service.committedSizeOf(id)));
+    return { sizes: (await Promise.all(lookups)).flat() };
+  });
 }
 
 /** A large producer snapshot comes only with the first piece of a segment. */
@@ -173,7 +176,9 @@ class ReplicaService {
       ? this.#host.copy(segmentId, request)
       : await this.#copyOnceNamed(request);
     await this.#flushed();
-    return { durableTail, digest: this.#host.replica(segmentId)?.digestAt(endOffset) ?? '' };
+    const replica = this.#host.replica(segmentId);
+    const digest = await this.#host.deviceReads.run(() => replica?.digestAt(endOffset));
+    return { durableTail, digest: digest ?? '' };
   }
 
   /**

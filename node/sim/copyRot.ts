@@ -54,7 +54,7 @@ export function batchSpots({ disk, parts }: Machine, segmentId: SegmentId): Batc
   let proven = 0;
   for (let at = replica.baseOffset as number; at < replica.tail;) {
     const { address } = log.settle(cursor);
-    const frame = log.peek(cursor);
+    const frame = disk.inBackground(() => log.peek(cursor));
     const [staged] = log.stagedRuns;
     const isStaged =
       staged?.blockIndex === cursor.blockIndex && staged.address <= address + cursor.position;

@@ -15,6 +15,7 @@ import { GIB } from '../../base/units.ts';
 import { failed, SimDiskFile } from './simDiskFile.ts';
 import { SimDiskQueue } from './simDiskQueue.ts';
 import { SimFile, type CrashFaults } from './simFile.ts';
+import { SimPageCache } from './simPageCache.ts';
 
 /** The possible faults. Probabilities are 0..1, times in virtual milliseconds. */
 export interface SimDiskFaults extends CrashFaults {
@@ -61,7 +62,7 @@ export interface SimDiskOptions {
   readonly faults?: Partial<SimDiskFaults>;
   /** Called with the bytes of every write. They are only valid during the call. */
   readonly observe?: (bytes: Uint8Array) => void;
-  /** It reports every read as one from the device. */
+  /** Only what a process has written or loaded is cached; otherwise, everything is. */
   readonly isCold?: boolean | undefined;
 }
 
@@ -87,7 +88,9 @@ export class SimDisk implements Disk {
   readonly observe: (bytes: Uint8Array) => void;
   /** Counts since the start, for tests and statistics. */
   readonly counts = { operations: 0, writes: 0, writtenBytes: 0, reads: 0, syncs: 0, crashes: 0 };
-  readonly deviceReadBytes: Disk['deviceReadBytes'];
+  /** For handles only; null if everything is cached. */
+  readonly pageCache: SimPageCache | null;
+  readonly isCached: boolean;
   readonly #random: Random;
   readonly #clock: Clock;
   #names = new Map<string, SimFile>();
@@ -106,13 +109,14 @@ export class SimDisk implements Disk {
   /** Commits that wait to begin; null unless writes hang. */
   #hangingWrites: (() => void)[] | null = null;
   #isInBackground = false;
-  /** Called for each write, sync or change of a name that would block the event loop. */
+  /** Called for each write, sync, change of a name or uncached read on the event loop. */
   onBlocking: () => void = () => undefined;
 
   constructor(options: SimDiskOptions) {
     this.#random = options.random;
     this.#clock = options.clock;
-    if (options.isCold === true) this.deviceReadBytes = () => this.counts.reads * GIB;
+    this.isCached = options.isCold !== true;
+    this.pageCache = this.isCached ? null : new SimPageCache();
     this.observe = options.observe ?? ((): void => undefined);
     this.faults = { ...CRASH_ONLY, ...options.faults };
   }
@@ -231,6 +235,7 @@ export class SimDisk implements Disk {
   kill(): void {
     this.#generation += 1;
     this.#locks.clear();
+    this.pageCache?.clear();
     if (this.#hanging !== null) this.#hanging.callbacks = [];
     this.#hangingWrites &&= [];
   }
@@ -381,7 +386,7 @@ export class SimDisk implements Disk {
     else begin();
   }
 
-  /** Runs the work of another thread. For queues and handles only. */
+  /** Runs work that is not the event loop's: that of another thread, or of a checker. */
   inBackground<Result>(work: () => Result): Result {
     this.#isInBackground = true;
     try {
@@ -399,13 +404,18 @@ export class SimDisk implements Disk {
     });
   }
 
+  /** Notes that the caller waits for the device. For handles only. */
+  waitForDevice(): void {
+    if (!this.#isInBackground) this.onBlocking();
+  }
+
   #handle(path: string, file: SimFile): DiskFile {
     const generation = this.#generation;
     return new SimDiskFile(this, path, file, () => generation === this.#generation);
   }
 
   #operate(): void {
-    if (!this.#isInBackground) this.onBlocking();
+    this.waitForDevice();
     if (this.counts.operations >= this.#lastOperation)
       throw failed('The disk has failed (simulated)');
     this.counts.operations += 1;

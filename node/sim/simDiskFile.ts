@@ -6,10 +6,13 @@ import { wholePagesBytes } from '../../base/system/disk.ts';
 import type { DiskFile } from '../../base/system/disk.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { SimFile } from './simFile.ts';
+import type { SimPageCache } from './simPageCache.ts';
 
 /** What a handle needs from its disk. Everything except for the counts is as in SimDisk. */
 interface DiskFates {
   readonly counts: { reads: number };
+  readonly pageCache: SimPageCache | null;
+  waitForDevice(): void;
   observe(bytes: Uint8Array): void;
   drawWrite(growth: number, length: number): number;
   afterSync(path: string, callback: () => void): void;
@@ -43,6 +46,7 @@ export class SimDiskFile implements DiskFile {
 
   write(bytes: Uint8Array, position: number): void {
     this.#write(bytes, position);
+    this.#disk.pageCache?.add(this.#file, position, bytes.length);
   }
 
   #write(bytes: Uint8Array, position: number): void {
@@ -67,15 +71,19 @@ export class SimDiskFile implements DiskFile {
   read(into: Uint8Array, position: number): number {
     this.#check();
     this.#disk.counts.reads += 1;
-    return this.#file.read(into, position);
+    const count = this.#file.read(into, position);
+    if (this.#disk.pageCache?.has(this.#file, position, count) === false)
+      this.#disk.waitForDevice();
+    return count;
   }
 
   readAsync(into: Uint8Array, position: number): Promise<number> {
     this.#check();
     this.#disk.counts.reads += 1;
-    return new Promise<void>((resolve) => this.#disk.later(0, resolve)).then(() =>
-      this.#file.read(into, position),
-    );
+    return new Promise<void>((resolve) => this.#disk.later(0, resolve)).then(() => {
+      this.#disk.pageCache?.add(this.#file, position, into.length);
+      return this.#file.read(into, position);
+    });
   }
 
   sync(): void {

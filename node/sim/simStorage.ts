@@ -7,7 +7,7 @@ import type { StreamRules } from '../storage/streamWriter.ts';
 export interface SimStorage extends Pick<WalrusNodeOptions, 'journal' | 'directWrites'> {
   /** What producers add to each batch, as the key of its first record. */
   readonly paddingBytes: number;
-  /** Every read seems to go to the device, so that old records are loaded first. */
+  /** Reads can wait for the device, so old records have to be loaded first. */
   readonly isCold?: boolean;
 }
 

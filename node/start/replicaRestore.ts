@@ -186,7 +186,7 @@ class ReplicaRestore {
     const isNamed = segment !== null && placesOf(segment).some((p) => p.diskId === self.diskId);
     if (segment !== null && isUnsealed(segment) && !isNamed) return;
     if (!isNamed) host.delete(replica.segmentId);
-    else if (replica.producerSnapshot.length === 0 && isOnlyReplica(segment, self.diskId)) {
+    else if (!replica.hasProducerSnapshot && isOnlyReplica(segment, self.diskId)) {
       // The partition's next leader may have to start from it (ADR 0111).
       replica.learnProducers(new ProducerStates().encode());
     }

@@ -20,6 +20,7 @@ import {
   CHUNK_BYTES,
   STORAGE_DIRECTORY,
 } from './geometry.ts';
+import { UnreadablePages } from './unreadablePages.ts';
 
 interface Arena {
   readonly number: number;
@@ -47,6 +48,11 @@ const NOT_LET: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'EMFILE', 'ENFI
 export class ArenaSet {
   /** Null while the disk is being opened. */
   addTask: ((task: CommitTask) => void) | null = null;
+  /** Called before each blocking read. It throws if that might wait for the device. */
+  beforeRead: (address: number, end: number) => void = () => undefined;
+  /** How much has been written into the page cache. */
+  cachedWriteBytes = 0;
+  readonly unreadable = new UnreadablePages();
   readonly #disk: Disk;
   readonly #space: FreeSpace;
   readonly #arenas = new Map<number, Arena>();
@@ -232,7 +238,10 @@ export class ArenaSet {
       mayLackSpace: true,
       elapsedMs: 0,
     };
-    arena.sizeBytes = Math.max(arena.sizeBytes, position + bytesOfWrite(write));
+    const sizeBytes = bytesOfWrite(write);
+    arena.sizeBytes = Math.max(arena.sizeBytes, position + sizeBytes);
+    if (!isDirect) this.cachedWriteBytes += sizeBytes;
+    this.unreadable.forget(address, address + sizeBytes);
     if (arena.file) this.#space.noteWritten(path);
     return write;
   }
@@ -261,6 +270,8 @@ export class ArenaSet {
         storedEnd = Math.min(storedEnd, staged.address);
     }
     if (storedEnd > address) {
+      this.beforeRead(address, storedEnd);
+      this.unreadable.check(address, storedEnd);
       const stored = into.subarray(0, storedEnd - address);
       stored.fill(0, this.#arenaOf(address).file?.read(stored, address % ARENA_BYTES) ?? 0);
     }
@@ -276,8 +287,15 @@ export class ArenaSet {
   }
 
   /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */
-  async readAside(into: Uint8Array, address: number): Promise<void> {
-    await this.#arenas.get(arenaOf(address))?.file?.readAsync(into, address % ARENA_BYTES);
+  async readAside(into: Uint8Array, address: number): Promise<WalrusError | null> {
+    try {
+      await this.#arenas.get(arenaOf(address))?.file?.readAsync(into, address % ARENA_BYTES);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      return error;
+    }
+    this.unreadable.forget(address, address + into.length);
+    return null;
   }
 
   /** Measures the free space and all arenas, blocking. */

@@ -12,7 +12,7 @@ const PAGE_BYTES = 4 * KIB;
 const BATCH_COUNT = 240;
 
 /** A log of 24 MB on a disk whose page cache is empty after a start. */
-function coldLog(options: { readonly isCached?: boolean; readonly failsAside?: boolean } = {}) {
+function coldLog() {
   const world = new StorageWorld();
   const written = world.create(1);
   for (let at = 0; at < BATCH_COUNT; at += 1) {
@@ -21,6 +21,8 @@ function coldLog(options: { readonly isCached?: boolean; readonly failsAside?: b
   world.clock.run();
   const cached = new Set<number>();
   const missed = { blocking: 0, aside: 0 };
+  /** Reads that cover this position fail. */
+  const sector = { position: -1 };
   const touch = (kind: keyof typeof missed, position: number, length: number): void => {
     for (let page = Math.floor(position / PAGE_BYTES); page * PAGE_BYTES < position + length;) {
       if (!cached.has(page)) missed[kind] += PAGE_BYTES;
@@ -37,7 +39,8 @@ function coldLog(options: { readonly isCached?: boolean; readonly failsAside?: b
     };
     file.readAsync = async (into, position) => {
       await Promise.resolve();
-      if (options.failsAside === true) throw new WalrusError('DISK_FAILED', 'Cannot read');
+      if (position <= sector.position && sector.position < position + into.length)
+        throw new WalrusError('DISK_FAILED', 'Cannot read');
       touch('aside', position, into.length);
       return into.length;
     };
@@ -45,7 +48,7 @@ function coldLog(options: { readonly isCached?: boolean; readonly failsAside?: b
   };
   Object.assign(world.disk, {
     open: (path: string) => (path.includes('arena') ? watched(open(path)) : open(path)),
-    deviceReadBytes: () => (options.isCached === true ? 0 : missed.blocking + missed.aside),
+    isCached: false,
   });
   const engine = world.crash();
   cached.clear();
@@ -58,7 +61,7 @@ function coldLog(options: { readonly isCached?: boolean; readonly failsAside?: b
   const readAll = async (from: number): Promise<void> => {
     for (let at = from; at < BATCH_COUNT;) at = await read(at);
   };
-  return { world, engine, missed, read, readNow, readAll };
+  return { world, engine, cached, sector, missed, read, readNow, readAll };
 }
 
 test('no read of a cold log waits for the device on the event loop', async () => {
@@ -97,10 +100,54 @@ test('with a full queue, a reader at the tail does not wait, and another one get
   expect(await read(235)).toBe(BATCH_COUNT);
 });
 
-test('a failed load is left to the real read', async () => {
-  const { missed, readAll } = coldLog({ failsAside: true });
-  await readAll(0);
-  expect(missed.blocking).toBeGreaterThan(22 * MIB);
+test('only the thread pool tries a bad sector, and only the reads that cover it fail', async () => {
+  const { world, sector, missed, read, readAll } = coldLog();
+  sector.position = world.log(1).record.blocks.at(-2)!.address + 2 * MIB;
+  await expect(readAll(0)).rejects.toThrow(/is damaged.*Cannot read/);
+  expect(await read(0)).toBe(10);
+  expect(await read(BATCH_COUNT - 1)).toBe(BATCH_COUNT);
+  expect(missed.blocking).toBe(0);
+});
+
+test('a scrub and a duplicate append leave the event loop too', async () => {
+  const { world, engine, missed } = coldLog();
+  expect(world.replica(1).append(makeBatch(7, { bytes: 100_000 }), LEADER)).toBe(8);
+  const piece = await engine.deviceReads.run(() => world.replica(1).scrub(offset(150), MIB));
+  expect([piece.nextOffset, missed.blocking]).toEqual([160, 0]);
+});
+
+test('a new record behind old ones is loaded ahead of a replay', async () => {
+  const { world, engine, cached, missed, read, readNow } = coldLog();
+  const slow = world.create(2);
+  for (const at of [0, 1]) {
+    world.clock.advance(60_000);
+    slow.append(makeBatch(at, { bytes: 5000 }), LEADER);
+    world.clock.advance(100);
+  }
+  await read(0);
+  cached.clear();
+  for (let from = 40; from < BATCH_COUNT; from += 10)
+    engine.deviceReads.attempt(() => readNow(from));
+  const before = missed.aside;
+  const { nextOffset } = await engine.deviceReads.run(() => slow.read(offset(1), offset(2), MIB));
+  expect([nextOffset, missed.blocking]).toEqual([2, 0]);
+  expect(missed.aside - before).toBeLessThan(12 * MIB);
+});
+
+test('a large producer snapshot is read by the disk thread, which finds its damage', async () => {
+  const { world, engine } = coldLog();
+  for (const id of [2, 3, 4]) world.create(id).learnProducers(new Uint8Array(MIB).fill(id));
+  world.clock.run();
+  world.disk.rot('storage/producers-3', 100);
+  const firstByteOf = async (id: number): Promise<number | undefined> => {
+    const { reads } = world.disk.counts;
+    const snapshot = engine.deviceReads.run(() => world.replica(id).producerSnapshot);
+    expect(world.disk.counts.reads).toBe(reads);
+    world.clock.run();
+    return (await snapshot)[0];
+  };
+  expect([await firstByteOf(2), await firstByteOf(3)]).toEqual([2, undefined]);
+  expect([2, 3].map((id) => world.replica(id).hasProducerSnapshot)).toEqual([true, false]);
 });
 
 test('a closed engine loads nothing more, and resumes no reader', async () => {
@@ -117,24 +164,26 @@ test('a closed engine loads nothing more, and resumes no reader', async () => {
   loads.mockRestore();
 });
 
-test.each(['a pause', 'a commit that hangs'])(
-  'loads end once the page cache has served them all, until %s',
-  async (cause) => {
-    const { world, engine, readNow, readAll } = coldLog({ isCached: true });
-    const isLoading = (from: number): boolean =>
-      engine.deviceReads.attempt(() => readNow(from)) instanceof Loading;
-    for (let pass = 0; pass < 3; pass += 1) {
-      await readAll(0);
-      // Until the loader has forgotten the rest of the log.
-      for (let second = 0; second < 25; second += 1) {
-        world.clock.advance(1000);
-        await engine.deviceReads.run(() => readNow(0));
-      }
+test.each(['time', 'traffic', 'a commit that hangs'])(
+  'a record that was just written needs no load, but it does after %s',
+  (cause) => {
+    const { world, engine } = coldLog();
+    const writes = jest.spyOn(ArenaSet.prototype, 'writeOf');
+    const replica = world.create(2);
+    replica.append(makeBatch(0), LEADER);
+    world.clock.advance(100);
+    const arenas = writes.mock.contexts[0] as ArenaSet;
+    writes.mockRestore();
+    const read = () => engine.deviceReads.attempt(() => replica.read(offset(0), offset(1), MIB));
+    expect(read()).toMatchObject({ nextOffset: 1 });
+    if (cause === 'time') world.clock.advance(10_000);
+    else if (cause === 'traffic')
+      arenas.writeOf(Array<Uint8Array>(256).fill(new Uint8Array(MIB)), 0);
+    else {
+      world.disk.hangWrites();
+      world.create(3);
+      world.clock.advance(300);
     }
-    expect(isLoading(100)).toBe(false);
-    world.disk.hangWrites();
-    if (cause !== 'a pause') world.create(2);
-    world.clock.advance(cause === 'a pause' ? 30_000 : 300);
-    expect(isLoading(150)).toBe(true);
+    expect(read()).toBeInstanceOf(Loading);
   },
 );

@@ -1,28 +1,24 @@
 /**
- * Keeps readers of old data from stalling the node (docs/adr/0345). Reads are blocking calls, which
- * is fastest for what the page cache has. Unless that has lately served all of them, a reader of
- * old data is interrupted before it might block, the thread pool loads what it needs, and the
- * reader starts over.
+ * Keeps readers from stalling the node (docs/adr/0345). Reads are blocking calls, so they may only
+ * touch pages that this process has just written or loaded. Any other read is interrupted, the
+ * thread pool loads what it needs, and it starts over.
  *
- * A load only fills the page cache. What it reads is dropped, and the real read finds any failure.
+ * A load only fills the page cache, so nothing has to stay valid meanwhile.
  */
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Disk } from '../../base/system/disk.ts';
-import { KIB, MIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
 import type { ByteRange } from './pageLoader.ts';
 
-/** The disk is cold again once this much has come from the device... */
-const MISSED_BYTES_MIN = 16 * KIB;
-/** ...or nobody has read old data for this long, or a commit has taken this long. */
-const WARM_IDLE_MS = 2000;
+/** While a commit takes this long, a page that was evicted early could block for as long. */
 const SUSPECT_COMMIT_MS = 200;
-/** It is warm once the page cache has served this much in a row: a load costs a copy. */
-const WARM_BYTES = 64 * MIB;
-/** A read needs block headers, an index, records and perhaps a large batch. Then it blocks. */
-const LOAD_COUNT_MAX = 6;
+/**
+ * A read needs up to six loads: block headers, an index, records, a large batch. Beyond this, the
+ * disk is so slow that the first ones expire before the last, and the read goes ahead.
+ */
+const LOAD_COUNT_MAX = 16;
 
 /** The result of a read that has to start over. */
 export class Loading {
@@ -37,24 +33,30 @@ export class Loading {
 /** Shared, because a stack trace would cost more than the read. */
 const INTERRUPTION = new Error('A read would wait for the device');
 
+/** Where a walk over frames begins, and where it is going: among recent writes, or before them. */
+export interface Walk {
+  readonly isStartRecent: boolean;
+  readonly isTargetRecent: boolean;
+}
+
 export class DeviceReads {
-  readonly #disk: Disk;
-  readonly #clock: Clock;
+  readonly #canWait: boolean;
   readonly #loader: PageLoader;
-  #isAttempting = false;
-  /** What the interrupted read needs. */
-  #needed: readonly ByteRange[] = [];
-  #deviceBytes: number;
   readonly #commits: { readonly ageMs: number };
-  #readMs = Number.NEGATIVE_INFINITY;
-  #loadedBytesAtMiss = 0;
+  #isAttempting = false;
+  #isOptional = false;
+  #isWalkCached = false;
+  #isWalkUrgent = false;
+  /** Resolves once the interrupted read has what it needs. */
+  #loaded: Promise<unknown> = Promise.resolve();
 
   constructor(disk: Disk, arenas: ArenaSet, clock: Clock, commits: { readonly ageMs: number }) {
+    this.#canWait = disk.isCached !== true;
     this.#commits = commits;
-    this.#disk = disk;
-    this.#clock = clock;
     this.#loader = new PageLoader(arenas, clock);
-    this.#deviceBytes = disk.deviceReadBytes?.() ?? 0;
+    arenas.beforeRead = (address, end) => {
+      if (this.isGuarded) this.require([{ address, end }]);
+    };
   }
 
   /**
@@ -65,12 +67,12 @@ export class DeviceReads {
   attempt<Result>(read: () => Result, isOptional = false): Result | Loading {
     assert(!this.#isAttempting, 'Attempts to read are not nested');
     this.#isAttempting = true;
+    this.#isOptional = isOptional;
     try {
       return read();
     } catch (error) {
       if (error !== INTERRUPTION) throw error;
-      const isSkipped = isOptional && this.#loader.isFull;
-      return new Loading(this.#loader.load(isSkipped ? [] : this.#needed));
+      return new Loading(this.#loaded);
     } finally {
       this.#isAttempting = false;
     }
@@ -86,35 +88,58 @@ export class DeviceReads {
     return read();
   }
 
-  /** Whether the present read can be interrupted, and should `require` what it reads. */
-  get isGuarded(): boolean {
-    const deviceBytes = this.#isAttempting ? this.#disk.deviceReadBytes?.() : undefined;
-    if (deviceBytes === undefined) return false;
-    const nowMs = this.#clock.monotonicMs();
-    const { loadedBytes } = this.#loader;
-    const hasMissed = deviceBytes - this.#deviceBytes >= MISSED_BYTES_MIN;
-    if (
-      hasMissed ||
-      nowMs - this.#readMs > WARM_IDLE_MS ||
-      this.#commits.ageMs > SUSPECT_COMMIT_MS
-    ) {
-      this.#deviceBytes = deviceBytes;
-      this.#loadedBytesAtMiss = loadedBytes;
-    }
-    this.#readMs = nowMs;
-    return loadedBytes - this.#loadedBytesAtMiss < WARM_BYTES;
+  /** As `PageLoader.cacheTimeMs`. */
+  get cacheTimeMs(): number {
+    return this.#loader.cacheTimeMs;
   }
 
-  /** Interrupts a guarded read unless these ranges have just been loaded. */
+  /** Comes before each series of reads from the arenas. */
+  beginWalk({ isStartRecent, isTargetRecent }: Walk): void {
+    this.#isWalkCached = isStartRecent && this.#commits.ageMs <= SUSPECT_COMMIT_MS;
+    this.#isWalkUrgent = isTargetRecent;
+  }
+
+  get canInterrupt(): boolean {
+    return this.#isAttempting && this.#canWait;
+  }
+
+  /**
+   * Whether the present walk may only read loaded pages. Each read checks that, but a walk that
+   * can `require` all its ranges up front starts over only once.
+   */
+  get isGuarded(): boolean {
+    return this.canInterrupt && !this.#isWalkCached;
+  }
+
+  /** Interrupts a guarded walk unless these ranges have just been loaded. */
   require(ranges: readonly ByteRange[]): void {
-    if (this.#loader.has(ranges)) return;
-    this.#needed = ranges;
+    const loader = this.#loader;
+    if (loader.has(ranges)) return;
+    const isSkipped = this.#isOptional && loader.isFull;
+    this.interrupt(() => loader.load(isSkipped ? [] : ranges, this.#isWalkUrgent));
+  }
+
+  /** Ends the present attempt. It starts over after `load`, unless the disk is closed by then. */
+  interrupt(load: () => Promise<unknown>): never {
+    assert(this.canInterrupt, 'Only an attempt is interrupted');
+    const loader = this.#loader;
+    this.#loaded = new Promise<void>((resolve) => {
+      if (loader.isStopped) return;
+      void load().then(() => {
+        if (!loader.isStopped) resolve();
+      });
+    });
     throw INTERRUPTION;
   }
 
-  /** Loads what a reader will probably want next, if the device has nothing else to do. */
+  /** A direct write has dropped these pages from the page cache. */
+  forget(range: ByteRange): void {
+    this.#loader.forget(range);
+  }
+
+  /** Loads what a reader will probably want next, unless the queue is half full. */
   readAhead(ranges: readonly ByteRange[]): void {
-    if (this.#loader.isIdle) void this.#loader.load(ranges);
+    if (this.#loader.mayReadAhead) void this.#loader.load(ranges);
   }
 
   /** The arenas are about to be closed. */

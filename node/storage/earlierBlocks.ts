@@ -104,10 +104,8 @@ export class EarlierBlocks {
     const { deviceReads } = this.#context;
     const blocks = this.#record.blocks.slice(0, behind.sequence);
     const ranges = blocks.map(({ address }) => ({ address, end: address + BLOCK_DATA_START }));
-    const headers = blocks.map((_, i) => {
-      if (deviceReads.isGuarded) deviceReads.require(ranges.splice(0));
-      return this.#header(i);
-    });
+    if (deviceReads.isGuarded) deviceReads.require(ranges);
+    const headers = blocks.map((_, i) => this.#header(i));
     this.#skipped = new SegmentIndex();
     for (const [i, header] of headers.entries()) {
       const block = assertDefined(this.#record.blocks[i], 'There is a header for each block');
@@ -147,16 +145,14 @@ export class EarlierBlocks {
   /** Stops at the first damage, if there is any. */
   #readIndex(block: BlockRef, start: IndexEntry): SegmentIndex {
     const { peeker, deviceReads } = this.#context;
-    const ranges = [{ address: block.address, end: block.address + block.end }];
+    if (deviceReads.isGuarded)
+      deviceReads.require([{ address: block.address, end: block.address + block.end }]);
     const index = new SegmentIndex();
     const next = { ...start };
     let position = start.place % BLOCK_SPAN;
     peeker.reset();
     try {
       while (position < block.end) {
-        // The disk may turn out to be cold halfway.
-        if (index.wants(placeOf(sequenceOf(start), position)) && deviceReads.isGuarded)
-          deviceReads.require(ranges);
         if (!peeker.peek(block, position)) break;
         const { frame } = peeker;
         if (frame.baseOffset !== next.offset) break;

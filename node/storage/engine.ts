@@ -157,16 +157,23 @@ export class Engine implements StorageEngine {
       this.#onHealthChange(health);
     };
     const epoch = { boot: 0, count: 0 };
+    const deviceReads = new DeviceReads(disk, arenas, clock, commit.syncTimes);
     this.#context = {
       arenas,
       allocator,
       catalog,
       commit,
       journal,
-      snapshotFiles: new SnapshotFiles(disk, commit, this.#space, logger),
+      snapshotFiles: new SnapshotFiles({
+        disk,
+        queue,
+        commit,
+        deviceReads,
+        space: this.#space,
+        logger,
+      }),
       peeker: new FramePeeker(arenas),
-      deviceReads: new DeviceReads(disk, arenas, clock, commit.syncTimes),
-      clock,
+      deviceReads,
       blockIndexes: new Map(),
       coldNumbers: new NumberStore(),
       warmIds: new Set(),

@@ -1,20 +1,24 @@
 /** Reads parts of the arenas into the page cache in the thread pool, and remembers which. */
 import type { Clock } from '../../base/system/clock.ts';
-import { isWalrusError } from '../../base/errors.ts';
+import { PAGE_BYTES } from '../../base/system/disk.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
+import { ARENA_BYTES } from './geometry.ts';
 
 /** Loads are rounded to this. */
 const UNIT_BYTES = 64 * KIB;
-/** A load ends at each multiple of this, and so never spans two arenas. */
-const UNITS_PER_LOAD = 16;
+/** A thread gets one load per turn of the event loop, so one should cover a usual read of 1 MiB. */
+const UNITS_PER_LOAD = 32;
 /** The other two threads of the pool stay free for syncs. */
 const THREAD_COUNT = 2;
 /** Beyond this, only one read of each request is queued. */
 export const QUEUED_BYTES_MAX = 16 * MIB;
-/** A unit counts as cached for one or two generations, each of at most this age and size. */
+/** A unit counts as cached for one or two generations of `cacheTimeMs`. */
 const GENERATION_MS = 10_000;
-const GENERATION_UNITS_MAX = (256 * MIB) / UNIT_BYTES;
+/** Two generations fit into the page cache of a node with 1 GiB. */
+const GENERATION_BYTES = 256 * MIB;
+/** A reader at the tail needs only the way from the last index entry. Larger loads wait in line. */
+const URGENT_UNITS_MAX = 4;
 
 /** Addresses in the arenas. */
 export interface ByteRange {
@@ -28,15 +32,18 @@ interface Load extends PromiseWithResolvers<undefined> {
 }
 
 export class PageLoader {
-  loadedBytes = 0;
   readonly #arenas: ArenaSet;
   readonly #clock: Clock;
   readonly #queue: Load[] = [];
+  /** These alternate with the others, so that neither kind starves. */
+  readonly #urgentQueue: Load[] = [];
+  #isUrgentNext = true;
   /** The units that are queued or being read. */
   readonly #pending = new Map<number, Load>();
   #young = new Set<number>();
   #old = new Set<number>();
   #generationMs = 0;
+  #loadedBytes = 0;
   #runningCount = 0;
   /** Shared by the threads: nobody looks at it. */
   #scratch: Uint8Array | null = null;
@@ -47,8 +54,18 @@ export class PageLoader {
     this.#clock = clock;
   }
 
-  get isIdle(): boolean {
-    return this.#pending.size === 0;
+  /** A clock for the age of cached pages. Traffic advances it too, since that evicts them. */
+  get cacheTimeMs(): number {
+    const trafficBytes = this.#loadedBytes + this.#arenas.cachedWriteBytes;
+    return this.#clock.monotonicMs() + (trafficBytes / GENERATION_BYTES) * GENERATION_MS;
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  get mayReadAhead(): boolean {
+    return this.#pending.size * UNIT_BYTES < QUEUED_BYTES_MAX / 2;
   }
 
   get isFull(): boolean {
@@ -62,11 +79,21 @@ export class PageLoader {
   }
 
   /** Resolves once these have been read, or have failed. After `stop`, it never does. */
-  load(ranges: readonly ByteRange[]): Promise<unknown> {
+  load(ranges: readonly ByteRange[], isUrgent = false): Promise<unknown> {
     const missing = unitsOf(ranges).filter((unit) => !this.#hasUnit(unit));
-    const loads = missing.map((unit) => (this.#pending.get(unit) ?? this.#enqueue(unit)).promise);
+    const queue = isUrgent && missing.length <= URGENT_UNITS_MAX ? this.#urgentQueue : this.#queue;
+    const loads = missing.map(
+      (unit) => (this.#pending.get(unit) ?? this.#enqueue(queue, unit)).promise,
+    );
     this.#startLoads();
     return Promise.all(new Set(loads));
+  }
+
+  forget(range: ByteRange): void {
+    for (const unit of unitsOf([range])) {
+      this.#young.delete(unit);
+      this.#old.delete(unit);
+    }
   }
 
   stop(): void {
@@ -78,18 +105,19 @@ export class PageLoader {
   }
 
   #age(): void {
-    const ageMs = this.#clock.monotonicMs() - this.#generationMs;
-    if (ageMs < GENERATION_MS && this.#young.size < GENERATION_UNITS_MAX) return;
+    const ageMs = this.cacheTimeMs - this.#generationMs;
+    if (ageMs < GENERATION_MS) return;
     this.#old = ageMs < 2 * GENERATION_MS ? this.#young : new Set();
     this.#young = new Set();
     this.#generationMs += ageMs;
   }
 
-  #enqueue(unit: number): Load {
-    let load = this.#queue.at(-1);
-    if (load?.endUnit !== unit || unit % UNITS_PER_LOAD === 0) {
+  #enqueue(queue: Load[], unit: number): Load {
+    let load = queue.at(-1);
+    const isArenaStart = (unit * UNIT_BYTES) % ARENA_BYTES === 0;
+    if (load?.endUnit !== unit || unit - load.firstUnit >= UNITS_PER_LOAD || isArenaStart) {
       load = { ...Promise.withResolvers<undefined>(), firstUnit: unit, endUnit: unit };
-      this.#queue.push(load);
+      queue.push(load);
     }
     load.endUnit += 1;
     this.#pending.set(unit, load);
@@ -97,23 +125,26 @@ export class PageLoader {
   }
 
   #startLoads(): void {
-    if (this.#isStopped) return;
-    for (const load of this.#queue.splice(0, THREAD_COUNT - this.#runningCount))
+    while (!this.#isStopped && this.#runningCount < THREAD_COUNT) {
+      const preferred = this.#isUrgentNext ? this.#urgentQueue : this.#queue;
+      const load = preferred.shift() ?? this.#urgentQueue.shift() ?? this.#queue.shift();
+      if (load === undefined) return;
+      this.#isUrgentNext = !this.#isUrgentNext;
       void this.#run(load);
+    }
   }
 
   async #run({ firstUnit, endUnit, resolve }: Load): Promise<void> {
     const sizeBytes = (endUnit - firstUnit) * UNIT_BYTES;
     this.#scratch ??= new Uint8Array(UNITS_PER_LOAD * UNIT_BYTES);
     this.#runningCount += 1;
-    try {
-      await this.#arenas.readAside(this.#scratch.subarray(0, sizeBytes), firstUnit * UNIT_BYTES);
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-    }
+    const bytes = this.#scratch.subarray(0, sizeBytes);
+    const address = firstUnit * UNIT_BYTES;
+    const error = await this.#arenas.readAside(bytes, address);
+    if (error !== null) await this.#findUnreadable(bytes, address);
     if (this.#isStopped) return; // a reader must not continue on closed files
     this.#runningCount -= 1;
-    this.loadedBytes += sizeBytes;
+    this.#loadedBytes += sizeBytes;
     this.#age();
     for (let unit = firstUnit; unit < endUnit; unit += 1) {
       this.#pending.delete(unit);
@@ -121,6 +152,14 @@ export class PageLoader {
     }
     resolve(undefined);
     this.#startLoads();
+  }
+
+  /** A device can take many seconds to give up on a sector, so the event loop must not try it. */
+  async #findUnreadable(bytes: Uint8Array, address: number): Promise<void> {
+    for (let at = 0; at < bytes.length && !this.#isStopped; at += PAGE_BYTES) {
+      const error = await this.#arenas.readAside(bytes.subarray(0, PAGE_BYTES), address + at);
+      if (error !== null) this.#arenas.unreadable.add(address + at, error);
+    }
   }
 }
 

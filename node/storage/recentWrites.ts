@@ -1,6 +1,6 @@
 /** Which records of a log were written so recently that the page cache still has them. */
 
-/** They count as cached for one or two windows. */
+/** They count as cached for one or two windows. All times are `PageLoader.cacheTimeMs`. */
 const WINDOW_MS = 5000;
 
 export class RecentWrites {
@@ -12,7 +12,7 @@ export class RecentWrites {
   /** Records were written from this offset on. */
   note(from: number, nowMs: number): void {
     if (nowMs - this.#windowMs < WINDOW_MS) return;
-    this.#from = this.#isCurrent(nowMs) ? this.#windowFrom : from;
+    this.#from = this.#isCurrent(nowMs) ? this.#windowFrom : Math.max(this.#from, from);
     this.#windowFrom = Math.max(this.#windowFrom, from);
     this.#windowMs = nowMs;
   }

@@ -10,6 +10,7 @@ import { baseOffsetOf, crcOf, spanOf } from '../../protocol/recordBatch.ts';
 import { firstBadHeader } from './blockCheck.ts';
 import { NO_SNAPSHOT } from './catalogRecord.ts';
 import { batchProblem, damageError, firstLost, unreadable } from './damage.ts';
+import { Loading } from './deviceReads.ts';
 import { formatDigest } from './digest.ts';
 import { BATCH_BYTES_MAX, frameBytes, type Frame } from './frame.ts';
 import { BLOCK_SPAN, placeOf } from './geometry.ts';
@@ -96,7 +97,13 @@ export class StoredReplica implements Replica {
   get producerSnapshot(): Uint8Array {
     const { record } = this.log;
     if (record.producerSnapshot.length > 0) return record.producerSnapshot;
-    return this.#context.snapshotFiles.load(record);
+    return this.#context.snapshotFiles.load(record.segmentId);
+  }
+
+  get hasProducerSnapshot(): boolean {
+    return (
+      this.#head.producerSnapshot.length > 0 || this.#context.snapshotFiles.isIntact(this.segmentId)
+    );
   }
 
   get hasSnapshotFile(): boolean {
@@ -184,15 +191,20 @@ export class StoredReplica implements Replica {
     throw new WalrusError('CORRUPT_BATCH', `Cannot append a batch to segment ${id}: ${problem}`);
   }
 
-  /** Accepts a batch that is already stored. Anything else would leave a gap or an overlap. */
+  /**
+   * Accepts a batch that is already stored. Anything else would leave a gap or an overlap. A token
+   * has one history, so an append does not wait for the device just to compare a duplicate.
+   */
   #repeat(batch: Uint8Array): Offset {
     const { tail, record } = this.log;
     const base = baseOffsetOf(batch);
-    if (base >= record.baseOffset && base < tail) {
-      const { frame } = this.#find(base);
-      const isSame =
-        frame.baseOffset === base && frame.span === spanOf(batch) && frame.crc === crcOf(batch);
-      if (isSame) return offset(base + frame.span);
+    const span = spanOf(batch);
+    if (base >= record.baseOffset && base + span <= tail) {
+      const frame = this.#context.deviceReads.attempt(() => this.#find(base).frame, true);
+      const isAccepted =
+        frame instanceof Loading ||
+        (frame.baseOffset === base && frame.span === span && frame.crc === crcOf(batch));
+      if (isAccepted) return offset(base + span);
     }
     const message = `Cannot append offset ${base} to segment ${record.segmentId}: its tail is ${tail}`;
     throw new WalrusError('OUT_OF_ORDER_APPEND', message, { details: { tail } });
@@ -232,7 +244,7 @@ export class StoredReplica implements Replica {
     if (!entry) return { tail: this.baseOffset, digest: formatDigest({ high: 0, low: 0 }) };
     let tail = entry.offset;
     let digest = { high: entry.digestHigh, low: entry.digestLow };
-    log.prepareWalk();
+    this.#prepareWalk(entry, end);
     const cursor = log.cursorAt(entry.place);
     while (tail < end) {
       const frame = this.#peek(cursor, tail);
@@ -276,7 +288,7 @@ export class StoredReplica implements Replica {
     if (entry.offset === end) {
       return formatDigest({ high: entry.digestHigh, low: entry.digestLow });
     }
-    this.#prepareDevice(entry, end);
+    this.#prepareWalk(entry, end);
     const { frame } = this.#walk(
       entry,
       (candidate) => candidate.baseOffset + candidate.span >= end,
@@ -325,19 +337,20 @@ export class StoredReplica implements Replica {
     const { deviceReads } = this.#context;
     const coldBytes = Math.min(wantedBytes, COLD_READ_BYTES_MAX);
     const { cursor, frame } = this.#find(from, coldBytes);
-    const isGuarded = log.isGuardedAt(from);
+    const { isGuarded } = deviceReads;
     const maxBytes = isGuarded ? coldBytes : wantedBytes;
-    if (isGuarded)
-      deviceReads.require(
-        log.rangesFrom(cursor, Math.max(maxBytes, frameBytes(frame.batchLength))),
-      );
+    // Frame headers are read too, but not returned.
+    const storedBytes = Math.ceil(
+      Math.max(1, maxBytes / frame.batchLength) * frameBytes(frame.batchLength),
+    );
+    if (isGuarded) deviceReads.require(log.rangesFrom(cursor, storedBytes));
     const options = { cursor, baseOffset: frame.baseOffset, limit, maxBytes, buffers };
     const result = readBatches(this.#context, log, frame, options);
     if (result.damage) this.#noteDamage(result.damage);
     const { bytes, nextOffset } = result;
     if (bytes.length > 0) {
       if (isGuarded && maxBytes > 1)
-        deviceReads.readAhead(log.rangesFrom(result.cursor, WALK_BYTES + maxBytes));
+        deviceReads.readAhead(log.rangesFrom(result.cursor, WALK_BYTES + storedBytes));
       return { bytes, nextOffset: offset(nextOffset) };
     }
     if (result.damage) throw result.damage;
@@ -350,7 +363,7 @@ export class StoredReplica implements Replica {
     if (log.tail === log.record.baseOffset || log.maxTimestamp < timestampMs) return null;
     const entry = log.floorByTime(timestampMs);
     if (!entry) throw this.#lost(log.record.baseOffset);
-    this.#prepareDevice(entry, entry.offset);
+    this.#prepareWalk(entry, entry.offset);
     const { frame } = this.#walk(entry, (candidate) => candidate.maxTimestamp >= timestampMs);
     return offset(frame.baseOffset);
   }
@@ -418,7 +431,7 @@ export class StoredReplica implements Replica {
     if (!entry) throw this.#lost(at);
     const last = this.#lastFound;
     const start = last && last.offset <= at && last.offset > entry.offset ? last : entry;
-    this.#prepareDevice(start, at, wantedBytes);
+    this.#prepareWalk(start, at, wantedBytes);
     const found = this.#walk(start, (frame) => frame.baseOffset + frame.span > at);
     const place = placeOf(found.cursor.blockIndex, found.cursor.position);
     this.#lastFound = { offset: found.frame.baseOffset, place };
@@ -426,9 +439,10 @@ export class StoredReplica implements Replica {
   }
 
   /** Comes before a walk towards an offset, and a read of so many bytes from there. */
-  #prepareDevice({ place }: Boundary, at: number, wantedBytes = 0): void {
+  #prepareWalk({ offset: from, place }: Boundary, at: number, wantedBytes = 0): void {
     const { log } = this;
-    if (!log.isGuardedAt(at)) return;
+    log.prepareWalk(from, at);
+    if (!this.#context.deviceReads.isGuarded) return;
     this.#context.deviceReads.require(
       log.rangesFrom(log.cursorAt(place), WALK_BYTES + wantedBytes),
     );
@@ -436,11 +450,10 @@ export class StoredReplica implements Replica {
 
   /**
    * Walks from an index entry to the first frame that meets a condition; there is one before the
-   * tail.
+   * tail. `#prepareWalk` comes first.
    */
   #walk(entry: Boundary, isIt: (frame: Frame) => boolean): { frame: Frame; cursor: LogCursor } {
     const { log } = this;
-    log.prepareWalk();
     const cursor = log.cursorAt(entry.place);
     let expected = entry.offset;
     while (expected < log.tail) {

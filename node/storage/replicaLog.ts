@@ -284,7 +284,9 @@ export class ReplicaLog implements CommitMember {
   }
 
   planWrites(plan: CommitPlan): void {
-    if (this.#staging?.plan(plan, this.record.blocks) === true) this.#recent?.bypass(this.tail);
+    if (this.#staging?.plan(plan, this.record.blocks) !== true) return;
+    this.#recent ??= new RecentWrites();
+    this.#recent.bypass(this.tail);
   }
 
   endWrites(abort: WalrusError | null): WalrusError | null {
@@ -307,7 +309,7 @@ export class ReplicaLog implements CommitMember {
     if (isSynced) this.syncedPlace = this.#groupPlace;
     if (this.#groupTail <= this.durableTail) return;
     this.#recent ??= new RecentWrites();
-    this.#recent.note(this.durableTail, this.#context.clock.monotonicMs());
+    this.#recent.note(this.durableTail, this.#context.deviceReads.cacheTimeMs);
     this.durableTail = this.#groupTail;
     this.onDurable?.(this.durableTail);
   }
@@ -346,11 +348,10 @@ export class ReplicaLog implements CommitMember {
     if (last) this.#context.writer.leave(last);
   }
 
-  /** Whether a read from this offset has to `require` its ranges (deviceReads.ts). */
-  isGuardedAt(at: number): boolean {
-    const { clock, deviceReads } = this.#context;
-    if (at >= this.durableTail || this.#recent?.includes(at, clock.monotonicMs())) return false;
-    return deviceReads.isGuarded;
+  /** Whether the records from this offset on are staged, or were just written. */
+  #isRecent(at: number): boolean {
+    if (at >= (this.stagedRuns[0]?.baseOffset ?? Infinity)) return true;
+    return this.#recent?.includes(at, this.#context.deviceReads.cacheTimeMs) === true;
   }
 
   /** Where so many bytes from a cursor on are stored. */
@@ -395,8 +396,16 @@ export class ReplicaLog implements CommitMember {
     return peeker.peek(block, cursor.position) ? peeker.frame : null;
   }
 
-  /** Makes everything readable through the arenas. Call it before reading frames. */
-  prepareWalk(): void {
+  /**
+   * Makes everything readable through the arenas. Call it before reading frames.
+   * @param from - No frame before this offset will be read.
+   * @param target - The offset that the reader wants.
+   */
+  prepareWalk(from = -1, target = from): void {
+    this.#context.deviceReads.beginWalk({
+      isStartRecent: this.#isRecent(from),
+      isTargetRecent: this.#isRecent(target),
+    });
     this.#leaveStream();
     this.#context.arenas.overlay(this.stagedRuns);
     this.#context.peeker.reset();

@@ -42,6 +42,7 @@ test.each([0, 4, 20, LARGE.length + 19])('damage at byte %d makes a snapshot unk
   world.clock.run();
   world.disk.rot('storage/producers-1', at);
   world.crash();
+  expect(world.replica(1).hasProducerSnapshot).toBe(false);
   expect(world.replica(1).producerSnapshot.length).toBe(0);
   world.replica(1).learnProducers(LARGE);
   world.clock.run();

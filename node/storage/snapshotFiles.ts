@@ -11,14 +11,17 @@
  * A file is durable before any batch of its replica. A replica whose file is missing or damaged
  * does not know its producers, like one that a fence has created.
  */
+import { assertDefined } from '../../base/assert.ts';
 import { ByteReader, ByteWriter, fromHex } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk } from '../../base/system/disk.ts';
 import { replacementOf } from '../../base/system/diskQueue.ts';
+import type { DiskQueue, ReadOperation } from '../../base/system/diskQueue.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { KIB } from '../../base/units.ts';
 import { NO_SNAPSHOT } from './catalogRecord.ts';
+import type { DeviceReads } from './deviceReads.ts';
 import type { FreeSpace } from './freeSpace.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
 import type { GroupCommit } from './groupCommit.ts';
@@ -38,36 +41,57 @@ function pathOf(segmentId: number): string {
   return `${STORAGE_DIRECTORY}/producers-${segmentId}`;
 }
 
-export class SnapshotFiles {
-  readonly #disk: Disk;
-  readonly #commit: GroupCommit;
-  readonly #space: FreeSpace;
-  readonly #logger: Logger;
-  readonly #segmentIds = new Set<number>();
-  /** Those whose files are not written yet. */
-  readonly #unwritten = new Map<number, Uint8Array>();
-  /** The one that was used last: a leader sends its new snapshot to each member. */
-  #cached: { readonly segmentId: number; readonly snapshot: Uint8Array } | null = null;
+interface SnapshotFilesOptions {
+  readonly disk: Disk;
+  readonly queue: DiskQueue;
+  readonly commit: GroupCommit;
+  readonly deviceReads: DeviceReads;
+  readonly space: FreeSpace;
+  readonly logger: Logger;
+}
 
-  constructor(disk: Disk, commit: GroupCommit, space: FreeSpace, logger: Logger) {
-    this.#space = space;
-    this.#disk = disk;
-    this.#commit = commit;
-    this.#logger = logger;
+interface SnapshotFile extends Owner {
+  sizeBytes: number;
+  /** When it was last read or written. */
+  isIntact: boolean;
+  /** The snapshot, until the file is written. */
+  unwritten?: Uint8Array;
+  /** A read by the disk thread, which all readers share. */
+  loading?: Promise<unknown>;
+}
+
+export class SnapshotFiles {
+  readonly #options: SnapshotFilesOptions;
+  readonly #files = new Map<number, SnapshotFile>();
+  /** The one that was used last: a leader sends its new snapshot to each member. */
+  #cached: { readonly file: SnapshotFile; readonly snapshot: Uint8Array } | null = null;
+
+  constructor(options: SnapshotFilesOptions) {
+    this.#options = options;
   }
 
-  /** Finds the files at a start, and removes those that a crash has left without a replica. */
-  recover(replicas: ReadonlyMap<number, unknown>): void {
-    for (const name of this.#disk.list(STORAGE_DIRECTORY)) {
+  /** Verifies the files at a start, and removes those that a crash has left without a replica. */
+  recover(replicas: ReadonlyMap<number, Owner>): void {
+    const { disk } = this.#options;
+    for (const name of disk.list(STORAGE_DIRECTORY)) {
       const segmentId = Number(NAME.exec(name)?.[1]);
       if (Number.isNaN(segmentId)) continue;
-      if (replicas.has(segmentId)) this.#segmentIds.add(segmentId);
-      else this.#disk.remove(pathOf(segmentId));
+      const owner = replicas.get(segmentId);
+      if (owner === undefined) {
+        disk.remove(pathOf(segmentId));
+        continue;
+      }
+      this.#files.set(segmentId, { segmentId, token: owner.token, sizeBytes: 0, isIntact: false });
+      this.load(segmentId);
     }
   }
 
   has(segmentId: number): boolean {
-    return this.#segmentIds.has(segmentId);
+    return this.#files.has(segmentId);
+  }
+
+  isIntact(segmentId: number): boolean {
+    return this.#files.get(segmentId)?.isIntact === true;
   }
 
   /**
@@ -79,7 +103,7 @@ export class SnapshotFiles {
     this.remove(segmentId);
     if (snapshot.length === 0) return NO_SNAPSHOT;
     if (snapshot.length <= CATALOG_SNAPSHOT_BYTES_MAX) return snapshot.slice();
-    if (this.#space.freeBytes < snapshot.length) {
+    if (this.#options.space.freeBytes < snapshot.length) {
       const message = `Cannot store the producers of segment ${segmentId}: the disk is full`;
       throw new WalrusError('DISK_FULL', message);
     }
@@ -87,55 +111,95 @@ export class SnapshotFiles {
     const bytes = writer.u32(0).raw(fromHex(token)).raw(snapshot).view();
     writer.patchU32(0, crc32c(bytes.subarray(CHECKSUM_BYTES)));
     const copy = bytes.subarray(CHECKSUM_BYTES + TOKEN_BYTES);
-    this.#segmentIds.add(segmentId);
-    this.#unwritten.set(segmentId, copy);
-    this.#cached = { segmentId, snapshot: copy };
-    this.#commit.addTask({
+    const file: SnapshotFile = {
+      segmentId,
+      token,
+      sizeBytes: bytes.length,
+      isIntact: true,
+      unwritten: copy,
+    };
+    this.#files.set(segmentId, file);
+    this.#cached = { file, snapshot: copy };
+    this.#options.commit.addTask({
       operations: replacementOf(pathOf(segmentId), NEW_PATH, bytes),
       onDone: () => {
-        if (this.#unwritten.get(segmentId) === copy) this.#unwritten.delete(segmentId);
+        delete file.unwritten;
       },
     });
     return NO_SNAPSHOT;
   }
 
   /** Returns the snapshot in a replica's file; empty if there is none, or it cannot be read. */
-  load(owner: Owner): Uint8Array {
-    const { segmentId } = owner;
-    if (!this.has(segmentId)) return NO_SNAPSHOT;
-    try {
-      if (this.#cached?.segmentId !== segmentId)
-        this.#cached = { segmentId, snapshot: this.#unwritten.get(segmentId) ?? this.#read(owner) };
-      return this.#cached.snapshot;
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      this.#logger.log('error', 'A producer snapshot is damaged', {
-        segmentId,
-        problem: error.message,
+  load(segmentId: number): Uint8Array {
+    const file = this.#files.get(segmentId);
+    if (file === undefined) return NO_SNAPSHOT;
+    if (this.#cached?.file === file) {
+      const { snapshot } = this.#cached;
+      if (!file.isIntact) this.#cached = null; // the failure may be temporary
+      return snapshot;
+    }
+    if (file.unwritten) return file.unwritten;
+    const { deviceReads } = this.#options;
+    if (deviceReads.canInterrupt)
+      deviceReads.interrupt(() => file.loading ?? this.#readAside(file));
+    return this.#verify(file, () => this.#readBlocking(file));
+  }
+
+  #readAside(file: SnapshotFile): Promise<unknown> {
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    const path = pathOf(file.segmentId);
+    const read: ReadOperation = { kind: 'read', path, position: 0, length: file.sizeBytes };
+    file.loading = promise;
+    this.#options.queue.commit([read], [], ({ error }) => {
+      delete file.loading;
+      resolve(undefined);
+      if (this.#files.get(file.segmentId) !== file) return;
+      this.#verify(file, () => {
+        if (error) throw error;
+        return assertDefined(read.bytes, 'A read that succeeds has bytes');
       });
-      return NO_SNAPSHOT;
+    });
+    return promise;
+  }
+
+  #readBlocking(file: SnapshotFile): Uint8Array {
+    const handle = this.#options.disk.open(pathOf(file.segmentId));
+    try {
+      file.sizeBytes = handle.sizeBytes();
+      const bytes = new Uint8Array(file.sizeBytes);
+      handle.read(bytes, 0);
+      return bytes;
+    } finally {
+      handle.close();
     }
   }
 
-  #read({ segmentId, token }: Owner): Uint8Array {
-    const file = this.#disk.open(pathOf(segmentId));
+  /** Checks a file's content, and caches the outcome. */
+  #verify(file: SnapshotFile, read: () => Uint8Array): Uint8Array {
+    let snapshot: Uint8Array = NO_SNAPSHOT;
     try {
-      const bytes = new Uint8Array(file.sizeBytes());
-      file.read(bytes, 0);
-      const reader = new ByteReader(bytes, `file ${pathOf(segmentId)}`);
-      if (reader.u32() !== crc32c(bytes.subarray(CHECKSUM_BYTES)))
-        reader.fail('its checksum is wrong');
-      if (reader.hex(TOKEN_BYTES) !== token) reader.fail('it belongs to another segment');
-      return reader.raw(reader.remaining);
-    } finally {
-      file.close();
+      snapshot = decodeFile(file, read());
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const details = { segmentId: file.segmentId, problem: error.message };
+      this.#options.logger.log('error', 'A producer snapshot is damaged', details);
     }
+    file.isIntact = snapshot.length > 0;
+    this.#cached = { file, snapshot };
+    return snapshot;
   }
 
   /** Removes a replica's file, if any. One that survives is found again at the next start. */
   remove(segmentId: number): void {
-    if (!this.#segmentIds.delete(segmentId)) return;
-    if (this.#cached?.segmentId === segmentId) this.#cached = null;
-    this.#commit.addTask({ operations: [{ kind: 'remove', path: pathOf(segmentId) }] });
+    if (!this.#files.delete(segmentId)) return;
+    if (this.#cached?.file.segmentId === segmentId) this.#cached = null;
+    this.#options.commit.addTask({ operations: [{ kind: 'remove', path: pathOf(segmentId) }] });
   }
+}
+
+function decodeFile({ segmentId, token }: Owner, bytes: Uint8Array): Uint8Array {
+  const reader = new ByteReader(bytes, `file ${pathOf(segmentId)}`);
+  if (reader.u32() !== crc32c(bytes.subarray(CHECKSUM_BYTES))) reader.fail('its checksum is wrong');
+  if (reader.hex(TOKEN_BYTES) !== token) reader.fail('it belongs to another segment');
+  return reader.raw(reader.remaining);
 }

@@ -20,16 +20,18 @@ const HELD_BYTES_MAX = 64 * KIB - JOURNAL_BYTES_MAX;
 /** A run grows by copying only while the journal might take it, which needs one piece. */
 const GROWN_BYTES_MAX = 64 * KIB;
 
+type Context = Pick<StorageContext, 'runs' | 'writer' | 'tails' | 'deviceReads'>;
+
 export class Staging {
   readonly runs: WriteRun[] = [];
   /** The written runs just before those, for readers (tailCache.ts). */
   readonly kept: WriteRun[] = [];
-  readonly #context: Pick<StorageContext, 'runs' | 'writer' | 'tails'>;
+  readonly #context: Context;
   /** The writes in flight, and how many of the first runs they cover. */
   #writes: BlockWrite[] = [];
   #writingCount = 0;
 
-  constructor(context: Pick<StorageContext, 'runs' | 'writer' | 'tails'>) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -89,7 +91,12 @@ export class Staging {
   end(abort: WalrusError | null, keeps: boolean): WalrusError | null {
     let problem = abort;
     for (const { operation } of this.#writes) problem ??= operation.noSpace ?? null;
-    for (const write of this.#writes) this.#context.writer.end(write, problem === null);
+    for (const write of this.#writes) {
+      this.#context.writer.end(write, problem === null);
+      const { address, end } = write.block;
+      if (write.operation.isDirect === true)
+        this.#context.deviceReads.forget({ address, end: address + end });
+    }
     if (!keeps) this.dropKept();
     for (const run of problem === null ? this.runs.splice(0, this.#writingCount) : []) {
       if (keeps) this.#context.tails.keep(this.kept, run);

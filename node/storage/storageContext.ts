@@ -1,5 +1,4 @@
 /** What all replicas of a disk share. */
-import type { Clock } from '../../base/system/clock.ts';
 import type { SegmentId } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import type { BlockAllocator } from './blockAllocator.ts';
@@ -35,7 +34,6 @@ export interface StorageContext {
   readonly writer: StreamWriter;
   readonly peeker: FramePeeker;
   readonly deviceReads: DeviceReads;
-  readonly clock: Clock;
   /** Those of blocks that were written or read last. The one that was used last is at the end. */
   readonly blockIndexes: Map<BlockRef, SegmentIndex>;
   /** The packed logs (coldLog.ts), and the segments whose logs are not packed. */

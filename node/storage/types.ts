@@ -107,8 +107,10 @@ export interface Replica {
   readonly segmentId: SegmentId;
   readonly token: string;
   readonly baseOffset: Offset;
-  /** Empty if unknown or dropped. */
+  /** Empty if unknown or dropped. A node reads it through `deviceReads`, like records. */
   readonly producerSnapshot: Uint8Array;
+  /** Whether it is there, and was intact when it was last read. */
+  readonly hasProducerSnapshot: boolean;
   /** Whether the producer snapshot is large, and has to be read from disk. */
   readonly hasSnapshotFile: boolean;
   /** The offset after the last accepted batch, durable or not. */

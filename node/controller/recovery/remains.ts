@@ -60,9 +60,9 @@ export function serveRemains({
       throw new WalrusError('REPLICA_UNKNOWN', `This disk does not know segment ${segmentId}`);
     const replica = host.replica(segmentId);
     if (replica === undefined) return longestOf(segment, []);
+    if (replica.damage !== null) throw replica.damage;
     const end = replica.soundTail();
-    const problem =
-      replica.damage ?? (await new Promise<WalrusError | null>((done) => host.flush(done)));
+    const problem = await new Promise<WalrusError | null>((done) => host.flush(done));
     if (problem !== null) throw problem;
     return end;
   });

@@ -20,6 +20,7 @@ export class FakeReplica implements Replica {
   producerSnapshot = new Uint8Array([1]);
   durableTail: Offset;
   fenceEpoch = 0;
+  readonly hasProducerSnapshot = true;
   readonly hasSnapshotFile = false;
   readonly damage = null;
   readonly batches: Uint8Array[] = [];

@@ -169,9 +169,9 @@ export class SegmentCloser {
   async #seal(leader: SegmentLeader): Promise<void> {
     await this.#runBeforeClose(leader.segment);
     if (leader.state !== 'Closing') return; // it was deposed or ended while it waited
-    const end = this.#freeze(leader);
-    if (end === null) return;
+    const end = await this.#freeze(leader);
     const { segmentId, token } = leader.segment;
+    if (end === null || this.#leaders.get(segmentId) !== leader) return;
     this.#sealing.add(segmentId);
     const request = { segmentId, token, endOffset: end.tail, digest: end.digest };
     // The metadata decides the outcome. Until then, the leader stays frozen.
@@ -193,10 +193,10 @@ export class SegmentCloser {
     }
   }
 
-  /** null: this leader's replica is damaged, so a recovery has to find the end. */
-  #freeze(leader: SegmentLeader): ReplicaTail | null {
+  /** null: this leader's replica is damaged or too slow, so a recovery finds the end. */
+  async #freeze(leader: SegmentLeader): Promise<ReplicaTail | null> {
     try {
-      return leader.freeze();
+      return await leader.freeze();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       const { segmentId } = leader.segment;

@@ -13,7 +13,7 @@ import type { Replica } from '../../storage/types.ts';
 
 /**
  * Offers the copy. Does nothing if the disk is a replica already, or the segment is gone.
- * @param replica - Complete and durable.
+ * @param replica - Complete and durable. Its digest was just read, so its pages are cached.
  * @throws {WalrusError} REPLICA_UNKNOWN if it is not what was sealed; and what the metadata
  *   rejects it.
  */

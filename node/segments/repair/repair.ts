@@ -235,7 +235,7 @@ export class Repair {
   }
 
   #hasSnapshot(segmentId: SegmentId): boolean {
-    return (this.#options.host.replica(segmentId)?.producerSnapshot.length ?? 0) > 0;
+    return this.#options.host.replica(segmentId)?.hasProducerSnapshot === true;
   }
 
   #isDamaged(segmentId: SegmentId): boolean {
@@ -334,7 +334,9 @@ export class Repair {
       () => this.#needsSnapshot(segment),
     );
     await flushed(host);
-    const digest = host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none';
+    const digest = await host.deviceReads.run(
+      () => host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none',
+    );
     if (digest === sealed.digest) return;
     const problem = `its digest at ${sealed.tail} is ${digest}, but it was sealed with ${sealed.digest}`;
     host.replica(segmentId)?.condemn(problem);

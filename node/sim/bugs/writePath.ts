@@ -240,6 +240,20 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'ReadsOnTheLoop',
+    rule: 'disk queue',
+    what: 'a node reads old records without loading them first',
+    foundBy: ['LoopNeverWaits'],
+    seeds: 20,
+    changes: [
+      {
+        file: 'node/storage/deviceReads.ts',
+        find: 'this.#isWalkCached = isStartRecent &&',
+        replace: 'this.#isWalkCached =',
+      },
+    ],
+  },
+  {
     name: 'RetriesForgotten',
     rule: 'idempotence',
     what: 'a new leader knows only the last batch of each producer',

@@ -43,10 +43,11 @@ function anyProblem(replica: Replica | undefined, segment: SegmentRecord): strin
 }
 
 function firstProblem({ machines }: SimCluster, problemOf: Problem): string | null {
-  for (const { nodeId, parts } of machines) {
+  for (const { nodeId, parts, disk } of machines) {
     if (parts === null) return `node ${nodeId} is down`;
     for (const segment of sealedSegmentsOn(parts.metadata.state, parts.self.diskId)) {
-      const problem = problemOf(parts.host.replica(segment.segmentId), segment);
+      const replica = parts.host.replica(segment.segmentId);
+      const problem = disk.inBackground(() => problemOf(replica, segment));
       if (problem !== null) return `node ${nodeId}, segment ${segment.segmentId}: ${problem}`;
     }
     const [damaged] = parts.storage.damaged();

@@ -1,4 +1,7 @@
-/** A node that serves makes no blocking write, sync or change of a name, except as its last act. */
+/**
+ * A node that serves makes no blocking write, sync, change of a name or uncached read, except as
+ * its last act.
+ */
 import type { Clock } from '../../../base/system/clock.ts';
 import { Violation } from '../history.ts';
 import type { Machine } from '../simCluster.ts';

@@ -30,7 +30,7 @@ export function recordsOn(machine: Machine): HeldRecord[] {
     const sealedEnd = metadata.state.segments.get(segmentId)?.endOffset ?? Infinity;
     const end = offset(Math.min(durableTail, sealedEnd));
     for (let at = replica.baseOffset; at < end;) {
-      const { bytes, nextOffset } = replica.read(at, end, MIB);
+      const { bytes, nextOffset } = machine.disk.inBackground(() => replica.read(at, end, MIB));
       held.push(...recordsFrom(bytes, at).map((record) => ({ ...record, segmentId })));
       at = nextOffset;
     }

@@ -115,10 +115,10 @@ export class Probes {
         call();
       },
     );
-    this.#around(SegmentLeader.prototype, 'freeze', (call, _, { segment }) => {
+    this.#around(SegmentLeader.prototype, 'freeze', (call, _, { segment, highWatermark }) => {
       const end = call();
       recorder.at(segment.segmentId, segment.leader.diskId, ({ trace }) =>
-        trace.emitOnce({ action: 'LeaderProposesClose', proposed: trace.relative(end.tail) }),
+        trace.emitOnce({ action: 'LeaderProposesClose', proposed: trace.relative(highWatermark) }),
       );
       return end;
     });
