@@ -113,11 +113,6 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', CURRENT_DATE] },
   },
   {
-    // These still group command-line flags with spreads.
-    files: ['bench/**/*.ts', 'node/io/tls/clientCa.test.ts'],
-    rules: { 'no-restricted-syntax': 'off' },
-  },
-  {
     // These prove that programs with the names of earlier releases keep working.
     files: ['e2e/cli/aliases.test.ts', 'e2e/upgrade/**/*.ts'],
     rules: { '@typescript-eslint/no-deprecated': 'off' },

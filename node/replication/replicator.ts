@@ -66,7 +66,7 @@ export class Replicator {
   #freshFrom: Offset;
   #freshBytes = 0;
   #isFlushDue = false;
-  #isHurried = false;
+  #flushesToAll = false;
   #tick: Timer | null = null;
   #isStopped = false;
 
@@ -125,8 +125,8 @@ export class Replicator {
   }
 
   /** Somebody waits for all members, so the spare ones get everything at the end of this turn. */
-  hurry(): void {
-    this.#isHurried = true;
+  flushToAll(): void {
+    this.#flushesToAll = true;
     this.expect();
   }
 
@@ -196,9 +196,9 @@ export class Replicator {
     const now = clock.monotonicMs();
     // A lone record goes to all members at once, so that the faster ones decide its latency.
     const isLone = replica.tail - this.#options.highWatermark() <= 1;
-    const mayHold = !this.#isHurried && !isLone && segment.ackQuorum > 1;
+    const mayHold = !this.#flushesToAll && !isLone && segment.ackQuorum > 1;
     const freshBytes = this.#freshBytes;
-    this.#isHurried = false;
+    this.#flushesToAll = false;
     this.#freshBytes = 0;
     this.#freshFrom = replica.tail;
     // Needed members come first: a spare one may have a large message due.

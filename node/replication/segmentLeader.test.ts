@@ -322,7 +322,7 @@ describe('members that lag', () => {
     expect(sent.find(({ to }) => to === 2)).toMatchObject({ offsets: [102] });
   });
 
-  test('an idle member hears of the high watermark by itself', async () => {
+  test('an idle member hears of the high watermark without an append', async () => {
     await openMembers();
     append();
     await scheduler.run(scheduler.nowMs + 1);

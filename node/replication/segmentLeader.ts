@@ -241,7 +241,7 @@ export class SegmentLeader {
   #await(pending: Parameters<PendingAppends['add']>[0], acks: AckLevel): void {
     this.#pending[acks].add(pending);
     this.#startTimer();
-    if (isBeyondQuorum(acks)) this.#replicator.hurry();
+    if (isBeyondQuorum(acks)) this.#replicator.flushToAll();
     if (pending.endOffset <= this.#reached(acks)) this.#acknowledge();
   }
 
@@ -364,7 +364,7 @@ export class SegmentLeader {
     this.#state = 'Closing';
     this.#onDrained = onDrained;
     this.#startTimer();
-    this.#replicator.hurry(); // what a member lacks at the seal would need a repair
+    this.#replicator.flushToAll(); // what a member lacks at the seal would need a repair
     this.#advance();
   }
 

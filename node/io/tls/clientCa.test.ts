@@ -51,10 +51,10 @@ function trust(pem: string): string {
 async function open(pem: string, ...flags: string[]): Promise<NodeTls> {
   const { certFile, keyFile, caFile } = writeCertificate(directory, node, nodeCa);
   const argv = [
-    ...['--client-tls=required', '--peer-tls=required', '--tls-client-certificates=required'],
-    ...['--tls-cert-file', certFile, '--tls-key-file', keyFile, '--tls-ca-file', caFile],
-    ...['--tls-client-ca-file', trust(pem), ...flags],
-  ];
+    ['--client-tls=required', '--peer-tls=required', '--tls-client-certificates=required'],
+    ['--tls-cert-file', certFile, '--tls-key-file', keyFile, '--tls-ca-file', caFile],
+    ['--tls-client-ca-file', trust(pem), ...flags],
+  ].flat();
   const { settings, errors } = resolveConfig({ argv, env: {} });
   expect(errors).toEqual([]);
   const setTimer = (_: number, callback: () => void): void => void (reload = callback);

@@ -20,7 +20,7 @@ const ATTEMPT_MS_MAX = 5000;
 const RETRY_BACKOFF = new Backoff({ minMs: 5, maxMs: 200 });
 const EXPIRY_CHECK_MS = 250;
 
-/** The owner of a PUT gets the response, together with the number that it gave. */
+/** The session that sent a PUT. PUTs can finish out of order, so `slot` says which one has. */
 export interface PutOwner {
   readonly habit: PutHabit;
   put(slot: number, error: WalrusError | null): void;
