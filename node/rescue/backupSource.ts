@@ -169,8 +169,8 @@ async function candidatesFor(store: StoreReader, source: RestoreSource): Promise
 }
 
 /**
- * The backups that the last writer knew (C6). A forced recovery that the original has outlived was
- * a rehearsal. Between any other two writers, the user has to choose.
+ * The backups that the last writer knew (C6). A forced recovery was a rehearsal if the original
+ * kept running after it. Between any other two writers, the user has to choose.
  */
 async function historyOf(
   store: StoreReader,
