@@ -30,6 +30,19 @@ function codeOf(action: () => unknown): string {
   return 'nothing thrown';
 }
 
+test('RealDisk works on a mount where another user owns even new files', () => {
+  const { openSync } = fs;
+  jest.spyOn(fs, 'openSync').mockImplementation((file, flags, mode) => {
+    const fd = openSync(file, flags, mode);
+    if ((Number(flags) & fs.constants.O_NOATIME) === 0) return fd;
+    fs.closeSync(fd);
+    throw Object.assign(new Error('EPERM: operation not permitted'), { code: 'EPERM' });
+  });
+  disk.create('file').close();
+  disk.open('file').close();
+  expect(() => disk.create('file')).toThrow('EEXIST');
+});
+
 describe('RealDisk in a directory that cannot be one', () => {
   test.each(['file', 'file/below', '/proc/absent/below', `/${'x'.repeat(300)}`])(
     'refuses %s as INVALID_CONFIG, and comes back',

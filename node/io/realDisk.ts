@@ -286,7 +286,8 @@ function openWithoutAccessTime(full: string, flags: number): number {
     return fs.openSync(full, process.platform === 'linux' ? flags | O_NOATIME : flags, FILE_MODE);
   } catch (error) {
     if (errnoOf(error) !== 'EPERM') throw error;
-    return fs.openSync(full, flags, FILE_MODE); // only a file's owner may use that flag
+    // Only a file's owner may use that flag. Linux checks this after it has created the file.
+    return fs.openSync(full, flags & ~O_EXCL, FILE_MODE);
   }
 }
 
