@@ -18,6 +18,7 @@ import type { ApplyResult, Command } from '../state/commands.ts';
 import { checkLevel, levelOf } from '../state/featureLevel.ts';
 import type { MetadataStateMachine } from '../state/metadataStateMachine.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import { ForwardedProposals } from './forwardedProposals.ts';
 import type { MetadataService, Propose } from './types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 
@@ -47,12 +48,14 @@ export class RaftMetadata implements MetadataService {
   readonly #options: RaftMetadataOptions;
   readonly #results = new Map<LogIndex, ApplyResult>();
   readonly #leadershipListeners: ((isLeader: boolean) => void)[] = [];
+  readonly #forwarded: ForwardedProposals;
   #waiters: Waiter[] = [];
   #raft: RaftNode | null = null;
   #wasLeader = false;
 
   constructor(options: RaftMetadataOptions) {
     this.#options = options;
+    this.#forwarded = new ForwardedProposals(options.clock);
     options.rpc.handle(PROPOSE, async ({ command }) => {
       const { index } = await this.#attached().propose(command.slice());
       return { index };
@@ -143,6 +146,7 @@ export class RaftMetadata implements MetadataService {
       this.#waiters = this.#waiters.filter((waiter) => waiter.index > status.lastApplied);
       for (const waiter of ready) waiter.resolve();
     }
+    this.#forwarded.noteLeader(status.leaderId);
     const isLeader = status.role === 'Leader';
     if (isLeader === this.#wasLeader) return;
     this.#wasLeader = isLeader;
@@ -204,10 +208,11 @@ export class RaftMetadata implements MetadataService {
       const address = this.leaderAddress;
       if (address === null) return null;
       const timeoutMs = deadlineMs - this.#options.clock.monotonicMs();
-      const { index } = await (serverId === undefined
-        ? rpc.call(address, PROPOSE, { command }, timeoutMs)
-        : rpc.call(address, PROPOSE_OWN, { serverId, command }, timeoutMs));
-      return index;
+      const response =
+        serverId === undefined
+          ? rpc.call(address, PROPOSE, { command }, timeoutMs)
+          : rpc.call(address, PROPOSE_OWN, { serverId, command }, timeoutMs);
+      return (await this.#forwarded.watch(raft.standing.leaderId, response)).index;
     } catch (error) {
       if (isWalrusError(error, 'NOT_LEADER', 'CONNECTION_FAILED')) return null;
       throw error;
