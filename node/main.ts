@@ -447,6 +447,7 @@ class NodeProcess implements RunningNode, AdminNode {
     await shutdown.step('closing connections', CLOSE_MS_MAX, () =>
       this.#network.close(LINGER_MS_MAX),
     );
+    this.#audit.flush();
     this.#clock.end();
   }
 }

@@ -61,13 +61,18 @@ export class AuditLog {
     this.#isWindowOpen = true;
     this.#clock.setTimer(WINDOW_MS, () => {
       this.#isWindowOpen = false;
-      for (const { fields, count } of this.#repeats.values()) {
-        if (count > 0) this.#write({ ...fields, repeats: count });
-      }
-      if (this.#othersCount > 0) this.#write({ event: 'others', repeats: this.#othersCount });
-      this.#repeats.clear();
-      this.#othersCount = 0;
+      this.flush();
     });
+  }
+
+  /** Writes the counts so far: at the end of a window, and when the node stops. */
+  flush(): void {
+    for (const { fields, count } of this.#repeats.values()) {
+      if (count > 0) this.#write({ ...fields, repeats: count });
+    }
+    if (this.#othersCount > 0) this.#write({ event: 'others', repeats: this.#othersCount });
+    this.#repeats.clear();
+    this.#othersCount = 0;
   }
 
   #write(fields: LogFields): void {
