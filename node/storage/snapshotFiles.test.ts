@@ -1,5 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { bytesEqual } from '../../base/binary/bytes.ts';
+import { WalrusError } from '../../base/errors.ts';
 import { MIB, offset, segmentId } from '../../base/units.ts';
 import { CATALOG_PATH } from './catalog.ts';
 import { CATALOG_SNAPSHOT_BYTES_MAX } from './snapshotFiles.ts';
@@ -48,6 +49,22 @@ test.each([0, 4, 20, LARGE.length + 19])('damage at byte %d makes a snapshot unk
   world.clock.run();
   world.crash();
   expect(bytesEqual(world.replica(1).producerSnapshot, LARGE)).toBe(true);
+});
+
+test('a snapshot that a start could not open is found later', () => {
+  const world = new StorageWorld();
+  create(world, 1);
+  world.clock.run();
+  const disk = Object.assign(world.disk, { isCached: false });
+  const open = disk.open.bind(disk);
+  const failing = jest.spyOn(disk, 'open').mockImplementation((path) => {
+    if (path.includes('producers')) throw new WalrusError('DISK_FAILED', 'Too many open files');
+    return open(path);
+  });
+  const { deviceReads } = world.crash();
+  failing.mockRestore();
+  const read = () => deviceReads.attempt(() => world.replica(1).producerSnapshot.length);
+  expect([read(), read()]).toEqual([0, LARGE.length]);
 });
 
 test('a full disk rejects a snapshot until it has free space again', () => {

@@ -51,6 +51,7 @@ interface SnapshotFilesOptions {
 }
 
 interface SnapshotFile extends Owner {
+  /** 0 until the file could be opened, which only a blocking read tries again. */
   sizeBytes: number;
   /** When it was last read or written. */
   isIntact: boolean;
@@ -140,7 +141,7 @@ export class SnapshotFiles {
     }
     if (file.unwritten) return file.unwritten;
     const { deviceReads } = this.#options;
-    if (deviceReads.canInterrupt)
+    if (deviceReads.canInterrupt && file.sizeBytes > 0)
       deviceReads.interrupt(() => file.loading ?? this.#readAside(file));
     return this.#verify(file, () => this.#readBlocking(file));
   }
