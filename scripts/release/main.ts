@@ -75,11 +75,11 @@ async function main(work: string): Promise<string> {
 for (const name of Object.keys(process.env))
   if (/^npm_(lifecycle|package|command)/.test(name)) Reflect.deleteProperty(process.env, name);
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-release-'));
+process.on('exit', () => fs.rmSync(work, { recursive: true, force: true, maxRetries: 5 }));
+process.on('SIGINT', () => process.exit(130));
 try {
   process.stdout.write(await main(work));
 } catch (error) {
   log(`failed: ${messageOf(error)}`);
   process.exitCode = 1;
-} finally {
-  fs.rmSync(work, { recursive: true, force: true });
 }
