@@ -104,7 +104,13 @@ export default tseslint.config(
   },
   {
     // Wiring, tables and flat switches are as long as the list of their parts.
-    files: ['cli/commands.ts', 'node/sim/run.ts', 'node/state/apply.ts', 'node/walrusNode.ts'],
+    files: [
+      'cli/commands.ts',
+      'node/main.ts',
+      'node/sim/run.ts',
+      'node/state/apply.ts',
+      'node/walrusNode.ts',
+    ],
     rules: { 'max-lines': 'off', 'max-lines-per-function': 'off' },
   },
   {

@@ -153,7 +153,9 @@ test.each([
 test('a limit holds for every value of a measurement', async () => {
   const figure = { label: 'l', unit: 'ms', values: [1, 5, 2] };
   const item = {
-    ...({ kind: 'measurement', name: 'm', title: 'M' } as const),
+    kind: 'measurement' as const,
+    name: 'm',
+    title: 'M',
     measure: () => Promise.resolve([{ ...figure, limit: 5 }, { ...figure, limit: 4 }, figure]),
   };
   const result = await measure(item, context);

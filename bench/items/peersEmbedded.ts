@@ -69,7 +69,9 @@ function rocksDb(recordBytes: number, kind: keyof typeof FIRST_GUESS): Peer {
 }
 
 const COMMON = {
-  ...({ kind: 'contest', unit: 'records/s', figure: 'rate' } as const),
+  kind: 'contest' as const,
+  unit: 'records/s',
+  figure: 'rate' as const,
   hasWarmUp: true,
   isAlone: true,
   differences: [PREPARED_FILES, ROCKSDB_WORK],

@@ -140,8 +140,9 @@ export class Engine implements StorageEngine {
     this.#catalog = catalog;
     this.#queue = queue;
     const ageMsMax = queue instanceof InlineQueue ? 0 : SPACE_AGE_MS_MAX;
-    this.#space = new FreeSpace({ queue, clock, ageMsMax, onFailure });
-    const arenas = new ArenaSet(disk, this.#space);
+    const space = new FreeSpace({ queue, clock, ageMsMax, onFailure });
+    this.#space = space;
+    const arenas = new ArenaSet(disk, space);
     const allocator = new BlockAllocator(arenas, claimBlocks(arenas, state));
     const replicaRecords = (): Iterable<ReplicaRecord> => this.#records();
     this.#journalFile = new JournalFile({
@@ -153,9 +154,7 @@ export class Engine implements StorageEngine {
     });
     const journal = new Journal(this.#journalFile, clock);
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
-    commit.onHealthChange = (health) => {
-      this.#onHealthChange(health);
-    };
+    commit.onHealthChange = (health) => this.#onHealthChange(health);
     const epoch = { boot: 0, count: 0 };
     const deviceReads = new DeviceReads(disk, arenas, clock, commit.syncTimes);
     this.#context = {
@@ -164,14 +163,7 @@ export class Engine implements StorageEngine {
       catalog,
       commit,
       journal,
-      snapshotFiles: new SnapshotFiles({
-        disk,
-        queue,
-        commit,
-        deviceReads,
-        space: this.#space,
-        logger,
-      }),
+      snapshotFiles: new SnapshotFiles({ disk, queue, commit, deviceReads, space, logger }),
       peeker: new FramePeeker(arenas),
       deviceReads,
       blockIndexes: new Map(),

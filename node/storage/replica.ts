@@ -128,8 +128,8 @@ export class StoredReplica implements Replica {
 
   append(batch: Uint8Array, credentials: AppendCredentials): Offset {
     this.#admit(credentials);
-    if (credentials.isChecked === true) this.#checkSize(batch);
-    else this.#checkBatch(batch);
+    this.#checkSize(batch);
+    if (credentials.isChecked !== true) this.#checkContent(batch);
     if (baseOffsetOf(batch) !== this.log.tail) return this.#repeat(batch);
     this.#context.commit.assertWritable(frameBytes(batch.length));
     this.log.push(batch);
@@ -183,8 +183,7 @@ export class StoredReplica implements Replica {
     throw new WalrusError('TOO_LARGE', message, { details });
   }
 
-  #checkBatch(batch: Uint8Array): void {
-    this.#checkSize(batch);
+  #checkContent(batch: Uint8Array): void {
     const id = this.log.record.segmentId;
     const problem = batchProblem(batch);
     if (problem === null) return;
