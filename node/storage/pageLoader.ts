@@ -40,6 +40,8 @@ export class PageLoader {
   #isUrgentNext = true;
   /** The units that are queued or being read. */
   readonly #pending = new Map<number, Load>();
+  /** Pending units that may have left the page cache again. */
+  readonly #dropped = new Set<number>();
   #young = new Set<number>();
   #old = new Set<number>();
   #generationMs = 0;
@@ -93,6 +95,7 @@ export class PageLoader {
     for (const unit of unitsOf([range])) {
       this.#young.delete(unit);
       this.#old.delete(unit);
+      if (this.#pending.has(unit)) this.#dropped.add(unit);
     }
   }
 
@@ -148,7 +151,7 @@ export class PageLoader {
     this.#age();
     for (let unit = firstUnit; unit < endUnit; unit += 1) {
       this.#pending.delete(unit);
-      this.#young.add(unit);
+      if (!this.#dropped.delete(unit)) this.#young.add(unit);
     }
     resolve(undefined);
     this.#startLoads();

@@ -1,10 +1,13 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { between, chance, pick } from '../../base/system/random.ts';
 import { KIB, MIB, offset } from '../../base/units.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
+import { type DeviceReads, Loading } from './deviceReads.ts';
 import type { OpenStorageOptions } from './engine.ts';
+import { CHUNK_BYTES } from './geometry.ts';
 import { makeBatch } from './testing/batches.ts';
 import { SlowCache } from './testing/slowCache.ts';
 import { LEADER, StorageWorld } from './testing/storageWorld.ts';
@@ -119,6 +122,30 @@ test('a stream stays in the page cache while it is read', () => {
   expect(streaming.stream(9 * MIB, 200_000, readLast)).toBe(0);
   streaming.untilDirect();
 });
+
+test.each(['before', 'during'])(
+  'pages that are loaded %s a direct write need another load',
+  async (when) => {
+    const streaming = new Streaming();
+    const { world, sums } = streaming;
+    Object.assign(world.disk, { isCached: false });
+    const deviceReads = world.crash().deviceReads as DeviceReads;
+    streaming.untilDirect();
+    const { address } = world.log(1).record.blocks.at(-1)!;
+    const finishLoads = (): Promise<void> => {
+      world.clock.advance(2);
+      return setImmediate();
+    };
+    deviceReads.readAhead([{ address, end: address + CHUNK_BYTES }]);
+    if (when === 'before') await finishLoads();
+    expect(streaming.stream(1)).toBeGreaterThan(0);
+    await finishLoads();
+    const readLast = (): number[] => streaming.read(sums.length - 1);
+    expect(deviceReads.attempt(readLast)).toBeInstanceOf(Loading);
+    await finishLoads();
+    expect(deviceReads.attempt(readLast)).toEqual(sums.slice(-1));
+  },
+);
 
 test('the page cache takes what the file system refuses to write directly', () => {
   const streaming = new Streaming();
