@@ -45,6 +45,11 @@ export interface ShareWait {
   readonly reservation?: Reservation;
 }
 
+interface LockRequest extends LockOwner, Demand, ShareWait {
+  /** Gets locks that are reported as failed, but may have been stored. */
+  readonly onUnconfirmed?: (delivery: LockedDelivery) => void;
+}
+
 /** What a long poll looks for. */
 interface Search {
   readonly reads: ReadAllowance;
@@ -116,7 +121,7 @@ export class LocalShares {
    */
   async acquire(
     names: readonly ShareName[],
-    request: LockOwner & Demand & ShareWait,
+    request: LockRequest,
   ): Promise<Map<ShareName, LockedDelivery | WalrusError>> {
     const reads = { leftCount: 0, deferredCount: 0 };
     const demand = { records: request.records, bytes: request.bytes, isUntouched: true, reads };
@@ -131,9 +136,10 @@ export class LocalShares {
       const delivery = partition.acquire(request, demand);
       if (delivery !== null)
         writes.push(
-          partition
-            .store()
-            .then((isStored) => results.set(name, isStored ? delivery : notShareLeader(name))),
+          partition.store().then((isStored) => {
+            results.set(name, isStored ? delivery : notShareLeader(name));
+            if (!isStored) request.onUnconfirmed?.(delivery);
+          }),
         );
       else if (partition.log.failure !== null) results.set(name, partition.log.failure);
       return delivery !== null;

@@ -146,7 +146,10 @@ export class QueueRouter {
     const failures: WalrusError[] = [];
     for (const led of reservation.isOpen ? leaders : []) {
       const request = { ...led, maxRecords, maxBytes, confirmsEnd: maxWaitMs === 0 };
-      const result = await this.#call(led.leader, ACQUIRE_SHARES, request).catch(asWalrusError);
+      const onLate = (late: ReceiveResponse): Promise<void> => this.#giveBack(led, late);
+      const result = await this.#call(led.leader, ACQUIRE_SHARES, request, onLate).catch(
+        asWalrusError,
+      );
       if (result instanceof WalrusError) failures.push(result);
       else if (result.deliveries.length > 0) {
         const bytes = result.deliveries.reduce((sum, { batches }) => sum + batches.length, 0);
@@ -161,8 +164,11 @@ export class QueueRouter {
     return failures;
   }
 
-  /** The worker is gone. If this fails, the locks expire. */
-  async #giveBack({ group, topic }: Led, { lockId, deliveries }: ReceiveResponse): Promise<void> {
+  /** Unlocks records that no worker will receive. If this fails, the locks expire. */
+  async #giveBack(
+    { group, topic }: Pick<ShareName, 'group' | 'topic'>,
+    { lockId, deliveries }: Pick<ReceiveResponse, 'lockId' | 'deliveries'>,
+  ): Promise<void> {
     for (const { partition, ranges } of deliveries) {
       const acks = ranges.map((range): ShareAck => ({
         ...range,
@@ -186,6 +192,8 @@ export class QueueRouter {
       bytes,
       confirmsEnd,
       maxWaitMs: 0,
+      onUnconfirmed: (delivery) =>
+        void this.#giveBack(request, { lockId: delivery.lockId, deliveries: [delivery] }),
     });
     const results = [...found.values()];
     const deliveries = results.flatMap((each) => (each instanceof WalrusError ? [] : each));
@@ -242,10 +250,12 @@ export class QueueRouter {
     }
   }
 
+  /** @param onLate - Gets a response that arrives after the leader was given up on. */
   async #call<Request, Response>(
     leader: NodeId | null,
     api: Api<Request, Response>,
     request: Request,
+    onLate?: (response: Response) => Promise<void>,
   ): Promise<Response> {
     const { clock, parts } = this.#context;
     const address = leader === null ? null : this.#router.addressOf(leader);
@@ -258,6 +268,7 @@ export class QueueRouter {
       do {
         if (await within(clock, LIVENESS_CHECK_MS, response)) return await response;
       } while (mayRespond() || leader === parts.self.nodeId);
+      void response.then(onLate, asWalrusError);
     }
     throw new WalrusError('NOT_LEADER', 'A partition of the queue has no leader at the moment');
   }
