@@ -77,6 +77,11 @@ export class UserReconciler {
   readonly #secrets: UserSecrets;
   readonly #certificates: UserCertificates;
   readonly #reports: Reports;
+  /**
+   * By UID: the version of a Secret that was rewritten with the same password. It is kept until the
+   * status has it, because that write can conflict, and the watch lags.
+   */
+  readonly #rewrittenVersions = new Map<string, string>();
 
   constructor(options: UserReconcilerOptions) {
     this.#options = options;
@@ -256,8 +261,14 @@ export class UserReconciler {
     const name = userNameOf(user);
     if (password === null) return;
     // Setting the same password again would invalidate the user's HTTP session tokens.
-    const versions = [password.version, password.earlierVersion];
-    if (names.has(name) && versions.includes(user.status?.passwordVersion ?? '')) return;
+    const { uid } = user.metadata;
+    const reported = user.status?.passwordVersion ?? '';
+    const applied = this.#rewrittenVersions.get(uid) ?? reported;
+    this.#rewrittenVersions.delete(uid);
+    if (names.has(name) && [password.version, password.earlierVersion].includes(applied)) {
+      if (password.version !== reported) this.#rewrittenVersions.set(uid, password.version);
+      return;
+    }
     assertHeld(this.#options.term);
     await admin.upsertUser({ name, password: password.password });
     const what = names.has(name) ? 'has the password of' : 'was created with the password in';

@@ -1,9 +1,10 @@
 /** Whole operators and WalrusUsers: they are made, changed, adopted and deleted. */
 import { X509Certificate } from 'node:crypto';
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { USER_KIND } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { claimLabelsOf } from '../desired/names.ts';
+import { Reports } from '../controller/reports.ts';
 import { loseObjects } from './restoredObjects.ts';
 import { NAMESPACE, World } from './world.ts';
 import type { OperatorProcess } from './world.ts';
@@ -135,21 +136,33 @@ describe('client properties', () => {
     expectPassword(world, world.passwordIn(SECRET));
   });
 
-  test('are added to a Secret of 0.6.0 without setting the password again', async () => {
-    const world = await UserWorld.open();
-    world.declare('shop');
-    await world.run(1000);
-    const password = world.passwordIn(SECRET);
-    // In place, so that the Secret keeps the version in the user's status.
-    const data = world.server.find('Secret', NAMESPACE, SECRET)?.['data'] as Record<string, string>;
-    delete data['java.properties'];
-    delete data['librdkafka.properties'];
-    expect(world.textIn(SECRET, 'java.properties')).toBe('');
-    world.inCluster.passwords.set('shop', 'untouched');
-    await world.run(3 * MINUTE_MS);
-    expect(world.textIn(SECRET, 'java.properties')).toContain(password);
-    expect([world.reason('shop'), world.passwords]).toEqual(['AsDeclared', { shop: 'untouched' }]);
-  });
+  test.each([false, true])(
+    'are added to a Secret of 0.6.0 without setting the password again (status lags: %p)',
+    async (isLagging) => {
+      const world = await UserWorld.open();
+      world.declare('shop');
+      await world.run(1000);
+      const password = world.passwordIn(SECRET);
+      // In place, so that the Secret keeps the version in the user's status.
+      const data = world.server.find('Secret', NAMESPACE, SECRET)?.['data'] as Record<
+        string,
+        string
+      >;
+      delete data['java.properties'];
+      delete data['librdkafka.properties'];
+      expect(world.textIn(SECRET, 'java.properties')).toBe('');
+      world.inCluster.passwords.set('shop', 'untouched');
+      const write = jest.spyOn(Reports.prototype, 'write');
+      if (isLagging) write.mockImplementationOnce((user) => Promise.resolve(user));
+      await world.run(3 * MINUTE_MS);
+      write.mockRestore();
+      expect(world.textIn(SECRET, 'java.properties')).toContain(password);
+      expect([world.reason('shop'), world.passwords]).toEqual([
+        'AsDeclared',
+        { shop: 'untouched' },
+      ]);
+    },
+  );
 
   test('omit a password that would add a line, and the status says so', async () => {
     const world = await UserWorld.open();
