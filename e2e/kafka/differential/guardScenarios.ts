@@ -45,6 +45,8 @@ async function produce(session: Session, shown: string, records: Uint8Array): Pr
 
 async function deleteRecords(session: Session): Promise<void> {
   const name = session.prefix;
+  // With `compact,delete`, Kafka's cleaner applies retention, which would delete these old records.
+  await configure(session, { 'retention.ms': '-1' });
   for (const policy of ['compact', 'compact,delete', '', 'delete']) {
     await configure(session, { 'cleanup.policy': policy });
     await produce(session, policy, batchOf(RECORDS));
