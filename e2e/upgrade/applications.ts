@@ -75,12 +75,17 @@ function jobs(client: Client, topic: string): Load {
   return async (...args) => {
     const done = new Set<string>();
     const producer = await client.producer({ topic });
-    const errors: unknown[] = [];
-    const queue = await client.queue({ topic, group: 'workers', onError: (e) => errors.push(e) });
+    const errors = new Set<string>();
+    const queue = await client.queue({
+      topic,
+      group: 'workers',
+      onError: (e) => errors.add(String(e)),
+    });
     const produced = rounds(async (value) => {
       await producer.deliver({ value });
-      await waitFor(`job ${value}`, WHOLE_MS_MAX, () => done.has(value)).catch((error: unknown) => {
-        throw new AggregateError([error, ...errors], `Job ${value} did not run`);
+      await waitFor(`job ${value}`, WHOLE_MS_MAX, () => done.has(value)).catch(async () => {
+        const state = await client.admin.describeQueue('workers').catch(String);
+        throw new Error(`Job ${value} did not run: ${JSON.stringify([state, ...errors])}`);
       });
     })(...args).finally(() => queue.close());
     const [count] = await Promise.all([

@@ -1,12 +1,10 @@
 /** A cluster of each release is rolled to this version node by node, under load, and keeps all. */
-import { afterAll, expect, test } from '@jest/globals';
+import { afterEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
-// Jest loads no further module once one of the concurrent tests has ended.
-import '../../cli/commands/topicRestore.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { finishUpgrade } from '../chaos/adminPort.ts';
@@ -28,7 +26,7 @@ const WINDOW = 20;
 const ROUNDS_PER_RESTART = 2;
 
 const cleanups: (() => Promise<void> | void)[] = [];
-afterAll(async () => {
+afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 }, TEST_MS_MAX);
 
@@ -243,9 +241,10 @@ const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void
   },
 };
 
+// One at a time: a single cluster under these loads keeps a core busy.
 for (const version of Object.keys(RELEASES) as (keyof typeof RELEASES)[]) {
   // A clone without history has nothing to begin with.
-  const testOfHistory = isKnown(RELEASES[version]) ? test.concurrent : test.skip;
+  const testOfHistory = isKnown(RELEASES[version]) ? test : test.skip;
   testOfHistory(
     `a cluster of ${version} rolls to this version under load, and may roll back before it is final`,
     async () => {
