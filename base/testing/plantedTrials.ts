@@ -1,6 +1,7 @@
 /** Runs scripted trials in another process: first as the code is, then with each planted bug. */
 import { execFile } from 'node:child_process';
 import type { SourceChange } from './plant.ts';
+import { THROUGHPUT_FLAGS } from './throughput.ts';
 
 /** Expressions in the code, what is there instead, and how the name of the trial begins. */
 export type TrialBugs = Readonly<Record<string, SourceChange & { readonly trial: string }>>;
@@ -55,12 +56,18 @@ function runPlanted(load: string, bugs: TrialBugs): Promise<string[]> {
     });
     for (const [name, { trial }] of bugs) {
       globalThis.planted = name;
-asserted = undefined;
+      asserted = undefined;
       const [, run] = trials.find(([each]) => each.startsWith(trial));
       const found = await outcome(run, 'code');
       console.log(name + ': ' + (asserted ?? found));
     }`;
-  const args = ['--disable-warning=ExperimentalWarning', '--input-type=module', '--eval', program];
+  const args = [
+    ...THROUGHPUT_FLAGS,
+    '--disable-warning=ExperimentalWarning',
+    '--input-type=module',
+    '--eval',
+    program,
+  ];
   return new Promise((resolve) => {
     execFile(process.execPath, args, (_error, out, err) => resolve((out + err).trim().split('\n')));
   });

@@ -2,26 +2,26 @@
  * `npm run sim`: runs whole clusters of the real code on virtual time, under faults drawn from
  * seeds (USAGE below).
  */
+import { on } from 'node:events';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
 import { SILENT } from '../../base/system/log.ts';
 import { plant } from '../../base/testing/plant.ts';
 import { installNativeCrc32c } from '../io/nativeCrc32c.ts';
 import { bugNamed, isFoundBy } from './bugs/index.ts';
-import type { PlantedBug } from './bugs/types.ts';
 import { FIXED_SEEDS } from './fixedSeeds.ts';
 import { huntAll, measureAll } from './hunt.ts';
 import type { BugShard } from './hunt.ts';
-import { runSeedsInJobs } from './jobs.ts';
-import type { runSeed as RunSeed } from './run.ts';
 import type { RunResult } from './runResult.ts';
 import type { ScenarioKind } from './scenarios.ts';
+import { SeedWorker } from './seedWorker.ts';
+import type { SeedTask } from './seedWorker.ts';
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-function report(result: RunResult, planted: string): void {
+function report(result: RunResult, args: readonly string[]): void {
   const { seed, failure, step, virtualMs, digest, acknowledged, reads } = result;
   const faults = Object.entries(result.faults).map(([kind, count]) => `${kind} ${count}`);
   const facts = [
@@ -37,19 +37,14 @@ function report(result: RunResult, planted: string): void {
   print(facts.join('  '));
   if (failure === null) return;
   print(`  ${failure.message}`);
-  print(`  found at step ${step}; replay with: npm run sim -- --seed ${seed}${planted} --trace`);
-}
-
-/** Seeds that are run alike. */
-interface Portion {
-  readonly seeds: readonly number[];
-  /** Of a scenario. */
-  readonly focus: string | undefined;
+  const replay = ['--seed', seed, ...args, '--trace'].join(' ');
+  print(`  found at step ${step}; replay with: npm run sim -- ${replay}`);
 }
 
 /** What all seeds of a command share. */
 interface Variant {
   readonly bug: string | undefined;
+  readonly isTraced: boolean;
 }
 
 interface Counts {
@@ -57,50 +52,69 @@ interface Counts {
   failed: number;
 }
 
-/** No module in which a bug may be planted is loaded before this. */
-async function loadPlanted(planted: PlantedBug | undefined): Promise<typeof RunSeed> {
+interface Runner {
+  run(task: SeedTask): Promise<RunResult>;
+}
+
+/** Runs seeds in this process. No module in which a bug may be planted is loaded before this. */
+async function loadRunner({ bug, isTraced }: Variant): Promise<Runner> {
+  await installNativeCrc32c(SILENT);
+  const planted = bug === undefined ? undefined : bugNamed(bug);
   const assertPlanted = plant(planted?.changes ?? []);
   const { runSeed } = await import('./run.ts');
   assertPlanted();
-  return runSeed;
+  const trace = isTraced ? print : undefined;
+  return {
+    run: async ({ seed, focus }) =>
+      await runSeed(seed, { trace, focus: await focusOf(focus ?? planted?.focus) }),
+  };
 }
 
-/**
- * Runs seeds in this process. With a planted bug, until one of the properties that must find it is
- * broken.
- */
-async function runHere(
-  portions: readonly Portion[],
-  { isTraced, bug }: Variant & { readonly isTraced: boolean },
+/** With a planted bug, this stops once a property that must find it is broken. */
+async function runAll(
+  tasks: readonly SeedTask[],
+  runners: readonly Runner[],
+  { bug, isTraced }: Variant,
 ): Promise<Counts> {
-  await installNativeCrc32c(SILENT);
   const planted = bug === undefined ? undefined : bugNamed(bug);
-  const runSeed = await loadPlanted(planted);
   const counts = { passed: 0, failed: 0 };
-  for (const { seeds, focus: wanted } of portions) {
-    const focus = await focusOf(wanted ?? planted?.focus);
-    const special = argsOf({ bug }, wanted);
-    for (const seed of seeds) {
-      const result = await runSeed(seed, { trace: isTraced ? print : undefined, focus });
-      report(result, special.map((arg) => ` ${arg}`).join(''));
-      if (result.failure === null) {
-        counts.passed += 1;
-        continue;
-      }
-      counts.failed += 1;
+  const waiting = tasks.toReversed();
+  const work = async (runner: Runner): Promise<void> => {
+    for (let task = waiting.pop(); task !== undefined; task = waiting.pop()) {
+      const result = await runner.run(task);
+      report(result, argsOf(bug, task.focus));
+      counts[result.failure === null ? 'passed' : 'failed'] += 1;
+      if (result.failure === null) continue;
       if (isTraced) print(result.failure.stack);
-      if (isFoundBy(planted, result.failure.property)) return counts;
+      if (isFoundBy(planted, result.failure.property)) waiting.length = 0;
     }
-  }
+  };
+  await Promise.all(runners.map(work));
   return counts;
 }
 
 async function runInJobs(
-  portions: readonly Portion[],
-  { jobs, ...variant }: Variant & { readonly jobs: number },
+  tasks: readonly SeedTask[],
+  jobs: number,
+  variant: Variant,
 ): Promise<Counts> {
-  const runs = portions.map(({ seeds, focus }) => ({ seeds, args: argsOf(variant, focus) }));
-  return await runSeedsInJobs(runs, jobs, print);
+  if (jobs === 1) return await runAll(tasks, [await loadRunner(variant)], variant);
+  const workers = Array.from({ length: jobs }, () => new SeedWorker(argsOf(variant.bug)));
+  const counts = await runAll(tasks, workers, variant);
+  for (const worker of workers) worker.stop();
+  return counts;
+}
+
+/** The other end of a `SeedWorker`. */
+async function serve(variant: Variant): Promise<void> {
+  const messages = on(process, 'message', { close: ['disconnect'] });
+  const runner = await loadRunner(variant);
+  for await (const [task] of messages) {
+    // A run that waits forever then ends the process, and fails.
+    process.channel?.unref();
+    process.send?.(await runner.run(task as SeedTask));
+    process.channel?.ref();
+  }
 }
 
 const USAGE = `npm run sim -- [options]: runs seeds, each a whole cluster on virtual time, and prints a line for each; a
@@ -133,6 +147,8 @@ const OPTIONS = {
   bugs: { type: 'boolean', default: false },
   measure: { type: 'boolean', default: false },
   share: { type: 'string', default: '1/1' },
+  /** Internal: takes its seeds from the parent process. */
+  worker: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
 
@@ -144,16 +160,11 @@ function seedsOf(values: { seed?: string; count: string; seeds?: string }): numb
   return Array.from({ length: drawn }, (_, index) => first + index);
 }
 
-function portionsOf(values: ReturnType<typeof parse>): Portion[] {
-  const { focus } = values;
-  const wanted = { seeds: seedsOf(values), focus };
-  if (!values.fixed) return [wanted];
-  const plain = FIXED_SEEDS.filter((fixed) => fixed.focus === undefined);
-  const special = FIXED_SEEDS.filter((fixed) => fixed.focus !== undefined);
+function tasksOf(values: ReturnType<typeof parse>): SeedTask[] {
+  const fixed = values.fixed ? FIXED_SEEDS : [];
   return [
-    ...special.map((fixed) => ({ seeds: [fixed.seed], focus: fixed.focus })),
-    { seeds: plain.map(({ seed }) => seed), focus },
-    wanted,
+    ...fixed.map(({ seed, focus }) => ({ seed, focus: focus ?? values.focus })),
+    ...seedsOf(values).map((seed) => ({ seed, focus: values.focus })),
   ];
 }
 
@@ -188,8 +199,7 @@ function parse() {
   return parseArgs({ options: OPTIONS }).values;
 }
 
-/** The arguments for all processes of a run. */
-function argsOf({ bug }: Variant, focus: string | undefined): string[] {
+function argsOf(bug: string | undefined, focus?: string): string[] {
   return [
     ...(bug === undefined ? [] : ['--bug', bug]),
     ...(focus === undefined ? [] : ['--focus', focus]),
@@ -221,17 +231,21 @@ async function main(): Promise<void> {
     process.exitCode = survivors.length === 0 ? 0 : 1;
     return;
   }
-  const portions = portionsOf(values);
-  const seeds = portions.flatMap((portion) => portion.seeds);
-  if (seeds.length === 0 || !seeds.every(Number.isSafeInteger) || !(jobs >= 1)) {
+  const variant = { bug: values.bug, isTraced: values.trace };
+  if (values.worker) {
+    await serve(variant);
+    return;
+  }
+  const tasks = tasksOf(values);
+  if (
+    tasks.length === 0 ||
+    !tasks.every(({ seed }) => Number.isSafeInteger(seed)) ||
+    !(jobs >= 1)
+  ) {
     refuse('--seed, --count, --seeds and --jobs take whole numbers');
     return;
   }
-  const { bug, trace: isTraced } = values;
-  const { passed, failed } =
-    jobs > 1
-      ? await runInJobs(portions, { jobs, bug })
-      : await runHere(portions, { isTraced, bug });
+  const { passed, failed } = await runInJobs(tasks, jobs, variant);
   print(`${passed} passed, ${failed} failed`);
   process.exitCode = failed === 0 ? 0 : 1;
 }

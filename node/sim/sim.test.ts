@@ -43,6 +43,17 @@ describe('the simulator', () => {
     PROCESS_MS_MAX,
   );
 
+  test('gives the same bytes in a worker, also after another run', async () => {
+    const lines = (await simulate('--seeds', '10,10,10', '--jobs', '2')).trimEnd().split('\n');
+    expect(lines).toEqual([lines[0], lines[0], lines[0], '3 passed, 0 failed']);
+  });
+
+  test('fails each seed whose worker dies', async () => {
+    const output = await simulate('--count', '3', '--jobs', '2', '--focus', 'unknown');
+    expect(output).toContain('There is no scenario unknown');
+    expect(output).toContain('0 passed, 3 failed');
+  });
+
   testInFull(
     'gives other bytes for another seed',
     async () => {

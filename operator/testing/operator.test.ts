@@ -9,6 +9,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { checkChanges } from '../../base/testing/plant.ts';
+import { THROUGHPUT_FLAGS } from '../../base/testing/throughput.ts';
 import { OPERATOR_BUGS } from './bugs.ts';
 import {
   changedMinds,
@@ -118,7 +119,7 @@ describe('operators', () => {
  */
 function hunt(name: string, cache: string): Promise<string> {
   return new Promise((resolve) => {
-    const args = ['operator/testing/main.ts', '--bug', name];
+    const args = [...THROUGHPUT_FLAGS, 'operator/testing/main.ts', '--bug', name];
     const env = { ...process.env, NODE_COMPILE_CACHE: cache };
     execFile(process.execPath, args, { env }, (_error, stdout, stderr) => resolve(stdout + stderr));
   });
