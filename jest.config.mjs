@@ -1,16 +1,26 @@
 import os from 'node:os';
 
 export default {
-  testEnvironment: '<rootDir>/jest.environment.cjs',
+  testEnvironment: '<rootDir>/scripts/testing/environment.cjs',
+  runtime: '<rootDir>/scripts/testing/runtime.cjs',
   // Jest leaves a core to itself, which is half of a small machine. And tests with real nodes
   // mostly wait.
   maxWorkers: Math.ceil(1.5 * os.availableParallelism()),
   // A worker keeps memory from each file, and its later tests get several times slower.
-  workerIdleMemoryLimit: '500MB',
+  workerIdleMemoryLimit: '1GB',
   // Freeing such a heap takes longer than the default of 500 ms, which jest reports as a leak.
   workerGracefulExitTimeout: 10_000,
-  // A file fails if a timer, socket or child process outlives its tests by this long.
-  testEnvironmentOptions: { leakGraceMs: 10_000 },
+  testEnvironmentOptions: {
+    // A file fails if a timer, socket or child process outlives its tests by this long.
+    leakGraceMs: 10_000,
+    sharing: {
+      // The code under these tests takes its state as arguments, so it can stay loaded.
+      testFiles: '^(node|client|operator)/(?!io/)',
+      // These have an effect when they are loaded.
+      perFileModules: '(\\.test|/jest\\.setup|/testing/effort|/io/system|/kafka/batches)\\.ts$',
+    },
+  },
+  globalSetup: '<rootDir>/scripts/testing/tuneWorkers.ts',
   testSequencer: '<rootDir>/jest.sequencer.mjs',
   testMatch: ['**/*.test.ts'],
   setupFiles: ['<rootDir>/jest.setup.ts'],

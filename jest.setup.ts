@@ -1,5 +1,12 @@
-/** Before each file of tests: the native checksum, which is five times as fast. */
+/** Runs before each file of tests. */
 import { SILENT } from './base/system/log.ts';
 import { installNativeCrc32c } from './node/io/nativeCrc32c.ts';
+import { installZlib } from './protocol/compression/decompress.ts';
+import { installEncoders } from './protocol/compression/recompress.ts';
 
+// An earlier file in the same sandbox may have installed codecs.
+installZlib({});
+installEncoders(() => null);
+
+// The native checksum is five times as fast.
 void installNativeCrc32c(SILENT);

@@ -13,7 +13,7 @@ test('a test file that leaves a socket open fails, and its advice finds the line
   const config = JSON.stringify({
     rootDir,
     transform: {},
-    testEnvironment: path.resolve('jest.environment.cjs'),
+    testEnvironment: path.resolve('scripts/testing/environment.cjs'),
     testEnvironmentOptions: { leakGraceMs: 0 },
   });
   fs.writeFileSync(path.join(rootDir, 'leaky.test.js'), LEAKY);

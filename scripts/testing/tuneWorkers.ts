@@ -1,0 +1,6 @@
+/** Jest's global setup. Its workers inherit these flags; environment.cjs passes none on. */
+import { THROUGHPUT_FLAGS } from '../../base/testing/throughput.ts';
+
+export default function tuneWorkers(): void {
+  process.execArgv.push(...THROUGHPUT_FLAGS);
+}
