@@ -44,7 +44,7 @@ async function runJobs(jobs: readonly Job[], setup: TlcSetup): Promise<Verdict[]
   const short: Verdict[] = [];
   const lane = async (): Promise<void> => {
     for (let job = queue.shift(); job !== undefined; job = queue.shift()) {
-      short.push(await runJob(job, { ...setup, workers: 1 }));
+      short.push(await runJob(job, { ...setup, workers: 1, isShort: job.kind !== 'model' }));
     }
   };
   await Promise.all(Array.from({ length: setup.workers }, lane));

@@ -74,7 +74,7 @@ export function suiteSteps(suites: readonly string[]): Step[] {
     return {
       ...ON_KUBERNETES,
       name: `k8s/${suite}`,
-      lane: QUIET.includes(suite) ? 'quietCluster' : 'foreground',
+      lane: QUIET.includes(suite) ? 'alone' : 'foreground',
       command: `${UP} && ${tests}`,
       minutes: minutesOf(suite),
       ...(OWN_CLUSTER.suites.includes(suite) && own),

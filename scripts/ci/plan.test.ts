@@ -110,9 +110,14 @@ test('schedule() runs each step once, static checks first, and overlaps only wha
   expect([...new Set(started.map(({ lane }) => lane))].slice(0, 3)).toEqual([
     'install',
     'static',
-    'alone',
+    'foreground',
   ]);
-  expect([...overlaps]).toEqual(['static+static', 'background+foreground']);
+  expect([...overlaps]).toEqual([
+    'static+static',
+    'background+foreground',
+    'background+background+foreground',
+    'background+background',
+  ]);
 });
 
 test('the nightly jobs together have every step', () => {

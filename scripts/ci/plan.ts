@@ -33,7 +33,7 @@ export function plan(input: PlanInput): Step[] {
     staticCheck('site', 'npm run site'),
     {
       name: 'test',
-      lane: 'alone',
+      lane: 'foreground',
       minutes: isFull ? 14 : 10,
       // With TEST_EFFORT, this includes the files of longTests.ts.
       command: `TEST_EFFORT=${effort} npm test -- ${JEST_REPORT}`,

@@ -1,8 +1,8 @@
 /** Decides which steps run at the same time. */
 import type { Lane, Step } from './step.ts';
 
-/** Each static check keeps one core busy. */
-const STATIC_AT_ONCE = 2;
+/** Static checks and most searches keep only one core busy. */
+const CPU_BOUND_AT_ONCE = 2;
 
 /** Runs every step once: the quickest verdicts first, and searches in the time that others wait. */
 export async function schedule(
@@ -17,8 +17,7 @@ export async function schedule(
     await Promise.all(workers);
   };
   await drain('install');
-  await drain('static', STATIC_AT_ONCE);
+  await drain('static', CPU_BOUND_AT_ONCE);
+  await Promise.all([drain('foreground'), drain('background', CPU_BOUND_AT_ONCE)]);
   await drain('alone');
-  await Promise.all([drain('foreground'), drain('background')]);
-  await drain('quietCluster');
 }

@@ -6,9 +6,10 @@ const KILL_GRACE_MS = 10_000;
 
 /**
  * With autogroups, Linux divides the CPU between sessions before it looks at the nice value of a
- * process (sched(7)), so both are lowered.
+ * process (sched(7)), so both are lowered. SCHED_IDLE also lets others take the core at once.
  */
-const LOWEST_PRIORITY = '{ echo 19 >/proc/self/autogroup; renice -n 19 -p $$; } &>/dev/null';
+const LOWEST_PRIORITY =
+  '{ echo 19 >/proc/self/autogroup; renice -n 19 -p $$; chrt --idle -p 0 $$; } &>/dev/null';
 
 export interface ShellOptions {
   readonly cwd: string;

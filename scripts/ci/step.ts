@@ -4,12 +4,11 @@
  * When a step runs (schedule.ts).
  * - `install`: before everything else.
  * - `static`: next, because a failure there is the cheapest to find.
- * - `alone`: keeps all cores busy, or measures latency.
  * - `foreground`: real processes or a fresh Kubernetes cluster, which often wait. One at a time.
  * - `background`: deterministic and CPU-bound, so it runs beside those, at the lowest priority.
- * - `quietCluster`: on Kubernetes, and alone, because it measures pauses.
+ * - `alone`: last, and with nothing beside it, because it measures pauses.
  */
-export type Lane = 'install' | 'static' | 'alone' | 'foreground' | 'background' | 'quietCluster';
+export type Lane = 'install' | 'static' | 'foreground' | 'background' | 'alone';
 
 /** What CI cannot install. A step is skipped on a machine that lacks it. */
 export type Requirement = 'kubernetes' | 'go' | 'namespaces';

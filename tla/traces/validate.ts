@@ -11,7 +11,8 @@ import { actionsOf, recordedModule, rejectionsOf, type Rejection } from './tlcTe
 import type { Recording, Trace, TraceBug, TracedSpec } from './types.ts';
 
 const RECORDER = join(import.meta.dirname, 'recordMain.ts');
-const RECORDER_LIMITS = { timeout: 600_000, maxBuffer: 256 * 1024 * 1024 };
+/** In CI, a recorder gets only the CPU time that other steps leave. */
+const RECORDER_LIMITS = { timeout: 1_800_000, maxBuffer: 256 * 1024 * 1024 };
 /** These share a recorder and a start of TLC. */
 const BATCH_SEEDS = 20;
 const BUG_BATCH_SEEDS = 2;
