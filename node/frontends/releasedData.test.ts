@@ -6,19 +6,20 @@
  * 0.5.0 adds cuts with tails, the restored topic-4, the mirror `copy` and a queue's failed record.
  * In 0.6.0, topic-2 is compacted, topic-3 was deleted and restored with its queue, and `standby`
  * has failed over with a chosen gap. It has a host ACL, a quota by client id and no transactions.
+ * 0.7.0 has the same first two topics and access settings, a deleted topic-3, and a journal.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { brotliDecompressSync } from 'node:zlib';
 import { expect, test } from '@jest/globals';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
+import { unpackArchive } from '../../base/testing/archive.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 import type { SimDisk } from '../sim/simDisk.ts';
 import { committedPosition } from '../state/queries.ts';
 import { TieredCluster } from './testing/tiering/tieredCluster.ts';
 
 const TEST_MS_MAX = 60_000;
-const RELEASES = ['0.4.0', '0.5.0', '0.6.0'];
+const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0'];
 
 type Records = Record<string, string[]>;
 
@@ -34,16 +35,8 @@ function recordsOf(release: string): Released {
   return JSON.parse(golden(`records-${release}.json`).toString()) as Released;
 }
 
-/** An archive is a JSON object of paths and their bytes in base64, compressed with Brotli. */
 function filesOf(archive: string): [string, Uint8Array][] {
-  const files = JSON.parse(brotliDecompressSync(golden(archive)).toString()) as Record<
-    string,
-    string
-  >;
-  return Object.entries(files).map(([name, text]) => [
-    name,
-    new Uint8Array(Buffer.from(text, 'base64')),
-  ]);
+  return unpackArchive(golden(archive));
 }
 
 function withBucket(release: string, options: Partial<SimClusterOptions> = {}): TieredCluster {
