@@ -1,122 +1,130 @@
 /**
  * Hunts planted bugs. Each runs in a process of its own, because it is planted while modules are
- * loaded.
+ * loaded. Every seed that fails with a bug is repeated without it. If it fails then too, it has
+ * found a real bug: that is reported, and fails the hunt.
  */
-import { messageOf } from '../../base/errors.ts';
-import { PLANTED_BUGS, isFoundBy } from './bugs/index.ts';
+import { isFoundBy } from './bugs/index.ts';
 import type { PlantedBug } from './bugs/types.ts';
-import { inParallel, runChild } from './jobs.ts';
-import type { Outcome } from './jobs.ts';
+import { distribute } from './jobs.ts';
 import { CRASH } from './properties.ts';
-
-/** How a planted bug was found. */
-export interface Found {
-  readonly property: string;
-  readonly seed: number;
-  /** The number of seeds that were run until it was found. */
-  readonly runs: number;
-}
+import { describeRun } from './report.ts';
+import type { SeedRunner, SeedTask } from './seedWorker.ts';
 
 /** How often a measurement must find each bug, and after how many seeds it gives up. */
 const MEASURED_FINDS = 5;
 const MEASURED_SEEDS_MAX = 400;
 
-/** Runs a planted bug until a run breaks one of the properties that must find it. */
-async function search(bug: PlantedBug, first: number, count: number): Promise<Found | null> {
-  const args = ['--bug', bug.name, '--seed', String(first), '--count', String(count)];
-  const { output } = await runChild(args);
-  for (const [, seedText, property = ''] of output.matchAll(/^seed (\d+) {2}FAILED (\w+)/gm)) {
-    const seed = Number(seedText);
-    if (property === CRASH) {
-      throw new Error(
-        `${bug.name} is not planted as it is meant, it breaks the program:\n${output}`,
-      );
-    }
-    if (isFoundBy(bug, property)) return { seed, property, runs: seed - first + 1 };
+export interface HuntOptions {
+  readonly jobs: number;
+  /** Creates a runner with this bug planted, or with the code as it is. */
+  readonly createRunner: (bug?: string) => SeedRunner;
+  readonly print: (line: string) => void;
+}
+
+/** A seed that breaks a property only with the planted bug. */
+interface Find {
+  readonly property: string;
+  readonly seed: number;
+}
+
+/** Which seeds to try, and how to show what they have found. */
+interface Goal {
+  readonly headings: readonly string[];
+  readonly findCount: number;
+  seeds(bug: PlantedBug): Iterable<number>;
+  cells(bug: PlantedBug, finds: readonly Find[]): string[];
+}
+
+/** Finds each bug once: with its known seed, or else with the seeds from 1 to its limit. */
+export const FIND: Goal = {
+  headings: ['seed', 'within'],
+  findCount: 1,
+  seeds: ({ knownSeed = 1, seeds }) => new Set([knownSeed, ...seedsUpTo(seeds)]),
+  cells({ knownSeed, seeds }, [find]) {
+    const isStale = knownSeed !== undefined && find?.seed !== knownSeed;
+    const note = isStale ? `(known seed ${knownSeed} is stale)` : '';
+    return [String(find?.seed ?? '-'), String(seeds), note];
+  },
+};
+
+/** Finds each bug several times, and shows how many seeds that takes. */
+export const MEASURE: Goal = {
+  headings: ['mean seeds', 'bound', 'found at'],
+  findCount: MEASURED_FINDS,
+  seeds: () => seedsUpTo(MEASURED_SEEDS_MAX),
+  cells({ seeds }, finds) {
+    const tried = finds[MEASURED_FINDS - 1]?.seed ?? MEASURED_SEEDS_MAX;
+    const mean = finds.length === 0 ? '-' : (tried / finds.length).toFixed(1);
+    return [mean, String(seeds), finds.map(({ seed }) => seed).join(' ')];
+  },
+};
+
+export class Hunt {
+  readonly #goal: Goal;
+  readonly #options: HuntOptions;
+  /** Whether a run passes without a bug. Many bugs are found by the same run. */
+  readonly #cleanRuns = new Map<string, Promise<boolean>>();
+  readonly #problems: string[] = [];
+
+  constructor(goal: Goal, options: HuntOptions) {
+    this.#goal = goal;
+    this.#options = options;
   }
-  const [, passed, failed] = /(\d+) passed, (\d+) failed\s*$/.exec(output) ?? [];
-  if (Number(passed) + Number(failed) === count) return null;
-  throw new Error(`The run of ${bug.name} ended without a result:\n${output}`);
-}
 
-/** By their arguments: many bugs are found by the same run. */
-const cleanRuns = new Map<string, Promise<Outcome>>();
-
-/** Without the bug, the same run must succeed. Otherwise, something else was found. */
-async function isClean(bug: PlantedBug, { seed }: Found): Promise<boolean> {
-  const focus = bug.focus === undefined ? [] : ['--focus', bug.focus];
-  const args = ['--seed', String(seed), ...focus];
-  const run = cleanRuns.get(args.join()) ?? runChild(args);
-  cleanRuns.set(args.join(), run);
-  return (await run).exitCode === 0;
-}
-
-/**
- * Tries the known seed, then the seeds from 1 to the limit. Skips seeds that also fail without the
- * bug.
- */
-async function hunt(bug: PlantedBug): Promise<Found | null> {
-  const { knownSeed = 1 } = bug;
-  const known = knownSeed === 1 ? null : await search(bug, knownSeed, 1);
-  if (known !== null && (await isClean(bug, known))) return known;
-  for (let first = 1; first <= bug.seeds;) {
-    const found = await search(bug, first, bug.seeds - first + 1);
-    if (found === null || (await isClean(bug, found))) return found;
-    first = found.seed + 1;
-  }
-  return null;
-}
-
-/** Every N-th planted bug, beginning with the K-th (from 1). */
-export interface BugShard {
-  readonly index: number;
-  readonly count: number;
-}
-
-/** Hunts planted bugs and prints a table. Resolves with the names of those that were not found. */
-export async function huntAll(
-  { jobs, share }: { readonly jobs: number; readonly share: BugShard },
-  print: (line: string) => void,
-): Promise<string[]> {
-  const survivors: string[] = [];
-  const hunted = PLANTED_BUGS.filter((_, at) => at % share.count === share.index - 1);
-  print(row(['bug', 'rule', 'found by', 'seed', 'within']));
-  const tasks = hunted.map((bug) => async (): Promise<void> => {
-    const found = await hunt(bug).catch((error: unknown) => {
-      print(messageOf(error));
-      return null;
+  /** Prints a table. Returns whether every bug was found, and nothing else. */
+  async run(bugs: readonly PlantedBug[]): Promise<boolean> {
+    const { jobs, createRunner, print } = this.#options;
+    print(formatRow(['bug', 'rule', 'found by', ...this.#goal.headings]));
+    const cleanRunners = Array.from({ length: jobs }, () => createRunner());
+    await distribute(bugs, cleanRunners, async (bug, clean) => {
+      const planted = createRunner(bug.name);
+      const finds = await this.#search(bug, planted, clean).finally(() => planted.stop());
+      if (finds.length === 0) this.#problems.push(`NOT FOUND: ${bug.name}`);
+      const foundBy = [...new Set(finds.map(({ property }) => property))].join('+') || 'NOT FOUND';
+      print(formatRow([bug.name, bug.rule, foundBy, ...this.#goal.cells(bug, finds)]));
     });
-    if (found === null) survivors.push(bug.name);
-    const [property, seed] =
-      found === null ? ['NOT FOUND', '-'] : [found.property, String(found.seed)];
-    const isStale = bug.knownSeed !== undefined && found?.seed !== bug.knownSeed;
-    const note = isStale ? `(known seed ${bug.knownSeed} finds it no more)` : '';
-    print(row([bug.name, bug.rule, property, seed, String(bug.seeds), note]));
-  });
-  await inParallel(jobs, tasks);
-  return survivors;
-}
+    print(this.#problems.join('\n') || 'every bug was found');
+    return this.#problems.length === 0;
+  }
 
-/** Finds each bug several times, and prints how many seeds that took. */
-export async function measureAll(jobs: number, print: (line: string) => void): Promise<void> {
-  print(row(['bug', 'rule', 'found by', 'mean seeds', 'bound', 'found at']));
-  const tasks = PLANTED_BUGS.map((bug) => async (): Promise<void> => {
-    const finds: Found[] = [];
-    let next = 1;
-    while (finds.length < MEASURED_FINDS && next <= MEASURED_SEEDS_MAX) {
-      const found = await search(bug, next, MEASURED_SEEDS_MAX - next + 1);
-      if (found !== null) finds.push(found);
-      next = found === null ? MEASURED_SEEDS_MAX + 1 : found.seed + 1;
+  async #search(bug: PlantedBug, planted: SeedRunner, clean: SeedRunner): Promise<Find[]> {
+    const finds: Find[] = [];
+    for (const seed of this.#goal.seeds(bug)) {
+      const task = { seed, focus: bug.focus };
+      const result = await planted.run(task);
+      if (result.failure === null || !(await this.#passesWithoutBug(task, clean))) continue;
+      const { property } = result.failure;
+      if (property === CRASH) {
+        this.#options.print(describeRun(result, { bug: bug.name, focus: bug.focus }));
+        this.#problems.push(`CRASHED: ${bug.name} breaks the program instead of its rule`);
+        break;
+      }
+      if (isFoundBy(bug, property)) finds.push({ seed, property });
+      if (finds.length === this.#goal.findCount) break;
     }
-    const mean = finds.length === 0 ? '-' : ((next - 1) / finds.length).toFixed(1);
-    const properties = [...new Set(finds.map(({ property }) => property))].join('+');
-    const seeds = finds.map(({ seed }) => seed).join(' ');
-    print(row([bug.name, bug.rule, properties, mean, String(bug.seeds), seeds]));
-  });
-  await inParallel(jobs, tasks);
+    return finds;
+  }
+
+  #passesWithoutBug(task: SeedTask, clean: SeedRunner): Promise<boolean> {
+    const name = `seed ${task.seed} of ${task.focus ?? 'any scenario'}`;
+    const runAndReport = async (): Promise<boolean> => {
+      const result = await clean.run(task);
+      if (result.failure === null) return true;
+      this.#options.print(describeRun(result, task));
+      this.#problems.push(`FAILED without a planted bug: ${name}`);
+      return false;
+    };
+    const passes = this.#cleanRuns.get(name) ?? runAndReport();
+    this.#cleanRuns.set(name, passes);
+    return passes;
+  }
 }
 
-function row([name = '', rule = '', property = '', ...rest]: readonly string[]): string {
+function seedsUpTo(last: number): number[] {
+  return Array.from({ length: last }, (_, index) => index + 1);
+}
+
+function formatRow([name = '', rule = '', property = '', ...rest]: readonly string[]): string {
   const texts = [
     name.padEnd(26),
     rule.padEnd(17),

@@ -1,25 +1,42 @@
 /** A process that runs one seed after another. V8 then optimizes the code only once. */
-import { forkWorker } from './jobs.ts';
+import { fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { THROUGHPUT_FLAGS } from '../../base/testing/throughput.ts';
 import { CRASH } from './properties.ts';
 import type { RunResult } from './runResult.ts';
+import type { ScenarioKind } from './scenarios.ts';
+
+const MAIN = 'node/sim/main.ts';
 
 export interface SeedTask {
   readonly seed: number;
   /** The only scenario to run. */
-  readonly focus: string | undefined;
+  readonly focus: ScenarioKind | undefined;
 }
 
-export class SeedWorker {
-  readonly #args: readonly string[];
-  #child: ReturnType<typeof forkWorker> | null = null;
+export interface SeedRunner {
+  run(task: SeedTask): Promise<RunResult>;
+  stop(): void;
+}
 
-  constructor(args: readonly string[] = []) {
-    this.#args = args;
+/** What all runs of a worker share. */
+interface Variant {
+  readonly bug: string | undefined;
+  readonly isTraced?: boolean;
+}
+
+export class SeedWorker implements SeedRunner {
+  readonly #args = ['--worker'];
+  #child: ChildProcess | null = null;
+
+  constructor({ bug, isTraced = false }: Variant) {
+    if (bug !== undefined) this.#args.push('--bug', bug);
+    if (isTraced) this.#args.push('--trace');
   }
 
   /** Runs a seed, once the previous one has ended. If the process dies, the seed has failed. */
   async run(task: SeedTask): Promise<RunResult> {
-    const child = (this.#child ??= forkWorker(this.#args));
+    const child = (this.#child ??= fork(MAIN, this.#args, { execArgv: [...THROUGHPUT_FLAGS] }));
     const result = await new Promise<RunResult>((resolve) => {
       const fail = (reason: unknown): void => resolve(crashed(task.seed, String(reason)));
       child.on('message', resolve);

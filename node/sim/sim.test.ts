@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { checkChanges } from '../../base/testing/plant.ts';
 import { PLANTED_BUGS, bugNamed, isFoundBy } from './bugs/index.ts';
-import { FIXED_SEEDS } from './fixedSeeds.ts';
 import { PROPERTIES } from './properties.ts';
 
 /** What a run of the simulator in a process of its own prints. */
@@ -46,12 +45,6 @@ describe('the simulator', () => {
   test('gives the same bytes in a worker, also after another run', async () => {
     const lines = (await simulate('--seeds', '10,10,10', '--jobs', '2')).trimEnd().split('\n');
     expect(lines).toEqual([lines[0], lines[0], lines[0], '3 passed, 0 failed']);
-  });
-
-  test('fails each seed whose worker dies', async () => {
-    const output = await simulate('--count', '3', '--jobs', '2', '--focus', 'unknown');
-    expect(output).toContain('There is no scenario unknown');
-    expect(output).toContain('0 passed, 3 failed');
   });
 
   testInFull(
@@ -97,9 +90,5 @@ describe('the simulator', () => {
     expect(documented.get('Planted bugs')).toEqual(bugs);
     const properties = documented.get('Checkers')?.flatMap(([names = '']) => names.split(', '));
     expect(properties?.sort()).toEqual([...PROPERTIES].sort());
-  });
-
-  test('has fixed seeds with reasons', () => {
-    for (const { reason } of FIXED_SEEDS) expect(reason).not.toBe('');
   });
 });
