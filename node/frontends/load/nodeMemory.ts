@@ -40,7 +40,7 @@ export class NodeMemory {
     this.context = context;
     this.responses = new MemoryPool(maxNodeInFlightBytes, () => this.planReview());
     this.descriptions = new MemoryPool(DESCRIPTION_SHARE * maxNodeInFlightBytes);
-    this.door = new RequestDoor(context.budget, maxNodeInFlightBytes);
+    this.door = new RequestDoor(context.budget, maxNodeInFlightBytes, context.clock);
   }
 
   get isCrowded(): boolean {

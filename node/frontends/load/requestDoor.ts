@@ -2,6 +2,7 @@
  * Decides when the rest of a partly arrived request is read (docs/adr/0410). Until then it stays in
  * its client's socket, where it takes none of the node's memory and delays no other request.
  */
+import type { Clock } from '../../../base/system/clock.ts';
 import { KIB } from '../../../base/units.ts';
 import type { Budget } from '../../start/serverContext.ts';
 import { WriteWindow } from './writeWindow.ts';
@@ -41,8 +42,8 @@ export class RequestDoor {
   readonly #strangers: Lane;
   readonly #smallBytesMax: number;
 
-  constructor(budget: Budget, limitBytes: number) {
-    this.window = new WriteWindow(limitBytes);
+  constructor(budget: Budget, limitBytes: number, clock: Clock) {
+    this.window = new WriteWindow(limitBytes, clock);
     this.#smallBytesMax = Math.min(SMALL_BYTES_MAX, SMALL_CONNECTION_SHARE * limitBytes);
     this.#small = laneOf(
       (bytes) =>

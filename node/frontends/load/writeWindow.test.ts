@@ -1,0 +1,85 @@
+import { expect, test } from '@jest/globals';
+import { MIB } from '../../../base/units.ts';
+import { WriteWindow } from './writeWindow.ts';
+
+const LIMIT_BYTES = 64 * MIB;
+
+/** Returns when a write of 1 MiB ends, given when it begins. */
+type Path = (nowMs: number) => number;
+
+function link(mibPerSecond: number, roundTripMs: number): Path {
+  let freeMs = 0;
+  return (nowMs) => {
+    freeMs = Math.max(freeMs, nowMs) + 1000 / mibPerSecond;
+    return freeMs + roundTripMs;
+  };
+}
+
+/** A write joins the next sync that begins. */
+function disk(syncMs: number): Path {
+  return (nowMs) => (Math.floor(nowMs / syncMs) + 2) * syncMs;
+}
+
+/** Nodes whose writers always fill the window, and share one path. */
+function greedyNodes(count: number) {
+  let nowMs = 0;
+  const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
+  const nodes = Array.from({ length: count }, () => ({
+    window: new WriteWindow(LIMIT_BYTES, clock),
+    writes: [] as { startMs: number; endMs: number }[],
+  }));
+  function run(path: Path, seconds: number, beside?: (window: WriteWindow) => void) {
+    const latencies: number[] = [];
+    for (const untilMs = nowMs + 1000 * seconds; nowMs < untilMs; nowMs += 2) {
+      for (const { window, writes } of nodes) {
+        beside?.(window);
+        while (writes.length > 0 && writes[0]!.endMs <= nowMs) {
+          latencies.push(nowMs - writes.shift()!.startMs);
+          window.noteWrite(MIB, latencies.at(-1)!);
+        }
+        while (writes.length * MIB < window.sizeBytes)
+          writes.push({ startMs: nowMs, endMs: path(nowMs) });
+      }
+    }
+    const p90Ms = latencies.sort((a, b) => a - b)[Math.floor(0.9 * latencies.length)];
+    return { mibPerSecond: latencies.length / seconds, p90Ms };
+  }
+  return run;
+}
+
+test.each([1, 3])('the queue of %i nodes stays short under lasting load', (count) => {
+  const run = greedyNodes(count);
+  const path = link(150, 2);
+  run(path, 60);
+  const { mibPerSecond, p90Ms } = run(path, 30);
+  expect(mibPerSecond).toBeGreaterThan(145);
+  expect(p90Ms).toBeLessThan(125);
+});
+
+test('slow syncs do not shrink the window', () => {
+  expect(greedyNodes(1)(disk(60), 30).mibPerSecond).toBeGreaterThan(240);
+});
+
+test('a link to a distant peer is filled, and its queue is bounded', () => {
+  const run = greedyNodes(1);
+  const path = link(40, 200);
+  run(path, 5);
+  const { mibPerSecond, p90Ms } = run(path, 30);
+  expect(mibPerSecond).toBeGreaterThan(37);
+  expect(p90Ms).toBeLessThan(600);
+});
+
+test('small writes that are answered at once are no baseline', () => {
+  const { mibPerSecond } = greedyNodes(1)(link(100, 200), 30, (window) => window.noteWrite(100, 0));
+  expect(mibPerSecond).toBeGreaterThan(90);
+});
+
+test('the baseline follows a disk that slows down, and recovers', () => {
+  const run = greedyNodes(1);
+  run(link(150, 2), 5);
+  run(disk(60), 10);
+  expect(run(disk(60), 10).mibPerSecond).toBeGreaterThan(240);
+  const path = link(150, 2);
+  run(path, 10);
+  expect(run(path, 10).p90Ms).toBeLessThan(100);
+});
