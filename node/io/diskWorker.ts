@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { DiskOperation } from '../../base/system/diskQueue.ts';
-import { failureOf, OperationRunner } from '../../base/system/operationRunner.ts';
+import { OperationRunner } from '../../base/system/operationRunner.ts';
 import { IS_DIRECT, LACKED_SPACE, MAY_LACK_SPACE, NO_WRITE, ROW } from './diskMessages.ts';
 import type {
   ClonedError,
@@ -12,6 +12,7 @@ import type {
   Round,
   RoundReply,
 } from './diskMessages.ts';
+import { ParallelSyncs } from './parallelSyncs.ts';
 import { RealDisk, RealFile } from './realDisk.ts';
 
 const WITH_RESULTS: readonly OtherOperation['kind'][] = ['read', 'open', 'measure'];
@@ -19,9 +20,9 @@ const WITH_RESULTS: readonly OtherOperation['kind'][] = ['read', 'open', 'measur
 const port = assertDefined(parentPort, 'The disk worker runs in a thread');
 const data = workerData as DiskWorkerData;
 const table = new Float64Array(data.table);
-const runner = new OperationRunner(new RealDisk(data.root, { isPrepared: true }), {
-  monotonicMs: () => performance.now(),
-});
+const clock = { monotonicMs: () => performance.now() };
+const runner = new OperationRunner(new RealDisk(data.root, { isPrepared: true }), clock);
+const syncs = new ParallelSyncs((path) => runner.fileToSync(path), clock);
 
 function cell(row: number, column: number): number {
   return table[row * ROW.SIZE + column] ?? 0;
@@ -60,27 +61,6 @@ function noteWrites(operations: readonly DiskOperation[]): WalrusError | null {
   return noSpace;
 }
 
-/**
- * Syncs two files at a time, one of them in libuv's pool. With the two loads of cold readers, a
- * hung disk thus leaves one of its four threads to DNS, TLS and compression.
- */
-async function syncAll(paths: readonly string[]): Promise<WalrusError | null> {
-  const left = [...paths];
-  for (let path = left.pop(); path !== undefined; path = left.pop()) {
-    const other = left.pop();
-    const aside = Promise.withResolvers<WalrusError | null>();
-    if (other === undefined) aside.resolve(null);
-    else {
-      const failure = failureOf(() => runner.fileToSync(other).syncAsync(aside.resolve));
-      if (failure) return failure;
-    }
-    const own = failureOf(() => runner.fileToSync(path).sync());
-    const error = (await aside.promise) ?? own;
-    if (error) return error;
-  }
-  return null;
-}
-
 function cloned(error: WalrusError | null): ClonedError | null {
   return error && { code: error.code, message: error.message, details: error.details };
 }
@@ -91,7 +71,7 @@ async function run(round: Round): Promise<RoundReply> {
   const written = runner.runAll(operations);
   const noSpace = noteWrites(operations);
   const startMs = performance.now();
-  const error = written.error ?? (await syncAll(syncPaths));
+  const error = written.error ?? (await syncs.syncAll(syncPaths));
   const syncMs = performance.now() - startMs;
   if (!error && !noSpace && !others.some(({ kind }) => WITH_RESULTS.includes(kind))) return syncMs;
   return {

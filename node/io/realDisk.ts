@@ -134,10 +134,10 @@ export class RealFile implements DiskFile {
     }
   }
 
-  syncAsync(done: (error: WalrusError | null) => void): void {
+  syncAsync(done: (error: WalrusError | null) => void, fdatasync: SyncCall = fs.fdatasync): void {
     this.#assertOpen();
     this.#inFlight += 1;
-    fs.fdatasync(this.#fd, (cause) => {
+    fdatasync(this.#fd, (cause) => {
       this.#finishOne();
       done(cause === null ? null : diskError('sync', this.#path, { cause, isFinal: true }));
     });
@@ -360,3 +360,6 @@ function syncDirectoryAt(full: string): void {
     throw diskError('sync', full, { cause, isFinal: true });
   }
 }
+
+/** Syncs a file on another thread. */
+export type SyncCall = (descriptor: number, done: (error: Error | null) => void) => void;
