@@ -20,9 +20,9 @@ export function runTrials(modules: Record<string, string>, bugs: TrialBugs): Pro
 }
 
 /**
- * Runs one jest test for each bug; jest itself runs them without bugs. The files may import only
- * `test` from jest, and check with `node:assert`.
- * @returns a line for each bug.
+ * Runs one jest test for each bug. The files may import only `test` from jest, and check with
+ * `node:assert`.
+ * @returns a line for each bug, after one for each of their tests that fails without a bug.
  */
 export function runTestsWithBugs(files: readonly string[], bugs: TrialBugs): Promise<string[]> {
   const load = `
@@ -31,7 +31,11 @@ export function runTestsWithBugs(files: readonly string[], bugs: TrialBugs): Pro
     (await import('node:module')).registerHooks({
       resolve: (name, context, next) => (name === '@jest/globals' ? jest : next(name, context)),
     });
-    for (const file of ${JSON.stringify(files)}) await import(root + '/' + file);`;
+    for (const file of ${JSON.stringify(files)}) await import(root + '/' + file);
+    for (const [name, run] of new Set(bugs.map(([, { trial }]) => findTrial(trial)))) {
+      const clean = await outcome(run, 'message');
+      if (clean !== 'holds') console.log(name + ' fails without a bug: ' + clean);
+    }`;
   return runPlanted(load, bugs);
 }
 
@@ -45,6 +49,7 @@ function runPlanted(load: string, bugs: TrialBugs): Promise<string[]> {
       return { file, find, replace: '(' + isOn + ' ? ' + replace + ' : ' + find + ')' };
     }));
     const trials = [];
+    const findTrial = (start) => trials.find(([name]) => name.startsWith(start));
     const outcome = (run, field) => Promise.try(run).then(() => 'holds', (error) => error[field]);
     ${load}
     check();
@@ -57,7 +62,7 @@ function runPlanted(load: string, bugs: TrialBugs): Promise<string[]> {
     for (const [name, { trial }] of bugs) {
       globalThis.planted = name;
       asserted = undefined;
-      const [, run] = trials.find(([each]) => each.startsWith(trial));
+      const [, run] = findTrial(trial);
       const found = await outcome(run, 'code');
       console.log(name + ': ' + (asserted ?? found));
     }`;

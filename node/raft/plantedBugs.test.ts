@@ -5,6 +5,7 @@ import { expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { checkChanges } from '../../base/testing/plant.ts';
 import { CHANGES } from './testing/bugs.ts';
+import { randomRun } from './testing/randomRun.ts';
 import type { RunKind } from './testing/randomRun.ts';
 
 const PROCESS_MS_MAX = 180_000;
@@ -43,12 +44,18 @@ test.each(Object.entries(CHANGES))('%s applies to the source', (_, changes) => {
 test.each(SEARCHES.filter(([, , seedsMax]) => seedsMax <= effort(20, 100)))(
   '%s is found in %s runs within %i seeds, by %s',
   async (bug, kind, seedsMax, wanted) => {
+    const options = { kind, steps: 1500, requireProgress: false };
     const search = `
-      let found = null;
-      for (let seed = 1; seed <= ${seedsMax} && found === null; seed += 1)
-        found = randomRun({ seed, kind: '${kind}', steps: 1500, requireProgress: false }).property;
-      console.log(found);`;
-    expect(await printedWith(bug, search)).toBe(`${wanted}\n`);
+      for (let seed = 1; seed <= ${seedsMax}; seed += 1) {
+        const { property } = randomRun({ seed, ...${JSON.stringify(options)} });
+        if (property === null) continue;
+        console.log(property, seed);
+        break;
+      }`;
+    const [found, seed] = (await printedWith(bug, search)).split(' ');
+    expect(found).toBe(wanted);
+    const withoutBug = randomRun({ seed: Number(seed), ...options });
+    expect(withoutBug.violation).toBeNull();
   },
   PROCESS_MS_MAX,
 );

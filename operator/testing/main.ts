@@ -1,8 +1,10 @@
 /**
  * Plants a bug (`--bug NAME`), puts operators through the story that finds it, and prints which
  * property did not hold: a process of its own for each bug, since it is planted while modules are
- * loaded.
+ * loaded. A failure counts as found only if the same runs pass without the bug, which a second
+ * process checks (`--clean RUNS`).
  */
+import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { plant } from '../../base/testing/plant.ts';
 import { OPERATOR_BUGS } from './bugs.ts';
@@ -11,10 +13,11 @@ import type { StoryName } from './bugs.ts';
 const PLAN_RUNS = 6000;
 const SEEDS = 40;
 
-const { values } = parseArgs({ options: { bug: { type: 'string' } } });
+const { values } = parseArgs({ options: { bug: { type: 'string' }, clean: { type: 'string' } } });
 const bug = OPERATOR_BUGS.find(({ name }) => name === values.bug);
 if (bug === undefined) throw new Error(`There is no bug ${values.bug}`);
-plant(bug.changes);
+const isClean = values.clean !== undefined;
+if (!isClean) plant(bug.changes);
 
 async function tell(name: StoryName): Promise<void> {
   // Nothing that a bug may be planted in is loaded before.
@@ -28,7 +31,7 @@ async function tell(name: StoryName): Promise<void> {
   const scripted = await import('../plan/testing/scripted.ts');
   const removals = await import('../plan/testing/removals.ts');
   const told: Readonly<Record<StoryName, () => unknown>> = {
-    plans: () => runs.checkPlans({ numRuns: PLAN_RUNS, seed: 1 }),
+    plans: () => runs.checkPlans({ numRuns: Number(values.clean ?? PLAN_RUNS), seed: 1 }),
     startingAgain: () => (['Rolling', 'Paused'] as const).forEach(scripted.checkStartingAgain),
     refused: scripted.checkRefused,
     cutOff: scripted.checkCutOff,
@@ -67,15 +70,28 @@ async function tell(name: StoryName): Promise<void> {
   await told[name]();
 }
 
+/** Fails as fast-check does: with the number of runs, and the failure as the cause. */
 async function eachSeed(story: (seed: number) => Promise<void>): Promise<void> {
-  for (let seed = 1; seed <= SEEDS; seed += 1) await story(seed);
+  for (let seed = 1; seed <= Number(values.clean ?? SEEDS); seed += 1) {
+    await story(seed).catch((cause: unknown) => {
+      throw new Error(`Property failed after ${seed} tests`, { cause });
+    });
+  }
+}
+
+/** Repeats the story up to the run that has failed. That process prints its own failure. */
+function passesWithoutBug(failure: string): boolean {
+  const [, runs = '1'] = /^Property failed after (\d+) tests/.exec(failure) ?? [];
+  const args = [...process.execArgv, ...process.argv.slice(1), '--clean', runs];
+  return spawnSync(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] }).status === 0;
 }
 
 try {
   await tell(bug.story);
   process.stdout.write('all properties hold\n');
 } catch (error) {
-  // fast-check wraps what a property has thrown.
+  if (isClean) throw error;
   const { message, cause } = error as Error;
-  process.stdout.write(`FOUND ${cause instanceof Error ? cause.message : message}\n`);
+  const verdict = passesWithoutBug(message) ? 'FOUND' : 'FAILED without the bug too:';
+  process.stdout.write(`${verdict} ${cause instanceof Error ? cause.message : message}\n`);
 }

@@ -122,6 +122,20 @@ function judgeRun(
   return problems.length === 0;
 }
 
+/** Repeats seeds without a planted bug, and reports those that fail or are rejected even so. */
+async function passWithoutBug(
+  spec: string,
+  seeds: ReadonlySet<number>,
+  setup: TlcSetup,
+): Promise<boolean> {
+  const runs: Recording[] = [];
+  for (const seed of seeds) runs.push(...(await record(spec, seed, 1)));
+  const traces = runs.flatMap((run) => run.traces);
+  const rejections = await follow(spec, traces, setup);
+  show(spec, rejections);
+  return runs.map((run) => judgeRun(spec, run, rejections)).every(Boolean);
+}
+
 /** Only runs that pass their own checks count: there, nothing else would have found the bug. */
 async function isCaught(
   spec: string,
@@ -134,6 +148,12 @@ async function isCaught(
     const runs = await record(spec, options.seed + done, BUG_BATCH_SEEDS, name);
     const harmless = runs.flatMap(({ failure, traces }) => (failure === null ? traces : []));
     const rejections = await follow(spec, harmless, setup);
+    const failed = runs.filter(({ failure }) => failure !== null);
+    const suspects = [...failed, ...rejections.map(({ trace }) => trace)];
+    if (!(await passWithoutBug(spec, new Set(suspects.map(({ seed }) => seed)), setup))) {
+      say(`FAILED ${spec}/${name}: a run fails without the bug too`);
+      return false;
+    }
     last = rejections.at(-1) ?? last;
     const found = rejections.find(({ step }) => step?.action === rejectedAt);
     if (found === undefined) continue;
