@@ -109,6 +109,8 @@ export class Connection {
   #tokenSignIn: TokenSignIn | null = null;
   readonly #connectTimer: Timer;
   readonly #liveness: Liveness;
+  /** When a part of a response with jobs last arrived. */
+  #jobBytesMs = -Infinity;
   #nextCorrelationId = FIRST_CORRELATION_ID;
 
   constructor(world: ClientWorld, options: ConnectionOptions) {
@@ -343,12 +345,24 @@ export class Connection {
   }
 
   #timedOut(id: number): void {
-    const waiting = this.#waiting.take(id);
+    const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
+    if (this.#isBehindJobs(waiting)) {
+      waiting.timer = this.#world.clock.setTimer(waiting.timeoutMs, () => this.#timedOut(id));
+      return;
+    }
+    this.#waiting.take(id);
     const { api, timeoutMs, reject } = waiting;
     const message = `The outcome of ${api.name} is unknown: ${this.address} did not respond within ${timeoutMs} ms`;
     reject(new WalrusError('TIMED_OUT', message));
     this.#fail(this.#failed(`no response within ${timeoutMs} ms`, null));
+  }
+
+  /** Whether a worker's jobs are still arriving. To close now could cost each of them an attempt. */
+  #isBehindJobs({ api, timeoutMs, untilMs }: Waiting): boolean {
+    const nowMs = this.#world.clock.monotonicMs();
+    const isOfWorker = api.name === 'Receive' || api.name === 'Acknowledge';
+    return isOfWorker && nowMs - this.#jobBytesMs < timeoutMs && nowMs < untilMs;
   }
 
   /** The node makes all requests wait, so their times begin again. */
@@ -383,6 +397,7 @@ export class Connection {
     const response = begunResponse(begun);
     if (response === null) return;
     const waiting = this.#waiting.get(response.correlationId);
+    if (waiting?.api.name === 'Receive') this.#jobBytesMs = this.#world.clock.monotonicMs();
     if (waiting?.head === undefined || response.body.length < waiting.head.sizeBytes) return;
     const { head } = waiting;
     waiting.head = undefined;

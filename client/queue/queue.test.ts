@@ -3,6 +3,7 @@ import { beforeAll, expect, jest, test } from '@jest/globals';
 import { sleep } from '../../base/system/clock.ts';
 import { offset } from '../../base/units.ts';
 import { blockedQueuesOf } from '../../node/coordinators/shares/blockedQueues.ts';
+import { ClientStream } from '../../node/frontends/clientStream.ts';
 import { QueueCluster } from '../../node/frontends/testing/queueCluster.ts';
 import { jobsIn } from '../../node/sim/workloads/jobQueue.ts';
 import { keyedBatch } from '../../node/segments/compaction/testing/keyedBatches.ts';
@@ -282,4 +283,27 @@ test('a worker that has closed its connection during a poll takes no job with it
   await world.pass(100);
   expect(await status()).toMatchObject({ locked: 1 });
   client.abort();
+});
+
+test('a worker waits for jobs that arrive slowly', async () => {
+  const { client, open } = await setUp('x'.repeat(40_000));
+  const queue = await open({ configs: { 'share.record.lock.duration.ms': 60_000 } });
+  const write = Reflect.get(ClientStream.prototype, 'writeUncounted');
+  const link = jest.spyOn(ClientStream.prototype, 'writeUncounted');
+  const freeMs = new Map<ClientStream, number>();
+  // The operating system takes a response at once, and sends 2 kB a second.
+  link.mockImplementation(function (this: ClientStream, bytes, onReleased) {
+    for (let at = 0; at < bytes.length; at += 500) {
+      const part = bytes.slice(at, at + 500);
+      freeMs.set(this, Math.max(world.nowMs, freeMs.get(this) ?? 0) + part.length / 2);
+      world.clock.setTimer(freeMs.get(this)! - world.nowMs, () => write.call(this, part));
+    }
+    world.clock.defer(() => onReleased?.());
+  });
+  const handler = jest.fn();
+  const running = queue.run(handler);
+  await world.pass(25_000);
+  await world.wait(Promise.all([client.close(), running]));
+  link.mockRestore();
+  expect(handler).toHaveBeenCalledTimes(1);
 });

@@ -9,12 +9,14 @@ import type {
 } from '../../protocol/client/queues.ts';
 import { shareSettingsOf } from '../coordinators/groups/groupSettings.ts';
 import type { ReceiveSpec } from '../coordinators/shares/queueRouter.ts';
-import type { Demand } from '../coordinators/shares/selection.ts';
+import type { Demand } from '../coordinators/shares/demand.ts';
 import type {
   SessionClaim,
   SessionPartitionId,
   SessionProblem,
+  ShareSession,
 } from '../coordinators/shares/shareSessions.ts';
+import { holdUntilSent, toAcks } from '../coordinators/shares/unsentJobs.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import { partitionNotFound } from '../log/read/logReader.ts';
 import type { Reservation } from '../log/read/responseBudget.ts';
@@ -78,7 +80,7 @@ export class QueueService extends Service {
   ): SessionHandle | SessionProblem {
     const { group } = claim;
     this.guard.authorize(principal, 'Receive', [onGroup('Read', group)]);
-    const { shares, shareSessions, router, context } = this.backend;
+    const { shares, shareSessions, router } = this.backend;
     const session = shareSessions.enter(claim, reservation);
     if (typeof session === 'string') return session;
     const { lockId, close } = session;
@@ -101,30 +103,57 @@ export class QueueService extends Service {
         const failures = await this.#failuresOf(principal, names);
         const ready = names.filter((name) => !failures.has(name));
         const maxWaitMs = ready.length === names.length ? wanted.maxWaitMs : 0;
-        const { memory } = reservation;
-        const grant = memory.reserve(Math.min(wanted.bytes, context.limits.maxFetchBytes));
-        if (grant !== null) await grant;
-        const expiry = memory.isLight
-          ? null
-          : context.clock.setTimer(GRANT_MS_MAX, () => memory.shrink(0));
-        const results = await shares.acquire(ready, {
-          ...wanted,
-          maxWaitMs,
-          lockId,
-          state: 'InSession',
-          confirmsEnd: maxWaitMs === 0,
-          reservation,
-        });
-        expiry?.cancel();
-        memory.settle(
-          [...results.values()].reduce(
-            (sum, each) => sum + ('batches' in each ? each.batches.length : 0),
-            0,
-          ),
-        );
+        const results = await this.#acquire(ready, { ...wanted, maxWaitMs }, session, reservation);
         return names.map((name) => failures.get(name) ?? results.get(name));
       },
     };
+  }
+
+  /** Locks only what the node has memory for. If no job fits, it waits for a grant and retries. */
+  async #acquire(
+    names: readonly ShareName[],
+    wanted: Demand & { readonly maxWaitMs: number },
+    { lockId, returns }: ShareSession,
+    reservation: Reservation,
+  ): Promise<ReadonlyMap<ShareName, ShareDelivery | WalrusError>> {
+    const { shares, router, context } = this.backend;
+    const { clock } = context;
+    const { memory } = reservation;
+    for (let { maxWaitMs } = wanted; ; maxWaitMs = 0) {
+      const grant = memory.reserve(wanted.bytes);
+      if (grant !== null) await grant;
+      let lockedBytes = 0;
+      const expiry = memory.isLight
+        ? null
+        : clock.setTimer(GRANT_MS_MAX, () => memory.shrink(lockedBytes));
+      const { results, lacksMemory } = await shares.acquire(names, {
+        ...wanted,
+        maxWaitMs,
+        lockId,
+        state: 'InSession',
+        confirmsEnd: wanted.maxWaitMs === 0,
+        reservation,
+        onLocked: (name, { ranges, batches }) => {
+          lockedBytes += batches.length;
+          return holdUntilSent({
+            clock,
+            settings: shareSettingsOf(router.metadata, name.group),
+            reservation,
+            returns,
+            acknowledge: (outcome) =>
+              void shares
+                .acknowledge(name, toAcks(ranges, lockId, outcome), false)
+                .catch(asWalrusError),
+          });
+        },
+      });
+      expiry?.cancel();
+      if (results.size > 0 || !lacksMemory) {
+        memory.settle(lockedBytes);
+        return results;
+      }
+      memory.shrink(0);
+    }
   }
 
   /** A session may have thousands of partitions, so one that is ready costs only a lookup. */

@@ -15,7 +15,7 @@ export interface PendingRange {
   readonly deliveryCount: number;
   /** The id of a lock, or how the last one ended. */
   readonly label: string;
-  /** While Waiting: the end of the backoff or the start of the delivery delay, in ms since 1970. */
+  /** The end of the lock or the backoff, or the start of the delivery delay, in ms since 1970. */
   readonly retryAtMs: number;
 }
 

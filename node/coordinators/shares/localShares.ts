@@ -11,7 +11,7 @@ import { groupRecordOf } from '../../state/groupQueries.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import { type ShareName, type ShareProgress, keptIn, shareKey } from '../../state/shares.ts';
 import type { DeadLetters } from './deadLetters.ts';
-import type { Demand } from './selection.ts';
+import { type Demand, OpenDemand } from './demand.ts';
 import { shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareReads } from './shareLog.ts';
 import {
@@ -46,8 +46,15 @@ export interface ShareWait {
 }
 
 interface LockRequest extends LockOwner, Demand, ShareWait {
-  /** Gets locks that are reported as failed, but may have been stored. */
-  readonly onUnconfirmed?: (delivery: LockedDelivery) => void;
+  /** @returns what to call if the locks are reported as failed, since they may have been stored. */
+  readonly onLocked: (name: ShareName, delivery: LockedDelivery) => () => void;
+}
+
+interface LockResult {
+  /** The partitions that have records or a failure. */
+  readonly results: ReadonlyMap<ShareName, LockedDelivery | WalrusError>;
+  /** Whether the first record did not fit into the node's memory. */
+  readonly lacksMemory: boolean;
 }
 
 /** What a long poll looks for. */
@@ -115,38 +122,34 @@ export class LocalShares {
     return partition;
   }
 
-  /**
-   * Locks records, from the first partitions that have any.
-   * @returns the partitions that have records or a failure.
-   */
-  async acquire(
-    names: readonly ShareName[],
-    request: LockRequest,
-  ): Promise<Map<ShareName, LockedDelivery | WalrusError>> {
+  /** Locks records, from the first partitions that have any. */
+  async acquire(names: readonly ShareName[], request: LockRequest): Promise<LockResult> {
     const reads = { leftCount: 0, deferredCount: 0 };
-    const demand = { records: request.records, bytes: request.bytes, isUntouched: true, reads };
+    const demand = new OpenDemand(request, reads, request.reservation?.memory);
     const results = new Map<ShareName, LockedDelivery | WalrusError>();
     const writes: Promise<unknown>[] = [];
     const visit: Search['visit'] = (name, partition) => {
       if (request.state === 'InSession' && !this.sessionIds.has(request.lockId)) return true;
+      if (request.reservation?.hasClientLeft === true) return true;
       if (partition instanceof WalrusError) {
         results.set(name, partition);
         return true;
       }
       const delivery = partition.acquire(request, demand);
-      if (delivery !== null)
+      if (delivery !== null) {
+        const onUnconfirmed = request.onLocked(name, delivery);
         writes.push(
           partition.store().then((isStored) => {
             results.set(name, isStored ? delivery : notShareLeader(name));
-            if (!isStored) request.onUnconfirmed?.(delivery);
+            if (!isStored) onUnconfirmed();
           }),
         );
-      else if (partition.log.failure !== null) results.set(name, partition.log.failure);
-      return delivery !== null;
+      } else if (partition.log.failure !== null) results.set(name, partition.log.failure);
+      return delivery !== null || demand.records === 0;
     };
     await this.#poll(names, request, { reads, visit, isMet: () => demand.records === 0 });
     await Promise.all(writes);
-    return results;
+    return { results, lacksMemory: demand.records === 0 && demand.takenCount === 0 };
   }
 
   /**

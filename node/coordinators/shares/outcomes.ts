@@ -14,6 +14,10 @@ export const DELAYED = 'delayed';
 const SUSPECT_DELIVERY_COUNT = 2;
 /** The next delivery count must fit into Kafka's int16. */
 const INTERRUPTED_COUNT_MAX = 32_766;
+/** By how much a delivery shrinks with each further attempt of its jobs. */
+const SHRINK_FACTOR = 10;
+/** What a new leader adds to a lock: clocks differ, and the worker may have been unable to renew. */
+export const TAKEOVER_GRACE_MS = 5000;
 
 /** The settings and the time of a decision. */
 export interface ShareRules {
@@ -30,6 +34,27 @@ export function isSuspect(
   return (
     label === ABANDONED && deliveryCount >= Math.min(SUSPECT_DELIVERY_COUNT, deliveryCountMax - 1)
   );
+}
+
+/**
+ * The most jobs in a response that has this attempt of one. A worker may fail them all because of
+ * one, so deliveries shrink until the last attempt is alone.
+ */
+export function deliverySizeMax(
+  deliveryCount: number,
+  { deliveryCountMax }: ShareSettings,
+): number {
+  if (deliveryCount === 1) return Infinity;
+  return SHRINK_FACTOR ** Math.max(0, deliveryCountMax - deliveryCount);
+}
+
+/** When a lock that starts now ends, on this node's clock and for the next leader. */
+export function lockEnd({
+  settings,
+  nowMs,
+  wallMs,
+}: ShareRules): Pick<HeldRange, 'dueMs' | 'retryAtMs'> {
+  return { dueMs: nowMs + settings.lockMs, retryAtMs: Math.floor(wallMs + settings.lockMs) };
 }
 
 /** A record that waits for its first delivery. */
@@ -50,12 +75,13 @@ export function undelivered(from: number): HeldRange {
 export function afterOutcome(
   range: HeldRange,
   { outcome, reason }: Pick<ShareAck, 'outcome' | 'reason'>,
-  { settings, nowMs, wallMs }: ShareRules,
+  rules: ShareRules,
 ): HeldRange | null {
+  const { settings, nowMs, wallMs } = rules;
   assert(isLocked(range), 'Only a locked record has an outcome');
   assert(range.deliveryCount > 0, 'A locked record has been delivered');
   if (outcome === 'accept') return null;
-  if (outcome === 'renew') return { ...range, dueMs: nowMs + settings.lockMs };
+  if (outcome === 'renew') return { ...range, ...lockEnd(rules) };
   if (outcome === 'return') return returned(range);
   if (outcome === 'reject' || range.deliveryCount >= settings.deliveryCountMax) {
     const label = outcome === 'reject' ? 'rejected' : 'exhausted';
@@ -79,7 +105,7 @@ export function afterOutcome(
 /** A job whose leader has changed. Its delivery counts, but is never the last. */
 export function interrupted(range: HeldRange): HeldRange {
   const deliveryCount = Math.min(range.deliveryCount, INTERRUPTED_COUNT_MAX);
-  return { ...range, state: 'Waiting', label: '', deliveryCount, dueMs: -Infinity };
+  return { ...range, state: 'Waiting', label: '', deliveryCount, retryAtMs: 0, dueMs: -Infinity };
 }
 
 function returned(range: HeldRange): HeldRange {
@@ -88,6 +114,7 @@ function returned(range: HeldRange): HeldRange {
     state: 'Waiting',
     label: range.label.endsWith(ALONE_SUFFIX) ? ABANDONED : '',
     deliveryCount: range.deliveryCount - 1,
+    retryAtMs: 0,
     dueMs: -Infinity,
   };
 }
@@ -101,7 +128,7 @@ function backoffMsOf(
 }
 
 /**
- * Takes over a stored range. A lock starts again, since renewals are not stored and clocks differ.
+ * Takes over a stored range. Its backoff or lock continues, and is never longer than a new one.
  * A Kafka client does not acknowledge to another leader, so its jobs are interrupted.
  */
 export function restoredRange(
@@ -112,7 +139,7 @@ export function restoredRange(
   const leftMs =
     stored.state === 'Waiting'
       ? Math.min(stored.retryAtMs - wallMs, backoffMsOf(stored, settings))
-      : settings.lockMs;
+      : Math.min(Math.max(0, stored.retryAtMs - wallMs) + TAKEOVER_GRACE_MS, settings.lockMs);
   const isAlone = stored.label.endsWith(ALONE_SUFFIX);
   const range = { ...stored, dueMs: nowMs + leftMs, reason: '', isAlone };
   return stored.state === 'InSession' && !hasSession(stored.label) ? interrupted(range) : range;

@@ -16,7 +16,7 @@ import type {
   FailedResolution,
   ReceiveRequest,
   ReceiveResponse,
-  ShareAck,
+  ShareDelivery,
 } from '../../../protocol/client/queues.ts';
 import {
   ACQUIRE_SHARES,
@@ -37,6 +37,7 @@ import type { LocalShares } from './localShares.ts';
 import { ShareAdmin } from './shareAdmin.ts';
 import { shareLeaderOf } from './shareLeader.ts';
 import { STORE_MS_MAX } from './shareStore.ts';
+import { type UnsentOutcome, holdUntilSent, toAcks } from './unsentJobs.ts';
 
 const WAIT_MS_MAX = 60_000;
 const WATCH_MS = 1000;
@@ -57,6 +58,11 @@ export interface ReceiveSpec extends ReceiveRequest {
 /** The partitions of a queue that one node leads. */
 interface Led extends Pick<AcquireRequest, 'group' | 'topic' | 'partitions'> {
   readonly leader: NodeId | null;
+}
+
+interface Locks {
+  readonly lockId: string;
+  readonly deliveries: readonly Omit<ShareDelivery, 'batches'>[];
 }
 
 export class QueueRouter {
@@ -101,6 +107,7 @@ export class QueueRouter {
       if (request.maxRecords === 0 || !reservation.mayWait) return nothing;
       const leaders = this.#leadersOf(request);
       const result = await admit(() => this.#acquireFromAny(leaders, request, reservation));
+      if (result === null) continue; // the next attempt waits for that memory
       if (!Array.isArray(result)) return result;
       const leftMs = deadlineMs - clock.monotonicMs();
       const failure = result.find(
@@ -133,30 +140,30 @@ export class QueueRouter {
     return [...byLeader].map(([leader, partitions]) => ({ group, topic, partitions, leader }));
   }
 
-  /** @returns the first records, or else the failures. */
+  /** @returns the first records, or else the failures; null if they need more memory. */
   async #acquireFromAny(
     leaders: readonly Led[],
     { maxRecords, maxWaitMs }: ReceiveRequest,
     reservation: Reservation,
-  ): Promise<ReceiveResponse | WalrusError[]> {
-    const maxBytes = Math.min(RESPONSE_BYTES, reservation.wantedBytesMax);
-    await reservation.take({ leastBytes: maxBytes, wantedBytes: maxBytes });
-    const grant = reservation.memory.reserve(maxBytes);
+  ): Promise<ReceiveResponse | WalrusError[] | null> {
+    const wantedBytes = Math.min(RESPONSE_BYTES, reservation.wantedBytesMax);
+    await reservation.take({ leastBytes: wantedBytes, wantedBytes });
+    const grant = reservation.memory.reserve(wantedBytes);
     if (grant !== null) await grant;
+    const maxBytes = Math.min(wantedBytes, reservation.memory.shareBytes);
     const failures: WalrusError[] = [];
-    for (const led of reservation.isOpen ? leaders : []) {
+    for (const led of reservation.hasClientLeft ? [] : leaders) {
       const request = { ...led, maxRecords, maxBytes, confirmsEnd: maxWaitMs === 0 };
-      const onLate = (late: ReceiveResponse): Promise<void> => this.#giveBack(led, late);
+      const onLate = (late: ReceiveResponse): Promise<void> =>
+        this.#acknowledgeAll(led, late, 'return');
       const result = await this.#call(led.leader, ACQUIRE_SHARES, request, onLate).catch(
         asWalrusError,
       );
       if (result instanceof WalrusError) failures.push(result);
       else if (result.deliveries.length > 0) {
-        const bytes = result.deliveries.reduce((sum, { batches }) => sum + batches.length, 0);
-        reservation.noteSize(bytes);
-        reservation.memory.settle(bytes);
-        if (!reservation.isOpen) await this.#giveBack(led, result);
-        return result;
+        if (await this.#hold(led, result, reservation)) return result;
+        reservation.end();
+        return null;
       }
     }
     reservation.memory.settle(0);
@@ -164,20 +171,40 @@ export class QueueRouter {
     return failures;
   }
 
-  /** Unlocks records that no worker will receive. If this fails, the locks expire. */
-  async #giveBack(
-    { group, topic }: Pick<ShareName, 'group' | 'topic'>,
-    { lockId, deliveries }: Pick<ReceiveResponse, 'lockId' | 'deliveries'>,
-  ): Promise<void> {
-    for (const { partition, ranges } of deliveries) {
-      const acks = ranges.map((range): ShareAck => ({
-        ...range,
-        lockId,
-        outcome: 'return',
-        reason: '',
-      }));
-      await this.acknowledge({ group, topic, partition, acks }).catch(asWalrusError);
+  /** The size is known only now. @returns false if it does not fit, and the jobs were returned. */
+  async #hold(led: Led, response: ReceiveResponse, reservation: Reservation): Promise<boolean> {
+    const bytes = response.deliveries.reduce((sum, { batches }) => sum + batches.length, 0);
+    const { lockId } = response;
+    // Without the batches, whose memory is free sooner.
+    const deliveries = response.deliveries.map(({ partition, ranges }) => ({ partition, ranges }));
+    if (!reservation.memory.tryHold(bytes)) {
+      await this.#acknowledgeAll(led, { lockId, deliveries }, 'return');
+      return false;
     }
+    reservation.noteSize(bytes);
+    reservation.memory.settle(bytes);
+    holdUntilSent({
+      clock: this.#context.clock,
+      settings: shareSettingsOf(this.#router.metadata, led.group),
+      reservation,
+      acknowledge: (outcome) => void this.#acknowledgeAll(led, { lockId, deliveries }, outcome),
+    });
+    return true;
+  }
+
+  /** For records that no worker has received. If this fails, the locks expire. */
+  async #acknowledgeAll(
+    { group, topic }: Pick<ShareName, 'group' | 'topic'>,
+    { lockId, deliveries }: Locks,
+    outcome: UnsentOutcome,
+  ): Promise<void> {
+    await Promise.all(
+      deliveries.map(({ partition, ranges }) =>
+        this.acknowledge({ group, topic, partition, acks: toAcks(ranges, lockId, outcome) }).catch(
+          asWalrusError,
+        ),
+      ),
+    );
   }
 
   async #acquireHere(request: AcquireRequest): Promise<ReceiveResponse> {
@@ -192,10 +219,14 @@ export class QueueRouter {
       bytes,
       confirmsEnd,
       maxWaitMs: 0,
-      onUnconfirmed: (delivery) =>
-        void this.#giveBack(request, { lockId: delivery.lockId, deliveries: [delivery] }),
+      onLocked: (_, delivery) => () =>
+        void this.#acknowledgeAll(
+          request,
+          { lockId: delivery.lockId, deliveries: [delivery] },
+          'return',
+        ),
     });
-    const results = [...found.values()];
+    const results = [...found.results.values()];
     const deliveries = results.flatMap((each) => (each instanceof WalrusError ? [] : each));
     if (deliveries.length === 0 && results[0] instanceof WalrusError) throw results[0];
     const { nodeId } = this.#context.parts.self;

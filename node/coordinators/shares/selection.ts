@@ -4,23 +4,10 @@
  */
 import { type DeliveryChunk, type ChunkRecord, addedBytesOf, recordsFrom } from './chunk.ts';
 import type { DeliveryDelay } from './deliveryDelay.ts';
-import { type ShareRules, DELAYED, isSuspect, undelivered } from './outcomes.ts';
-import type { ReadAllowance, ShareLog } from './shareLog.ts';
+import type { OpenDemand } from './demand.ts';
+import { type ShareRules, DELAYED, deliverySizeMax, isSuspect, undelivered } from './outcomes.ts';
+import type { ShareLog } from './shareLog.ts';
 import { type HeldRange, type ShareWindow, isLocked } from './shareWindow.ts';
-
-/** How much a request can take. Only its first record may exceed the bytes. */
-export interface Demand {
-  readonly records: number;
-  readonly bytes: number;
-}
-
-/** What is left of a demand. Each partition subtracts what it delivers. */
-export interface OpenDemand {
-  records: number;
-  bytes: number;
-  isUntouched: boolean;
-  readonly reads: ReadAllowance;
-}
 
 /** What a selection needs of its share partition. */
 export interface SelectionSource {
@@ -84,6 +71,8 @@ export class Selection {
     const end = range.from + range.count;
     const isAlone = isSuspect(range, rules.settings);
     if (isAlone && !this.#maySuspectGo(range)) return true;
+    if (this.#demand.takenCount >= deliverySizeMax(range.deliveryCount + 1, rules.settings))
+      return true;
     for (let at = range.from; at < end;) {
       const chunk = this.#freeCount > 0 ? log.chunkAt(at, 'retry', this.#demand.reads) : undefined;
       if (chunk === undefined) return false;
@@ -106,7 +95,7 @@ export class Selection {
   #maySuspectGo({ deliveryCount }: HeldRange): boolean {
     const { window, rules } = this.#source;
     const { deliveryCountMax } = rules.settings;
-    if (!this.#demand.isUntouched) return false;
+    if (this.#demand.takenCount > 0) return false;
     if (deliveryCount + 1 < deliveryCountMax) return true;
     this.#isLastAttemptRunning ??= window.pending.some(
       (range) =>
@@ -168,18 +157,14 @@ export class Selection {
 
   /** @returns whether the record fits. If not, the demand is met. */
   #add(record: ChunkRecord, deliveryCount: number, isAlone: boolean): boolean {
-    const demand = this.#demand;
-    demand.bytes -= addedBytesOf(record, this.records.at(-1));
-    const fits = demand.bytes >= 0 || demand.isUntouched;
-    demand.records = fits && !isAlone ? demand.records - 1 : 0;
-    if (!fits) return false;
+    const countMax = isAlone ? 1 : deliverySizeMax(deliveryCount, this.#source.rules.settings);
+    if (!this.#demand.take(addedBytesOf(record, this.records.at(-1)), countMax)) return false;
     const last = this.ranges.at(-1);
     if (last?.deliveryCount === deliveryCount && last.from + last.count === record.offset)
       last.count += 1;
     else this.ranges.push({ from: record.offset, count: 1, deliveryCount });
     this.records.push(record);
     this.isAlone = isAlone;
-    demand.isUntouched = false;
     return true;
   }
 }

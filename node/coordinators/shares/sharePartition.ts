@@ -26,22 +26,24 @@ import { shareSettingsOf } from '../groups/groupSettings.ts';
 import { batchesOf } from './chunk.ts';
 import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.ts';
 import { DeliveryDelay } from './deliveryDelay.ts';
+import { OpenDemand } from './demand.ts';
 import { FailureNotes, NO_FAILURES } from './failureNotes.ts';
 import {
   type ShareRules,
   afterOutcome,
   holdsLock,
   interrupted,
+  lockEnd,
   restoredRange,
   undelivered,
   ABANDONED,
 } from './outcomes.ts';
 import { pendingCountMaxOf } from './pendingLimit.ts';
-import { type OpenDemand, Selection } from './selection.ts';
+import { Selection } from './selection.ts';
 import { stepTowards } from './shareChanges.ts';
 import { isHandingOver, shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareLog, type ShareReads } from './shareLog.ts';
-import type { ShareStore } from './shareStore.ts';
+import { type ShareStore, withLockEnds } from './shareStore.ts';
 import { type HeldRange, ShareWindow, isLocked } from './shareWindow.ts';
 
 /** How often running Kafka jobs are checked for a pending move. No lock is shorter. */
@@ -102,7 +104,9 @@ export class SharePartition {
     const rules = this.#rules();
     this.#window = new ShareWindow(
       nextOffset,
-      pending.map((each) => restoredRange(each, rules, services.hasSession)),
+      withLockEnds(stored, lockEnd(rules).retryAtMs).map((each) =>
+        restoredRange(each, rules, services.hasSession),
+      ),
     );
     this.log = new ShareLog({ ...services, name: this.name, wakeAt: (atMs) => this.#wakeAt(atMs) });
     this.#unsubscribe = services.progress.onMove(topic, (moved) => {
@@ -145,7 +149,7 @@ export class SharePartition {
 
   /** Whether `acquire` would find a record. */
   hasAvailable(reads: ReadAllowance): boolean {
-    const demand = { records: 1, bytes: 1, isUntouched: true, reads };
+    const demand = new OpenDemand({ records: 1, bytes: 1 }, reads);
     return this.#select(demand, this.#rules()).records.length > 0;
   }
 
@@ -157,7 +161,7 @@ export class SharePartition {
     const rules = this.#rules();
     const { ranges, records, isAlone } = this.#select(demand, rules);
     if (records.length === 0) return null;
-    const dueMs = rules.nowMs + rules.settings.lockMs;
+    const { dueMs, retryAtMs } = lockEnd(rules);
     const label = isAlone && state === 'Locked' ? lockId + ALONE_SUFFIX : lockId;
     for (const { from, count, deliveryCount } of ranges)
       this.#window.lock({
@@ -166,7 +170,7 @@ export class SharePartition {
         state,
         deliveryCount,
         label,
-        retryAtMs: 0,
+        retryAtMs,
         dueMs,
         isAlone,
         reason: '',
@@ -303,7 +307,7 @@ export class SharePartition {
     const { forgotten, ...failed } = this.#failures.take(this.#stored);
     // A record is kept before it settles, and pending again before it is forgotten.
     for (let notes = failed; !this.#isClosed; notes = NO_FAILURES) {
-      const writeId = (this.#writeId = store.newId());
+      const writeId = (this.#writeId = store.newWriteId());
       const { isLast, ...changes } = stepTowards(target, this.#stored);
       const expectedAt = this.#stored.changedAt;
       const stored = await store.write({

@@ -29,6 +29,8 @@ export type SessionProblem =
 export interface ShareSession {
   readonly lockId: string;
   readonly partitions: Map<string, SessionPartitionId>;
+  /** Each returns the jobs of a response that has not left the node. */
+  readonly returns: Set<() => void>;
   /** Releases its locks. */
   readonly close: () => void;
   nextEpoch: number;
@@ -81,13 +83,20 @@ export class ShareSessions {
       unsubscribe();
       this.#sessions.delete(key);
       this.#partitionCount -= session.partitions.size;
+      for (const giveBack of session.returns) giveBack();
       this.#shares.endSession(group, lockId);
     };
     // A node that stops leaves its locks to the next leader, so that no job fails because of it.
     const unsubscribe = connection.onWaitsEnd(() => {
       if (!connection.isOpen) close();
     });
-    const session: ShareSession = { lockId, partitions: new Map(), close, nextEpoch: 0 };
+    const session: ShareSession = {
+      lockId,
+      partitions: new Map(),
+      returns: new Set(),
+      close,
+      nextEpoch: 0,
+    };
     this.#sessions.set(key, session);
     this.#shares.sessionIds.add(lockId);
     return session;

@@ -7,6 +7,7 @@ import { ProposalBatcher } from '../../metadata/proposalBatcher.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { lockPrefixOf } from '../../state/lockHosts.ts';
 import type { FailureChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
+import { isLocked } from './shareWindow.ts';
 
 const IN_FLIGHT_COUNT_MAX = 2;
 /** How long an update is retried, which outlasts an election. */
@@ -15,6 +16,11 @@ const RETRY_MS = 50;
 /** Encoded sizes without strings. */
 const UPDATE_BYTES = 128;
 const RANGE_BYTES = 27;
+/**
+ * Ends the id of a write in which each lock has its end. Releases up to 0.7.0 renew a lock without
+ * storing that, so after a write of theirs, a stored end may be too early.
+ */
+const HAS_LOCK_ENDS = '+';
 
 type Update = ShareUpdate & FailureChanges;
 
@@ -41,6 +47,10 @@ export class ShareStore {
     const { self, identity } = this.#context.parts;
     this.#idCount += 1;
     return lockPrefixOf(self.diskId, identity.bootEpoch) + this.#idCount.toString(36);
+  }
+
+  newWriteId(): string {
+    return this.newId() + HAS_LOCK_ENDS;
   }
 
   /**
@@ -71,6 +81,15 @@ export class ShareStore {
     }
     return updates.map(() => null);
   }
+}
+
+/** Returns the pending ranges. Locks whose end is unknown get the given one. */
+export function withLockEnds(
+  { writeId, pending }: ShareProgress,
+  retryAtMs: number,
+): ShareProgress['pending'] {
+  if (writeId.endsWith(HAS_LOCK_ENDS)) return pending;
+  return pending.map((range) => (isLocked(range) ? { ...range, retryAtMs } : range));
 }
 
 function sizeBoundOf({ group, topic, removed, added, kept, forgotten }: Update): number {

@@ -6,7 +6,6 @@
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { requestSizeAdvice } from '../../../base/net/frameLimit.ts';
-import type { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
 import type { StreamHandlers } from '../../../base/system/network.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import {
@@ -161,6 +160,7 @@ export class BinarySession implements StreamHandlers {
 
   onEnd(): void {
     this.#hasEnded = true;
+    this.#budget.pending.noteClientLeft();
     // A worker that has left would get the next job, which would wait for its lock to expire.
     if (this.#isWorker) this.#budget.endWaits();
     this.#isEnding = true;
@@ -255,7 +255,7 @@ export class BinarySession implements StreamHandlers {
     const reservation = this.#budget.reservation();
     try {
       const dispatched = await this.#inOrder(call, reservation);
-      this.#respond(header, call, { ...dispatched, buffers: reservation.buffers });
+      this.#respond(header, call, { ...dispatched, reservation });
     } catch (error) {
       if (isWalrusError(error)) this.#fail(header.correlationId, error);
       else this.#context.onBug(error);
@@ -363,7 +363,7 @@ export class BinarySession implements StreamHandlers {
   #respond(
     header: RequestHeader,
     call: AnyRequest,
-    { response, handed, buffers }: Dispatched & { readonly buffers: ResponseBuffers },
+    { response, handed, reservation }: Dispatched & { readonly reservation: Reservation },
   ): void {
     const api: AnyApi = APIS[call.name];
     if (!this.#stream.isOpen) {
@@ -373,7 +373,7 @@ export class BinarySession implements StreamHandlers {
     const onTaken = this.#receipts.wrote(1, handed === null ? [] : [handed]);
     const onReleased = (): void => {
       onTaken?.();
-      buffers.release();
+      reservation.noteSent();
     };
     const parts = encodeResponse(api, header.correlationId, response, header.apiVersion);
     const last = parts.length - 1;

@@ -79,6 +79,7 @@ async function answer(
   if (route.method === 'GET') call.checkMemory();
   if (route.response === undefined) call.exchange.begin(204, {});
   else await respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
+  call.budget.pending.settleAll(true); // unless the client has left meanwhile
 }
 
 async function respond(call: Call, status: number, result: unknown, headers = {}): Promise<void> {

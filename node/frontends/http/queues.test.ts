@@ -42,3 +42,19 @@ test('a receipt works through any node, and for one delivery', async () => {
     { queues: [{ name: 'q', backlog: 0 }] },
   ]);
 });
+
+test.each([
+  { isStalled: true, expected: [{ deliveryCount: 1 }] },
+  { isStalled: false, expected: [] },
+])(
+  'a job is returned only if its response never left: $isStalled',
+  async ({ isStalled, expected }) => {
+    const http = await new HttpCluster('off').start();
+    await http.ok('POST /topics/orders/records', { value: 'job' });
+    const request = { topic: 'orders', waitMs: 500 };
+    const first = http.open('POST /queues/q/receive', request, { isStalled });
+    await http.run(1000);
+    first.abort();
+    expect(await http.ok('POST /queues/q/receive', request)).toMatchObject({ records: expected });
+  },
+);

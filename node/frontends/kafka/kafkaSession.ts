@@ -142,6 +142,7 @@ export class KafkaSession implements StreamHandlers {
   }
 
   onEnd(): void {
+    this.#budget.pending.noteClientLeft();
     this.#stopReading();
     this.#endIfDone();
   }
@@ -345,7 +346,7 @@ export class KafkaSession implements StreamHandlers {
     }
     release?.();
     entry.response = answer;
-    entry.onSent = () => reservation.buffers.release();
+    entry.onSent = () => reservation.noteSent();
     this.#writeReady();
     reservation.end();
     const durationMs = entry.doorMs + context.clock.monotonicMs() - startMs;

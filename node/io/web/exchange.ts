@@ -34,8 +34,12 @@ export function exchangeOf(request: Request, response: Response, sender: Sender)
     },
     begin: (status, headers) => void response.writeHead(status, headers),
     write: (bytes, onSent) => {
-      if ('encrypted' in socket) writeInRecords(response, bytes, onSent);
-      else response.write(bytes, onSent);
+      // Node.js also calls back for a write that has failed. 'close' follows then.
+      const onWritten = (): void => {
+        if (!socket.destroyed && socket.errored === null) onSent();
+      };
+      if ('encrypted' in socket) writeInRecords(response, bytes, onWritten);
+      else response.write(bytes, onWritten);
     },
     end() {
       request.resume(); // discards the rest, for as long as the server's request timeout allows

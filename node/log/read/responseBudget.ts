@@ -11,6 +11,7 @@ import { assert } from '../../../base/assert.ts';
 import type { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
 import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
+import { PendingResponses } from './pendingResponses.ts';
 import { type ResponseFlow, ResponseMemory } from './responseMemory.ts';
 
 export interface CapacityRequest {
@@ -44,6 +45,7 @@ export interface ResponseBudgetOptions {
 }
 
 export class ResponseBudget {
+  readonly pending = new PendingResponses();
   readonly #options: ResponseBudgetOptions;
   readonly #flow: ResponseFlow;
   readonly #localWaiting: Waiting[] = [];
@@ -114,6 +116,7 @@ export class ResponseBudget {
   /** The connection is gone, so nothing waits any longer. */
   close(): void {
     this.#isOpen = false;
+    this.pending.noteClientLeft();
     this.endWaits();
     for (const cancel of this.#flow.cancels) cancel();
     for (const { give } of [...this.#localWaiting.splice(0), ...this.#forwardedWaiting.splice(0)]) {
@@ -209,6 +212,21 @@ export class Reservation {
 
   onWaitsEnd(listener: () => void): () => void {
     return this.#budget.onWaitsEnd(listener);
+  }
+
+  get hasClientLeft(): boolean {
+    return this.#budget.pending.hasClientLeft;
+  }
+
+  /** Calls back once the response has left the node, or never will. */
+  onOutcome(listener: (isSent: boolean) => void): void {
+    this.#budget.pending.watch(this, listener);
+  }
+
+  /** The operating system has taken the whole response. */
+  noteSent(): void {
+    this.buffers.release();
+    this.#budget.pending.settle(this, true);
   }
 
   /**

@@ -303,7 +303,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
         find: 'this.#stream.write(part, index === last ? onReleased : undefined);',
         replace:
           'this.#stream.write(part, index === last ? onReleased : undefined);\n' +
-          '      if (index === last) buffers.release();',
+          '      if (index === last) reservation.buffers.release();',
       },
     ],
   },
