@@ -3306,9 +3306,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -3325,9 +3325,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3337,9 +3337,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -3418,9 +3418,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -3440,9 +3440,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -3461,9 +3461,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -3482,9 +3482,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.7.0
+    helm.sh/chart: walrus-0.8.0-dev
 spec:
   replicas: 2
   selector:
@@ -3528,12 +3528,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.7.0
+          image: walrus/walrus:0.8.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.7.0
+            - --image=walrus/walrus:0.8.0-dev
             - --image-repository=walrus/walrus
             - --log-level=info
             - --resync=15

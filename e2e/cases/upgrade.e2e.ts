@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
-import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
+import { RELEASES, isKnown, testedReleases, unpack } from '../upgrade/released.ts';
 import { loadReleasedImage } from './releasedImage.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
@@ -57,7 +57,8 @@ async function expectUserKept(before: SecretData): Promise<void> {
   await sea.kubectl(['wait', 'wuser/shop', '--for=condition=Ready', '--timeout=60s']);
 }
 
-for (const [version, commit] of Object.entries(RELEASES)) {
+for (const version of testedReleases()) {
+  const commit = RELEASES[version];
   // A clone without history has nothing to begin with.
   const testOfHistory = isKnown(commit) ? test : test.skip;
   testOfHistory(

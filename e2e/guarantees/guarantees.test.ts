@@ -3,7 +3,6 @@ import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster, WHOLE_MS_MAX } from '../chaos/cluster.ts';
@@ -99,7 +98,7 @@ test(
   TEST_MS_MAX,
 );
 
-testInFull(
+test(
   'two nodes are down: writes fail, sealed data is readable, and one returning node is enough',
   async () => {
     await fill('alone');
@@ -130,7 +129,7 @@ testInFull(
   TEST_MS_MAX,
 );
 
-testInFull(
+test(
   'an emptied node is refused until mark-disk-lost, and then gets its replicas back',
   async () => {
     await fill('emptied');

@@ -5,7 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { openStore } from '../../node/io/embedded.ts';
-import { RELEASES, isKnown, unpack } from './released.ts';
+import { RELEASES, isKnown, releasedLevel, testedReleases, unpack } from './released.ts';
 
 const COUNT = 3000;
 const WRITER = `
@@ -20,7 +20,8 @@ process.kill(process.pid, 'SIGKILL');
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-embedded-upgrade-'));
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
-for (const [version, commit] of Object.entries(RELEASES)) {
+for (const version of testedReleases()) {
+  const commit = RELEASES[version];
   // A clone without history has nothing to begin with.
   const testOfHistory = isKnown(commit) ? test : test.skip;
   testOfHistory(`a store of ${version} opens whole, and can be trimmed`, async () => {
@@ -43,6 +44,8 @@ for (const [version, commit] of Object.entries(RELEASES)) {
     await topic.deleteBefore(COUNT);
     expect([store.engine.usage().usedBytes, await topic.write('new')]).toEqual([0, COUNT]);
     await store.close();
-    expect(write().stderr).toContain('UNSUPPORTED_VERSION');
+    const knowsFormat = releasedLevel(version) >= releasedLevel('0.7.0');
+    if (knowsFormat) expect(write()).toMatchObject({ signal: 'SIGKILL' });
+    else expect(write().stderr).toContain('UNSUPPORTED_VERSION');
   });
 }

@@ -5,9 +5,6 @@ import os from 'node:os';
 import path from 'node:path';
 import { FEATURE_LEVEL_MAX, supports } from '../../base/cluster/features.ts';
 import { effort } from '../../base/testing/effort.ts';
-// Jest loads no further module once one of the concurrent tests has ended.
-import '../../cli/commands/clusterBackup.ts';
-import '../../cli/commands/topicRestore.ts';
 import { connect } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { finishUpgrade } from '../chaos/adminPort.ts';
@@ -24,7 +21,7 @@ import {
   writeOldData,
 } from './oldData.ts';
 import type { Site } from './oldData.ts';
-import { RELEASES, checkOut, isKnown } from './released.ts';
+import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
 
 const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
 const TEST_MS_MAX = 400_000;
@@ -115,10 +112,10 @@ async function upgradeAndRollBack(cluster: Cluster, site: Site): Promise<void> {
   expect(cluster.failures).toEqual([]);
 }
 
-for (const [at, [version, commit]] of Object.entries(RELEASES).entries()) {
-  // Each release has added one level.
-  const featureLevel = at + 1;
-  const testOfHistory = isKnown(commit) ? test.concurrent : test.skip;
+for (const version of testedReleases()) {
+  const commit = RELEASES[version];
+  const featureLevel = releasedLevel(version);
+  const testOfHistory = isKnown(commit) ? test : test.skip;
   testOfHistory(
     `old data of ${version} stays before finalizing, after a rollback, and after finalizing`,
     async () => {

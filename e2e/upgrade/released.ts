@@ -13,7 +13,24 @@ export const RELEASES = {
   '0.4.0': 'eb37fb099c69876e26df440f17f42bf757db8f6f',
   '0.5.0': 'd1bcb19b35e0bbe1d4f83120b7ace5bd38e182f5',
   '0.6.0': '16978587542d318e4c5e32f4963f892018b29940',
+  '0.7.0': '575786634109c982f062769dfeaf0e879ae63e29',
 } as const;
+
+export type Release = keyof typeof RELEASES;
+
+/** Lists the releases to upgrade from: the one that TEST_RELEASE names, or else all. */
+export function testedReleases(): Release[] {
+  const wanted = process.env['TEST_RELEASE'];
+  const all = Object.keys(RELEASES) as Release[];
+  const tested = all.filter((version) => version === (wanted ?? version));
+  if (tested.length === 0) throw new Error(`TEST_RELEASE must be one of ${all.join(', ')}`);
+  return tested;
+}
+
+/** Each release has added one feature level. */
+export function releasedLevel(version: Release): number {
+  return Object.keys(RELEASES).indexOf(version) + 1;
+}
 
 /** Whether the history has a commit: a shallow clone, or an archive, has none. */
 export function isKnown(commit: string): boolean {

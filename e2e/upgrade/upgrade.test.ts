@@ -3,7 +3,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { effort } from '../../base/testing/effort.ts';
+import { supports } from '../../base/cluster/features.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
@@ -15,7 +15,7 @@ import { walrus } from '../cli/walrus.ts';
 import { outputOf } from '../kafka/clientProcess.ts';
 import { type Load, applicationsOf, valuesOf } from './applications.ts';
 import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
-import { RELEASES, checkOut, isKnown } from './released.ts';
+import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
 
 const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
 const TEST_MS_MAX = 400_000;
@@ -114,14 +114,13 @@ interface Released {
   readonly command: readonly string[];
 }
 
-async function start(commit: string): Promise<Released> {
+async function start(commit: string, hasStore: boolean): Promise<Released> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
   cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
   const folder = path.join(directory, 'released');
   const command = checkOut(commit, folder);
   const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s'];
-  if (commit === RELEASES['0.4.0'] || commit === RELEASES['0.5.0'] || commit === RELEASES['0.6.0'])
-    settings.push('--object-store', path.join(directory, 'bucket'));
+  if (hasStore) settings.push('--object-store', path.join(directory, 'bucket'));
   const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
   cleanups.push(() => cluster.end());
   await cluster.createTopic(TOPIC);
@@ -132,7 +131,7 @@ async function start(commit: string): Promise<Released> {
 }
 
 /**
- * Rolls the cluster to this version and finalizes the upgrade, while numbers are produced.
+ * Rolls the cluster to this version, back and forward again, and finalizes, all under load.
  * @param check - Runs after each restart.
  * @param loads - Further producers, by topic.
  */
@@ -154,8 +153,7 @@ async function upgrade(
     }
   };
   const rollAll = async (): Promise<void> => {
-    for (const each of effort([PRESENT], [PRESENT, command, PRESENT]))
-      await roll(cluster, each, checkUnderLoad);
+    for (const each of [PRESENT, command, PRESENT]) await roll(cluster, each, checkUnderLoad);
     await reachLevel(cluster);
     expect(await accessAnswers(cluster)).toEqual(['done']);
     const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);
@@ -217,39 +215,27 @@ async function expectRestorable({ cluster, client }: Released, topic: string): P
   expect(await valuesOf(client, topic)).toEqual(values);
 }
 
-const TRIALS: Record<keyof typeof RELEASES, (released: Released) => Promise<void>> = {
-  '0.1.0': (released) =>
-    upgrade(released, async (isFirstUpgraded) => {
-      // Whichever versions run beside each other, and whichever of them is asked.
-      expect(await accessAnswers(released.cluster)).toEqual(['FEATURE_UNAVAILABLE']);
-      if (isFirstUpgraded) await expectToldOfOlderNodes(released.cluster);
-    }),
-
-  '0.2.0': (released) => upgradeWithKafka(released, 2),
-  '0.3.0': (released) => upgradeWithKafka(released, 3),
-  '0.4.0': async (released) => {
-    await upgradeWithKafka(released, 4);
-    await expectRestorable(released, 'ledger');
-  },
-  '0.5.0': async (released) => {
-    await upgradeWithKafka(released, 5);
-    await expectRestorable(released, 'ledger');
-  },
-  '0.6.0': async (released) => {
-    await upgradeWithKafka(released, 6);
-    await expectRestorable(released, 'ledger');
-  },
-};
+function upgradeFirstRelease(released: Released): Promise<void> {
+  return upgrade(released, async (isFirstUpgraded) => {
+    // Whichever versions run beside each other, and whichever of them is asked.
+    expect(await accessAnswers(released.cluster)).toEqual(['FEATURE_UNAVAILABLE']);
+    if (isFirstUpgraded) await expectToldOfOlderNodes(released.cluster);
+  });
+}
 
 // One at a time: a single cluster under these loads keeps a core busy.
-for (const version of Object.keys(RELEASES) as (keyof typeof RELEASES)[]) {
+for (const version of testedReleases()) {
   // A clone without history has nothing to begin with.
   const testOfHistory = isKnown(RELEASES[version]) ? test : test.skip;
   testOfHistory(
-    `a cluster of ${version} rolls to this version under load, and may roll back before it is final`,
+    `a cluster of ${version} rolls to this version, back and forward again under load`,
     async () => {
-      const released = await start(RELEASES[version]);
-      await TRIALS[version](released);
+      const featureLevel = releasedLevel(version);
+      const hasStore = supports({ featureLevel }, 'tieredStorage');
+      const released = await start(RELEASES[version], hasStore);
+      if (featureLevel === 1) await upgradeFirstRelease(released);
+      else await upgradeWithKafka(released, featureLevel);
+      if (hasStore) await expectRestorable(released, 'ledger');
       const { nodes } = await released.client.admin.describeCluster();
       expect(new Set(nodes.map((node) => node.version))).toEqual(new Set([SOFTWARE_VERSION]));
       expect(released.cluster.failures).toEqual([]);
