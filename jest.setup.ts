@@ -1,8 +1,12 @@
 /** Runs before each file of tests. */
+import fc from 'fast-check';
 import { SILENT } from './base/system/log.ts';
+import { testSeed } from './base/testing/seeds.ts';
 import { installNativeCrc32c } from './node/io/nativeCrc32c.ts';
 import { installZlib } from './protocol/compression/decompress.ts';
 import { installEncoders } from './protocol/compression/recompress.ts';
+
+fc.configureGlobal({ seed: testSeed() });
 
 // An earlier file in the same sandbox may have installed codecs.
 installZlib({});

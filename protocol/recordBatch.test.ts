@@ -445,7 +445,7 @@ describe('RecordIterator', () => {
   test('survives damaged batches', () => {
     const inputs = [
       fromHex(GOLDEN),
-      ...fc.sample(newRecords, { numRuns: 20, seed: 1 }).map((r) => build(r)),
+      ...fc.sample(newRecords, { numRuns: 20 }).map((r) => build(r)),
     ];
     const result = fuzz(1, inputs, (bytes) => readAll(bytes));
     expect(result.refused).toBeGreaterThan(result.accepted / 10);

@@ -40,5 +40,5 @@ test('any text is rejected, or has a stable canonical form that survives encodin
     SETTINGS.write(writer, settings);
     expect(SETTINGS.read(new ByteReader(writer.finish(), 'settings'))).toEqual(settings);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });

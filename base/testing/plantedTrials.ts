@@ -53,6 +53,8 @@ function runPlanted(load: string, bugs: TrialBugs): Promise<string[]> {
     const outcome = (run, field) => Promise.try(run).then(() => 'holds', (error) => error[field]);
     ${load}
     check();
+    // Only the default seeds are known to find the bugs.
+    delete process.env.TEST_SEED;
     // An assertion in the product's background work finds a bug too.
     let asserted;
     process.on('unhandledRejection', (error) => {

@@ -31,7 +31,7 @@ describe('decodeText()', () => {
         fc.pre(!text.includes('\0') && !text.startsWith('\uFEFF'));
         expect(decodeText(Buffer.from(text))).toBe(text);
       }),
-      { seed: 12, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 });

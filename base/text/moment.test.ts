@@ -57,7 +57,7 @@ describe('momentMs()', () => {
         const isThere = month >= 1 && month <= 12 && day >= 1 && day <= daysIn(year + 400, month);
         expect(momentMs(`${yearText}-${monthText}-${dayText}`) !== null).toBe(isThere);
       }),
-      { seed: 12, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 
@@ -73,7 +73,7 @@ describe('momentMs()', () => {
           Array<number>(3).fill(date.getTime()),
         );
       }),
-      { seed: 12, numRuns: 200 },
+      { numRuns: 200 },
     );
   });
 });

@@ -60,7 +60,7 @@ test('forEach gives the records and the error that toRecords gives', () => {
     });
     expect(visited).toEqual(listed);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test("an error of the program in forEach is the program's own, and the batch stays readable", () => {

@@ -1,6 +1,7 @@
 /** Pause, resume, seek and rebalance callbacks, against real nodes. */
 import { beforeAll, expect, test } from '@jest/globals';
 import { SeededRandom } from '../../base/system/random.ts';
+import { testSeed } from '../../base/testing/seeds.ts';
 import { SimProcess } from '../../node/sim/simProcess.ts';
 import type { Client, TopicPartition } from '../index.ts';
 import { SmallCluster, take } from '../testing/smallCluster.ts';
@@ -66,7 +67,7 @@ scenario('under random pauses and seeks, each record follows its position', asyn
   const values = Array.from({ length: 30 }, (_, at) => String(at));
   const topic = await node.topic(client, values, values, values);
   const consumer = await client.consumer({ topic, maxBufferedBytes: 400, maxWaitMs: 50 });
-  const random = new SeededRandom(7);
+  const random = new SeededRandom(testSeed());
   const expected = [0, 0, 0];
   let count = 0;
   for await (const { partition, offset } of consumer) {

@@ -5,6 +5,7 @@ import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { effort } from '../../base/testing/effort.ts';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { SeededRandom, between, pick } from '../../base/system/random.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { SimClients, clientAddressOf } from '../../node/sim/simClients.ts';
 import { SimCluster } from '../../node/sim/simCluster.ts';
 import type { Machine } from '../../node/sim/simCluster.ts';
@@ -282,7 +283,7 @@ describe('records', () => {
   });
 });
 
-test.each(effort([1], [1, 2, 3, 4, 5, 6, 7, 8]))(
+test.each(testSeeds(effort(1, 8)))(
   'every record is read whatever happens to members and nodes, seed %d',
   async (seed) => {
     const random = new SeededRandom(seed);

@@ -17,5 +17,5 @@ test('a pattern matches what its regular expression matches', () => {
     const expected = new RegExp(`^${pattern.replaceAll('*', '.*')}$`).test(name);
     expect(selectionOf({ groups: [pattern] }).hasGroup(name)).toBe(expected);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  fc.assert(property, { numRuns: 1000 });
 });

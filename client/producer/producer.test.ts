@@ -6,6 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { SeededRandom, chance, pick } from '../../base/system/random.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { BATCH_FIELD, recordsCountOf } from '../../protocol/recordBatch.ts';
 import type { OutgoingRecord } from '../../protocol/outgoingRecord.ts';
 import { PIPELINE_WINDOW_MAX } from '../../protocol/producerPipeline.ts';
@@ -84,7 +85,7 @@ describe('what fails is sent again, once in the log and in order', () => {
     expect(sent[1]).toBe(sent[0]);
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])('anything at random, seed %d', async (seed) => {
+  test.each(testSeeds(8))('anything at random, seed %d', async (seed) => {
     const { cluster, producer } = await started();
     const random = new SeededRandom(seed);
     const codes: readonly Fate[] = [

@@ -1,5 +1,6 @@
 /** A voter that stays down hands its vote to a learner. */
 import { expect, test } from '@jest/globals';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { nodeOfServer } from '../raft/types.ts';
 import { SimCluster } from '../sim/simCluster.ts';
 import type { Machine } from '../sim/simCluster.ts';
@@ -30,7 +31,7 @@ async function start(kind: 'zone' | 'host', places: string, { seed = 1, metadata
   };
 }
 
-test.each([1, 2, 3])('a zone outage leaves a spare voter, seed %d', async (seed) => {
+test.each(testSeeds(3))('a zone outage leaves a spare voter, seed %d', async (seed) => {
   const { cluster, leader, voters, spread, at } = await start('zone', 'aabbcc', { seed });
   expect(spread()).toBe('abc');
   const zone = at('abc'.charAt(seed - 1));

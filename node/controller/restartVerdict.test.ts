@@ -7,6 +7,7 @@ import { SeededRandom, chance, pick } from '../../base/system/random.ts';
 import { logIndex, nodeId, segmentId } from '../../base/units.ts';
 import type { NodeId } from '../../base/units.ts';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import type { Verdict } from '../../protocol/admin/types.ts';
 import { serverId } from '../raft/types.ts';
 import type { ServerId } from '../raft/types.ts';
@@ -265,7 +266,7 @@ function unwell({ members }: ClusterView, restarted: NodeId): string[] {
 
 test('restartVerdict() allows nothing that leaves a quorum or a segment uncovered, in any state', () => {
   const counts = { allowed: 0, refused: 0, down: 0 };
-  for (let seed = 1; seed <= effort(200, 1000); seed += 1) {
+  for (const seed of testSeeds(effort(200, 1000))) {
     const view = randomView(new SeededRandom(seed));
     for (const [id, member] of view.members) {
       const verdict = restartVerdict(view, member);

@@ -15,6 +15,7 @@ import { makeBatch } from '../storage/testing/batches.ts';
 import { openStorage } from '../storage/engine.ts';
 import { meteredDisk } from '../metrics/meteredDisk.ts';
 import { writeOf } from '../../base/system/diskQueue.ts';
+import { testSeed } from '../../base/testing/seeds.ts';
 import { ThreadedDisk } from './diskThread.ts';
 import { CLUSTER, LEADER, TOKEN } from '../storage/testing/storageWorld.ts';
 import { allowsDirectWrites } from './directWrite.ts';
@@ -41,7 +42,7 @@ afterEach(() => {
 });
 
 test('reads see direct and cached writes in their order, with zeros up to the end of a page', () => {
-  const random = new SeededRandom(1);
+  const random = new SeededRandom(testSeed());
   const expected = new Uint8Array(4 * MIB);
   const found = new Uint8Array(expected.length);
   for (let step = 0; step < 30; step += 1) {

@@ -119,7 +119,7 @@ describe('encodeMessage() and decodeMessage()', () => {
 
   test('survive damage', () => {
     const samples = fc
-      .sample(messages, { numRuns: 200, seed: 1 })
+      .sample(messages, { numRuns: 200 })
       .map((message) => encodeMessage(message, 'host:1').slice());
     const { accepted, refused } = fuzz(1, samples, decodeMessage);
     expect(Math.min(accepted, refused)).toBeGreaterThan(fuzzCount() / 20);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { logIndex, term } from '../../base/units.ts';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { leaderAppendOnly } from './testing/checkers/leaderAppendOnly.ts';
 import { runFigure8 } from './testing/figure8.ts';
 import { randomRun } from './testing/randomRun.ts';
@@ -13,7 +14,7 @@ const RUNS = effort(30, 120);
 describe('A cluster under random faults', () => {
   test('keeps every property, makes progress when they end, and gets somewhere', () => {
     let committed = 0;
-    for (let seed = 1; seed <= RUNS; seed += 1) {
+    for (const seed of testSeeds(RUNS)) {
       const { violation, commitIndex } = randomRun({ seed, steps: STEPS });
       expect({ seed, violation }).toEqual({ seed, violation: null });
       committed += commitIndex;
@@ -27,7 +28,7 @@ describe('A cluster under random faults', () => {
 });
 
 describe('The Figure 8 scenario', () => {
-  const seeds = Array.from({ length: RUNS }, (_, index) => index + 1);
+  const seeds = testSeeds(RUNS);
 
   test('overwrites an entry that a majority had, and keeps every property', () => {
     for (const seed of seeds) {

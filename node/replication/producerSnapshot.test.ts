@@ -59,7 +59,6 @@ test('decodeSnapshot() fails only with a WalrusError on a damaged version 1', ()
     }
   };
   fc.assert(fc.property(fc.nat(RELEASED.length - 1), fc.nat(255), isHandled), {
-    seed: 1,
     numRuns: 1000,
   });
 });
@@ -87,6 +86,6 @@ test('a table behaves like a map', () => {
       kept.sort((a, b) => a.producerId - b.producerId);
       expect(table.since(from, () => undefined).entries()).toEqual(kept);
     }),
-    { seed: 1, numRuns: 50 },
+    { numRuns: 50 },
   );
 });

@@ -7,6 +7,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import { SeededRandom } from '../../base/system/random.ts';
 import { nodeId } from '../../base/units.ts';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { watchElections } from './checkers/electionSafety.ts';
 import { StateMachineSafety } from './checkers/stateMachineSafety.ts';
 import { SimCluster } from './simCluster.ts';
@@ -62,7 +63,7 @@ async function waiting(seed: number, nodeCount = 3): Promise<SimCluster> {
 
 test('a cluster begins once, with power failures at any moment', async () => {
   const all = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (const seed of testSeeds(SEEDS)) {
     const random = new SeededRandom(seed);
     const cluster = clusterOf(seed, 3 + (seed % 2));
     const options = { clusterId: CLUSTER_ID, random, withinMs: START_MS_MAX };

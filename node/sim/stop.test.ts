@@ -1,5 +1,6 @@
 /** Nodes that stop: nothing is left that would keep a real process from ending. */
 import { expect, test } from '@jest/globals';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { resolveConfig } from '../config/config.ts';
 import { timingOf } from '../config/timing.ts';
 import { unsealedSegment } from '../state/queries.ts';
@@ -49,7 +50,7 @@ function stop({ clients }: World, machine: Machine): void {
   void machine.node?.stop();
 }
 
-test.each([1, 2, 3])('all nodes that stop at once leave no timer (seed %d)', async (seed) => {
+test.each(testSeeds(3))('all nodes that stop at once leave no timer (seed %d)', async (seed) => {
   const world = await busyCluster(seed);
   const { cluster } = world;
   for (const machine of cluster.machines) stop(world, machine);
@@ -92,20 +93,23 @@ test('a node that stops answers what is under way over an election, however slow
   expect(await cluster.settled(put)).toBe('OK');
 });
 
-test.each([4, 5, 6])('a node that stops without the others leaves none (seed %d)', async (seed) => {
-  const world = await busyCluster(seed);
-  const { cluster } = world;
-  const [first, ...others] = cluster.machines as [Machine, ...Machine[]];
-  await cluster.run(1000);
-  const client = world.clients.text(first);
-  for (let at = 0; at < 3; at += 1) void client.ask(`PUT topic-${at} late`);
-  await cluster.runUntil(() => client.replies.length === 3, 10_000);
-  for (let at = 0; at < 3; at += 1) void client.ask(`GET topic-${at}`);
-  await cluster.runUntil(() => client.replies.length === 6, 10_000);
-  // What was handed out just now cannot be committed any more.
-  for (const machine of others) cluster.kill(machine);
-  await cluster.run(200);
-  stop(world, first);
-  await cluster.run(ENDED_MS);
-  expect(first.process?.timerCount).toBe(0);
-});
+test.each(testSeeds(3))(
+  'a node that stops without the others leaves none (seed %d)',
+  async (seed) => {
+    const world = await busyCluster(seed);
+    const { cluster } = world;
+    const [first, ...others] = cluster.machines as [Machine, ...Machine[]];
+    await cluster.run(1000);
+    const client = world.clients.text(first);
+    for (let at = 0; at < 3; at += 1) void client.ask(`PUT topic-${at} late`);
+    await cluster.runUntil(() => client.replies.length === 3, 10_000);
+    for (let at = 0; at < 3; at += 1) void client.ask(`GET topic-${at}`);
+    await cluster.runUntil(() => client.replies.length === 6, 10_000);
+    // What was handed out just now cannot be committed any more.
+    for (const machine of others) cluster.kill(machine);
+    await cluster.run(200);
+    stop(world, first);
+    await cluster.run(ENDED_MS);
+    expect(first.process?.timerCount).toBe(0);
+  },
+);

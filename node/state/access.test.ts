@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { OPERATIONS } from '../../base/access/access.ts';
 import type { Access, AccessRule, Operation } from '../../base/access/access.ts';
 import { SeededRandom, pick } from '../../base/system/random.ts';
+import { testSeed } from '../../base/testing/seeds.ts';
 import { logIndex } from '../../base/units.ts';
 import { isAllowed } from './access.ts';
 import { MutableMetadata } from './mutableMetadata.ts';
@@ -66,7 +67,7 @@ describe('isAllowed()', () => {
   });
 
   test('agrees with a search through all rules while rules come and go', () => {
-    const random = new SeededRandom(11);
+    const random = new SeededRandom(testSeed());
     const names = ['a', 'ab', 'abc', 'b', '*'] as const;
     const anyRule = (): AccessRule => ({
       principal: pick(random, ['alice', 'bob', '*']),

@@ -1,13 +1,14 @@
 /** Thousands of random commands of random proposers, against an oracle of its own. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { GENERATED_TYPES } from './testing/commandGenerator.ts';
 import { runModel } from './testing/modelRun.ts';
 
 test('random commands keep every promise, on every instance, from every snapshot', () => {
   const accepted = new Map<string, number>();
   let refused = 0;
-  for (let seed = 1; seed <= effort(4, 20); seed += 1) {
+  for (const seed of testSeeds(effort(4, 20))) {
     const result = runModel(seed, 1000);
     refused += result.refused;
     for (const [type, count] of result.accepted) {

@@ -13,6 +13,7 @@ import { openStorage, type Engine } from './engine.ts';
 import { formatDisk } from './formatDisk.ts';
 import { SUPERBLOCK_PATH } from './superblock.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 
 class Boots {
   readonly clock = new ManualClock();
@@ -79,7 +80,7 @@ describe('a boot', () => {
 
   test('of an intact disk is never refused, wherever and however often it crashes', () => {
     let lost = 0;
-    for (let seed = 1; seed <= 30; seed += 1) {
+    for (const seed of testSeeds(30)) {
       const boots = new Boots(seed);
       for (let start = 0; start < 6; start += 1) {
         const step = boots.random.uint32() % 5;

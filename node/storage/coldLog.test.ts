@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { between } from '../../base/system/random.ts';
 import { atOnce } from '../../base/scheduling/sliced.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { KIB, offset, segmentId } from '../../base/units.ts';
 import { NumberStore } from './numberStore.ts';
 import { makeBatch } from './testing/batches.ts';
@@ -13,7 +14,7 @@ function cool({ engine }: StorageWorld): boolean[] {
   return engine.replicas().map(({ isCold }) => isCold);
 }
 
-test.each([1, 2, 3])('a replica that goes cold behaves as a warm one, seed %d', (seed) => {
+test.each(testSeeds(3))('a replica that goes cold behaves as a warm one, seed %d', (seed) => {
   const world = new StorageWorld(seed);
   const ids = [1, 2];
   for (const id of ids) world.create(id, 7);

@@ -5,6 +5,7 @@ import { SeededRandom } from '../../base/system/random.ts';
 import { describe, expect, test } from '@jest/globals';
 import { isWalrusError } from '../../base/errors.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { offset } from '../../base/units.ts';
 import { NO_FAULTS, type SimDiskState } from '../sim/simDisk.ts';
 import { openStorage } from './engine.ts';
@@ -118,7 +119,7 @@ describe('one damaged byte', () => {
   });
 
   test('a torn superblock never loses a boot that went on', () => {
-    for (let seed = 0; seed < 40; seed += 1) {
+    for (const seed of testSeeds(40)) {
       const world = new StorageWorld(seed);
       for (let boot = 2; boot < 5; boot += 1) {
         world.disk.rot(SUPERBLOCK_PATH, 4096 * (seed % 2) + ((seed * 7) % 96));

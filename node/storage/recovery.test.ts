@@ -6,6 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import { between, chance, pick, SeededRandom } from '../../base/system/random.ts';
 import { MIB, offset, segmentId } from '../../base/units.ts';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { baseOffsetOf, batchSizeOf, recordsCountOf } from '../../protocol/recordBatch.ts';
 import { NO_FAULTS } from '../sim/simDisk.ts';
 import { makeBatch } from './testing/batches.ts';
@@ -180,7 +181,7 @@ class Model {
 
 describe('recovery', () => {
   test('keeps every promise through crashes at any point', () => {
-    for (let seed = 1; seed <= effort(4, 20); seed += 1) {
+    for (const seed of testSeeds(effort(4, 20))) {
       const model = new Model(seed);
       try {
         for (let step = 0; step < 200; step += 1) model.step();
@@ -192,7 +193,7 @@ describe('recovery', () => {
   });
 
   test('cuts off torn bodies of a log of which nothing was ever synced', () => {
-    for (let seed = 1; seed <= 30; seed += 1) {
+    for (const seed of testSeeds(30)) {
       const world = new StorageWorld(seed, { tornWriteProbability: 1, tornSectorProbability: 0 });
       world.create(1);
       for (let i = 0; i < 3; i += 1) {

@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { between, chance, pick } from '../../base/system/random.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { KIB, MIB, offset } from '../../base/units.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
 import { type DeviceReads, Loading } from './deviceReads.ts';
@@ -195,7 +196,7 @@ test('no write erases the mark of a block that begins with small batches', () =>
   expect(world.crash().damaged()).toEqual([1]);
 });
 
-test.each([1, 2, 3, 4, 5, 6])('a crash loses nothing that is durable (seed %i)', (seed) => {
+test.each(testSeeds(6))('a crash loses nothing that is durable (seed %i)', (seed) => {
   const streaming = new Streaming(seed);
   const { world, sums, cache } = streaming;
   const { random, clock } = world;

@@ -29,6 +29,6 @@ describe('cutText()', () => {
       const [next = ''] = whole.slice(kept.length);
       expect(Buffer.byteLength(cut + next)).toBeGreaterThan(bytesMax);
     });
-    fc.assert(check, { seed: 1, numRuns: effort(100, 500) });
+    fc.assert(check, { numRuns: effort(100, 500) });
   });
 });

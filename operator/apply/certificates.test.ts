@@ -9,7 +9,7 @@ import { makeAuthority, makeNodeCertificate } from './certificates.ts';
 test('a certificate is valid for its IP addresses, and the operator reads the same ones back', () => {
   const validity = { fromMs: 0, untilMs: 1000 };
   const ca = makeAuthority('ca', validity);
-  const addresses = fc.sample(fc.oneof(fc.ipV4(), fc.ipV6()), { seed: 1, numRuns: 100 });
+  const addresses = fc.sample(fc.oneof(fc.ipV4(), fc.ipV6()), { numRuns: 100 });
   const hosts = ['sea.example.com', ...addresses];
   const { certificate, key } = makeNodeCertificate({ name: 'sea', hosts, ...validity }, ca);
   const parsed = new X509Certificate(certificate);
@@ -23,6 +23,6 @@ test('isIp() agrees with node:net', () => {
   const unit = fc.constantFrom(':', '::', '.', '0', '256', 'g', 'aB:', '1:2:3:', '192.0.2.1');
   fc.assert(
     fc.property(fc.string({ unit }), (text) => isIp(text) === (net.isIP(text) !== 0)),
-    { seed: 1, numRuns: 5000 },
+    { numRuns: 5000 },
   );
 });

@@ -59,6 +59,6 @@ describe('proxyFromEnvironment()', () => {
     const check = fc.property(text, (noProxy) => {
       expect(typeof isProxied('https://10.0.0.1', noProxy)).toBe('boolean');
     });
-    fc.assert(check, { seed: 1, numRuns: 1000 });
+    fc.assert(check, { numRuns: 1000 });
   });
 });

@@ -9,6 +9,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { checkChanges } from '../../base/testing/plant.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { THROUGHPUT_FLAGS } from '../../base/testing/throughput.ts';
 import { OPERATOR_BUGS } from './bugs.ts';
 import {
@@ -68,7 +69,7 @@ describe('operators', () => {
   test(
     'that hang, are cut off, are deaf and die: the cluster is safe, and in the end as its spec says',
     async () => {
-      for (let seed = 1; seed <= TROUBLED_SEEDS; seed += 1) await troubled(seed);
+      for (const seed of testSeeds(TROUBLED_SEEDS)) await troubled(seed);
     },
     STORIES_MS_MAX,
   );
@@ -80,7 +81,7 @@ describe('operators', () => {
   test(
     'restart nobody while a host is drained, nor is one drained while they restart somebody',
     async () => {
-      for (let seed = 1; seed <= DRAINED_SEEDS; seed += 1) await drained(seed);
+      for (const seed of testSeeds(DRAINED_SEEDS)) await drained(seed);
     },
     STORIES_MS_MAX,
   );
@@ -88,7 +89,7 @@ describe('operators', () => {
   test(
     'of two installations: one looks after the cluster, the other one only when it is handed over',
     async () => {
-      for (let seed = 1; seed <= SIDE_BY_SIDE_SEEDS; seed += 1) await sideBySide(seed);
+      for (const seed of testSeeds(SIDE_BY_SIDE_SEEDS)) await sideBySide(seed);
     },
     STORIES_MS_MAX,
   );
@@ -107,7 +108,7 @@ describe('operators', () => {
   test(
     'restart nobody whom the nodes have come to refuse meanwhile',
     async () => {
-      for (let seed = 1; seed <= CHANGED_MINDS_SEEDS; seed += 1) await changedMinds(seed);
+      for (const seed of testSeeds(CHANGED_MINDS_SEEDS)) await changedMinds(seed);
     },
     STORIES_MS_MAX,
   );

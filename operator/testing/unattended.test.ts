@@ -1,6 +1,7 @@
 /** The rule FinishesUnattended (modelPlatform.ts), and what happens where it cannot hold. */
 import { expect, jest, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { KubeError } from '../kube/api.ts';
 import { FATES, ModelPlatform } from './modelPlatform.ts';
 import { NAME } from './poolTrial.ts';
@@ -8,7 +9,7 @@ import { UNATTENDED_STORIES, upgradedUnattended } from './unattendedStories.ts';
 import { NAMESPACE } from './world.ts';
 
 const MINUTE_MS = 60_000;
-const SEEDS = Array.from({ length: effort(4, 20) }, (_, index) => index + 1);
+const SEEDS = testSeeds(effort(4, 20));
 
 jest.setTimeout(5 * MINUTE_MS);
 

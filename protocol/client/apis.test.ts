@@ -27,7 +27,7 @@ import {
 import { CLIENT_SAMPLES } from '../testing/clientSamples.ts';
 import { MIRROR_SAMPLES } from '../testing/mirrorSamples.ts';
 
-fc.configureGlobal({ numRuns: effort(30, 100) });
+fc.configureGlobal({ ...fc.readConfigureGlobal(), numRuns: effort(30, 100) });
 
 const count = fc.nat(Number.MAX_SAFE_INTEGER);
 const u32 = fc.nat(2 ** 32 - 1);
@@ -675,14 +675,14 @@ describe.each(NAMES)('%s', (apiName) => {
 
   test('survives damaged requests and responses', () => {
     const sent = fc
-      .sample(requests, { numRuns: 30, seed: 1 })
+      .sample(requests, { numRuns: 30 })
       .map((request) => content(encodeRequest(api, 7, request)));
     fuzz(api.apiKey, sent, (frame) => {
       const header = decodeRequestHeader(frame);
       decodeRequest(frame, { ...header, apiKey: api.apiKey, apiVersion: api.maxVersion });
     });
     const answered = fc
-      .sample(responses, { numRuns: 30, seed: 2 })
+      .sample(responses, { numRuns: 30 })
       .map((response) => content(encodeResponse(api, 7, response)));
     answered.push(
       content(encodeFailure(7, new WalrusError('CONFLICT', 'x', { details: { a: 1 } }))),

@@ -1,6 +1,7 @@
 /** Blocks that are long enough for the word-wise loop. */
 import { expect, test } from '@jest/globals';
 import { SeededRandom, between, pick } from '../../base/system/random.ts';
+import { testSeeds } from '../../base/testing/seeds.ts';
 import { fuzz } from '../testing/fuzz.ts';
 import { decompressLz4 } from './lz4.ts';
 
@@ -38,7 +39,7 @@ function frameOf(...blocks: number[][]): Uint8Array {
 }
 
 test('decodes sequences of every length and overlap, exactly up to the size limit', () => {
-  for (let seed = 1; seed <= 30; seed += 1) {
+  for (const seed of testSeeds(30)) {
     const { block, content } = blockOf(seed);
     const expected = Buffer.from([...content, ...content]);
     const frame = frameOf(block, block);

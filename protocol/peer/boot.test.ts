@@ -82,7 +82,7 @@ describe('Boot', () => {
   });
 
   test('and its answer survive damage', () => {
-    const samples = fc.sample(fc.tuple(requests, responses), { numRuns: 20, seed: 1 });
+    const samples = fc.sample(fc.tuple(requests, responses), { numRuns: 20 });
     const messages = samples.map(([one]) => concatBytes(encodeRpcRequest(BOOT, 7, one)));
     const answers = samples.map(([, one]) => concatBytes(encodeRpcResponse(BOOT, 7, one)));
     expect(fuzz(11, messages, decodeRequest).refused).toBeGreaterThan(0);

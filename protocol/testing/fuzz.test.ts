@@ -20,7 +20,7 @@ describe('fuzz()', () => {
         if (bytes[3] === 0xff) throw new RangeError('planted');
       }),
     ).toThrow(
-      /^fuzz with seed 7: run \d+, input [0-9a-f]+: planted; FUZZ_SEED=\d+ npm run fuzz repeats it$/,
+      /^fuzz with seed 7: run \d+, input [0-9a-f]+: planted; TEST_SEED=\d+ FUZZ_COUNT=\d+ repeats it$/,
     );
   });
 

@@ -1,13 +1,14 @@
 /**
  * Fuzzing of decoders: valid inputs are damaged by a seeded random, so that a failure can be
  * repeated. A decoder must succeed or throw a WalrusError with a documented code; nothing else, and
- * without large allocations. FUZZ_COUNT sets the number of damaged inputs for each decoder (`npm
- * run fuzz`: a million); each series then prints a line. FUZZ_SEED shifts every seed.
+ * without large allocations. FUZZ_COUNT sets the number of damaged inputs for each decoder; each
+ * series then prints a line. TEST_SEED shifts every seed.
  */
 import { expect } from '@jest/globals';
 import { ERROR_CODES, WalrusError, messageOf } from '../../base/errors.ts';
 import { SeededRandom, between, chance, pick } from '../../base/system/random.ts';
 import { effort } from '../../base/testing/effort.ts';
+import { testSeed } from '../../base/testing/seeds.ts';
 
 /** Damaged inputs for each decoder in a normal run. */
 const DEFAULT_COUNT = effort(400, 2_000);
@@ -82,13 +83,13 @@ export function fuzz(
   const stackTraceLimit = Error.stackTraceLimit;
   Error.stackTraceLimit = 0; // stacks of refusals take most of the time
   const startMs = performance.now();
-  const shift = Number(process.env['FUZZ_SEED'] ?? 0);
+  const shift = testSeed() - 1;
   try {
     const result = run(new SeededRandom(seed + shift), inputs, decode);
     if (fuzzCount() !== DEFAULT_COUNT) report(result, performance.now() - startMs);
     return result;
   } catch (error) {
-    const repeat = `FUZZ_SEED=${shift} npm run fuzz repeats it`;
+    const repeat = `TEST_SEED=${testSeed()} FUZZ_COUNT=${fuzzCount()} repeats it`;
     throw new Error(`fuzz with seed ${seed}: ${messageOf(error)}; ${repeat}`, { cause: error });
   } finally {
     Error.stackTraceLimit = stackTraceLimit;

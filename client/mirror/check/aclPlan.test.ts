@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Access } from '../../../base/access/access.ts';
 import { SeededRandom, between, pick } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
+import { testSeeds } from '../../../base/testing/seeds.ts';
 import { logIndex } from '../../../base/units.ts';
 import { AccessRules } from '../../../node/state/accessRules.ts';
 import {
@@ -131,7 +132,7 @@ function differences(acls: readonly AclBinding[], options: AclPlanOptions = {}, 
   );
 }
 
-const SEEDS = Array.from({ length: effort(400, 4000) }, (_, seed) => seed);
+const SEEDS = testSeeds(effort(400, 4000));
 
 test.each([1, 0.7])('%d of an import allows nothing that Kafka denies', (share) => {
   const found = SEEDS.flatMap((seed) => differences(randomAcls(seed), {}, share));

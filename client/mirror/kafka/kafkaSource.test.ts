@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { SeededRandom, chance } from '../../../base/system/random.ts';
+import { testSeed } from '../../../base/testing/seeds.ts';
 import { writeInt32 } from '../../../protocol/bigEndian.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -289,7 +290,7 @@ test('a rejection does not repeat the password or the token', async () => {
 });
 
 test("the readers of a source's responses survive damage", async () => {
-  const random = new SeededRandom(1 + Number(process.env['FUZZ_SEED'] ?? 0));
+  const random = new SeededRandom(testSeed());
   // An input costs a whole conversation.
   let left = Math.min(fuzzCount(), 100_000);
   const tamper = (frame: Uint8Array): Uint8Array => {

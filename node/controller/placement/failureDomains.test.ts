@@ -31,7 +31,7 @@ import { candidate } from '../testing/candidate.ts';
 
 const THREE = { replicas: 3, ackQuorum: 2 };
 const DOWN = { isHealthy: false };
-const SEEDED = { seed: 1, numRuns: 150 };
+const RUNS = { numRuns: 150 };
 
 /** `a1 a1 b1`: nodes 1 and 2 on host 1 of zone a, node 3 in zone b. `differs` is by node id. */
 function nodesIn(layout: string, differs: Record<number, Partial<Candidate>> = {}): Candidate[] {
@@ -98,7 +98,7 @@ test('the greedy choice is the best of all ensembles, and is never rolled', () =
         ),
       ).toBe(false);
     }),
-    SEEDED,
+    RUNS,
   );
 });
 
@@ -125,7 +125,7 @@ test('spreading and balancing together come to rest at the best spread', () => {
       );
       expect(reached).toEqual(ids.map(() => least));
     }),
-    { ...SEEDED, numRuns: 50 },
+    { ...RUNS, numRuns: 50 },
   );
 });
 

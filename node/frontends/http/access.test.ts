@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { Access, Operation } from '../../../base/access/access.ts';
 import { SeededRandom, pick } from '../../../base/system/random.ts';
+import { testSeed } from '../../../base/testing/seeds.ts';
 import { KIB } from '../../../base/units.ts';
 import type { Token } from '../../../protocol/http/access.ts';
 import { clientKeyOf } from '../../../protocol/scram.ts';
@@ -311,7 +312,7 @@ test('odd values in any field or parameter are never a bug', async () => {
     { constructor: null },
     { toString: '1' },
   ];
-  const random = new SeededRandom(1);
+  const random = new SeededRandom(testSeed());
   for (const [line, , body] of SAMPLES.filter(([each]) => !each.endsWith('/tail'))) {
     const { method, path } = new FakeExchange(line, {}, {});
     const params = Object.keys(

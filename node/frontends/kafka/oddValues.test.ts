@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { SeededRandom, pick } from '../../../base/system/random.ts';
 import type { Random } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
+import { testSeed } from '../../../base/testing/seeds.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { AnyKafkaApi } from '../../../protocol/kafka/api.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -35,7 +36,7 @@ function odd(random: Random, value: unknown): unknown {
 }
 
 test('requests with odd values are answered or refused, and the nodes continue', async () => {
-  const random = new SeededRandom(1);
+  const random = new SeededRandom(testSeed());
   const cluster = new SimCluster({ seed: 1, nodeCount: 2, config: { metadataVoters: 1 } });
   const clients = new SimClients(cluster);
   await cluster.startAll();

@@ -35,7 +35,6 @@ test('nothing that a client sends changes what the proxy appends', () => {
       );
       expect(senderOf('10.1.0.1', items.join())).toMatch(/^[\da-f.:]+ plain$/);
     }),
-    { seed: 1 },
   );
 });
 

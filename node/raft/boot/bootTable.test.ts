@@ -5,6 +5,7 @@ import { crc32c } from '../../../base/binary/crc32c.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { between, randomHex, SeededRandom } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
+import { testSeeds } from '../../../base/testing/seeds.ts';
 import { NO_FAULTS, type SimDisk } from '../../sim/simDisk.ts';
 import { durableCopy, newDisk } from '../testing/disks.ts';
 import { idOf } from '../testing/simCluster.ts';
@@ -144,7 +145,7 @@ describe('BootTable', () => {
 
   test('loses nothing that it has returned from, wherever it crashes', () => {
     let crashes = 0;
-    for (let seed = 1; seed <= effort(40, 200); seed += 1) {
+    for (const seed of testSeeds(effort(40, 200))) {
       const random = new SeededRandom(seed);
       const disk = newDisk(random.fork());
       const known: Known = { heard: 0, own: { epoch: 0, nonce: '', isAdmitted: false } };

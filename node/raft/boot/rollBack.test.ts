@@ -5,6 +5,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { assertDefined } from '../../../base/assert.ts';
 import { chance, pick, SeededRandom } from '../../../base/system/random.ts';
+import { testSeeds } from '../../../base/testing/seeds.ts';
 import { logIndex, term } from '../../../base/units.ts';
 import { idOf, memberOf } from '../testing/simCluster.ts';
 import type { ServerId } from '../types.ts';
@@ -191,7 +192,7 @@ class Model {
 
 function run(rules: Rules): Model['counts'] {
   const sum = { rollBacks: 0, refusals: 0, admissions: 0 };
-  for (let seed = 1; seed <= RUNS; seed += 1) {
+  for (const seed of testSeeds(RUNS)) {
     const model = new Model(seed, rules);
     for (let step = 0; step < STEPS; step += 1) model.step();
     model.calm();

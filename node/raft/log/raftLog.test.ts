@@ -6,6 +6,7 @@ import { between, chance, randomBytes, SeededRandom } from '../../../base/system
 import { ManualClock } from '../../../base/testing/manualClock.ts';
 import { logIndex, term } from '../../../base/units.ts';
 import { effort } from '../../../base/testing/effort.ts';
+import { testSeed, testSeeds } from '../../../base/testing/seeds.ts';
 import { NO_FAULTS, type SimDisk } from '../../sim/simDisk.ts';
 import type { Entry } from '../entry.ts';
 import type { SnapshotInfo } from '../snapshotInfo.ts';
@@ -214,7 +215,7 @@ function isNamed(disk: Disk, check: (log: RaftLog) => void): boolean {
 describe('RaftLog', () => {
   test('finds again what it has made durable, over many random lives with torn writes', () => {
     let crashes = 0;
-    for (let seed = 1; seed <= effort(12, 60); seed += 1) {
+    for (const seed of testSeeds(effort(12, 60))) {
       const random = new SeededRandom(seed);
       const disk = newDisk(random.fork());
       let durable = new Model();
@@ -449,7 +450,7 @@ interface Life {
 
 /** A life with all kinds of changes, until the disk fails. */
 function scriptedLife(disk: SimDisk): Life {
-  const random = new SeededRandom(99);
+  const random = new SeededRandom(testSeed());
   const states: Model[] = [new Model()];
   const written = new Set<string>();
   let durableState = 0;

@@ -128,7 +128,7 @@ test('passes with a map of any size leave exactly the latest record of each key,
       expect(purged.firstTombstone).toBe(kept.find(isTombstone)?.offset ?? null);
     },
   );
-  fc.assert(property, { seed: 1, numRuns: effort(80, 1000) });
+  fc.assert(property, { numRuns: effort(80, 1000) });
 });
 
 const KEYS = ['a', 'b', 'a'].map((key) => ({ key, value: 'v' }));

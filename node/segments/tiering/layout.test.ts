@@ -10,7 +10,7 @@ import { pageOf } from './runStep.ts';
 import { OBJECT_SIZES } from './settings.ts';
 import { foldable } from './steps.ts';
 
-const SEEDED = { seed: 1, numRuns: 200 };
+const RUNS = { numRuns: 200 };
 
 test('an index round-trips, and a changed one is read or rejected as malformed', () => {
   const check = (extents: Extent[], at: number, byte: number): void => {
@@ -23,14 +23,11 @@ test('an index round-trips, and a changed one is read or rejected as malformed',
       expect(error).toMatchObject({ code: 'MALFORMED' });
     }
   };
-  fc.assert(
-    fc.property(fc.array(anExtent, { maxLength: 3 }), fc.nat(), fc.nat(255), check),
-    SEEDED,
-  );
+  fc.assert(fc.property(fc.array(anExtent, { maxLength: 3 }), fc.nat(), fc.nat(255), check), RUNS);
 });
 
 test('a list of tombstones with any changed byte deletes nothing', () => {
-  const garbage = fc.sample(anExtent, { seed: 1, numRuns: 2 }).map((page) => ({
+  const garbage = fc.sample(anExtent, { numRuns: 2 }).map((page) => ({
     ...page,
     topicId: 1,
     partition: 0,
@@ -47,7 +44,7 @@ test('a list of tombstones with any changed byte deletes nothing', () => {
 });
 
 test('a year of segments keeps a remote log short, and retention does not refold its pages', () => {
-  const [template] = fc.sample(anExtent, { seed: 1, numRuns: 1 }) as [Extent];
+  const [template] = fc.sample(anExtent, { numRuns: 1 }) as [Extent];
   const pages = new Map<Extent, readonly Extent[]>();
   const extents: Extent[] = [];
   const count = 35_000;

@@ -160,7 +160,7 @@ describe('encodeCommand() and decodeCommand()', () => {
   });
 
   test('survive damage: a command that encodes to the same bytes, or a refusal', () => {
-    const samples = fc.sample(anyCommand, { numRuns: 300, seed: 1 }).map(encodeCommand);
+    const samples = fc.sample(anyCommand, { numRuns: 300 }).map(encodeCommand);
     fuzz(1, samples, (bytes) => {
       const again = encodeCommand(decodeCommand(bytes));
       if (!bytesEqual(again, bytes)) throw new Error('read as something else');

@@ -5,6 +5,7 @@ import { isWalrusError } from '../../../base/errors.ts';
 import { SeededRandom, between } from '../../../base/system/random.ts';
 import { logIndex, offset, segmentId } from '../../../base/units.ts';
 import { effort } from '../../../base/testing/effort.ts';
+import { testSeed } from '../../../base/testing/seeds.ts';
 import { fuzz } from '../../../protocol/testing/fuzz.ts';
 import { applyCommand } from '../apply.ts';
 import { ruleKey } from '../accessRules.ts';
@@ -170,7 +171,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
   });
 
   test('refuse or read, but never break, with bytes changed and the checksum made right', () => {
-    const random = new SeededRandom(77);
+    const random = new SeededRandom(testSeed());
     const cluster = new TestCluster(4).ok(createTopic('a', plan(1, 1, 2, 3)), close(1));
     const bytes = encodeSnapshot(cluster.state);
     let refused = 0;

@@ -9,6 +9,7 @@ import { formatDisk } from '../formatDisk.ts';
 import { readSuperblocks } from '../superblock.ts';
 import { makeBatch } from '../testing/batches.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
+import { testSeed } from '../../../base/testing/seeds.ts';
 
 function make(sync: 'always' | 'none' = 'always', faults: Partial<SimDiskFaults> = NO_FAULTS) {
   const clock = new ManualClock();
@@ -142,7 +143,7 @@ describe('EmbeddedStore', () => {
   test('keeps records of all sizes apart, whatever the size of the batch', () => {
     const { clock, open } = make('none');
     const store = open();
-    const random = new SeededRandom(7);
+    const random = new SeededRandom(testSeed());
     const topics = ['a', 'b'].map((name) => ({ topic: store.topic(name), values: [] as number[] }));
     for (let i = 0; i < 4000; i += 1) {
       const { topic, values } = pick(random, topics);

@@ -4,6 +4,7 @@ import { isWalrusError } from '../../../base/errors.ts';
 import { between, chance, pick, SeededRandom } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
+import { testSeeds } from '../../../base/testing/seeds.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { CRASH_ONLY, SimDisk } from '../../sim/simDisk.ts';
@@ -256,7 +257,7 @@ class Trial {
 }
 
 async function lives(): Promise<void> {
-  for (let seed = 1; seed <= effort(4, 60); seed += 1) {
+  for (const seed of testSeeds(effort(4, 60))) {
     const trial = new Trial(seed);
     for (let life = 0; life < 60; life += 1) await trial.life();
   }
@@ -266,7 +267,7 @@ async function lives(): Promise<void> {
  * A topic of several segments and cursors is deleted, and the catalog is torn at a random place.
  */
 function tornDeletions(): void {
-  for (let seed = 1; seed <= 40; seed += 1) {
+  for (const seed of testSeeds(40)) {
     const clock = new ManualClock();
     const random = new SeededRandom(seed);
     const faults = { lostWriteProbability: 0, tornWriteProbability: 1, tornSectorProbability: 1 };

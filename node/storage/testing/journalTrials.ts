@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { chance } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
+import { testSeeds } from '../../../base/testing/seeds.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { BLOCK_DATA_START } from '../blockHeader.ts';
 import { CATALOG_PATH } from '../catalog.ts';
@@ -39,7 +40,7 @@ function runAndFail(world: JournalWorld, operationCount: number): void {
 
 /** Each life of the process ends one operation later, and the next one continues on its disk. */
 function crashPoints(): void {
-  for (let seed = 1; seed <= effort(2, 20); seed += 1) {
+  for (const seed of testSeeds(effort(2, 20))) {
     const world = new JournalWorld(seed);
     for (let point = 0; point < OPERATION_COUNT; point += 1) {
       runAndFail(world, point);
@@ -77,7 +78,7 @@ function interruptedReplays(): void {
 
 /** One holder is never written out, so the head reaches the first live record. */
 function fullRing(): void {
-  for (let seed = 1; seed <= 4; seed += 1) {
+  for (const seed of testSeeds(4)) {
     const world = new JournalWorld(seed, 4, { holdMs: 60_000 });
     world.appendToAll();
     world.log(1).planWrites = () => undefined;

@@ -6,6 +6,7 @@ import { effort } from '../../../../base/testing/effort.ts';
 import { ManualClock } from '../../../../base/testing/manualClock.ts';
 import { ClassicGroup, NEW_MEMBER_MS_MAX } from './classicGroup.ts';
 import { GROUP_INITIAL_DELAY_MS } from '../../../../base/cluster/limits.ts';
+import { testSeeds } from '../../../../base/testing/seeds.ts';
 import type { JoinRequest, JoinResult, Joined, SyncResult } from './messages.ts';
 import { MEMBERS_MAX } from './validation.ts';
 
@@ -298,7 +299,7 @@ class Client {
 }
 
 test('a partition never has two owners in a generation, and in the end each has one', () => {
-  for (let seed = 1; seed <= effort(20, 1000); seed += 1) {
+  for (const seed of testSeeds(effort(20, 1000))) {
     const random = new SeededRandom(seed);
     const at = stage();
     const owners = new Map<string, Client>();
