@@ -3,9 +3,9 @@ import os from 'node:os';
 export default {
   testEnvironment: '<rootDir>/scripts/testing/environment.cjs',
   runtime: '<rootDir>/scripts/testing/runtime.cjs',
-  // Jest leaves a core to itself, which is half of a small machine. And tests with real nodes
-  // mostly wait.
-  maxWorkers: Math.ceil(1.5 * os.availableParallelism()),
+  runner: '<rootDir>/scripts/testing/runner.cjs',
+  // Jest leaves a core to itself, which is half of a small machine.
+  maxWorkers: os.availableParallelism(),
   // A worker keeps memory from each file, and its later tests get several times slower.
   workerIdleMemoryLimit: '1GB',
   // Freeing such a heap takes longer than the default of 500 ms, which jest reports as a leak.
@@ -17,7 +17,7 @@ export default {
       // The code under these tests takes its state as arguments, so it can stay loaded.
       testFiles: '^(node|client|operator)/(?!io/)',
       // These have an effect when they are loaded.
-      perFileModules: '(\\.test|/jest\\.setup|/testing/effort|/io/system|/kafka/batches)\\.ts$',
+      perFileModules: '(\\.test|/jest\\.setup|/io/system|/kafka/batches)\\.ts$',
     },
   },
   globalSetup: '<rootDir>/scripts/testing/tuneWorkers.ts',

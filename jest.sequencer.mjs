@@ -1,19 +1,14 @@
-import path from 'node:path';
 import process from 'node:process';
 import Sequencer from '@jest/test-sequencer';
-import { LONG_TESTS } from './scripts/longTests.ts';
-
-const LONG_FILES = new Set(
-  Object.keys(LONG_TESTS).map((name) => path.join(import.meta.dirname, `${name}.test.ts`)),
-);
+import { isSlow } from './scripts/testing/fileKinds.ts';
 
 function isPlainRun({ testPathPatterns, testNamePattern, onlyChanged, onlyFailures }) {
   const hasSelection = testPathPatterns.isSet() || testNamePattern || onlyChanged || onlyFailures;
   return !hasSelection && !process.env.TEST_EFFORT && !process.env.UPDATE_GOLDEN;
 }
 
-/** Orders the files, and drops the long ones from a plain run: jest's `filter` sees no options. */
-export default class LongestFirst extends Sequencer {
+/** Drops the slow files from a plain run: jest's `filter` sees no options. */
+export default class WithoutSlowFiles extends Sequencer {
   #isPlainRun;
 
   constructor(options) {
@@ -22,14 +17,11 @@ export default class LongestFirst extends Sequencer {
   }
 
   sort(tests) {
-    const due = tests.filter((test) => !this.#isPlainRun || !LONG_FILES.has(test.path));
+    const due = tests.filter((test) => !this.#isPlainRun || !isSlow(test.path));
     if (due.length < tests.length) {
       const advice = 'To include them: TEST_EFFORT=short npm test';
-      process.stderr.write(`Leaving ${tests.length - due.length} long files to CI. ${advice}\n`);
+      process.stderr.write(`Leaving ${tests.length - due.length} slow files to CI. ${advice}\n`);
     }
-    // Tests with real nodes take longest. They start first, also where no earlier times are known.
-    const sorted = super.sort(due);
-    const isEarly = (test) => /[\\/](e2e|operator[\\/]testing)[\\/]/.test(test.path);
-    return [...sorted.filter(isEarly), ...sorted.filter((test) => !isEarly(test))];
+    return super.sort(due);
   }
 }

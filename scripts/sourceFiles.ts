@@ -1,9 +1,24 @@
 /** Finds the project's own files, from the root of the repository. */
 import { globSync } from 'node:fs';
-import { SOURCES } from './checkSteps.ts';
+
+/** The folders with TypeScript. */
+export const SOURCES = [
+  'base',
+  'protocol',
+  'node',
+  'client',
+  'cli',
+  'console',
+  'operator',
+  'crds',
+  'scripts',
+  'bench',
+  'e2e',
+  'tla',
+];
 
 /** Leaves out installed packages, such as those of the site's generator. */
 export function sourceFiles(suffix: string): string[] {
   const patterns = SOURCES.map((folder) => `${folder}/**/*${suffix}`);
-  return globSync(patterns, { exclude: ['**/node_modules/**'] });
+  return globSync(patterns, { exclude: ['**/node_modules/**'] }).sort();
 }

@@ -9,21 +9,17 @@ permissions:
   contents: read
 
 jobs:
-  full:
+  nightly:
     strategy:
       fail-fast: false
       matrix:
-        steps:
-          [
-            check test package console sso release examples,
-            tiering,
-            chaos,
-            kafka,
-            k8s,
-            sim,
-            fuzz,
-            tla,
-          ]
+        command:
+          - verify --only workflows full isolated package release examples console sso
+          - verify --only chaos tiering upgrade
+          - verify --only kafka
+          - verify --only k8s
+          - verify --only sim tla
+          - explore
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
@@ -39,4 +35,15 @@ jobs:
           go-version-file: e2e/kube/go/go.mod
           cache: false
       # The Kubernetes suites need root.
-      - run: sudo env "PATH=$PATH" .ci/run --full --only ${{ matrix.steps }}
+      - run: |
+          status=0
+          sudo env "PATH=$PATH" .ci/${{ matrix.command }} --minutes 330 || status=$?
+          if ((status != 3)); then exit "$status"; fi
+          echo '::warning::Some suites are still due'
+      # Append these to the repository's files of the same names, and commit them.
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        if: always()
+        with:
+          name: records-${{ strategy.job-index }}
+          path: .ci/*.jsonl
+          include-hidden-files: true

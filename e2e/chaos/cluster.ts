@@ -83,7 +83,8 @@ export class Cluster {
       await cluster.waitUntilReady();
     } catch (error) {
       await cluster.end();
-      throw new Error([messageOf(error), ...failures].join('; '), { cause: error });
+      const reasons = [messageOf(error), ...failures].join('; ');
+      throw new Error(`The cluster did not start: ${reasons}`, { cause: error });
     }
     return cluster;
   }

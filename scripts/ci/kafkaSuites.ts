@@ -1,4 +1,4 @@
-/** The suites of `npm run e2e:kafka`. CI has a step for each. */
+/** The suites of `npm run e2e:kafka`. `.ci/verify` runs each. */
 export const KAFKA_SUITES = [
   'differential',
   'access',
@@ -13,7 +13,7 @@ export const KAFKA_SUITES = [
 
 export type KafkaSuite = (typeof KAFKA_SUITES)[number];
 
-/** The trials of `frameworks`. Each commit runs one. */
+/** The trials of `frameworks`. */
 export const FRAMEWORKS = [
   'streams-restore',
   'debezium',
@@ -25,7 +25,7 @@ export const FRAMEWORKS = [
   'franz-go',
   'migration',
   'user-secret',
+  'schema-registry',
 ] as const;
 
-/** `schema-registry` needs an installed Karapace, which CI does not have. */
-export type Framework = (typeof FRAMEWORKS)[number] | 'schema-registry';
+export type Framework = (typeof FRAMEWORKS)[number];

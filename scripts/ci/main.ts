@@ -1,93 +1,140 @@
-/** `.ci/run` (docs/testing.md). Exit codes: 0 passed, 1 failed, 2 wrong usage. */
+/** The entry point of `.ci/run`, `.ci/verify`, `.ci/explore` and `npm run check`. */
+import { randomInt } from 'node:crypto';
 import path from 'node:path';
-import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { plan, planOnly } from './plan.ts';
-import { findKubernetesSuites, hasChangedSpec, lacking, treeIdOf, turnOf } from './probes.ts';
-import { summary, total, verdictOf } from './results.ts';
+import { closeFailure, explore, listOpenFailures, listSearches } from './explore.ts';
+import { runGate } from './gate.ts';
+import { lacking } from './machine.ts';
+import { USAGE, parseOptions } from './options.ts';
+import type { Command, Options } from './options.ts';
+import { EXIT, formatCounts, formatResult } from './results.ts';
 import type { Result } from './results.ts';
-import { runStep } from './runStep.ts';
-import type { Run } from './runStep.ts';
-import { schedule } from './schedule.ts';
+import { runSuite } from './runSuite.ts';
+import type { Run } from './runSuite.ts';
+import { findSearches, regressionTest } from './searches.ts';
 import { deadline } from './shell.ts';
-import type { Step } from './step.ts';
+import { commandLine, isSelected } from './suite.ts';
+import type { Suite } from './suite.ts';
+import { CHECK, GATE, INSTALL, VERIFY } from './suites.ts';
+import { formatStatus, readStatus, summarizeStatus, verify } from './verify.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
-const RUN_MINUTES_MAX = 80;
-const FULL_RUN_MINUTES_MAX = 340;
+/** Only a hang, or a very slow machine, takes the gate this long. */
+const GATE_MINUTES_MAX = 80;
+/** New seeds lie above the constant ones. */
+const SEED_MIN = 1e6;
+const SEED_MAX = 1e8;
 
-const USAGE = `Usage: .ci/run [options]
-  (no option)      the checks of every commit, and this commit's share of the long suites
-  --full           everything; a skipped test fails the run
-  --only STEP...   only these steps or groups of steps, such as kafka/tools or k8s
-  --resume         only the steps that have not passed on this exact working tree
-  --list           print the steps instead of running them
-  --help           print this text`;
-
-const FLAG = { type: 'boolean', default: false } as const;
-const OPTIONS = { full: FLAG, only: FLAG, resume: FLAG, list: FLAG, help: FLAG };
-
-type Request = Readonly<Record<keyof typeof OPTIONS, boolean>> & { readonly steps: Step[] };
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
+function print(...lines: readonly string[]): void {
+  for (const line of lines) process.stdout.write(`${line}\n`);
 }
 
-function readRequest(): Request {
-  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const hasNames = positionals.length > 0;
-  if (values.only !== hasNames) throw new Error('Select steps with --only STEP...');
-  const input = {
-    isFull: values.full,
-    turn: turnOf(ROOT),
-    kubernetesSuites: findKubernetesSuites(ROOT),
-    hasChangedSpec: hasChangedSpec(ROOT),
-  };
-  return { ...values, steps: hasNames ? planOnly(input, positionals) : plan(input) };
+function drawSeed(): number {
+  return randomInt(SEED_MIN, SEED_MAX);
 }
 
-async function runAll({ steps, full: isFull, resume, only }: Request): Promise<boolean> {
+function startRun(minutes: number): Run {
   const interrupt = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(name, () => interrupt.abort(`interrupted by ${name}`));
   }
-  const cutOff = deadline(isFull ? FULL_RUN_MINUTES_MAX : RUN_MINUTES_MAX, 'the run');
-  const run: Run = {
+  process.stdout.on('error', () => interrupt.abort('the output was closed'));
+  const endMs = performance.now() + minutes * 60_000;
+  return {
     root: ROOT,
-    logDir: path.join(ROOT, '.cache', 'ci'),
-    isFull,
-    isResumed: resume,
     lacking,
-    signal: AbortSignal.any([interrupt.signal, cutOff]),
-    treeId: () => treeIdOf(ROOT),
+    signal: AbortSignal.any([interrupt.signal, deadline(minutes, 'the run')]),
+    // Rounded up, so that a suite of N minutes fits into `--minutes N`.
+    minutesLeft: () => Math.ceil((endMs - performance.now()) / 60_000),
+    now: () => new Date(),
     print,
   };
-  print(`${steps.length} steps on tree ${run.treeId()}; logs are in ${run.logDir}`);
-  const results: Result[] = [];
-  await schedule(steps, async (step) => {
-    results[steps.indexOf(step)] = await runStep(step, run);
-  });
-  const minutes = (process.uptime() / 60).toFixed(1);
-  print(`\nSummary${only ? ' of the selected steps' : ''}, after ${minutes} minutes:`);
-  print(summary(results, isFull));
-  return verdictOf(total(results), isFull) === 'ok';
 }
 
-function listLine({ name, lane, minutes, command }: Step): string {
-  return `${name.padEnd(26)} ${lane.padEnd(12)} ${String(minutes).padStart(2)} min  ${command}`;
+function select<Item extends Suite>(suites: readonly Item[], { only }: Options): Item[] {
+  const unknown = only.find((name) => !suites.some((suite) => isSelected(suite, [name])));
+  if (unknown !== undefined) throw new Error(`This command has no suite "${unknown}": see --list`);
+  return suites.filter((suite) => isSelected(suite, only));
 }
 
-async function main(): Promise<number> {
-  let request: Request;
-  try {
-    request = readRequest();
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n\n${USAGE}\n`);
-    return 2;
+function isOk({ verdict }: Result): boolean {
+  return verdict === 'ok';
+}
+
+function summarize(results: readonly Result[], outstanding: readonly string[]): void {
+  print('', `Summary after ${(process.uptime() / 60).toFixed(1)} minutes:`);
+  print(...results.map(formatResult), ...outstanding, formatCounts(results));
+}
+
+async function gateCommand(gate: typeof GATE, options: Options): Promise<number> {
+  const selected = select([...gate.checks, ...(options.skipsTests ? [] : gate.tests)], options);
+  if (options.wantsList) {
+    for (const suite of selected) print(`${suite.name.padEnd(20)} ${commandLine(suite)}`);
+    return EXIT.ok;
   }
-  if (!request.help && !request.list) return (await runAll(request)) ? 0 : 1;
-  print(request.help ? USAGE : request.steps.map(listLine).join('\n'));
-  return 0;
+  const checks = gate.checks.filter((suite) => suite === INSTALL || selected.includes(suite));
+  const tests = gate.tests.filter((suite) => selected.includes(suite));
+  const outstanding =
+    gate === GATE ? [...summarizeStatus(readStatus(ROOT, VERIFY)), ...listOpenFailures(ROOT)] : [];
+  const results = await runGate(checks, tests, startRun(GATE_MINUTES_MAX));
+  summarize(results, outstanding);
+  return results.every(isOk) ? EXIT.ok : EXIT.failed;
 }
 
-process.exitCode = await main();
+async function verifyCommand(options: Options): Promise<number> {
+  const suites = select(VERIFY, options);
+  if (options.wantsList) {
+    const status = readStatus(ROOT, suites);
+    print(...status.map(formatStatus), ...summarizeStatus(status));
+    return EXIT.ok;
+  }
+  const run = startRun(options.minutes);
+  if ((await runSuite(INSTALL, run)).failed > 0) return EXIT.failed;
+  const results = await verify(suites, run, options.isForced);
+  const status = readStatus(ROOT, suites);
+  summarize(results, summarizeStatus(status));
+  if (status.some(({ hasFailed }) => hasFailed)) return EXIT.failed;
+  const isCutShort = options.isForced && results.filter(isOk).length < suites.length;
+  return isCutShort || status.some(({ isDue }) => isDue) ? EXIT.unfinished : EXIT.ok;
+}
+
+async function exploreCommand(options: Options): Promise<number> {
+  if (options.close !== null) {
+    const test = regressionTest(path.relative(ROOT, options.close.file), drawSeed());
+    const results = await closeFailure(options.close.id, test, startRun(options.minutes));
+    summarize(results, listOpenFailures(ROOT));
+    return results.every(isOk) ? EXIT.ok : EXIT.failed;
+  }
+  const searches = select(findSearches(), options);
+  if (options.wantsList) {
+    print(...listSearches(ROOT, searches), ...listOpenFailures(ROOT));
+    return EXIT.ok;
+  }
+  const run = startRun(options.minutes);
+  if ((await runSuite(INSTALL, run)).failed > 0) return EXIT.failed;
+  const results = await explore(searches, run, drawSeed);
+  const passed = new Set(results.filter(isOk).map(({ name }) => name));
+  const open = listOpenFailures(ROOT);
+  print('', `${passed.size} of ${searches.length} searches passed with new seeds.`, ...open);
+  print(formatCounts(results));
+  if (open.length > 0) return EXIT.failed;
+  return passed.size > 0 ? EXIT.ok : EXIT.unfinished;
+}
+
+const COMMANDS: Readonly<Record<Command, (options: Options) => Promise<number>>> = {
+  run: (options) => gateCommand(GATE, options),
+  check: (options) => gateCommand(CHECK, options),
+  verify: verifyCommand,
+  explore: exploreCommand,
+};
+
+const [command, ...args] = process.argv.slice(2) as [Command, ...string[]];
+process.stdout.on('error', () => undefined); // as with `--list | head`
+try {
+  const options = parseOptions(command, args);
+  if (options.wantsHelp) print(USAGE[command]);
+  else process.exitCode = await COMMANDS[command](options);
+} catch (error) {
+  process.stderr.write(`${messageOf(error)}\n\n${USAGE[command]}\n`);
+  process.exitCode = EXIT.usage;
+}

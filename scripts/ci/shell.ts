@@ -4,27 +4,20 @@ import fs from 'node:fs';
 
 const KILL_GRACE_MS = 10_000;
 
-/**
- * With autogroups, Linux divides the CPU between sessions before it looks at the nice value of a
- * process (sched(7)), so both are lowered. SCHED_IDLE also lets others take the core at once.
- */
-const LOWEST_PRIORITY =
-  '{ echo 19 >/proc/self/autogroup; renice -n 19 -p $$; chrt --idle -p 0 $$; } &>/dev/null';
-
 export interface ShellOptions {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
   /** The output is appended to this file. */
   readonly log: string;
   readonly signal: AbortSignal;
-  readonly isBackground?: boolean;
 }
 
 /** @returns Why the command failed, or null. */
 export async function shell(command: string, options: ShellOptions): Promise<string | null> {
-  const { cwd, env, log, signal, isBackground = false } = options;
+  const { cwd, env, log, signal } = options;
+  if (signal.aborted) return String(signal.reason);
   // The trap keeps Bash waiting while the command handles SIGTERM.
-  const script = ["trap 'exit 143' TERM", isBackground ? LOWEST_PRIORITY : '', command].join('\n');
+  const script = `trap 'exit 143' TERM\n${command}`;
   const output = fs.openSync(log, 'a');
   fs.writeSync(output, `$ ${command}\n`);
   const child = spawn('bash', ['-c', script], {

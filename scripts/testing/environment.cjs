@@ -1,4 +1,3 @@
-const { createHash } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const path = require('node:path');
 const timers = require('node:timers/promises');
@@ -23,13 +22,6 @@ vm.compileFunction = (code, parameters, options) => {
   compiled.set(options.filename, { code, cachedData: made.cachedData });
   return made;
 };
-
-// With TEST_EFFORT=2/4, the second quarter of the files runs whole.
-function effortOf(name, { TEST_EFFORT }) {
-  const [share, shares] = TEST_EFFORT.split('/').map(Number);
-  const digest = createHash('sha1').update(name).digest();
-  return digest.readUInt32LE() % shares === share - 1 ? 'full' : 'short';
-}
 
 const LEAK_POLL_MS = 20;
 
@@ -87,9 +79,7 @@ class Sandbox extends TestEnvironment {
     this.#leakGraceMs = config.projectConfig.testEnvironmentOptions.leakGraceMs;
   }
 
-  startFile(name) {
-    const { env } = this.global.process;
-    if (/^\d+\/\d+$/.test(env.TEST_EFFORT ?? '')) env.TEST_EFFORT = effortOf(name, env);
+  startFile() {
     void [process.stdout, process.stderr]; // opened on first use, and never closed
     this.#resourcesBefore = process.getActiveResourcesInfo();
     this.#hasPassed = false;
@@ -136,6 +126,6 @@ module.exports = function Environment(config, context) {
   const isShared = mayShare(config, name);
   const sandbox = (isShared ? idleSandbox : undefined) ?? new Sandbox(config, context, isShared);
   if (isShared) idleSandbox = undefined;
-  sandbox.startFile(name);
+  sandbox.startFile();
   return sandbox;
 };

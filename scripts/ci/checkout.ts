@@ -1,0 +1,48 @@
+/** Identifies the code that a suite has seen. */
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { commandLine } from './suite.ts';
+import type { VerifiedSuite } from './suite.ts';
+
+const HASH_DIGITS = 12;
+const OUTPUT_BYTES_MAX = 2 ** 28;
+/** The runners' own records are no part of the code. */
+const NO_RECORDS = ':!.ci/*.jsonl';
+
+/** Names the current commit, with a `+` if the working tree differs from it. */
+export function describeCommit(root: string): string {
+  const isDirty = git(root, ['status', '--porcelain', '--', NO_RECORDS]) !== '';
+  return git(root, ['rev-parse', '--short=8', 'HEAD']) + (isDirty ? '+' : '');
+}
+
+/** Hashes each suite's command and input files, committed or not. Ignored files do not count. */
+export function hashInputs(root: string, suites: readonly VerifiedSuite[]): string[] {
+  const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-index-'));
+  try {
+    const env = { ...process.env, GIT_INDEX_FILE: path.join(dir, 'index') };
+    git(root, ['add', '--all'], env);
+    return suites.map((suite) => {
+      const files = git(root, ['ls-files', '--stage', '-z', ...suite.inputs, NO_RECORDS], env);
+      const hash = createHash('sha256').update(commandLine(suite)).update(files);
+      return hash.digest('hex').slice(0, HASH_DIGITS);
+    });
+  } finally {
+    fs.rmSync(dir, { recursive: true });
+  }
+}
+
+/** Tells whether a file has uncommitted changes, or a commit from after an ISO time. */
+export function hasChangedSince(root: string, file: string, time: string): boolean {
+  // By time, since a rebase may have replaced the commit that was current then.
+  const committedAt = git(root, ['log', '-1', '--format=%cI', '--', file]);
+  const isDirty = git(root, ['status', '--porcelain', '--', file]) !== '';
+  return isDirty || Date.parse(committedAt) > Date.parse(time);
+}
+
+function git(cwd: string, args: readonly string[], env = process.env): string {
+  const options = { cwd, env, encoding: 'utf8', maxBuffer: OUTPUT_BYTES_MAX } as const;
+  return execFileSync('git', args, options).trim();
+}

@@ -1,0 +1,195 @@
+/**
+ * The one table of suites (docs/testing.md). Nothing here depends on the commit or the time.
+ * suites.test.ts checks that every test belongs to a suite, and that the gate fits its budget.
+ */
+import { RELEASES } from '../../e2e/upgrade/released.ts';
+import { SOURCES, sourceFiles } from '../sourceFiles.ts';
+import { SEED } from './explore.ts';
+import { FRAMEWORKS } from './kafkaSuites.ts';
+import type { Framework } from './kafkaSuites.ts';
+import type { Suite, VerifiedSuite } from './suite.ts';
+
+const VERSIONS = Object.keys(RELEASES);
+const LAST_RELEASE = VERSIONS.at(-1) ?? '';
+const SHORT = 'TEST_EFFORT=short npm test --';
+const FULL = 'TEST_EFFORT=full npm test --';
+
+export const INSTALL = row('install', 1, 'bash .ci/install');
+
+/** `npm run check`. The longest static check comes first, so that the others run beside it. */
+export const CHECK = {
+  checks: [
+    row('lint', 4, 'eslint --max-warnings 0 .'),
+    row('types', 1, 'tsc -p tsconfig.json'),
+    row('format', 1, 'prettier --check --log-level warn .'),
+    row('types-pure', 0.2, 'tsc -p tsconfig.pure.json'),
+    row('types-web', 0.2, 'tsc -p console/tsconfig.json'),
+    row('structure', 0.5, `depcruise --config .dependency-cruiser.mjs ${SOURCES.join(' ')}`),
+    row('unused', 0.3, 'knip --no-progress'),
+  ],
+  tests: [
+    row('test', 4, 'npm test --', { tests: '', isShort: true }),
+    row('sim', 2, 'npm run sim -- --seed 1 --count 20 --jobs 2'),
+  ],
+};
+
+/** `.ci/run`. */
+export const GATE = {
+  checks: [...CHECK.checks, INSTALL, row('site', 1, 'npm run site')],
+  tests: [
+    ...CHECK.tests,
+    row('guarantees', 1.5, FULL, { tests: '^e2e/(guarantees/|chaos/rot)' }),
+    row('upgrade', 3, `TEST_RELEASE=${LAST_RELEASE} ${SHORT}`, { tests: '^e2e/upgrade/' }),
+    row('slow', 10, SHORT, { tests: '^(?!e2e/(guarantees|upgrade)/).*[.]slow[.]', isShort: true }),
+    row('kafka', 4, 'npm run e2e:kafka -- differential --short --seed 1'),
+  ],
+};
+
+// Inputs, as Git pathspecs.
+const SETUP = ['package*.json', 'tsconfig*.json', 'jest*', 'scripts', ':!scripts/ci'];
+const NODE = [...SETUP, 'base', 'protocol', 'node', 'client', ':!*.test.ts'];
+const CLUSTER = [...NODE, 'cli', 'e2e'];
+/** Many suites run the manual's commands and examples. */
+const PRODUCT = ['.', ':!*.test.ts', ':!tla', ':!bench', ':!.ci', ':!.github', ':!scripts/ci'];
+const MODELS = ['tla', ':!tla/traces', ':!*.md', ':!*.test.ts'];
+
+const FRAMEWORK_NEEDS: Partial<Record<Framework, Partial<Suite>>> = {
+  'franz-go': { needs: 'go' },
+  'schema-registry': { needs: 'karapace' },
+};
+
+const KUBERNETES_MINUTES_DEFAULT = 4;
+/** `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
+export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
+  'cases/company': 8,
+  'cases/core': 7,
+  'cases/emptyVolumes': 9,
+  'cases/failures': 6,
+  'cases/growing': 6,
+  'cases/hosts': 7,
+  'cases/killed': 10,
+  'cases/lostQuorum': 7,
+  'cases/mirror': 7,
+  'cases/nodesPerHost': 8,
+  'cases/poolMove': 8,
+  'cases/poolUnattended': 9,
+  'cases/poolUpgrade': 9,
+  'cases/quickstart': 9,
+  'cases/returningHosts': 7,
+  'cases/security': 6,
+  'cases/tiering': 8,
+  'cases/upgrade': 14,
+  'cases/volumes': 10,
+  'crd/crd': 3,
+  'crd/oldest': 1,
+  'helm/chart': 2,
+  'monitoring/alerts': 2,
+  'monitoring/monitoring': 7,
+  'pod/pod': 1,
+  'pod/service': 2,
+};
+/** These start a cluster of their own, named `hosts`. */
+const OWN_CLUSTER = /^cases\/(emptyVolumes|hosts|nodesPerHost|pool.*|returningHosts)$/;
+
+/** `.ci/verify`. Suites that have never passed run in this order. */
+export const VERIFY: readonly VerifiedSuite[] = [
+  ...withInputs(['.github', 'scripts/release'], [
+    row('workflows', 1, 'npm run lint:workflows', { needs: 'go' }),
+  ]),
+  ...withInputs(CLUSTER, [
+    row('chaos/faults', 3, 'npm run chaos -- --scenario faults --seed 1', { needs: 'namespaces' }),
+    row('chaos/bank', 2, 'npm run chaos -- --scenario bank --seed 1'),
+    row('chaos/failover', 3, 'npm run chaos -- --scenario failover --seed 1'),
+    row('chaos/file', 2, 'npm run chaos -- --scenario file --seed 1'),
+    row('chaos/unwell', 10, 'npm run chaos -- --scenario unwell --seed 1', { needs: 'namespaces' }),
+    row('chaos/soak', 16, 'npm run chaos -- --scenario soak --seed 1 --seconds 900'),
+    row('tiering', 2, 'npm run e2e:tiering'),
+    row('kafka/differential', 8, 'npm run e2e:kafka -- differential'),
+    row('kafka/access', 6, 'npm run e2e:kafka -- access'),
+    row('kafka/acceptance', 6, 'npm run e2e:kafka -- acceptance'),
+    row('kafka/tools', 3, 'npm run e2e:kafka -- tools'),
+    row('kafka/failover', 4, 'npm run e2e:kafka -- failover'),
+    row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
+    row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
+    row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
+  ]),
+  ...withInputs([...SETUP, 'base', 'protocol', 'node', 'client', 'cli', 'e2e'],
+    VERSIONS.map((version) =>
+      row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, { tests: '^e2e/upgrade/' }),
+    ),
+  ),
+  ...withInputs(['.'], [
+    row('full/node', 15, FULL, { tests: '^node/' }),
+    row('full/operator', 12, FULL, { tests: '^operator/' }),
+    row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
+    row('full/other', 5, FULL, { tests: '^(?!(node|operator|e2e)/)' }),
+    // In jest's own environment, which shares no modules between files.
+    row('isolated', 12, 'npm test -- --env=node', { tests: '', isShort: true }),
+  ]),
+  ...withInputs(NODE, [
+    row('sim/scenarios', 8, 'npm run sim -- --focus all --seed 1 --jobs 2'),
+    ...inShares(8, row('sim/bugs', 4, 'npm run sim -- --bugs --jobs 2')),
+  ]),
+  ...withInputs(PRODUCT, [
+    row('package', 3, 'npm run e2e:package'),
+    row('release', 3, 'npm run release'),
+    row('examples', 4, 'npm run e2e:examples'),
+    row('console', 3, 'npm run e2e:console --', { tests: '^e2e/console/' }),
+    row('sso', 4, 'npm run e2e:sso --', { tests: '' }),
+    ...FRAMEWORKS.map(frameworkRow),
+    ...sourceFiles('.e2e.ts').map(kubernetesRow),
+  ]),
+  ...withInputs([...NODE, 'tla'], [
+    row('tla/traces', 2, 'npm run tla -- --traces'),
+    row('tla/trace-bugs', 4, 'npm run tla -- --traces --mutants'),
+  ]),
+  ...withInputs(MODELS, [
+    row('tla/small', 4, 'npm run tla'),
+    row('tla/mutants', 6, 'npm run tla -- --mutants'),
+    ...inShares(3, row('tla/large', 12, 'npm run tla -- --large')),
+  ]),
+];
+
+/** `.ci/explore`, besides the scenarios and test files that searches.ts finds. */
+export const EXPLORE: readonly Suite[] = [
+  row('sim/mixed', 3, `npm run sim -- --seed ${SEED} --count 40 --jobs 2`),
+  row('tla/traces', 2, `npm run tla -- --traces --seed ${SEED}`),
+  row('chaos/faults', 2, `npm run chaos -- --scenario faults --short --seed ${SEED}`),
+  row('chaos/bank', 2, `npm run chaos -- --scenario bank --short --seed ${SEED}`),
+  row('kafka/differential', 2, `npm run e2e:kafka -- differential --short --only seed --seed ${SEED}`),
+  row('kafka/access', 2, `npm run e2e:kafka -- access --short --seed ${SEED}`),
+];
+
+function row(name: string, minutes: number, command: string, rest: Partial<Suite> = {}): Suite {
+  return { name, minutes, command, ...rest };
+}
+
+function withInputs(inputs: readonly string[], suites: readonly Suite[]): VerifiedSuite[] {
+  return suites.map((suite) => ({ ...suite, inputs }));
+}
+
+/** Splits a long search, so that a short run can finish a part. The minutes are those of one. */
+function inShares(count: number, { name, minutes, command }: Suite): Suite[] {
+  return Array.from({ length: count }, (_, index) =>
+    row(`${name}/${index + 1}`, minutes, `${command} --share ${index + 1}/${count}`),
+  );
+}
+
+function frameworkRow(name: Framework): Suite {
+  const command = `npm run e2e:kafka -- frameworks --only ${name}`;
+  return row(`kafka/frameworks/${name}`, 3, command, FRAMEWORK_NEEDS[name]);
+}
+
+function kubernetesRow(file: string): Suite {
+  const name = file.slice('e2e/'.length, -'.e2e.ts'.length);
+  const hasOwnCluster = OWN_CLUSTER.test(name);
+  const up = hasOwnCluster ? '' : 'npm run e2e:up -- --monitoring && npm run e2e:image && ';
+  return {
+    name: `k8s/${name}`,
+    minutes: KUBERNETES_MINUTES[name] ?? KUBERNETES_MINUTES_DEFAULT,
+    command: `export E2E_CLUSTER=ci; ${up}npm run e2e --`,
+    tests: file,
+    cleanup: `${hasOwnCluster ? 'E2E_CLUSTER=hosts npm run e2e:down; ' : ''}E2E_CLUSTER=ci npm run e2e:down`,
+    needs: 'kubernetes',
+  };
+}
