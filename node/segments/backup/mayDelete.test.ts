@@ -1,4 +1,4 @@
-/** Who may delete from a backup. The longer cases are in ownership.test.ts. */
+/** Who may delete from a backup. The longer cases are in ownership.slow.test.ts. */
 import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { DECIDE_ON_BACKUPS } from '../../../protocol/peer/tiering.ts';

@@ -5,12 +5,12 @@ import type { TrialBugs } from '../../../base/testing/plantedTrials.ts';
 
 const BACKUP = 'node/segments/backup';
 const TESTS = [
-  'backupTerm',
+  'backupTerm.slow',
   'buckets',
-  'garbageCollection',
+  'garbageCollection.slow',
   'mayDelete',
-  'ownership',
-  'topicRestorer',
+  'ownership.slow',
+  'topicRestorer.slow',
 ];
 
 const BUGS: TrialBugs = {

@@ -59,8 +59,8 @@ const BUGS: TrialBugs = {
 test('each planted bug fails its test', async () => {
   const files = [
     `${BACKUP}/topicOffsets.test.ts`,
-    `${BACKUP}/topicCopy.test.ts`,
-    'node/rescue/chosenGap.test.ts',
+    `${BACKUP}/topicCopy.slow.test.ts`,
+    'node/rescue/chosenGap.slow.test.ts',
   ];
   expect(await runTestsWithBugs(files, BUGS)).toEqual(allFound({}, BUGS));
 });
