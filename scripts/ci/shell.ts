@@ -15,7 +15,7 @@ export interface ShellOptions {
 /** @returns Why the command failed, or null. */
 export async function shell(command: string, options: ShellOptions): Promise<string | null> {
   const { cwd, env, log, signal } = options;
-  if (signal.aborted) return String(signal.reason);
+  if (options.signal.aborted) return String(signal.reason);
   // The trap keeps Bash waiting while the command handles SIGTERM.
   const script = `trap 'exit 143' TERM\n${command}`;
   const output = fs.openSync(log, 'a');

@@ -74,7 +74,9 @@ describe('verify', () => {
       ...CHAOS_SCENARIOS.map((name) => `chaos -- --scenario ${name} `),
       ...Object.keys(RELEASES).map((version) => `TEST_RELEASE=${version} `),
       ...['--bugs', '--focus all'].map((mode) => `sim -- ${mode}`),
-      ...['--large', '--mutants', '--traces\n', '--traces --mutants'].map((mode) => `tla -- ${mode}`),
+      ...['--large', '--mutants', '--traces\n', '--traces --mutants'].map(
+        (mode) => `tla -- ${mode}`,
+      ),
       'npm run tla\n',
     ];
     expect(missingFrom(VERIFY, wanted)).toEqual([]);
@@ -87,13 +89,14 @@ describe('verify', () => {
   test('names only inputs and Kubernetes suites that exist', () => {
     const inputs = new Set(VERIFY.flatMap((suite) => suite.inputs));
     const files = Object.keys(KUBERNETES_MINUTES).map((name) => `e2e/${name}.e2e.ts`);
-    const paths = [...inputs, ...files].filter((each) => !each.startsWith(':!'));
+    const paths = [...inputs, ...files].filter((each) => each !== '.' && !each.startsWith(':!'));
     expect(paths.filter((each) => fs.globSync(each).length === 0)).toEqual([]);
   });
 
   test('runs each suite in exactly one nightly job', () => {
     const jobs = read('.github/workflows/nightly.yml').match(/(?<=- verify --only ).*/g)!;
-    const jobCount = (suite: Suite) => jobs.filter((job) => isSelected(suite, job.split(' '))).length;
+    const jobCount = (suite: Suite) =>
+      jobs.filter((job) => isSelected(suite, job.split(' '))).length;
     expect(VERIFY.filter((suite) => jobCount(suite) !== 1)).toEqual([]);
   });
 });

@@ -93,9 +93,10 @@ const OWN_CLUSTER = /^cases\/(emptyVolumes|hosts|nodesPerHost|pool.*|returningHo
 
 /** `.ci/verify`. Suites that have never passed run in this order. */
 export const VERIFY: readonly VerifiedSuite[] = [
-  ...withInputs(['.github', 'scripts/release'], [
-    row('workflows', 1, 'npm run lint:workflows', { needs: 'go' }),
-  ]),
+  ...withInputs(
+    ['.github', 'scripts/release'],
+    [row('workflows', 1, 'npm run lint:workflows', { needs: 'go' })],
+  ),
   ...withInputs(CLUSTER, [
     row('chaos/faults', 3, 'npm run chaos -- --scenario faults --seed 1', { needs: 'namespaces' }),
     row('chaos/bank', 2, 'npm run chaos -- --scenario bank --seed 1'),
@@ -113,19 +114,23 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
     row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
   ]),
-  ...withInputs([...SETUP, 'base', 'protocol', 'node', 'client', 'cli', 'e2e'],
+  ...withInputs(
+    [...SETUP, 'base', 'protocol', 'node', 'client', 'cli', 'e2e'],
     VERSIONS.map((version) =>
       row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, { tests: '^e2e/upgrade/' }),
     ),
   ),
-  ...withInputs(['.'], [
-    row('full/node', 15, FULL, { tests: '^node/' }),
-    row('full/operator', 12, FULL, { tests: '^operator/' }),
-    row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
-    row('full/other', 5, FULL, { tests: '^(?!(node|operator|e2e)/)' }),
-    // In jest's own environment, which shares no modules between files.
-    row('isolated', 12, 'npm test -- --env=node', { tests: '', isShort: true }),
-  ]),
+  ...withInputs(
+    ['.'],
+    [
+      row('full/node', 15, FULL, { tests: '^node/' }),
+      row('full/operator', 12, FULL, { tests: '^operator/' }),
+      row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
+      row('full/other', 5, FULL, { tests: '^(?!(node|operator|e2e)/)' }),
+      // In jest's own environment, which shares no modules between files.
+      row('isolated', 12, 'npm test -- --env=node', { tests: '', isShort: true }),
+    ],
+  ),
   ...withInputs(NODE, [
     row('sim/scenarios', 8, 'npm run sim -- --focus all --seed 1 --jobs 2'),
     ...inShares(8, row('sim/bugs', 4, 'npm run sim -- --bugs --jobs 2')),
@@ -139,10 +144,13 @@ export const VERIFY: readonly VerifiedSuite[] = [
     ...FRAMEWORKS.map(frameworkRow),
     ...sourceFiles('.e2e.ts').map(kubernetesRow),
   ]),
-  ...withInputs([...NODE, 'tla'], [
-    row('tla/traces', 2, 'npm run tla -- --traces'),
-    row('tla/trace-bugs', 4, 'npm run tla -- --traces --mutants'),
-  ]),
+  ...withInputs(
+    [...NODE, 'tla'],
+    [
+      row('tla/traces', 2, 'npm run tla -- --traces'),
+      row('tla/trace-bugs', 4, 'npm run tla -- --traces --mutants'),
+    ],
+  ),
   ...withInputs(MODELS, [
     row('tla/small', 4, 'npm run tla'),
     row('tla/mutants', 6, 'npm run tla -- --mutants'),
@@ -156,7 +164,11 @@ export const EXPLORE: readonly Suite[] = [
   row('tla/traces', 2, `npm run tla -- --traces --seed ${SEED}`),
   row('chaos/faults', 2, `npm run chaos -- --scenario faults --short --seed ${SEED}`),
   row('chaos/bank', 2, `npm run chaos -- --scenario bank --short --seed ${SEED}`),
-  row('kafka/differential', 2, `npm run e2e:kafka -- differential --short --only seed --seed ${SEED}`),
+  row(
+    'kafka/differential',
+    2,
+    `npm run e2e:kafka -- differential --short --only seed --seed ${SEED}`,
+  ),
   row('kafka/access', 2, `npm run e2e:kafka -- access --short --seed ${SEED}`),
 ];
 
