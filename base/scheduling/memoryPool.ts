@@ -8,12 +8,10 @@ export class MemoryPool {
   readonly limitBytes: number;
   /** Oldest first. Empty unless the pool is full. */
   readonly #waiting = new Set<() => void>();
-  readonly #onFull: (() => void) | undefined;
   #usedBytes = 0;
 
-  constructor(limitBytes: number, onFull?: () => void) {
+  constructor(limitBytes: number) {
     this.limitBytes = limitBytes;
-    this.#onFull = onFull;
   }
 
   get usedBytes(): number {
@@ -32,18 +30,13 @@ export class MemoryPool {
   add(bytes: number): void {
     this.#usedBytes += bytes;
     assert(this.#usedBytes >= 0, 'Memory is released only once');
-    if (this.isFull) this.#onFull?.();
-    else if (bytes < 0 && this.#waiting.size > 0) this.#serve();
+    if (bytes < 0 && this.#waiting.size > 0) this.#serve();
   }
 
   /** Joins the line of a full pool. @param grant - Adds what it needs before it returns. */
   enqueue(grant: () => void): void {
     assert(this.isFull, 'Only a full pool has a line');
     this.#waiting.add(grant);
-  }
-
-  cancel(grant: () => void): void {
-    this.#waiting.delete(grant);
   }
 
   #serve(): void {

@@ -51,6 +51,10 @@ export interface ByteStream {
    * Bytes that were passed to `write`, but not to the operating system yet. The owner limits them.
    */
   readonly pendingBytes: number;
+  /** Changes while the other end takes bytes, where `pendingBytes` falls only by whole writes. */
+  sendProgress?(): number;
+  /** Grows while bytes arrive, also those of a TLS record that is not complete. */
+  receiveProgress?(): number;
   /**
    * Queues bytes in order. The writes of one turn are sent together. From now on, the stream owns
    * `bytes`, and the caller must not change them. Ignored after close.

@@ -64,7 +64,7 @@ export class ClientServer {
     const security = securityOf(parts, options, options.security);
     const context = contextOf(parts, options, {
       isThrottled: (address) =>
-        security.quotas.isThrottled(address) || this.shared.memory.door.delays(address),
+        security.quotas.isThrottled(address) || this.shared.memory.delays(address),
     });
     keepFormsDeclared(context, options.security?.nameForms ?? []);
     const flusher = new Flusher();
@@ -80,7 +80,7 @@ export class ClientServer {
       services: servicesOf(this.#backend, security),
       principalOf: (stream, own) => new Principal(security, stream, own),
       flusher,
-      memory: new NodeMemory(context),
+      memory: new NodeMemory(context, () => this.#connections.size),
       clients: this.#backend.clients.local,
     };
     this.http = options.http === undefined ? null : new HttpApi(this.shared, options.http);

@@ -4,37 +4,47 @@
  */
 import type { ByteStream } from '../../base/system/network.ts';
 import type { ConnectionQuota } from '../security/quotas/connectionQuota.ts';
-import type { FrontendContext } from '../start/serverContext.ts';
 import type { FrameDecoder } from '../../protocol/frame.ts';
-import type { ConnectionMemory } from './load/connectionMemory.ts';
 import { Descriptions } from './load/descriptions.ts';
+import { IncomingRequests, type RequestOwner } from './load/incomingRequests.ts';
+import type { MemoryContext, NodeMemory } from './load/nodeMemory.ts';
+import { UnsentResponses } from './load/unsentResponses.ts';
 
 /** How many requests of one connection may be pending, however small they are. */
 export const IN_FLIGHT_COUNT_MAX = 65_536;
 
 export class ClientStream {
-  readonly memory: ConnectionMemory;
+  readonly requests: IncomingRequests;
+  readonly responses: UnsentResponses;
   readonly descriptions: Descriptions;
-  readonly #context: FrontendContext;
+  readonly #node: NodeMemory;
+  readonly #context: MemoryContext;
   readonly #stream: ByteStream;
   readonly #quota: ConnectionQuota;
   /** As much is pending as may be. */
   #isFull = false;
-  /** Nothing but the node's door keeps the connection from being read. */
-  #wantsMore = true;
+  #inFlightBytes = 0;
   #isPaused = false;
   #resumedMs = -Infinity;
   #isOpen = true;
 
   constructor(
-    context: FrontendContext,
+    node: NodeMemory,
     stream: ByteStream,
     quota: ConnectionQuota,
-    memory: ConnectionMemory,
+    connection: Pick<RequestOwner, 'isUnauthenticated' | 'onReview'>,
   ) {
-    this.memory = memory;
-    this.descriptions = new Descriptions(memory.node);
-    this.#context = context;
+    const owner: RequestOwner = {
+      ...connection,
+      stream,
+      inFlightBytes: () => this.#inFlightBytes,
+      onAdmitted: () => this.#updateReading(),
+    };
+    this.requests = new IncomingRequests(node, owner);
+    this.responses = new UnsentResponses(node, owner);
+    this.descriptions = new Descriptions(node);
+    this.#node = node;
+    this.#context = node.context;
     this.#stream = stream;
     this.#quota = quota;
   }
@@ -64,7 +74,7 @@ export class ClientStream {
 
   /** Whether replies pile up, so that no request with a large reply should be started. */
   get isCongested(): boolean {
-    if (this.memory.isBacklogged) return true;
+    if (this.responses.isBacklogged) return true;
     return this.#stream.pendingBytes >= this.#context.limits.maxConnectionInFlightBytes;
   }
 
@@ -110,7 +120,7 @@ export class ClientStream {
   writeUncounted(bytes: Uint8Array, onReleased?: () => void): void {
     if (!this.#isOpen) return;
     this.#stream.write(bytes, onReleased);
-    this.memory.noteUnsent(this.#stream.pendingBytes);
+    this.responses.noteWritten(bytes.length);
   }
 
   /** As `write`, for replies after which no request is pending. */
@@ -119,6 +129,7 @@ export class ClientStream {
     this.#quota.take('consumeBytesPerSecond', bytes.length);
     if (this.#stream.writeLast === undefined) this.#stream.write(bytes);
     else this.#stream.writeLast(bytes);
+    this.responses.noteWritten(bytes.length);
   }
 
   /**
@@ -137,16 +148,17 @@ export class ClientStream {
     const bytes = inFlightBytes + pendingBytes;
     if (bytes >= max || inFlightCount >= IN_FLIGHT_COUNT_MAX) this.#isFull = true;
     else if (bytes <= max / 2 && inFlightCount <= IN_FLIGHT_COUNT_MAX / 2) this.#isFull = false;
-    this.memory.noteUnsent(pendingBytes);
-    this.#wantsMore = !isHeld && !this.#isFull && this.#quota.mayRead && !this.memory.isBacklogged;
-    this.memory.noteRequests(decoder, inFlightBytes, this.#wantsMore);
-    if (this.memory.node.isCrowded) decoder.trim();
-    this.updateReading();
+    this.#inFlightBytes = inFlightBytes;
+    this.responses.update();
+    const wantsMore =
+      !isHeld && !this.#isFull && this.#quota.mayRead && !this.responses.isBacklogged;
+    this.requests.update(decoder, inFlightBytes, wantsMore);
+    if (this.#node.hasManyConnections) decoder.trim();
+    this.#updateReading();
   }
 
-  /** Applies the last `balance`, and what the node's door has decided since. */
-  updateReading(): void {
-    const isPaused = this.memory.isWaiting || !(this.#wantsMore || this.memory.isAwaited);
+  #updateReading(): void {
+    const isPaused = !this.requests.mayRead;
     if (isPaused === this.#isPaused || !this.#isOpen) return;
     this.#resumedMs = this.pausedMs;
     this.#isPaused = isPaused;
@@ -165,6 +177,7 @@ export class ClientStream {
   closed(): void {
     this.#isOpen = false;
     this.#quota.end();
-    this.memory.close();
+    this.requests.close();
+    this.responses.close();
   }
 }

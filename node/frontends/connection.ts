@@ -21,7 +21,6 @@ import type { Services } from '../services/services.ts';
 import { BinarySession } from './binary/binarySession.ts';
 import { ClientStream } from './clientStream.ts';
 import { KafkaSession } from './kafka/kafkaSession.ts';
-import { ConnectionMemory } from './load/connectionMemory.ts';
 import type { NodeMemory } from './load/nodeMemory.ts';
 import { TextSession } from './text/textSession.ts';
 import type { Flusher } from './text/textSession.ts';
@@ -97,17 +96,13 @@ export class Connection implements StreamHandlers {
       slowed: () => this.#session?.onThrottled?.(),
     });
     const { authenticator, caller, quota } = this.#principal;
-    const memory = new ConnectionMemory(shared.memory, {
-      remoteAddress: stream.remoteAddress,
-      isStranger: () => authenticator.isOwed,
-      onAdmitted: () => this.#stream.updateReading(),
+    this.#stream = new ClientStream(shared.memory, stream, quota, {
+      isUnauthenticated: () => authenticator.isOwed,
       onReview: (isWaiting) => {
         if (isWaiting && stream.pendingBytes === 0) this.#session?.onThrottled?.();
         this.onDrain();
       },
-      destroy: () => stream.destroy(),
     });
-    this.#stream = new ClientStream(services.context, stream, quota, memory);
     this.#options = options;
     const hasName = typeof stream.security?.certificateName === 'string';
     // A port rejects an encrypted connection only for its certificate.
@@ -168,11 +163,11 @@ export class Connection implements StreamHandlers {
   }
 
   readBytesMax(): number {
-    return this.#stream.memory.readBytesMax;
+    return this.#stream.requests.readBytesMax;
   }
 
   onDrain(): void {
-    this.#stream.memory.noteUnsent(this.#stream.pendingBytes);
+    this.#stream.responses.update();
     this.#session?.onDrain();
   }
 

@@ -10,10 +10,38 @@ import type net from 'node:net';
 /** The parts of a socket that are not in its type. */
 interface SocketInside {
   [field: symbol]: unknown;
-  readonly _handle?: {
-    readonly fd?: unknown;
-    readonly useUserBuffer?: (buffer: Uint8Array) => void;
-  } | null;
+  readonly _handle?: Handle | null;
+}
+
+interface Handle {
+  readonly fd?: unknown;
+  readonly useUserBuffer?: (buffer: Uint8Array) => void;
+  /** With TLS, the handle of the TCP connection. */
+  readonly _parent?: Handle | null;
+  readonly bytesRead?: number;
+  readonly bytesWritten?: number;
+  readonly writeQueueSize?: number;
+}
+
+/** What has passed to and from the operating system, below TLS and within a write. */
+export function transportCounters(socket: net.Socket): {
+  readBytes: number;
+  writtenBytes: number;
+  /** -1 if there is none. */
+  fd: number;
+} {
+  const outer = (socket as unknown as SocketInside)._handle;
+  const {
+    bytesRead = socket.bytesRead,
+    bytesWritten = socket.bytesWritten,
+    writeQueueSize = socket.writableLength,
+    fd,
+  } = outer?._parent ?? outer ?? {};
+  return {
+    readBytes: bytesRead,
+    writtenBytes: bytesWritten - writeQueueSize,
+    fd: typeof fd === 'number' ? fd : -1,
+  };
 }
 
 /** Where a socket puts what it reads, and whom it tells. */

@@ -17,7 +17,8 @@ import type { TlsError } from '../../base/certificates/tlsProblem.ts';
 import { KIB } from '../../base/units.ts';
 import { errnoOf } from './errno.ts';
 import type { ReadTurns } from './readTurns.ts';
-import { DirectWriter } from './socketShortcuts.ts';
+import { SendProgress } from './sendProgress.ts';
+import { DirectWriter, transportCounters } from './socketShortcuts.ts';
 
 /** Smaller parts are copied together. */
 const SMALL_PART_BYTES = 4 * KIB;
@@ -25,7 +26,7 @@ const SMALL_PART_BYTES = 4 * KIB;
 const GATHER_BYTES = 64 * KIB;
 /** The size of an accepted connection's first read, which is set before it has an owner. */
 const FIRST_READ_BYTES = 16 * KIB;
-/** How long `end` waits for the other side before it closes permanently. */
+/** How long `end` waits for another side that takes no bytes, before it closes permanently. */
 const LINGER_MS = 5_000;
 
 /** What TLS has decided before the stream begins. */
@@ -48,6 +49,7 @@ export class TcpStream implements ByteStream {
   readonly refusal: WalrusError | null;
   #socket: net.Socket | undefined;
   #direct: DirectWriter | undefined;
+  #progress: SendProgress | undefined;
   #handlers: StreamHandlers | undefined;
   #parts: Uint8Array[] = [];
   #partBytes = 0;
@@ -159,6 +161,14 @@ export class TcpStream implements ByteStream {
     return this.#partBytes + (this.#queuedCount === 0 ? 0 : this.#open().writableLength);
   }
 
+  sendProgress(): number {
+    return (this.#progress ??= new SendProgress(this.#open())).read();
+  }
+
+  receiveProgress(): number {
+    return transportCounters(this.#open()).readBytes;
+  }
+
   write(bytes: Uint8Array, onReleased?: () => void): void {
     if (this.#state !== 'open' || bytes.length === 0) return;
     if (this.#partBytes === 0)
@@ -255,8 +265,14 @@ export class TcpStream implements ByteStream {
     socket.end();
     socket.resume(); // reads to the end, see above
     clearTimeout(this.#timer);
+    this.#linger();
+  }
+
+  #linger(): void {
+    const before = this.pendingBytes > 0 ? this.sendProgress() : null;
     this.#timer = setTimeout(() => {
-      socket.destroy();
+      if (before === null || before === this.sendProgress()) this.#open().destroy();
+      else this.#linger();
     }, LINGER_MS);
   }
 

@@ -1,10 +1,14 @@
 /**
  * A run of its own (`--focus crowd`): greedy, slow and stalled clients ask one node for many times
- * its memory, beside a small application (O1-O3).
+ * its memory, beside small applications and a prompt client of large records (O1-O3). Each client has
+ * its own bandwidth, pauses and record size, and each disk its own latency.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import { between, chance, pick } from '../../base/system/random.ts';
+import { OWN_BYTES_MAX } from '../../base/scheduling/transferMemory.ts';
+import { IDLE_MS_MAX } from '../../base/scheduling/transferPace.ts';
+import type { ByteStream } from '../../base/system/network.ts';
+import { type Random, between, chance, pick } from '../../base/system/random.ts';
 import { KIB, MIB, offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { encodeRequest } from '../../protocol/kafka/clientFrames.ts';
@@ -16,27 +20,36 @@ import { Violation } from './history.ts';
 import { SimBinaryClient } from './simBinaryClient.ts';
 import { clientAddressOf } from './simClients.ts';
 import { SimKafkaClient } from './simKafkaClient.ts';
+import { type LinkProfile, PIECE_BYTES_MAX } from './simLink.ts';
 import { Application } from './unwell/application.ts';
 import { reachLevel } from './versionScenarios.ts';
 
 const { Fetch, Produce } = KAFKA_APIS;
 
 const LIMIT_BYTES = MIB;
+const MESSAGE_BYTES_MAX = 400 * KIB;
 export const CROWD_LIMITS = {
   maxNodeInFlightBytes: LIMIT_BYTES,
-  maxConnectionInFlightBytes: 512 * KIB,
-  maxFrameBytes: 128 * KIB,
+  maxConnectionInFlightBytes: LIMIT_BYTES,
+  maxFrameBytes: MESSAGE_BYTES_MAX,
   maxFetchBytes: 256 * KIB,
 };
-/** For requests and responses together, each with what may exceed its limit. */
-const HELD_BYTES_MAX = 3 * LIMIT_BYTES;
+/** In each direction: the capacity, and an overdraft for each pace. */
+const HELD_BYTES_MAX = 1.5 * LIMIT_BYTES + 3 * MESSAGE_BYTES_MAX;
 const TOPIC = 'bulk';
-const PARTITION_COUNT = 3;
-const VALUE = 'v'.repeat(70 * KIB);
-/** Of each kind. */
-const CLIENT_COUNT = 40;
+/** Each has records of one size. */
+const PARTITION_COUNT = 6;
+/** Of readers, and of writers. */
+const CLIENT_COUNT = 30;
+const MESSAGE_COUNT = 2;
+const SYNC_MS_MAX = 60;
 const LATENCY_MS_MAX = 1000;
-const RUN_MS_MAX = 60_000;
+/** A large message takes turns with those of the crowd's own prompt clients. */
+const PROMPT_LATENCY_MS_MAX = 2 * LATENCY_MS_MAX;
+const RUN_MS_MAX = 600_000;
+const FAST_LINK = { bytesPerMs: 100 * KIB, bufferBytes: 0, pauseProbability: 0, pauseMsMax: 0 };
+
+type Client = SimKafkaClient | SimBinaryClient;
 
 /** Runs on a cluster that has not started. @throws {Violation} */
 export async function runCrowd(world: BankWorld): Promise<void> {
@@ -46,18 +59,25 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   await cluster.settled(new KafkaCaller(world).createTopic(TOPIC, PARTITION_COUNT, {}));
   await cluster.settled(new KafkaCaller(world).createTopic('small', cluster.machines.length, {}));
   await cluster.run(3000);
+  for (const { disk } of cluster.machines) {
+    const max = between(random, 1, SYNC_MS_MAX);
+    disk.faults = { ...disk.faults, syncMs: { min: max / 2, max } };
+  }
   const machine = pick(random, cluster.machines);
   const server = assertDefined(clients.servers.get(machine), 'Every machine runs');
   const crowd = new Crowd(world, clientAddressOf(machine));
-  for (let at = 0; at < 4 * PARTITION_COUNT; at += 1) await cluster.settled(crowd.write(at));
+  await cluster.settled(crowd.prepare());
   const bystanders = cluster.machines.map(
     (_, partition) => new Application(world, { topic: 'small', partition, log: `s-${partition}` }),
   );
   crowd.start();
-  const running = Promise.all(bystanders.map((each) => each.run(() => crowd.pendingCount === 0)));
+  const untilMs = cluster.scheduler.nowMs + IDLE_MS_MAX;
+  const isDone = (): boolean => cluster.scheduler.nowMs > untilMs;
+  const running = Promise.all(bystanders.map((each) => each.run(isDone)));
   await cluster.runWhile(() => {
-    checkServed(server, bystanders, cluster.scheduler.nowMs);
-    return crowd.pendingCount > 0;
+    checkBound(server, crowd);
+    checkServed(bystanders, cluster.scheduler.nowMs);
+    return crowd.pendingCount > 0 || !isDone();
   }, RUN_MS_MAX);
   if (crowd.pendingCount > 0)
     throw new Violation('WaitsEnd', `${crowd.pendingCount} clients still wait`);
@@ -65,16 +85,24 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   for (const each of bystanders) await cluster.settled(each.check());
   clients.streams.resetAll();
   await cluster.run(1000);
-  const { door, responses } = server.shared.memory;
-  const left = [server.inFlightBytes, responses.usedBytes, door.arrivingBytes, door.windowBytes];
+  const { admission, requests, responses } = server.shared.memory;
+  const left = [server.inFlightBytes, responses.usedBytes, requests.usedBytes, admission.usedBytes];
   if (left.some((bytes) => bytes !== 0))
     throw new Violation('MemoryBounded', `memory is held without clients: ${left.join()}`);
 }
 
-function checkServed(server: ClientServer, bystanders: Application[], nowMs: number): void {
-  // Both are counted apart from the pool and the door: by the sessions, and by the streams.
-  if (server.inFlightBytes > HELD_BYTES_MAX)
-    throw new Violation('MemoryBounded', `the node holds ${server.inFlightBytes} bytes`);
+/** Counts apart from the node's pools: what the sessions hold, and what the streams have carried. */
+function checkBound(server: ClientServer, crowd: Crowd): void {
+  const { inFlightBytes } = server.shared.memory.context.budget;
+  const requestBytes = inFlightBytes + crowd.partlyReadBytes;
+  if (requestBytes > HELD_BYTES_MAX)
+    throw new Violation('MemoryBounded', `the node holds ${requestBytes} bytes of requests`);
+  const responseBytes = server.inFlightBytes - inFlightBytes;
+  if (responseBytes > HELD_BYTES_MAX + CLIENT_COUNT * OWN_BYTES_MAX)
+    throw new Violation('MemoryBounded', `the node holds ${responseBytes} bytes of responses`);
+}
+
+function checkServed(bystanders: Application[], nowMs: number): void {
   for (const { pending, at } of bystanders) {
     if (pending !== null && nowMs - pending.sinceMs > LATENCY_MS_MAX)
       throw new Violation('WaitsEnd', `a small ${pending.step} of ${at.log} waits for the crowd`);
@@ -86,73 +114,152 @@ class Crowd {
   pendingCount = 0;
   readonly #world: BankWorld;
   readonly #address: string;
+  /** By partition. */
+  readonly #batches: Uint8Array[];
+  readonly #prompt: SimKafkaClient;
+  /** The size of the request that each writer is sending. */
+  readonly #sending = new Map<ByteStream, number>();
+  readonly #stalledWriters = new Map<SimKafkaClient, number>();
 
   constructor(world: BankWorld, address: string) {
     this.#world = world;
     this.#address = address;
+    this.#batches = Array.from({ length: PARTITION_COUNT }, () => {
+      const sizeBytes = between(world.random, 2 * OWN_BYTES_MAX, MESSAGE_BYTES_MAX - 2 * KIB);
+      return keyedBatch([{ key: 'k', value: 'v'.repeat(sizeBytes) }]);
+    });
+    this.#prompt = this.#kafka(FAST_LINK);
   }
 
-  start(): void {
-    const { random, cluster } = this.#world;
-    for (let at = between(random, 0, 20); at > 0; at -= 1) this.#stall(at);
-    for (let at = 0; at < CLIENT_COUNT; at += 1) {
-      for (const work of [this.write(at), this.#read(at)]) {
-        this.pendingCount += 1;
-        work.then(
-          () => (this.pendingCount -= 1),
-          (error: unknown) =>
-            cluster.bugs.push(
-              isWalrusError(error) ? new Violation('WaitsEnd', error.message) : error,
-            ),
-        );
-      }
+  /** What the node has of incomplete requests, beyond what it reads without asking. */
+  get partlyReadBytes(): number {
+    let bytes = 0;
+    for (const [{ pendingBytes }, sizeBytes] of this.#sending)
+      if (pendingBytes > 0) bytes += beyondAllowance(sizeBytes - pendingBytes);
+    for (const [{ isClosed, stream }, sizeBytes] of this.#stalledWriters)
+      if (!isClosed) bytes += beyondAllowance(sizeBytes - stream.pendingBytes);
+    return bytes;
+  }
+
+  /** Fills the partitions. The prompt client shows its pace on the way. */
+  async prepare(): Promise<void> {
+    for (let at = 0; at < 2 * PARTITION_COUNT; at += 1) {
+      await this.#write(this.#prompt, at);
+      await read(this.#prompt, at);
     }
   }
 
-  /** The request arrives in two parts, as a large one does over TCP. */
-  async write(at: number): Promise<void> {
-    const client = this.#kafka();
-    const write = client.stream.write.bind(client.stream);
-    client.stream.write = (frame) => {
-      write(frame.subarray(0, 20 * KIB));
-      this.#world.cluster.scheduler.schedule(2, () => write(frame.subarray(20 * KIB)));
-    };
-    const { responses } = await client.call(Produce, 9, produceOf(at));
+  start(): void {
+    const { random } = this.#world;
+    for (let at = between(random, 0, 12); at > 0; at -= 1) this.#stall(at);
+    for (let at = 0; at < CLIENT_COUNT; at += 1) {
+      const writer = this.#kafka(drawLink(random));
+      const link = drawLink(random);
+      const reader = chance(random, 0.7) ? this.#kafka(link) : this.#binary(link);
+      this.#track(repeat(() => this.#write(writer, at)));
+      this.#track(repeat(() => read(reader, at)));
+    }
+    this.#track(this.#runPrompt());
+  }
+
+  /** A client that keeps moving must finish, and on its first connection. */
+  #track(work: Promise<void>): void {
+    this.pendingCount += 1;
+    work.then(
+      () => (this.pendingCount -= 1),
+      (error: unknown) =>
+        this.#world.cluster.bugs.push(
+          isWalrusError(error) ? new Violation('WaitsEnd', error.message) : error,
+        ),
+    );
+  }
+
+  async #runPrompt(): Promise<void> {
+    const { scheduler } = this.#world.cluster;
+    for (let at = 0; at === 0 || this.pendingCount > 1; at += 1) {
+      await new KafkaCaller(this.#world).pause(3 * LATENCY_MS_MAX);
+      const isWrite = chance(this.#world.random, 0.5);
+      const startMs = scheduler.nowMs;
+      await (isWrite ? this.#write(this.#prompt, at) : read(this.#prompt, at));
+      const tookMs = Math.round(scheduler.nowMs - startMs);
+      if (tookMs > PROMPT_LATENCY_MS_MAX)
+        throw new Violation('WaitsEnd', `a prompt ${isWrite ? 'write' : 'read'} took ${tookMs} ms`);
+    }
+  }
+
+  async #write(client: SimKafkaClient, at: number): Promise<void> {
+    const answered = client.call(Produce, 9, this.#produceRequest(at));
+    this.#sending.set(client.stream, client.stream.pendingBytes);
+    const { responses } = await answered;
+    this.#sending.delete(client.stream);
     const errorCode = responses[0]?.partitionResponses[0]?.errorCode;
     if (errorCode !== 0) throw new Violation('WaitsEnd', `a write got error ${errorCode}`);
   }
 
-  /** Reads a few responses with records, each after a pause. */
-  async #read(at: number): Promise<void> {
-    const { random, cluster, clients } = this.#world;
-    const client = chance(random, 0.5)
-      ? this.#kafka()
-      : new SimBinaryClient(clients.streams, this.#address);
-    for (let count = 0; count < 3;) {
-      client.stream.pause();
-      await new KafkaCaller(this.#world).pause(10);
-      cluster.scheduler.schedule(between(random, 0, 1000), () => client.stream.resume());
-      if ((await fetchedBytes(client, at + count)) > 0) count += 1;
-    }
-  }
-
   /** One client never reads its response, and another never ends its request. */
   #stall(at: number): void {
-    const reader = this.#kafka();
+    const reader = this.#kafka(FAST_LINK);
     reader.stream.pause();
-    reader.send(Fetch, 11, fetchOf(at));
-    const frame = encodeRequest(Produce, { version: 9, correlationId: 1 }, produceOf(at));
-    this.#kafka().stream.write(frame.subarray(0, -1));
+    reader.send(Fetch, 11, fetchRequest(at));
+    const frame = encodeRequest(
+      Produce,
+      { version: 9, correlationId: 1 },
+      this.#produceRequest(at),
+    );
+    const writer = this.#kafka(FAST_LINK);
+    writer.stream.write(frame.subarray(0, -1));
+    this.#stalledWriters.set(writer, frame.length);
   }
 
-  #kafka(): SimKafkaClient {
-    return new SimKafkaClient(this.#world.clients.streams, this.#address);
+  #produceRequest(at: number) {
+    const index = at % PARTITION_COUNT;
+    const records = assertDefined(this.#batches[index], 'Each partition has a batch');
+    const topicData = [{ name: TOPIC, partitionData: [{ index, records }] }];
+    return { acks: -1, timeoutMs: 30_000, topicData };
+  }
+
+  #kafka(link: LinkProfile): SimKafkaClient {
+    return this.#behind(link, new SimKafkaClient(this.#world.clients.streams, this.#address));
+  }
+
+  #binary(link: LinkProfile): SimBinaryClient {
+    return this.#behind(link, new SimBinaryClient(this.#world.clients.streams, this.#address));
+  }
+
+  #behind<Kind extends Client>(link: LinkProfile, client: Kind): Kind {
+    this.#world.clients.streams.shape(client.stream, link);
+    return client;
   }
 }
 
-async function fetchedBytes(client: SimKafkaClient | SimBinaryClient, at: number): Promise<number> {
+/** From 16 kB/s to 16 MB/s. Only slow links pause: nothing predicts the pause of a prompt one. */
+function drawLink(random: Random): LinkProfile {
+  const bytesPerMs = 2 ** between(random, 4, 14);
+  return {
+    bytesPerMs,
+    bufferBytes: between(random, 0, 64 * KIB),
+    pauseProbability: bytesPerMs <= 128 ? pick(random, [0, 0.1]) : 0,
+    pauseMsMax: between(random, 0, 0.8 * IDLE_MS_MAX),
+  };
+}
+
+function beyondAllowance(readBytes: number): number {
+  return Math.max(0, readBytes - OWN_BYTES_MAX - PIECE_BYTES_MAX);
+}
+
+async function repeat(step: () => Promise<void>): Promise<void> {
+  for (let count = 0; count < MESSAGE_COUNT; count += 1) await step();
+}
+
+/** Fetches until a response has records. */
+async function read(client: Client, at: number): Promise<void> {
+  let sizeBytes = 0;
+  while (sizeBytes === 0) sizeBytes = await fetchedBytes(client, at);
+}
+
+async function fetchedBytes(client: Client, at: number): Promise<number> {
   if (client instanceof SimKafkaClient) {
-    const { responses } = await client.call(Fetch, 11, fetchOf(at));
+    const { responses } = await client.call(Fetch, 11, fetchRequest(at));
     return responses[0]?.partitions[0]?.records?.length ?? 0;
   }
   const partitions = [{ topic: TOPIC, partition: at % PARTITION_COUNT, offset: offset(0) }];
@@ -161,13 +268,7 @@ async function fetchedBytes(client: SimKafkaClient | SimBinaryClient, at: number
   return result === undefined || isWalrusError(result) ? 0 : result.batches.length;
 }
 
-function produceOf(at: number) {
-  const records = keyedBatch([{ key: String(at), value: VALUE }]);
-  const partitionData = [{ index: at % PARTITION_COUNT, records }];
-  return { acks: -1, timeoutMs: 30_000, topicData: [{ name: TOPIC, partitionData }] };
-}
-
-function fetchOf(at: number) {
+function fetchRequest(at: number) {
   const partitions = [{ partition: at % PARTITION_COUNT, fetchOffset: 0, partitionMaxBytes: MIB }];
   return { maxWaitMs: 500, minBytes: 1, maxBytes: MIB, topics: [{ topic: TOPIC, partitions }] };
 }

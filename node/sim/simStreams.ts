@@ -10,6 +10,7 @@ import type { ByteStream, Listener, Network, StreamHandlers } from '../../base/s
 import { between, chance } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
 import type { Scheduler } from './scheduler.ts';
+import { type LinkProfile, PIECE_BYTES_MAX, SimLink } from './simLink.ts';
 import type { SimProcess } from './simProcess.ts';
 
 /**
@@ -110,6 +111,12 @@ export class SimStreams {
     return near;
   }
 
+  /** Puts a client's connection behind a link, in both directions. */
+  shape(stream: ByteStream, profile: LinkProfile): void {
+    assert(stream instanceof SimStream, 'Only a simulated stream has a link');
+    stream.shape(profile);
+  }
+
   /** Breaks the connections of dead processes. Call it after a kill. */
   breakDead(): void {
     for (const stream of this.#streams) stream.breakIfDead();
@@ -138,6 +145,10 @@ class SimStream implements ByteStream {
   /** Sent but not arrived, or arrived but not read by the other side. */
   #underWayBytes = 0;
   #lastArrivalMs = 0;
+  #profile: LinkProfile | null = null;
+  /** Paces what this side reads. */
+  #link: SimLink | null = null;
+  #isLinkBusy = false;
   #isSendPlanned = false;
   #isPaused = false;
   #hasEnded = false;
@@ -165,7 +176,14 @@ class SimStream implements ByteStream {
   pairWith(far: SimStream): void {
     this.#other = far;
     far.#other = this;
+    if (this.#profile !== null) this.shape(this.#profile);
     this.#sendSoon();
+  }
+
+  shape(profile: LinkProfile): void {
+    this.#profile = profile;
+    this.#link = new SimLink(profile, this.#around.random);
+    if (this.#other !== null) this.#other.#link = new SimLink(profile, this.#around.random);
   }
 
   /** Runs a call to the owner in its process: now, later, or never. */
@@ -242,7 +260,11 @@ class SimStream implements ByteStream {
 
   private arrive(piece: Uint8Array): void {
     if (this.#isOver) return;
-    if (this.#isPaused) this.#arrived.push(piece);
+    if (this.#link !== null) {
+      for (let at = 0; at < piece.length; at += PIECE_BYTES_MAX)
+        this.#arrived.push(piece.subarray(at, at + PIECE_BYTES_MAX));
+      this.#takeArrived();
+    } else if (this.#isPaused) this.#arrived.push(piece);
     else this.#take(piece);
   }
 
@@ -251,6 +273,14 @@ class SimStream implements ByteStream {
     this.#handlers?.onData(piece);
     piece.fill(0xdb); // so that a view which is used too long is noticed
     this.#other?.taken(length);
+    const { scheduler } = this.#around;
+    const waitMs = this.#link?.carry(length, scheduler.nowMs) ?? 0;
+    if (waitMs === 0) return;
+    this.#isLinkBusy = true;
+    scheduler.schedule(waitMs, () => {
+      this.#isLinkBusy = false;
+      this.enter(() => this.#takeArrived());
+    });
   }
 
   /** The other side has read some of our bytes. */
@@ -277,7 +307,7 @@ class SimStream implements ByteStream {
   }
 
   #takeArrived(): void {
-    while (!this.#isPaused && !this.#isOver) {
+    while (!this.#isPaused && !this.#isLinkBusy && !this.#isOver) {
       const piece = this.#arrived.shift();
       if (piece === undefined) break;
       this.#take(piece);

@@ -101,10 +101,10 @@ export class BinarySession implements StreamHandlers {
     this.#budget = new ResponseBudget({
       limitBytes: services.context.limits.maxConnectionInFlightBytes,
       pool: services.context.buffers,
-      shared: stream.memory.node.responses,
+      shared: stream.responses,
       requestBytes: () => this.#inFlightBytes,
       unsentBytes: () => stream.pendingBytes,
-      isThrottled: () => stream.isThrottled || stream.memory.isBacklogged,
+      isThrottled: () => stream.isThrottled || stream.responses.isBacklogged,
       wantedBytesMax: () => stream.replyBytesMax,
     });
     this.#decoder = new FrameDecoder({
@@ -113,7 +113,7 @@ export class BinarySession implements StreamHandlers {
       what: 'request',
       remedy: requestSizeAdvice,
       pool: services.context.buffers,
-      isThrifty: () => stream.memory.isThrifty,
+      isThrifty: () => stream.requests.isThrifty,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -250,8 +250,8 @@ export class BinarySession implements StreamHandlers {
 
   async #serve(header: RequestHeader, call: AnyRequest, sizeBytes: number): Promise<void> {
     const { clock, metrics } = this.#context;
-    const doorMs = this.#stream.memory.takeQueuedMs();
-    const startMs = clock.monotonicMs() - doorMs;
+    const unreadMs = this.#stream.requests.noteArrived(sizeBytes);
+    const startMs = clock.monotonicMs() - unreadMs;
     const reservation = this.#budget.reservation();
     try {
       const dispatched = await this.#inOrder(call, reservation);
@@ -261,9 +261,9 @@ export class BinarySession implements StreamHandlers {
       else this.#context.onBug(error);
     }
     reservation.end();
-    const queuedMs = doorMs + reservation.memory.queuedMs;
+    const queuedMs = unreadMs + reservation.memory.queuedMs;
     const durationMs = clock.monotonicMs() - startMs;
-    this.#stream.memory.noteServed(call.name, sizeBytes, durationMs - queuedMs);
+    this.#stream.requests.noteServed(call.name, sizeBytes, durationMs - queuedMs);
     metrics.requested('binary', call.name, durationMs, queuedMs);
     this.#ended(sizeBytes);
   }

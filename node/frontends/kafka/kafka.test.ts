@@ -239,7 +239,7 @@ describe('Produce and Fetch', () => {
   });
 
   test('large requests that do not come whole take bounded memory together', async () => {
-    const halves = [kafka(), kafka()];
+    const halves = [kafka(), kafka(), kafka()];
     for (const client of halves) {
       await wait(client.call(ApiVersions, 0, {}));
       const half = new Uint8Array(25 * MIB);
@@ -247,12 +247,12 @@ describe('Produce and Fetch', () => {
       client.stream.write(half);
     }
     await cluster.run(1000);
-    const doors = [...clients.servers.values()].map(({ shared }) => shared.memory.door);
-    expect(Math.max(...doors.map(({ arrivingBytes }) => arrivingBytes))).toBe(30 * MIB);
-    expect(halves.map(({ isClosed }) => isClosed)).toEqual([false, false]);
-    await cluster.run(12_000); // only the one that keeps the other waiting is closed
-    expect(halves.map(({ isClosed }) => isClosed)).toEqual([true, false]);
-    halves[1]!.stream.end();
+    const pools = [...clients.servers.values()].map(({ shared }) => shared.memory.requests);
+    expect(Math.max(...pools.map(({ usedBytes }) => usedBytes))).toBe(60 * MIB);
+    expect(halves.map(({ isClosed }) => isClosed)).toEqual([false, false, false]);
+    await cluster.run(12_000); // one is enough for the third to continue
+    expect(halves.filter(({ isClosed }) => isClosed)).toHaveLength(1);
+    for (const { stream } of halves) stream.end();
   });
 
   test('repeats of an idempotent producer are stored once, and gaps are refused', async () => {

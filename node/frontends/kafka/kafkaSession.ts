@@ -39,7 +39,7 @@ interface Entry {
   readonly sizeBytes: number;
   readonly readMs: number;
   /** How long it waited to be read. */
-  readonly doorMs: number;
+  readonly unreadMs: number;
   /** The request until it is begun. */
   frame: Uint8Array;
   /** What `frame` says, once it is decoded. */
@@ -93,10 +93,10 @@ export class KafkaSession implements StreamHandlers {
     this.#budget = new ResponseBudget({
       limitBytes,
       pool: buffers,
-      shared: stream.memory.node.responses,
+      shared: stream.responses,
       requestBytes: () => this.#inFlightBytes,
       unsentBytes: () => stream.pendingBytes,
-      isThrottled: () => stream.isThrottled || stream.memory.isBacklogged,
+      isThrottled: () => stream.isThrottled || stream.responses.isBacklogged,
       wantedBytesMax: () => stream.replyBytesMax,
     });
     this.#decoder = new FrameDecoder({
@@ -107,7 +107,7 @@ export class KafkaSession implements StreamHandlers {
         'let the client send less at once, or raise --max-node-in-flight-bytes and any memory limit that lowers it',
       isBigEndian: true,
       pool: buffers,
-      isThrifty: () => stream.memory.isThrifty,
+      isThrifty: () => stream.requests.isThrifty,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -227,7 +227,7 @@ export class KafkaSession implements StreamHandlers {
     const entry: Entry = {
       sizeBytes,
       readMs: this.#services.context.clock.monotonicMs(),
-      doorMs: this.#stream.memory.takeQueuedMs(),
+      unreadMs: this.#stream.requests.noteArrived(frame.length),
       frame,
       received: null,
       response: null,
@@ -349,9 +349,9 @@ export class KafkaSession implements StreamHandlers {
     entry.onSent = () => reservation.noteSent();
     this.#writeReady();
     reservation.end();
-    const durationMs = entry.doorMs + context.clock.monotonicMs() - startMs;
-    const queuedMs = entry.doorMs + reservation.memory.queuedMs;
-    this.#stream.memory.noteServed(served.name, entry.sizeBytes, durationMs - queuedMs);
+    const durationMs = entry.unreadMs + context.clock.monotonicMs() - startMs;
+    const queuedMs = entry.unreadMs + reservation.memory.queuedMs;
+    this.#stream.requests.noteServed(served.name, entry.sizeBytes, durationMs - queuedMs);
     context.metrics.requested('kafka', served.name, durationMs, queuedMs);
     this.#advance();
   }

@@ -10,6 +10,7 @@ import { SecuredNode } from '../testing/securedNode.ts';
 
 const { Fetch, Metadata, Produce } = KAFKA_APIS;
 const limits = { maxNodeInFlightBytes: MIB, maxConnectionInFlightBytes: MIB };
+const SLOW_LINK = { bytesPerMs: 10, bufferBytes: 0, pauseProbability: 0, pauseMsMax: 0 };
 /** Its response has about 50 KiB. */
 const LARGE_METADATA = {
   topics: Array.from({ length: 200 }, (_, at) => ({ name: String(at).padEnd(240, 'x') })),
@@ -32,7 +33,8 @@ test('stalled readers are closed only for a waiting client, whose small requests
   await node.wait(node.kafka().call(Produce, 9, produceOf(600 * KIB)));
   const stalled = deaf(2);
   for (const each of stalled) each.send(Fetch, 11, fetchFrom(0));
-  await node.run(100);
+  await node.run(30_000);
+  expect(stalled.filter(({ isClosed }) => isClosed)).toEqual([]);
   const client = node.binary();
   const partitions = [{ topic: 'orders', partition: 0, offset: offset(0) }];
   const fetched = client.call(APIS.Fetch, { maxWaitMs: 0, minBytes: 1, maxBytes: MIB, partitions });
@@ -56,13 +58,38 @@ test('large descriptions take turns, and all are answered', async () => {
   expect(memory.descriptions.usedBytes).toBe(0);
 });
 
-test('unread descriptions take at most twice the limit, and one more', async () => {
+test('unread descriptions stay within the bound', async () => {
   const { node, memory, deaf } = await started();
-  const clients = deaf(50);
-  for (const each of clients) each.send(Metadata, 1, LARGE_METADATA);
+  const prompt = node.kafka();
+  await node.wait(prompt.call(Metadata, 1, LARGE_METADATA));
+  for (const each of deaf(50)) each.send(Metadata, 1, LARGE_METADATA);
   await node.run(3000);
-  expect(clients.some(({ isClosed }) => isClosed)).toBe(true);
-  expect(memory.responses.usedBytes).toBeLessThanOrEqual(2 * MIB + 50 * KIB);
+  expect(memory.responses.usedBytes).toBeLessThanOrEqual(memory.responses.capacityBytes);
+  await node.cluster.settled(prompt.call(Metadata, 1, LARGE_METADATA), 100);
+});
+
+test('slow text clients take turns within the bound, and a prompt one passes them', async () => {
+  const { node, memory } = await started();
+  const put = `PUT orders ${'x'.repeat(200 * KIB)}`;
+  const prompt = node.text();
+  node.clients.streams.shape(prompt.stream, { ...SLOW_LINK, bytesPerMs: MIB });
+  const slow = Array.from({ length: 12 }, () => node.text());
+  for (const { stream } of slow) node.clients.streams.shape(stream, SLOW_LINK);
+  for (const [command, pool] of [
+    [put, memory.requests],
+    ['GET orders', memory.responses],
+  ] as const) {
+    await node.wait(prompt.ask(command));
+    const replies = Promise.all(slow.map((each) => each.ask(command)));
+    await node.run(3000);
+    expect(pool.waitingCount).toBeGreaterThan(0);
+    expect(pool.usedBytes).toBeLessThanOrEqual(pool.capacityBytes);
+    await node.cluster.settled(prompt.ask(command), 200);
+    for (const reply of await node.cluster.settled(replies, 120_000)) expect(reply).toMatch(/^OK/);
+    await node.run(10);
+    expect(pool.usedBytes).toBe(0);
+  }
+  expect(node.cluster.machines[0]!.parts!.bounds.recent).toEqual(['ClientMemory']);
 });
 
 test('a batch of over twice the limit can be read slowly', async () => {
@@ -79,7 +106,7 @@ test('a batch of over twice the limit can be read slowly', async () => {
   expect(responses[0]!.partitions[0]!.records!.length).toBeGreaterThan(600 * KIB);
 });
 
-test('a throttled writer does not keep others at the door, and is not closed for it', async () => {
+test('a throttled writer does not keep others waiting, and is not closed for it', async () => {
   const { node, memory } = await started();
   const quota = { principal: 'ann', changes: { produceBytesPerSecond: 64 * KIB } };
   await node.wait(node.binary('root').call(APIS.AlterUserLimits, quota));
@@ -92,33 +119,24 @@ test('a throttled writer does not keep others at the door, and is not closed for
       client.stream.write(frame.subarray(at, at + 20 * KIB));
       await node.cluster.run(1);
     }
-    expect(memory.door.arrivingBytes).toBeGreaterThan(0);
+    expect(memory.requests.usedBytes).toBeGreaterThan(0);
   }
   await node.run(1000);
   const { responses } = await node.wait(node.kafka().call(Fetch, 11, fetchFrom(0)));
   expect(responses[0]!.partitions[0]!.highWatermark).toBe(2);
 });
 
-test('senders that stall together do not each delay a writer by five seconds', async () => {
+test('senders that stall together do not delay a prompt writer', async () => {
   const { node } = await started();
-  const request = { ...produceOf(600 * KIB), acks: 0 };
+  const request = produceOf(600 * KIB);
+  const writer = node.kafka();
+  node.clients.streams.shape(writer.stream, { ...SLOW_LINK, bytesPerMs: MIB });
+  await node.wait(writer.call(Produce, 9, request));
   const frame = encodeRequest(Produce, { version: 9, correlationId: 9 }, request);
-  const begin = async () => {
-    const client = node.kafka();
-    client.stream.write(frame.subarray(0, 20 * KIB));
-    await node.run(10);
-    return client;
-  };
-  for (let i = 0; i < 8; i += 1) await begin();
-  (await begin()).stream.write(frame.subarray(20 * KIB));
-  await node.run(16_000);
-  const { responses } = await node.wait(node.kafka().call(Fetch, 11, fetchFrom(0)));
-  expect(responses[0]!.partitions[0]!.highWatermark).toBe(1);
-
-  const later = await begin();
-  await begin();
-  await node.run(4000);
-  expect(later.isClosed).toBe(false);
+  for (let i = 0; i < 8; i += 1) node.kafka().stream.write(frame.subarray(0, 20 * KIB));
+  await node.run(10);
+  const { responses } = await node.cluster.settled(writer.call(Produce, 9, request), 200);
+  expect(responses[0]!.partitionResponses).toMatchObject([{ errorCode: 0 }]);
 });
 
 test('the window shrinks while writes are slow, and grows back', async () => {
@@ -126,16 +144,16 @@ test('the window shrinks while writes are slow, and grows back', async () => {
   const client = node.kafka();
   const write = () => client.call(Produce, 9, produceOf(600 * KIB));
   await node.wait(write());
-  expect(memory.door.window.sizeBytes).toBeGreaterThan(MIB / 4);
+  expect(memory.admission.window.sizeBytes).toBeGreaterThan(MIB / 4);
   const peers = node.cluster.machines.slice(0, 2);
   for (const peer of peers) peer.process!.pause();
   const slow = write();
   await node.run(300);
   for (const peer of peers) peer.process!.resume();
   await node.wait(slow);
-  expect(memory.door.window.sizeBytes).toBe(MIB / 16);
+  expect(memory.admission.window.sizeBytes).toBe(MIB / 16);
   for (let i = 0; i < 3; i += 1) await node.wait(write());
-  expect(memory.door.window.sizeBytes).toBeGreaterThan(MIB / 4);
+  expect(memory.admission.window.sizeBytes).toBeGreaterThan(MIB / 4);
 });
 
 test('pipelined requests take turns, and are all answered', async () => {

@@ -1,81 +1,165 @@
 /**
- * The memory that the connections of the client port share (docs/adr/0410). While it is short, the
- * connections that hold some are reviewed, so that no wait depends on a client that has stalled.
+ * The memory that the connections of the client port share (docs/adr/0410). Transfers that hold some
+ * are reviewed, to tell slow clients from prompt ones, and so that nobody waits for a stalled one.
  */
+import { assertDefined } from '../../../base/assert.ts';
 import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
 import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
+import { OWN_BYTES_MAX, TransferMemory } from '../../../base/scheduling/transferMemory.ts';
+import {
+  IDLE_MS_MAX,
+  REVIEW_MS,
+  type TransferPace,
+} from '../../../base/scheduling/transferPace.ts';
+import type { ByteStream } from '../../../base/system/network.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
-import { RequestDoor } from './requestDoor.ts';
+import { AdmissionQueue } from './admissionQueue.ts';
 
-export const REVIEW_MS = 250;
 /** With more connections, each reads little at a time, and keeps no buffer between requests. */
-const UNCROWDED_COUNT_MAX = 128;
-/** Only responses whose size nobody could foresee fill the pool further. */
-const FILL_MAX = 2;
-const DESCRIPTION_SHARE = 1 / 4;
-const LOG_EVERY_MS = 10_000;
+const FEW_CONNECTIONS_MAX = 128;
+/** Of the limit, for work that is not the node's main job: descriptions, and logins. */
+const SIDE_SHARE = 1 / 4;
 
 export type MemoryContext = Pick<
   FrontendContext,
   'clock' | 'logger' | 'limits' | 'budget' | 'turns' | 'noteBound'
 >;
 
+/** A connection. */
+export interface TransferOwner {
+  readonly stream: Pick<
+    ByteStream,
+    'remoteAddress' | 'pendingBytes' | 'sendProgress' | 'receiveProgress' | 'destroy'
+  >;
+  /** The requests that have arrived and are not answered. */
+  inFlightBytes(): number;
+  /** @param isWaiting - Its request waits to be read. */
+  onReview(isWaiting: boolean): void;
+}
+
+/** One direction of a connection. */
+export interface Transfer {
+  readonly pace: TransferPace;
+  readonly owner: TransferOwner;
+  /** For the log. */
+  readonly stallReason: string;
+  /** Whether the node keeps the client from sending. */
+  readonly isWaiting?: boolean;
+  review(): void;
+}
+
 export class NodeMemory {
   /** Responses that are being built, or are not sent yet. */
-  readonly responses: MemoryPool;
-  /** Large descriptions that are being built, and the last size of each type. */
+  readonly responses: TransferMemory;
+  /** Requests that are arriving. Those that have arrived count against its capacity too. */
+  readonly requests: TransferMemory;
+  /** Apart from the others, so that they keep no user waiting. */
+  readonly unauthenticatedRequests: TransferMemory;
+  readonly admission: AdmissionQueue;
+  /** Large descriptions that are being built. */
   readonly descriptions: MemoryPool;
-  readonly descriptionSizes = new Map<string, number>();
-  readonly door: RequestDoor;
-  /** The open connections. */
-  readonly connections = new Set<{ review(): void }>();
+  /** The last size of each type of response that cannot be cut short. */
+  readonly responseSizes = new Map<string, number>();
   readonly context: MemoryContext;
-  /** When a sender was last closed after the longest silence that is allowed. */
-  silenceFoundMs = -Infinity;
-  readonly #logThrottle = new LogThrottle(LOG_EVERY_MS);
+  readonly #pools: readonly TransferMemory[];
+  readonly #transfers = new Map<TransferPace, Transfer>();
+  readonly #connectionCount: () => number;
+  readonly #logThrottle = new LogThrottle(IDLE_MS_MAX);
   #isReviewPlanned = false;
 
-  constructor(context: MemoryContext) {
-    const { maxNodeInFlightBytes } = context.limits;
+  constructor(context: MemoryContext, connectionCount: () => number) {
+    const { clock, budget } = context;
+    const limitBytes = context.limits.maxNodeInFlightBytes;
+    const sideBytes = SIDE_SHARE * limitBytes;
     this.context = context;
-    this.responses = new MemoryPool(maxNodeInFlightBytes, () => this.planReview());
-    this.descriptions = new MemoryPool(DESCRIPTION_SHARE * maxNodeInFlightBytes);
-    this.door = new RequestDoor(context.budget, maxNodeInFlightBytes, context.clock);
+    this.#connectionCount = connectionCount;
+    this.responses = new TransferMemory({ limitBytes, clock });
+    this.requests = new TransferMemory({
+      limitBytes,
+      clock,
+      otherBytes: () => budget.inFlightBytes,
+    });
+    this.unauthenticatedRequests = new TransferMemory({
+      limitBytes: sideBytes,
+      clock,
+      fixedPace: 'slow',
+    });
+    this.#pools = [this.responses, this.requests, this.unauthenticatedRequests];
+    this.admission = new AdmissionQueue(budget, limitBytes, clock);
+    this.descriptions = new MemoryPool(sideBytes);
   }
 
-  get isCrowded(): boolean {
-    return this.connections.size > UNCROWDED_COUNT_MAX;
+  get hasManyConnections(): boolean {
+    return this.#connectionCount() > FEW_CONNECTIONS_MAX;
   }
 
-  /** Leaves out a connection's own bytes, because one stored batch may exceed any limit. */
-  isOverdrawnBeside(ownBytes: number): boolean {
-    return this.responses.usedBytes - ownBytes > FILL_MAX * this.responses.limitBytes;
+  get hasWaitingRequests(): boolean {
+    return this.admission.waitingCount + this.requests.waitingCount > 0;
   }
 
-  /** Whether unread responses keep others waiting: they also hold up the requests behind them. */
-  get needsReaders(): boolean {
-    const isDoorShut = this.door.waitingCount > 0 && this.context.budget.isExhausted;
-    return isDoorShut || this.responses.waitingCount > 0;
+  /** Whether a client's request waits, and with it any heartbeat that it has sent since. */
+  delays(address: string): boolean {
+    return [...this.#transfers.values()].some(
+      ({ isWaiting, owner }) => isWaiting === true && owner.stream.remoteAddress === address,
+    );
   }
 
-  planReview(): void {
-    if (this.#isReviewPlanned) return;
+  /** Reviews a transfer until `unwatch`. */
+  watch(transfer: Transfer): void {
+    this.#transfers.set(transfer.pace, transfer);
+    this.#planReview();
+  }
+
+  unwatch(transfer: Transfer): void {
+    this.#transfers.delete(transfer.pace);
+  }
+
+  #planReview(): void {
+    if (this.#isReviewPlanned || this.#transfers.size === 0) return;
     this.#isReviewPlanned = true;
     this.context.clock.setTimer(REVIEW_MS, () => {
+      for (const transfer of [...this.#transfers.values()]) transfer.review();
+      for (const pool of this.#pools) this.#reviewPool(pool);
+      this.#freeQueuedRequests();
       this.#isReviewPlanned = false;
-      for (const connection of this.connections) connection.review();
-      this.door.serve();
-      if (this.responses.isFull || this.door.waitingCount > 0) this.planReview();
+      this.#planReview();
     });
   }
 
-  noteEviction(peer: string, heldBytes: number): void {
+  #reviewPool(pool: TransferMemory): void {
+    if (pool.longestWaitMs > IDLE_MS_MAX) this.context.noteBound('ClientMemory');
+    for (const pace of pool.findObstacles()) {
+      const transfer = assertDefined(this.#transfers.get(pace), 'A stalled transfer is watched');
+      this.#close(transfer, pool.heldBytes(pace));
+    }
+    pool.serveSoon();
+  }
+
+  /** Unread responses also hold up the requests behind them, which take memory too. */
+  #freeQueuedRequests(): void {
+    const { budget, limits } = this.context;
+    if (!this.hasWaitingRequests) return;
+    let excessBytes = budget.inFlightBytes - limits.maxNodeInFlightBytes;
+    for (const [pace, transfer] of this.#transfers) {
+      if (excessBytes < 0) return;
+      const bytes = transfer.owner.inFlightBytes();
+      if (!pace.isStalled || this.responses.heldBytes(pace) === 0 || bytes <= OWN_BYTES_MAX)
+        continue;
+      this.#close(transfer, bytes);
+      excessBytes -= bytes;
+    }
+  }
+
+  #close({ owner, pace, stallReason }: Transfer, heldBytes: number): void {
     const { clock, logger } = this.context;
     this.context.noteBound('StalledClients');
     if (this.#logThrottle.allows(clock.monotonicMs()))
       logger.log('warn', 'closing a stalled connection: others need its memory', {
-        peer,
+        peer: owner.stream.remoteAddress,
+        reason: stallReason,
+        idleMs: pace.idleMs,
         heldBytes,
       });
+    owner.stream.destroy();
   }
 }

@@ -24,6 +24,7 @@ import type { FrontendContext } from '../../start/serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
 import type { PutOwner } from '../../log/append/putProducer.ts';
 import { PutHabit } from '../../log/append/gathering.ts';
+import { ReplyMemory } from '../load/replyMemory.ts';
 import { LastPut } from './lastPut.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 import { Receipts } from '../../coordinators/cursors/receipts.ts';
@@ -99,6 +100,7 @@ export class TextSession implements StreamHandlers, PutOwner {
   #getBytes: number | null = null;
   #isFlushPlanned = false;
   readonly #lastPut: LastPut;
+  readonly #getMemory: ReplyMemory;
 
   constructor(services: TextServices, stream: ClientStream, principal: Principal) {
     this.#services = services;
@@ -106,12 +108,13 @@ export class TextSession implements StreamHandlers, PutOwner {
     this.#stream = stream;
     this.#commands = new TextCommands(services, principal);
     this.#lastPut = new LastPut(services, principal);
+    this.#getMemory = new ReplyMemory(stream.responses, () => this.onDrain());
     this.#receipts = new Receipts(services.context.clock);
     this.#decoder = new FrameDecoder({
       maxFrameBytes: Math.min(services.context.limits.maxFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       raisedLimit: () => Math.min(services.node.raisedFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       what: 'command',
-      isThrifty: () => stream.memory.isThrifty,
+      isThrifty: () => stream.requests.isThrifty,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -158,6 +161,7 @@ export class TextSession implements StreamHandlers, PutOwner {
 
   onClose(error: Error | null): void {
     this.#stream.closed();
+    this.#getMemory.close();
     this.#decoder.stop();
     this.#dropWaiting();
     this.#receipts.closed(this.#hasEnded && error === null);
@@ -212,10 +216,17 @@ export class TextSession implements StreamHandlers, PutOwner {
     }
     const mustWait = this.#stream.isCongested || this.#stream.isThrottled;
     if (mustWait || !(isAlone || this.#hasCapacityForGet())) return false;
-    const command = parseTextCommand(frame);
-    if (command.type === 'GET' && this.#tryGet(command.topic, frame.length)) return true;
-    if (!isAlone) return false;
-    this.#run(command, frame.length);
+    return this.#tryCommand(parseTextCommand(frame), frame.length);
+  }
+
+  #tryCommand(command: TextCommand, sizeBytes: number): boolean {
+    if (command.type === 'GET') {
+      const replyBytes = this.#stream.descriptions.estimateBytes('GET');
+      if (!this.#getMemory.tryReserve(this.#replies.size, replyBytes)) return false;
+      if (this.#tryGet(command.topic, sizeBytes)) return true;
+    }
+    if (this.#replies.size > 0) return false;
+    this.#run(command, sizeBytes);
     return true;
   }
 
@@ -244,6 +255,7 @@ export class TextSession implements StreamHandlers, PutOwner {
       if (handed !== null) (this.#handed ??= new Map()).set(slot, handed);
       const bytes = this.#encode(reply);
       if (reply.type !== 'ERR') this.#getBytes = Math.max(this.#getBytes ?? 0, bytes.length);
+      if (handed !== null) this.#stream.descriptions.noteResponse('GET', [bytes]);
       this.#respond(slot, bytes);
       this.#planFlush();
     };
@@ -342,6 +354,7 @@ export class TextSession implements StreamHandlers, PutOwner {
     if (bytes !== null) {
       this.#context.budget.inFlightBytes -= sizeBytes - this.#replies.sizeBytes;
       this.#write(bytes, this.#replies.firstUnwritten - first);
+      this.#getMemory.keep(this.#replies.size);
     }
     this.#pump();
     this.#balance();

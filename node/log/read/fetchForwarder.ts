@@ -177,7 +177,8 @@ export class FetchForwarder {
       wantedBytes: eachBytes * nodesCount,
     };
     const takenBytes = await reservation.takeForwarded(need);
-    return Math.min(eachBytes, reservation.memory.shareBytes, Math.floor(takenBytes / nodesCount));
+    const allBytes = Math.min(takenBytes, reservation.memory.shareBytes);
+    return Math.min(eachBytes, Math.floor(allBytes / nodesCount));
   }
 }
 

@@ -10,9 +10,13 @@
 import { assert } from '../../../base/assert.ts';
 import type { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
-import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
 import { PendingResponses } from './pendingResponses.ts';
-import { type ResponseFlow, ResponseMemory } from './responseMemory.ts';
+import {
+  type ResponseAccount,
+  type ResponseFlow,
+  ResponseMemory,
+  createFlow,
+} from './responseMemory.ts';
 
 export interface CapacityRequest {
   /**
@@ -33,7 +37,7 @@ export interface ResponseBudgetOptions {
   /** Where responses take their large buffers from. */
   readonly pool: BufferPool;
   /** The node's memory for responses, unless the caller has a bound of its own. */
-  readonly shared?: MemoryPool;
+  readonly shared?: ResponseAccount;
   /** The bytes of pending requests. */
   requestBytes(): number;
   /** The bytes of responses that are written but not sent. */
@@ -60,8 +64,7 @@ export class ResponseBudget {
 
   constructor(options: ResponseBudgetOptions) {
     this.#options = options;
-    const pool = options.shared ?? new MemoryPool(Infinity);
-    this.#flow = { pool, cancels: new Set(), lastBytes: null };
+    this.#flow = createFlow(options.shared ?? null);
   }
 
   /** false once the connection has closed. */

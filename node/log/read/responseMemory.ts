@@ -4,26 +4,33 @@
  * Any other reads at once, and starts over with a grant if the result does not fit.
  */
 import { assert } from '../../../base/assert.ts';
-import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
-import { KIB } from '../../../base/units.ts';
+import {
+  OWN_BYTES_MAX,
+  SMALL_BYTES_MAX,
+  type TransferMemory,
+} from '../../../base/scheduling/transferMemory.ts';
+import type { TransferPace } from '../../../base/scheduling/transferPace.ts';
 
-/** What a connection may hold in each direction without asking the node. */
-export const OWN_BYTES_MAX = 16 * KIB;
-const SMALL_BYTES_MAX = 64 * KIB;
-/** A fetch gets this share of the free memory, so fetches shrink before any has to wait. */
-const FREE_SHARE = 1 / 8;
-const FETCH_BYTES_MIN = 256 * KIB;
-/** How full the pool may be for a batch that exceeds its grant, and for a small response. */
-const GRANTED_FILL_MAX = 1.25;
-const SMALL_FILL_MAX = 1.5;
+/** The node's memory for responses, and how the connection is known there. */
+export interface ResponseAccount {
+  readonly pool: TransferMemory;
+  readonly pace: TransferPace;
+}
 
 /** What the responses of one connection share. */
 export interface ResponseFlow {
-  readonly pool: MemoryPool;
+  /** null if the caller has a bound of its own. */
+  readonly account: ResponseAccount | null;
   /** Ends each wait for a grant, when the connection closes. */
   readonly cancels: Set<() => void>;
   /** The size of its last read; null before the first. */
   lastBytes: number | null;
+  /** Whether that read exceeded its share, because a batch cannot be cut. */
+  exceededShare: boolean;
+}
+
+export function createFlow(account: ResponseAccount | null): ResponseFlow {
+  return { account, cancels: new Set(), lastBytes: null, exceededShare: false };
 }
 
 export class ResponseMemory {
@@ -33,7 +40,8 @@ export class ResponseMemory {
   #heldBytes = 0;
   /** The most that did not fit. Further grants cover it, so that the retries end. */
   #refusedBytes = 0;
-  #isGranted = false;
+  /** Chosen when it is first needed after `reserve`. */
+  #shareBytes: number | null = null;
 
   constructor(flow: ResponseFlow) {
     this.#flow = flow;
@@ -50,50 +58,44 @@ export class ResponseMemory {
 
   /** The most that a fetch should read now. */
   get shareBytes(): number {
-    const { limitBytes, usedBytes } = this.#flow.pool;
-    const othersBytes = usedBytes - this.#heldBytes;
-    if (othersBytes === 0) return limitBytes;
-    return Math.max(FETCH_BYTES_MIN, Math.floor(FREE_SHARE * (limitBytes - othersBytes)));
+    const { account } = this.#flow;
+    return (this.#shareBytes ??= account?.pool.shareBytes(account.pace) ?? Infinity);
   }
 
   /** Reserves memory if the response is expected to be large. @returns null unless it must wait. */
   reserve(wantedBytes: number): Promise<void> | null {
-    const { pool, cancels, lastBytes } = this.#flow;
-    assert(this.#heldBytes === 0, 'A response holds no memory while it waits for some');
+    const { lastBytes, exceededShare } = this.#flow;
+    this.#shareBytes = null;
     if (this.isLight || lastBytes === null) return null;
-    const take = (): void => {
-      this.#set(Math.max(Math.min(wantedBytes, this.shareBytes), lastBytes, this.#refusedBytes));
-      this.#isGranted = true;
-    };
-    if (!pool.isFull) {
-      take();
-      return null;
-    }
+    const leastBytes = Math.max(exceededShare ? lastBytes : 0, this.#refusedBytes);
+    return this.reserveExactly(Math.max(Math.min(wantedBytes, this.shareBytes), leastBytes));
+  }
+
+  /** Reserves memory for a response that cannot be cut short. @returns null unless it must wait. */
+  reserveExactly(bytes: number): Promise<void> | null {
+    const { account, cancels } = this.#flow;
+    assert(this.#heldBytes === 0, 'A response holds no memory while it waits for some');
+    if (account === null || this.#tryGrow(bytes)) return null;
     return new Promise((resolve) => {
       const leave = (): void => {
-        pool.cancel(grant);
-        cancels.delete(leave);
+        cancels.delete(cancel);
         resolve();
       };
-      const grant = (): void => {
-        take();
+      const cancel = (): void => {
+        stopWaiting();
         leave();
       };
-      cancels.add(leave);
-      pool.enqueue(grant);
+      const stopWaiting = account.pool.wait(account.pace, bytes, () => {
+        this.#heldBytes = bytes;
+        leave();
+      });
+      cancels.add(cancel);
     });
   }
 
   /** Holds at least `bytes`. @returns false if the caller must drop them and reserve again. */
   tryHold(bytes: number): boolean {
-    if (bytes <= Math.max(this.#heldBytes, OWN_BYTES_MAX)) return true;
-    const { limitBytes, usedBytes } = this.#flow.pool;
-    const largeFillMax = this.#isGranted ? GRANTED_FILL_MAX : 1;
-    const fillMax = bytes <= SMALL_BYTES_MAX ? SMALL_FILL_MAX : largeFillMax;
-    if (usedBytes - this.#heldBytes < fillMax * limitBytes) {
-      this.#set(bytes);
-      return true;
-    }
+    if (this.#tryGrow(bytes)) return true;
     this.#refusedBytes = Math.max(this.#refusedBytes, bytes);
     this.#flow.lastBytes = bytes;
     return false;
@@ -102,24 +104,33 @@ export class ResponseMemory {
   /** A read is complete, and has this size. */
   settle(bytes: number): void {
     this.#flow.lastBytes = bytes;
+    this.#flow.exceededShare = bytes > this.shareBytes;
     this.#refusedBytes = 0;
     this.shrink(bytes);
   }
 
-  /** Gives up the grant, and all but `bytes`. */
+  /** Gives up all but `bytes`. */
   shrink(bytes: number): void {
-    this.#isGranted = false;
-    if (bytes < this.#heldBytes) this.#set(bytes);
+    if (bytes < this.#heldBytes) this.holdAnyway(bytes);
   }
 
-  #set(bytes: number): void {
-    const addedBytes = bytes - this.#heldBytes;
+  /** Holds exactly `bytes`, without asking. The caller has checked that some memory is free. */
+  holdAnyway(bytes: number): void {
+    const { account } = this.#flow;
+    account?.pool.add(account.pace, bytes - this.#heldBytes);
     this.#heldBytes = bytes;
-    this.#flow.pool.add(addedBytes);
+  }
+
+  #tryGrow(bytes: number): boolean {
+    const { account } = this.#flow;
+    if (account === null || bytes <= Math.max(this.#heldBytes, OWN_BYTES_MAX)) return true;
+    if (!account.pool.tryTake(account.pace, bytes - this.#heldBytes, this.#heldBytes)) return false;
+    this.#heldBytes = bytes;
+    return true;
   }
 }
 
 /** For the fetch of a peer, which has reserved the memory and waited in line on its side. */
 export function unlimitedMemory(): ResponseMemory {
-  return new ResponseMemory({ pool: new MemoryPool(Infinity), cancels: new Set(), lastBytes: 0 });
+  return new ResponseMemory({ ...createFlow(null), lastBytes: 0 });
 }

@@ -12,13 +12,13 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/frontends/kafka/kafkaSession.ts',
-        find: 'shared: stream.memory.node.responses,',
+        find: 'shared: stream.responses,',
         replace: '',
       },
     ],
   },
   {
-    name: 'DoorAlwaysOpen',
+    name: 'RequestIgnoresMemory',
     rule: 'O1',
     what: "large requests are read although the node's memory is used up",
     foundBy: ['MemoryBounded'],
@@ -26,9 +26,54 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/frontends/load/requestDoor.ts',
-        find: '!lane.isOpen(bytes) || lane.windowBytes >= this.window.sizeBytes',
-        replace: 'false',
+        file: 'node/frontends/load/incomingRequests.ts',
+        find: '!this.isWaiting && ',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'SlowClientsTakeAll',
+    rule: 'O2',
+    what: 'slow clients may fill the memory of prompt ones',
+    foundBy: ['WaitsEnd'],
+    focus: 'crowd',
+    seeds: 20,
+    changes: [
+      {
+        file: 'base/scheduling/transferMemory.ts',
+        find: 'this.#options.fixedPace ?? client.predict(bytes)',
+        replace: "'slow'",
+      },
+    ],
+  },
+  {
+    name: 'SlowSenderHoldsWindow',
+    rule: 'O2',
+    what: 'a request that arrives slowly keeps its place in the write window',
+    foundBy: ['WaitsEnd'],
+    focus: 'crowd',
+    seeds: 20,
+    changes: [
+      {
+        file: 'node/frontends/load/admissionQueue.ts',
+        find: 'lane.reserved.expire(nowMs);',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'SlowClientClosed',
+    rule: 'O3',
+    what: 'a client that moves bytes slowly counts as stalled',
+    foundBy: ['WaitsEnd'],
+    focus: 'crowd',
+    seeds: 20,
+    changes: [
+      {
+        file: 'base/scheduling/transferPace.ts',
+        find: 'this.#idleMs > IDLE_MS_MAX',
+        replace: 'this.#elapsedMs > IDLE_MS_MAX',
       },
     ],
   },
@@ -41,9 +86,9 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/frontends/load/connectionMemory.ts',
-        find: '!this.#isStalledReader()',
-        replace: 'true',
+        file: 'node/frontends/load/nodeMemory.ts',
+        find: '[this.responses, this.requests, ',
+        replace: '[this.requests, ',
       },
     ],
   },
@@ -56,9 +101,9 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/frontends/load/connectionMemory.ts',
-        find: '!this.#isStalledWriter()',
-        replace: 'true',
+        file: 'node/frontends/load/nodeMemory.ts',
+        find: '[this.responses, this.requests, ',
+        replace: '[this.responses, ',
       },
     ],
   },

@@ -22,9 +22,14 @@ const BOUNDS = {
     why: 'Too many were in progress or waiting. Spread the clients over more nodes, or set connection quotas',
     command: 'walrus quota list',
   },
+  ClientMemory: {
+    what: 'let clients wait for memory for over 10 s',
+    why: 'Slow clients take turns in a part of the memory. Raise maxNodeInFlightBytes, or use smaller batches',
+    command: 'walrus cluster clients',
+  },
   StalledClients: {
     what: 'closed stalled connections whose memory others needed',
-    why: "Their clients stopped reading a response or sending a request. The node's log has addresses. If they are only slow, raise maxNodeInFlightBytes",
+    why: "Their clients moved no byte of a response or a request for 10 s. The node's log has addresses. If they are only busy, raise maxNodeInFlightBytes",
     command: 'walrus cluster clients',
   },
   RunningJobs: {

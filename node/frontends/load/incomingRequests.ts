@@ -1,0 +1,168 @@
+/**
+ * The request that one connection is sending. Once more than its own allowance has arrived, the rest
+ * waits in the socket: first for the write window, then for memory of the announced size.
+ */
+import { assertDefined } from '../../../base/assert.ts';
+import { OWN_BYTES_MAX, type TransferMemory } from '../../../base/scheduling/transferMemory.ts';
+import { PROMPT_MS_MAX, TransferPace } from '../../../base/scheduling/transferPace.ts';
+import type { FrameDecoder } from '../../../protocol/frame.ts';
+import type { Sender } from './admissionQueue.ts';
+import type { NodeMemory, Transfer, TransferOwner } from './nodeMemory.ts';
+
+export interface RequestOwner extends TransferOwner {
+  isUnauthenticated(): boolean;
+  /** Its request may be read. */
+  onAdmitted(): void;
+}
+
+type Arrivals = Pick<FrameDecoder, 'pendingBytes' | 'announcedBytes' | 'frameCount'>;
+
+interface PartialRequest {
+  readonly sizeBytes: number;
+  readonly pool: TransferMemory;
+  readonly askedMs: number;
+  /** null while it waits. */
+  admittedMs: number | null;
+  stopWaiting: (() => void) | null;
+  /** It has waited for memory long enough to gather in the socket. */
+  wasBuffered: boolean;
+}
+
+export class IncomingRequests implements Sender, Transfer {
+  readonly pace = new TransferPace();
+  readonly owner: RequestOwner;
+  readonly stallReason = 'its client has stopped in the middle of a request';
+  readonly #node: NodeMemory;
+  /** It is frame number `#frameCount`. */
+  #request: PartialRequest | null = null;
+  #frameCount = 0;
+  #arrivedBytes = 0;
+  #wantsMore = true;
+
+  constructor(node: NodeMemory, owner: RequestOwner) {
+    this.#node = node;
+    this.owner = owner;
+  }
+
+  get isWaiting(): boolean {
+    return this.#request?.admittedMs === null;
+  }
+
+  /** A request whose memory others wait for is read even if the session wants no more. */
+  get mayRead(): boolean {
+    if (this.#request === null) return this.#wantsMore;
+    return !this.isWaiting && (this.#wantsMore || this.#request.pool.waitingCount > 0);
+  }
+
+  /** Whether it should allocate no more than has arrived. */
+  get isThrifty(): boolean {
+    if (this.#request !== null) return this.isWaiting;
+    return this.#node.hasManyConnections || this.#node.hasWaitingRequests;
+  }
+
+  /** The most that the next read should take from the socket. */
+  get readBytesMax(): number {
+    if (!this.#node.hasManyConnections) return Infinity;
+    return OWN_BYTES_MAX + Math.max(0, (this.#request?.sizeBytes ?? 0) - this.#arrivedBytes);
+  }
+
+  /** A request is complete. @returns how long it had waited to be read. */
+  noteArrived(sizeBytes: number): number {
+    const request = this.#request;
+    if (request === null) {
+      this.pace.finish(sizeBytes);
+      return 0;
+    }
+    this.#finish();
+    return (request.admittedMs ?? this.#nowMs) - request.askedMs;
+  }
+
+  /** A request has been answered, that long after it was begun. */
+  noteServed(name: string, sizeBytes: number, tookMs: number): void {
+    if (name.startsWith('Produce')) this.#node.admission.window.noteWrite(sizeBytes, tookMs);
+  }
+
+  /** @param wantsMore - Nothing else keeps the connection from being read. */
+  update(arrivals: Arrivals, inFlightBytes: number, wantsMore: boolean): void {
+    const { pendingBytes, frameCount } = arrivals;
+    const { admission, requests } = this.#node;
+    if (frameCount !== this.#frameCount || pendingBytes === 0) this.#finish();
+    this.#frameCount = frameCount;
+    this.#arrivedBytes = pendingBytes;
+    this.#wantsMore = wantsMore;
+    admission.noteInFlight(this, inFlightBytes);
+    if (this.#request === null && wantsMore && pendingBytes >= OWN_BYTES_MAX)
+      this.#ask(arrivals.announcedBytes, inFlightBytes);
+    admission.serve();
+    if (this.#request === null) requests.serveSoon();
+  }
+
+  onTurn(): boolean {
+    const request = assertDefined(this.#request, 'Only a request waits for the window');
+    const { pool, sizeBytes } = request;
+    if (pool.tryTake(this.pace, sizeBytes)) {
+      this.#admit(request);
+      return this.pace.predict(sizeBytes) !== 'slow';
+    }
+    const sinceMs = this.#nowMs;
+    request.stopWaiting = pool.wait(this.pace, sizeBytes, () => {
+      request.wasBuffered = this.#nowMs - sinceMs > PROMPT_MS_MAX;
+      this.#admit(request);
+    });
+    return false;
+  }
+
+  review(): void {
+    this.owner.onReview(this.isWaiting);
+    // Time in which the node does not read is not the client's fault.
+    if (this.#request === null || !this.mayRead) return;
+    this.pace.review(
+      this.#request.sizeBytes,
+      this.#arrivedBytes + (this.owner.stream.receiveProgress?.() ?? 0),
+    );
+    this.#request.pool.reclassify(this.pace);
+  }
+
+  close(): void {
+    this.#finish();
+    this.#node.admission.leave(this);
+    this.#node.admission.serve();
+  }
+
+  get #nowMs(): number {
+    return this.#node.context.clock.monotonicMs();
+  }
+
+  #ask(sizeBytes: number, inFlightBytes: number): void {
+    const node = this.#node;
+    const isUnauthenticated = this.owner.isUnauthenticated();
+    this.#request = {
+      sizeBytes,
+      pool: isUnauthenticated ? node.unauthenticatedRequests : node.requests,
+      askedMs: this.#nowMs,
+      admittedMs: null,
+      stopWaiting: null,
+      wasBuffered: false,
+    };
+    node.watch(this);
+    if (isUnauthenticated) this.onTurn();
+    else node.admission.enter(this, sizeBytes, inFlightBytes);
+  }
+
+  #admit(request: PartialRequest): void {
+    request.admittedMs = this.#nowMs;
+    this.owner.onAdmitted();
+  }
+
+  /** The request has arrived, or never will. */
+  #finish(): void {
+    const request = this.#request;
+    if (request === null) return;
+    this.#request = null;
+    this.#node.unwatch(this);
+    this.#node.admission.arrive(this, request.sizeBytes);
+    this.pace.finish(request.sizeBytes, request.wasBuffered);
+    if (request.admittedMs === null) request.stopWaiting?.();
+    else request.pool.add(this.pace, -request.sizeBytes);
+  }
+}
