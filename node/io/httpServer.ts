@@ -14,6 +14,7 @@ import { errnoOf } from './errno.ts';
 import { HttpAdmission } from './httpAdmission.ts';
 import { HEADER_BYTES_MAX, HttpConnections } from './httpConnections.ts';
 import { listen } from './listen.ts';
+import { transportCounters } from './socketShortcuts.ts';
 import type { TlsGate } from './tls/tlsGate.ts';
 
 /** The result of a health check. */
@@ -63,7 +64,7 @@ export interface RunningHttpServer {
   close(): Promise<void>;
 }
 
-/** Limits for clients that are slow or gone. */
+/** For the headers, and for a body that makes no progress. */
 const REQUEST_TIMEOUT_MS = 30_000;
 /** Longer than the minute for which proxies commonly reuse an idle connection. */
 const KEEP_ALIVE_MS = 75_000;
@@ -92,11 +93,13 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Runni
   const app = application(options);
   const server = http.createServer(
     {
-      requestTimeout: REQUEST_TIMEOUT_MS,
+      headersTimeout: REQUEST_TIMEOUT_MS,
+      requestTimeout: 0, // it would also end a body that is only slow
       keepAliveTimeout: KEEP_ALIVE_MS,
       maxHeaderSize: HEADER_BYTES_MAX,
     },
     (request, response) => {
+      watchBody(request, response);
       if (request.rawHeaders.length > 2 * HEADER_COUNT_MAX)
         say(request.socket, 431, `A request has at most ${HEADER_COUNT_MAX} headers`);
       else admission.admit(request, response, () => void app(request, response));
@@ -118,6 +121,23 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Runni
       return closeServer(server);
     },
   };
+}
+
+/** Ends a request whose body has stopped, or still arrives long after its response. */
+function watchBody(request: http.IncomingMessage, response: http.ServerResponse): void {
+  const { socket, headers } = request;
+  if (!('content-length' in headers || 'transfer-encoding' in headers)) return;
+  let { readBytes } = transportCounters(socket);
+  const timer = setTimeout(() => {
+    if (request.complete || socket.destroyed) return;
+    const beforeBytes = readBytes;
+    readBytes = transportCounters(socket).readBytes;
+    const isHeldBack = request.readableLength > 0;
+    if (response.headersSent) socket.destroy();
+    else if (readBytes > beforeBytes || isHeldBack) timer.refresh();
+    else say(socket, 408, `No byte of the body has arrived for ${REQUEST_TIMEOUT_MS / 1000} s`);
+  }, REQUEST_TIMEOUT_MS).unref();
+  request.once('close', () => clearTimeout(timer));
 }
 
 /** Counts each new connection, and passes it through the gate before the server gets it. */

@@ -2,22 +2,21 @@
 import { ByteWriter } from '../../../base/binary/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Permit } from '../../../base/scheduling/keyedSemaphore.ts';
+import { OWN_BYTES_MAX, type TransferMemory } from '../../../base/scheduling/transferMemory.ts';
 import { sizeText } from '../../../base/units.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Rate } from '../../security/quotas/usage.ts';
 import type { Services } from '../../services/services.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
-import type { Budget } from '../../start/serverContext.ts';
 import type { SharedByConnections } from '../connection.ts';
-import type { Capacity, RequestClass } from './capacity.ts';
+import type { Capacity, Paces, RequestClass } from './capacity.ts';
 import type { Exchange, HttpApiOptions } from './exchange.ts';
+import { Message } from './message.ts';
 
-/** A client that takes longer to read one response or event is disconnected. */
-export const WRITE_MS_MAX = 30_000;
 /** A request whose body takes longer counts as waiting. */
 const SLOW_BODY_MS = 1000;
-/** The longest wait for a permit to read. */
+/** The longest wait for a permit to read, or for memory. */
 const PERMIT_MS_MAX = 30_000;
 
 export class Call {
@@ -30,7 +29,8 @@ export class Call {
   readonly budget: ResponseBudget;
   readonly #capacity: Capacity;
   #counted: { readonly name: RequestClass; readonly release: () => void } | null = null;
-  #bodyBytes = 0;
+  readonly #paces: Paces;
+  readonly #body: Message;
 
   constructor(
     shared: SharedByConnections,
@@ -44,6 +44,8 @@ export class Call {
     this.options = options;
     this.exchange = exchange;
     this.#capacity = capacity;
+    this.#paces = capacity.borrowPaces(exchange.connection);
+    this.#body = new Message(capacity.memory, this.#paces.bodies);
     this.principal = shared.principalOf(
       { remoteAddress, security: isPrivate ? { certificateName: null } : null },
       { listener: null, login: options.login, resumed: () => undefined, slowed: () => undefined },
@@ -91,7 +93,7 @@ export class Call {
   }
 
   /** What the response counts against. */
-  get #memory(): Budget {
+  get #memory(): TransferMemory {
     return this.#counted?.name === 'waiting' ? this.#capacity.waitingMemory : this.#capacity.memory;
   }
 
@@ -109,6 +111,9 @@ export class Call {
       await this.#acquire(this.#capacity.topicReads.request(topic), held);
       await this.#acquire(this.#capacity.reads.request(), held);
       this.checkMemory();
+      // The size is unknown, so only a client that has read promptly may use the last part.
+      if (this.#memory.isContended && this.#paces.responses.provenBytes <= OWN_BYTES_MAX)
+        throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
       return await work();
     } finally {
       // By the next turn, the response counts against the memory.
@@ -118,7 +123,12 @@ export class Call {
 
   async #acquire(permit: Permit, held: Permit[]): Promise<void> {
     held.push(permit);
-    const isInTime = await this.#within(PERMIT_MS_MAX, (done) => void permit.granted.then(done));
+    await this.#awaitTurn((done) => void permit.granted.then(done));
+  }
+
+  /** @throws {WalrusError} OVERLOADED, CONNECTION_FAILED */
+  async #awaitTurn(start: (done: () => void) => void): Promise<void> {
+    const isInTime = await this.#within(PERMIT_MS_MAX, start);
     this.checkOpen();
     if (!isInTime) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
   }
@@ -137,40 +147,70 @@ export class Call {
           `The body is larger than ${sizeText(bytesMax)}, a fixed limit: send less at once, or use a Kafka client or the library`,
         );
     };
-    checkSize(Number(this.exchange.header('content-length') ?? 0));
+    const announcedBytes = Number(this.exchange.header('content-length') ?? 0);
+    checkSize(announcedBytes);
     if ((this.exchange.header('content-encoding') ?? 'identity') !== 'identity')
       throw new WalrusError('MALFORMED', 'Compressed bodies are not supported');
-    // A list of tiny chunks would take far more memory than their bytes.
-    const body = new ByteWriter();
     const slow = this.services.context.clock.setTimer(SLOW_BODY_MS, () => {
       if (this.#capacity.fits('waiting', 1)) this.countAs('waiting');
     });
     try {
-      for await (const chunk of this.exchange.body()) {
-        checkSize(this.#bodyBytes + chunk.length);
-        this.checkMemory(this.#capacity.memory);
-        this.#bodyBytes += chunk.length;
-        this.#capacity.memory.inFlightBytes += chunk.length;
-        body.raw(chunk);
-      }
+      if (!this.#body.tryHold(announcedBytes))
+        await this.#awaitTurn((done) => this.#body.wait(announcedBytes, done));
+      const body = await this.#collectBody(checkSize);
+      await this.charge('produceBytesPerSecond', body.length);
+      return body;
     } finally {
       slow.cancel();
     }
-    await this.charge('produceBytesPerSecond', this.#bodyBytes);
+  }
+
+  /** A body without a length takes its memory as it arrives, and cannot wait for it. */
+  async #collectBody(checkSize: (sizeBytes: number) => void): Promise<Uint8Array> {
+    // A list of tiny chunks would take far more memory than their bytes.
+    const body = new ByteWriter();
+    let sizeBytes = 0;
+    const finish = this.#body.watch(this.services.context.clock, () => sizeBytes);
+    try {
+      for await (const chunk of this.exchange.body()) {
+        sizeBytes += chunk.length;
+        checkSize(sizeBytes);
+        if (!this.#body.tryHold(sizeBytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+        body.raw(chunk);
+      }
+    } finally {
+      finish();
+    }
     return body.finish();
   }
 
   /** @throws {WalrusError} OVERLOADED */
-  checkMemory(memory = this.#memory): void {
-    if (memory.isExhausted) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+  checkMemory(): void {
+    if (this.#memory.isFull) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+  }
+
+  /** For a response that may be withheld. Pass the result to `send`. @throws {WalrusError} OVERLOADED */
+  reserve(sizeBytes: number): Message {
+    const message = new Message(this.#memory, this.#paces.responses);
+    if (!message.tryHold(sizeBytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+    return message;
   }
 
   /** Resolves once the bytes are sent, or the connection is closed. */
-  async send(bytes: Uint8Array): Promise<void> {
-    this.#memory.inFlightBytes += bytes.length;
-    const isInTime = await this.#within(WRITE_MS_MAX, (done) => this.exchange.write(bytes, done));
-    this.#memory.inFlightBytes -= bytes.length;
-    if (!isInTime) this.abort();
+  async send(bytes: Uint8Array, message = this.reserve(0)): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    message.hold(bytes.length);
+    const finish = message.watch(
+      this.services.context.clock,
+      () => this.exchange.sendProgress(),
+      () => this.abort(),
+    );
+    const forget = this.budget.onWaitsEnd(() => resolve(undefined));
+    this.exchange.write(bytes, () => resolve(undefined));
+    await promise;
+    forget();
+    finish();
+    message.release();
   }
 
   /** Disconnects the client. */
@@ -182,7 +222,8 @@ export class Call {
   /** Releases what the request holds. */
   end(): void {
     this.#counted?.release();
-    this.#capacity.memory.inFlightBytes -= this.#bodyBytes;
+    this.#body.release();
+    this.#capacity.returnPaces(this.exchange.connection, this.#paces);
     this.principal.quota.end();
     this.principal.authenticator.session.end();
   }

@@ -1,8 +1,9 @@
 /** What the HTTP requests of a node share. Each class of request has a budget of its own. */
 import { WalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
+import { TransferMemory, limitForCapacity } from '../../../base/scheduling/transferMemory.ts';
+import { TransferPace } from '../../../base/scheduling/transferPace.ts';
 import { MIB } from '../../../base/units.ts';
-import { Budget } from '../../start/serverContext.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
 
 const CLASSES = {
@@ -19,22 +20,41 @@ const MEMORY_BYTES_MAX = 64 * MIB;
 const READ_COUNT_MAX = 64;
 const TOPIC_READ_COUNT_MAX = 8;
 
+export interface Paces {
+  readonly bodies: TransferPace;
+  readonly responses: TransferPace;
+}
+
 export class Capacity {
-  readonly memory: Budget;
+  readonly memory: TransferMemory;
   /** For the responses of waiting requests, which may all come at once. */
-  readonly waitingMemory: Budget;
+  readonly waitingMemory: TransferMemory;
   readonly reads = new KeyedSemaphore(READ_COUNT_MAX);
   readonly topicReads = new KeyedSemaphore(TOPIC_READ_COUNT_MAX);
   readonly #context: FrontendContext;
   readonly #connectionCountMax: number;
+  /** Of the connections that are between two requests. */
+  readonly #paces = new WeakMap<object, Paces>();
   readonly #counts = { records: 0, waiting: 0, stream: 0, other: 0 };
 
   constructor(context: FrontendContext, connectionCountMax: number) {
     const memoryBytes = Math.min(MEMORY_BYTES_MAX, context.limits.maxNodeInFlightBytes);
-    this.memory = new Budget(memoryBytes);
-    this.waitingMemory = new Budget(memoryBytes);
+    const options = { limitBytes: limitForCapacity(memoryBytes), clock: context.clock };
+    this.memory = new TransferMemory(options);
+    this.waitingMemory = new TransferMemory(options);
     this.#context = context;
     this.#connectionCountMax = connectionCountMax;
+  }
+
+  /** Lends what is known of a connection to one request at a time. */
+  borrowPaces(connection: object): Paces {
+    const known = this.#paces.get(connection);
+    this.#paces.delete(connection);
+    return known ?? { bodies: new TransferPace(), responses: new TransferPace() };
+  }
+
+  returnPaces(connection: object, paces: Paces): void {
+    this.#paces.set(connection, paces);
   }
 
   fits(name: RequestClass, weight: number): boolean {

@@ -15,6 +15,8 @@ export interface Exchange {
   readonly remoteAddress: string;
   /** Whether the connection is local, or encrypted up to the node or a trusted proxy. */
   readonly isPrivate: boolean;
+  /** The same object for all requests of a connection. */
+  readonly connection: object;
   /** @param name - In lower case. */
   header(name: string): string | undefined;
   /** @throws {WalrusError} CONNECTION_FAILED if it breaks off. */
@@ -22,6 +24,8 @@ export interface Exchange {
   begin(status: number, headers: Readonly<Record<string, string>>): void;
   /** Calls back once the operating system has the bytes; perhaps never if the client is gone. */
   write(bytes: Uint8Array, onSent: () => void): void;
+  /** A count that changes while the client takes bytes. */
+  sendProgress(): number;
   end(): void;
   /** Closes the connection at once. */
   abort(): void;

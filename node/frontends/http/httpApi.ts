@@ -75,8 +75,6 @@ async function answer(
 ): Promise<void> {
   route.admit?.(call, params);
   const result = await route.handle(call, params, await bodyOf(call, route));
-  // Other responses may have filled the memory since. The outcome of a change is always told.
-  if (route.method === 'GET') call.checkMemory();
   if (route.response === undefined) call.exchange.begin(204, {});
   else await respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
   call.budget.pending.settleAll(true); // unless the client has left meanwhile
@@ -85,13 +83,15 @@ async function answer(
 async function respond(call: Call, status: number, result: unknown, headers = {}): Promise<void> {
   const isRaw = result instanceof Uint8Array;
   const bytes = isRaw ? result : encodeUtf8(`${JSON.stringify(result)}\n`);
+  // The outcome of a change is always told.
+  const message = call.reserve(call.exchange.method === 'GET' && status < 400 ? bytes.length : 0);
   call.exchange.begin(status, {
     ...headers,
     'Content-Type': isRaw ? 'application/octet-stream' : 'application/json; charset=utf-8',
     'Content-Length': String(bytes.length),
     ...(isRaw && { 'Content-Disposition': 'attachment' }),
   });
-  await call.send(bytes);
+  await call.send(bytes, message);
 }
 
 async function fail(call: Call, error: WalrusError): Promise<void> {

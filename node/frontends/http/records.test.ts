@@ -6,7 +6,7 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import type { Page, Produced } from '../../../protocol/http/records.ts';
 import { partitionOf } from '../../../protocol/partitioner.ts';
 import { HttpCluster } from '../testing/httpCluster.ts';
-import { WRITE_MS_MAX } from './call.ts';
+import { HTTP_IDLE_MS_MAX } from './message.ts';
 import { SCAN_BYTES_MAX } from './records/pageBuilder.ts';
 
 let http: HttpCluster;
@@ -202,7 +202,7 @@ test('a tail resumes on another node without a gap or a duplicate, and finds new
 test('a reader that stalls holds one event, and is disconnected', async () => {
   await fill('stalled', numbered(10));
   const tail = http.open('GET /topics/stalled/tail?from=earliest&limit=1', {}, { isStalled: true });
-  await http.run(WRITE_MS_MAX + 1000);
+  await http.run(HTTP_IDLE_MS_MAX + 1000);
   expect([await http.wait(tail.ended.promise), tail.written.length]).toEqual(['aborted', 1]);
 });
 

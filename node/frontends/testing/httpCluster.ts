@@ -32,6 +32,10 @@ interface Sending {
   readonly isPrivate?: boolean;
   /** The client reads nothing. */
   readonly isStalled?: boolean;
+  readonly sendProgress?: () => number;
+  /** When the body's last byte arrives. */
+  readonly lastByte?: Promise<unknown>;
+  readonly connection?: object;
 }
 
 /** Credentials for a request. */
@@ -44,6 +48,7 @@ export class FakeExchange implements Exchange {
   readonly url: string;
   readonly remoteAddress: string;
   readonly isPrivate: boolean;
+  readonly connection: object;
   readonly written: Uint8Array[] = [];
   readonly ended = Promise.withResolvers<'ended' | 'aborted'>();
   readonly #body: Uint8Array;
@@ -56,13 +61,20 @@ export class FakeExchange implements Exchange {
     [this.method = '', this.url = ''] = line.split(' ');
     this.#body = body instanceof Uint8Array ? body : encodeUtf8(JSON.stringify(body ?? {}));
     this.#sending = sending;
+    this.connection = sending.connection ?? {};
     this.remoteAddress = `${sending.host ?? 'browser'}:1`;
     this.isPrivate = sending.isPrivate ?? true;
   }
 
   header = (name: string) => this.#sending.headers?.[name];
-  body = () => [this.#body];
+  sendProgress = () => this.#sending.sendProgress?.() ?? 0;
   end = () => this.ended.resolve('ended');
+
+  async *body() {
+    yield this.#body.subarray(0, -1);
+    await this.#sending.lastByte;
+    yield this.#body.subarray(-1);
+  }
 
   begin(status: number, headers: Readonly<Record<string, string>>) {
     this.status = status;

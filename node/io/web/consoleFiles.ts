@@ -7,7 +7,7 @@ import express from 'express';
 import type { RequestHandler } from 'express';
 import type { SignInIssuer } from '../../../protocol/http/access.ts';
 import { originOf } from '../../config/oidcIssuers.ts';
-import { WRITE_MS_MAX } from '../../frontends/http/call.ts';
+import { HTTP_IDLE_MS_MAX } from '../../frontends/http/message.ts';
 
 const BUILD_MS_MAX = 120_000;
 /** Each download holds a file descriptor and buffers. */
@@ -48,7 +48,7 @@ export function consoleFiles(issuers: readonly SignInIssuer[]): RequestHandler {
         throw error;
       });
     }
-    response.set('Content-Security-Policy', policy).setTimeout(WRITE_MS_MAX);
+    response.set('Content-Security-Policy', policy).setTimeout(HTTP_IDLE_MS_MAX);
     serve(request, response, next);
   };
 }
