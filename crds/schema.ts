@@ -152,7 +152,8 @@ const config = object(
     ),
     maxNodeInFlightBytes: Type.Optional(
       amountSetting('maxNodeInFlightBytes', {
-        description: 'The memory limit for requests and responses per node.',
+        description:
+          "The memory limit for requests and responses per node. If unset, a sixteenth of the pod's memory limit, up to 256MiB, replaces the default.",
       }),
     ),
     maxPeerQueueBytes: Type.Optional(

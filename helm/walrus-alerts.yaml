@@ -185,7 +185,7 @@ groups:
           severity: warning
         annotations:
           summary: A Walrus node is rejecting connections.
-          description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) has reached maxConnections."
+          description: "{{ $labels.pod }} ({{ $labels.namespace }}/{{ $labels.walrus_cluster }}) has reached maxConnections, or is near its memory limit."
       - alert: WalrusGroupStuck
         expr: max by (namespace, walrus_cluster, group, topic) (walrus_group_stalled_seconds{group!="$text"}) > 900 unless max by (namespace, walrus_cluster, group, topic) (walrus_group_abandoned) == 1
         for: 1m

@@ -783,7 +783,8 @@ spec:
                     maxNodeInFlightBytes:
                       type: string
                       maxLength: 16
-                      description: "The memory limit for requests and responses per node. From 1MiB to 64GiB. Default: 64MiB."
+                      description: "The memory limit for requests and responses per node. If unset, a sixteenth of the pod's memory limit, up
+                        to 256MiB, replaces the default. From 1MiB to 64GiB. Default: 64MiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'GiB': 1073741824.0, 'MiB':
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1048576.0 && v <=

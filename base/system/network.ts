@@ -74,6 +74,8 @@ export interface ByteStream {
   end(): void;
   /** Closes at once, dropping what is queued. */
   destroy(): void;
+  /** As `destroy`, but the other side sees a failure instead of an orderly end. */
+  reset?(): void;
 }
 
 export interface Listener {

@@ -2,6 +2,7 @@
 import process from 'node:process';
 import { WalrusError } from '../../base/errors.ts';
 import { commandFlags, resolveConfig } from '../../node/config/config.ts';
+import { toLimitBytes } from '../../node/config/memoryLimit.ts';
 import { fileProblem, readUserText } from '../../client/io/userFile.ts';
 
 /** Returns the settings, with what is wrong with them. */
@@ -10,7 +11,12 @@ export async function readNodeConfig(
   env = process.env,
 ): Promise<ReturnType<typeof resolveConfig>> {
   const input = { argv, env };
-  return resolveConfig({ ...input, ...(await fileOf(commandFlags(input).configPath)) });
+  const memoryLimitBytes = toLimitBytes(process.constrainedMemory());
+  return resolveConfig({
+    ...input,
+    memoryLimitBytes,
+    ...(await fileOf(commandFlags(input).configPath)),
+  });
 }
 
 async function fileOf(

@@ -6,6 +6,7 @@
 import { WalrusError } from '../../base/errors.ts';
 import type { Parsed } from './kinds.ts';
 import { listenerProblems, listenersOf } from './listenerSecurity.ts';
+import { defaultInFlightBytes } from './memoryLimit.ts';
 import { portProblems } from './ports.ts';
 import { NO_LESS_THAN, SETTING_NAMES, flagsOf, settingOf } from './settings.ts';
 import type { NodeSettings, SettingName } from './settings.ts';
@@ -24,6 +25,8 @@ export interface ConfigInput {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The configuration file, when there is one. */
   readonly file?: { readonly path: string; readonly content: string };
+  /** Of the container. Default: none. */
+  readonly memoryLimitBytes?: number;
 }
 
 export interface ResolvedConfig {
@@ -64,6 +67,23 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
     sources[name] = given?.source ?? 'default';
     if (!parsed.ok) problems.push(parsed.problem);
   }
+  deriveDefaults(values, sources, input.memoryLimitBytes ?? Infinity);
+  const settings = values as NodeSettings;
+  problems.push(...contradictions(settings));
+  return {
+    settings,
+    sources: sources as Record<SettingName, string>,
+    errors: problems.map((problem) => new WalrusError('INVALID_CONFIG', problem)),
+  };
+}
+
+function deriveDefaults(
+  values: Partial<Record<SettingName, unknown>>,
+  sources: Partial<Record<SettingName, string>>,
+  memoryLimitBytes: number,
+): void {
+  if (sources.maxNodeInFlightBytes === 'default')
+    values.maxNodeInFlightBytes = defaultInFlightBytes(memoryLimitBytes);
   // A limit that is not set follows the one that it must not be below.
   for (const [larger, smaller] of NO_LESS_THAN) {
     if (sources[larger] === 'default')
@@ -73,13 +93,6 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
     const most = Math.floor(Number(values.raftElectionTicks) / ELECTION_HEARTBEATS_MIN);
     values.raftHeartbeatTicks = Math.min(Number(values.raftHeartbeatTicks), most);
   }
-  const settings = values as NodeSettings;
-  problems.push(...contradictions(settings));
-  return {
-    settings,
-    sources: sources as Record<SettingName, string>,
-    errors: problems.map((problem) => new WalrusError('INVALID_CONFIG', problem)),
-  };
 }
 
 function parse(name: SettingName, given: Given | undefined): Parsed<unknown> {

@@ -1,7 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { GIB, MIB } from '../../base/units.ts';
 import { resolveConfig } from './config.ts';
-import { lastingHeapBytes, loweredSettings, memoryShares } from './memoryLimit.ts';
+import {
+  kafkaRequestBytesMax,
+  lastingHeapBytes,
+  loweredSettings,
+  memoryShares,
+} from './memoryLimit.ts';
 import { frameRemedy } from '../../base/net/frameLimit.ts';
 
 const { settings } = resolveConfig({ argv: ['--max-frame-bytes', '64MiB'], env: {} });
@@ -44,4 +49,20 @@ test.each([1, 9, 63])('the memory that an error asks for allows a record of %d M
   expect(advised.maxFrameBytes).toBeGreaterThan(sizeMib * MIB);
   expect(loweredSettings(advised, memoryBytes)).not.toHaveProperty('maxFrameBytes');
   expect(loweredSettings(advised, memoryBytes - MIB)).toHaveProperty('maxFrameBytes');
+});
+
+test.each([
+  [256, [], 16, 16],
+  [512, [], 32, 64],
+  [1024, [], 64, 64],
+  [16_384, [], 256, 256],
+  [Infinity, [], 64, 64],
+  [4096, ['--max-node-in-flight-bytes', '8MiB'], 8, 8],
+  [512, ['--max-frame-bytes', '40MiB'], 40, 64],
+])('a limit of %d MiB with %j has %d MiB in flight', (limit, argv, inFlight, kafkaRequest) => {
+  const resolved = resolveConfig({ argv, env: {}, memoryLimitBytes: limit * MIB }).settings;
+  expect([resolved.maxNodeInFlightBytes, kafkaRequestBytesMax(resolved, limit * MIB)]).toEqual([
+    inFlight * MIB,
+    kafkaRequest * MIB,
+  ]);
 });

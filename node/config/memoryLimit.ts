@@ -1,7 +1,7 @@
 /** What a node can afford under the memory limit of its container. Pure. */
 import { BATCH_SHARES, FRAME_LIMIT_BYTES_MAX, NODE_BASE_BYTES } from '../../base/net/frameLimit.ts';
 import { KIB, MIB } from '../../base/units.ts';
-import type { NodeSettings } from './settings.ts';
+import { type NodeSettings, SETTINGS } from './settings.ts';
 
 const SPARE_BYTES_MIN = 16 * MIB;
 /** Clients' requests, the queues to two peers, and free buffers. */
@@ -14,6 +14,48 @@ export function memoryShares(limitBytes: number): { batchBytes: number; queueByt
     batchBytes: Math.min(FRAME_LIMIT_BYTES_MAX, Math.floor(spareBytes / BATCH_SHARES)),
     queueBytes: Math.floor(spareBytes / QUEUE_SHARES),
   };
+}
+
+/** Requests get this share of the limit by default, and so do responses. */
+const IN_FLIGHT_SHARE = 1 / 16;
+/** One event loop has no use for more. */
+const IN_FLIGHT_BYTES_MAX = 256 * MIB;
+/** What idle connections take when they all become busy: both shares, exceeded by half. */
+const RESERVED_SHARE = 2 * 1.5 * IN_FLIGHT_SHARE;
+
+/** Returns the limit that `process.constrainedMemory` reports; Infinity if there is none. */
+export function toLimitBytes(reportedBytes: number): number {
+  return reportedBytes > 0 && Number.isSafeInteger(reportedBytes) ? reportedBytes : Infinity;
+}
+
+/** The default of `maxNodeInFlightBytes`. */
+export function defaultInFlightBytes(limitBytes: number): number {
+  if (limitBytes === Infinity) return SETTINGS.maxNodeInFlightBytes.default;
+  return Math.min(IN_FLIGHT_BYTES_MAX, Math.ceil((IN_FLIGHT_SHARE * limitBytes) / MIB) * MIB);
+}
+
+/** The largest Kafka request. A smaller default rejects none that the memory can hold. */
+export function kafkaRequestBytesMax(settings: NodeSettings, limitBytes: number): number {
+  const { maxNodeInFlightBytes: bytes, maxConnectionInFlightBytes } = settings;
+  if (bytes !== Math.max(defaultInFlightBytes(limitBytes), maxConnectionInFlightBytes))
+    return bytes;
+  return Math.max(
+    bytes,
+    Math.min(defaultInFlightBytes(Infinity), memoryShares(limitBytes).queueBytes),
+  );
+}
+
+export interface ProcessMemory {
+  /** Infinity without a limit. */
+  readonly limitBytes: number;
+  usedBytes(): number;
+}
+
+/** High: what is free is reserved for the present connections. Critical: little of that is left. */
+export function memoryPressure(memory: ProcessMemory): 'Low' | 'High' | 'Critical' {
+  const freeShare = 1 - memory.usedBytes() / memory.limitBytes;
+  if (freeShare > RESERVED_SHARE) return 'Low';
+  return freeShare > IN_FLIGHT_SHARE ? 'High' : 'Critical';
 }
 
 const HTTP_CONNECTION_COUNT_MIN = 256;

@@ -21,7 +21,7 @@ import { ClientRelease } from './clientRelease.ts';
 import type { KafkaClients } from './clientRelease.ts';
 import { Connection } from './connection.ts';
 import type { SharedByConnections } from './connection.ts';
-import { ConnectionLimit } from './connectionLimit.ts';
+import { ADMIN_COUNT_MAX, ConnectionLimit } from './connectionLimit.ts';
 import { GroupCoordinator } from '../coordinators/groups/groupCoordinator.ts';
 import { GroupLag } from '../coordinators/lag/groupLag.ts';
 import type { PutGroup } from '../log/append/putProducer.ts';
@@ -50,6 +50,9 @@ export class ClientServer {
   readonly #connections = new Set<Connection>();
   /** The admitted connections whose protocol is not known yet, the oldest first. */
   readonly #silent = new Set<Connection>();
+  /** Those that were admitted, and those of administrators beyond the memory's limit. */
+  readonly #admitted = new Set<Connection>();
+  readonly #admins = new Set<Connection>();
   readonly #limit: ConnectionLimit;
   /** The groups with members that this node coordinates. */
   readonly coordinator: GroupCoordinator;
@@ -69,7 +72,7 @@ export class ClientServer {
     keepFormsDeclared(context, options.security?.nameForms ?? []);
     const flusher = new Flusher();
     this.#context = context;
-    this.#limit = new ConnectionLimit({ ...options, ...options.limits });
+    this.#limit = new ConnectionLimit({ ...context, ...options.limits });
     this.#backend = new Backend(context, security.authorizer, (group, error) => {
       completePuts(context, group, error);
       flusher.flush();
@@ -105,15 +108,20 @@ export class ClientServer {
    * @param listener - The name of the listener that it came through; null for the default one.
    */
   accept(stream: ByteStream, listener: string | null = null): StreamHandlers {
-    const refusal = stream.refusal ?? this.#takeSlot();
+    const firmRefusal = stream.refusal ?? this.#takeSlot();
+    const refusal = firmRefusal ?? this.#limit.memoryRefusal(this.#admitted.size);
     const connection = new Connection(this.shared, stream, {
       listener,
       refusal,
+      admitAdmin: refusal === firmRefusal ? null : (admin) => this.#admitAdmin(admin),
       onIdentified: (identified) => void this.#silent.delete(identified),
       onClosed: (closed) => this.#forget(closed),
     });
     this.#connections.add(connection);
-    if (refusal === null) this.#silent.add(connection);
+    if (refusal === null) {
+      this.#admitted.add(connection);
+      this.#silent.add(connection);
+    }
     if (this.#isStopped) connection.end();
     return connection;
   }
@@ -132,7 +140,15 @@ export class ClientServer {
     return null;
   }
 
+  #admitAdmin(connection: Connection): boolean {
+    if (this.#admins.size >= ADMIN_COUNT_MAX) return false;
+    this.#admins.add(connection);
+    return true;
+  }
+
   #forget(connection: Connection): void {
+    this.#admitted.delete(connection);
+    this.#admins.delete(connection);
     this.#connections.delete(connection);
     this.#silent.delete(connection);
   }

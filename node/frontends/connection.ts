@@ -18,6 +18,7 @@ import { encodeTextReply, failureText } from '../../protocol/text.ts';
 import type { Principal, PrincipalOptions } from '../security/principal.ts';
 import type { LocalClients } from '../services/admin/localClients.ts';
 import type { Services } from '../services/services.ts';
+import { isAdminHandshake } from './adminHandshake.ts';
 import { BinarySession } from './binary/binarySession.ts';
 import { ClientStream } from './clientStream.ts';
 import { KafkaSession } from './kafka/kafkaSession.ts';
@@ -53,6 +54,8 @@ export interface ConnectionOptions {
   readonly listener: string | null;
   /** Why it cannot be served, which it is told in its own protocol; null if it is served. */
   readonly refusal: WalrusError | null;
+  /** Takes a reserved slot, if one is free. null unless that would lift the refusal. */
+  readonly admitAdmin: ((connection: Connection) => boolean) | null;
   /** Its protocol is known. */
   onIdentified(connection: Connection): void;
   onClosed(connection: Connection): void;
@@ -76,9 +79,10 @@ export class Connection implements StreamHandlers {
   readonly #stream: ClientStream;
   readonly #principal: Principal;
   readonly #options: ConnectionOptions;
+  readonly #hasCertificateName: boolean;
   readonly #firstBytesTimer: Timer;
   #loginTimer: Timer | null = null;
-  /** Closes at once. */
+  /** Closes at once. Before it is served, with a reset, which all clients retry. */
   readonly destroy: () => void;
   #first = new Uint8Array(0);
   #session: Session | null = null;
@@ -104,13 +108,16 @@ export class Connection implements StreamHandlers {
       },
     });
     this.#options = options;
-    const hasName = typeof stream.security?.certificateName === 'string';
+    this.#hasCertificateName = typeof stream.security?.certificateName === 'string';
     // A port rejects an encrypted connection only for its certificate.
     if (caller.isEncrypted && stream.refusal) authenticator.certificateRejected(stream.refusal);
-    else if (hasName && options.refusal === null) authenticator.byCertificate();
+    else if (this.#hasCertificateName && options.refusal === null) authenticator.byCertificate();
     authenticator.session.onExpiry(() => this.finish());
     const withinMs = options.refusal === null ? SILENT_MS_MAX : REJECTED_FIRST_BYTES_MS;
-    this.destroy = () => stream.destroy();
+    this.destroy = () => {
+      if (this.#session === null && stream.reset !== undefined) stream.reset();
+      else stream.destroy();
+    };
     this.#firstBytesTimer = services.context.clock.setTimer(withinMs, this.destroy);
   }
 
@@ -197,7 +204,9 @@ export class Connection implements StreamHandlers {
       bytes.set(chunk, this.#first.length);
     }
     const dialect = dialectOf(bytes.subarray(0, DIALECT_BYTES_MAX));
-    if (dialect === null) {
+    const { refusal, admitAdmin } = this.#options;
+    const isAdmin = dialect === 'BINARY' && admitAdmin !== null && isAdminHandshake(bytes);
+    if (dialect === null || isAdmin === null) {
       this.#first = bytes.slice();
       return;
     }
@@ -205,9 +214,15 @@ export class Connection implements StreamHandlers {
     this.#dialect = dialect;
     this.#firstBytesTimer.cancel();
     this.#options.onIdentified(this);
-    const { refusal } = this.#options;
-    if (refusal === null) this.#begin(dialect, bytes);
+    if (refusal === null || (isAdmin && this.#enterAsAdmin())) this.#begin(dialect, bytes);
+    else if (dialect === 'KAFKA' && refusal.code === 'OVERLOADED') this.destroy();
     else this.#rejectService(dialect, refusal);
+  }
+
+  #enterAsAdmin(): boolean {
+    if (this.#options.admitAdmin?.(this) !== true) return false;
+    if (this.#hasCertificateName) this.#principal.authenticator.byCertificate();
+    return true;
   }
 
   #awaitLogin(): void {

@@ -4,7 +4,12 @@ import v8 from 'node:v8';
 import vm from 'node:vm';
 import { BufferPool } from '../../base/binary/bufferPool.ts';
 import { MIB } from '../../base/units.ts';
-import { lastingHeapBytes, memoryShares } from '../config/memoryLimit.ts';
+import {
+  type ProcessMemory,
+  lastingHeapBytes,
+  memoryShares,
+  toLimitBytes,
+} from '../config/memoryLimit.ts';
 
 /** The most free buffers that are kept for later batches and frames. */
 const FREE_BYTES_MAX = 32 * MIB;
@@ -17,8 +22,12 @@ const GARBAGE_SHARE = 1 / 32;
 
 /** The memory limit of the container; Infinity if there is none. */
 export function memoryLimitBytes(): number {
-  const bytes = process.constrainedMemory();
-  return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : Infinity;
+  return toLimitBytes(process.constrainedMemory());
+}
+
+/** Uses the resident size, because the container's own usage includes the page cache. */
+export function processMemory(): ProcessMemory {
+  return { limitBytes: memoryLimitBytes(), usedBytes: () => process.memoryUsage.rss() };
 }
 
 /** The heap that the limits of the metadata follow. */

@@ -145,7 +145,7 @@ export class PrometheusMetrics implements Metrics {
     );
     this.#refused = counter(
       'walrus_connections_refused_total',
-      'Connections rejected at the connection limit',
+      'Connections rejected at the connection limit, or near the memory limit',
     );
     this.#accessRefusals = counter(
       'walrus_access_refusals_total',

@@ -2,8 +2,12 @@
 import fs from 'node:fs';
 import type { ServerLimits } from '../start/serverContext.ts';
 import type { NodeSettings } from '../config/config.ts';
-import { httpConnectionsWithin, memoryShares } from '../config/memoryLimit.ts';
-import { memoryLimitBytes } from './buffers.ts';
+import {
+  httpConnectionsWithin,
+  kafkaRequestBytesMax,
+  memoryShares,
+} from '../config/memoryLimit.ts';
+import { memoryLimitBytes, processMemory } from './buffers.ts';
 
 const LIMITS_FILE = '/proc/self/limits';
 /** Assumed on systems without that file. */
@@ -22,6 +26,8 @@ export function limitsOf(settings: NodeSettings): ServerLimits {
     maxFrameBytes: settings.maxFrameBytes,
     maxConnectionInFlightBytes: settings.maxConnectionInFlightBytes,
     maxNodeInFlightBytes: settings.maxNodeInFlightBytes,
+    maxKafkaRequestBytes: kafkaRequestBytesMax(settings, memoryLimitBytes()),
+    processMemory: processMemory(),
     maxBatchBytes: memoryShares(memoryLimitBytes()).batchBytes,
     maxFetchBytes: settings.maxFetchBytes,
     timestampAheadMsMax: settings.maxTimestampAhead || undefined,

@@ -20,6 +20,7 @@ import { parseAddress } from '../../base/net/address.ts';
 import { listen } from './listen.ts';
 import { ReadTurns } from './readTurns.ts';
 import { RealClock } from './realClock.ts';
+import { resetSocket } from './resetSocket.ts';
 import { readInto } from './socketShortcuts.ts';
 import type { Reader } from './socketShortcuts.ts';
 import { TcpStream, connectionError } from './tcpStream.ts';
@@ -115,7 +116,7 @@ export class TcpNetwork implements Network {
     const open = (socket: net.Socket, arrival: Arrival): void => {
       const isOver = streamCount >= this.#options.maxStreams;
       if (this.#isClosed || isOver) {
-        socket.destroy();
+        resetSocket(socket);
         if (isOver) this.#options.onRefused();
         return;
       }

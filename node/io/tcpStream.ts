@@ -17,6 +17,7 @@ import type { TlsError } from '../../base/certificates/tlsProblem.ts';
 import { KIB } from '../../base/units.ts';
 import { errnoOf } from './errno.ts';
 import type { ReadTurns } from './readTurns.ts';
+import { resetSocket } from './resetSocket.ts';
 import { SendProgress } from './sendProgress.ts';
 import { DirectWriter, transportCounters } from './socketShortcuts.ts';
 
@@ -282,6 +283,11 @@ export class TcpStream implements ByteStream {
     this.#parts = [];
     this.#partBytes = 0;
     this.#socket?.destroy();
+  }
+
+  reset(): void {
+    resetSocket(this.#open());
+    this.destroy();
   }
 
   #fail(error: Error): void {

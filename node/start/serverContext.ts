@@ -4,6 +4,7 @@ import type { WorkTurns } from '../../base/scheduling/workTurns.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Logger } from '../../base/system/log.ts';
 import type { Recompressor } from '../../protocol/compression/recompress.ts';
+import type { ProcessMemory } from '../config/memoryLimit.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { TrafficMeter } from '../metrics/trafficMeter.ts';
 import type { BoundName } from '../../protocol/admin/doctor/findings/bounds.ts';
@@ -17,6 +18,10 @@ export interface ServerLimits {
   readonly maxConnectionInFlightBytes: number;
   /** The memory for the requests of all connections, and as much for their responses. */
   readonly maxNodeInFlightBytes: number;
+  /** Default: `maxNodeInFlightBytes`. */
+  readonly maxKafkaRequestBytes?: number;
+  /** Near its limit, new connections are rejected. */
+  readonly processMemory?: ProcessMemory;
   /** The largest batch, also decompressed, that the node's memory allows. Default: 64 MiB. */
   readonly maxBatchBytes?: number;
   readonly maxFetchBytes: number;

@@ -230,7 +230,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     expr: (select) =>
       `sum by (${CLUSTER}, pod) (rate(${select('walrus_connections_refused_total')}[5m])) > 0`,
     summary: 'A Walrus node is rejecting connections.',
-    description: `{{ $labels.pod }} (${OF}) has reached maxConnections.`,
+    description: `{{ $labels.pod }} (${OF}) has reached maxConnections, or is near its memory limit.`,
   },
   {
     alert: 'WalrusGroupStuck',

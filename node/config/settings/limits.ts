@@ -23,7 +23,7 @@ export const LIMITS = {
     max: 1_000_000,
     description:
       'The most client connections. An additional one replaces the oldest that has sent nothing, ' +
-      'or else gets OVERLOADED and is closed.',
+      'or else gets OVERLOADED and is closed. A node near its memory limit accepts fewer.',
   }),
   maxConnectionInFlightBytes: bytes({
     default: CONNECTION_IN_FLIGHT_BYTES_DEFAULT,
@@ -39,7 +39,8 @@ export const LIMITS = {
     max: 64 * GIB,
     description:
       'Memory for the requests of all connections, and as much for their responses. Beyond it, ' +
-      'clients wait, or writes fail with OVERLOADED. At least `maxConnectionInFlightBytes`; the default grows to match.',
+      'clients wait, or writes fail with OVERLOADED. At least `maxConnectionInFlightBytes`; the default grows to match. ' +
+      'In a container with a memory limit, the default is a sixteenth of that, up to 256MiB.',
   }),
   maxPeerQueueBytes: bytes({
     default: 64 * MIB,

@@ -100,11 +100,13 @@ describe.each(['Kafka', 'library'])('a %s worker', (protocol) => {
     },
   );
 
-  test('uses no attempt if it has left during a long poll', async () => {
-    const { put, poll, attemptsAfter } = await queue();
+  test('locks nothing if it has left during a long poll', async () => {
+    const { put, poll, pending } = await queue();
     (await poll(protocol)).end();
+    await world.pass(100);
     await put('job');
-    expect(await attemptsAfter(200)).toEqual([1]);
+    await world.pass(200);
+    expect(pending()).toEqual([]);
   });
 
   test('keeps the lock while its response is sent, and then uses an attempt', async () => {

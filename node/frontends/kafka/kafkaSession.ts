@@ -101,7 +101,10 @@ export class KafkaSession implements StreamHandlers {
     });
     this.#decoder = new FrameDecoder({
       // Some clients send what they have for all partitions at once, whatever the limits.
-      maxFrameBytes: Math.min(limits.maxNodeInFlightBytes, FRAME_BYTES_MAX),
+      maxFrameBytes: Math.min(
+        limits.maxKafkaRequestBytes ?? limits.maxNodeInFlightBytes,
+        FRAME_BYTES_MAX,
+      ),
       what: 'Kafka request',
       remedy: () =>
         'let the client send less at once, or raise --max-node-in-flight-bytes and any memory limit that lowers it',

@@ -10,6 +10,8 @@ import { listenersOf } from '../../config/listenerSecurity.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import type { TcpNetwork } from '../tcpNetwork.ts';
 import { certificateNamer } from './certificateUser.ts';
+import { memoryPressure } from '../../config/memoryLimit.ts';
+import { processMemory } from '../buffers.ts';
 import { Certificates } from './certificates.ts';
 import { NodeHosts } from './nodeHosts.ts';
 import { PeerNetwork } from './peerNetwork.ts';
@@ -47,6 +49,7 @@ export class NodeTls {
     this.#certificates = certificates;
     const { peerTls, httpTls, tlsReservedUsers, seeds, join } = options.settings;
     this.#nodeHosts = new NodeHosts([...seeds, ...join]);
+    const memory = processMemory();
     const slices = new WriteSlices();
     for (const listener of listenersOf(options.settings)) {
       const { name, tls, certificates: asked } = listener;
@@ -57,6 +60,7 @@ export class NodeTls {
         waitingCountMax: CLIENT_WAITING_COUNT_MAX,
         silentMsMax: SILENT_MS_MAX,
         slices,
+        isMemoryShort: () => memoryPressure(memory) !== 'Low',
       });
       if (gate !== null) this.listenerGates.set(name, gate);
     }
@@ -123,7 +127,13 @@ export class NodeTls {
     mode: string,
     own: Pick<
       TlsGateOptions,
-      'rule' | 'clientCaFile' | 'userOf' | 'silentMsMax' | 'slices' | 'waitingCountMax'
+      | 'rule'
+      | 'clientCaFile'
+      | 'userOf'
+      | 'silentMsMax'
+      | 'slices'
+      | 'waitingCountMax'
+      | 'isMemoryShort'
     >,
   ): TlsGate | null {
     if (mode === 'off') return null;

@@ -122,6 +122,21 @@ describe('TlsGate', () => {
     expect(gate.plainCount).toBe(kind === 'with TLS' ? 0 : 1);
   });
 
+  test.each([connectTls, connectPlain])('a reset is no orderly end: %p', async (connect) => {
+    const { port, streams } = await serve();
+    const socket = connect(port);
+    socket.write(HELLO);
+    await once(socket, 'data');
+    streams[0]!.reset!();
+    await expect(once(socket, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
+  });
+
+  test('lets a crowd pass in turns while memory is short', async () => {
+    const { port } = await serve({ isMemoryShort: () => true });
+    const replies = await Promise.all(Array.from({ length: 140 }, () => ask(connectTls(port))));
+    expect(new Set(replies)).toEqual(new Set([HELLO]));
+  });
+
   test('recognises a handshake that arrives byte by byte', async () => {
     const { port } = await serve();
     const proxy = net.createServer((from) => {
@@ -229,7 +244,7 @@ describe('TlsGate', () => {
     const stalled = connectPlain(port);
     await once(late, 'connect');
     stalled.write(Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc]));
-    await once(stalled.resume(), 'close');
+    await once(stalled.resume(), 'error');
     const socket = tls.connect({ socket: late, host: '127.0.0.1', ca: authority.certificate });
     expect(await ask(socket)).toBe(HELLO);
   });

@@ -8,6 +8,7 @@ import type net from 'node:net';
 import tls from 'node:tls';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
+import { KeyedSemaphore, type Permit } from '../../../base/scheduling/keyedSemaphore.ts';
 import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
 import { TURN_COST_MAX, WorkTurns } from '../../../base/scheduling/workTurns.ts';
 import type { Logger } from '../../../base/system/log.ts';
@@ -15,6 +16,7 @@ import type { StreamSecurity } from '../../../base/system/network.ts';
 import { tlsProblem } from '../../../base/certificates/tlsProblem.ts';
 import { DIALECT_BYTES_MAX, dialectOf } from '../../../protocol/dialect.ts';
 import { RealClock } from '../realClock.ts';
+import { resetSocket } from '../resetSocket.ts';
 import type { CertificateNamer } from './certificateUser.ts';
 import type { Certificates } from './certificates.ts';
 import { certificateOf } from './shownCertificate.ts';
@@ -29,6 +31,8 @@ const WAITING_COUNT_MAX = 1_000;
 export const CLIENT_WAITING_COUNT_MAX = 4_096;
 /** A handshake takes one or two milliseconds. */
 const HANDSHAKE_COST = TURN_COST_MAX / 2;
+/** A handshake takes as much memory as a connection, so fewer run at once while that is short. */
+const SHORT_HANDSHAKE_COUNT_MAX = 128;
 /** The shortest pause between two log lines about failed handshakes. */
 const LOG_EVERY_MS = 10_000;
 
@@ -44,6 +48,7 @@ export interface TlsGateOptions {
   readonly userOf?: CertificateNamer;
   /** For a port with many connections. */
   readonly slices?: WriteSlices;
+  readonly isMemoryShort?: () => boolean;
   readonly logger: Logger;
   /** How long a connection may wait before its first bytes. */
   readonly silentMsMax?: number;
@@ -66,6 +71,7 @@ interface Waiting {
   readonly socket: net.Socket;
   readonly timer: NodeJS.Timeout;
   readonly pass: Pass;
+  permit?: Permit;
 }
 
 export class TlsGate {
@@ -74,6 +80,7 @@ export class TlsGate {
   /** By the other end, the oldest first. A handshake counts from its beginning. */
   readonly #waiting = new Map<string, Waiting>();
   readonly #turns = new WorkTurns(new RealClock());
+  readonly #handshakes = new KeyedSemaphore(SHORT_HANDSHAKE_COUNT_MAX);
   #plainCount = 0;
   #plainTotal = 0;
   /** Of the handshakes. */
@@ -118,11 +125,12 @@ export class TlsGate {
   admit(socket: net.Socket, pass: Pass): void {
     const { passMsMax = PASS_MS_MAX, waitingCountMax = WAITING_COUNT_MAX } = this.#options;
     const [oldest] = this.#waiting.size >= waitingCountMax ? this.#waiting.keys() : [];
-    if (oldest !== undefined) this.#leave(oldest)?.socket.destroy();
+    const evicted = oldest === undefined ? undefined : this.#leave(oldest);
+    if (evicted !== undefined) resetSocket(evicted.socket);
     const key = keyOf(socket);
     const waitFor = (timeoutMs: number): void => {
       this.#leave(key);
-      const timer = setTimeout(() => socket.destroy(), timeoutMs);
+      const timer = setTimeout(() => resetSocket(socket), timeoutMs);
       this.#waiting.set(key, { socket, timer, pass });
     };
     waitFor(this.#options.silentMsMax ?? passMsMax);
@@ -158,7 +166,12 @@ export class TlsGate {
     if (turn !== null) await turn;
     if (socket.destroyed) return;
     this.#turns.charge(HANDSHAKE_COST);
-    this.#server.emit('connection', socket);
+    const waiting = this.#waiting.get(keyOf(socket));
+    if (waiting !== undefined && this.#options.isMemoryShort?.() === true) {
+      waiting.permit = this.#handshakes.request();
+      await waiting.permit.granted;
+    }
+    if (socket.writable) this.#server.emit('connection', socket);
   }
 
   /** Ends the connections that are on their way. */
@@ -169,6 +182,7 @@ export class TlsGate {
   #leave(key: string): Waiting | undefined {
     const waiting = this.#waiting.get(key);
     clearTimeout(waiting?.timer);
+    waiting?.permit?.release();
     this.#waiting.delete(key);
     return waiting;
   }

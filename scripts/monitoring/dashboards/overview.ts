@@ -244,7 +244,8 @@ const refusals: Row = {
     }),
     graph({
       title: 'Rejected connections',
-      description: 'Connections rejected by nodes that have reached maxConnections.',
+      description:
+        'Connections rejected by nodes that have reached maxConnections, or are near their memory limit.',
       unit: 'cps',
       width: 8,
       queries: [

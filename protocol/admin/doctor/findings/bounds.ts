@@ -12,6 +12,11 @@ const BOUNDS = {
     why: 'A producer without idempotence was too far ahead of the node: set enable.idempotence=true',
     command: 'walrus node list',
   },
+  ConnectionMemory: {
+    what: 'rejected new connections near the memory limit',
+    why: 'A TLS connection takes about 100 KiB. Raise the memory limit, or find the clients with many connections',
+    command: 'walrus cluster clients',
+  },
   HttpConnections: {
     what: 'closed HTTP connections at their limit',
     why: 'The limit follows the memory and the open files that a node may use. Raise those, or spread the clients over more nodes',
