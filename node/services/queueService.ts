@@ -123,9 +123,10 @@ export class QueueService extends Service {
       const grant = memory.reserve(wanted.bytes);
       if (grant !== null) await grant;
       let lockedBytes = 0;
-      const expiry = memory.isLight
-        ? null
-        : clock.setTimer(GRANT_MS_MAX, () => memory.shrink(lockedBytes));
+      const expiry =
+        memory.isLight || maxWaitMs === 0
+          ? null
+          : clock.setTimer(GRANT_MS_MAX, () => memory.shrink(lockedBytes));
       const { results, lacksMemory } = await shares.acquire(names, {
         ...wanted,
         maxWaitMs,
