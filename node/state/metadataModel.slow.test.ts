@@ -5,10 +5,15 @@ import { testSeeds } from '../../base/testing/seeds.ts';
 import { GENERATED_TYPES } from './testing/commandGenerator.ts';
 import { runModel } from './testing/modelRun.ts';
 
+/** Seeds are added, up to this many, until the rare commands have occurred too. */
+const SEEDS_MAX = 100;
+
 test('random commands keep every promise, on every instance, from every snapshot', () => {
   const accepted = new Map<string, number>();
   let refused = 0;
-  for (const seed of testSeeds(effort(4, 20))) {
+  const missing = () => GENERATED_TYPES.filter((type) => (accepted.get(type) ?? 0) < effort(1, 10));
+  for (const [index, seed] of testSeeds(SEEDS_MAX).entries()) {
+    if (index >= effort(4, 20) && missing().length === 0) break;
     const result = runModel(seed, 1000);
     refused += result.refused;
     for (const [type, count] of result.accepted) {
@@ -16,7 +21,7 @@ test('random commands keep every promise, on every instance, from every snapshot
     }
   }
   // The runs mean something: every kind of command took place, and many were refused.
-  expect(GENERATED_TYPES.filter((type) => (accepted.get(type) ?? 0) < effort(1, 10))).toEqual([]);
+  expect(missing()).toEqual([]);
   expect(refused).toBeGreaterThan(effort(400, 1000));
 });
 

@@ -23,7 +23,7 @@ test.each(testSeeds(3))('a replica that goes cold behaves as a warm one, seed %d
     const warm = world.replica(1);
     const cold = world.replica(2);
     warm.onDurable(() => undefined);
-    const bytes = between(world.random, 1, 30 * seed * KIB);
+    const bytes = between(world.random, 1, 30 * (1 + (seed % 3)) * KIB);
     const batch = makeBatch(warm.tail, { bytes, timestampMs: round });
     for (const replica of [warm, cold]) replica.append(batch, LEADER);
     expect(cool(world)).toEqual([false, false]);

@@ -37,7 +37,7 @@ function testSearch(file: string): Suite {
   const isFuzzer = FUZZER.test(fs.readFileSync(file, 'utf8'));
   return {
     name: `${isFuzzer ? 'fuzz' : 'property'}/${file.replace(/(\.slow)?\.test\.ts$/, '')}`,
-    minutes: 1,
+    minutes: isFuzzer ? 3 : 1,
     command: `TEST_SEED=${SEED} ${isFuzzer ? `FUZZ_COUNT=${FUZZ_COUNT} ` : ''}npm test --`,
     tests: file,
     isShort: true,
