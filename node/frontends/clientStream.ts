@@ -38,7 +38,7 @@ export class ClientStream {
       ...connection,
       stream,
       inFlightBytes: () => this.#inFlightBytes,
-      onAdmitted: () => this.#updateReading(),
+      updateReading: () => this.#updateReading(),
     };
     this.requests = new IncomingRequests(node, owner);
     this.responses = new UnsentResponses(node, owner);

@@ -2,6 +2,9 @@
  * Keeps the large requests in progress within the write window, so that the queues of disks and
  * peers stay short (docs/adr/0410). A request that waits here stays in its client's socket.
  * Connections with little in flight have a line and a window of their own.
+ *
+ * A slow sender must not keep the window from others, so its reservation expires. Many such requests
+ * could then complete together. So none is read while complete ones fill the window.
  */
 import { assert } from '../../../base/assert.ts';
 import { SMALL_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
@@ -17,11 +20,16 @@ const RESERVED_MS_MAX = PROMPT_MS_MAX / 10;
 export interface Sender {
   /** The window has space. @returns whether the request is expected to arrive at once. */
   onTurn(): boolean;
+  /** `isPaused` has changed. */
+  onPauseChanged(): void;
 }
 
 interface Lane {
   /** The size of each request, oldest first. */
   readonly waiting: Map<Sender, number>;
+  /** Those that have had their turn, and whose request is not complete. */
+  readonly admitted: Set<Sender>;
+  isPaused: boolean;
   readonly reserved: ExpiringBytes;
   /** Until they are answered, but not for as long as a partition stalls. */
   readonly arrived: ExpiringBytes;
@@ -55,6 +63,10 @@ export class AdmissionQueue {
     return this.#lanes.reduce((sum, lane) => sum + lane.reserved.bytes + lane.arrived.bytes, 0);
   }
 
+  isPaused(sender: Sender): boolean {
+    return this.#entered.get(sender)?.isPaused === true;
+  }
+
   /** Joins a line. Call `serve` next, and later `arrive` or `leave`. */
   enter(sender: Sender, sizeBytes: number, inFlightBytes: number): void {
     assert(!this.#entered.has(sender), 'A connection sends one request at a time');
@@ -69,6 +81,7 @@ export class AdmissionQueue {
     if (lane === undefined) return;
     this.#entered.delete(sender);
     lane.waiting.delete(sender);
+    lane.admitted.delete(sender);
     lane.reserved.limit(sender, 0);
     lane.arrived.add(sender, sizeBytes, this.#clock.monotonicMs() + PROMPT_MS_MAX);
   }
@@ -85,18 +98,27 @@ export class AdmissionQueue {
 
   /** Admits the requests that fit now. */
   serve(): void {
-    if (this.waitingCount === 0) return;
+    if (this.#entered.size === 0) return;
     const nowMs = this.#clock.monotonicMs();
     for (const lane of this.#lanes) {
       lane.reserved.expire(nowMs);
       lane.arrived.expire(nowMs);
+      this.#updatePause(lane);
       for (const [sender, sizeBytes] of lane.waiting) {
         if (!this.#hasSpace(lane, sizeBytes)) break;
         lane.waiting.delete(sender);
+        lane.admitted.add(sender);
         if (sender.onTurn()) lane.reserved.add(sender, sizeBytes, nowMs + RESERVED_MS_MAX);
       }
     }
     this.#planRetry();
+  }
+
+  #updatePause(lane: Lane): void {
+    const isPaused = lane.arrived.bytes >= this.window.sizeBytes;
+    if (isPaused === lane.isPaused) return;
+    lane.isPaused = isPaused;
+    for (const sender of lane.admitted) sender.onPauseChanged();
   }
 
   #hasSpace(lane: Lane, sizeBytes: number): boolean {
@@ -109,7 +131,8 @@ export class AdmissionQueue {
   }
 
   #planRetry(): void {
-    if (this.#isRetryPlanned || this.waitingCount === 0) return;
+    const isBlocked = this.waitingCount > 0 || this.#small.isPaused || this.#large.isPaused;
+    if (this.#isRetryPlanned || !isBlocked) return;
     this.#isRetryPlanned = true;
     this.#clock.setTimer(RESERVED_MS_MAX, () => {
       this.#isRetryPlanned = false;
@@ -119,7 +142,13 @@ export class AdmissionQueue {
 }
 
 function createLane(): Lane {
-  return { waiting: new Map(), reserved: new ExpiringBytes(), arrived: new ExpiringBytes() };
+  return {
+    waiting: new Map(),
+    admitted: new Set(),
+    isPaused: false,
+    reserved: new ExpiringBytes(),
+    arrived: new ExpiringBytes(),
+  };
 }
 
 /** A sum of bytes by sender. A sender's bytes expire together, at the time of its last `add`. */

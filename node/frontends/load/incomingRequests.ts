@@ -11,8 +11,8 @@ import type { NodeMemory, Transfer, TransferOwner } from './nodeMemory.ts';
 
 export interface RequestOwner extends TransferOwner {
   isUnauthenticated(): boolean;
-  /** Its request may be read. */
-  onAdmitted(): void;
+  /** `mayRead` may have changed. */
+  updateReading(): void;
 }
 
 type Arrivals = Pick<FrameDecoder, 'pendingBytes' | 'announcedBytes' | 'frameCount'>;
@@ -51,6 +51,7 @@ export class IncomingRequests implements Sender, Transfer {
   /** A request whose memory others wait for is read even if the session wants no more. */
   get mayRead(): boolean {
     if (this.#request === null) return this.#wantsMore;
+    if (this.#node.admission.isPaused(this)) return false;
     return !this.isWaiting && (this.#wantsMore || this.#request.pool.waitingCount > 0);
   }
 
@@ -112,6 +113,10 @@ export class IncomingRequests implements Sender, Transfer {
     return false;
   }
 
+  onPauseChanged(): void {
+    this.owner.updateReading();
+  }
+
   review(): void {
     this.owner.onReview(this.isWaiting);
     // Time in which the node does not read is not the client's fault.
@@ -151,7 +156,7 @@ export class IncomingRequests implements Sender, Transfer {
 
   #admit(request: PartialRequest): void {
     request.admittedMs = this.#nowMs;
-    this.owner.onAdmitted();
+    this.owner.updateReading();
   }
 
   /** The request has arrived, or never will. */

@@ -139,6 +139,24 @@ test('senders that stall together do not delay a prompt writer', async () => {
   expect(responses[0]!.partitionResponses).toMatchObject([{ errorCode: 0 }]);
 });
 
+test('late requests that complete together stay within the window', async () => {
+  const node = await new SecuredNode('off', {
+    limits: { maxNodeInFlightBytes: 8 * MIB },
+    nodeCount: 3,
+  }).start();
+  const { memory } = node.clients.servers.get(node.cluster.machines.at(-1)!)!.shared;
+  const request = { ...produceOf(500 * KIB), acks: -1 };
+  const frame = encodeRequest(Produce, { version: 9, correlationId: 9 }, request);
+  const streams = Array.from({ length: 12 }, () => node.kafka().stream);
+  for (const stream of streams) stream.write(frame.subarray(0, -1));
+  await node.run(400);
+  for (const peer of node.cluster.machines.slice(0, 2)) peer.process!.pause();
+  for (const stream of streams) stream.write(frame.subarray(-1));
+  await node.run(100);
+  const excessBytes = memory.context.budget.inFlightBytes - memory.admission.window.sizeBytes;
+  expect(Math.ceil(excessBytes / frame.length)).toBe(1);
+});
+
 test('the window shrinks while writes are slow, and grows back', async () => {
   const { node, memory } = await started(3);
   const client = node.kafka();
