@@ -30,6 +30,8 @@ interface Lane {
   /** Those that have had their turn, and whose request is not complete. */
   readonly admitted: Set<Sender>;
   isPaused: boolean;
+  /** When it last was. */
+  pausedMs: number;
   readonly reserved: ExpiringBytes;
   /** Until they are answered, but not for as long as a partition stalls. */
   readonly arrived: ExpiringBytes;
@@ -101,9 +103,9 @@ export class AdmissionQueue {
     if (this.#entered.size === 0) return;
     const nowMs = this.#clock.monotonicMs();
     for (const lane of this.#lanes) {
-      lane.reserved.expire(nowMs);
       lane.arrived.expire(nowMs);
-      this.#updatePause(lane);
+      this.#updatePause(lane, nowMs);
+      expireReservations(lane, nowMs);
       for (const [sender, sizeBytes] of lane.waiting) {
         if (!this.#hasSpace(lane, sizeBytes)) break;
         lane.waiting.delete(sender);
@@ -114,8 +116,9 @@ export class AdmissionQueue {
     this.#planRetry();
   }
 
-  #updatePause(lane: Lane): void {
+  #updatePause(lane: Lane, nowMs: number): void {
     const isPaused = lane.arrived.bytes >= this.window.sizeBytes;
+    if (isPaused) lane.pausedMs = nowMs;
     if (isPaused === lane.isPaused) return;
     lane.isPaused = isPaused;
     for (const sender of lane.admitted) sender.onPauseChanged();
@@ -141,11 +144,18 @@ export class AdmissionQueue {
   }
 }
 
+/** After a pause, the node is the bottleneck. More requests would only take memory. */
+function expireReservations({ reserved, pausedMs }: Lane, nowMs: number): void {
+  const graceMs = nowMs - pausedMs < PROMPT_MS_MAX ? PROMPT_MS_MAX - RESERVED_MS_MAX : 0;
+  reserved.expire(nowMs - graceMs);
+}
+
 function createLane(): Lane {
   return {
     waiting: new Map(),
     admitted: new Set(),
     isPaused: false,
+    pausedMs: -Infinity,
     reserved: new ExpiringBytes(),
     arrived: new ExpiringBytes(),
   };

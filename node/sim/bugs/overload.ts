@@ -57,7 +57,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/frontends/load/admissionQueue.ts',
-        find: 'lane.reserved.expire(nowMs);',
+        find: 'expireReservations(lane, nowMs);',
         replace: '',
       },
     ],
