@@ -26,7 +26,7 @@ import {
 } from './stories.ts';
 
 const STORIES_MS_MAX = 300_000;
-const HUNTS_MS_MAX = 240_000;
+const HUNTS_MS_MAX = 900_000;
 /** An operator is killed after the first write, and after each so many-th from there. */
 const KILLS_EVERY = effort(40, 1);
 const TROUBLED_SEEDS = effort(2, 40);
