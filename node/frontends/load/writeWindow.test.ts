@@ -83,3 +83,11 @@ test('the baseline follows a disk that slows down, and recovers', () => {
   run(path, 10);
   expect(run(path, 10).p90Ms).toBeLessThan(100);
 });
+
+test('a slow start of the process is soon forgotten', () => {
+  const run = greedyNodes(3);
+  run(link(40, 2), 1);
+  const path = link(150, 2);
+  run(path, 3);
+  expect(run(path, 5).p90Ms).toBeLessThan(125);
+});

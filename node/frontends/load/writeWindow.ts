@@ -17,14 +17,15 @@ import { MIB } from '../../../base/units.ts';
 const QUEUE_MS_MAX = 60;
 /** Even without a queue, a write waits for the sync in progress, and then for its own. */
 const BASELINES_PER_WRITE = 2;
-/** For each byte answered: a window of late writes halves it, and one of timely ones adds 1/8. */
-const DECREASE = 1 / 2;
-const INCREASE = 1 / 8;
+/** A window of very late writes halves it, and one of very early writes adds half. */
+const CHANGE_MAX = 1 / 2;
 /** Latency is averaged over a typical bulk request, so that a small rejected one is no baseline. */
 const SAMPLE_BYTES_MAX = MIB;
 /** The smallest window has a request at each stage: arriving, replicating, waiting and syncing. */
 const STAGE_COUNT = 4;
 const PROBE_INTERVAL_MS = 10_000;
+/** A process is slow at first, so its first probes come sooner. Each doubles the interval. */
+const FIRST_INTERVAL_MS = PROBE_INTERVAL_MS / 4;
 /** The queue empties within one latency. Writes that begin in the remaining time meet none. */
 const LATENCIES_PER_PROBE = 1.5;
 const PROBE_MS_MAX = PROBE_INTERVAL_MS / 4;
@@ -42,8 +43,8 @@ export class WriteWindow {
   /** The lowest sample since the last probe began. */
   #baselineMs = Infinity;
   #probeEndMs = -Infinity;
-  /** The number of the probe interval that had the last sample. */
-  #interval: number | null = null;
+  #intervalMs = FIRST_INTERVAL_MS;
+  #lastSampleWallMs: number | null = null;
 
   /** @param limitBytes - The node's memory for requests. Half is left to other requests. */
   constructor(limitBytes: number, clock: Time) {
@@ -52,7 +53,7 @@ export class WriteWindow {
     this.#bytesMax = limitBytes / 2;
     this.#bytesMin = Math.min(STAGE_COUNT * SAMPLE_BYTES_MAX, this.#bytesMax / 8);
     this.#sampleBytes = this.#bytesMin / STAGE_COUNT;
-    this.#sizeBytes = this.#bytesMax / 2;
+    this.#sizeBytes = this.#bytesMin; // so that the first baseline includes little of a queue
   }
 
   get sizeBytes(): number {
@@ -74,20 +75,28 @@ export class WriteWindow {
     this.#probeIfDue(latencyMs);
     this.#baselineMs = Math.min(this.#baselineMs, latencyMs);
     if (this.#isProbing) return;
-    this.#sizeBytes =
-      latencyMs > BASELINES_PER_WRITE * this.#baselineMs + QUEUE_MS_MAX
-        ? Math.max(this.#bytesMin, this.#sizeBytes - DECREASE * sample.bytes)
-        : Math.min(this.#bytesMax, this.#sizeBytes + INCREASE * sample.bytes);
+    const targetMs = BASELINES_PER_WRITE * this.#baselineMs + QUEUE_MS_MAX;
+    const change = clamp(1 - latencyMs / targetMs, -CHANGE_MAX, CHANGE_MAX);
+    this.#sizeBytes = clamp(
+      this.#sizeBytes + change * sample.bytes,
+      this.#bytesMin,
+      this.#bytesMax,
+    );
   }
 
   #probeIfDue(latencyMs: number): void {
-    const interval = Math.floor(this.#clock.wallMs() / PROBE_INTERVAL_MS);
-    const isDue = interval !== (this.#interval ?? interval);
-    this.#interval = interval;
+    const wallMs = this.#clock.wallMs();
+    const isDue = (this.#lastSampleWallMs ?? wallMs) < wallMs - (wallMs % this.#intervalMs);
+    this.#lastSampleWallMs = wallMs;
     // Such quick writes are timely with any baseline.
     if (!isDue || latencyMs <= QUEUE_MS_MAX) return;
+    this.#intervalMs = Math.min(2 * this.#intervalMs, PROBE_INTERVAL_MS);
     this.#baselineMs = Infinity;
     this.#probeEndMs =
       this.#clock.monotonicMs() + Math.min(LATENCIES_PER_PROBE * latencyMs, PROBE_MS_MAX);
   }
+}
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.min(max, Math.max(min, value));
 }
