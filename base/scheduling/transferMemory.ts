@@ -123,7 +123,8 @@ export class TransferMemory {
     const totalBytes = this.heldBytes(client) + bytes;
     const pace = this.#predict(client, totalBytes);
     const isBehind = pace === 'slow' && this.#hasOverdueWaiter && totalBytes > SMALL_BYTES_MAX;
-    if (!isBehind && fits(totalBytes, this.#freeBytes(pace, held))) {
+    // A message that outgrows its grant has been read already, so only its growth must fit.
+    if (!isBehind && fits(totalBytes - messageBytes, this.#freeBytes(pace, held) - messageBytes)) {
       this.#set(client, { bytes: totalBytes, pace, isOverdraft: false });
       assert(this.#freeBytes(pace) >= 0, 'A grant stays within its part');
       return true;
