@@ -66,7 +66,7 @@ test('a link to a distant peer is filled, and its queue is bounded', () => {
   run(path, 5);
   const { mibPerSecond, p90Ms } = run(path, 30);
   expect(mibPerSecond).toBeGreaterThan(37);
-  expect(p90Ms).toBeLessThan(600);
+  expect(p90Ms).toBeLessThan(700); // the largest window would take 800 ms
 });
 
 test('small writes that are answered at once are no baseline', () => {
@@ -90,4 +90,10 @@ test('a slow start of the process is soon forgotten', () => {
   const path = link(150, 2);
   run(path, 3);
   expect(run(path, 5).p90Ms).toBeLessThan(125);
+});
+
+test('late writes between timely ones do not shrink the window', () => {
+  const window = new WriteWindow(LIMIT_BYTES, { monotonicMs: () => 0, wallMs: () => 0 });
+  for (let count = 0; count < 200; count += 1) window.noteWrite(MIB, count % 3 === 0 ? 200 : 1200);
+  expect(window.sizeBytes).toBe(LIMIT_BYTES / 2);
 });

@@ -17,6 +17,10 @@ import { MIB } from '../../../base/units.ts';
 const QUEUE_MS_MAX = 60;
 /** Even without a queue, a write waits for the sync in progress, and then for its own. */
 const BASELINES_PER_WRITE = 2;
+/** A write within this many baselines has met no queue. */
+const UNQUEUED_BASELINES = 1.5;
+/** A rollover delays one partition for up to this many. A queue delays all writes, and lasts. */
+const STALL_BASELINES = 10;
 /** A window of very late writes halves it, and one of very early writes adds half. */
 const CHANGE_MAX = 1 / 2;
 /** Latency is averaged over a typical bulk request, so that a small rejected one is no baseline. */
@@ -42,6 +46,7 @@ export class WriteWindow {
   #sample = { bytes: 0, totalMs: 0 };
   /** The lowest sample since the last probe began. */
   #baselineMs = Infinity;
+  #lastUnqueuedMs = -Infinity;
   #probeEndMs = -Infinity;
   #intervalMs = FIRST_INTERVAL_MS;
   #lastSampleWallMs: number | null = null;
@@ -71,17 +76,30 @@ export class WriteWindow {
     sample.totalMs += bytes * tookMs;
     if (sample.bytes < this.#sampleBytes) return;
     this.#sample = { bytes: 0, totalMs: 0 };
-    const latencyMs = sample.totalMs / sample.bytes;
+    const latencyMs = this.#discountStall(sample.totalMs / sample.bytes);
     this.#probeIfDue(latencyMs);
     this.#baselineMs = Math.min(this.#baselineMs, latencyMs);
     if (this.#isProbing) return;
-    const targetMs = BASELINES_PER_WRITE * this.#baselineMs + QUEUE_MS_MAX;
-    const change = clamp(1 - latencyMs / targetMs, -CHANGE_MAX, CHANGE_MAX);
+    const change = clamp(1 - latencyMs / this.#targetMs, -CHANGE_MAX, CHANGE_MAX);
     this.#sizeBytes = clamp(
       this.#sizeBytes + change * sample.bytes,
       this.#bytesMin,
       this.#bytesMax,
     );
+  }
+
+  get #targetMs(): number {
+    return BASELINES_PER_WRITE * this.#baselineMs + QUEUE_MS_MAX;
+  }
+
+  /** A late write counts as just in time if a recent one has met no queue. */
+  #discountStall(latencyMs: number): number {
+    const nowMs = this.#clock.monotonicMs();
+    // The first sample, and those of a probe, say nothing about the open window.
+    if (this.#baselineMs === Infinity || this.#isProbing) return latencyMs;
+    if (latencyMs < UNQUEUED_BASELINES * this.#baselineMs) this.#lastUnqueuedMs = nowMs;
+    const isStall = nowMs - this.#lastUnqueuedMs < STALL_BASELINES * this.#baselineMs;
+    return isStall ? Math.min(latencyMs, this.#targetMs) : latencyMs;
   }
 
   #probeIfDue(latencyMs: number): void {
