@@ -4,7 +4,7 @@
 const TESTS = '\\.(test|e2e|browser)\\.ts$|/testing/';
 /** Where the outside (files, sockets, processes) is touched. Everything else gets it passed in. */
 const OUTSIDE =
-  '^(node|client|cli)/io/|^cli/|^node/main\\.ts$|^node/sim/(main|jobs)\\.ts$|^(scripts|bench|e2e|tla|operator)/';
+  '^(node|client|cli)/io/|^cli/|^node/main\\.ts$|^node/sim/(main|seedWorker)\\.ts$|^(scripts|bench|e2e|tla|operator)/';
 const PRODUCT = '^(base|protocol|node|client|cli|operator)/';
 
 /**

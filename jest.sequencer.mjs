@@ -1,6 +1,6 @@
 import process from 'node:process';
 import Sequencer from '@jest/test-sequencer';
-import { isSlow } from './scripts/testing/fileKinds.ts';
+import { isSlow } from './scripts/testKinds.ts';
 
 function isPlainRun({ testPathPatterns, testNamePattern, onlyChanged, onlyFailures }) {
   const hasSelection = testPathPatterns.isSet() || testNamePattern || onlyChanged || onlyFailures;

@@ -1,5 +1,5 @@
 /** Reads jest's `--json` output. Pure. */
-import { usesRealTime } from '../testing/fileKinds.ts';
+import { usesRealTime } from '../testKinds.ts';
 import type { Counts } from './results.ts';
 
 export interface FileReport {

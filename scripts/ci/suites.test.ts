@@ -4,7 +4,7 @@ import { SCENARIOS as CHAOS_SCENARIOS } from '../../e2e/chaos/options.ts';
 import { RELEASES } from '../../e2e/upgrade/released.ts';
 import { SCENARIOS } from '../../node/sim/scenarios.ts';
 import { sourceFiles } from '../sourceFiles.ts';
-import { isSlow } from '../testing/fileKinds.ts';
+import { isSlow } from '../testKinds.ts';
 import { SEED } from './explore.ts';
 import { STATIC_AT_ONCE } from './gate.ts';
 import { FRAMEWORKS, KAFKA_SUITES } from './kafkaSuites.ts';

@@ -2,7 +2,7 @@
  * The one table of suites (docs/testing.md). Nothing here depends on the commit or the time.
  * suites.test.ts checks that every test belongs to a suite, and that the gate fits its budget.
  */
-import { RELEASES } from '../../e2e/upgrade/released.ts';
+import { RELEASES } from '../release/releases.ts';
 import { SOURCES, sourceFiles } from '../sourceFiles.ts';
 import { SEED } from './explore.ts';
 import { FRAMEWORKS } from './kafkaSuites.ts';

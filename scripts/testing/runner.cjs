@@ -2,7 +2,7 @@
 // mostly wait, and the other files use the CPU meanwhile.
 const path = require('node:path');
 const TestRunner = require('jest-runner').default;
-const { usesRealTime } = require('./fileKinds.ts');
+const { usesRealTime } = require('../testKinds.ts');
 
 module.exports = class TwoLaneRunner extends TestRunner {
   #realTimeLane;
