@@ -358,7 +358,9 @@ export class Connection {
     this.#fail(this.#failed(`no response within ${timeoutMs} ms`, null));
   }
 
-  /** Whether a worker's jobs are still arriving. To close now could cost each of them an attempt. */
+  /**
+   * Whether a worker's jobs are still arriving. To close now could cost each of them an attempt.
+   */
   #isBehindJobs({ api, timeoutMs, untilMs }: Waiting): boolean {
     const nowMs = this.#world.clock.monotonicMs();
     const isOfWorker = api.name === 'Receive' || api.name === 'Acknowledge';

@@ -11,7 +11,10 @@ import { FRAME_HEADER_BYTES } from '../../protocol/frame.ts';
 const ADMIN_CLIENT_NAMES = ['walrus-cli', 'walrus-operator'];
 const HANDSHAKE_BYTES_MAX = 256;
 
-/** @param first - Of a connection in the binary protocol. @returns null until enough has arrived. */
+/**
+ * @param first - Of a connection in the binary protocol.
+ * @returns null until enough has arrived.
+ */
 export function isAdminHandshake(first: Uint8Array): boolean | null {
   const start = CLIENT_MAGIC.length + FRAME_HEADER_BYTES;
   if (first.length < start) return null;

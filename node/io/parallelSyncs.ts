@@ -1,7 +1,8 @@
 /**
  * Syncs the files of a commit side by side: one on the calling thread, and one in libuv's pool.
- * With the two loads of cold readers, a hung disk thus leaves one of the pool's four threads to DNS,
- * TLS and compression. Further syncs need threads of their own, which start when they would help.
+ * With the two loads of cold readers, a hung disk thus leaves one of the pool's four threads to
+ * DNS, TLS and compression. Further syncs need threads of their own, which start when they would
+ * help.
  */
 import fs from 'node:fs';
 import { assertDefined } from '../../base/assert.ts';

@@ -1,7 +1,7 @@
 /**
  * A run of its own (`--focus crowd`): greedy, slow and stalled clients ask one node for many times
- * its memory, beside small applications and a prompt client of large records (O1-O3). Each client has
- * its own bandwidth, pauses and record size, and each disk its own latency.
+ * its memory, beside small applications and a prompt client of large records (O1-O3). Each client
+ * has its own bandwidth, pauses and record size, and each disk its own latency.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
@@ -91,7 +91,9 @@ export async function runCrowd(world: BankWorld): Promise<void> {
     throw new Violation('MemoryBounded', `memory is held without clients: ${left.join()}`);
 }
 
-/** Counts apart from the node's pools: what the sessions hold, and what the streams have carried. */
+/**
+ * Counts apart from the node's pools: what the sessions hold, and what the streams have carried.
+ */
 function checkBound(server: ClientServer, crowd: Crowd): void {
   const { inFlightBytes } = server.shared.memory.context.budget;
   const requestBytes = inFlightBytes + crowd.partlyReadBytes;

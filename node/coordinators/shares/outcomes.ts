@@ -16,7 +16,9 @@ const SUSPECT_DELIVERY_COUNT = 2;
 const INTERRUPTED_COUNT_MAX = 32_766;
 /** By how much a delivery shrinks with each further attempt of its jobs. */
 const SHRINK_FACTOR = 10;
-/** What a new leader adds to a lock: clocks differ, and the worker may have been unable to renew. */
+/**
+ * What a new leader adds to a lock: clocks differ, and the worker may have been unable to renew.
+ */
 export const TAKEOVER_GRACE_MS = 5000;
 
 /** The settings and the time of a decision. */

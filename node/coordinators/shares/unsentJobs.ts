@@ -23,7 +23,10 @@ interface UnsentJobs {
   readonly returns?: Set<() => void>;
 }
 
-/** Call it once the jobs are locked. @returns a function that returns them, unless they are sent. */
+/**
+ * Call it once the jobs are locked.
+ * @returns a function that returns them, unless they are sent.
+ */
 export function holdUntilSent(jobs: UnsentJobs): () => void {
   const { clock, settings, reservation, acknowledge, returns } = jobs;
   const intervalMs = Math.floor(SENDING_RATIO * settings.lockMs);

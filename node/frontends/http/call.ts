@@ -189,7 +189,10 @@ export class Call {
     if (this.#memory.isFull) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
   }
 
-  /** For a response that may be withheld. Pass the result to `send`. @throws {WalrusError} OVERLOADED */
+  /**
+   * For a response that may be withheld. Pass the result to `send`.
+   * @throws {WalrusError} OVERLOADED
+   */
   reserve(sizeBytes: number): Message {
     const message = new Message(this.#memory, this.#paces.responses);
     if (!message.tryHold(sizeBytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);

@@ -3,8 +3,8 @@
  * peers stay short (docs/adr/0410). A request that waits here stays in its client's socket.
  * Connections with little in flight have a line and a window of their own.
  *
- * A slow sender must not keep the window from others, so its reservation expires. Many such requests
- * could then complete together. So none is read while complete ones fill the window.
+ * A slow sender must not keep the window from others, so its reservation expires. Many such
+ * requests could then complete together. So none is read while complete ones fill the window.
  */
 import { assert } from '../../../base/assert.ts';
 import { SMALL_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';

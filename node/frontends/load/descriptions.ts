@@ -1,7 +1,8 @@
 /**
  * Paces requests that describe much, such as the metadata of all topics. Building such a response
  * takes far more time and memory than its size, so few are built at once, and they take turns.
- * Like the record of a `GET`, it cannot be cut short, so it first reserves the size of the last one.
+ * Like the record of a `GET`, it cannot be cut short, so it first reserves the size of the last
+ * one.
  */
 import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
 import type { ResponseMemory } from '../../log/read/responseMemory.ts';

@@ -1,6 +1,6 @@
 /**
- * The request that one connection is sending. Once more than its own allowance has arrived, the rest
- * waits in the socket: first for the write window, then for memory of the announced size.
+ * The request that one connection is sending. Once more than its own allowance has arrived, the
+ * rest waits in the socket: first for the write window, then for memory of the announced size.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { OWN_BYTES_MAX, type TransferMemory } from '../../../base/scheduling/transferMemory.ts';
