@@ -48,7 +48,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     name: 'UnknownOutcomeResent',
     rule: 'O3',
     what: 'a batch without a producer id goes to the next leader although the last may have stored it',
-    knownSeed: 9,
+    knownSeed: 5,
     changes: [
       {
         file: SENDER,
@@ -143,6 +143,6 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     foundBy: ['AppendOrder'],
     focus: 'starvedLeader',
     seeds: 60,
-    knownSeed: 12,
+    knownSeed: 1,
   },
 ];

@@ -167,7 +167,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "a leader still acknowledges after it has proposed the segment's end",
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 10,
+    knownSeed: 4,
     changes: [
       {
         file: LEADER,

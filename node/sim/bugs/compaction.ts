@@ -41,7 +41,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     what: 'a pass counts records as clean that its key map had no space for',
     foundBy: ['StaysDeleted', 'GarbageRemoved'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/segments/compaction/compactor.ts',
@@ -57,7 +57,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     what: 'a tombstone goes in the same pass as the values before it',
     foundBy: ['StaysDeleted'],
     seeds: 20,
-    knownSeed: 2,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/segments/compaction/compactor.ts',

@@ -31,7 +31,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     what: 'a restart syncs what a failed sync left in the page cache, without writing it again, and counts it as durable',
     foundBy: LOSS,
     seeds: 20,
-    knownSeed: 4,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/storage/recovery.ts',

@@ -45,7 +45,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'lateCommits',
     foundBy: ['FencedCommits', 'GroupPositions'],
     seeds: 300,
-    knownSeed: 4,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/handlers/commitPositions.ts',

@@ -10,7 +10,7 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
     what: 'a node deletes its replica when a move begins, not when it completes',
     foundBy: [...LOSS, 'CopiesWhole'],
     seeds: 20,
-    knownSeed: 4,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/segments/deletion.ts',

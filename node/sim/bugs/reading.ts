@@ -28,7 +28,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves records beyond the end of a sealed segment',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 60,
-    knownSeed: 7,
+    knownSeed: 16,
     changes: [
       {
         file: HOST,
@@ -90,7 +90,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
     seeds: 150,
-    knownSeed: 11,
+    knownSeed: 22,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -122,7 +122,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'unfitLeader',
     foundBy: ['SharedCursor'],
     seeds: 80,
-    knownSeed: 1,
+    knownSeed: 16,
     changes: [
       {
         file: RECOVERY,
@@ -138,7 +138,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 37,
+    knownSeed: 3,
     changes: [
       {
         file: CURSORS,

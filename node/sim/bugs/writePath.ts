@@ -62,7 +62,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: "a member's response acknowledges everything that was sent to it",
     foundBy: LOSS,
     seeds: 130,
-    knownSeed: 5,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/replication/follower.ts',
@@ -129,7 +129,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new disk replaces a lost one in open segments',
     foundBy: LOSS,
     seeds: 120,
-    knownSeed: 3,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/handlers/registerNode.ts',
@@ -259,7 +259,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 12,
     changes: [
       {
         file: 'node/replication/producerEntry.ts',
