@@ -3,7 +3,11 @@
  * rest waits in the socket: first for the write window, then for memory of the announced size.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { OWN_BYTES_MAX, type TransferMemory } from '../../../base/scheduling/transferMemory.ts';
+import {
+  OWN_BYTES_MAX,
+  SMALL_BYTES_MAX,
+  type TransferMemory,
+} from '../../../base/scheduling/transferMemory.ts';
 import { PROMPT_MS_MAX, TransferPace } from '../../../base/scheduling/transferPace.ts';
 import type { FrameDecoder } from '../../../protocol/frame.ts';
 import type { Sender } from './admissionQueue.ts';
@@ -38,6 +42,8 @@ export class IncomingRequests implements Sender, Transfer {
   #frameCount = 0;
   #arrivedBytes = 0;
   #wantsMore = true;
+  /** It has made a large write. */
+  #isBulkWriter = false;
 
   constructor(node: NodeMemory, owner: RequestOwner) {
     this.#node = node;
@@ -80,7 +86,11 @@ export class IncomingRequests implements Sender, Transfer {
 
   /** A request has been answered, that long after it was begun. */
   noteServed(name: string, sizeBytes: number, tookMs: number): void {
-    if (name.startsWith('Produce')) this.#node.admission.window.noteWrite(sizeBytes, tookMs);
+    if (!name.startsWith('Produce')) return;
+    const { admission, context } = this.#node;
+    this.#isBulkWriter ||= sizeBytes > SMALL_BYTES_MAX;
+    if (!this.#isBulkWriter) admission.window.noteSmallWriter();
+    admission.window.noteWrite(sizeBytes, tookMs, context.budget.inFlightBytes + sizeBytes);
   }
 
   /** @param wantsMore - Nothing else keeps the connection from being read. */

@@ -97,3 +97,19 @@ test('late writes between timely ones do not shrink the window', () => {
   for (let count = 0; count < 200; count += 1) window.noteWrite(MIB, count % 3 === 0 ? 200 : 1200);
   expect(window.sizeBytes).toBe(LIMIT_BYTES / 2);
 });
+
+test('the queue is shorter while a small writer waits behind it', () => {
+  const run = greedyNodes(1);
+  const path = link(50, 120);
+  const smallWriter = (window: WriteWindow): void => window.noteSmallWriter();
+  const { mibPerSecond, p90Ms } = run(path, 30, smallWriter);
+  expect(mibPerSecond).toBeGreaterThan(45);
+  expect(p90Ms).toBeLessThan(250);
+  expect(run(path, 30).p90Ms).toBeGreaterThan(300);
+});
+
+test('a window that is mostly unused does not grow', () => {
+  const window = new WriteWindow(LIMIT_BYTES, { monotonicMs: () => 0, wallMs: () => 0 });
+  for (let count = 0; count < 200; count += 1) window.noteWrite(MIB, 5, MIB);
+  expect(window.sizeBytes).toBe(4 * MIB);
+});

@@ -3,7 +3,8 @@
  * of them ahead of it at a disk or a peer, so the window shrinks while they form a queue.
  *
  * A slow disk or a distant peer delays writes too, but needs a large window. As in TCP Vegas, the
- * lowest recent latency is the baseline, and only a delay beyond it counts as a queue.
+ * lowest recent latency is the baseline, and only a delay beyond it counts as a queue. While no
+ * client makes small writes, a longer queue hurts nobody, and keeps the disks busy.
  *
  * A queue that never empties would become part of the baseline. So, as in BBR, a short probe nearly
  * closes the window, and measures again. Nodes fill each other's queues, so they all probe at the
@@ -47,6 +48,7 @@ export class WriteWindow {
   /** The lowest sample since the last probe began. */
   #baselineMs = Infinity;
   #lastUnqueuedMs = -Infinity;
+  #lastSmallWriteMs = -Infinity;
   #probeEndMs = -Infinity;
   #intervalMs = FIRST_INTERVAL_MS;
   #lastSampleWallMs: number | null = null;
@@ -69,8 +71,21 @@ export class WriteWindow {
     return this.#clock.monotonicMs() < this.#probeEndMs;
   }
 
-  /** @param tookMs - From the arrival of the whole request, so a slow sender has no effect. */
-  noteWrite(bytes: number, tookMs: number): void {
+  get #hasSmallWriters(): boolean {
+    return this.#clock.monotonicMs() - this.#lastSmallWriteMs < PROBE_INTERVAL_MS;
+  }
+
+  /** A client has written too little to wait for the window, but it waits behind what is in it. */
+  noteSmallWriter(): void {
+    this.#lastSmallWriteMs = this.#clock.monotonicMs();
+  }
+
+  /**
+   * @param tookMs - From the arrival of the whole request, so a slow sender has no effect.
+   * @param usedBytes - What is in progress. A window that is mostly unused has proved nothing, so
+   *   it does not grow (RFC 7661).
+   */
+  noteWrite(bytes: number, tookMs: number, usedBytes = Infinity): void {
     const sample = this.#sample;
     sample.bytes += bytes;
     sample.totalMs += bytes * tookMs;
@@ -80,7 +95,8 @@ export class WriteWindow {
     this.#probeIfDue(latencyMs);
     this.#baselineMs = Math.min(this.#baselineMs, latencyMs);
     if (this.#isProbing) return;
-    const change = clamp(1 - latencyMs / this.#targetMs, -CHANGE_MAX, CHANGE_MAX);
+    const growthMax = usedBytes < this.#sizeBytes / 2 ? 0 : CHANGE_MAX;
+    const change = clamp(1 - latencyMs / this.#targetMs, -CHANGE_MAX, growthMax);
     this.#sizeBytes = clamp(
       this.#sizeBytes + change * sample.bytes,
       this.#bytesMin,
@@ -89,7 +105,7 @@ export class WriteWindow {
   }
 
   get #targetMs(): number {
-    return BASELINES_PER_WRITE * this.#baselineMs + QUEUE_MS_MAX;
+    return (this.#hasSmallWriters ? 1 : BASELINES_PER_WRITE) * this.#baselineMs + QUEUE_MS_MAX;
   }
 
   /** A late write counts as just in time if a recent one has met no queue. */
@@ -99,7 +115,7 @@ export class WriteWindow {
     if (this.#baselineMs === Infinity || this.#isProbing) return latencyMs;
     if (latencyMs < UNQUEUED_BASELINES * this.#baselineMs) this.#lastUnqueuedMs = nowMs;
     const isStall = nowMs - this.#lastUnqueuedMs < STALL_BASELINES * this.#baselineMs;
-    return isStall ? Math.min(latencyMs, this.#targetMs) : latencyMs;
+    return isStall && !this.#hasSmallWriters ? Math.min(latencyMs, this.#targetMs) : latencyMs;
   }
 
   #probeIfDue(latencyMs: number): void {
