@@ -34,12 +34,13 @@ export function hashInputs(root: string, suites: readonly VerifiedSuite[]): stri
   }
 }
 
-/** Tells whether a file has uncommitted changes, or a commit from after an ISO time. */
+/** Tells whether a file has a change from after an ISO time, committed or not. */
 export function hasChangedSince(root: string, file: string, time: string): boolean {
   // By time, since a rebase may have replaced the commit that was current then.
   const committedAt = git(root, ['log', '-1', '--format=%cI', '--', file]);
   const isDirty = git(root, ['status', '--porcelain', '--', file]) !== '';
-  return isDirty || Date.parse(committedAt) > Date.parse(time);
+  const changedMs = isDirty ? fs.statSync(path.join(root, file)).mtimeMs : Date.parse(committedAt);
+  return changedMs > Date.parse(time);
 }
 
 function git(cwd: string, args: readonly string[], env = process.env): string {

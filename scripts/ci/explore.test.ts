@@ -58,3 +58,29 @@ test('a failure stays listed until its replay and a new test without its seed pa
   expect(listOpenFailures(run.root)).toEqual([]);
   await expect(close('passed')).rejects.toThrow('There is no open failure');
 });
+
+test('skipping the failed test does not close its failure', async () => {
+  run.write('a.test.ts', 'uncommitted');
+  run.write('jest', `${run.fakeJest(['passed', 'failed'], 1)} "$@"`);
+  await explore([{ ...search('a', 'bash ./jest'), tests: 'b.test.ts' }], run, () => 1);
+  const id = /failure (\w+)/.exec(listOpenFailures(run.root).join())![1]!;
+  const closeWith = async (status: string): Promise<string[]> => {
+    run.write('jest', `${run.fakeJest(['passed', status])} "$@"`);
+    await closeFailure(
+      id,
+      { ...search('test', run.fakeJest(['passed'])), tests: 'a.test.ts' },
+      run,
+    );
+    return listOpenFailures(run.root);
+  };
+  await expect(closeWith('passed')).rejects.toThrow('has not changed since the failure');
+  run.write('a.test.ts', 'a new test');
+  expect(await closeWith('pending')).toHaveLength(1);
+  expect(await closeWith('passed')).toEqual([]);
+});
+
+test('a search that hangs is a failure', async () => {
+  const hanging = { ...search('a', 'exec sleep 600'), minutes: 0.001, setupMinutes: 0 };
+  await explore([hanging], run, () => 1);
+  expect(listOpenFailures(run.root)).toEqual([expect.stringContaining('sleep 600')]);
+});

@@ -30,6 +30,8 @@ interface Failure extends Entry {
   readonly commit: string;
   /** A Bash command that fails on that commit. */
   readonly replay: string;
+  /** If that runs jest: how many tests it ran. Skipping or deleting one is no fix. */
+  readonly testCount?: number;
   /** The test file that covers it, once it is fixed. */
   readonly closedBy?: string;
 }
@@ -56,7 +58,9 @@ export async function explore(
     if (result.verdict === 'skipped' || result.verdict === 'stopped') continue;
     // A search that has failed sits out, so that one fault does not fill the list.
     if (result.verdict === 'ok') queue.push(search);
-    else if (recordFailedSeeds(suite, run) === 0) recordFailure(commandLine(suite), run);
+    else if (suite.tests !== undefined)
+      recordFailure({ replay: commandLine(suite), testCount: result.passed + result.failed }, run);
+    else if (recordFailedSeeds(suite, run) === 0) recordFailure({ replay: suite.command }, run);
     const runs = (record.read().get(name)?.runs ?? 0) + 1;
     record.put({ name, at: run.now().toISOString(), runs });
   }
@@ -66,14 +70,14 @@ export async function explore(
 /** Lists the simulator's failures from a suite's log. @returns How many there were. */
 export function recordFailedSeeds(suite: Suite, run: Run): number {
   const replays = new Set(readLog(suite, run).match(SIM_REPLAY));
-  for (const replay of replays) recordFailure(replay, run);
+  for (const replay of replays) recordFailure({ replay }, run);
   return replays.size;
 }
 
-function recordFailure(replay: string, { root, now }: Run): void {
-  const name = createHash('sha256').update(replay).digest('hex').slice(0, ID_DIGITS);
+function recordFailure(found: Pick<Failure, 'replay' | 'testCount'>, { root, now }: Run): void {
+  const name = createHash('sha256').update(found.replay).digest('hex').slice(0, ID_DIGITS);
   const commit = describeCommit(root);
-  openFailureRecord(root).put({ name, at: now().toISOString(), commit, replay });
+  openFailureRecord(root).put({ name, at: now().toISOString(), commit, ...found });
 }
 
 /** Returns a line for each failure that has not been closed. */
@@ -104,11 +108,18 @@ export async function closeFailure(id: string, test: Suite, run: Run): Promise<R
     throw new Error(`There is no open failure ${id}: see .ci/explore --list`);
   const file = test.tests ?? '';
   checkTestFile(run.root, file, failure);
-  const replay = { name: 'replay', command: failure.replay, minutes: REPLAY_MINUTES };
-  const results = [await runSuite(test, run), await runSuite(replay, run)];
+  const results = [await runSuite(test, run), await replayFailure(failure, run)];
   if (results.every(({ verdict }) => verdict === 'ok'))
     record.put({ ...failure, at: run.now().toISOString(), closedBy: file });
   return results;
+}
+
+async function replayFailure({ replay, testCount }: Failure, run: Run): Promise<Result> {
+  const suite = { name: 'replay', command: replay, minutes: REPLAY_MINUTES };
+  if (testCount === undefined) return await runSuite(suite, run);
+  const result = await runSuite({ ...suite, tests: '', isShort: true }, run);
+  if (result.verdict !== 'ok' || result.passed >= testCount) return result;
+  return { ...result, verdict: 'skipped', notes: [`it had ${testCount} tests when it failed`] };
 }
 
 function checkTestFile(root: string, file: string, { at, replay }: Failure): void {

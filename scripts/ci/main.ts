@@ -21,6 +21,7 @@ import { formatStatus, readStatus, summarizeStatus, verify } from './verify.ts';
 const ROOT = path.resolve(import.meta.dirname, '../..');
 /** Only a hang, or a very slow machine, takes the gate this long. */
 const GATE_MINUTES_MAX = 80;
+const PARENT_CHECK_MS = 1000;
 /** New seeds lie above the constant ones. */
 const SEED_MIN = 1e6;
 const SEED_MAX = 1e8;
@@ -39,6 +40,11 @@ function startRun(minutes: number): Run {
     process.on(name, () => interrupt.abort(`interrupted by ${name}`));
   }
   process.stdout.on('error', () => interrupt.abort('the output was closed'));
+  // scripts/run.mjs cannot pass on a SIGKILL.
+  const { ppid } = process;
+  setInterval(() => {
+    if (process.ppid !== ppid) interrupt.abort('its parent process has ended');
+  }, PARENT_CHECK_MS).unref();
   const endMs = performance.now() + minutes * 60_000;
   return {
     root: ROOT,
@@ -118,7 +124,7 @@ async function exploreCommand(options: Options): Promise<number> {
   print('', `${passed.size} of ${searches.length} searches passed with new seeds.`, ...open);
   print(formatCounts(results));
   if (open.length > 0) return EXIT.failed;
-  return passed.size > 0 ? EXIT.ok : EXIT.unfinished;
+  return passed.size === searches.length ? EXIT.ok : EXIT.unfinished;
 }
 
 const COMMANDS: Readonly<Record<Command, (options: Options) => Promise<number>>> = {

@@ -29,7 +29,7 @@ ${COMMON}`,
 
   explore: `Usage: .ci/explore [options]
 Gives new seeds to the simulator's scenarios, the property tests and the fuzzers.
-Exit codes: 0 no failure is open, 1 one is, 2 wrong usage, 3 nothing ran.
+Exit codes: 0 all have passed, 1 a failure is open, 2 wrong usage, 3 some have not finished a turn.
 ${MINUTES}
   --close ID       close a fixed failure instead
   --test FILE      the file with its new test, which must not depend on the seed

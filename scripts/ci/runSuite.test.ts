@@ -63,6 +63,7 @@ describe('runSuite()', () => {
   test.each([
     ['seed 1  ok  ', 'stopped'],
     ['seed 1  FAILED NoLoss', 'FAILED'],
+    ['seed 1 of crowd  FAILED NoLoss', 'FAILED'],
     ['FAIL a.test.ts', 'FAILED'],
   ])('judges an interruption after "%s" as %s', async (line, verdict) => {
     const command = `echo '${line}'; touch started; exec sleep 600`;

@@ -11,13 +11,13 @@ import type { Requirement, Suite } from './suite.ts';
 
 /** A suite may take this multiple of its usual time, plus the time to fill empty caches. */
 const TIMEOUT_FACTOR = 3;
-const TIMEOUT_EXTRA_MINUTES = 20;
+const SETUP_MINUTES = 20;
 const CLEANUP_MINUTES_MAX = 2;
 const LOG_LINES_SHOWN = 200;
 /** These change what a suite checks, so only its own command may set them. */
 const TEST_VARIABLES = /^(TEST_(EFFORT|SEED|RELEASE)|FUZZ_COUNT|UPDATE_GOLDEN|E2E_.*)$/;
 /** How jest, the simulator, TLC's runner and the Kafka suites report a failure as they go. */
-const FAILURE_LINE = /^(FAIL|FAILED|seed \d+ +FAILED) /m;
+const FAILURE_LINE = /^(FAIL|FAILED|seed \d+( of \w+)? +FAILED) /m;
 
 /** What the suites of a run share. */
 export interface Run {
@@ -64,7 +64,7 @@ function explainNotRunning({ name, needs }: Suite, run: Run): Result | null {
 }
 
 async function runAndCleanUp(suite: Suite, run: Run): Promise<Result> {
-  const { name, minutes, tests, cleanup } = suite;
+  const { name, minutes, tests, cleanup, setupMinutes = SETUP_MINUTES } = suite;
   const startMs = run.now().getTime();
   const log = logPath(suite, run);
   fs.mkdirSync(path.dirname(log), { recursive: true });
@@ -77,7 +77,7 @@ async function runAndCleanUp(suite: Suite, run: Run): Promise<Result> {
   run.signal.addEventListener('abort', onStop);
   const inherited = Object.entries(process.env).filter(([key]) => !TEST_VARIABLES.test(key));
   const options = { cwd: run.root, env: Object.fromEntries(inherited), log };
-  const timeout = deadline(minutes * TIMEOUT_FACTOR + TIMEOUT_EXTRA_MINUTES, 'the suite');
+  const timeout = deadline(minutes * TIMEOUT_FACTOR + setupMinutes, 'the suite');
   const signal = AbortSignal.any([run.signal, timeout]);
   const execute: Execute = (command) => shell(command, { ...options, signal });
   let outcome =

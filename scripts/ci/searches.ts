@@ -30,7 +30,7 @@ function listScenarios(): string[] {
 
 function scenarioSearch(scenario: string): Suite {
   const command = `npm run sim -- --focus ${scenario} --seed ${SEED} --count 2 --jobs 2`;
-  return { name: `sim/${scenario}`, minutes: 1, command };
+  return { name: `sim/${scenario}`, minutes: 1, setupMinutes: 2, command };
 }
 
 function testSearch(file: string): Suite {
@@ -38,6 +38,7 @@ function testSearch(file: string): Suite {
   return {
     name: `${isFuzzer ? 'fuzz' : 'property'}/${file.replace(/(\.slow)?\.test\.ts$/, '')}`,
     minutes: isFuzzer ? 3 : 1,
+    setupMinutes: 2,
     command: `TEST_SEED=${SEED} ${isFuzzer ? `FUZZ_COUNT=${FUZZ_COUNT} ` : ''}npm test --`,
     tests: file,
     isShort: true,

@@ -10,6 +10,8 @@ export interface Suite {
   readonly command: string;
   /** The usual duration on two slow cores. Decides what fits into a run, and sets the timeout. */
   readonly minutes: number;
+  /** What its timeout allows for downloads and builds, if it needs less than most. */
+  readonly setupMinutes?: number;
   /** If the command ends in jest: a regular expression for its files, or '' for its default. */
   readonly tests?: string;
   /** It skips the tests that need TEST_EFFORT=full, which another suite runs. */

@@ -111,7 +111,7 @@ describe('explore', () => {
   });
 
   test('is the only command with new seeds', () => {
-    const drawsSeed = /npm run (sim|chaos) -- (?!.*--(seed \d|bugs))/;
+    const drawsSeed = /npm run (sim|chaos) -- (?!.*--(seeds? \d|bugs))/;
     expect(CONSTANT.filter(({ command }) => drawsSeed.test(command))).toEqual([]);
   });
 });

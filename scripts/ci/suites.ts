@@ -124,7 +124,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     ['.'],
     [
       row('full/node', 15, FULL, { tests: '^node/' }),
-      row('full/operator', 12, FULL, { tests: '^operator/' }),
+      row('full/operator', 18, FULL, { tests: '^operator/' }),
       row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
       row('full/other', 5, FULL, { tests: '^(?!(node|operator|e2e)/)' }),
       // In jest's own environment, which shares no modules between files.
@@ -132,8 +132,9 @@ export const VERIFY: readonly VerifiedSuite[] = [
     ],
   ),
   ...withInputs(NODE, [
-    row('sim/scenarios', 8, 'npm run sim -- --focus all --seed 1 --jobs 2'),
-    ...inShares(8, row('sim/bugs', 4, 'npm run sim -- --bugs --jobs 2')),
+    // Most scenarios have an object store only from seed 500 on.
+    row('sim/scenarios', 4, 'npm run sim -- --focus all --seeds 1,501 --jobs 2'),
+    ...inShares(8, row('sim/bugs', 3, 'npm run sim -- --bugs --jobs 2')),
   ]),
   ...withInputs(PRODUCT, [
     row('package', 3, 'npm run e2e:package'),

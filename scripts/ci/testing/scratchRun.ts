@@ -13,7 +13,7 @@ export class ScratchRun implements Run {
   /** Each suite that starts takes one. */
   minutes = 100;
   /** Later than any commit. */
-  #nowMs = Date.UTC(2200, 0);
+  #nowMs = Date.now() + 3_600_000;
 
   constructor() {
     this.git('init', '--quiet');
@@ -38,6 +38,7 @@ export class ScratchRun implements Run {
   write(file: string, text: string): void {
     fs.mkdirSync(path.dirname(path.join(this.root, file)), { recursive: true });
     fs.writeFileSync(path.join(this.root, file), text);
+    fs.utimesSync(path.join(this.root, file), this.now(), this.now());
   }
 
   has(file: string): boolean {
