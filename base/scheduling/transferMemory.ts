@@ -28,11 +28,6 @@ const FILL_MAX: Readonly<Record<Pace, number>> = { slow: 3 / 4, unproven: 1, pro
 /** A message whose size the node chooses takes this much of what is free. */
 const FREE_SHARE = 1 / 8;
 
-/** The limit at which a pool has this capacity. */
-export function limitForCapacity(capacityBytes: number): number {
-  return capacityBytes / FILL_MAX.prompt;
-}
-
 interface Holding {
   readonly bytes: number;
   readonly pace: Pace;

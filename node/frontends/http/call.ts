@@ -2,7 +2,8 @@
 import { ByteWriter } from '../../../base/binary/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Permit } from '../../../base/scheduling/keyedSemaphore.ts';
-import { OWN_BYTES_MAX, type TransferMemory } from '../../../base/scheduling/transferMemory.ts';
+import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
+import type { Pace } from '../../../base/scheduling/transferPace.ts';
 import { sizeText } from '../../../base/units.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { Principal } from '../../security/principal.ts';
@@ -13,6 +14,7 @@ import type { SharedByConnections } from '../connection.ts';
 import type { Capacity, Paces, RequestClass } from './capacity.ts';
 import type { Exchange, HttpApiOptions } from './exchange.ts';
 import { Message } from './message.ts';
+import type { MessageMemory } from './messageMemory.ts';
 
 /** A request whose body takes longer counts as waiting. */
 const SLOW_BODY_MS = 1000;
@@ -27,10 +29,13 @@ export class Call {
   readonly principal: Principal;
   /** For fetches. It closes when the client is gone. */
   readonly budget: ResponseBudget;
+  /** Where a stream continues. */
+  lastEventId: string | undefined;
   readonly #capacity: Capacity;
   #counted: { readonly name: RequestClass; readonly release: () => void } | null = null;
   readonly #paces: Paces;
   readonly #body: Message;
+  readonly #event: Message;
 
   constructor(
     shared: SharedByConnections,
@@ -45,7 +50,9 @@ export class Call {
     this.exchange = exchange;
     this.#capacity = capacity;
     this.#paces = capacity.borrowPaces(exchange.connection);
-    this.#body = new Message(capacity.memory, this.#paces.bodies);
+    this.#body = new Message('body', capacity.memory, this.#paces.bodies);
+    this.#event = new Message('event', capacity.memory, this.#paces.responses);
+    this.lastEventId = exchange.header('last-event-id');
     this.principal = shared.principalOf(
       { remoteAddress, security: isPrivate ? { certificateName: null } : null },
       { listener: null, login: options.login, resumed: () => undefined, slowed: () => undefined },
@@ -93,7 +100,7 @@ export class Call {
   }
 
   /** What the response counts against. */
-  get #memory(): TransferMemory {
+  get #memory(): MessageMemory {
     return this.#counted?.name === 'waiting' ? this.#capacity.waitingMemory : this.#capacity.memory;
   }
 
@@ -110,10 +117,8 @@ export class Call {
     try {
       await this.#acquire(this.#capacity.topicReads.request(topic), held);
       await this.#acquire(this.#capacity.reads.request(), held);
-      this.checkMemory();
       // The size is unknown, so only a client that has read promptly may use the last part.
-      if (this.#memory.isContended && this.#paces.responses.provenBytes <= OWN_BYTES_MAX)
-        throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+      this.checkMemory(this.#paces.responses.provenBytes > OWN_BYTES_MAX ? 'prompt' : 'unproven');
       return await work();
     } finally {
       // By the next turn, the response counts against the memory.
@@ -147,16 +152,13 @@ export class Call {
           `The body is larger than ${sizeText(bytesMax)}, a fixed limit: send less at once, or use a Kafka client or the library`,
         );
     };
-    const announcedBytes = Number(this.exchange.header('content-length') ?? 0);
-    checkSize(announcedBytes);
+    checkSize(Number(this.exchange.header('content-length') ?? 0));
     if ((this.exchange.header('content-encoding') ?? 'identity') !== 'identity')
       throw new WalrusError('MALFORMED', 'Compressed bodies are not supported');
     const slow = this.services.context.clock.setTimer(SLOW_BODY_MS, () => {
       if (this.#capacity.fits('waiting', 1)) this.countAs('waiting');
     });
     try {
-      if (!this.#body.tryHold(announcedBytes))
-        await this.#awaitTurn((done) => this.#body.wait(announcedBytes, done));
       const body = await this.#collectBody(checkSize);
       await this.charge('produceBytesPerSecond', body.length);
       return body;
@@ -165,7 +167,7 @@ export class Call {
     }
   }
 
-  /** A body without a length takes its memory as it arrives, and cannot wait for it. */
+  /** Only bytes that have arrived take memory, since announced ones may never come. */
   async #collectBody(checkSize: (sizeBytes: number) => void): Promise<Uint8Array> {
     // A list of tiny chunks would take far more memory than their bytes.
     const body = new ByteWriter();
@@ -175,7 +177,7 @@ export class Call {
       for await (const chunk of this.exchange.body()) {
         sizeBytes += chunk.length;
         checkSize(sizeBytes);
-        if (!this.#body.tryHold(sizeBytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+        if (!this.#body.tryHold(sizeBytes)) await this.#awaitBodyMemory(sizeBytes);
         body.raw(chunk);
       }
     } finally {
@@ -184,9 +186,35 @@ export class Call {
     return body.finish();
   }
 
-  /** @throws {WalrusError} OVERLOADED */
-  checkMemory(): void {
-    if (this.#memory.isFull) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+  #awaitBodyMemory(sizeBytes: number): Promise<void> {
+    return this.#awaitTurn((done) => this.#body.wait(sizeBytes, done));
+  }
+
+  /**
+   * Refuses a change before it is made, since its outcome is always told. The response to a GET
+   * can be withheld once its size is known, so a small one passes.
+   * @throws {WalrusError} OVERLOADED
+   */
+  checkMemory(pace: Pace): void {
+    if (this.exchange.method !== 'GET' && !this.#memory.hasRoom(pace))
+      throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
+  }
+
+  /** @returns what to pass to `send`, or null if the event has to wait. */
+  tryReserveEvent(sizeBytes: number): Message | null {
+    return this.#event.tryHold(sizeBytes) ? this.#event : null;
+  }
+
+  /** Waits for as long as the client does. @throws {WalrusError} CONNECTION_FAILED */
+  async awaitEventMemory(sizeBytes: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    const forget = this.budget.onWaitsEnd(() => resolve(undefined));
+    this.#event.release();
+    // The event may be a little larger when it is made again.
+    this.#event.wait(sizeBytes + OWN_BYTES_MAX, () => resolve(undefined));
+    await promise;
+    forget();
+    this.checkOpen();
   }
 
   /**
@@ -194,7 +222,7 @@ export class Call {
    * @throws {WalrusError} OVERLOADED
    */
   reserve(sizeBytes: number): Message {
-    const message = new Message(this.#memory, this.#paces.responses);
+    const message = new Message('response', this.#memory, this.#paces.responses);
     if (!message.tryHold(sizeBytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
     return message;
   }
@@ -226,6 +254,7 @@ export class Call {
   end(): void {
     this.#counted?.release();
     this.#body.release();
+    this.#event.release();
     this.#capacity.returnPaces(this.exchange.connection, this.#paces);
     this.principal.quota.end();
     this.principal.authenticator.session.end();

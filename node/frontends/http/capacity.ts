@@ -1,10 +1,10 @@
 /** What the HTTP requests of a node share. Each class of request has a budget of its own. */
 import { WalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
-import { TransferMemory, limitForCapacity } from '../../../base/scheduling/transferMemory.ts';
 import { TransferPace } from '../../../base/scheduling/transferPace.ts';
 import { MIB } from '../../../base/units.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
+import { MessageMemory } from './messageMemory.ts';
 
 const CLASSES = {
   records: { countMax: 1024, connectionShare: 1 / 4, what: 'requests for records' },
@@ -26,9 +26,9 @@ export interface Paces {
 }
 
 export class Capacity {
-  readonly memory: TransferMemory;
+  readonly memory: MessageMemory;
   /** For the responses of waiting requests, which may all come at once. */
-  readonly waitingMemory: TransferMemory;
+  readonly waitingMemory: MessageMemory;
   readonly reads = new KeyedSemaphore(READ_COUNT_MAX);
   readonly topicReads = new KeyedSemaphore(TOPIC_READ_COUNT_MAX);
   readonly #context: FrontendContext;
@@ -39,9 +39,8 @@ export class Capacity {
 
   constructor(context: FrontendContext, connectionCountMax: number) {
     const memoryBytes = Math.min(MEMORY_BYTES_MAX, context.limits.maxNodeInFlightBytes);
-    const options = { limitBytes: limitForCapacity(memoryBytes), clock: context.clock };
-    this.memory = new TransferMemory(options);
-    this.waitingMemory = new TransferMemory(options);
+    this.memory = new MessageMemory(memoryBytes);
+    this.waitingMemory = new MessageMemory(memoryBytes);
     this.#context = context;
     this.#connectionCountMax = connectionCountMax;
   }

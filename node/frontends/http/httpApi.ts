@@ -56,12 +56,12 @@ export class HttpApi {
     const overload = call.principal.overload(`${route.method} ${route.path}`);
     if (overload !== null) throw overload;
     await call.charge('requestsPerSecond', 1);
-    call.checkMemory();
+    call.checkMemory('prompt');
     if ('stream' in route) {
       call.countAs('stream');
       this.#streams.add(call);
       call.principal.authenticator.session.onExpiry(() => call.abort());
-      await sendEvents(call, route.stream(call, params));
+      await sendEvents(call, () => route.stream(call, params));
       return;
     }
     await answer(call, route, params);
@@ -104,22 +104,35 @@ async function fail(call: Call, error: WalrusError): Promise<void> {
   });
 }
 
-/** The next event is made only when the last one is sent, so a slow reader holds one event. */
-async function sendEvents(call: Call, events: AsyncIterable<StreamEvent>): Promise<void> {
-  let hasBegun = false;
-  try {
-    for await (const { id, data } of events) {
-      if (!hasBegun)
+/**
+ * The next event is made only when the last one is sent, so a slow reader holds one event. One that
+ * does not fit is dropped, and made again when its turn has come, so a waiting reader holds none.
+ */
+async function sendEvents(call: Call, open: () => AsyncIterable<StreamEvent>): Promise<void> {
+  const response = { hasBegun: false };
+  /** @returns the size of the event that did not fit, or null at the end of the stream. */
+  const sendWhileFitting = async (): Promise<number | null> => {
+    for await (const { id, data } of open()) {
+      const bytes = encodeUtf8(`id: ${id}\ndata: ${JSON.stringify(data)}\n\n`);
+      const message = call.tryReserveEvent(bytes.length);
+      if (message === null) return bytes.length;
+      if (!response.hasBegun)
         call.exchange.begin(200, {
           'Content-Type': 'text/event-stream',
           'X-Accel-Buffering': 'no',
         });
-      hasBegun = true;
-      await call.send(encodeUtf8(`id: ${id}\ndata: ${JSON.stringify(data)}\n\n`));
+      response.hasBegun = true;
+      call.lastEventId = id;
+      await call.send(bytes, message);
       call.checkOpen();
     }
+    return null;
+  };
+  try {
+    for (let bytes = await sendWhileFitting(); bytes !== null; bytes = await sendWhileFitting())
+      await call.awaitEventMemory(bytes);
   } catch (error) {
-    if (!hasBegun || !isWalrusError(error)) throw error;
+    if (!response.hasBegun || !isWalrusError(error)) throw error;
     if (call.budget.isOpen)
       await call.send(encodeUtf8(`event: failure\ndata: ${JSON.stringify(failureOf(error))}\n\n`));
   }

@@ -166,7 +166,7 @@ test('each step of a search is bounded, and unread responses are', async () => {
   expect(pages[0]!.scanned).toBeLessThanOrEqual(Math.ceil(SCAN_BYTES_MAX / 1e6));
   expect(pages[0]!.scanned + pages[0]!.remaining).toBe(20);
 
-  const stalled = Array.from({ length: 8 }, () =>
+  const stalled = Array.from({ length: 10 }, () =>
     http.open('GET /topics/large/records', {}, { isStalled: true }),
   );
   await http.run(2000);

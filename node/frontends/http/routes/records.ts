@@ -84,7 +84,7 @@ export const RECORD_ROUTES = {
       tail(call, {
         from: 'latest',
         ...params,
-        cursor: call.exchange.header('last-event-id') ?? params.cursor,
+        cursor: call.lastEventId ?? params.cursor,
       }),
   }),
   readRecord: route({
