@@ -25,7 +25,7 @@ export class AdminRequests {
     request: Request,
     options: { retry?(error: WalrusError): Request | null } = {},
   ): Promise<Response> {
-    const all = { ...options, timeoutMs: this.timeoutMs, signal: this.#signal };
+    const all = { ...options, timeoutMs: this.timeoutMs, isStrict: true, signal: this.#signal };
     return abortable(all, () => this.pool.call(api, request, all));
   }
 

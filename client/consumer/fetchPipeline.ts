@@ -91,11 +91,13 @@ export class FetchPipeline {
     const request = { maxWaitMs, minBytes: 1, maxBytes, partitions, readsUncommitted };
     const timeoutMs = maxWaitMs + requestTimeoutMs + ANSWER_EXTRA_MS;
     const answer = this.#pool.to(route).request(APIS.Fetch, request, timeoutMs, {
-      sizeBytes: fetchHeadBytes(wanted.length),
-      onArrived: (bytes) => {
-        sent.head = readFetchHead(bytes, wanted.length);
-        this.#continue(route, sent);
-        if (sent.head !== null) this.#measure(route, answer, bytesOf(sent.head));
+      head: {
+        sizeBytes: fetchHeadBytes(wanted.length),
+        onArrived: (bytes) => {
+          sent.head = readFetchHead(bytes, wanted.length);
+          this.#continue(route, sent);
+          if (sent.head !== null) this.#measure(route, answer, bytesOf(sent.head));
+        },
       },
     });
     const sent: SentFetch = { wanted, answer, isAsked: false, head: null };

@@ -23,6 +23,14 @@ export interface ConnectionOptions {
   readonly hosts: HostAddresses;
 }
 
+/** The parts of a socket's handle that count bytes. They are not in Node's public API. */
+interface Handle {
+  /** With TLS, the handle of the TCP connection. */
+  readonly _parent?: Handle | null;
+  readonly bytesWritten?: number;
+  readonly writeQueueSize?: number;
+}
+
 export class TcpConnection implements ByteStream {
   readonly remoteAddress: string;
   readonly #socket: net.Socket;
@@ -76,6 +84,14 @@ export class TcpConnection implements ByteStream {
 
   get pendingBytes(): number {
     return this.#socket.writableLength;
+  }
+
+  /** The bytes that the operating system has taken. Without a handle, only whole writes count. */
+  sendProgress(): number {
+    const socket: net.Socket & { readonly _handle?: Handle | null } = this.#socket;
+    const { bytesWritten = socket.bytesWritten, writeQueueSize = socket.writableLength } =
+      socket._handle?._parent ?? socket._handle ?? {};
+    return bytesWritten - writeQueueSize;
   }
 
   write(bytes: Uint8Array): void {

@@ -5,14 +5,14 @@
  * - Requests are written in the order of the calls, including those made before the handshake.
  * - If a node does not answer within a request's time, it counts as dead. The connection closes, so
  *   that everything on it fails together and is sent elsewhere. So it does if the node stays
- *   silent altogether (liveness.ts).
+ *   silent altogether (liveness.ts). A slow link does not use up that time (transfers.ts).
  */
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
 import { requestSizeAdvice } from '../../base/net/frameLimit.ts';
 import type { ByteStream } from '../../base/system/network.ts';
 import { OpenRequests } from '../../base/net/openRequests.ts';
-import { KIB, MIB } from '../../base/units.ts';
+import { MIB } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type {
@@ -35,6 +35,8 @@ import type { ClientWorld } from '../world.ts';
 import { TokenSignIn, lacksToken } from './tokenSignIn.ts';
 import { Liveness } from './liveness.ts';
 import type { Watched } from './liveness.ts';
+import type { HeadWatch, RequestOptions } from './requestOptions.ts';
+import { type Timing, Transfers, UPLOAD_BYTES_MIN, restart } from './transfers.ts';
 import { asSpoken, versionProblem } from './versions.ts';
 
 /** The largest response: the most that a node may return for a fetch, with room for its header. */
@@ -43,8 +45,8 @@ const RESPONSE_BYTES_MAX = 272 * MIB;
 const USUAL_RESPONSE_BYTES_MAX = 8 * MIB;
 /** How many requests may wait for an answer on one connection. */
 const IN_FLIGHT_COUNT_MAX = 4096;
-/** Requests of this size can keep a ping waiting on a slow link. */
-const UPLOAD_BYTES_MIN = 16 * KIB;
+/** Timers count whole milliseconds, and the clock does not. */
+const TIMER_ERROR_MS = 1;
 const CORRELATION_MODULUS = 2 ** 32;
 /** How long a node can keep a request waiting because the user exceeds a limit. */
 export const SLOWED_MS_MAX = 10 * 60_000;
@@ -73,21 +75,11 @@ export interface ConnectionOptions {
   readonly onUnwell?: () => void;
 }
 
-/** Asks for the beginning of a response before the rest has arrived. */
-export interface HeadWatch {
-  readonly sizeBytes: number;
-  /**
-   * Called at most once, and not if the rest arrives together with the head.
-   * @param bytes - At least `sizeBytes` of the body, valid during the call.
-   */
-  onArrived(bytes: Uint8Array): void;
-}
-
 interface Waiting {
   readonly api: AnyApi;
-  readonly sizeBytes: number;
-  readonly timeoutMs: number;
-  /** The latest that it may time out. */
+  readonly timing: Timing;
+  readonly deadlineMs: number;
+  /** The latest that the node can make it wait. */
   readonly untilMs: number;
   timer: Timer;
   head: HeadWatch | undefined;
@@ -109,8 +101,7 @@ export class Connection {
   #tokenSignIn: TokenSignIn | null = null;
   readonly #connectTimer: Timer;
   readonly #liveness: Liveness;
-  /** When a part of a response with jobs last arrived. */
-  #jobBytesMs = -Infinity;
+  readonly #transfers: Transfers;
   #nextCorrelationId = FIRST_CORRELATION_ID;
 
   constructor(world: ClientWorld, options: ConnectionOptions) {
@@ -132,6 +123,11 @@ export class Connection {
       onDrain: () => undefined,
       onClose: (error) =>
         this.#fail(isWalrusError(error) ? error : this.#failed('the node closed it', error)),
+    });
+    this.#transfers = new Transfers(world.clock, {
+      stream: this.#stream,
+      timings: () => this.#waiting.ids().map((id) => (this.#waiting.get(id) as Waiting).timing),
+      onUploadMoved: () => this.#liveness.noteHeard(),
     });
     const { connectTimeoutMs } = options;
     this.#connectTimer = world.clock.setTimer(connectTimeoutMs, () => {
@@ -160,7 +156,7 @@ export class Connection {
 
   /**
    * Sends a request.
-   * @param timeoutMs - After this time, the connection is closed.
+   * @param timeoutMs - After this time, the connection is closed, unless the link is just slow.
    * @throws {WalrusError} the node's answer, CONNECTION_FAILED, TIMED_OUT, UNSUPPORTED_VERSION,
    *   OVERLOADED.
    */
@@ -168,7 +164,7 @@ export class Connection {
     api: Api<Request, Response>,
     request: Request,
     timeoutMs: number,
-    head?: HeadWatch,
+    { head, deadlineMs }: RequestOptions = {},
   ): Promise<Response> {
     if (this.#error !== null) return Promise.reject(this.#error);
     if (this.#waiting.size + this.#unsent.length >= IN_FLIGHT_COUNT_MAX) {
@@ -185,6 +181,7 @@ export class Connection {
             this.#send<Request, Response>(spoken, request, {
               timeoutMs,
               head,
+              deadlineMs,
               resolve: (each) => resolve(each),
               reject,
             });
@@ -277,7 +274,7 @@ export class Connection {
 
   #probe(onAlive: () => void): Connection {
     const isUploading = (id: number): boolean =>
-      (this.#waiting.get(id)?.sizeBytes ?? 0) >= UPLOAD_BYTES_MIN;
+      (this.#waiting.get(id)?.timing.sizeBytes ?? 0) >= UPLOAD_BYTES_MIN;
     return new Connection(this.#world, {
       address: this.address,
       clientName: this.#options.clientName,
@@ -311,14 +308,13 @@ export class Connection {
   #send<Request, Response>(
     api: Api<Request, Response>,
     request: Request,
-    options: {
+    options: RequestOptions & {
       readonly timeoutMs: number;
-      readonly head?: HeadWatch | undefined;
       readonly resolve: (response: Response) => void;
       readonly reject: (error: WalrusError) => void;
     },
   ): void {
-    const { head, resolve, reject } = options;
+    const { head, deadlineMs = Infinity, resolve, reject } = options;
     const timeoutMs = Math.ceil(options.timeoutMs);
     const id = this.#nextCorrelationId;
     const parts = encodeRequest(api, id, request);
@@ -332,8 +328,8 @@ export class Connection {
     const untilMs = this.#world.clock.monotonicMs() + Math.max(timeoutMs, SLOWED_MS_MAX);
     this.#waiting.add(id, {
       api,
-      sizeBytes,
-      timeoutMs,
+      timing: this.#transfers.noteRequest(sizeBytes, timeoutMs),
+      deadlineMs,
       untilMs,
       head,
       reject,
@@ -347,24 +343,23 @@ export class Connection {
   #timedOut(id: number): void {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
-    if (this.#isBehindJobs(waiting)) {
-      waiting.timer = this.#world.clock.setTimer(waiting.timeoutMs, () => this.#timedOut(id));
+    const { clock } = this.#world;
+    const { api, timing, deadlineMs, reject } = waiting;
+    const nowMs = clock.monotonicMs();
+    const leftMs = this.#transfers.dueMs(timing) - nowMs;
+    const isHung = leftMs < TIMER_ERROR_MS;
+    const isAwaited = deadlineMs - nowMs >= TIMER_ERROR_MS;
+    if (isHung || !isAwaited) {
+      const message = `The outcome of ${api.name} is unknown: ${this.address} did not respond within ${timing.timeoutMs} ms`;
+      reject(new WalrusError('TIMED_OUT', message));
+    }
+    if (isHung) {
+      this.#waiting.take(id);
+      this.#fail(this.#failed(`no response within ${timing.timeoutMs} ms`, null));
       return;
     }
-    this.#waiting.take(id);
-    const { api, timeoutMs, reject } = waiting;
-    const message = `The outcome of ${api.name} is unknown: ${this.address} did not respond within ${timeoutMs} ms`;
-    reject(new WalrusError('TIMED_OUT', message));
-    this.#fail(this.#failed(`no response within ${timeoutMs} ms`, null));
-  }
-
-  /**
-   * Whether a worker's jobs are still arriving. To close now could cost each of them an attempt.
-   */
-  #isBehindJobs({ api, timeoutMs, untilMs }: Waiting): boolean {
-    const nowMs = this.#world.clock.monotonicMs();
-    const isOfWorker = api.name === 'Receive' || api.name === 'Acknowledge';
-    return isOfWorker && nowMs - this.#jobBytesMs < timeoutMs && nowMs < untilMs;
+    const waitMs = isAwaited ? Math.min(leftMs, deadlineMs - nowMs) : leftMs;
+    waiting.timer = clock.setTimer(Math.ceil(waitMs), () => this.#timedOut(id));
   }
 
   /** The node makes all requests wait, so their times begin again. */
@@ -373,7 +368,8 @@ export class Connection {
     const nowMs = clock.monotonicMs();
     for (const id of this.#waiting.ids()) {
       const waiting = this.#waiting.get(id) as Waiting;
-      const waitMs = Math.max(0, Math.min(waiting.timeoutMs, waiting.untilMs - nowMs));
+      const waitMs = Math.max(0, Math.min(waiting.timing.timeoutMs, waiting.untilMs - nowMs));
+      if (waitMs === waiting.timing.timeoutMs) restart(waiting.timing, nowMs);
       waiting.timer.cancel();
       waiting.timer = clock.setTimer(waitMs, () => this.#timedOut(id));
     }
@@ -381,6 +377,7 @@ export class Connection {
 
   #onData(chunk: Uint8Array): void {
     this.#liveness.noteHeard();
+    this.#transfers.noteChunk();
     let error: WalrusError | null;
     try {
       error = this.#decoder.push(chunk);
@@ -399,7 +396,7 @@ export class Connection {
     const response = begunResponse(begun);
     if (response === null) return;
     const waiting = this.#waiting.get(response.correlationId);
-    if (waiting?.api.name === 'Receive') this.#jobBytesMs = this.#world.clock.monotonicMs();
+    if (waiting !== undefined) this.#transfers.noteIncomplete(waiting.timing);
     if (waiting?.head === undefined || response.body.length < waiting.head.sizeBytes) return;
     const { head } = waiting;
     waiting.head = undefined;
@@ -412,6 +409,7 @@ export class Connection {
     const waiting = this.#waiting.take(id);
     if (waiting === undefined) return; // it was given up in the meantime
     waiting.timer.cancel();
+    this.#transfers.noteResponse(waiting.timing);
     // The decoded answer has views of the frame.
     let response: unknown;
     try {
@@ -463,6 +461,7 @@ export class Connection {
     this.#error = error;
     this.#connectTimer.cancel();
     this.#liveness.stop();
+    this.#transfers.stop();
     this.#tokenSignIn?.stop();
     this.#decoder.stop();
     this.#stream.destroy();

@@ -201,6 +201,8 @@ export class ConnectionPool {
     request: Request,
     options: AbortOptions & {
       readonly timeoutMs: number;
+      /** Whether the time also ends while a slow link is moving bytes. */
+      readonly isStrict?: boolean;
       retry?(error: WalrusError): Request | null;
     },
   ): Promise<Response> {
@@ -213,7 +215,11 @@ export class ConnectionPool {
     for (let failures = 1; ; failures += 1) {
       const connection = this.#anyUnlessAborted(options);
       try {
-        return await this.#attempt(connection, api, { request: current, deadlineMs });
+        return await this.#attempt(connection, api, {
+          request: current,
+          deadlineMs,
+          isStrict: options.isStrict === true,
+        });
       } catch (error) {
         if (!isWalrusError(error) || !error.retriable || this.#isHopeless) throw error;
         const isSilent = isSilence(error, api, connection);
@@ -244,10 +250,11 @@ export class ConnectionPool {
   #attempt<Request, Response>(
     connection: Connection,
     api: Api<Request, Response>,
-    { request, deadlineMs }: { readonly request: Request; readonly deadlineMs: number },
+    attempt: { readonly request: Request; readonly deadlineMs: number; readonly isStrict: boolean },
   ): Promise<Response> {
+    const { request, deadlineMs, isStrict } = attempt;
     const timeoutMs = this.#attemptMs(api, deadlineMs);
-    const first = connection.request(api, request, timeoutMs);
+    const first = connection.request(api, request, timeoutMs, isStrict ? { deadlineMs } : {});
     if (!HEDGED.has(api.apiKey) || this.#nodes.size === 1) return first;
     return new Promise((resolve, reject) => {
       const timer = this.#world.clock.setTimer(SECOND_NODE_MS, () => {
