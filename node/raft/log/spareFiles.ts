@@ -73,18 +73,20 @@ export class SpareFiles {
     return operations;
   }
 
-  /** Takes files that are no longer needed. Their new names are durable before they are reused. */
+  /**
+   * Takes segments that are no longer needed, oldest first. Each is durably gone before the next
+   * goes, since a power failure may keep only a later change, and a log with a gap does not open.
+   */
   retire(paths: readonly string[]): void {
-    if (paths.length === 0) return;
     for (const path of paths) {
       if (this.#ready.length >= SPARES_MAX) {
         this.#writes.add({ kind: 'remove', path });
-        continue;
+      } else {
+        const spare = this.#newPath();
+        this.#writes.add({ kind: 'rename', path, to: spare });
+        this.#ready.push(spare);
       }
-      const spare = this.#newPath();
-      this.#writes.add({ kind: 'rename', path, to: spare });
-      this.#ready.push(spare);
+      this.#writes.add({ kind: 'syncDirectory', path: this.#directory });
     }
-    this.#writes.add({ kind: 'syncDirectory', path: this.#directory });
   }
 }
