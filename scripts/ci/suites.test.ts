@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import path from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { SCENARIOS as CHAOS_SCENARIOS } from '../../e2e/chaos/options.ts';
 import { RELEASES } from '../../e2e/upgrade/released.ts';
@@ -24,7 +25,9 @@ function read(file: string): string {
 /** Lists the files that the suites with a command run. */
 function filesRun(suites: readonly Suite[], command: string, files: string[]): string[] {
   const runs = ({ tests = '' }: Suite, file: string): boolean =>
-    tests === '' ? !isSlow(file) : new RegExp(tests, 'i').test(file);
+    tests === ''
+      ? !isSlow(file)
+      : [file, path.resolve(file)].some((each) => new RegExp(tests, 'i').test(each));
   const chosen = suites.filter((suite) => suite.command.includes(command));
   return files.filter((file) => chosen.some((suite) => runs(suite, file)));
 }
@@ -46,6 +49,12 @@ describe('the gate', () => {
 
   test('runs every test file', () => {
     expect(filesRun(GATE.tests, 'npm test', TEST_FILES)).toEqual(TEST_FILES);
+  });
+
+  test('upgrades only from the last release, and verify from one at a time', () => {
+    const others = CONSTANT.filter(({ command }) => !command.includes('TEST_RELEASE='));
+    const files = TEST_FILES.filter((file) => file.startsWith('e2e/upgrade/'));
+    expect(filesRun(others, 'npm test', files)).toEqual([]);
   });
 
   test('allows no skip in the guarantees, or in the upgrade from the last release', () => {

@@ -19,7 +19,7 @@ export const INSTALL = row('install', 1, 'bash .ci/install');
 /** `npm run check`. The longest static check comes first, so that the others run beside it. */
 export const CHECK = {
   checks: [
-    row('lint', 4, 'eslint --max-warnings 0 .'),
+    row('lint', 5, 'eslint --max-warnings 0 .'),
     row('types', 1, 'tsc -p tsconfig.json'),
     row('format', 1, 'prettier --check --log-level warn .'),
     row('types-pure', 0.2, 'tsc -p tsconfig.pure.json'),
@@ -40,8 +40,9 @@ export const GATE = {
     ...CHECK.tests,
     row('guarantees', 1.5, FULL, { tests: '^e2e/(guarantees/|chaos/rot)' }),
     row('upgrade', 3, `TEST_RELEASE=${LAST_RELEASE} ${SHORT}`, { tests: '^e2e/upgrade/' }),
-    row('slow', 10, SHORT, { tests: '^(?!e2e/(guarantees|upgrade)/).*[.]slow[.]', isShort: true }),
     row('kafka', 4, 'npm run e2e:kafka -- differential --short --seed 1'),
+    // Jest also tries a pattern on the absolute path.
+    row('slow', 9, SHORT, { tests: '^(?!/|e2e/(guarantees|upgrade)/).*[.]slow[.]', isShort: true }),
   ],
 };
 
@@ -126,7 +127,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
       row('full/node', 15, FULL, { tests: '^node/' }),
       row('full/operator', 18, FULL, { tests: '^operator/' }),
       row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
-      row('full/other', 5, FULL, { tests: '^(?!(node|operator|e2e)/)' }),
+      row('full/other', 5, FULL, { tests: '^(?!/|(node|operator|e2e)/)' }),
       // In jest's own environment, which shares no modules between files.
       row('isolated', 12, 'npm test -- --env=node', { tests: '', isShort: true }),
     ],
